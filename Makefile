@@ -23,10 +23,16 @@ NINJA = ninja -C $(BUILD) $(if $(JOBS),-j$(JOBS)) --quiet
 .PHONY: build demo check check-quick bench install uninstall asan tsan generic musl clang fuzz night \
         lint tidy format clean help
 
-build: deps-build $(BUILD)/build.ninja
+DEMO_TARGETS = src/pvmd/pvmd src/console/pvm examples/picture
+SETUP = tools/setup.sh $(BUILD) $(MESON_OPTIONS)
+
+build: deps-build
+	@$(SETUP)
 	@$(NINJA)
 
-demo: build
+demo: deps-demo
+	@$(SETUP)
+	@$(NINJA) $(DEMO_TARGETS)
 	@tools/demo.py $(BUILD)
 
 check: deps-check build
@@ -39,10 +45,9 @@ check-quick: build
 bench: deps-bench build
 	@bench/run $(BUILD)
 
-install: build
-	@meson configure $(BUILD) -Dprefix="$(abspath $(PREFIX))" >/dev/null
-	@DESTDIR="$(DESTDIR)" meson install -C $(BUILD) --quiet
-	@echo "installed in $(DESTDIR)$(abspath $(PREFIX))"
+install: export PREFIX := $(PREFIX)
+install: deps-build
+	@tools/install.py $(BUILD) $(MESON_OPTIONS)
 
 uninstall:
 	@test -f $(BUILD)/meson-logs/install-log.txt || \
@@ -79,9 +84,6 @@ clean:
 
 deps-%:
 	@tools/deps.sh $*
-
-$(BUILD)/build.ninja:
-	@tools/setup.sh $(BUILD) $(MESON_OPTIONS)
 
 help:
 	@sed -n '3,9s/^# *//p' Makefile

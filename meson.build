@@ -3,6 +3,9 @@ project('pvm', 'c', version: '0.1.0', license: 'BSD-3-Clause', meson_version: '>
                           'buildtype=debugoptimized'])
 
 fs = import('fs')
+if fs.is_samepath(get_option('prefix') / get_option('includedir'), 'include')
+  error('installing in this prefix would overwrite the source folder; choose another --prefix')
+endif
 cc = meson.get_compiler('c')
 warnings = cc.get_supported_arguments(
   '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wpointer-arith', '-Wundef',
@@ -37,16 +40,5 @@ endif
 if fs.exists('docs/man/meson.build')
   subdir('docs/man')
 endif
+subdir('packaging')
 subdir('tests')
-
-# The name and version by which programs have always found the original. Outside the folders where
-# the system looks for libraries a program must be told where its own is.
-prefix = get_option('prefix')
-pc_rpath = prefix in ['/usr', '/usr/local'] ? [] : ['-Wl,-rpath,${libdir}']
-pkgconfig = import('pkgconfig')
-pkgconfig.generate(name: 'pvm3', filebase: 'pvm3', version: '3.4.6',
-  description: 'Parallel Virtual Machine: message passing between tasks on many hosts',
-  libraries: ['-L${libdir}'] + pc_rpath + ['-lpvm3'])
-pkgconfig.generate(name: 'fpvm3', filebase: 'fpvm3', version: '3.4.6', requires: 'pvm3',
-  description: 'Parallel Virtual Machine for Fortran programs',
-  libraries: ['-lfpvm3', '-lgpvm3'])

@@ -17,8 +17,13 @@ if get_option('classic')
                     pointing_to: '../../..' / get_option('bindir') / name)
   endforeach
   install_symlink('include', install_dir: root, pointing_to: '../..' / get_option('includedir'))
-  foreach name : ['libpvm3.a', 'libgpvm3.a', 'libfpvm3.a']
+  foreach name : ['libpvm3.a', 'libgpvm3.a', 'libfpvm3.a', 'libpvmtrc.a']
     install_symlink(name, install_dir: root / 'lib' / arch,
                     pointing_to: '../../../..' / get_option('libdir') / name)
+  endforeach
+  # The prefix itself serves as PVM_ROOT too. Without these the linker would pass over
+  # -L$(PVM_ROOT)/lib/$(PVM_ARCH) in silence, and take the system's library.
+  foreach name : [arch, 'aimk', 'pvmgetarch']
+    install_symlink(name, install_dir: 'lib', pointing_to: 'pvm3/lib' / name)
   endforeach
 endif

@@ -60,7 +60,7 @@ def problem_of(layer, path, quote, target, allowed, pure, public):
         return "unknown layer in \"%s\"" % target
     if other not in allowed[layer]:
         return "%s may not use %s" % (layer, other)
-    if not (folder_of(other).parent / target).exists():
+    if not any((folder_of(other).parent / (target + end)).exists() for end in ("", ".in")):
         return "no such header: %s" % target
     return None
 

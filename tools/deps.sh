@@ -5,6 +5,7 @@
 # pkg-config name), not for the package, so whatever put it there is fine.
 #
 #   deps.sh build|check|bench|lint|fuzz|demo      OFFLINE=1 only says what is missing
+#   deps.sh absent                                prints the missing things of all targets
 #
 # Needed things that stay missing end it with 1. Things only some tests use are fetched where that
 # needs no password; without them those tests are skipped.
@@ -27,13 +28,15 @@ cmd  python3      python3         build
 lib  libuv        libuv1-dev      build
 lib  libcrypto    libssl-dev      build
 lib  libedit      libedit-dev     build
-lib  jansson      libjansson-dev  build
 lib  libfabric    libfabric-dev   build?
 cmd  setpriv      util-linux      check?
 cmd  ip           iproute2        check?
 cmd  mandoc       mandoc          check? lint?
 cmd  gfortran     gfortran        check?
 cmd  c++          g++             check?
+cmd  cmake        cmake           check?
+cmd  flake8       flake8          check? lint?
+cmd  mypy         mypy            check? lint?
 cmd  musl-gcc     musl-tools      check?
 cmd  ssh-keygen   openssh-client  check?
 cmd  sshd         openssh-server  check? service
@@ -77,7 +80,7 @@ is_there() { # kind, probe
 
 # Sets $needed and $wanted to the packages of the things that are missing.
 look() {
-    needed='' wanted='' missing=''
+    needed='' wanted='' missing='' absent=''
     old_ifs=$IFS
     IFS='
 '
@@ -88,6 +91,7 @@ look() {
         kind=$1 probe=$2 package=$3
         shift 3
         is_there "$kind" "$probe" && continue
+        absent="$absent $probe"
         service=no
         for use; do [ "$use" = service ] && service=yes; done
         for use; do
@@ -168,6 +172,10 @@ bring() { # needed|wanted, packages: 0 when apt was run with success
 }
 
 look
+if [ "$target" = absent ]; then
+    echo "$absent"
+    exit 0
+fi
 if [ -n "$needed" ]; then
     # shellcheck disable=SC2086
     if bring needed $needed; then look; fi

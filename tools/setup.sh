@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# Makes a build folder: `meson setup` with clear words where it cannot be.
+# Makes a build folder: `meson setup` with clear words where it cannot be. A folder that exists
+# keeps its options; it is configured again when a compiler or a library has come or gone.
 #
 #   setup.sh DIR [meson option...]
 set -eu
@@ -13,9 +14,15 @@ if ! mkdir -p "$dir" 2>/dev/null || ! [ -w "$dir" ]; then
     echo "make: build elsewhere: make BUILD=\$HOME/pvm-build ..." >&2
     exit 1
 fi
+absent=$(tools/deps.sh absent)
+if [ -e "$dir/build.ninja" ]; then
+    if [ -e "$dir/absent" ] && [ "$absent" = "$(cat "$dir/absent")" ]; then exit 0; fi
+    set -- --reconfigure
+fi
 log=$dir/setup.log
 if ! meson setup "$dir" . "$@" >"$log" 2>&1; then
     tail -n 15 "$log" >&2
     echo "make: meson setup failed; all it said is in $log" >&2
     exit 1
 fi
+echo "$absent" >"$dir/absent"

@@ -16,9 +16,10 @@ else
   libpvm_sources += files('absent_share.c')
 endif
 libpvm_inc = [src_inc, pub_inc]
-libpvm_args = os_args + ['-DPVM_LIBDIR="' + get_option('prefix') / get_option('libdir') + '"']
+configure_file(input: 'folders.h.in', output: 'folders.h',
+               configuration: {'libdir': get_option('prefix') / get_option('libdir')})
 libpvm_lib = static_library('libpvm', libpvm_sources, include_directories: libpvm_inc,
-                            c_args: libpvm_args, pic: true, dependencies: libpvm_deps)
+                            c_args: os_args, pic: true, dependencies: libpvm_deps)
 libpvm_dep = declare_dependency(link_with: libpvm_lib, include_directories: libpvm_inc,
                                 dependencies: libpvm_deps)
 

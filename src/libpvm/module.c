@@ -6,6 +6,7 @@
 #include "libpvm/direct_state.h"
 
 #include "base/str.h"
+#include "libpvm/folders.h"
 
 #include <dlfcn.h>
 #include <string.h>

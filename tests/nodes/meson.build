@@ -2,7 +2,7 @@
 if have_fabric
   shared_library('pvm3', libpvm_sources, client_sources, 'counts.c', soversion: '3',
     include_directories: libpvm_inc,
-    c_args: libpvm_args + ['-include', meson.current_source_dir() / 'nodes.h'],
+    c_args: os_args + ['-include', meson.current_source_dir() / 'nodes.h'],
     objects: client_xdr_lib.extract_all_objects(recursive: false),
     dependencies: [wire_dep, share_dep, direct_dep, fabric_dep])
 endif

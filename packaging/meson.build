@@ -1,0 +1,27 @@
+# How other build systems find an installation: pkg-config and CMake. The files name every folder
+# relative to their own, so they work after the prefix was moved. Only in /usr do programs need no
+# run path; anywhere else the loader would miss the library, or take Debian's of the same name.
+libdir = get_option('libdir')
+up_to_prefix = '..'
+foreach part : libdir.split('/')
+  up_to_prefix = up_to_prefix / '..'
+endforeach
+is_system = get_option('prefix') == '/usr'
+folders = {
+  'prefix': (is_system or fs.is_absolute(libdir) ? get_option('prefix')
+                                                 : '${pcfiledir}' / up_to_prefix),
+  'libdir': '${prefix}' / libdir,
+  'includedir': '${prefix}' / get_option('includedir'),
+  'rpath': is_system ? '' : '-Wl,-rpath,${libdir}',
+}
+foreach name : ['pvm3.pc', 'fpvm3.pc']
+  configure_file(input: name + '.in', output: name, configuration: folders,
+                 install_dir: libdir / 'pkgconfig')
+endforeach
+
+cmake_prefix = (fs.is_absolute(libdir) ? get_option('prefix')
+                                       : '${_pvm3_here}/..' / up_to_prefix)
+configure_file(input: 'PVM3Config.cmake.in', output: 'PVM3Config.cmake',
+               configuration: {'includedir': cmake_prefix / get_option('includedir')},
+               install_dir: libdir / 'cmake/PVM3')
+install_data('PVM3ConfigVersion.cmake', install_dir: libdir / 'cmake/PVM3')
