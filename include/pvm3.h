@@ -241,8 +241,9 @@ int pvm_hostsync(int host, struct timeval *clock, struct timeval *delta);
 int pvm_archcode(char *arch);
 int pvm_tickle(int narg, int *args, int *nresp, int *resp);
 int pvm_getfds(int **fds);
-/* Not in PVM 3.4.6: see pvm_inquire(3). */
+/* Not in PVM 3.4.6: see pvm_inquire(3) and pvm_reason(3). */
 int pvm_inquire(char *topic, int tid, int limit, char **text);
+char *pvm_reason(void);
 char *pvm_version(void);
 
 /* Tasks. */

@@ -18,6 +18,7 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "client/errors.def"
+#include "client/reason.h"
 #include "client/tids.h"
 #include "wire/frame.h"
 #include "wire/msgs.h"
@@ -69,6 +70,7 @@ struct client_config {
     /* True: PvmDataInPlace pieces are copied when sent. False: the caller keeps them unchanged
      * until the outbox is empty again (libpvm sends before it returns). */
     bool copy_in_place;
+    bool wants_reasons; /* of the daemon: client/reason.h */
 };
 
 /* The registered tracer (API-82): where events and output are to go, and how. */
@@ -98,6 +100,7 @@ struct client_thread {
     int send_mid; /* active buffers */
     int receive_mid;
     int context;
+    struct reasons reasons;
     bool is_listed;
     struct client_thread *next;
 };

@@ -110,6 +110,7 @@ void client_destroy(struct client *client)
         if (client->mids[mid])
             bufs_release(client, client->mids[mid]);
     msg_pool_clear(&client->pool);
+    strbuf_fini(&client->main_thread.reasons.lines);
     mem_free(client->mids);
     mem_free(client->free_mids);
     mem_free(client->out.items);

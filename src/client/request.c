@@ -26,6 +26,7 @@ struct request {
     bool is_answered;
     int failure;           /* instead of an answer; 0 = none */
     struct slice answer;
+    struct strbuf reasons; /* that came before the answer */
     int manager;           /* who was asked, 0 = the daemon */
     struct slice question; /* for the daemon, should the manager end */
 };
@@ -82,6 +83,7 @@ static void request_destroy(struct request *request)
         return;
     slice_drop(&request->answer);
     slice_drop(&request->question);
+    strbuf_fini(&request->reasons);
     mem_free(request);
 }
 
@@ -146,6 +148,8 @@ int client_request(struct client *client, struct message *message)
     while (map_get(&client->requests, (uint64_t)wait));
     /* Every such message begins with its wait number. */
     message->tm_done.wait = (uint32_t)wait;
+    if (client->config.wants_reasons)
+        message->tm_done.wait |= WIRE_WAIT_WANTS_REASONS;
     int status = map_put(&client->requests, (uint64_t)wait, request) < 0 ? CLIENT_PvmNoMem : 0;
     if (status == 0) {
         status = ask(client, request, wait, message);
@@ -176,8 +180,11 @@ int request_answered(struct client *client, const struct slice *body)
     } else if (message.type == TM_SERVICES) {
         life_services(client, &message.tm_services);
     } else if (has_answer(message.type)) {
-        struct request *request = map_get(&client->requests, message.tm_done.wait);
-        if (request && !request->is_answered) {
+        const uint32_t wait = message.tm_done.wait & ~WIRE_WAIT_WANTS_REASONS;
+        struct request *request = map_get(&client->requests, wait);
+        if (request && message.type == TM_REASON) {
+            reason_lines_add(&request->reasons, message.tm_reason.text);
+        } else if (request && !request->is_answered) {
             request->answer = slice_copy(body->data, body->length);
             request->is_answered = request->answer.buf != NULL;
             status = request->is_answered ? 0 : CLIENT_PvmNoMem;
@@ -201,6 +208,7 @@ int client_answer(struct client *client, int wait, struct arena *arena, struct m
     }
     if (message_decode(request->answer.data, request->answer.length, arena, answer) < 0)
         return CLIENT_PvmNoMem; /* it was decoded once when it came */
+    reasons_take(client, strbuf_text(&request->reasons));
     client_forget(client, wait);
     return 1;
 }

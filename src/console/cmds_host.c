@@ -13,15 +13,6 @@
 
 enum { HOSTS_PER_ADD_MAX = 4095 };
 
-/* The daemon's own words on why host |index| of the last pvm_addhosts() did not come: "" if there
- * are none. Not in pvm3.h, since the original library has no such thing; absent there. */
-#if defined(__GNUC__)
-extern const char *pvmhosterror(int index) __attribute__((weak));
-#define HOST_ERROR(index) (pvmhosterror ? pvmhosterror(index) : NULL)
-#else
-#define HOST_ERROR(index) ((const char *)NULL)
-#endif
-
 int command_conf(struct console *console, int argc, char **argv)
 {
     struct pvmhostinfo *hosts;
@@ -147,14 +138,8 @@ static void added_print(const struct host_list *list, int added)
         out_row_end();
     }
     out_list_end();
-    for (size_t i = 0; i < list->count; i++) {
-        const char *reason = list->results[i] < 0 ? HOST_ERROR((int)i) : NULL;
-        if (reason && str_has_prefix(reason, "host \""))
-            out_say("%s\n", reason); /* it says itself of which host it speaks */
-        else if (reason && *reason)
-            out_say("host \"%.*s\": %s\n", (int)strcspn(list->names[i], " \t"), list->names[i],
-                   reason);
-    }
+    if (*reason_lines())
+        out_say("%s", reason_lines());
 }
 
 int command_add(struct console *console, int argc, char **argv)
@@ -167,9 +152,11 @@ int command_add(struct console *console, int argc, char **argv)
     if (!failed)
         list.results = mem_calloc(list.count, sizeof(*list.results));
     if (list.results) {
+        const int report = pvm_setopt(PvmAutoErr, 0); /* the reasons follow the table */
         const int added = pvm_addhosts(list.names, (int)list.count, list.results);
+        pvm_setopt(PvmAutoErr, report);
         if (added < 0) {
-            out_say("add: %s\n", pvm_text(added));
+            out_say("add: %s\n%s", pvm_text(added), reason_lines());
         } else {
             added_print(&list, added);
             status = (size_t)added != list.count;

@@ -146,6 +146,8 @@ void console_announce(struct console *console, const char *text, size_t length);
 void console_announced(struct console *console);
 /* Text of a PVM result: "No such host". */
 const char *pvm_text(int result);
+/* pvm_reason(3), or "" with a library that has no such call. */
+const char *reason_lines(void);
 /* The number of a task in hex, with or without t or 0x in front. -1 when |text| is no task id. */
 int tid_parse(const char *text);
 /* The name of the host of |host_tid| in |hosts|, "-" when it is not there. */

@@ -19,6 +19,13 @@ const char *pvm_text(int result)
     return text;
 }
 
+#pragma weak pvm_reason
+
+const char *reason_lines(void)
+{
+    return pvm_reason ? pvm_reason() : "";
+}
+
 int tid_parse(const char *text)
 {
     if (text[0] == 't' || text[0] == 'T')

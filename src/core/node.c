@@ -27,6 +27,7 @@
 #include "core/mcast.h"
 #include "core/member.h"
 #include "core/notify.h"
+#include "core/reason.h"
 #include "core/rejoin.h"
 #include "core/replica.h"
 #include "core/route.h"
@@ -149,6 +150,7 @@ static const struct peer_rule {
     [DM_GROUPS] = {groups_question, FROM_HOST},
     [DM_GROUPLIST] = {groups_answer, FROM_HOST},
     [DM_LETTER] = {letter_message, FROM_HOST},
+    [DM_REASON] = {reason_message, FROM_HOST},
     [DM_INQUIRE] = {inquire_question, FROM_HOST},
     [DM_REPORT] = {report_answer, FROM_HOST},
 };

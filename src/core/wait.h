@@ -58,6 +58,7 @@ struct wait {
     struct message request; /* decoded into the arena */
     struct message answer; /* being made, likewise */
     int32_t status;        /* gathered: of pstat and mstat, of a whole request */
+    uint64_t reason_hash;  /* of the reason that was told last (core/reason.h) */
     int32_t *tids;         /* spawn, start: one for each task */
     size_t tid_count;
     uint32_t first;        /* start: which task of the call is the first of this share */

@@ -22,6 +22,13 @@ static inline int api_leave(const char *call, int status)
     return result(call, status);
 }
 
+/* The same for a call of which parts may fail: result_of_parts(). */
+static inline int api_leave_parts(const char *call, int status)
+{
+    lock_leave();
+    return result_of_parts(call, status);
+}
+
 /* Memory of a call's result, empty, valid until the same thread's next call of it (CONV-11). */
 struct arena *api_memory(enum lock_result result);
 /* |hosts| as the program gets them, in the memory of |result|; NULL without memory. */

@@ -5,6 +5,8 @@
 
 #include "pvm3.h"
 
+#include <string.h>
+
 /* The daemon's words on each host of the last pvm_addhosts(). Its codes do not say why ssh
  * failed. */
 static struct {
@@ -12,9 +14,8 @@ static struct {
     size_t count;
 } host_errors;
 
-/* Not in pvm3.h, since the original has no such call: our console looks for it at run time. Why
- * host |index| of the last pvm_addhosts() did not come; "" when it did or nothing is known.
- * Valid until the next pvm_addhosts(). */
+/* Exported, but not in pvm3.h: why host |index| of the last pvm_addhosts() did not come; "" when it
+ * did or nothing is known. Valid until the next pvm_addhosts(). */
 const char *pvmhosterror(int index);
 
 const char *pvmhosterror(int index)
@@ -44,6 +45,14 @@ static void host_errors_keep(const struct wire_added_list *hosts)
         host_errors.texts[i] = mem_strdup(hosts->items[i].error);
 }
 
+static void explain_host(const char *name, const char *reason)
+{
+    if (str_has_prefix(reason, "host \""))
+        explain(0, "%s", reason);
+    else if (*reason)
+        explain(0, "host \"%.*s\": %s", (int)strcspn(name, " \t"), name, reason);
+}
+
 static int addhosts(char **names, int count, int *results)
 {
     int status = task_enrol();
@@ -65,6 +74,8 @@ static int addhosts(char **names, int count, int *results)
         if (results)
             results[i] = one;
         added += one > 0;
+        if (one < 0)
+            explain_host(names[i], answer.tm_added.hosts.items[i].error);
     }
     return added;
 }
@@ -72,7 +83,7 @@ static int addhosts(char **names, int count, int *results)
 int pvm_addhosts(char **names, int count, int *results)
 {
     lock_enter();
-    return api_leave("pvm_addhosts", addhosts(names, count, results));
+    return api_leave_parts("pvm_addhosts", addhosts(names, count, results));
 }
 
 static int delhosts(char **names, int count, int *results)
@@ -101,7 +112,7 @@ static int delhosts(char **names, int count, int *results)
 int pvm_delhosts(char **names, int count, int *results)
 {
     lock_enter();
-    return api_leave("pvm_delhosts", delhosts(names, count, results));
+    return api_leave_parts("pvm_delhosts", delhosts(names, count, results));
 }
 
 /* There is no answer: the daemon ends its tasks, us among them, and closes the link. Who does

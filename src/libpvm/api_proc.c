@@ -262,7 +262,7 @@ static int spawn(const char *file, char **argv, int flags, const char *where, in
 int pvm_spawn(char *file, char **argv, int flags, char *where, int count, int *tids)
 {
     lock_enter();
-    return api_leave("pvm_spawn", spawn(file, argv, flags, where, count, tids));
+    return api_leave_parts("pvm_spawn", spawn(file, argv, flags, where, count, tids));
 }
 
 /* ---- signals, notices ---- */

@@ -14,6 +14,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { ERROR_TEXTS = 37, LABEL_BYTES = 32, NOTE_BYTES = 1024 };
 
@@ -56,26 +57,78 @@ static const char *text_of(int code)
     return pvm_errlist[-code];
 }
 
+int explain(int code, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    lock_enter();
+    struct client *client = task_client();
+    if (client)
+        reason_give_args(client, code, format, args);
+    lock_leave();
+    va_end(args);
+    return code;
+}
+
+char *pvm_reason(void)
+{
+    lock_enter();
+    const struct client *client = task_client();
+    const char *text = client ? reasons_text(client) : "";
+    lock_leave();
+    return (char *)(size_t)text;
+}
+
+/* |code| 0 leaves the last error as it is. */
+static void keep(int code)
+{
+    lock_enter();
+    struct client *client = task_client();
+    if (client)
+        reasons_settle(client, code);
+    lock_leave();
+    if (code != 0)
+        *last_error() = code;
+}
+
+/* Without the label in brackets, by which scripts know the lines of PVM 3. */
+static void print_reasons(void)
+{
+    for (const char *line = pvm_reason(), *end; (end = strchr(line, '\n')); line = end + 1)
+        fprintf(stderr, "libpvm: %.*s\n", (int)(end - line), line);
+}
+
 static void print_error(const char *subject, int code)
 {
     char where[LABEL_BYTES];
     fflush(stdout);
     fprintf(stderr, "libpvm %s: %s: %s\n", label(where), subject ? subject : "(null)",
             text_of(code));
+    print_reasons();
     fflush(stderr);
 }
 
 int result_quiet(int status)
 {
     if (status < 0)
-        *last_error() = status;
+        keep(status);
+    return status;
+}
+
+int result_of_parts(const char *call, int status)
+{
+    if (status < 0)
+        return lpvmerr(call, status);
+    keep(0);
+    if (pvmautoerr != 0)
+        print_reasons();
     return status;
 }
 
 int lpvmerr(const char *call, int code)
 {
     char subject[128];
-    *last_error() = code;
+    keep(code);
     const int mode = pvmautoerr;
     if (mode == 0)
         return code;

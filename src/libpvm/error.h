@@ -19,6 +19,12 @@ static inline int result(const char *call, int status)
 }
 /* An error is kept but not printed (CONV-5). */
 int result_quiet(int status);
+/* For calls that return how many of their parts succeeded: as result(), and the reasons of the
+ * parts that failed are kept and printed too. */
+int result_of_parts(const char *call, int status);
+/* Says why the call under way fails with |code| (client/reason.h), and returns |code|. With 0: why
+ * one of its parts fails. */
+int explain(int code, const char *format, ...) PRINTF_LIKE(2, 3);
 /* One line to stderr about a step that failed, whatever PvmAutoErr says (CONV-7). */
 void note(const char *format, ...) PRINTF_LIKE(1, 2);
 

@@ -21,6 +21,7 @@ static int check_directory(const char *path, struct find *find)
 {
     struct stat status;
     if (lstat(path, &status) < 0) {
+        find->is_absent = errno == ENOENT;
         str_format(find->error, sizeof(find->error), "%s: %s", path, strerror(errno));
         return -1;
     }

@@ -91,7 +91,8 @@ struct client *task_client(void)
 {
     if (!task.client) {
         struct client_config config = {.routes = pairs_routes(),
-                                       .signature = client_signature_native()};
+                                       .signature = client_signature_native(),
+                                       .wants_reasons = true};
         direct_routes(&config.routes);
         task.client = client_create(&config);
         if (!task.client)
@@ -157,7 +158,8 @@ static int lost(void)
 {
     disconnect();
     task.was_lost = true;
-    return PvmSysErr;
+    return explain(PvmSysErr, "the daemon closed the connection: the virtual machine was halted, "
+                              "or this host left it; `pvm conf` shows whether it still runs");
 }
 
 bool task_was_lost(void)
@@ -547,21 +549,37 @@ static int check_peer(int descriptor)
     return 0;
 }
 
+/* |finding| is the place that was tried, and what the system said. */
+static int explain_absence(const char *finding)
+{
+    const char *given = getenv("PVMSOCK");
+    if (given && *given)
+        return explain(PvmSysErr, "no virtual machine runs where PVMSOCK points (%s); unset "
+                                  "PVMSOCK, and start one with `pvm`", finding);
+    return explain(PvmSysErr, "no virtual machine runs here; start one with `pvm` (%s)", finding);
+}
+
 static int connect_daemon(void)
 {
     struct find find;
     find_daemon(&find);
+    if (find.count == 0 && find.is_absent)
+        return explain_absence(find.error);
     if (find.count == 0)
-        note("%s", find.error);
+        return explain(PvmSysErr, "%s; mend that, or set PVM_TMP to another folder", find.error);
     for (size_t i = 0; i < find.count; i++) {
         struct xport *xport = xport_unix_connect(find.paths[i]);
         if (!xport) {
-            if (i + 1 == find.count)
-                note("%s: %s", find.paths[i], strerror(errno));
-            continue;
+            const int error = errno;
+            if (i + 1 < find.count)
+                continue;
+            str_format(find.error, sizeof(find.error), "%s: %s", find.paths[i], strerror(error));
+            if (error == ENOENT || error == ECONNREFUSED)
+                return explain_absence(find.error);
+            return explain(PvmSysErr, "cannot connect to the daemon at %s", find.error);
         }
         if (check_peer(xport->ops->descriptor(xport)) < 0) {
-            note("%s: the daemon there belongs to another user", find.paths[i]);
+            explain(PvmSysErr, "%s: the daemon there belongs to another user", find.paths[i]);
             xport->ops->close(xport);
             continue;
         }
@@ -586,13 +604,12 @@ static int introduce(void)
         if (status != 0)
             break;
         status = task_wait(deadline_ns);
-        if (status == 0) {
-            note("the daemon does not answer");
-            return PvmSysErr;
-        }
+        if (status == 0)
+            return explain(PvmSysErr, "the daemon does not answer within %d s; see with ps whether "
+                                      "pvmd is stopped", ENROL_WAIT_S);
     }
     if (status < 0 && *error)
-        note("the daemon refused: %s", error);
+        explain(0, "the daemon refused: %s", error);
     return status;
 }
 

@@ -17,6 +17,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* In the wait number of a task's request: its library takes TM_REASON. Other libraries never set
+ * this bit, and a daemon that does not know it carries it back like the rest of the number. */
+#define WIRE_WAIT_WANTS_REASONS UINT32_C(0x80000000)
+
 enum {
     PROTOCOL_TASK_VERSION = 2,
     PROTOCOL_DAEMON_VERSION = 3,

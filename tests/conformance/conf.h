@@ -288,6 +288,13 @@ static CONF_UNUSED size_t conf_errors_end_into(char *text, size_t room_bytes)
     dup2(conf_error_saved, STDERR_FILENO);
     close(conf_error_saved);
     unlink(conf_error_path);
+    /* Reasons (pvm_reason(3)) are lines of their own, which the original does not have. */
+    for (char *line = text, *end; (end = strchr(line, '\n'));) {
+        if (strncmp(line, "libpvm: ", 8) == 0)
+            memmove(line, end + 1, strlen(end));
+        else
+            line = end + 1;
+    }
     return strlen(text);
 }
 

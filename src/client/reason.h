@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Why the last call of a thread failed, in words. Reasons come from the daemon (core/reason.h) and
+ * from the library itself. They gather while the call runs; when it reports its result they replace
+ * those of the failure before.
+ *
+ *     return reason_give(client, CLIENT_PvmNoBuf, "no send buffer: call pvm_initsend() first");
+ */
+#ifndef CLIENT_REASON_H
+#define CLIENT_REASON_H
+
+#include "base/str.h"
+
+#include <stdbool.h>
+
+struct client;
+
+struct reasons {
+    struct strbuf lines; /* each ends with a newline; no two are equal */
+    int code;            /* the error that they explain; 0 = whatever the call reports */
+    bool is_gathering;   /* no call has reported them yet */
+};
+
+/* Adds a reason for the error |code| to the call under way, and returns |code|. */
+int reason_give(struct client *client, int code, const char *format, ...) PRINTF_LIKE(3, 4);
+int reason_give_args(struct client *client, int code, const char *format, va_list args);
+/* Adds all that the daemon said about a request. */
+void reasons_take(struct client *client, const char *lines);
+/* The call ends with |code|; 0 = at most parts of it failed. Reasons for anything else are
+ * dropped. */
+void reasons_settle(struct client *client, int code);
+/* The lines, "" when there are none. */
+const char *reasons_text(const struct client *client);
+/* Adds the lines of |text| that |lines| lacks, while there is room. */
+void reason_lines_add(struct strbuf *lines, const char *text);
+
+#endif
