@@ -154,6 +154,10 @@
 #define TO_EOF                   0
 #define TO_SPAWN                 (-1)
 #define TO_NEW                   (-2)
+/* Not in PVM 3.4.6: with a PvmOutputCode in this range TO_EOF comes when the process has ended, and
+ * a third word has its status as waitpid() gives it. The word is missing if nobody knows it. */
+#define TO_STATUS_FIRST          (-0x60000000)
+#define TO_STATUS_LAST           (-0x50000001)
 
 /* States of a daemon. */
 #define PVMDNORMAL               1

@@ -126,7 +126,7 @@ void child_started(struct node *node, const struct event *event)
         send_signal(node, child->pid, SIGNAL_TERM);
 }
 
-static void output_eof(struct node *node, struct child *child);
+static void output_eof(struct node *node, struct child *child, const int32_t *wait_status);
 
 void child_exited(struct node *node, const struct event *event)
 {
@@ -134,7 +134,7 @@ void child_exited(struct node *node, const struct event *event)
     if (!child)
         return;
     if (!child->is_at_eof)
-        output_eof(node, child);
+        output_eof(node, child, &event->wait_status);
     ended_note(node, child, event);
     children_end_relayed(node, child);
     if (child->task) {
@@ -149,7 +149,7 @@ void child_exited(struct node *node, const struct event *event)
 void child_forget(struct node *node, struct child *child)
 {
     if (!child->is_at_eof)
-        output_eof(node, child);
+        output_eof(node, child, NULL);
     child_destroy(node, child);
 }
 
@@ -169,8 +169,15 @@ static bool has_sink(const struct wire_sink *sink)
     return sink->tid > 0 && tid_is_task((uint32_t)sink->tid);
 }
 
-void output_tell(struct node *node, const struct wire_sink *sink, uint32_t tid, int32_t operation,
-                 int32_t parent)
+static bool wants_status(const struct wire_sink *sink)
+{
+    return has_sink(sink) && sink->tag >= OUTPUT_STATUS_TAG_FIRST &&
+           sink->tag <= OUTPUT_STATUS_TAG_LAST;
+}
+
+/* |argument| may be NULL. */
+static void send_operation(struct node *node, const struct wire_sink *sink, uint32_t tid,
+                           int32_t operation, const int32_t *argument)
 {
     struct wr body;
     if (!has_sink(sink))
@@ -178,10 +185,16 @@ void output_tell(struct node *node, const struct wire_sink *sink, uint32_t tid, 
     wr_init(&body);
     wr_u32(&body, tid);
     wr_u32(&body, (uint32_t)operation);
-    if (operation != OUTPUT_EOF)
-        wr_u32(&body, (uint32_t)parent);
+    if (argument)
+        wr_u32(&body, (uint32_t)*argument);
     send_output(node, sink, &body);
     wr_fini(&body);
+}
+
+void output_tell(struct node *node, const struct wire_sink *sink, uint32_t tid, int32_t operation,
+                 int32_t parent)
+{
+    send_operation(node, sink, tid, operation, operation == OUTPUT_EOF ? NULL : &parent);
 }
 
 /* As the library packs bytes: padded to a multiple of four (API-45). */
@@ -236,12 +249,13 @@ static void collect_lines(struct node *node, struct child *child, const uint8_t 
     }
 }
 
-static void output_eof(struct node *node, struct child *child)
+static void output_eof(struct node *node, struct child *child, const int32_t *wait_status)
 {
     child->is_at_eof = true;
     if (child->line_length)
         flush_line(node, child);
-    output_tell(node, &child->sink, child->tid, OUTPUT_EOF, 0);
+    send_operation(node, &child->sink, child->tid, OUTPUT_EOF,
+                   wants_status(&child->sink) ? wait_status : NULL);
 }
 
 void child_output(struct node *node, const struct event *event)
@@ -252,7 +266,8 @@ void child_output(struct node *node, const struct event *event)
     if (!child || child->is_at_eof)
         return;
     if (length == 0) {
-        output_eof(node, child);
+        if (!wants_status(&child->sink))
+            output_eof(node, child, NULL);
     } else if (has_sink(&child->sink)) {
         for (size_t done = 0; done < length;) {
             size_t piece = MIN_OF(length - done, (size_t)OUTPUT_PIECE_BYTES_MAX);

@@ -17,6 +17,9 @@ enum {
 
 /* Second int of an output message. */
 enum { OUTPUT_EOF = 0, OUTPUT_SPAWNED = -1, OUTPUT_NEW = -2 };
+/* A sink with such a tag gets OUTPUT_EOF when the process has ended, with its wait status behind
+ * (TO_STATUS_FIRST of pvmproto.h). The tag asks for it because descendants inherit the tag. */
+enum { OUTPUT_STATUS_TAG_FIRST = -0x60000000, OUTPUT_STATUS_TAG_LAST = -0x50000001 };
 
 struct child {
     uint64_t ticket;

@@ -60,6 +60,37 @@ static void test_sink(void)
     story("alpha-1", 1);
 }
 
+/* The last message to a sink with |tag| about a task of another host that exits with 3. */
+static struct frame last_message(int32_t tag)
+{
+    struct fake *fake = fake_create("");
+    struct fake_task *a = fake_machine(fake, 2);
+    struct wire_sink sinks[2] = {{(int32_t)a->tid, 0, tag}, {0, 0, 0}};
+    struct message request = {.type = TM_SPAWN};
+    request.tm_spawn = (struct wire_tm_spawn){
+        .file = "w", .flags = 1, .where = "alpha-1", .count = 1, .sinks = {2, sinks}};
+    fake_request(fake, a, &request);
+    fake_child_of(fake, 0)->wait_status = 3 << 8;
+    fake_exit(fake, fake_child_of(fake, 0));
+    EQUAL(a->frame_count, 3, "two messages tell of the start, one of the end");
+    while (a->frame_count > 1)
+        operation(a, 0, 0);
+    const struct frame frame = fake_take(a);
+    fake_destroy(fake);
+    return frame;
+}
+
+static void test_status(void)
+{
+    struct frame frame = last_message(OUTPUT_STATUS_TAG_FIRST + 1);
+    EQUAL(fake_int(&frame, 1), OUTPUT_EOF, "the end of the output");
+    EQUAL(fake_int(&frame, 2), 3 << 8, "has the status for a sink that asks for it");
+    frame_drop(&frame);
+    frame = last_message(17);
+    EQUAL(frame.body.length, MESSAGE_HEAD_BYTES + 8, "other sinks get two words");
+    frame_drop(&frame);
+}
+
 static void test_big_pieces(void)
 {
     struct fake *fake = fake_create("");
@@ -157,6 +188,7 @@ static void test_log_of_the_next_master(void)
 int main(void)
 {
     TEST(test_sink);
+    TEST(test_status);
     TEST(test_big_pieces);
     TEST(test_log);
     TEST(test_redirected);
