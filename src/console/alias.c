@@ -70,7 +70,7 @@ static enum alias_result alias_create(const char *name, char *const *words, int 
         return ALIAS_OK;
     }
     alias_destroy(alias);
-    return result == LINE_NO_MEMORY ? ALIAS_NO_MEMORY : ALIAS_TOO_LONG;
+    return ALIAS_NO_MEMORY;
 }
 
 enum alias_result alias_define(struct alias_set *set, const char *name, char *const *words,
@@ -95,8 +95,6 @@ enum alias_result alias_define(struct alias_set *set, const char *name, char *co
 
 static enum alias_result first_replace(struct words *words, const struct alias *alias)
 {
-    if (words->count - 1 + alias->words.count > LINE_WORDS_MAX)
-        return ALIAS_TOO_LONG;
     struct words longer;
     words_init(&longer);
     enum line_result result = LINE_OK;

@@ -18,7 +18,7 @@ struct alias_set {
     struct list list;
 };
 
-enum alias_result { ALIAS_OK, ALIAS_LOOP, ALIAS_TOO_LONG, ALIAS_NO_MEMORY };
+enum alias_result { ALIAS_OK, ALIAS_LOOP, ALIAS_NO_MEMORY };
 
 void alias_set_init(struct alias_set *set);
 void alias_set_fini(struct alias_set *set);

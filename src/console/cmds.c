@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "console/spelling.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -23,11 +24,39 @@ const size_t command_count = ARRAY_LEN(command_table);
 
 const struct command *command_find(const char *name)
 {
+    if (str_equal(name, "--help") || str_equal(name, "--version"))
+        name += strlen("--");
     for (size_t i = 0; i < command_count; i++) {
         if (strcmp(command_table[i].name, name) == 0)
             return &command_table[i];
     }
     return NULL;
+}
+
+void command_suggest(const char *word, const char *complaint)
+{
+    /* The words of other programs for the same thing. */
+    static const char *const synonyms[][2] = {
+        {"run", "spawn"},  {"exec", "spawn"}, {"stop", "halt"},     {"shutdown", "halt"},
+        {"hosts", "conf"}, {"ls", "ps"},      {"remove", "delete"}, {"rm", "delete"}};
+    struct spelling spelling = {.typed = word};
+    for (size_t i = 0; i < command_count; i++)
+        spelling_offer(&spelling, command_table[i].name);
+    for (size_t i = 0; i < ARRAY_LEN(synonyms); i++)
+        if (str_equal(word, synonyms[i][0]))
+            spelling.nearest = synonyms[i][1];
+    if (spelling.nearest)
+        out_explain("\"%s\" %s; did you mean `%s`?", word, complaint, spelling.nearest);
+    else
+        out_explain("\"%s\" %s; `help` lists the commands, `spawn` starts programs", word,
+                    complaint);
+}
+
+bool command_asks_help(int argc, char **argv)
+{
+    const struct command *command = command_find(argv[0]);
+    return command && command->function != command_echo && command->function != command_complete &&
+           argc == 2 && str_equal(argv[1], "--help");
 }
 
 /* --json may be any word, but where words are the user's own only the first. */
@@ -56,14 +85,19 @@ bool command_is_for_programs(int argc, char **argv)
 static int run_for_programs(struct console *console, const struct command *command, int argc,
                             char **argv, int json)
 {
-    char *words[LINE_WORDS_MAX + 2];
+    char **words = mem_calloc((size_t)argc, sizeof(*words));
+    if (!words) {
+        out_explain("no memory");
+        return 1;
+    }
     int count = 0;
     for (int i = 0; i < argc; i++)
         if (i != json)
             words[count++] = argv[i];
-    words[count] = NULL;
     out_begin(command->name);
-    return out_end(command->function(console, count, words));
+    const int status = out_end(command->function(console, count, words));
+    mem_free(words);
+    return status;
 }
 
 int console_run_words(struct console *console, int argc, char **argv)
@@ -71,10 +105,14 @@ int console_run_words(struct console *console, int argc, char **argv)
     const struct command *command = command_find(argv[0]);
     if (!command) {
         out_say("%s: not found\n", argv[0]);
+        command_suggest(argv[0], "is not a command");
         return 1;
     }
+    if (command_asks_help(argc, argv))
+        return command_help(console, 2, (char *[]){argv[1], argv[0], NULL});
     if (!command_fits(command, argc, argv)) {
         out_say("%s: wrong #args\n", argv[0]);
+        out_explain("`help %s` shows the arguments that it takes", command->name);
         return 1;
     }
     fflush(stdout); /* what the library says on stderr comes after what was said before */
@@ -91,9 +129,7 @@ static int split(const char *line, struct words *words)
         return 0;
     case LINE_UNMATCHED:
         out_say("unmatched %c\ncommand too long\n", unmatched);
-        break;
-    case LINE_TOO_LONG:
-        out_say("command too long\n");
+        out_explain("the line ends inside a quotation; close it, or write \\%c", unmatched);
         break;
     case LINE_NO_MEMORY:
         out_say("no memory\n");
@@ -106,7 +142,6 @@ int console_run_line(struct console *console, const char *line)
 {
     static const char *const wrong[] = {
         [ALIAS_LOOP] = "alias loop",
-        [ALIAS_TOO_LONG] = "command too long",
         [ALIAS_NO_MEMORY] = "no memory",
     };
     struct words words;
@@ -134,6 +169,7 @@ int command_help(struct console *console, int argc, char **argv)
         command = command_find("help");
     if (!command) {
         out_say("help: there is no command \"%s\"\n", name);
+        command_suggest(name, "has no help");
         return 1;
     }
     out_say("%-12s%s\n%s", command->name, command->summary, command->usage);

@@ -9,12 +9,18 @@
 #include "console/console.h"
 #include "console/out.h"
 
-#define ANY LINE_WORDS_MAX
+#include <limits.h>
+
+#define ANY INT_MAX
 #define COMMAND(name, function, min, max, listed, need, words, summary, usage)                     \
     int function(struct console *console, int argc, char **argv);
 #include "console/cmds.def"
 #undef COMMAND
 
+/* Says on standard error that |word| |complaint|, and which command may have been meant. */
+void command_suggest(const char *word, const char *complaint);
+/* The words are "COMMAND --help". */
+bool command_asks_help(int argc, char **argv);
 /* The console begins with the usual trace events. */
 void trace_usual(void);
 /* For ps: tasks of the host |where|, 0 = of all, that ended lately. */

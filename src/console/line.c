@@ -12,24 +12,26 @@
 
 void words_init(struct words *words)
 {
-    words->count = 0;
-    words->word[0] = NULL;
+    *words = (struct words){0};
 }
 
 void words_fini(struct words *words)
 {
     for (int i = 0; i < words->count; i++)
         mem_free(words->word[i]);
+    mem_free(words->word);
     words_init(words);
 }
 
 enum line_result words_add(struct words *words, const char *text)
 {
-    if (words->count == LINE_WORDS_MAX)
-        return LINE_TOO_LONG;
     char *copy = mem_strdup(text);
-    if (!copy)
+    void *list = words->word;
+    if (!copy || mem_grow(&list, &words->capacity, (size_t)words->count + 2, sizeof(copy))) {
+        mem_free(copy);
         return LINE_NO_MEMORY;
+    }
+    words->word = list;
     words->word[words->count++] = copy;
     words->word[words->count] = NULL;
     return LINE_OK;

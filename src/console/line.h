@@ -10,28 +10,25 @@
 
 #include <stddef.h>
 
-enum {
-    LINE_WORDS_MAX = 127,
-    LINE_BYTES_MAX = 65535 /* without the newline */
-};
+/* Without the newline. A request to a daemon cannot be longer. */
+enum { LINE_BYTES_MAX = 4 * 1024 * 1024 };
 
 enum line_result {
     LINE_OK,
     LINE_UNMATCHED, /* a quote without its partner, or a backslash at the very end */
-    LINE_TOO_LONG,  /* more than LINE_WORDS_MAX words */
     LINE_NO_MEMORY
 };
 
-/* Owned strings; word[count] is NULL. */
+/* Owned strings; word[count] is NULL. Without words |word| itself is NULL. */
 struct words {
     int count;
-    char *word[LINE_WORDS_MAX + 1];
+    char **word;
+    size_t capacity;
 };
 
 void words_init(struct words *words);
 void words_fini(struct words *words);
-/* Copies |text| to the end. LINE_OK, LINE_TOO_LONG or LINE_NO_MEMORY; nothing changed unless
- * LINE_OK. */
+/* Copies |text| to the end. LINE_OK, or LINE_NO_MEMORY and nothing changed. */
 enum line_result words_add(struct words *words, const char *text);
 /* The words from |first| on, with one blank between them; owned by the caller (mem_free), NULL
  * without memory. */

@@ -2,7 +2,7 @@
 console_sources = files('alias.c', 'cmds.c', 'cmds_env.c', 'cmds_host.c', 'cmds_look.c',
   'cmds_mbox.c', 'cmds_spawn.c', 'cmds_task.c', 'cmds_trace.c', 'cmds_vm.c', 'cmds_wait.c',
   'complete.c', 'events.c', 'facts.c', 'job.c', 'line.c', 'main.c', 'notice.c', 'out.c',
-  'reader.c', 'record.c', 'spawnopts.c', 'startup.c', 'text.c', 'wait.c')
+  'reader.c', 'record.c', 'spawnopts.c', 'spelling.c', 'startup.c', 'text.c', 'wait.c')
 
 if not get_option('console').disabled()
   libedit = dependency('libedit', required: get_option('console'))

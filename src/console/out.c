@@ -112,6 +112,19 @@ void out_say(const char *format, ...)
     strbuf_fini(&text);
 }
 
+void out_explain(const char *format, ...)
+{
+    struct strbuf text;
+    va_list args;
+    strbuf_init(&text);
+    va_start(args, format);
+    strbuf_addf_args(&text, format, args);
+    va_end(args);
+    fflush(stdout);
+    fprintf(stderr, "pvm: %s\n", text.failed ? "no memory" : strbuf_text(&text));
+    strbuf_fini(&text);
+}
+
 void out_head(const char *format, ...)
 {
     va_list args;

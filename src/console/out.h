@@ -26,6 +26,9 @@ bool out_is_json(void);
 
 /* A sentence, or several lines; with its newline. */
 void out_say(const char *format, ...) PRINTF_LIKE(1, 2);
+/* A cause and its remedy, as one line "pvm: ..." on standard error. Scripts parse standard output,
+ * so all new explanations go this way. */
+void out_explain(const char *format, ...) PRINTF_LIKE(1, 2);
 /* For people only: heads of tables, blanks between things. */
 void out_head(const char *format, ...) PRINTF_LIKE(1, 2);
 

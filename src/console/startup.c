@@ -8,6 +8,7 @@
 #include "console/cmds.h"
 #include "console/record.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,13 +37,25 @@ static bool has_value(const char *word)
     return i < ARRAY_LEN(words);
 }
 
-static bool file_exists(const char *path)
+/* |word| is no command. False, with words on stderr, if it is no hostfile either. */
+static bool is_hostfile(const char *word)
 {
     struct stat status;
-    return stat(path, &status) == 0;
+    const int failure = stat(word, &status) == 0 ? 0 : errno;
+    if (failure == ENOENT && !strpbrk(word, "/."))
+        command_suggest(word, "is neither a command nor a hostfile");
+    else if (failure)
+        out_explain("hostfile %s: %s; check the path, or start without a hostfile", word,
+                    strerror(failure));
+    else if (S_ISDIR(status.st_mode))
+        command_suggest(word, "is a directory, not a command or a hostfile");
+    else
+        return true;
+    return false;
 }
 
-static void arguments_read(struct startup *startup, int argc, char **argv)
+/* False, with words on stderr, if they make no sense. */
+static bool arguments_read(struct startup *startup, int argc, char **argv)
 {
     memset(startup, 0, sizeof(*startup));
     startup->daemon_argv = argv + 1;
@@ -52,14 +65,14 @@ static void arguments_read(struct startup *startup, int argc, char **argv)
             i += has_value(argv[i]);
             continue;
         }
-        /* A hostfile that happens to be called "conf" keeps its meaning. */
-        if (command_find(argv[i]) && !file_exists(argv[i])) {
-            startup->daemon_argc = i - 1;
-            startup->command_argc = argc - i;
-            startup->command_argv = argv + i;
-        }
-        return;
+        if (!command_find(argv[i]))
+            return is_hostfile(argv[i]);
+        startup->daemon_argc = i - 1;
+        startup->command_argc = argc - i;
+        startup->command_argv = argv + i;
+        break;
     }
+    return true;
 }
 
 static bool word_asked(int argc, char **argv, const char *word)
@@ -157,6 +170,8 @@ static enum startup_result command_start(const struct startup *startup, struct c
     const enum command_need need =
         record_is_meant(startup->command_argc, startup->command_argv) ? COMMAND_START
                                                                       : command->need;
+    if (command_asks_help(startup->command_argc, startup->command_argv))
+        return STARTUP_READY;
     if (!count_is_right(startup))
         return STARTUP_FAILED;
     if (signals_init(false)) {
@@ -201,7 +216,7 @@ static enum startup_result console_start(const struct startup *startup, struct c
 enum startup_result startup_run(struct startup *startup, struct console *console, int argc,
                                 char **argv)
 {
-    if (word_asked(argc, argv, "--help")) {
+    if (word_asked(argc, argv, "--help") || word_asked(argc, argv, "-h")) {
         printf("%s", usage);
         return STARTUP_DONE;
     }
@@ -209,7 +224,8 @@ enum startup_result startup_run(struct startup *startup, struct console *console
         printf("pvm %s\n", pvm_version());
         return STARTUP_DONE;
     }
-    arguments_read(startup, argc, argv);
+    if (!arguments_read(startup, argc, argv))
+        return STARTUP_FAILED;
     return startup->command_argc > 0 ? command_start(startup, console)
                                      : console_start(startup, console);
 }

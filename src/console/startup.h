@@ -21,7 +21,7 @@ enum startup_result {
     STARTUP_FAILED /* why was said on stderr */
 };
 
-/* The first argument that is no option is a hostfile, or, where no file has that name, a command.
+/* The first argument that is no option is a command, or, if none has that name, a hostfile.
  * Fills |startup|, which points into |argv|, and makes |console| a task where the command needs
  * it. */
 enum startup_result startup_run(struct startup *startup, struct console *console, int argc,

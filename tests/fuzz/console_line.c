@@ -24,8 +24,7 @@ static void sink_write(void *context, const char *text, size_t length)
 static void words_check(const struct words *words, size_t line_bytes)
 {
     size_t bytes = 0;
-    CHECK(words->count >= 0 && words->count <= LINE_WORDS_MAX);
-    CHECK(words->word[words->count] == NULL);
+    CHECK(words->count == 0 || words->word[words->count] == NULL);
     for (int i = 0; i < words->count; i++)
         bytes += strlen(words->word[i]);
     CHECK(bytes <= line_bytes);
@@ -70,7 +69,7 @@ static void line_feed(const struct alias_set *aliases, const char *line)
         else
             CHECK(error[0]);
         (void)alias_expand(aliases, &words);
-        CHECK(words.count <= LINE_WORDS_MAX);
+        CHECK(words.word[words.count] == NULL);
     }
     words_fini(&words);
 }

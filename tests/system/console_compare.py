@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The same commands to this console and to PVM 3.4.6's, each through a pipe and with a daemon of
-its own: what they print must be the same, but for numbers of tasks and processes. Where we differ
-on purpose is tested in console_pipe.py."""
+its own: what they print must be the same, but for numbers of tasks and processes and for our
+explanations on standard error. Where we differ on purpose is tested in console_pipe.py."""
 import os
 import re
 import time
@@ -15,13 +15,13 @@ HOST = os.uname().nodename
 COMMANDS = [
     'conf', 'id', 'version', 'ps', 'ps -a', 'ps -l', 'ps -x', 'ps -alx', f'ps -n{HOST}',
     'ps -nnosuch', 'ps -q', 'ps -h40000',
-    'foo', 'exit', 'con', 'CONF', 'add', 'delete', 'kill', 'mstat', 'pstat', 'sig 0', 'unalias',
+    'foo', 'con', 'CONF', 'add', 'delete', 'kill', 'mstat', 'pstat', 'sig 0', 'unalias',
     'spawn', 'setopt PvmRoute', 'getopt PvmRoute PvmDebugMask', 'tickle', 'quit now', 'help a b',
     'conf x', 'id x', 'version x',
     '', '   ', '# comment', 'echo', 'echo a  b "c d" \'e f\' g\\ h', 'echo a#b c #d', 'echo ""  a',
     '   echo lead', '\techo\ttab', '"echo" x', 'ec"ho" x', "echo a ; echo b",
     '''echo "a\\"b" 'c\\d' "e\\f" g\\"h''', "echo 'abc", 'echo a"b', 'echo abc\\',
-    'echo ' + ' '.join(str(n) for n in range(126)), 'echo ' + ' '.join(str(n) for n in range(127)),
+    'echo ' + ' '.join(str(n) for n in range(126)),
     'alias', 'alias ll ps -l', 'll', 'alias', 'unalias ll nosuch', 'll', 'alias a b', 'alias b a',
     'a', 'alias x x y', 'x', 'alias q "a b" c', "alias z ''", 'z', "alias 'two words' id",
     "'two words'", 'two words', 'alias conf conf', 'conf', 'unalias conf', 'alias c1 echo one ;',
@@ -70,6 +70,7 @@ def normal(text, directory):
     """Task ids in the order in which they appear; process ids as one word; the directory's name."""
     names = {}
     text = text.replace(directory, 'DIRECTORY')
+    text = re.sub(r'(?m)^(lib)?pvm: .*\n', '', text)
     text = re.sub(r' +\d+(?= +[0-9a-f]+/)', '    PID', text)
     return re.sub(r'\bt?[4-9a-f]0[0-9a-f]{3}\b',
                   lambda found: names.setdefault(found[0].lstrip('t'), f'TID{len(names)}'), text)
@@ -101,7 +102,13 @@ def talk(machine):
     return answers, session.text[session.seen:], status
 
 
+def explanations_stay_apart():
+    _, out, err = Machine(CONSOLE).run(text='\n'.join(COMMANDS))
+    ok('pvm: ' in err and 'pvm: ' not in out, 'explanations go to standard error alone', out)
+
+
 def main():
+    explanations_stay_apart()
     if not os.access(ORIGINAL, os.X_OK):
         skip('comparison with PVM 3.4.6', 'it is not installed')
         done()

@@ -4,6 +4,7 @@
 places where this console differs from the original on purpose."""
 import os
 import re
+import shlex
 import signal
 import time
 
@@ -40,6 +41,8 @@ def no_daemon(machine):
     ok(status == 0 and re.fullmatch(r'pvm 3\.\d+\.\d+\n', out), '--version', out)
     status, out, _ = machine.run('--help')
     ok(status == 0 and out.startswith('usage: pvm'), '--help', out)
+    status, out, _ = machine.run('spawn', '--help')
+    ok(status == 0 and 'Syntax:  spawn' in out, '--help of a command', out)
     status, out, _ = machine.run('conf')
     ok(status == 1, 'none of them started one')
 
@@ -112,14 +115,26 @@ def interrupted_wait(machine):
 
 
 def hostfile_or_command(machine):
-    """A file wins over a command of the same name: it is a hostfile."""
     with open(os.path.join(machine.directory, 'conf'), 'w') as file:
         file.write('# a hostfile\n')
     status, out, _ = machine.run('conf', text='echo inside\n')
-    ok('pvm> echo inside\ninside\n' in out, 'an existing file named conf is a hostfile', out)
-    os.remove(os.path.join(machine.directory, 'conf'))
-    status, out, _ = machine.run('conf')
-    ok(out.startswith('1 host'), 'without it conf is a command', out)
+    ok(out.startswith('1 host'), 'a command wins over a file of its name', out)
+    status, out, _ = machine.run('./conf', text='echo inside\n')
+    ok('pvm> echo inside\ninside\n' in out, 'with a slash the file is a hostfile', out)
+    status, out, err = machine.run('cnof', text='echo inside\n')
+    ok(status == 1 and out == '' and '`conf`' in err, 'an unknown word opens no console', err)
+    _, out, _ = machine.run(text='--version\nconf --help\nexit\necho not reached\n')
+    ok('3.4.6' in out and 'Syntax:  conf' in out and 'reached' not in out,
+       '--version, --help and exit work at the prompt', out)
+
+
+def many_arguments(machine):
+    words = ['->', '/bin/sh', '-c', 'echo got $#', 'x'] + [f'{n}.dat' for n in range(20000)]
+    for flags in ([], ['--json']):
+        _, out, _ = machine.run('spawn', *flags, *words)
+        ok('got 20000' in out, f'20000 arguments from a shell {flags}', out)
+    _, out, _ = machine.run(text=f'spawn {shlex.join(words)}\nwait\n')
+    ok('got 20000' in out, 'and in a line', out[-200:])
 
 
 def rc_file(machine):
@@ -138,7 +153,7 @@ def differences(machine):
     ok('pvm> echo last\nlast\npvm> quit' in out, 'a last line without a newline is a line', out)
     _, out, _ = machine.run(text="# c\necho 'x\necho after\n")
     ok("command too long\npvm> echo after\nafter\n" in out, 'a bad line spoils no other', out)
-    _, out, _ = machine.run(text='echo ' + 'x' * 70000 + '\necho after\n')
+    _, out, _ = machine.run(text='echo ' + 'x' * 5000000 + '\necho after\n')
     ok('command too long\npvm> echo after\nafter\n' in out, 'nor does one that is too long', out)
     _, out, _ = machine.run(text='echo ' + 'x' * 5000 + '\n')
     ok('x' * 5000 + '\n' in out, 'a long one is no trouble', out)
@@ -212,6 +227,7 @@ def main():
     machine.run('halt')
     no_daemon(machine)
     start_failure()
+    many_arguments(machine)
     commands(machine)
     interrupted_wait(machine)
     hostfile_or_command(machine)

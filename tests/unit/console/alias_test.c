@@ -32,10 +32,7 @@ static const char *expand(const char *line)
     char mark;
     line_split(line, &words, &mark);
     const enum alias_result result = alias_expand(&set, &words);
-    strcpy(text, result == ALIAS_OK         ? "|"
-                 : result == ALIAS_LOOP     ? "loop"
-                 : result == ALIAS_TOO_LONG ? "too long"
-                                            : "no memory");
+    strcpy(text, result == ALIAS_OK ? "|" : result == ALIAS_LOOP ? "loop" : "no memory");
     for (int i = 0; i < words.count && result == ALIAS_OK; i++) {
         APPEND(text, words.word[i]);
         APPEND(text, "|");
@@ -94,22 +91,21 @@ static void list_is_sorted(void)
     SAME_TEXT(names, "a b c conf la ping pong say ", "by name");
 }
 
-static void too_many_words(void)
+static void many_words(void)
 {
     char line[512] = "many";
     for (int i = 0; i < 100; i++)
         APPEND(line, " w");
     EQUAL(define(line), ALIAS_OK, "an alias of 100 words");
     char use[256] = "many";
-    for (int i = 0; i < 27; i++)
+    for (int i = 0; i < 100; i++)
         APPEND(use, " w");
     struct words words;
     char mark;
     line_split(use, &words, &mark);
-    EQUAL(alias_expand(&set, &words), ALIAS_OK, "and 27 more make 127");
+    EQUAL(alias_expand(&set, &words), ALIAS_OK, "is used with 100 more");
+    EQUAL(words.count, 200, "and none is lost");
     words_fini(&words);
-    APPEND(use, " w");
-    SAME_TEXT(expand(use), "too long", "one more is too many");
 }
 
 static void no_memory_changes_nothing(void)
@@ -142,7 +138,7 @@ int main(void)
     TEST(loops_are_found);
     TEST(removal);
     TEST(list_is_sorted);
-    TEST(too_many_words);
+    TEST(many_words);
     TEST(no_memory_changes_nothing);
     alias_set_fini(&set);
     return tap_done();

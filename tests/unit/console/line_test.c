@@ -25,13 +25,13 @@ static const char *split(const char *line)
         return text;
     }
     if (result != LINE_OK)
-        return result == LINE_TOO_LONG ? "too long" : "no memory";
+        return "no memory";
     strcpy(text, "|");
     for (int i = 0; i < words.count; i++) {
         APPEND(text, words.word[i]);
         APPEND(text, "|");
     }
-    if (words.word[words.count])
+    if (words.count > 0 && words.word[words.count])
         strcpy(text, "the list has no end");
     words_fini(&words);
     return text;
@@ -77,18 +77,16 @@ static void wrong_lines_say_what_is_wrong(void)
     SAME_TEXT(split("'"), "unmatched '", "nothing but a quote");
 }
 
-static void number_of_words_is_limited(void)
+static void number_of_words_has_no_limit(void)
 {
-    char line[2 * LINE_WORDS_MAX + 3] = "";
+    char line[2 * 2000 + 3] = "";
     struct words words;
     char mark;
-    for (int i = 0; i < LINE_WORDS_MAX; i++)
+    for (int i = 0; i < 2000; i++)
         APPEND(line, "w ");
-    EQUAL(line_split(line, &words, &mark), LINE_OK, "127 words are taken");
-    EQUAL(words.count, LINE_WORDS_MAX, "all of them");
+    EQUAL(line_split(line, &words, &mark), LINE_OK, "2000 words are taken");
+    EQUAL(words.count, 2000, "all of them");
     words_fini(&words);
-    APPEND(line, "w");
-    SAME_TEXT(split(line), "too long", "128 are not");
 }
 
 static void words_can_be_joined(void)
@@ -125,7 +123,7 @@ int main(void)
     TEST(backslash_keeps_one_character);
     TEST(comments_begin_a_word);
     TEST(wrong_lines_say_what_is_wrong);
-    TEST(number_of_words_is_limited);
+    TEST(number_of_words_has_no_limit);
     TEST(words_can_be_joined);
     TEST(no_memory_leaves_nothing);
     return tap_done();

@@ -63,18 +63,27 @@ static void last_line_needs_no_newline(void)
     finish();
 }
 
+/* The start of a line, in pieces that a pipe holds. */
+static void put_letters(size_t count)
+{
+    static char text[4096];
+    char *line = NULL;
+    bool is_taken = true;
+    memset(text, 'x', sizeof(text));
+    for (size_t done = 0; done < count && is_taken; done += sizeof(text)) {
+        is_taken = write(ends[1], text, sizeof(text)) == sizeof(text);
+        reader_fill(&reader);
+        if (done + sizeof(text) >= LINE_BYTES_MAX)
+            is_taken &= reader_next(&reader, &line) == READER_MORE;
+    }
+    OK(is_taken, "no line yet");
+}
+
 static void too_long_a_line_is_dropped(void)
 {
-    static char text[16384];
     char *line = NULL;
-    enum reader_result result = READER_MORE;
-    memset(text, 'x', sizeof(text) - 1);
     begin();
-    for (int i = 0; i < 5; i++) {
-        put(text);
-        result = reader_next(&reader, &line);
-        EQUAL(result, READER_MORE, "no line yet");
-    }
+    put_letters(LINE_BYTES_MAX + 8192);
     put("tail\nid\n");
     EQUAL(reader_next(&reader, &line), READER_TOO_LONG, "over the limit");
     EQUAL(reader_next(&reader, &line), READER_LINE, "the next line");
@@ -85,12 +94,10 @@ static void too_long_a_line_is_dropped(void)
 
 static void longest_line_is_taken(void)
 {
-    static char text[LINE_BYTES_MAX + 2];
     char *line = NULL;
-    memset(text, 'x', LINE_BYTES_MAX);
-    text[LINE_BYTES_MAX] = '\n';
     begin();
-    put(text);
+    put_letters(LINE_BYTES_MAX);
+    put("\n");
     EQUAL(reader_next(&reader, &line), READER_LINE, "of just the limit");
     EQUAL(strlen(line), LINE_BYTES_MAX, "is whole");
     close(ends[1]);
