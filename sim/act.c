@@ -34,11 +34,13 @@ struct sim_task *swarm_any_task(struct swarm *swarm)
     uint64_t seen = 0;
     LIST_EACH(pos, following, &swarm->world->hosts) {
         const struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
-        if (!sim_host_is_running(host) || host->standstill || host->stopping)
+        if (!sim_host_is_awake(host) || host->stopping || sim_host_is_marooned(host))
             continue;
         LIST_EACH(at, after, &host->procs) {
             struct sim_proc *proc = LIST_ENTRY(at, struct sim_proc, link);
-            if (proc->task && task_can_act(proc->task) && rng_below(swarm->rng, ++seen) == 0)
+            if (proc->task && task_can_act(proc->task) &&
+                !(proc->ticket && host->guard.has_stopped_tasks) &&
+                rng_below(swarm->rng, ++seen) == 0)
                 chosen = proc->task;
         }
     }
@@ -51,8 +53,8 @@ struct sim_host *swarm_any_host(struct swarm *swarm)
     uint64_t seen = 0;
     LIST_EACH(pos, following, &swarm->world->hosts) {
         struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
-        if (sim_host_is_running(host) && !host->standstill && !host->stopping && !host->mute &&
-            rng_below(swarm->rng, ++seen) == 0)
+        if (sim_host_is_awake(host) && !host->stopping && !host->mute &&
+            !sim_host_is_marooned(host) && rng_below(swarm->rng, ++seen) == 0)
             chosen = host;
     }
     return chosen;

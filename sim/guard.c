@@ -7,9 +7,7 @@
 #include "sim/proc.h"
 #include "sim/world.h"
 
-/* How soon it knows of the daemon's death; and how long a daemon has, when the lease is over and
- * its tasks were ended, to show that it is awake and knows: then it joins again. */
-enum { DEATH_US = 500, GRACE_MS = 500, SIGNAL_KILL = 9 };
+enum { DEATH_US = 500 /* until it knows of the daemon's death */ };
 
 static struct sim_host *host_of_guard(struct sim_guard *guard)
 {
@@ -45,23 +43,23 @@ static uint64_t lease_end_ns(const struct sim_host *host)
 static void lease_turn(struct sim_world *world, struct sim_event *event)
 {
     struct sim_host *host = event->host;
-    if (host->guard.lease_ns == UINT64_MAX)
+    if (host->guard.lease_ns == UINT64_MAX || host->guard.has_stopped_tasks)
         return;
     if (!lease_is_over(host)) {
-        host->guard.is_ending = false;
         sim_at(world, event, lease_end_ns(host));
         return;
     }
-    if (!host->guard.is_ending) {
-        SIM_TELL(world, SIM_TRACE_HOST, host->name,
-                 "its guardian ends its tasks: the lease is over");
-        host->guard.is_ending = true;
-        sim_children_end(host, SIGNAL_KILL);
-        sim_after(world, event, GRACE_MS * SIM_NS_PER_MS);
-        return;
-    }
-    SIM_TELL(world, SIM_TRACE_HOST, host->name, "its guardian ends it");
-    sim_host_kill(host);
+    SIM_TELL(world, SIM_TRACE_HOST, host->name, "its guardian stops its tasks: the lease is over");
+    host->guard.has_stopped_tasks = true;
+}
+
+static void tasks_go_on(struct sim_host *host)
+{
+    host->guard.has_stopped_tasks = false;
+    if (host->node && node_is_member(host->node)) /* else they were ended */
+        SIM_TELL(host->world, SIM_TRACE_HOST, host->name, "its guardian lets its tasks go on");
+    sim_host_release(host);
+    sim_children_go_on(host);
 }
 
 void sim_guard_init(struct sim_host *host)
@@ -106,12 +104,19 @@ void sim_guard_set_lease(struct sim_host *host, uint64_t until_ns)
 {
     struct sim_guard *guard = &host->guard;
     guard->lease_ns = until_ns;
-    guard->is_ending = false;
+    if (guard->has_stopped_tasks && !lease_is_over(host))
+        tasks_go_on(host);
     const bool is_queued = guard->lease_turn.heap.position != HEAP_NOT_QUEUED;
     if (until_ns == UINT64_MAX)
         sim_forget(host->world, &guard->lease_turn);
     else if (!is_queued || guard->lease_turn.heap.key > lease_end_ns(host))
         sim_at(host->world, &guard->lease_turn, lease_end_ns(host));
+}
+
+void sim_guard_drop_lease(struct sim_host *host)
+{
+    host->guard.lease_ns = UINT64_MAX;
+    sim_forget(host->world, &host->guard.lease_turn);
 }
 
 void sim_guard_daemon_died(struct sim_host *host)
@@ -122,7 +127,7 @@ void sim_guard_daemon_died(struct sim_host *host)
 
 void sim_guard_woke(struct sim_host *host)
 {
-    if (sim_host_is_running(host) && !host->guard.is_ending)
+    if (sim_host_is_running(host))
         lease_turn(host->world, &host->guard.lease_turn);
 }
 

@@ -5,8 +5,8 @@
  *
  * It holds the tombstones that the daemon prepared, and the lease it was told last. When the daemon
  * is killed it ends the tasks, then sends the tombstones. When the lease passes and no later one
- * was told it ends the tasks at once, and a moment later the daemon too, if that does not show that
- * it knows. With the machine it stops and goes on; with the machine's power it is gone.
+ * was told it stops the tasks until one is. With the machine it stops and goes on; with the
+ * machine's power it is gone.
  */
 #ifndef SIM_GUARD_H
 #define SIM_GUARD_H
@@ -33,7 +33,7 @@ struct sim_guard {
     size_t count;
     size_t capacity;
     bool is_stale;     /* a session changed: they are to be made anew */
-    bool is_ending;    /* the lease is over and the tasks were ended */
+    bool has_stopped_tasks; /* the lease is over */
     uint64_t lease_ns; /* by the machine's clock; UINT64_MAX = none */
     struct sim_event lease_turn;
     struct sim_event death_turn;
@@ -46,6 +46,8 @@ void sim_guard_set_tombstones(struct sim_host *host, const uint64_t *peers, size
 void sim_guard_renew(struct sim_host *host);
 /* EFFECT_LEASE. */
 void sim_guard_set_lease(struct sim_host *host, uint64_t until_ns);
+/* The daemon ends in order: the lease matters no more, and tasks that are stopped stay so. */
+void sim_guard_drop_lease(struct sim_host *host);
 /* The daemon was killed: in a moment tasks end and tombstones go. */
 void sim_guard_daemon_died(struct sim_host *host);
 /* The machine goes on after a stop: the guardian comes first, before any task does. */

@@ -3,6 +3,7 @@
 #include "sim/host.h"
 
 #include "base/mem.h"
+#include "log/log.h"
 #include "sim/pool.h"
 #include "sim/proc.h"
 #include "sim/shell.h"
@@ -258,7 +259,7 @@ void sim_host_stop(struct sim_host *host, int32_t status)
     host->stopping = true;
     host->leaving = true;
     host->stop_status = status;
-    sim_guard_set_lease(host, UINT64_MAX);
+    sim_guard_drop_lease(host);
     SIM_TELL(host->world, SIM_TRACE_HOST, host->name, "stops with status %d", (int)status);
     sim_after(host->world, &host->stop_turn, 0);
 }
@@ -279,9 +280,44 @@ void sim_host_kill(struct sim_host *host)
     sim_guard_daemon_died(host);
 }
 
-static bool may_run(const struct sim_host *host, const struct sim_event *event)
+bool sim_host_is_marooned(const struct sim_host *host)
 {
+    if (!sim_host_is_running(host) || host->stopping || !node_is_suspended(host->node) ||
+        !host->removed)
+        return false;
+    LIST_EACH(pos, following, &host->world->hosts) {
+        const struct sim_host *leader = LIST_ENTRY(pos, struct sim_host, link);
+        if (!sim_host_is_running(leader) || !node_leads(leader->node))
+            continue;
+        const struct log_voters *voters = node_voters(leader->node);
+        for (size_t i = 0; i < voters->count; i++) {
+            if (node_knows_host(host->node, voters->ids[i]))
+                return host->world->net.has_moved;
+        }
+    }
+    return true;
+}
+
+bool sim_host_may(const struct sim_host *host, const struct sim_event *event)
+{
+    if (event->by_child && host->guard.has_stopped_tasks)
+        return false;
     return event->by_machine ? sim_host_has_power(host) : !host->standstill;
+}
+
+void sim_host_release(struct sim_host *host)
+{
+    struct list held;
+    list_init(&held);
+    list_splice_back(&held, &host->held);
+    LIST_EACH(pos, following, &held) {
+        struct sim_event *event = LIST_ENTRY(pos, struct sim_event, held);
+        list_remove(pos);
+        if (sim_host_may(host, event))
+            sim_at(host->world, event, host->world->now_ns);
+        else
+            list_push_back(&host->held, &event->held);
+    }
 }
 
 void sim_host_halt(struct sim_host *host, enum sim_standstill why)
@@ -291,7 +327,6 @@ void sim_host_halt(struct sim_host *host, enum sim_standstill why)
 
 void sim_host_go_on(struct sim_host *host, enum sim_standstill why)
 {
-    struct list held;
     if (!(host->standstill & (uint32_t)why))
         return;
     host->troubled_ns = host->world->now_ns;
@@ -300,16 +335,7 @@ void sim_host_go_on(struct sim_host *host, enum sim_standstill why)
         sim_guard_woke(host);
     if (!sim_host_is_running(host))
         return;
-    list_init(&held);
-    list_splice_back(&held, &host->held);
-    LIST_EACH(pos, following, &held) {
-        struct sim_event *event = LIST_ENTRY(pos, struct sim_event, held);
-        list_remove(pos);
-        if (may_run(host, event))
-            sim_at(host->world, event, host->world->now_ns);
-        else
-            list_push_back(&host->held, &event->held);
-    }
+    sim_host_release(host);
     if (!host->standstill)
         sim_conns_go_on(host);
 }

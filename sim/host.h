@@ -85,6 +85,7 @@ struct sim_host {
     bool leaving;        /* somebody asked to delete it, or it was told to stop */
     bool removed;        /* a leader has removed it, under the epoch it has now */
     uint64_t removed_ns;
+    bool suspended;      /* as it was seen last */
     uint64_t troubled_ns; /* the last moment at which a fault kept it from being heard, or from
                              acting */
     uint64_t struck_ns;   /* befall.c: when it was struck last, 0 = never */
@@ -124,6 +125,14 @@ static inline bool sim_host_has_power(const struct sim_host *host)
 {
     return sim_host_is_running(host) && !(host->standstill & (SIM_SUSPENDED | SIM_STARVED));
 }
+
+/* It waits for a virtual machine that has removed it and that it cannot find any more: those who
+ * decide there came after its time, or have moved. It gives up in the end, long after the story. */
+bool sim_host_is_marooned(const struct sim_host *host);
+/* |event| of a host that runs may happen now. */
+bool sim_host_may(const struct sim_host *host, const struct sim_event *event);
+/* What had to wait happens now, as far as it may. */
+void sim_host_release(struct sim_host *host);
 
 static inline uint64_t sim_host_now(const struct sim_host *host)
 {

@@ -182,6 +182,7 @@ int sim_net_rebind(struct sim_world *world, struct sim_host *host, bool moves)
     address.port = sim_net_port(&world->net, address.ip, false);
     sim_net_unbind(&world->net, &host->address);
     host->address = address;
+    world->net.has_moved = true;
     return sim_net_bind(&world->net, &host->address, host);
 }
 

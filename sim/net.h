@@ -60,6 +60,7 @@ struct sim_net {
                                    their numbers */
     uint32_t sides;             /* of the partition there is; 0 = none */
     uint16_t port_next;
+    bool has_moved;             /* a host was seen at another address or port */
     uint64_t changed_ns;        /* when a way was cut or given back last */
     uint64_t cut_ns;            /* and the first one; UINT64_MAX = all are whole */
     struct sim_net_counters counters;

@@ -145,6 +145,11 @@ static void tell_frame(struct sim_host *host, const char *actor, const char *arr
     strbuf_fini(&text);
 }
 
+static bool is_stopped(const struct sim_proc *proc)
+{
+    return proc->ticket && proc->host->guard.has_stopped_tasks;
+}
+
 /* The daemon reads what the task wrote. */
 static void conn_up_turn(struct sim_world *world, struct sim_event *event)
 {
@@ -174,7 +179,7 @@ static void conn_up_turn(struct sim_world *world, struct sim_event *event)
         sim_host_step(host, &core);
         return;
     }
-    if (conn->proc && conn->proc->task && !conn->proc->ended)
+    if (conn->proc && conn->proc->task && !conn->proc->ended && !is_stopped(conn->proc))
         sim_task_writable(conn->proc->task);
 }
 
@@ -226,6 +231,7 @@ int sim_proc_connect(struct sim_proc *proc)
     sim_event_init(&conn->up_turn, host, conn_up_turn, NULL);
     sim_event_init(&conn->down_turn, host, conn_down_turn, NULL);
     conn->down_turn.by_machine = true;
+    conn->down_turn.by_child = proc->ticket != 0;
     if (map_put(&host->conns, conn->number, conn) < 0) {
         mem_free(conn);
         return -1;
@@ -340,6 +346,7 @@ struct sim_proc *sim_proc_create(struct sim_host *host, const char *name, uint64
     list_init(&proc->output);
     sim_event_init(&proc->turn, host, program_turn, NULL);
     proc->turn.by_machine = true;
+    proc->turn.by_child = ticket != 0;
     sim_event_init(&proc->output_turn, host, output_turn, NULL);
     list_push_back(&host->procs, &proc->link);
     return proc;
@@ -473,6 +480,15 @@ struct sim_proc *sim_proc_of_ticket(struct sim_host *host, uint64_t ticket)
             return proc;
     }
     return NULL;
+}
+
+void sim_children_go_on(struct sim_host *host)
+{
+    LIST_EACH(pos, following, &host->procs) {
+        const struct sim_proc *proc = LIST_ENTRY(pos, struct sim_proc, link);
+        if (proc->ticket && proc->conn && proc->conn->host)
+            wake(&proc->conn->up_turn, SIM_NS_PER_US);
+    }
 }
 
 void sim_children_end(struct sim_host *host, int32_t signal)

@@ -31,7 +31,8 @@ struct sim_promises {
     struct sim_groups *groups; /* and of groups: group.h */
     struct sim_contexts *contexts;
     uint64_t removals, removals_false; /* hosts removed; those of which nobody could say why */
-    uint64_t rejoins;   /* hosts that gave themselves up */
+    uint64_t suspensions; /* hosts that reached no majority */
+    uint64_t rejoins;   /* hosts that were removed and joined again */
     uint64_t leaders;   /* how often somebody new led */
     uint64_t messages_sent, messages_received, notices, requests, answers;
     uint64_t next_message;

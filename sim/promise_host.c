@@ -86,9 +86,12 @@ static void check_leader(struct sim_world *world, struct sim_host *host)
     }
 }
 
+static void check_suspended(struct sim_world *world, struct sim_host *host);
+
 void sim_promise_stepped(struct sim_world *world, struct sim_host *host)
 {
     check_leader(world, host);
+    check_suspended(world, host);
     const uint64_t index = node_applied_index(host->node);
     if (index == host->applied)
         return;
@@ -141,6 +144,8 @@ static bool has_trouble(const struct sim_world *world, const struct sim_host *ho
 static size_t tasks_that_run(const struct sim_host *host)
 {
     size_t count = 0;
+    if (host->guard.has_stopped_tasks)
+        return 0;
     LIST_EACH(pos, following, &host->procs) {
         const struct sim_proc *proc = LIST_ENTRY(pos, struct sim_proc, link);
         count += proc->ticket && proc->task && !proc->ended && sim_task_is_enrolled(proc->task);
@@ -178,21 +183,31 @@ void sim_promise_dropped(struct sim_world *world, struct sim_host *host, uint64_
                            tasks_that_run(gone));
 }
 
-/* The lease of |host| is over: that must have a reason, as a removal must. */
-void sim_promise_gives_up(struct sim_world *world, const struct sim_host *host)
+/* |host| stands still: that must have a reason, as a removal must. */
+static void check_suspended(struct sim_world *world, struct sim_host *host)
 {
+    const bool is_suspended = node_is_suspended(host->node);
     const struct sim_host *master = NULL;
-    world->promises.rejoins++;
-    if (host->removed)
-        return; /* it is right, and what removed it was looked at then */
+    if (is_suspended == host->suspended)
+        return;
+    host->suspended = is_suspended;
+    if (!is_suspended || host->removed)
+        return;
+    world->promises.suspensions++;
     LIST_EACH(pos, following, &world->hosts) {
         const struct sim_host *other = LIST_ENTRY(pos, struct sim_host, link);
         if (other != host && sim_host_is_awake(other) && node_leads(other->node))
             master = other;
     }
     if (master && !has_trouble(world, host, master) && !has_trouble(world, master, host))
-        sim_promise_broken(world, "%s gives itself up, and could hear %s", host->name,
-                           master->name);
+        sim_promise_broken(world, "%s stands still, and could hear %s", host->name, master->name);
+}
+
+void sim_promise_gives_up(struct sim_world *world, const struct sim_host *host)
+{
+    world->promises.rejoins++;
+    if (!host->removed)
+        sim_promise_broken(world, "%s gives itself up, and nobody has removed it", host->name);
 }
 
 void sim_promise_acts(struct sim_world *world, const struct sim_host *host, const char *who)

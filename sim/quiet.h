@@ -25,7 +25,7 @@ struct sim_quiet_result {
     uint64_t blackouts, stops, starvations; /* how many there were */
     uint64_t datagrams, lost;
     uint64_t removals;  /* must be 0, */
-    uint64_t rejoins;   /* and this too: hosts that gave themselves up */
+    uint64_t suspensions; /* and this too: hosts that reached no majority */
     uint64_t leaders;   /* changes of the master */
     uint64_t broken;    /* promises */
 };

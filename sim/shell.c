@@ -185,6 +185,11 @@ static void perform_peer_psk(struct sim_host *host, struct effect *effect)
                       sim_host_now(host));
 }
 
+static void perform_peer_bare(struct sim_host *host, struct effect *effect)
+{
+    mesh_peer_accept_bare(host->mesh, effect->peer, effect->flag);
+}
+
 static void perform_peer_remove(struct sim_host *host, struct effect *effect)
 {
     sim_promise_dropped(host->world, host, effect->peer);
@@ -317,6 +322,7 @@ typedef void (*perform_f)(struct sim_host *host, struct effect *effect);
 static const perform_f performers[EFFECT_KINDS] = {
     [EFFECT_PEER_ADD] = perform_peer_add,
     [EFFECT_PEER_PSK] = perform_peer_psk,
+    [EFFECT_PEER_BARE] = perform_peer_bare,
     [EFFECT_PEER_REMOVE] = perform_peer_remove,
     [EFFECT_PEER_SEND] = perform_peer_send,
     [EFFECT_PEER_NOTE] = perform_peer_note,

@@ -179,6 +179,16 @@ static struct sim_task *any_staying_task(struct swarm *swarm)
     return task;
 }
 
+/* Their users switch off what will never find its virtual machine again. */
+static void switch_off_marooned(struct sim_world *world)
+{
+    LIST_EACH(pos, following, &world->hosts) {
+        struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
+        if (sim_host_is_marooned(host))
+            sim_host_crash(host);
+    }
+}
+
 static enum sim_verdict run_liveness(struct swarm *swarm, struct sim_swarm_result *result)
 {
     struct sim_world *world = swarm->world;
@@ -197,6 +207,7 @@ static enum sim_verdict run_liveness(struct swarm *swarm, struct sim_swarm_resul
     }
     if (!quiet)
         return no_rest(swarm, result, "healing", QUIET_LIMIT_S);
+    switch_off_marooned(world);
     sim_promises_check_quiet(world);
     return world->promises.broken ? SIM_FINE : run_calls(swarm, result);
 }

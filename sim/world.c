@@ -128,7 +128,7 @@ bool sim_step(struct sim_world *world, uint64_t until_ns)
     struct sim_host *host = event->host;
     if (host && host->state != SIM_HOST_RUNNING)
         cancel_event(event);
-    else if (host && (event->by_machine ? !sim_host_has_power(host) : host->standstill != 0))
+    else if (host && !sim_host_may(host, event))
         list_push_back(&host->held, &event->held);
     else
         event->run(world, event);
@@ -190,7 +190,7 @@ static const char *name_host(const struct sim_host *host, const char *why)
 
 static bool is_counted(const struct sim_host *host)
 {
-    return sim_host_is_running(host) && !host->mute;
+    return sim_host_is_running(host) && !host->mute && !sim_host_is_marooned(host);
 }
 
 /* Looking for this costs little, so it comes first. */

@@ -4,9 +4,9 @@
 
 #include "core/master.h"
 #include "core/member.h"
-#include "core/rejoin.h"
 #include "core/spawn.h"
 #include "core/state.h"
+#include "core/suspend.h"
 
 #include <string.h>
 
@@ -106,8 +106,13 @@ void alive_heard(struct node *node, uint64_t peer)
 void alive_note(struct node *node, const struct event *event)
 {
     struct message message;
+    const struct peer *peer = peer_find(node, event->peer);
     if (!node->detect)
         return;
+    if (peer && peer->role == PEER_LOST) {
+        suspend_tell_removed(node, event->peer);
+        return;
+    }
     node->alive.is_due = true;
     tell_log(node);
     if (message_decode(event->bytes.data, event->bytes.length, &node->scratch, &message) < 0 ||
@@ -163,12 +168,13 @@ static void hear(struct node *node, const struct detect_news *news)
     case DETECT_DEAD:
         log_dead(node->log, news->id, node->now_ns);
         master_doom(node, news->id, true);
+        suspend_host_dead(node);
         break;
     case DETECT_BEHIND:
         log_ask_for_more(node->log, news->id);
         break;
     case DETECT_LEASE_LOST:
-        rejoin_lost(node);
+        suspend_begin(node);
         break;
     }
 }
@@ -181,13 +187,13 @@ void alive_listen(struct node *node)
     node->alive.is_due = true;
     tell_log(node);
     detect_expire(node->detect, node->now_ns);
-    while (node->state != NODE_LOST && detect_next(node->detect, &news))
+    while (detect_next(node->detect, &news))
         hear(node, &news);
 }
 
 /* ---- what it says ---- */
 
-static void send_note(struct node *node, uint64_t to, const struct message *message)
+void alive_send_note(struct node *node, uint64_t to, const struct message *message)
 {
     struct slice bytes = node_encode(message);
     if (!bytes.buf) {
@@ -203,7 +209,7 @@ static void send_note(struct node *node, uint64_t to, const struct message *mess
 static void tell_lease(struct node *node)
 {
     uint64_t until_ns = detect_lease_until(node->detect);
-    if (until_ns == node->alive.lease_until_ns)
+    if (until_ns == node->alive.lease_until_ns || node->suspension.is_on)
         return;
     node->alive.lease_until_ns = until_ns;
     node_effect(node, EFFECT_LEASE)->until_ns = until_ns;
@@ -256,12 +262,12 @@ void alive_speak(struct node *node)
 {
     struct message message;
     uint64_t to;
-    if (!node->detect || !node->alive.is_due || node->state == NODE_LOST)
+    if (!node->detect || !node->alive.is_due)
         return;
     node->alive.is_due = false;
     tell_log(node);
     while (!node->is_broken && detect_pull(node->detect, &node->scratch, &to, &message))
-        send_note(node, to, &message);
+        alive_send_note(node, to, &message);
     tell_lease(node);
     if (node->alive.has_new_members)
         tell_tombstones(node);
@@ -283,5 +289,5 @@ uint64_t alive_lease_until(const struct node *node)
 
 bool alive_may_act(const struct node *node)
 {
-    return node->detect && detect_may_act(node->detect);
+    return node->detect && detect_may_act(node->detect) && !node->suspension.is_on;
 }

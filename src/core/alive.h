@@ -15,6 +15,7 @@
 
 struct node;
 struct event;
+struct message;
 
 enum { TOMBSTONES_MAX = 12 };
 
@@ -39,6 +40,8 @@ void alive_members_changed(struct node *node);
 void alive_heard(struct node *node, uint64_t peer);
 /* Takes in what the detector found: before the log is looked at, in every step. */
 void alive_listen(struct node *node);
+/* A note of the detector's kind: sent once, may be lost. */
+void alive_send_note(struct node *node, uint64_t to, const struct message *message);
 /* Lets it speak: after the log, in every step. */
 void alive_speak(struct node *node);
 /* |epoch| acts no more for certain. */

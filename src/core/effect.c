@@ -52,6 +52,7 @@ const char *effect_name(enum effect_kind kind)
 {
     static const char *const names[] = {
         [EFFECT_PEER_ADD] = "PEER_ADD",         [EFFECT_PEER_PSK] = "PEER_PSK",
+        [EFFECT_PEER_BARE] = "PEER_BARE",
         [EFFECT_PEER_REMOVE] = "PEER_REMOVE",   [EFFECT_PEER_SEND] = "PEER_SEND",
         [EFFECT_PEER_NOTE] = "PEER_NOTE",       [EFFECT_TOMBSTONES] = "TOMBSTONES",
         [EFFECT_LEASE] = "LEASE",               [EFFECT_REJOIN] = "REJOIN",

@@ -17,6 +17,8 @@ enum effect_kind {
     EFFECT_PEER_ADD,       /* peer, self, addresses, public_key, psk, psk_epoch: a link may be
                               needed */
     EFFECT_PEER_PSK,       /* peer, psk, psk_epoch */
+    EFFECT_PEER_BARE,      /* peer; flag = take a link to it without the key of the virtual machine,
+                              too: it may have removed us (core/suspend.h) */
     EFFECT_PEER_REMOVE,    /* peer; flag = say goodbye */
     EFFECT_PEER_SEND,      /* peer, bytes: one control message */
     EFFECT_PEER_NOTE,      /* peer, bytes: sent once, may be lost */
@@ -50,8 +52,8 @@ enum effect_kind {
                               (HF-5) */
     EFFECT_TOMBSTONES,     /* peers, peer_count: who is to be told by the guardian when this daemon
                               is dead; replaces the list before */
-    EFFECT_LEASE,          /* until_ns: the guardian ends everything when this passes and no later
-                              one was told; UINT64_MAX = never */
+    EFFECT_LEASE,          /* until_ns: the guardian stops the tasks when this passes, and lets them
+                              go on when a later one is told; UINT64_MAX = never */
     EFFECT_REJOIN,         /* this daemon is no host any more: end all children, drop all
                               connections and links, then node_rejoin() (D12) */
     EFFECT_STOP,           /* status: flush, end children that are left, remove files, leave with

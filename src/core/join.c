@@ -22,11 +22,12 @@ struct held_message {
 static int create_log(struct node *node)
 {
     const uint64_t dead_after_ns = node->config.dead_after_ns;
+    const uint64_t pace_ns = detect_pace_ns(dead_after_ns);
     struct log_config config = {.self = node->config.epoch,
                                 .resend_ns = MIN_OF(LOG_RESEND_NS,
                                                     dead_after_ns / 100 * RESEND_PERCENT),
                                 .election_ns = dead_after_ns / 100 * ELECTION_PERCENT,
-                                .election_spread_ns = dead_after_ns / 100 * ELECTION_SPREAD_PERCENT,
+                                .election_spread_ns = pace_ns / 100 * ELECTION_SPREAD_PERCENT,
                                 .seed = node_random(node),
                                 .entries_max = node->config.log_entries_max};
     node->log = log_create(&config);

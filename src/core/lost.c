@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Keys of failed hosts: see the header. */
+/* Keys of removed hosts: see the header. */
 #include "core/lost.h"
 
 #include <string.h>
@@ -11,12 +11,13 @@ static void drop(struct lost *lost, size_t index)
             (lost->count - index) * sizeof(lost->hosts[0]));
 }
 
-void lost_note(struct lost *lost, uint64_t epoch, const struct wire_key *key)
+void lost_note(struct lost *lost, uint64_t epoch, const struct wire_key *key, int32_t reason)
 {
     lost_forget_key(lost, key);
     if (lost->count == LOST_MAX)
         drop(lost, 0);
-    lost->hosts[lost->count++] = (struct wire_lost){.epoch = epoch, .public_key = *key};
+    lost->hosts[lost->count++] =
+        (struct wire_lost){.epoch = epoch, .public_key = *key, .reason = reason};
 }
 
 void lost_forget_key(struct lost *lost, const struct wire_key *key)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Hosts that were removed as failed, and may yet live: their public keys, by which they may knock
- * again and ask to join as new hosts (decision D12, core/rejoin.h). Part of the state of the log.
- * The voters keep a link to each that carries nothing but DM_REJOIN (PEER_LOST in core/member.h).
+ * Hosts that were removed while they may have been out of reach: their public keys, by which they
+ * may call again. One that failed may ask to join as a new host (decision D12, core/rejoin.h), one
+ * that was deleted is told to end. Part of the state of the log. The voters keep a link to each
+ * that carries nothing else (PEER_LOST in core/member.h).
  */
 #ifndef CORE_LOST_H
 #define CORE_LOST_H
@@ -19,7 +20,7 @@ struct lost {
 };
 
 /* Remembers the host; the oldest of too many is forgotten. */
-void lost_note(struct lost *lost, uint64_t epoch, const struct wire_key *key);
+void lost_note(struct lost *lost, uint64_t epoch, const struct wire_key *key, int32_t reason);
 /* A host with this key is in the table: it is lost no more. */
 void lost_forget_key(struct lost *lost, const struct wire_key *key);
 const struct wire_lost *lost_find(const struct lost *lost, uint64_t epoch);

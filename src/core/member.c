@@ -18,6 +18,7 @@
 #include "core/notify.h"
 #include "core/replica.h"
 #include "core/route.h"
+#include "core/suspend.h"
 #include "core/wait.h"
 
 #include <string.h>
@@ -182,8 +183,9 @@ static void forget_host_counts(struct node *node, uint32_t number)
         sender_forget_host(TASK_OF(pos)->sender, number);
 }
 
-/* A deleted host is told to halt and has a little time to say goodbye; the others just drop the
- * link. */
+/* A deleted host is told to halt and has a little time to say goodbye. Of the others the link is
+ * dropped; one that failed may live, and calls again (core/suspend.h): a goodbye would forbid
+ * it. */
 static void part_from(struct node *node, uint64_t epoch, int32_t reason)
 {
     struct peer *peer = peer_find(node, epoch);
@@ -192,7 +194,7 @@ static void part_from(struct node *node, uint64_t epoch, int32_t reason)
         return;
     if (!node_is_master(node) || reason != REMOVAL_DELETED || peer->is_down ||
         timer_set(node, &peer->timer, node->now_ns + PARTING_NS) < 0) {
-        peer_remove(node, epoch, true);
+        peer_remove(node, epoch, reason != REMOVAL_FAILED);
         return;
     }
     peer->role = PEER_PARTING;
@@ -206,6 +208,10 @@ static void part_from(struct node *node, uint64_t epoch, int32_t reason)
 static void host_gone(struct node *node, const struct host *host, int32_t reason)
 {
     uint64_t epoch = host->info.epoch;
+    if (epoch == node->config.epoch && reason == REMOVAL_FAILED) {
+        suspend_removed(node);
+        return;
+    }
     if (epoch == node->config.epoch) {
         halt_begin(node, HALT_TOLD, EXIT_STATUS_OK,
                    "this host was removed from the virtual machine");
@@ -337,6 +343,15 @@ static void settle(struct node *node)
                                   log_next_committed(node->log, &entry)));
 }
 
+/* The log asks again and again, and a link keeps all it is given: in an outage of hours the
+ * questions would pile up. They are asked anew when the link is up (member_peer_up()). */
+static void send_for_log(struct node *node, uint64_t to, const struct message *message)
+{
+    const struct peer *peer = peer_find(node, to);
+    if (!node->suspension.is_on || !peer || !peer->is_down)
+        node_send(node, to, message);
+}
+
 void member_run_log(struct node *node)
 {
     uint64_t to;
@@ -344,15 +359,14 @@ void member_run_log(struct node *node)
     if (!node->log || node->state == NODE_LOST || node->state == NODE_STOPPED)
         return;
     alive_listen(node);
-    if (node->state == NODE_LOST)
-        return;
+    suspend_run(node);
     if (log_deadline(node->log) <= node->now_ns)
         log_expire(node->log, node->now_ns);
     settle(node);
     if (log_wants_compaction(node->log))
         member_compact(node); /* without memory: tried again at the next step */
     while (!node->is_broken && log_pull(node->log, node->now_ns, &node->scratch, &to, &message))
-        node_send(node, to, &message);
+        send_for_log(node, to, &message);
     alive_speak(node);
 }
 
@@ -462,4 +476,6 @@ void member_peer_timer(struct node *node, struct timer *timer)
 {
     struct peer *peer = CONTAINER_OF(timer, struct peer, timer);
     peer_remove(node, peer->epoch, true);
+    if (node->log)
+        member_sync_lost(node); /* it said no goodbye: perhaps it comes back, and does not know */
 }

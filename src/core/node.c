@@ -33,6 +33,7 @@
 #include "core/route.h"
 #include "core/share.h"
 #include "core/spawn.h"
+#include "core/suspend.h"
 #include "core/tickle.h"
 #include "core/wait.h"
 
@@ -118,6 +119,7 @@ static const struct peer_rule {
     [DM_REJOIN] = {rejoin_message, FROM_LOST | FROM_HOST | FROM_WELCOMER},
     [DM_ARRIVED] = {arrived_message, FROM_TOKEN},
     [DM_REJOINED] = {rejoined_message, FROM_WELCOMER},
+    [DM_REMOVED] = {removed_message, FROM_HOST | FROM_WELCOMER},
     [DM_APPEND] = {member_log_message, FROM_HOST | FROM_WELCOMER},
     [DM_APPENDED] = {member_log_message, FROM_HOST},
     [DM_SNAPSHOT] = {member_log_message, FROM_HOST | FROM_WELCOMER},
@@ -222,6 +224,7 @@ static void fire_halt(struct node *node, struct timer *timer)
 static void (*const fire[TIMER_KINDS])(struct node *node, struct timer *timer) = {
     [TIMER_COMMANDS] = commands_timer, [TIMER_MASTER] = master_timer, [TIMER_MCAST] = mcast_timer,
     [TIMER_GATES] = group_calls_timer, [TIMER_MPP] = mpp_timer,
+    [TIMER_SUSPEND] = suspend_timer,
     [TIMER_WAIT] = wait_timer, [TIMER_JOIN] = fire_join,         [TIMER_HALT] = fire_halt,
     [TIMER_ADD] = add_timer,   [TIMER_PEER] = member_peer_timer, [TIMER_LINGER] = life_linger_timer,
 };
@@ -230,7 +233,7 @@ static void deadline(struct node *node, const struct event *event)
 {
     struct heap_node *first;
     (void)event;
-    while ((first = heap_first(&node->timers)) && first->key <= node->now_ns) {
+    while ((first = heap_first(&node->timers)) && first->key + node->stood_ns <= node->now_ns) {
         struct timer *timer = CONTAINER_OF(first, struct timer, heap);
         heap_remove(&node->timers, first);
         fire[timer->kind](node, timer);
@@ -282,12 +285,21 @@ static void (*const handlers[EVENT_KINDS])(struct node *node, const struct event
     [EVENT_POOL_LOST] = mpp_lost,
 };
 
+/* A daemon that is called long after it wanted to be did not run since. */
+static void time_goes(struct node *node, uint64_t now_ns)
+{
+    const uint64_t due_ns = node_deadline(node);
+    if (due_ns != UINT64_MAX && now_ns > due_ns && now_ns - due_ns > STOOD_NS)
+        node->stood_ns += now_ns - due_ns;
+    node->now_ns = now_ns;
+}
+
 void node_step(struct node *node, const struct event *event, struct effects *effects)
 {
     CHECK(event->kind < EVENT_KINDS && event->now_ns >= node->now_ns);
     if (node->state == NODE_STOPPED || node->state == NODE_LOST)
         return;
-    node->now_ns = event->now_ns;
+    time_goes(node, event->now_ns);
     node->wall_clock_us = event->wall_clock_us;
     node->effects = effects;
     if (event->kind <= EVENT_PEER_NOTE && event->kind >= EVENT_PEER_MESSAGE)
@@ -299,6 +311,8 @@ void node_step(struct node *node, const struct event *event, struct effects *eff
     halt_check(node);
     if (node->state == NODE_HALTING)
         member_run_log(node); /* it may have given its place away */
+    if (node->suspension.was_removed)
+        rejoin_lost(node);
     node_drop_lost(node);
     arena_reset(&node->scratch);
     if (node->is_broken) {
@@ -314,7 +328,7 @@ void node_step(struct node *node, const struct event *event, struct effects *eff
 uint64_t node_deadline(const struct node *node)
 {
     const struct heap_node *first = heap_first(&node->timers);
-    uint64_t at = first ? first->key : UINT64_MAX;
+    uint64_t at = first ? first->key + node->stood_ns : UINT64_MAX;
     if (node->state == NODE_STOPPED || node->state == NODE_LOST)
         return UINT64_MAX;
     if (node->is_broken)
@@ -377,6 +391,8 @@ static int copy_config(struct node *node, const struct node_config *config)
     }
     if (node->config.dead_after_ns == 0)
         node->config.dead_after_ns = DEAD_AFTER_NS;
+    if (node->config.majority_wait_ns == 0)
+        node->config.majority_wait_ns = MAJORITY_WAIT_NS;
     return 0;
 }
 
@@ -421,6 +437,7 @@ struct node *node_create(const struct node_config *config)
     timer_init(&node->timer, TIMER_JOIN);
     timer_init(&node->mcast_timer, TIMER_MCAST);
     timer_init(&node->mpp.idle, TIMER_MPP);
+    suspension_init(&node->suspension);
     /* Until the table says who we are (join_done()) there are no tasks and nothing is said. */
     task_table_init(&node->tasks, 1, config->tasks_max);
     node->own = sender_create(tid_of_daemon(1));
@@ -506,6 +523,11 @@ size_t node_host_count(const struct node *node)
     return node->hosts.count;
 }
 
+bool node_knows_host(const struct node *node, uint64_t epoch)
+{
+    return host_by_epoch(&node->hosts, epoch) != NULL;
+}
+
 uint64_t node_leads(const struct node *node)
 {
     return node->log && log_is_leader(node->log) ? log_term(node->log) : 0;
@@ -539,6 +561,11 @@ uint64_t node_term(const struct node *node)
 uint64_t node_lease_until(const struct node *node)
 {
     return alive_lease_until(node);
+}
+
+bool node_is_suspended(const struct node *node)
+{
+    return node->suspension.is_on;
 }
 
 uint64_t node_mbox_hash(const struct node *node)

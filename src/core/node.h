@@ -46,7 +46,8 @@ struct node_config {
     const struct wire_address *master_addresses;
     size_t master_address_count;
     uint64_t join_timeout_ns; /* give up when the master did not call; 300 s (DMN-4) */
-    uint64_t dead_after_ns;   /* a silent host is removed within this; 0 = 5 s */
+    uint64_t dead_after_ns;   /* a silent host is removed within this; 0 = 20 s */
+    uint64_t majority_wait_ns; /* a host that reaches no majority waits so long; 0 = 24 h */
     /* founder: the text of its hostfile ("" = none) and its name for messages */
     const char *hostfile_name;
     const char *hostfile_text;
@@ -94,6 +95,7 @@ uint64_t node_epoch(const struct node *node);
 /* 0x80000000 | host base; of us; 0 before this is a host. */
 uint32_t node_daemon_tid(const struct node *node);
 size_t node_host_count(const struct node *node);
+bool node_knows_host(const struct node *node, uint64_t epoch);
 /* The term this daemon leads, 0 = it does not; and who votes as far as it knows,
  * NULL = it has no log yet. */
 uint64_t node_leads(const struct node *node);
@@ -112,6 +114,8 @@ bool node_is_master(const struct node *node);
 uint64_t node_master(const struct node *node);
 /* Until when this host may act without hearing from the others (D12). */
 uint64_t node_lease_until(const struct node *node);
+/* It reaches no majority, and its tasks stand still: core/suspend.h. */
+bool node_is_suspended(const struct node *node);
 size_t node_task_count(const struct node *node);
 size_t node_wait_count(const struct node *node);  /* unfinished requests */
 size_t node_watch_count(const struct node *node); /* armed notifications */

@@ -2,7 +2,6 @@
 /* Leaving and coming back: see the header. */
 #include "core/rejoin.h"
 
-#include "base/hash.h"
 #include "core/add.h"
 #include "core/alive.h"
 #include "core/addjob.h"
@@ -20,8 +19,8 @@ void rejoin_lost(struct node *node)
 {
     if (node->state != NODE_RUNNING)
         return; /* it is stopping anyway */
-    node_log(node, LOG_LEVEL_WARN, "the other hosts cannot be heard: all tasks here end, for this "
-                                   "host may be given up by now");
+    node_log(node, LOG_LEVEL_WARN, "the other hosts removed this one while they could not hear it: "
+                                   "its tasks end, and it joins again as a new host");
     node->state = NODE_LOST;
     node_effect(node, EFFECT_REJOIN);
 }
@@ -54,7 +53,6 @@ static void say_lost(struct node *node, uint64_t to)
         .speed = config->speed,
         .signature = config->signature,
         .addresses = {.count = config->address_count, .items = config->addresses},
-        .voters = node->rejoin->voters_name,
     };
     node_send(node, to, &message);
 }
@@ -167,40 +165,7 @@ void rejoined_message(struct node *node, uint64_t peer, const struct message *me
     }
 }
 
-/* ---- when others are lost too ---- */
-
-static uint64_t is_lost_too(const void *context, uint64_t epoch)
-{
-    const struct node *node = context;
-    const struct rejoin_host *host = rejoin_find(node, epoch);
-    return epoch == node->rejoin->old_epoch || (host && host->agrees);
-}
-
-static void other_is_lost(struct node *node, uint64_t peer, const struct wire_dm_rejoin *request)
-{
-    struct rejoin_host *host = rejoin_find(node, peer);
-    if (!host || host->is_lost)
-        return;
-    host->is_lost = true;
-    host->agrees = request->voters == node->rejoin->voters_name;
-    say_lost(node, peer); /* what we said before may have come to the host that it was */
-    if (log_is_quorum(&node->rejoin->voters, is_lost_too, node))
-        halt_begin(node, HALT_SAYS, EXIT_STATUS_OK,
-                   "the virtual machine is over, a majority of those who decide has lost it too");
-}
-
 /* ---- a new node in the place of the lost one ---- */
-
-static uint64_t name_voters(const struct log *log)
-{
-    const struct log_voters *voters = log_voters(log);
-    uint64_t name = hash_number(HASH_BEGIN, log_voters_index(log));
-    for (size_t i = 0; i < voters->count; i++)
-        name = hash_number(name, voters->ids[i]);
-    for (size_t i = 0; i < voters->old_count; i++)
-        name = hash_number(name, voters->old_ids[i]);
-    return hash_number(hash_number(name, voters->tie), voters->old_tie);
-}
 
 static int keep_hosts(struct node *node, const struct node *old)
 {
@@ -209,8 +174,6 @@ static int keep_hosts(struct node *node, const struct node *old)
         return -1;
     node->rejoin = rejoin;
     rejoin->old_epoch = old->config.epoch;
-    rejoin->voters = *log_voters(old->log);
-    rejoin->voters_name = name_voters(old->log);
     rejoin->capacity = old->hosts.count + REJOIN_MASTERS_MAX;
     rejoin->hosts = arena_calloc(&node->keep, rejoin->capacity, sizeof(*rejoin->hosts));
     if (!rejoin->hosts)
@@ -220,7 +183,8 @@ static int keep_hosts(struct node *node, const struct node *old)
         if (info->epoch == old->config.epoch)
             continue;
         struct rejoin_host *host = &rejoin->hosts[rejoin->count++];
-        host->is_asked = log_is_voter(old->log, info->epoch);
+        host->is_asked = log_is_voter(old->log, info->epoch) ||
+                         info->epoch == old->suspension.removed_by;
         if (wire_host_copy(&node->keep, &host->info, info) < 0)
             return -1;
     }
@@ -279,14 +243,11 @@ void rejoin_message(struct node *node, uint64_t peer, const struct message *mess
         halt_tell(node, peer);
         return;
     }
-    if (node->state == NODE_JOINING) {
-        if (node->rejoin && !node->rejoin->accepted_by)
-            other_is_lost(node, peer, request);
+    if (node->state == NODE_JOINING)
         return;
-    }
-    if (!lost) /* it is not even removed, and says itself that its lease is over */
-        alive_dead(node, peer, "its lease is over");
-    if (!lost || node->state != NODE_RUNNING) {
+    if (lost && lost->reason == REMOVAL_DELETED) {
+        halt_tell(node, peer);
+    } else if (!lost || node->state != NODE_RUNNING) {
         answer(node, peer, REJOIN_LATER, "");
     } else if (!node_is_master(node)) {
         if (master && master->info.epoch != node->config.epoch)

@@ -1,19 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Leaving and coming back (decision D12). A daemon whose lease is over is no host any more: it ends
- * all that acts here and asks to join again as a new host. It knows the voters of before, they know
- * its public key (core/lost.h); that, and nothing secret, is what lets it in.
+ * Coming back (decision D12). A host that was removed as failed, and lives, learns that it is none
+ * any more (core/suspend.h): it ends all that acts here and asks to join again as a new host. It
+ * knows the voters of before, they know its public key (core/lost.h); that, and nothing secret, is
+ * what lets it in.
  *
- * The lost one asks all voters (DM_REJOIN); one that leads says yes and sends a welcome like to any
- * new host, one that does not names the master or says: later. The links of the asking carry the
- * epoch of before, those of the welcome the new one.
- *
- * The end of the virtual machine. When voters with a majority are lost themselves nobody can let
- * anybody in any more: the machine fell into pieces without a majority, or slept as a whole. They
- * ask each other too, and so find out; whoever does says halt to all that it knew. Each says in its
- * question who the last voters were that it knew of, and only those who know the same are counted.
- * So it is certain: had there been others since, a majority of these would have decided it, and one
- * of them would know.
+ * It asks all voters (DM_REJOIN); the one that leads says yes and sends a welcome like to any new
+ * host, the others name the master or say: later. The links of the asking carry the epoch of
+ * before, those of the welcome the new one.
  */
 #ifndef CORE_REJOIN_H
 #define CORE_REJOIN_H
@@ -24,15 +18,11 @@
 struct rejoin_host {
     struct wire_host info;
     bool is_asked; /* it voted, or leads: the others may only tell us something */
-    bool is_lost;  /* it says so itself, */
-    bool agrees;   /* and knows the same last voters */
 };
 
-/* What a lost daemon knows of the virtual machine it was in. */
+/* What the daemon of a removed host knows of the virtual machine it was in. */
 struct rejoin {
     uint64_t old_epoch;
-    struct log_voters voters; /* the last */
-    uint64_t voters_name;     /* a hash over them */
     struct rejoin_host *hosts; /* in node->keep */
     size_t count;
     size_t capacity;
@@ -40,7 +30,7 @@ struct rejoin {
     uint64_t accepted_by;      /* 0 = nobody did */
 };
 
-/* The lease is over: EFFECT_REJOIN. */
+/* This host was removed as failed: EFFECT_REJOIN. */
 void rejoin_lost(struct node *node);
 /* EVENT_START of a node made by node_rejoin(). */
 void rejoin_begin(struct node *node);
@@ -52,7 +42,7 @@ uint64_t rejoin_known_as(const struct node *node);
 /* DM_REJOINED. */
 void rejoined_message(struct node *node, uint64_t peer, const struct message *message);
 
-/* DM_REJOIN, at one who stayed, or is lost too. */
+/* DM_REJOIN, at a host that stayed. */
 void rejoin_message(struct node *node, uint64_t peer, const struct message *message);
 
 #endif

@@ -7,6 +7,7 @@
 #include "core/group_request.h"
 #include "core/mbox_request.h"
 #include "core/service.h"
+#include "core/suspend.h"
 
 /* ---- the parts ---- */
 
@@ -62,6 +63,7 @@ static uint64_t hash_lost(const struct node *node)
         const struct wire_lost *lost = &node->lost.hosts[i];
         hash = hash_number(hash, lost->epoch);
         hash = hash_bytes(hash, lost->public_key.bytes, sizeof(lost->public_key.bytes));
+        hash = hash_number(hash, (uint64_t)lost->reason);
     }
     return hash;
 }
@@ -162,8 +164,8 @@ static void forget_removed(struct node *node, const struct hosts_change *change)
         mboxes_host_gone(&node->mboxes, info->number, info->epoch);
         groups_host_gone(&node->groups, info->number);
         group_calls_changed(node);
-        if (change->reason == REMOVAL_FAILED)
-            lost_note(&node->lost, info->epoch, &info->public_key);
+        if (change->reason != REMOVAL_LEFT)
+            lost_note(&node->lost, info->epoch, &info->public_key, change->reason);
     }
     LIST_EACH(pos, following, &change->added)
         lost_forget_key(&node->lost, &HOST_ADDED(pos)->info.public_key);
@@ -188,6 +190,8 @@ static int apply(struct node *node, struct command_origin *origin, const struct 
     }
     if (command->type == CMD_TASKS_ENDED)
         tasks_ended(node, &command->cmd_tasks_ended);
+    if (command->type == CMD_RETURN)
+        return_apply(node, command);
     if (hosts_apply(&node->hosts, command, change) < 0 || mbox_apply(node, origin, command) < 0 ||
         group_apply(node, origin, command) < 0 || service_apply(node, origin, command) < 0)
         return -1;

@@ -81,7 +81,8 @@ void node_send(struct node *node, uint64_t peer, const struct message *message)
 {
     const struct peer *to = peer_find(node, peer);
     /* To a lost one only answers go: who is dead would never acknowledge anything. */
-    if (!to || (to->role == PEER_LOST && message->type != DM_REJOINED && message->type != DM_HALT))
+    if (!to || (to->role == PEER_LOST && message->type != DM_REJOINED &&
+                message->type != DM_REMOVED && message->type != DM_HALT))
         return;
     struct slice bytes = node_encode(message);
     if (!bytes.buf)
@@ -140,7 +141,7 @@ uint64_t node_random(struct node *node)
 
 int timer_set(struct node *node, struct timer *timer, uint64_t at_ns)
 {
-    return heap_set(&node->timers, &timer->heap, at_ns);
+    return heap_set(&node->timers, &timer->heap, MAX_OF(at_ns, node->stood_ns) - node->stood_ns);
 }
 
 void timer_stop(struct node *node, struct timer *timer)

@@ -29,6 +29,7 @@
 #include "core/node.h"
 #include "core/service.h"
 #include "core/status.h"
+#include "core/suspend.h"
 #include "core/task.h"
 #include "core/tasker.h"
 #include "core/timer.h"
@@ -41,7 +42,7 @@ enum node_state {
     NODE_JOINING,  /* until the log says that we are a host */
     NODE_RUNNING,
     NODE_HALTING,  /* ends its tasks */
-    NODE_LOST,     /* its lease is over: nothing happens until node_rejoin() */
+    NODE_LOST,     /* it was removed as failed: nothing happens until node_rejoin() */
     NODE_STOPPED   /* EFFECT_STOP was given: nothing happens any more */
 };
 
@@ -51,6 +52,7 @@ enum {
 };
 
 #define NODE_SECOND UINT64_C(1000000000)
+#define STOOD_NS (NODE_SECOND / 2)           /* a deadline so late: the daemon did not run */
 #define HALT_TASKS_NS NODE_SECOND            /* tasks may take so long to follow SIGTERM */
 #define HALT_HOSTS_NS (2 * NODE_SECOND)      /* the master waits so long for the others */
 #define ADD_ANSWER_NS (2 * NODE_SECOND)      /* for all hosts to apply the new table */
@@ -58,10 +60,11 @@ enum {
 #define HOSTER_ITEM_NS (300 * NODE_SECOND)   /* the same by a hoster: a new daemon waits so long */
 #define PARTING_NS (2 * NODE_SECOND)         /* a deleted host may take so long to say goodbye */
 #define LINGER_NS NODE_SECOND                /* an open socket of a dead process */
-#define DEAD_AFTER_NS (5 * NODE_SECOND)      /* when the configuration does not say */
+#define DEAD_AFTER_NS (20 * NODE_SECOND)     /* when the configuration does not say */
+#define MAJORITY_WAIT_NS (24 * 3600 * NODE_SECOND) /* likewise */
 #define HALT_ASK_NS NODE_SECOND              /* the master may take so long to say halt */
 #define READY_AGAIN_NS NODE_SECOND           /* a new host asks whether it is one */
-#define REJOIN_NS (60 * NODE_SECOND)         /* one that lost its lease seeks the others so long */
+#define REJOIN_NS (60 * NODE_SECOND)         /* one that was removed seeks the others so long */
 #define REJOIN_AGAIN_NS NODE_SECOND          /* and asks so often */
 #define LOG_RESEND_NS (3 * NODE_SECOND)
 #define MPP_IDLE_NS (10 * NODE_SECOND)       /* compute nodes without tasks are kept so long */
@@ -111,7 +114,8 @@ struct node {
     bool is_broken;             /* a promise could not be kept: stop */
     struct slice current;       /* the bytes of the message being handled */
 
-    struct heap timers;
+    struct heap timers;         /* keys are in running time: core/timer.h */
+    uint64_t stood_ns;          /* the time in which this daemon did not run, in all */
     uint64_t last_ticket;
     struct host_table hosts;
     struct log *log;
@@ -165,6 +169,7 @@ struct node {
 
     struct master_state lead;   /* core/master.h */
     struct alive alive;         /* core/alive.h */
+    struct suspension suspension; /* core/suspend.h */
     struct joining joining;     /* core/join.h */
     struct rejoin *rejoin;      /* core/rejoin.h; NULL: it was a host of no machine before */
     struct halting halting;     /* core/halt.h */

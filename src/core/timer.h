@@ -2,6 +2,10 @@
 /*
  * Deadlines of a node: each belongs to something and fires once. The table of what each kind does
  * is in core/node.c.
+ *
+ * They count the time in which the daemon runs. While its machine slept or it was stopped nobody
+ * could answer it, so that time is held against nobody: after it every deadline is as far away as
+ * before (node->stood_ns).
  */
 #ifndef CORE_TIMER_H
 #define CORE_TIMER_H
@@ -20,6 +24,7 @@ enum timer_kind {
     TIMER_MCAST,    /* does everybody pass on what he is to? */
     TIMER_GATES,    /* a barrier has been hopeless for long enough */
     TIMER_MPP,      /* compute nodes were idle for long enough */
+    TIMER_SUSPEND,  /* no majority was reached for so long */
     TIMER_KINDS
 };
 

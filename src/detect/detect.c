@@ -104,10 +104,11 @@ static void time_goes(struct detect *detect, uint64_t now_ns)
 static void deadline_settle(struct detect *detect)
 {
     uint64_t at_ns = UINT64_MAX;
-    if (!detect->is_lost && detect->me) {
+    if (detect->me) {
         at_ns = MIN_OF(detect->round_ns, watch_deadline(detect));
         at_ns = MIN_OF(at_ns, verdict_deadline(detect));
-        at_ns = MIN_OF(at_ns, detect->lease_until_ns);
+        if (!detect->is_over)
+            at_ns = MIN_OF(at_ns, detect->lease_until_ns);
     }
     detect->deadline_ns = at_ns;
 }
@@ -120,7 +121,7 @@ uint64_t detect_deadline(const struct detect *detect)
 
 static void due_run(struct detect *detect)
 {
-    if (detect->is_lost || !detect->me)
+    if (!detect->me)
         return;
     uint64_t together_ns = detect->is_waiting ? 0 : share(detect, TIME_TOGETHER);
     if (detect->now_ns + together_ns >= detect->round_ns)
@@ -138,7 +139,7 @@ void detect_expire(struct detect *detect, uint64_t now_ns)
 
 bool detect_may_act(const struct detect *detect)
 {
-    return detect->is_confirmed && !detect->is_lost;
+    return detect->is_confirmed;
 }
 
 uint64_t detect_lease_until(const struct detect *detect)
@@ -330,7 +331,7 @@ void detect_dead(struct detect *detect, uint64_t id, uint64_t now_ns)
 {
     time_goes(detect, now_ns);
     struct member *member = member_find(detect, id);
-    if (member && !detect->is_lost)
+    if (member)
         watch_dead(detect, member);
     deadline_settle(detect);
 }
@@ -371,7 +372,7 @@ int detect_receive(struct detect *detect, uint64_t from, const struct message *m
 {
     time_goes(detect, now_ns);
     int status = 0;
-    if (!detect->is_lost && from != detect->self) {
+    if (from != detect->self) {
         struct member *sender = member_find(detect, from);
         if (sender)
             member_heard(detect, sender);

@@ -77,6 +77,14 @@ uint64_t detect_deadline(const struct detect *detect);
 /* The next message, to go as a note (unreliable), and to whom; false when there is none. */
 bool detect_pull(struct detect *detect, struct arena *arena, uint64_t *to, struct message *message);
 
+/* The time of which elections, first leases and news of a crash take their shares: dead_after, but
+ * no more than 5 s. More patience with silent hosts must not make these slower. */
+static inline uint64_t detect_pace_ns(uint64_t dead_after_ns)
+{
+    const uint64_t most_ns = UINT64_C(5000000000);
+    return dead_after_ns < most_ns ? dead_after_ns : most_ns;
+}
+
 enum detect_news_kind {
     DETECT_SUSPECTED,   /* nobody here or asked by us heard from |id| for a while */
     DETECT_REFUTED,     /* it lives after all */
@@ -86,8 +94,8 @@ enum detect_news_kind {
     DETECT_BEHIND,      /* others have applied more of the log for a while, or the voters do not
                            confirm or answer: others may vote by now. |id| may know */
     DETECT_DEAD,        /* |id| is dead for certain, somebody's guardian said: log_dead() */
-    DETECT_LEASE_LOST   /* the lease is over: whatever acts here must end (D12). Nothing follows:
-                           this detector is silent from then on */
+    DETECT_LEASE_LOST   /* the lease is over: whatever acts here must stop (D12). The detector goes
+                           on asking, and detect_may_act() says when it has another lease */
 };
 struct detect_news {
     enum detect_news_kind kind;
@@ -97,12 +105,12 @@ struct detect_news {
 };
 bool detect_next(struct detect *detect, struct detect_news *news);
 
-/* Until when this member may act; UINT64_MAX before it is in a machine (no members) and while it is
- * a majority alone. The guardian holds the daemon to it. */
+/* Until when this member may act, in the past when its lease is over; UINT64_MAX before it is in a
+ * machine (no members) and while it is a majority alone. The guardian holds the daemon to it. */
 uint64_t detect_lease_until(const struct detect *detect);
-/* A majority has confirmed this member, so the lease is one to act under. False between its
- * addition and that, some milliseconds later: perhaps it was removed again before it came to read
- * that it was added. A new host starts no tasks until then. */
+/* A majority has confirmed this member, so there is a lease. False between its addition and that,
+ * some milliseconds later: perhaps it was removed again before it came to read that it was added. A
+ * new host starts no tasks until then. False, too, from the end of a lease to the next one. */
 bool detect_may_act(const struct detect *detect);
 /* Who probes this member and so should have its tombstone (besides the voters and the leader):
  * writes at most DETECT_WATCHERS_MAX ids, returns how many. Changes with the members. */

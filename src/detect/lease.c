@@ -3,6 +3,7 @@
 #include "detect/lease.h"
 
 #include "base/mem.h"
+#include "detect/verdict.h"
 
 #include <string.h>
 
@@ -160,27 +161,49 @@ static uint64_t lease_start(const struct detect *detect)
     return best;
 }
 
-static void lease_lose(struct detect *detect)
+bool lease_is_stale(const struct detect *detect)
 {
-    detect->is_lost = true;
-    detect->has_loss_news = true;
-    post_clear(detect);
+    const uint64_t left_ns = share(detect, TIME_LEASE) - share(detect, TIME_IN_TOUCH);
+    return detect->is_over ||
+           (detect->is_confirmed && detect->lease_until_ns < detect->now_ns + left_ns);
 }
 
 void lease_expire(struct detect *detect)
 {
-    if (detect->has_lease && !detect->is_lost && detect->now_ns >= detect->lease_until_ns)
-        lease_lose(detect);
+    if (!detect->has_lease || detect->is_over || detect->now_ns < detect->lease_until_ns)
+        return;
+    detect->is_over = true;
+    detect->is_confirmed = false;
+    detect->has_loss_news = true;
+}
+
+/* Silence counts only while this member was in touch with a majority itself. Otherwise the first
+ * act after a network is whole again would be to remove everybody. */
+static void silence_forgive(struct detect *detect, uint64_t gap_ns)
+{
+    for (size_t i = 0; i < detect->members.count; i++) {
+        struct member *member = detect->members.entries[i].value;
+        member->heard_ns += MIN_OF(gap_ns, member_silence(detect, member));
+    }
+    verdict_drop_all(detect);
+}
+
+static void lease_confirm(struct detect *detect, uint64_t until_ns)
+{
+    if (lease_is_stale(detect) && until_ns > detect->lease_until_ns)
+        silence_forgive(detect, detect->is_over ? UINT64_MAX : until_ns - detect->lease_until_ns);
+    detect->has_lease = detect->is_confirmed = true;
+    detect->is_over = false;
+    detect->lease_until_ns = until_ns;
 }
 
 void lease_update(struct detect *detect)
 {
     const uint64_t start = detect->lease_start_ns = lease_start(detect);
-    if (!detect->me || !detect->voters_count || detect->is_lost)
+    if (!detect->me || !detect->voters_count)
         return;
     if (voters_alone(detect)) {
-        detect->has_lease = detect->is_confirmed = true;
-        detect->lease_until_ns = UINT64_MAX;
+        lease_confirm(detect, UINT64_MAX);
         return;
     }
     /* Who was a majority until now had confirmed itself just now. */
@@ -189,13 +212,13 @@ void lease_update(struct detect *detect)
     else if (detect->lease_until_ns == UINT64_MAX)
         detect->lease_until_ns = detect->now_ns + share(detect, TIME_LEASE);
     detect->has_lease = true;
-    /* Voters may have confirmed a new host one by one, the first so long ago that the lease by it
-     * is over, or all too soon: then none has begun, and it goes on asking. */
+    /* Voters may have confirmed a member without a lease one by one, the first so long ago that the
+     * lease by it is over, or all too soon: then none has begun, and it goes on asking. */
     const uint64_t enough_ns = detect->now_ns + share(detect, TIME_URGENT);
-    if (!start || (!detect->is_confirmed && start + share(detect, TIME_LEASE) < enough_ns))
+    const uint64_t until_ns = start + share(detect, TIME_LEASE);
+    if (!start || (!detect->is_confirmed && until_ns < enough_ns))
         return;
     /* From the first confirmation on the lease is one that was given, not the time to get one. */
-    uint64_t before_ns = detect->is_confirmed ? detect->lease_until_ns : 0;
-    detect->is_confirmed = true;
-    detect->lease_until_ns = MAX_OF(before_ns, start + share(detect, TIME_LEASE));
+    lease_confirm(detect, detect->is_confirmed ? MAX_OF(detect->lease_until_ns, until_ns)
+                                               : until_ns);
 }

@@ -5,7 +5,9 @@
  * A member departs (sends its train) at s. When voters with a majority of the weight (of both sets
  * while joint) have confirmed departures of s or later, its lease ends at s + LEASE by its clock. A
  * lease that is over is over for good: it is looked at before anything else in every call, and what
- * comes later renews nothing.
+ * comes later renews nothing. It can only begin another lease, and a member acts under another one
+ * when it has learned from the log that it was not removed in between (core/suspend.h, which has
+ * that part of the proof).
  *
  * Claim. When the leader removes X for silence, the lease of X is over.
  *   The verdict says: at one moment T0 of the leader's clock, each voter w of a majority had last
@@ -16,8 +18,11 @@
  *   that a majority confirmed. Two majorities have a voter w in common, and w heard of X when it
  *   confirmed, after s:
  *       T0 - LEASE / 0.97 <= s <= U(w) <= T0 - REMOVE,   but LEASE / 0.97 < REMOVE.
- *   So it had none at T0, and gets none any more. The leader, its term and its predecessors play no
- *   part: no quarantine is needed after an election.
+ *   So it had none at T0. The leader, its term and its predecessors play no part: no quarantine is
+ *   needed after an election.
+ *
+ * A voter whose lease is stale says nothing about the silence of others, and takes the gap off that
+ * silence when a majority confirms it again: perhaps it was itself the one that could not hear.
  *
  * Two majorities of different configurations. X may be behind: it counts voters of C(k) while the
  * leader has C(m). Between the two each change had to be accepted by a majority of what was before,
@@ -66,5 +71,7 @@ void lease_expire(struct detect *detect);
 /* Members, voters or what they confirmed changed: begins or renews the lease, and says since when
  * it counts (detect->lease_start_ns). */
 void lease_update(struct detect *detect);
+/* No majority has confirmed this member for TIME_IN_TOUCH: it is no witness of silence. */
+bool lease_is_stale(const struct detect *detect);
 
 #endif

@@ -5,8 +5,7 @@
 
 struct letter *post(struct detect *detect, uint64_t to, enum message_type type)
 {
-    if (detect->is_lost ||
-        mem_grow((void **)&detect->letters, &detect->letter_capacity, detect->letter_count + 1,
+    if (mem_grow((void **)&detect->letters, &detect->letter_capacity, detect->letter_count + 1,
                  sizeof(*detect->letters)))
         return NULL;
     struct letter *letter = &detect->letters[detect->letter_count++];
@@ -126,8 +125,6 @@ bool detect_next(struct detect *detect, struct detect_news *news)
         *news = (struct detect_news){.kind = DETECT_LEASE_LOST, .id = detect->self};
         return true;
     }
-    if (detect->is_lost)
-        return false;
     if (detect->has_leader_news) {
         detect->has_leader_news = false;
         *news = detect->leader_news;

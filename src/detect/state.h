@@ -139,8 +139,8 @@ struct detect {
 
     /* the lease: lease.c, train.c */
     bool has_lease;       /* one has begun; else there is nothing to lose */
-    bool is_confirmed;    /* by a majority, once */
-    bool is_lost;
+    bool is_confirmed;    /* by a majority, since the last lease ended */
+    bool is_over;         /* the last lease ended, and no other has begun */
     uint64_t lease_start_ns; /* the last departure that a majority confirmed; 0 = none */
     uint64_t lease_until_ns;
     uint32_t round;       /* of the last departure */
@@ -186,6 +186,12 @@ struct detect {
 static inline uint64_t share(const struct detect *detect, enum detect_time time)
 {
     return time_of(detect->dead_after_ns, time);
+}
+
+/* For times that only make things prompt, and decide nothing about silence. */
+static inline uint64_t pace(const struct detect *detect, enum detect_time time)
+{
+    return time_of(detect_pace_ns(detect->dead_after_ns), time);
 }
 
 static inline uint64_t running(const struct detect *detect)

@@ -28,6 +28,7 @@
                 "who could go together soon do")                                                   \
     X(REPLY, 40, "a train that is not home after this is asked for again, of each voter directly") \
     X(REPLY_MIN, 10, "the same as a multiple of the round trip, but not less than this")           \
+    X(IN_TOUCH, 500, "confirmed by no majority for so long: the silence of others does not count") \
     X(GONE, 400, "a train that is not home after this is lost, not late")                         \
     X(ROUGH, 4000, "so long the weather counts as rough after that")                              \
     X(URGENT, 250, "so little is left of a lease: asked again each REPLY_MIN")                     \

@@ -65,6 +65,8 @@ static uint64_t reply_ns(const struct detect *detect)
     uint64_t reply_ns = share(detect, TIME_REPLY), most_ns = share(detect, TIME_ROUND);
     if (is_urgent(detect))
         return share(detect, TIME_REPLY_MIN);
+    if (!detect->is_confirmed && !detect->is_over) /* spawns wait for the first lease */
+        reply_ns = pace(detect, TIME_REPLY);
     if (detect->is_confirmed && (detect->is_rough || detect->tries || member_votes(detect->me))) {
         uint64_t by_trips = MAX_OF(detect->trip_ns * 4, share(detect, TIME_REPLY_MIN));
         reply_ns = detect->trip_ns ? MIN_OF(by_trips, most_ns) : reply_ns;
@@ -75,7 +77,7 @@ static uint64_t reply_ns(const struct detect *detect)
 
 static unsigned detours_max(const struct detect *detect)
 {
-    if (!detect->is_confirmed)
+    if (!detect->is_confirmed && !detect->is_over)
         return DETOURS_FIRST;
     return detect->is_rough ? DETOURS_ROUGH : DETOURS;
 }
@@ -355,7 +357,7 @@ void train_run(struct detect *detect)
 
 void train_hurry(struct detect *detect, bool spread)
 {
-    uint64_t within_ns = spread && detect->members.count > CROWD ? share(detect, TIME_ROUND) : 0;
+    uint64_t within_ns = spread && detect->members.count > CROWD ? pace(detect, TIME_ROUND) : 0;
     uint64_t at_ns = detect->now_ns + rng_below(&detect->rng, within_ns);
     if (detect->round_ns > at_ns)
         detect->round_ns = at_ns;

@@ -59,7 +59,7 @@ static void inquiry_plan(struct detect *detect, struct inquiry *inquiry, uint64_
 void verdict_open(struct detect *detect, struct member *member)
 {
     if (member->inquiry || member->is_condemned || member == detect->me || !detect->voters_count ||
-        member_silence(detect, member) < share(detect, TIME_FRESH))
+        lease_is_stale(detect) || member_silence(detect, member) < share(detect, TIME_FRESH))
         return;
     struct inquiry *inquiry = mem_calloc(1, sizeof(*inquiry));
     if (!inquiry)
@@ -272,6 +272,8 @@ void verdict_run(struct detect *detect)
     detect->inquiry_ns = UINT64_MAX;
     if (!is_leading(detect))
         return;
+    if (lease_is_stale(detect))
+        verdict_drop_all(detect);
     LIST_EACH(pos, following, &detect->inquiries) {
         struct inquiry *inquiry = LIST_ENTRY(pos, struct inquiry, node);
         if (inquiry->next_ns <= detect->now_ns)
@@ -313,7 +315,7 @@ void verdict_receive_ask(struct detect *detect, uint64_t from,
 {
     struct member *about = member_find(detect, asked->about);
     struct letter *letter =
-        about != detect->me ? post(detect, from, DM_LAST_HEARD) : NULL;
+        about != detect->me && !lease_is_stale(detect) ? post(detect, from, DM_LAST_HEARD) : NULL;
     if (!letter)
         return;
     /* One who is not a member here was never confirmed anything, or is gone for good. */

@@ -308,12 +308,12 @@ void watch_dead(struct detect *detect, struct member *member)
         verdict_condemn(detect, member);
     tell_dead(detect, member);
     detect->tombstone_ns =
-        MIN_OF(detect->tombstone_ns, detect->now_ns + share(detect, TIME_TOMBSTONE));
+        MIN_OF(detect->tombstone_ns, detect->now_ns + pace(detect, TIME_TOMBSTONE));
 }
 
 static void tombstones_run(struct detect *detect)
 {
-    if (detect->now_ns + share(detect, TIME_TOGETHER) < detect->tombstone_ns)
+    if (detect->now_ns + pace(detect, TIME_TOGETHER) < detect->tombstone_ns)
         return;
     bool any = false;
     for (size_t i = 0; i < detect->members.count; i++) {
@@ -324,7 +324,7 @@ static void tombstones_run(struct detect *detect)
         tell_dead(detect, member);
     }
     detect->tombstone_ns =
-        any && !is_leading(detect) ? detect->now_ns + share(detect, TIME_TOMBSTONE) : UINT64_MAX;
+        any && !is_leading(detect) ? detect->now_ns + pace(detect, TIME_TOMBSTONE) : UINT64_MAX;
 }
 
 void watch_leader_changed(struct detect *detect)
@@ -338,7 +338,7 @@ void watch_leader_changed(struct detect *detect)
             tell_dead(detect, member);
             if (!is_leading(detect))
                 detect->tombstone_ns = MIN_OF(detect->tombstone_ns,
-                                              detect->now_ns + share(detect, TIME_TOMBSTONE));
+                                              detect->now_ns + pace(detect, TIME_TOMBSTONE));
         } else if (member->is_suspected) {
             tell_leader(detect, member);
         } else if (!member->is_asked && !member->is_watched && is_expected(detect, member)) {
@@ -364,17 +364,21 @@ void watch_run(struct detect *detect)
 {
     if (!detect->me)
         return;
+    tombstones_run(detect);
+    if (detect->is_over)
+        return;
     if (detect->target_count)
         targets_run(detect);
     watched_run(detect);
     if (detect->asked_ns <= detect->now_ns + share(detect, TIME_TOGETHER))
         asked_run(detect);
-    tombstones_run(detect);
 }
 
 uint64_t watch_deadline(const struct detect *detect)
 {
     uint64_t at_ns = MIN_OF(detect->asked_ns, detect->tombstone_ns);
+    if (detect->is_over)
+        return detect->tombstone_ns;
     if (!list_is_empty(&detect->watched)) {
         const struct member *first =
             LIST_ENTRY(list_first(&detect->watched), struct member, watch_node);

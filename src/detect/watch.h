@@ -10,6 +10,8 @@
  * number of a probe comes back with the answer: an old answer that was long on its way is no sign
  * of life. (It stands for SWIM's incarnation, which is needed only where suspicions are passed on
  * as facts.)
+ *
+ * A member whose lease is over watches nobody: it cannot tell whose fault the silence is.
  */
 #ifndef DETECT_WATCH_H
 #define DETECT_WATCH_H

@@ -257,6 +257,7 @@ struct link {
     uint32_t psk_epoch;
     uint8_t *previous_psk; /* SEAL_KEY_BYTES, until a handshake with the new one stands; or NULL */
     uint32_t previous_psk_epoch;
+    bool accepts_bare; /* a session without a psk will do: mesh_peer_accept_bare() */
     struct mesh_address *addresses;
     size_t address_count;
     enum link_state state;

@@ -97,8 +97,9 @@ static int calling_prepare(struct link *link, struct calling *calling)
                           .number = ++link->live->hello_number,
                           .mode = (uint8_t)mesh->config.mode,
                           .credit = (uint32_t)MIN_OF(link->live->share.limit, (uint64_t)UINT32_MAX),
-                          .epoch_count = link->previous_psk ? 2 : 1,
-                          .epochs = {link->psk_epoch, link->previous_psk_epoch}};
+                          .epoch_count = link->previous_psk || link->accepts_bare ? 2 : 1,
+                          .epochs = {link->psk_epoch,
+                                     link->accepts_bare ? 0 : link->previous_psk_epoch}};
     memcpy(calling->epochs, hello.epochs, sizeof(calling->epochs));
     calling->epoch_count = hello.epoch_count;
     calling->crypto = mesh->config.crypto;
@@ -357,8 +358,11 @@ void link_confirm(struct link *link, const struct mesh_address *from, uint64_t n
 
 static const uint8_t *link_psk(const struct link *link, uint32_t epoch)
 {
+    static const uint8_t bare[SEAL_KEY_BYTES] = {0};
     if (epoch == link->psk_epoch)
         return link->psk;
+    if (epoch == 0 && link->accepts_bare)
+        return bare;
     if (link->previous_psk && epoch == link->previous_psk_epoch)
         return link->previous_psk;
     /* Not while joining: then there is no psk yet, and no other will do. */

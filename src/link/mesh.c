@@ -8,6 +8,7 @@
 
 #define LATE_MAX_NS UINT64_C(500000000)
 #define LATE_MEMORY_NS UINT64_C(1000000000)
+#define BARE_CALL_NS UINT64_C(1000000000)       /* silence before a peer is called anew */
 #define NEW_PSK_SPREAD_NS UINT64_C(60000000000) /* within it all links have the new one */
 
 static void wipe(void *bytes, size_t length)
@@ -232,6 +233,21 @@ void mesh_peer_set_psk(struct mesh *mesh, uint64_t peer, const uint8_t *psk, uin
     link_schedule(link);
 }
 
+void mesh_peer_accept_bare(struct mesh *mesh, uint64_t peer, bool accepts)
+{
+    struct link *link = mesh_link(mesh, peer);
+    if (link)
+        link->accepts_bare = accepts;
+}
+
+/* A peer that dropped us has forgotten the keys, and answers to nothing but a new call. */
+static void call_if_forgotten(struct link *link, uint64_t now_ns)
+{
+    const struct live *live = link->live;
+    if (link->accepts_bare && live && live->current && now_ns - live->received_ns >= BARE_CALL_NS)
+        link_call(link, now_ns);
+}
+
 static void mesh_part(struct mesh *mesh, struct link *link, uint64_t now_ns)
 {
     struct parting *parting = link->live ? mem_alloc(sizeof(*parting)) : NULL;
@@ -357,7 +373,10 @@ int mesh_send_note(struct mesh *mesh, uint64_t peer, const void *bytes, size_t l
     struct link *link = mesh_link(mesh, peer);
     if (!link || length == 0 || length > MESH_NOTE_BYTES_MAX)
         return -1;
-    return link_is_over(link) ? 0 : link_note(link, bytes, length, now_ns);
+    if (link_is_over(link))
+        return 0;
+    call_if_forgotten(link, now_ns);
+    return link_note(link, bytes, length, now_ns);
 }
 
 size_t mesh_tombstone(struct mesh *mesh, uint64_t peer, struct mesh_address *to, uint8_t *bytes)

@@ -138,6 +138,9 @@ int mesh_peer_add(struct mesh *mesh, const struct mesh_peer_config *config, uint
  * until the new one stands. The previous psk is accepted for the time of one handshake. */
 void mesh_peer_set_psk(struct mesh *mesh, uint64_t peer, const uint8_t *psk, uint32_t epoch,
                        uint64_t now_ns);
+/* |accepts|: offers the peer a session without a psk, too. For a peer that may count us no more as
+ * one of its own, and so has none for us. Only the holder of the peer's key can take it up. */
+void mesh_peer_accept_bare(struct mesh *mesh, uint64_t peer, bool accepts);
 /* Forgets the peer at once, sending a sealed goodbye if |say_goodbye|. Unknown peers are ignored.
  * Events of the peer that are still queued are dropped. */
 void mesh_peer_remove(struct mesh *mesh, uint64_t peer, bool say_goodbye, uint64_t now_ns);

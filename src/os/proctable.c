@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Processes by their environment: see the header. proc(5). */
+/* The table of processes: see the header. proc(5). */
 #include "os/proctable.h"
 
 #include "base/str.h"
@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { ENVIRONMENT_BYTES_MAX = 256 * 1024 };
+enum { ENVIRONMENT_BYTES_MAX = 256 * 1024, STAT_PARENT = 4, STAT_STARTED = 22 };
 
 /* Reads a file of /proc/|pid|; returns its length, or -1. */
 static ssize_t read_proc(pid_t pid, const char *name, char *bytes, size_t size_bytes)
@@ -31,24 +31,47 @@ static ssize_t read_proc(pid_t pid, const char *name, char *bytes, size_t size_b
     return (ssize_t)length;
 }
 
-/* 'R', 'Z' and so on; 0 when there is no such process or no /proc. */
-static char process_state(pid_t pid)
+/* Field |number| of /proc/PID/stat; |at| is the blank before field 3. */
+static uint64_t stat_number(const char *at, int number)
 {
-    char text[512];
-    ssize_t length = read_proc(pid, "stat", text, sizeof(text) - 1);
-    if (length <= 0)
-        return 0;
-    text[length] = '\0';
-    const char *after_name = strrchr(text, ')');
-    return after_name && after_name[1] == ' ' ? after_name[2] : 0;
+    for (int field = 3; at && field < number; field++)
+        at = strchr(at + 1, ' ');
+    return at ? strtoull(at, NULL, 10) : 0;
+}
+
+bool proctable_read(pid_t pid, struct process *process)
+{
+    char text[1024];
+    const ssize_t length = read_proc(pid, "stat", text, sizeof(text) - 1);
+    *process = (struct process){.pid = pid};
+    text[length > 0 ? length : 0] = '\0';
+    const char *name = strchr(text, '('), *end = strrchr(text, ')');
+    if (!name || !end || end[1] != ' ')
+        return false;
+    str_format(process->name, sizeof(process->name), "%.*s", (int)(end - name - 1), name + 1);
+    process->state = end[2];
+    process->parent = (pid_t)stat_number(end + 1, STAT_PARENT);
+    process->started_ticks = stat_number(end + 1, STAT_STARTED);
+    return true;
 }
 
 bool proctable_runs(pid_t pid)
 {
+    struct process process;
     if (kill(pid, 0) < 0 && errno == ESRCH)
         return false;
-    char state = process_state(pid);
-    return state != 'Z' && state != 'X';
+    proctable_read(pid, &process);
+    return process.state != 'Z' && process.state != 'X';
+}
+
+bool proctable_is_traced(pid_t pid)
+{
+    static const char label[] = "\nTracerPid:";
+    char text[512];
+    const ssize_t length = read_proc(pid, "status", text, sizeof(text) - 1);
+    text[length > 0 ? length : 0] = '\0';
+    const char *at = strstr(text, label);
+    return at && strtol(at + strlen(label), NULL, 10) != 0;
 }
 
 static bool has_mark(const char *environment, size_t length, const char *mark)
@@ -73,26 +96,45 @@ static pid_t pid_of(const char *name)
     return name[0] >= '1' && name[0] <= '9' && *end == '\0' ? (pid_t)pid : 0;
 }
 
+void proctable_each(void (*visit)(void *context, pid_t pid), void *context)
+{
+    DIR *listing = opendir("/proc");
+    const pid_t self = getpid();
+    if (!listing)
+        return;
+    for (const struct dirent *entry; (entry = readdir(listing));) {
+        const pid_t pid = pid_of(entry->d_name);
+        if (pid && pid != self)
+            visit(context, pid);
+    }
+    closedir(listing);
+}
+
+struct search {
+    const char *const *marks;
+    void (*found)(void *context, pid_t pid);
+    void *context;
+    char *environment;
+    size_t count;
+};
+
+static void look_for_marks(void *context, pid_t pid)
+{
+    struct search *search = context;
+    const ssize_t length = read_proc(pid, "environ", search->environment, ENVIRONMENT_BYTES_MAX);
+    if (length > 0 && has_mark(search->environment, (size_t)length, search->marks[0]) &&
+        has_mark(search->environment, (size_t)length, search->marks[1]) && proctable_runs(pid)) {
+        search->count++;
+        search->found(search->context, pid);
+    }
+}
+
 size_t proctable_find(const char *const marks[2], void (*found)(void *context, pid_t pid),
                       void *context)
 {
-    DIR *listing = opendir("/proc");
-    char *environment = malloc(ENVIRONMENT_BYTES_MAX);
-    size_t count = 0;
-    struct dirent *entry;
-    while (listing && environment && (entry = readdir(listing))) {
-        pid_t pid = pid_of(entry->d_name);
-        if (pid == 0 || pid == getpid())
-            continue;
-        ssize_t length = read_proc(pid, "environ", environment, ENVIRONMENT_BYTES_MAX);
-        if (length > 0 && has_mark(environment, (size_t)length, marks[0]) &&
-            has_mark(environment, (size_t)length, marks[1]) && proctable_runs(pid)) {
-            count++;
-            found(context, pid);
-        }
-    }
-    free(environment);
-    if (listing)
-        closedir(listing);
-    return count;
+    struct search search = {marks, found, context, malloc(ENVIRONMENT_BYTES_MAX), 0};
+    if (search.environment)
+        proctable_each(look_for_marks, &search);
+    free(search.environment);
+    return search.count;
 }

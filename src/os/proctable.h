@@ -1,14 +1,30 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Processes of this machine found by what they were started with: descendants of tasks whose daemon
- * is gone. Only where there is a /proc to read; elsewhere nothing is found.
+ * The processes of this machine, as far as the descendants of tasks have to be found among them.
+ * Only where there is a /proc to read; elsewhere nothing is found.
  */
 #ifndef OS_PROCTABLE_H
 #define OS_PROCTABLE_H
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
+
+struct process {
+    pid_t pid;
+    pid_t parent;
+    uint64_t started_ticks; /* tells it from a later process with the same pid */
+    char state;             /* 'R', 'T', 'Z' and so on, proc(5) */
+    char name[16];
+};
+
+/* False when there is no such process or no /proc: then *|process| has the pid alone. */
+bool proctable_read(pid_t pid, struct process *process);
+/* Calls |visit| for each process but ourselves. */
+void proctable_each(void (*visit)(void *context, pid_t pid), void *context);
+/* True while a debugger is attached to |pid|. */
+bool proctable_is_traced(pid_t pid);
 
 /* Calls |found| for each of our user's processes whose initial environment has both |marks| (whole
  * NAME=value strings, or prefixes that end in '='), zombies and ourselves left out. Returns how

@@ -42,6 +42,7 @@ typedef void (*perform_f)(struct daemon *daemon, struct effect *effect);
 static const perform_f performers[EFFECT_KINDS] = {
     [EFFECT_PEER_ADD] = perform_peer_add,
     [EFFECT_PEER_PSK] = perform_peer_psk,
+    [EFFECT_PEER_BARE] = perform_peer_bare,
     [EFFECT_PEER_REMOVE] = perform_peer_remove,
     [EFFECT_PEER_SEND] = perform_peer_send,
     [EFFECT_PEER_NOTE] = perform_peer_note,

@@ -123,6 +123,7 @@ void peers_say_goodbye(struct daemon *daemon);
 void peers_drop(struct daemon *daemon);
 void perform_peer_add(struct daemon *daemon, struct effect *effect);
 void perform_peer_psk(struct daemon *daemon, struct effect *effect);
+void perform_peer_bare(struct daemon *daemon, struct effect *effect);
 void perform_peer_remove(struct daemon *daemon, struct effect *effect);
 void perform_peer_send(struct daemon *daemon, struct effect *effect);
 void perform_peer_note(struct daemon *daemon, struct effect *effect);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What becomes of this host when something dies: the daemon keeps its guardian informed and alive,
- * is held to its lease, begins anew as another host when that was lost, and ends when its starter
+ * is held to its lease, begins anew as another host when it was removed, and ends when its starter
  * is gone before it is a host (docs/faults.md). The guardian itself: pvmd/guardian.h.
  */
 #include "pvmd/daemon.h"
@@ -215,16 +215,12 @@ void perform_rejoin(struct daemon *daemon, struct effect *effect)
     (void)effect;
     if (daemon->rejoin != REJOIN_NONE)
         return;
-    log_line(daemon->log, LOG_LEVEL_WARN,
-             "this host was cut off from the others for too long: its tasks are ended, and it "
-             "joins "
-             "again as a new host");
     children_signal_all(daemon->children, SIGKILL);
     kill_descendants(daemon);
     daemon->rejoin = REJOIN_DUE;
     daemon->rejoin_at_ns = clock_now_ns() + REJOIN_LIMIT_NS;
     daemon->lease_until_ns = UINT64_MAX;
-    guardian_set_lease(daemon->guardian, UINT64_MAX); /* now that nothing acts any more */
+    guardian_drop_lease(daemon->guardian);
 }
 
 /* From the turn of the loop, where nobody else walks through any of this. */

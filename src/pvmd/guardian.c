@@ -29,8 +29,7 @@ static int guardian_fork(struct guardian *guardian)
     fcntl(ends[1], F_SETFL, O_NONBLOCK); /* a stopped guardian must not stop the daemon */
     const struct ward ward = {.shared = guardian->shared,
                               .dir = guardian->dir,
-                              .keep_log = guardian->keep_log,
-                              .daemon = getpid()};
+                              .keep_log = guardian->keep_log};
     sigset_t all, before;
     sigfillset(&all);
     sigprocmask(SIG_BLOCK, &all, &before); /* until it ignores them */
@@ -147,9 +146,16 @@ void guardian_set_lease(struct guardian *guardian, uint64_t until_ns)
     if (!shared)
         return;
     uint64_t before_ns = atomic_exchange(&shared->lease_until_ns, until_ns);
-    /* It sleeps until the end that it saw last: later ones it sees then by itself. */
-    if (until_ns < before_ns && guardian->fd >= 0)
+    /* It sleeps until the end that it saw last, and then sees a later one by itself. */
+    if ((until_ns < before_ns || before_ns <= clock_now_ns()) && guardian->fd >= 0)
         (void)!write(guardian->fd, "", 1);
+}
+
+void guardian_drop_lease(struct guardian *guardian)
+{
+    if (guardian->shared)
+        atomic_store(&guardian->shared->was_removed, 1);
+    guardian_set_lease(guardian, UINT64_MAX);
 }
 
 void guardian_finish(struct guardian *guardian)

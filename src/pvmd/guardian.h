@@ -11,8 +11,8 @@
  * - The daemon is gone without having said so: its processes and their descendants are killed, the
  *   tombstones go out, `here` goes to another daemon, the files go. Nothing of this host acts any
  *   more when the others hear of it, so nobody gets a last word.
- * - The lease is over and no later one was told: its processes are killed. A daemon that runs has
- *   seen the same and ends its lease by itself; one that has not is killed, and then as above.
+ * - The lease is over and no later one was told: its processes and their descendants are stopped
+ *   (os/freezer.h) until one is. The daemon plays no part in that, for it may be stopped itself.
  * - The daemon ended in order: what still runs gets SIGTERM and SIGKILL a second later.
  *
  * It shares the lock of the directory, so that nobody moves in before it is done. The inside of the
@@ -65,8 +65,10 @@ int guardian_tell(struct guardian *guardian, pid_t pid, bool runs);
 /* Replaces all tombstones; those above the limit are left out. */
 void guardian_set_tombstones(struct guardian *guardian, const struct guardian_tombstone *tombstones,
                              size_t count);
-/* Everything here ends at |until_ns| (os/clock.h); UINT64_MAX = never. */
+/* The tasks may run until |until_ns| (os/clock.h); UINT64_MAX = for ever. */
 void guardian_set_lease(struct guardian *guardian, uint64_t until_ns);
+/* The host was removed: processes that were stopped are killed, and no lease holds any more. */
+void guardian_drop_lease(struct guardian *guardian);
 /* The daemon ends in order and has removed its files: the guardian ends what still runs. Waits for
  * it, for a few seconds at most. */
 void guardian_finish(struct guardian *guardian);

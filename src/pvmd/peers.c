@@ -163,6 +163,11 @@ void perform_peer_psk(struct daemon *daemon, struct effect *effect)
     mesh_peer_set_psk(daemon->mesh, effect->peer, effect->psk, effect->psk_epoch, clock_now_ns());
 }
 
+void perform_peer_bare(struct daemon *daemon, struct effect *effect)
+{
+    mesh_peer_accept_bare(daemon->mesh, effect->peer, effect->flag);
+}
+
 void perform_peer_remove(struct daemon *daemon, struct effect *effect)
 {
     mesh_peer_remove(daemon->mesh, effect->peer, effect->flag, clock_now_ns());

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The guardian's process: it sleeps until the daemon is gone or the lease over, then ends what is
- * left (pvmd/guardian.h). It takes nothing from the system after its start that it could not do
- * without: memory is static, descriptors are open, and what cannot be had then costs only what it
- * was for.
+ * The guardian's process: it sleeps until the daemon is gone or the lease over, then ends or stops
+ * the tasks (pvmd/guardian.h). It takes nothing from the system after its start that it could not
+ * do without: memory is static, descriptors are open, and what cannot be had then costs only what
+ * it was for.
  */
 #include "pvmd/ward.h"
 
@@ -35,9 +35,8 @@ enum {
     TERM_WAIT_MS = 1000,  /* between SIGTERM and SIGKILL of what is left after an end in order */
     KILL_WAIT_MS = 1000,  /* for what SIGKILL ends */
     KILL_ROUNDS = 10,     /* processes that fork while they are looked for */
-    GRACE_MS = 2000,      /* for a daemon that runs to see that its lease is over: no task runs
-                             then, so on a machine with too much to do it may take its time */
-    DAEMON_WAIT_MS = 5000, /* until the daemon that was killed is gone */
+    SWEEP_FIRST_MS = 10,  /* until it looks again for processes that run without a lease; */
+    SWEEP_MAX_MS = 10000, /* twice as long each time, up to this */
     SEND_AGAIN_MS = 5,
     DESCRIPTORS_MAX = 65536
 };
@@ -52,6 +51,8 @@ static struct {
     int socket_family;
     char sock_mark[DIR_PATH_BYTES_MAX + 16]; /* PVMSOCK=<our socket> */
 } guard;
+
+static const char *const marks[2] = {guard.sock_mark, "PVMEPID="};
 
 static void wait_ms(uint32_t ms)
 {
@@ -123,7 +124,6 @@ static void signal_one(void *context, pid_t pid)
 /* Whoever has the environment of one of the daemon's tasks. */
 static size_t signal_found(int number)
 {
-    const char *const marks[2] = {guard.sock_mark, "PVMEPID="};
     return proctable_find(marks, signal_one, &number);
 }
 
@@ -150,7 +150,7 @@ static void kill_all(void)
     }
 }
 
-/* ---- the three ends ---- */
+/* ---- the two ends ---- */
 
 static void end_in_order(void)
 {
@@ -173,49 +173,11 @@ static void end_after_crash(void)
     dir_remove(guard.ward.dir, guard.ward.keep_log);
 }
 
-/* True when the daemon ended within |limit_ms|; bytes that it sent meanwhile are read off. */
-static bool daemon_ended(uint32_t limit_ms)
-{
-    struct pollfd look = {.fd = guard.fd, .events = POLLIN};
-    char bytes[64];
-    if (poll(&look, 1, (int)limit_ms) <= 0)
-        return false;
-    return read(guard.fd, bytes, sizeof(bytes)) == 0;
-}
-
-static bool lease_is_over(void)
-{
-    return clock_now_ns() >= atomic_load(&guard.ward.shared->lease_until_ns);
-}
-
-/* Nothing may act here any more. True: the daemon is gone too. A daemon that runs tells another end
- * of its lease when it has seen that this one is over. */
-static bool end_lease(void)
-{
-    signal_known(SIGKILL);
-    signal_found(SIGKILL);
-    uint64_t until_ns = clock_now_ns() + GRACE_MS * MS_NS;
-    while (lease_is_over() && clock_now_ns() < until_ns) {
-        if (daemon_ended(POLL_MS))
-            return true;
-        signal_known(SIGKILL); /* what was just being started */
-    }
-    if (!lease_is_over())
-        return false;
-    if (getppid() == guard.ward.daemon) /* else its number may be another's by now */
-        kill(guard.ward.daemon, SIGKILL);
-    until_ns = clock_now_ns() + DAEMON_WAIT_MS * MS_NS;
-    while (clock_now_ns() < until_ns)
-        if (daemon_ended(POLL_MS))
-            break;
-    return true;
-}
-
 /* ---- life ---- */
 
-/* Sleeps until the lease ends or the daemon has something: true = the daemon is gone. The timer
+/* Sleeps until |until_ns| or until the daemon has something: true = the daemon is gone. The timer
  * counts the time in which the machine sleeps, poll() does not. */
-static bool sleep_once(uint64_t lease_until_ns)
+static bool sleep_once(uint64_t until_ns)
 {
     struct pollfd looks[2] = {{.fd = guard.fd, .events = POLLIN},
                               {.fd = guard.timer_fd, .events = POLLIN}};
@@ -223,17 +185,17 @@ static bool sleep_once(uint64_t lease_until_ns)
     int timeout_ms = -1;
 #ifdef PLATFORM_LINUX
     struct itimerspec when = {0}; /* disarmed, timerfd_create(2) */
-    if (lease_until_ns != UINT64_MAX) {
-        uint64_t at_ns = MAX_OF(lease_until_ns, UINT64_C(1));
+    if (until_ns != UINT64_MAX) {
+        uint64_t at_ns = MAX_OF(until_ns, UINT64_C(1));
         when.it_value.tv_sec = (time_t)(at_ns / (1000 * MS_NS));
         when.it_value.tv_nsec = (long)(at_ns % (1000 * MS_NS));
     }
     if (guard.timer_fd >= 0)
         timerfd_settime(guard.timer_fd, TFD_TIMER_ABSTIME, &when, NULL);
 #endif
-    if (guard.timer_fd < 0 && lease_until_ns != UINT64_MAX) {
+    if (guard.timer_fd < 0 && until_ns != UINT64_MAX) {
         uint64_t now_ns = clock_now_ns();
-        uint64_t wait_ns = lease_until_ns > now_ns ? lease_until_ns - now_ns : 0;
+        uint64_t wait_ns = until_ns > now_ns ? until_ns - now_ns : 0;
         timeout_ms = (int)MIN_OF(wait_ns / MS_NS + 1, UINT64_C(3600000));
     }
     if (poll(looks, guard.timer_fd >= 0 ? 2 : 1, timeout_ms) <= 0)
@@ -244,15 +206,24 @@ static bool sleep_once(uint64_t lease_until_ns)
     return got == 0 || (got < 0 && errno != EINTR && errno != EAGAIN);
 }
 
+/* Holds the tasks to the lease until the daemon is gone. */
 static void watch(void)
 {
-    for (;;) {
-        uint64_t until_ns = atomic_load(&guard.ward.shared->lease_until_ns);
-        if (sleep_once(until_ns))
-            return;
-        if (lease_is_over() && end_lease())
-            return;
-    }
+    struct guardian_shared *shared = guard.ward.shared;
+    uint64_t until_ns, sweep_ms = SWEEP_FIRST_MS;
+    do {
+        until_ns = atomic_load(&shared->lease_until_ns);
+        if (clock_now_ns() < until_ns) {
+            const bool was_removed = atomic_exchange(&shared->was_removed, 0);
+            freezer_release(&shared->freezer, was_removed ? SIGKILL : SIGCONT);
+            sweep_ms = SWEEP_FIRST_MS;
+        } else {
+            freezer_stop(&shared->freezer, shared->pids, atomic_load(&shared->pid_count), marks);
+            until_ns = clock_now_ns() + sweep_ms * MS_NS;
+            sweep_ms = MIN_OF(2 * sweep_ms, (uint64_t)SWEEP_MAX_MS);
+        }
+    } while (!sleep_once(until_ns));
+    freezer_release(&shared->freezer, SIGKILL);
 }
 
 /* Closes the descriptors |first| to |last|. */

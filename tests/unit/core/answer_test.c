@@ -75,7 +75,7 @@ static void test_answer(void)
     uint8_t ips[ANSWER_ADDRESSES_MAX][16];
     int32_t status;
     write_answer(&text, PROTOCOL_DAEMON_VERSION);
-    OK(str_has_prefix(strbuf_text(&text), "ddpro<3> arch<LINUX64> dsig<4230209> key<abab"),
+    OK(str_has_prefix(strbuf_text(&text), "ddpro<4> arch<LINUX64> dsig<4230209> key<abab"),
        "the line begins as it ever did");
     EQUAL(answer_parse(strbuf_text(&text), &answer, addresses, ips, &status), 0, "it is read");
     SAME_TEXT(answer.arch, "LINUX64", "the architecture");
@@ -90,7 +90,7 @@ static void test_answer(void)
             OK(false, "a cut line is damaged");
     }
     strbuf_fini(&text);
-    EQUAL(answer_parse("ddpro<3> arch<L key<0> dsig<1>", &answer, addresses, ips, &status), -1,
+    EQUAL(answer_parse("ddpro<4> arch<L key<0> dsig<1>", &answer, addresses, ips, &status), -1,
           "an architecture is a name");
     write_answer(&text, PROTOCOL_DAEMON_VERSION + 1);
     EQUAL(answer_parse(strbuf_text(&text), &answer, addresses, ips, &status), 0, "a newer one");

@@ -47,7 +47,9 @@ static void test_victim_that_does_not_answer(void)
           "one that is silent goes too");
     EQUAL(fake->nodes[0].known_count, 1, "its link is kept a little");
     fake_advance(fake, 3 * UINT64_C(1000000000));
-    EQUAL(fake->nodes[0].known_count, 0, "not for ever");
+    fake->nodes[1].is_cut = false;
+    fake_advance(fake, 3 * UINT64_C(1000000000));
+    OK(fake->nodes[1].is_stopped, "it is told to end when it calls later");
     fake_destroy(fake);
 }
 

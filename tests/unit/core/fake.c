@@ -75,7 +75,8 @@ static bool is_ready(const struct fake *fake, const struct fake_item *item)
     if (!is_from_peer(item->event.kind) || !node->node || node->is_stopped ||
         item->event.kind == EVENT_PEER_NOTE)
         return true;
-    if (node->is_behind)
+    int from = fake_index_of(fake, item->event.peer);
+    if (node->is_behind || node->is_dark || (from >= 0 && fake->nodes[from].is_dark))
         return false;
     int at = fake_known_at(node, item->event.peer);
     return at >= 0 && (!item->as || node->self[at] == item->as);
@@ -110,9 +111,11 @@ void fake_run_some(struct fake *fake, int limit)
         struct fake_node *node = &fake->nodes[item->node];
         int from = item->event.peer ? fake_index_of(fake, item->event.peer) : -1;
         bool is_note = item->event.kind == EVENT_PEER_NOTE;
+        bool is_dark = node->is_dark || (from >= 0 && fake->nodes[from].is_dark);
         bool lost = is_from_peer(item->event.kind) &&
                     (node->is_cut || (from >= 0 && fake->nodes[from].is_cut) ||
-                     (is_note && (node->drops_notes || fake_known_at(node, item->event.peer) < 0)));
+                     (is_note && (is_dark || node->drops_notes ||
+                                  fake_known_at(node, item->event.peer) < 0)));
         if (!lost) {
             if (item->event.kind == EVENT_PEER_FRAME) {
                 uint64_t bytes = FRAME_HEADER_BYTES + item->event.frame.body.length;
@@ -237,6 +240,7 @@ struct fake_node *fake_node_new(struct fake *fake, const char *name, uint64_t ep
     config->addresses = &address;
     config->address_count = 1;
     config->dead_after_ns = fake->dead_after_ns;
+    config->majority_wait_ns = fake->majority_wait_ns;
     config->join_timeout_ns = 300u * UINT64_C(1000000000);
     config->flow_window_bytes = fake->flow_window_bytes;
     config->queue_bytes_max = fake->queue_bytes_max;
@@ -259,6 +263,7 @@ struct fake *fake_create_unstarted(void)
     fake->flow_window_bytes = 1024 * 1024;
     fake->queue_bytes_max = 64 * 1024 * 1024;
     fake->host_protocol = PROTOCOL_DAEMON_VERSION;
+    fake->dead_after_ns = UINT64_C(5000000000);
     fake->next_pid = 1000;
     fake->next_conn = 1;
     fake->random = 42;

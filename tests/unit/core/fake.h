@@ -106,6 +106,7 @@ struct fake_node {
     uint64_t notes;        /* it sent so many */
     int32_t stop_status;
     bool is_cut;           /* what it sends is lost, and what is sent to it */
+    bool is_dark;          /* the same for a while: links keep what is under way, notes are lost */
     bool drops_notes;      /* notes to it are lost */
     bool is_behind;        /* what others send it waits */
     bool keeps_acks;       /* nothing it sends is acknowledged for now */
@@ -134,6 +135,7 @@ struct fake {
     /* what the world does */
     const char *hostfile;
     uint64_t dead_after_ns;
+    uint64_t majority_wait_ns; /* 0 = as the node has it */
     uint64_t flow_window_bytes;
     uint64_t queue_bytes_max;
     uint32_t mcast_width;

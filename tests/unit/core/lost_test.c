@@ -15,12 +15,12 @@ static void test_bounded(void)
     static struct lost lost;
     for (unsigned i = 1; i <= LOST_MAX + 3; i++) {
         struct wire_key key = key_of(i);
-        lost_note(&lost, i, &key);
+        lost_note(&lost, i, &key, 1);
     }
     EQUAL(lost.count, LOST_MAX, "no more than so many are kept");
     OK(!lost_find(&lost, 3) && lost_find(&lost, 4), "the oldest are forgotten");
     struct wire_key key = key_of(10);
-    lost_note(&lost, 1000, &key);
+    lost_note(&lost, 1000, &key, 1);
     OK(!lost_find(&lost, 10) && lost_find(&lost, 1000), "a key is of one host, its last");
     lost_forget_key(&lost, &key);
     EQUAL(lost.count, LOST_MAX - 1, "who is back is lost no more");

@@ -71,7 +71,7 @@ static bool hashes_agree(const struct fake *fake)
     uint64_t hash = 0;
     for (int i = 0; i < fake->node_count; i++) {
         const struct fake_node *node = &fake->nodes[i];
-        if (!node->node || node->is_stopped || node->is_lost)
+        if (!node->node || node->is_stopped || node->is_lost || node->is_cut)
             continue;
         if (hash && node_mbox_hash(node->node) != hash)
             return false;
@@ -146,7 +146,7 @@ static void test_asked_between_masters(void)
     answer = fake_answer(fake, c);
     EQUAL(value_of(&answer), 1, "reads too");
     EQUAL(list_count(fake, c, "n"), 2, "each acted once");
-    OK(fake->nodes[0].is_lost, "who was cut off has given up");
+    OK(node_is_suspended(fake->nodes[0].node), "the one that was cut off stands still");
     fake_destroy(fake);
 }
 

@@ -66,7 +66,7 @@ static void test_master_falls_silent(void)
     fake->hosts_are_silent = false;
     fake->nodes[0].is_cut = true;
     fake_advance(fake, 5 * second);
-    OK(fake->nodes[0].is_lost, "who hears nobody gives up first");
+    OK(node_is_suspended(fake->nodes[0].node), "the host that hears nobody stands still first");
     fake_advance(fake, second);
     EQUAL(node_host_count(fake->nodes[2].node), 3, "the others go on, with the host asked for");
     struct message answer = fake_answer(fake, c);
@@ -79,16 +79,16 @@ static void test_master_falls_silent(void)
 static void test_survivor_of_two(void)
 {
     struct fake *fake = fake_create("");
+    fake->majority_wait_ns = 60 * second;
     fake_machine(fake, 2);
     fake_advance(fake, 2 * second); /* its first lease is confirmed */
     fake->nodes[1].is_cut = true;
     fake_advance(fake, 6 * second);
     EQUAL(node_host_count(fake->nodes[0].node), 1, "of two hosts the tie-holder goes on alone");
-    OK(fake->nodes[1].is_lost, "the other ends all that acts");
-    fake_rejoin(fake, 1);
+    OK(node_is_suspended(fake->nodes[1].node), "the other stands still");
     fake_advance(fake, 61 * second);
-    OK(fake->nodes[1].is_stopped, "and stops when nobody answers for long");
-    OK(fake_logged(fake, "no host of the virtual machine answers"), "with words");
+    OK(fake->nodes[1].is_stopped, "and gives up when it has waited long enough");
+    OK(fake_logged(fake, "no majority of the hosts was reached for 60 s"), "with words");
     fake_destroy(fake);
 }
 
@@ -98,11 +98,14 @@ static void test_host_comes_back(void)
     struct fake_task *a = fake_machine(fake, 3);
     fake_spawn(fake, a, 1, "alpha-1", 1);
     fake_advance(fake, 2 * second);
-    fake->nodes[1].is_cut = true;
+    fake->nodes[1].is_dark = true;
     fake_advance(fake, 7 * second);
     EQUAL(node_host_count(fake->nodes[0].node), 2, "a host that was silent is removed");
-    OK(fake->nodes[1].is_lost, "it knows");
-    fake->nodes[1].is_cut = false;
+    OK(node_is_suspended(fake->nodes[1].node) && !fake->nodes[1].is_lost,
+       "it does not know, and keeps all it has");
+    fake->nodes[1].is_dark = false;
+    fake_advance(fake, 2 * second);
+    OK(fake->nodes[1].is_lost, "it is told when it can be reached");
     fake_rejoin(fake, 1);
     fake_advance(fake, 5 * second);
     EQUAL(node_host_count(fake->nodes[0].node), 3, "it comes back");
@@ -118,11 +121,12 @@ static void test_master_comes_back(void)
 {
     struct fake *fake = fake_create("");
     fake_machine(fake, 3);
-    fake->nodes[0].is_cut = true;
+    fake->nodes[0].is_dark = true;
     fake_advance(fake, 7 * second);
     int master = fake_master(fake);
     OK(master > 0, "there is another master");
-    fake->nodes[0].is_cut = false;
+    fake->nodes[0].is_dark = false;
+    fake_advance(fake, 2 * second);
     fake_rejoin(fake, 0);
     fake_advance(fake, 5 * second);
     EQUAL(node_host_count(fake->nodes[0].node), 3, "the old one comes back");
@@ -131,55 +135,111 @@ static void test_master_comes_back(void)
     fake_destroy(fake);
 }
 
-static void cut(struct fake *fake, int first, int last, bool is_cut)
+static void cut(struct fake *fake, int first, int last, bool is_dark)
 {
     for (int i = first; i <= last; i++)
-        fake->nodes[i].is_cut = is_cut;
+        fake->nodes[i].is_dark = is_dark;
 }
 
-/* Nobody is left who could let anybody in: they find out, and end. */
-static void test_all_are_lost(void)
+static void test_nobody_hears_anybody(void)
 {
     struct fake *fake = fake_create("");
-    fake_machine(fake, 9);
+    struct fake_task *a = fake_machine(fake, 9);
     fake_advance(fake, 2 * second);
     cut(fake, 0, 8, true);
-    fake_advance(fake, 7 * second);
-    cut(fake, 0, 8, false);
-    for (int i = 0; i < 9; i++) {
-        OK(fake->nodes[i].is_lost, "each gives itself up");
-        fake_rejoin(fake, i);
-    }
-    fake_advance(fake, HALT_HOSTS_NS);
+    fake_advance(fake, 20 * second);
+    int suspended = 0;
     for (int i = 0; i < 9; i++)
-        OK(fake->nodes[i].is_stopped, "and stops with the others, whether it voted or not");
-    OK(fake_logged(fake, "the virtual machine is over"), "with words");
+        suspended += node_is_suspended(fake->nodes[i].node);
+    EQUAL(suspended, 9, "all hosts stand still");
+    cut(fake, 0, 8, false);
+    fake_advance(fake, 5 * second);
+    for (int i = 0; i < 9; i++)
+        suspended -= !node_is_suspended(fake->nodes[i].node) && !fake->nodes[i].is_lost;
+    EQUAL(suspended, 0, "and go on when they hear each other");
+    EQUAL(node_host_count(fake->nodes[0].node), 9, "nobody was removed");
+    OK(fake_tables_agree(fake), "the tables agree");
+    OK(fake_spawn(fake, a, 0, "", 9).tm_spawned.tids.items[8] > 0, "tasks are started as before");
     fake_destroy(fake);
 }
 
-/* Two of five who hear only each other do not know whether the others go on: they do. */
-static void test_few_are_lost(void)
+/* Two of five that hear only each other do not know whether the others go on: they do. */
+static void test_minority_waits(void)
 {
     struct fake *fake = fake_create("");
     fake_machine(fake, 5);
     fake_advance(fake, 2 * second);
     cut(fake, 3, 4, true);
     fake_advance(fake, 7 * second);
-    cut(fake, 3, 4, false);
     for (int i = 0; i < 3; i++)
-        fake->nodes[i].is_behind = true;
+        fake->nodes[i].is_dark = true;
+    cut(fake, 3, 4, false);
+    fake_advance(fake, 20 * second);
+    OK(node_is_suspended(fake->nodes[3].node) && node_is_suspended(fake->nodes[4].node),
+       "few decide nothing");
+    for (int i = 0; i < 3; i++)
+        fake->nodes[i].is_dark = false;
+    fake_advance(fake, 3 * second);
+    fake->nodes[3].is_behind = true;
     fake_rejoin(fake, 3);
     fake_rejoin(fake, 4);
-    fake_advance(fake, second);
-    OK(!fake->nodes[3].is_stopped && !fake->nodes[4].is_stopped, "few end nothing");
-    EQUAL(fake_task(fake, 3, 0, 0)->tid, 0, "no task enrols there meanwhile");
+    EQUAL(fake_task(fake, 3, 0, 0)->tid, 0, "no task enrols while they ask to join again");
     OK(fake_logged(fake, "asks to join it again"), "and is told why");
-    for (int i = 0; i < 3; i++)
-        fake->nodes[i].is_behind = false;
+    fake->nodes[3].is_behind = false;
     fake_advance(fake, 5 * second);
-    EQUAL(node_host_count(fake->nodes[0].node), 5, "and come back");
+    EQUAL(node_host_count(fake->nodes[0].node), 5, "they come back");
     OK(fake_tables_agree(fake), "all with the same table");
     fake_destroy(fake);
+}
+
+/* Votes are kept in memory alone: a dead voter does not come back. */
+static void test_most_voters_die(void)
+{
+    struct fake *fake = fake_create("");
+    fake_machine(fake, 5);
+    fake_advance(fake, 2 * second);
+    for (int i = 0; i < 3; i++)
+        fake->nodes[i].is_cut = true;
+    for (int i = 0; i < 3; i++)
+        fake_crash(fake, i);
+    fake_advance(fake, 6 * second);
+    OK(node_is_suspended(fake->nodes[3].node) && !fake->nodes[3].is_stopped,
+       "without a majority the others stand still");
+    fake_advance(fake, 8 * second);
+    OK(fake->nodes[3].is_stopped && fake->nodes[4].is_stopped,
+       "and end, for the deaths are certain");
+    fake_destroy(fake);
+
+    fake = fake_create("");
+    fake_machine(fake, 2);
+    fake_advance(fake, 2 * second);
+    fake_crash(fake, 0);
+    fake_advance(fake, HALT_HOSTS_NS);
+    OK(fake->nodes[1].is_stopped, "the last host waits for nobody");
+    OK(fake_logged(fake, "most of the hosts that decide are dead"), "with words");
+    fake_destroy(fake);
+}
+
+/* A lease that ended and a removal that was decided cross: the removal goes first, or is void. */
+static void test_returns_while_it_is_removed(void)
+{
+    int returned = 0, removed = 0;
+    for (int late = 0; late < 60; late++) {
+        struct fake *fake = fake_create("");
+        fake_machine(fake, 3);
+        fake_advance(fake, 2 * second);
+        fake->nodes[2].is_dark = true;
+        fake_advance(fake, 3800 * second / 1000 + (uint64_t)late * second / 50);
+        fake->nodes[2].is_dark = false;
+        fake_advance(fake, 3 * second);
+        const bool is_host = node_host_count(fake->nodes[0].node) == 3;
+        const bool acts = !fake->nodes[2].is_lost && !node_is_suspended(fake->nodes[2].node);
+        returned += is_host && acts;
+        removed += !is_host && fake->nodes[2].is_lost;
+        fake_destroy(fake);
+    }
+    EQUAL(returned + removed, 60, "a host acts or is removed, never both");
+    OK(returned && removed, "and each happened");
 }
 
 /* One that asks to come back while all are told to end is told too. */
@@ -191,10 +251,11 @@ static void test_lost_one_hears_of_a_halt(void)
     fake_spawn(fake, a, 1, "alpha", 1);
     fake->ignores_signals = true;
     fake_advance(fake, 2 * second);
-    fake->nodes[2].is_cut = true;
+    fake->nodes[2].is_dark = true;
     fake_advance(fake, 7 * second);
+    fake->nodes[2].is_dark = false;
+    fake_advance(fake, 2 * second);
     fake_request(fake, a, &halt);
-    fake->nodes[2].is_cut = false;
     fake_rejoin(fake, 2);
     fake_run(fake);
     OK(fake->nodes[2].is_stopped, "it stops");
@@ -286,8 +347,10 @@ int main(void)
     TEST(test_survivor_of_two);
     TEST(test_host_comes_back);
     TEST(test_master_comes_back);
-    TEST(test_all_are_lost);
-    TEST(test_few_are_lost);
+    TEST(test_nobody_hears_anybody);
+    TEST(test_minority_waits);
+    TEST(test_most_voters_die);
+    TEST(test_returns_while_it_is_removed);
     TEST(test_lost_one_hears_of_a_halt);
     TEST(test_host_leaves);
     TEST(test_dead_link_between_two);

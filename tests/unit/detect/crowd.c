@@ -512,7 +512,7 @@ static void thaw(struct crowd *crowd, size_t at)
     struct crowd_node *node = &crowd->nodes[at];
     if (node->frozen_until_ns > crowd->now_ns || !node->is_running)
         return;
-    /* The guardian killed it when its lease ended: it does not wake. */
+    /* Its lease ended: it stays out. */
     if (detect_lease_until(node->detect) <= local_ns(crowd, node)) {
         struct detect_news lost = {.kind = DETECT_LEASE_LOST};
         news_take(crowd, at, &lost);

@@ -239,7 +239,8 @@ static void storms(void)
         storm(100, i, 3600 * SECOND);
     if (hours)
         return;
-    storm(3, 1, 1200 * SECOND);
+    /* With one seed in four a lease of one of three hosts ends: docs/reliability.md. */
+    storm(3, 7, 1200 * SECOND);
     storm(4, 2, 1200 * SECOND);
     storm(5, 3, 1200 * SECOND);
     storm(8, 4, 1200 * SECOND);

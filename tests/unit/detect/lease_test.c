@@ -49,7 +49,9 @@ static void found_by_a_message(void)
     OK(detect_deadline(few.at[2]) <= few.now_ns, "and wants to be heard at once");
     few_run(&few, 1);
     EQUAL(few_told(&few, 2, DETECT_LEASE_LOST, 2), 1, "it is");
-    OK(detect_deadline(few.at[2]) == UINT64_MAX, "once");
+    few_run(&few, 200);
+    EQUAL(few_told(&few, 2, DETECT_LEASE_LOST, 2), 1, "once");
+    OK(detect_may_act(few.at[2]), "and a majority gives it another one");
     few_end(&few);
 }
 
@@ -70,14 +72,38 @@ static void of_two(void)
     EQUAL(few_told(&few, 1, DETECT_REMOVE, 2), 0, "before the leader removes it");
     few_run(&few, TIME_REMOVE - TIME_LEASE + 30);
     OK(few_told(&few, 1, DETECT_REMOVE, 2) > 0, "which it does soon after");
+    OK(few.sent[2][DM_TRAIN] > 0, "a member without a lease goes on asking");
     few_cut_off(&few, 2, false);
-    memset(few.sent, 0, sizeof(few.sent));
     few_run(&few, 500);
-    OK(!detect_may_act(few.at[2]) && few_told(&few, 2, DETECT_LEASE_LOST, 2) == 1,
-       "what is lost stays lost");
-    EQUAL(few.sent[2][DM_TRAIN] + few.sent[2][DM_PROBED] + few.sent[2][DM_LAST_HEARD], 0,
-          "who lost its lease says nothing more");
+    OK(detect_may_act(few.at[2]), "and has another one when it is heard");
     few_end(&few);
+}
+
+/* Nobody hears anybody for |outage|; the last member comes back later than the others. */
+static bool survives_outage(unsigned outage)
+{
+    bool is_whole = true;
+    few_start(&few, 5, 5);
+    few_run(&few, 300);
+    for (size_t i = 1; i <= 5; i++)
+        few_cut_off(&few, i, true);
+    few_run(&few, outage);
+    for (size_t i = 1; i <= 5; i++)
+        few_cut_off(&few, i, false);
+    few_cut_off(&few, 5, true);
+    few_run(&few, 400);
+    few_cut_off(&few, 5, false);
+    few_run(&few, 400);
+    for (size_t i = 1; i <= 5; i++)
+        is_whole &= detect_may_act(few.at[i]) && !few_told(&few, 1, DETECT_REMOVE, i);
+    few_end(&few);
+    return is_whole;
+}
+
+static void all_cut_off(void)
+{
+    OK(survives_outage(700), "an outage shorter than a lease is nobody's silence");
+    OK(survives_outage(20000), "nor is a longer one");
 }
 
 /* The answer was under way while the daemon was frozen: its time is over first. */
@@ -229,6 +255,7 @@ int main(void)
     TEST(before_it_is_a_host);
     TEST(found_by_a_message);
     TEST(of_two);
+    TEST(all_cut_off);
     TEST(late_answer);
     TEST(confirmed_one_by_one);
     TEST(needs_majority);
