@@ -5,16 +5,8 @@ core_lib = static_library('core', files('add.c', 'addhosts.c', 'addjob.c', 'aliv
   'info.c', 'inquiry.c', 'join.c', 'leave.c', 'lend.c', 'letter.c', 'life.c', 'lost.c',
   'manager.c', 'master.c', 'mbox.c', 'mbox_request.c', 'mbox_state.c', 'mcast.c', 'mcast_tree.c',
   'member.c', 'mpp.c', 'node.c', 'notify.c', 'place.c', 'reason.c', 'rejoin.c', 'replica.c',
-  'route.c', 'sender.c', 'service.c', 'share.c', 'spawn.c', 'speak.c', 'start.c', 'task.c',
-  'tasker.c', 'tickle.c', 'tracing.c', 'voters.c', 'wait.c'),
-=======
-  'group_request.c', 'hall.c', 'halt.c', 'host.c', 'hoster.c', 'hostfile.c', 'hostspec.c',
-  'info.c', 'inquiry.c', 'join.c', 'leave.c', 'lend.c', 'letter.c', 'life.c', 'lost.c',
-  'manager.c', 'master.c', 'mbox.c', 'mbox_request.c', 'mbox_state.c', 'mcast.c', 'mcast_tree.c',
-  'member.c', 'mpp.c', 'node.c', 'notify.c', 'place.c', 'reason.c', 'rejoin.c', 'replica.c',
   'route.c', 'sender.c', 'service.c', 'share.c', 'spawn.c', 'speak.c', 'start.c', 'suspend.c',
   'task.c', 'tasker.c', 'tickle.c', 'tracing.c', 'voters.c', 'wait.c'),
->>>>>>> 02aa412 (Stop the tasks of a host without a majority, do not end them)
   include_directories: src_inc)
 core_dep = declare_dependency(link_with: core_lib, include_directories: src_inc,
                               dependencies: [wire_dep, log_dep, detect_dep, pool_dep])
