@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* pvmgetarch: prints what this kind of machine is called, as in the folders for programs. */
+#include "base/version.h"
 #include "pvmd/arch.h"
 
 #include <stdio.h>
 
-int main(void)
+static const char usage[] = "usage: pvmgetarch\n"
+                            "Prints PVM's name for this kind of machine.\n";
+
+int main(int argc, char **argv)
 {
+    const char *answer = version_or_help(argc, argv, "pvmgetarch " PVM_VERSION_WORDS "\n", usage);
+    if (answer)
+        return fputs(answer, stdout) < 0;
     return puts(arch_name()) < 0;
 }

@@ -3,6 +3,7 @@
  * pvm_gstat: who is in the groups of the virtual machine, and who waits at their barriers, in the
  * words of the original's (CON-31). Names as arguments: of those alone.
  */
+#include "base/version.h"
 #include "libpvm/group.h"
 
 #include "pvm3.h"
@@ -38,8 +39,28 @@ static void show(const struct pvmi_group *group)
         printf("\n");
 }
 
+/* On standard error, since scripts read the list. */
+static void tell_missing(const struct pvmi_group *groups, int count, char *const *names)
+{
+    if (count == 0 && !*names)
+        fputs("pvm_gstat: the virtual machine has no groups\n", stderr);
+    for (; *names; names++) {
+        int i = 0;
+        while (i < count && strcmp(groups[i].name, *names) != 0)
+            i++;
+        if (i == count)
+            fprintf(stderr, "pvm_gstat: no group \"%s\"; `pvm_gstat` alone lists all\n", *names);
+    }
+}
+
+static const char usage[] = "usage: pvm_gstat [group ...]\n"
+                            "Lists the members of groups, and those that wait at a barrier.\n";
+
 int main(int argc, char **argv)
 {
+    const char *answer = version_or_help(argc, argv, "pvm_gstat " PVM_VERSION_WORDS "\n", usage);
+    if (answer)
+        return fputs(answer, stdout) < 0;
     struct pvmi_group *groups = NULL;
     const int count = argc > 0 ? pvmi_groups(&groups) : PvmBadParam;
     if (count < 0) {
@@ -50,6 +71,7 @@ int main(int argc, char **argv)
         if (is_wanted(groups[i].name, argv + 1))
             show(&groups[i]);
     }
+    tell_missing(groups, count, argv + 1);
     pvm_exit();
     return 0;
 }

@@ -13,9 +13,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char usage[] =
-    "usage: pvmd [-dMASK] [-nNAME] [-t] [-sz NODES] [-pn PARTITION] [-pool KIND] [-policy NAME] "
-    "[hostfile]";
+#define USAGE                                                                                      \
+    "usage: pvmd [-dMASK] [-nNAME] [-t] [-sz NODES] [-pn PARTITION] [-pool KIND] [-policy NAME] "  \
+    "[hostfile]"
+
+static const char usage[] = USAGE;
+
+const char config_help[] = USAGE
+    "\n       pvmd -J FILE [-f]\n"
+    "Runs one host of a virtual machine. The console `pvm` starts it when needed.\n"
+    "  -dMASK    log in detail, and keep the log\n"
+    "  -nNAME    the name of this host\n"
+    "  -t        print the protocol versions and the arguments, and exit\n"
+    "  -J FILE   join a virtual machine with this token; -f stays in the foreground\n"
+    "  -sz, -pn, -pool, -policy   run tasks on compute nodes: man pvm-mpp\n"
+    "All options and variables: man pvmd\n";
 
 struct words {
     int argc;

@@ -74,4 +74,7 @@ int config_read(struct config *config, int argc, char **argv, char error[CONFIG_
 void config_fini(struct config *config);
 enum log_level config_log_level(const struct config *config);
 
+/* The answer to --help. */
+extern const char config_help[];
+
 #endif

@@ -6,6 +6,7 @@
  */
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/version.h"
 #include "crypto/crypto.h"
 #include "os/clock.h"
 #include "os/limits.h"
@@ -450,6 +451,9 @@ int main(int argc, char **argv)
         return keeper_main(argc - 2, argv + 2);
     if (argc == 2 && str_equal(argv[1], "-relay"))
         return relay_main();
+    const char *answer = version_or_help(argc, argv, "pvmd " PVM_VERSION_WORDS "\n", config_help);
+    if (answer)
+        return fputs(answer, stdout) < 0;
     if (config_read(&parts.config, argc, argv, error) < 0)
         return complain(error) < 0 ? 1 : 0;
     if (refuse_root() < 0 || choose_name(&parts) < 0)

@@ -4,6 +4,7 @@
  * tell to a trace file. Its commands change what they tell, while they run. Manual page tracer(1).
  */
 #include "base/str.h"
+#include "base/version.h"
 #include "tracer/hosts.h"
 #include "tracer/sink.h"
 
@@ -334,29 +335,27 @@ static void run(void)
     }
 }
 
-static void usage(FILE *file)
-{
-    fprintf(file, "usage: tracer [-T tracefile] [-O outfile] [-B bytes] [full | time | count] "
-                  "[-ev]\n"
-                  "  -T FILE   the trace file, instead of tracefile.USER in PVM_TMP\n"
-                  "  -O FILE   what tasks print, too\n"
-                  "  -B BYTES  so much each task gathers before it tells\n"
-                  "  -e        show events here as well\n"
-                  "  -v        say which tasks come and go\n");
-}
+static const char usage[] =
+    "usage: tracer [-T tracefile] [-O outfile] [-B bytes] [full | time | count] [-ev]\n"
+    "  -T FILE   the trace file, instead of tracefile.USER in PVM_TMP\n"
+    "  -O FILE   what tasks print, too\n"
+    "  -B BYTES  so much each task gathers before it tells\n"
+    "  -e        show events here as well\n"
+    "  -v        say which tasks come and go\n";
 
 static int parse(int argc, char **argv, const char **trace, const char **output)
 {
     int64_t bytes = 0;
-    for (;;) {
-        const int option = getopt(argc, argv, "T:O:B:evhH");
-        if (option == -1 && optind == argc)
-            return 0;
-        switch (option) {
-        case -1: /* full, time or count, before more options */
-            if (options_set(argv[optind++]))
+    while (optind < argc) {
+        /* getopt() sees options only: glibc's would move the other words and return to them. */
+        const char *word = argv[optind];
+        const bool is_option = word[0] == '-' && word[1] && word[1] != '-';
+        switch (is_option ? getopt(argc, argv, "T:O:B:evhH") : -1) {
+        case -1:
+            optind++;
+            if (options_set(word) || str_equal(word, "--"))
                 break;
-            usage(stderr);
+            fprintf(stderr, "tracer: unknown argument \"%s\"\n%s", word, usage);
             return -1;
         case 'T':
             *trace = optarg;
@@ -379,13 +378,14 @@ static int parse(int argc, char **argv, const char **trace, const char **output)
             break;
         case 'h':
         case 'H':
-            usage(stdout);
+            fputs(usage, stdout);
             exit(EXIT_SUCCESS);
         default:
-            usage(stderr);
+            fputs(usage, stderr);
             return -1;
         }
     }
+    return 0;
 }
 
 static void name_file(char *path, size_t size_bytes)
@@ -399,6 +399,9 @@ static void name_file(char *path, size_t size_bytes)
 
 int main(int argc, char **argv)
 {
+    const char *answer = version_or_help(argc, argv, "tracer " PVM_VERSION_WORDS "\n", usage);
+    if (answer)
+        return fputs(answer, stdout) < 0;
     char path[4096];
     const char *trace = path, *output = NULL;
     name_file(path, sizeof(path));

@@ -8,6 +8,7 @@
  */
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/version.h"
 
 #include "pvmtrc.h"
 
@@ -128,8 +129,15 @@ static int sort(const char *path, FILE *file, const char *to_path)
     return bad_line ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
+static const char usage[] = "usage: trcsort [tracefile] [-o sortedfile] [-O outputfile]\n"
+                            "  -o FILE   the sorted trace, instead of standard output\n"
+                            "  -O FILE   the text that tasks printed\n";
+
 int main(int argc, char **argv)
 {
+    const char *answer = version_or_help(argc, argv, "trcsort " PVM_VERSION_WORDS "\n", usage);
+    if (answer)
+        return fputs(answer, stdout) < 0;
     const char *from = NULL, *to = NULL;
     for (;;) { /* the file may stand before the options */
         const int option = getopt(argc, argv, "o:O:hv");
@@ -142,8 +150,7 @@ int main(int argc, char **argv)
         else if (option == 'O' && !(sorted.output = fopen(optarg, "w")))
             return fail(optarg, strerror(errno));
         else if (option == 'h' || option == '?') {
-            fprintf(option == 'h' ? stdout : stderr,
-                    "usage: trcsort [tracefile] [-o sortedfile] [-O outputfile]\n");
+            fputs(usage, option == 'h' ? stdout : stderr);
             return option == 'h' ? EXIT_SUCCESS : EXIT_FAILURE;
         }
     }
