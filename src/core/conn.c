@@ -11,13 +11,15 @@
 
 #include <string.h>
 
+enum { SENT_KEPT_MAX = 4096 }; /* a longer conn.sent is freed when it is empty */
+
 /* ---- credit ---- */
 
 struct credit *credit_create(uint64_t peer, uint32_t source, uint32_t destination, uint64_t bytes)
 {
     struct credit *credit = mem_alloc(sizeof(*credit));
     if (credit)
-        *credit = (struct credit){peer, source, destination, bytes, 1};
+        *credit = (struct credit){peer, source, destination, bytes, 1, 0};
     return credit;
 }
 
@@ -38,6 +40,18 @@ void credit_drop(struct node *node, struct credit *credit)
         effect->count = credit->bytes;
     }
     mem_free(credit);
+}
+
+void queued_add(struct node *node, struct credit *credit, size_t body_bytes)
+{
+    const bool is_first = !credit || credit->queued++ == 0;
+    node->queued_bytes += FRAME_HEADER_BYTES + (is_first ? body_bytes : 0);
+}
+
+void queued_remove(struct node *node, struct credit *credit, size_t body_bytes)
+{
+    const bool is_last = !credit || --credit->queued == 0;
+    node->queued_bytes -= FRAME_HEADER_BYTES + (is_last ? body_bytes : 0);
 }
 
 /* ---- what is written ---- */
@@ -86,7 +100,7 @@ static struct effect *send_frame(struct node *node, struct conn *conn, const str
                                  struct credit *credit)
 {
     const uint64_t bytes = FRAME_HEADER_BYTES + frame->body.length;
-    const struct sent_frame sent = {bytes, credit, frame->is_lent};
+    const struct sent_frame sent = {bytes, credit, frame->body.length, frame->is_lent};
     if (remember_sent(conn, &sent) < 0) {
         credit_drop(node, credit);
         node_fatal(node, "no memory for a frame to a task");
@@ -94,7 +108,7 @@ static struct effect *send_frame(struct node *node, struct conn *conn, const str
     }
     if (!frame->is_lent) {
         conn->untaken_bytes += bytes;
-        node->queued_bytes += bytes;
+        queued_add(node, credit, sent.body_bytes);
     }
     struct effect *effect = node_effect(node, EFFECT_CONN_SEND);
     effect->conn = conn->id;
@@ -137,12 +151,12 @@ void conns_queue_shrank(struct node *node)
 static void take(struct node *node, struct conn *conn, struct sent_frame *frame, uint64_t bytes)
 {
     frame->bytes -= bytes;
-    if (!frame->is_lent) {
+    if (!frame->is_lent)
         conn->untaken_bytes -= bytes;
-        node->queued_bytes -= bytes;
-    }
-    if (frame->bytes > 0)
+    if (frame->bytes > 0 || bytes == 0)
         return;
+    if (!frame->is_lent)
+        queued_remove(node, frame->credit, frame->body_bytes);
     credit_drop(node, frame->credit);
     frame->credit = NULL;
 }
@@ -156,6 +170,11 @@ static struct sent_frame *oldest_sent(struct conn *conn)
     if (conn->sent_first < conn->sent_count)
         return &conn->sent[conn->sent_first];
     conn->sent_first = conn->sent_count = 0;
+    if (conn->sent_capacity > SENT_KEPT_MAX) {
+        mem_free(conn->sent);
+        conn->sent = NULL;
+        conn->sent_capacity = 0;
+    }
     return NULL;
 }
 

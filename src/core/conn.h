@@ -18,17 +18,19 @@ struct task;
 
 /* Bytes of one frame of a flow, shared by the tasks the frame was dealt to. */
 struct credit {
-    uint64_t peer;
+    uint64_t peer; /* 0 = a multicast of this host: nothing is owed, its copies share the body */
     uint32_t source;
     uint32_t destination;
     uint64_t bytes;
     uint32_t references;
+    uint32_t queued; /* copies of the frame that count in node->queued_bytes */
 };
 
 /* A frame that was written to a task and not yet taken. */
 struct sent_frame {
     uint64_t bytes; /* 0 = taken, before others that were written earlier */
     struct credit *credit;
+    size_t body_bytes;
     bool is_lent;   /* its body is not in our memory */
 };
 
@@ -60,6 +62,11 @@ struct credit *credit_create(uint64_t peer, uint32_t source, uint32_t destinatio
 struct credit *credit_hold(struct credit *credit);
 /* The last one gives the bytes back. NULL is fine. */
 void credit_drop(struct node *node, struct credit *credit);
+
+/* A frame with a body in our memory enters or leaves node->queued_bytes. Frames with the same
+ * |credit| share their body, so it counts once. NULL: the frame has a body of its own. */
+void queued_add(struct node *node, struct credit *credit, size_t body_bytes);
+void queued_remove(struct node *node, struct credit *credit, size_t body_bytes);
 
 struct conn *conn_find(const struct node *node, uint64_t id);
 /* Writes |frame| to the task; takes over the reference to |credit|. */

@@ -70,8 +70,18 @@ static uint64_t unacked(const struct flow *flow)
     return flow->unacked[FLOW_READ] + flow->unacked[FLOW_SMALL] + flow->unacked[FLOW_LENT];
 }
 
-static void flow_free(struct flow *flow)
+static void run_end(struct node *node, const struct flow_run *run)
 {
+    if (!run->shared)
+        return;
+    queued_remove(node, run->shared, run->body_bytes);
+    credit_drop(node, run->shared);
+}
+
+static void flow_free(struct node *node, struct flow *flow)
+{
+    for (size_t i = flow->first_run; i < flow->run_count; i++)
+        run_end(node, &flow->runs[i]);
     mem_free(flow->runs);
     mem_free(flow);
 }
@@ -84,16 +94,18 @@ static void flow_destroy(struct node *node, struct flow *flow)
     struct sender *sender = map_get(&node->senders, flow->source);
     if (sender && --sender->flow_count == 0 && sender->has_ended)
         ghosts_trim(node);
-    flow_free(flow);
+    flow_free(node, flow);
     conns_queue_shrank(node);
 }
 
-static int flow_add(struct node *node, struct flow *flow, enum flow_kind kind, uint64_t bytes)
+static int flow_add(struct node *node, struct flow *flow, enum flow_kind kind, size_t body_bytes,
+                    struct credit *shared)
 {
-    const uint64_t cost = kind == FLOW_SMALL ? bytes + FLOW_FRAME_COST : 0;
+    const uint64_t bytes = FRAME_HEADER_BYTES + body_bytes;
+    const uint64_t cost = kind == FLOW_SMALL ? (shared ? 0 : bytes) + FLOW_FRAME_COST : 0;
     struct flow_run *last = flow->run_count > flow->first_run ? &flow->runs[flow->run_count - 1]
                                                               : NULL;
-    if (last && last->kind == kind) {
+    if (last && last->kind == kind && !last->shared && !shared) {
         last->bytes += bytes;
         last->cost += cost;
     } else {
@@ -106,8 +118,11 @@ static int flow_add(struct node *node, struct flow *flow, enum flow_kind kind, u
         if (mem_grow((void **)&flow->runs, &flow->run_capacity, flow->run_count + 1,
                      sizeof(*flow->runs)) < 0)
             return -1;
-        flow->runs[flow->run_count++] = (struct flow_run){bytes, cost, kind};
+        flow->runs[flow->run_count++] =
+            (struct flow_run){bytes, cost, kind, credit_hold(shared), body_bytes};
     }
+    if (shared)
+        queued_add(node, shared, body_bytes);
     flow->unacked[kind] += bytes;
     flow->cost += cost;
     node->queued_bytes += cost;
@@ -129,12 +144,12 @@ static enum flow_kind kind_of(const struct node *node, const struct frame *frame
     return frame->by_pair || may_share(node, frame->source) ? FLOW_SMALL : FLOW_READ;
 }
 
-void flow_send(struct node *node, uint64_t peer, const struct frame *frame)
+void flow_send(struct node *node, uint64_t peer, const struct frame *frame, struct credit *shared)
 {
     const enum flow_kind kind = kind_of(node, frame);
-    const uint64_t bytes = FRAME_HEADER_BYTES + frame->body.length;
     struct flow *flow = flow_get(node, peer, frame->source, frame->destination);
-    if (!flow || flow_add(node, flow, kind, bytes) < 0) {
+    if (!flow ||
+        flow_add(node, flow, kind, frame->body.length, kind == FLOW_SMALL ? shared : NULL) < 0) {
         node_fatal(node, "no memory for a flow");
         return;
     }
@@ -160,7 +175,10 @@ static void take_runs(struct node *node, struct flow *flow, uint64_t count)
         flow->cost -= cost;
         node->queued_bytes -= cost;
         count -= part;
-        if (run->bytes == 0 && ++flow->first_run == flow->run_count)
+        if (run->bytes > 0)
+            break;
+        run_end(node, run);
+        if (++flow->first_run == flow->run_count)
             flow->first_run = flow->run_count = 0;
     }
 }
@@ -201,6 +219,6 @@ void flows_forget_peer(struct node *node, uint64_t peer)
 void flows_fini(struct node *node)
 {
     for (size_t i = 0; i < node->flows.count; i++)
-        flow_free(node->flows.entries[i].value);
+        flow_free(node, node->flows.entries[i].value);
     map_fini(&node->flows);
 }

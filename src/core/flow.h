@@ -27,6 +27,8 @@ struct flow_run {
     uint64_t bytes;
     uint64_t cost; /* FLOW_SMALL: of node->queued_bytes */
     enum flow_kind kind;
+    struct credit *shared; /* not NULL: one frame, which counts by queued_add() with */
+    size_t body_bytes;     /* this */
 };
 
 struct flow {
@@ -42,8 +44,9 @@ struct flow {
     bool is_over; /* FLOW_READ above the window; below half of it, no longer */
 };
 
-/* Sends |frame| to |peer| over the flow (frame source, |destination|). */
-void flow_send(struct node *node, uint64_t peer, const struct frame *frame);
+/* Sends |frame| to |peer| over the flow (frame source, |destination|). |shared| is the credit of
+ * all frames with the same body, or NULL. */
+void flow_send(struct node *node, uint64_t peer, const struct frame *frame, struct credit *shared);
 /* This daemon's own flow to |destination| has more on its way than it should. */
 bool flow_is_over(const struct node *node, uint64_t peer, uint32_t source, uint32_t destination);
 /* All flows to |peer| are gone. */

@@ -89,8 +89,11 @@ static void deal_here(struct node *node, const struct mcast *mcast, const struct
 static void handle_fragment(struct node *node, struct mcast *mcast, const struct frame *frame,
                             struct slice rest, struct credit *credit)
 {
-    deal_here(node, mcast, frame, rest, credit);
-    mcast_pass_on(node, mcast, frame, rest);
+    /* Without memory for it the body counts once for each receiver. */
+    struct credit *shared = credit ? credit_hold(credit) : credit_create(0, 0, 0, 0);
+    deal_here(node, mcast, frame, rest, shared);
+    mcast_pass_on(node, mcast, frame, rest, shared);
+    credit_drop(node, shared);
     mcast_keep(node, mcast, frame, rest, credit);
     mcast->seen++;
     mcast->untold_bytes += frame->body.length;

@@ -106,9 +106,10 @@ void mcasts_fini(struct node *node);
 /* Finds the other hosts of the list and, in the source, who is to be a relay. 0, -1 without
  * memory. */
 int mcast_plan(struct node *node, struct mcast *mcast);
-/* One fragment to all hosts that get it from here; |rest| is the body behind the list. */
+/* One fragment to all hosts that get it from here; |rest| is the body behind the list, and
+ * |shared| as for flow_send(). */
 void mcast_pass_on(struct node *node, struct mcast *mcast, const struct frame *frame,
-                   struct slice rest);
+                   struct slice rest, struct credit *shared);
 /* Keeps fragment number |seen|; takes over the reference to |credit|. */
 void mcast_keep(struct node *node, struct mcast *mcast, const struct frame *frame,
                 struct slice rest, struct credit *credit);

@@ -144,7 +144,7 @@ static struct slice body_for_host(const struct mcast *mcast, size_t host, uint64
 }
 
 static void send_to_host(struct node *node, const struct mcast *mcast, const struct frame *frame,
-                         uint64_t resumed, struct slice rest, size_t to)
+                         uint64_t resumed, struct slice rest, size_t to, struct credit *shared)
 {
     const struct mcast_host *host = &mcast->hosts[to];
     bool is_first = frame->flags & FRAME_FIRST;
@@ -158,19 +158,19 @@ static void send_to_host(struct node *node, const struct mcast *mcast, const str
     if (is_first && !copy.body.buf)
         node_fatal(node, "no memory for a multicast");
     else
-        flow_send(node, host->epoch, &copy);
+        flow_send(node, host->epoch, &copy, is_first ? NULL : shared);
     frame_drop(&copy);
 }
 
 void mcast_pass_on(struct node *node, struct mcast *mcast, const struct frame *frame,
-                   struct slice rest)
+                   struct slice rest, struct credit *shared)
 {
     for (size_t i = 0; i < mcast->host_count; i++) {
         struct mcast_host *host = &mcast->hosts[i];
         if (host->behind != i || host->is_passed_over)
             continue;
         host->since_ns = node->now_ns;
-        send_to_host(node, mcast, frame, 0, rest, i);
+        send_to_host(node, mcast, frame, 0, rest, i, shared);
     }
 }
 
@@ -319,11 +319,11 @@ static void send_kept(struct node *node, struct mcast *mcast, size_t to, uint64_
 {
     if (from > 0 && from < mcast->seen) {
         struct frame first = {.kind = FRAME_MCAST, .flags = FRAME_FIRST};
-        send_to_host(node, mcast, &first, from, (struct slice){0}, to);
+        send_to_host(node, mcast, &first, from, (struct slice){0}, to, NULL);
     }
     for (uint64_t i = MAX_OF(from, mcast->kept_from); i < mcast->seen; i++) {
         const struct frame *frame = &mcast->kept[i - mcast->kept_from].frame;
-        send_to_host(node, mcast, frame, 0, frame->body, to);
+        send_to_host(node, mcast, frame, 0, frame->body, to, NULL);
     }
 }
 
@@ -339,7 +339,7 @@ static void take_over(struct node *node, struct mcast *mcast, size_t relay)
         uint64_t from = mcast->hosts[relay].confirmed;
         if (from == mcast->seen && from > 0 && !mcast->is_whole) {
             struct frame first = {.kind = FRAME_MCAST, .flags = FRAME_FIRST};
-            send_to_host(node, mcast, &first, from, (struct slice){0}, i);
+            send_to_host(node, mcast, &first, from, (struct slice){0}, i, NULL);
         } else {
             send_kept(node, mcast, i, from);
         }

@@ -38,7 +38,8 @@ static void deliver_later(struct node *node, struct task *task, const struct fra
     pending->frame = frame_hold(frame);
     pending->credit = credit;
     list_push_back(&task->pending, &pending->link);
-    node->queued_bytes += frame->is_lent ? 0 : FRAME_HEADER_BYTES + frame->body.length;
+    if (!frame->is_lent)
+        queued_add(node, credit, frame->body.length);
 }
 
 void route_deliver(struct node *node, const struct frame *frame, struct credit *credit)
@@ -60,7 +61,7 @@ static struct pending_frame *take_pending(struct node *node, struct task *task)
     struct pending_frame *pending = LIST_ENTRY(first, struct pending_frame, link);
     list_remove(first);
     if (!pending->frame.is_lent)
-        node->queued_bytes -= FRAME_HEADER_BYTES + pending->frame.body.length;
+        queued_remove(node, pending->credit, pending->frame.body.length);
     return pending;
 }
 
@@ -80,6 +81,7 @@ void route_drop_pending(struct node *node, struct task *task)
         frame_drop(&pending->frame);
         mem_free(pending);
     }
+    conns_queue_shrank(node);
 }
 
 /* ---- from here to anywhere ---- */
@@ -92,7 +94,7 @@ void route_frame(struct node *node, const struct frame *frame)
     }
     const struct host *host = host_by_tid(&node->hosts, frame->destination);
     if (host && peer_find(node, host->info.epoch))
-        flow_send(node, host->info.epoch, frame);
+        flow_send(node, host->info.epoch, frame, NULL);
     else if (!early_hold(node, frame))
         node->counters.frames_dropped++;
 }

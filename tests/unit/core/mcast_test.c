@@ -82,6 +82,43 @@ static void test_credit_waits_for_the_slowest(void)
     fake_destroy(fake);
 }
 
+static void test_body_counts_once(void)
+{
+    static char text[20000];
+    struct fake *fake = fake_create("");
+    struct fake_task *a = fake_machine(fake, 3);
+    struct fake_task *to[9];
+    for (int i = 0; i < 9; i++) {
+        to[i] = fake_task(fake, i % 3, 0, 0);
+        to[i]->takes_nothing = true;
+    }
+    send(fake, a, 1, FRAME_FIRST, (const struct fake_task *const *)to, 9, "x");
+    fake_run(fake);
+    fake->nodes[0].keeps_acks = true;
+    struct frame frame = {.kind = FRAME_MCAST, .flags = FRAME_LAST, .source = a->tid, .sequence = 1,
+                          .by_pair = true, .body = slice_copy(text, sizeof(text))};
+    fake_send_frame(fake, a, &frame);
+    frame_drop(&frame);
+    fake_run(fake);
+    for (int i = 0; i < 9; i++) {
+        EQUAL(node_queued_bytes(fake->nodes[i % 3].node) / sizeof(text), 1,
+              "a body counts once on each host while a receiver has not taken it");
+        fake_close(fake, to[i]);
+    }
+    EQUAL(node_queued_bytes(fake->nodes[1].node), 0, "and no longer");
+    EQUAL(node_queued_bytes(fake->nodes[0].node) / sizeof(text), 1, "two flows share it, too");
+    for (int i = 1; i < 3; i++) {
+        struct event event = {.kind = i == 1 ? EVENT_PEER_ACKED : EVENT_PEER_RESET,
+                              .peer = fake->nodes[i].epoch, .source = a->tid,
+                              .destination = tid_of_daemon((uint32_t)i + 1),
+                              .count = FRAME_HEADER_BYTES + sizeof(text)};
+        fake_event(fake, 0, &event);
+    }
+    fake_run(fake);
+    EQUAL(node_queued_bytes(fake->nodes[0].node), 0, "until each is acknowledged or reset");
+    fake_destroy(fake);
+}
+
 static void test_torn(void)
 {
     struct fake *fake = fake_create("");
@@ -417,6 +454,7 @@ int main(void)
     TEST(test_source_host_dies);
     TEST(test_dealt_out);
     TEST(test_credit_waits_for_the_slowest);
+    TEST(test_body_counts_once);
     TEST(test_torn);
     TEST(test_notice_counts_it);
     TEST(test_who_may_pass_on);
