@@ -56,14 +56,17 @@ static void out_shift(struct udp *udp, size_t count)
     udp->out_count = rest;
 }
 
+/* ENOBUFS is not among them: the device has dropped the datagram, and may drop it every time (a
+ * veth does when its other end has a smaller MTU). */
 static bool is_full(int error)
 {
-    return error == EAGAIN || error == EWOULDBLOCK || error == ENOBUFS;
+    return error == EAGAIN || error == EWOULDBLOCK;
 }
 
 #ifdef PLATFORM_LINUX
 
 enum { ERRORS_MAX = 1024 /* more than the queue of a socket holds */, CONTROL_BYTES = 64 };
+enum { SINGLES_AFTER_REFUSAL = 256 };
 
 struct control {
     _Alignas(max_align_t) uint8_t bytes[CONTROL_BYTES];
@@ -195,14 +198,17 @@ bool udp_batch_receive(struct udp *udp)
 }
 
 /* How many datagrams from |first| on can go as one call's segments: same place, same length but for
- * the last, which may be shorter; all together below the limit of one datagram. udp(7). */
+ * the last, which may be shorter; all together below the limit of one datagram. udp(7).
+ * The first two are equal, so a size probe goes alone: it takes no data with it when it is refused,
+ * and a virtual device, which passes segments of any size, does not let it through. */
 static size_t run_length(const struct udp *udp, size_t first)
 {
     const struct udp_out *head = &udp->out[first];
     size_t total = head->length, count = 1;
-    while (!udp->no_segments && first + count < udp->out_count) {
+    while (!udp->no_segments && first >= udp->singles && first + count < udp->out_count) {
         const struct udp_out *next = &udp->out[first + count];
         if (next->length > head->length || total + next->length > UDP_DATAGRAM_BYTES_MAX ||
+            (count == 1 && next->length < head->length) ||
             next->address_length != head->address_length ||
             memcmp(&next->address, &head->address, head->address_length) != 0)
             break;
@@ -259,8 +265,10 @@ static size_t send_refused(struct udp *udp, const struct out_call *call, int err
         drain_errors(udp);
         return 0;
     }
-    if (call->datagrams[0] > 1 && !udp->no_segments && (error == EIO || error == EINVAL)) {
-        udp->no_segments = true; /* no checksum offload on the way, udp(7): go on one by one */
+    /* This route has no offload (EIO, EINVAL), or its MTU has shrunk (EMSGSIZE; EINVAL before Linux
+     * 6.14). Neither holds for other routes or for ever. */
+    if (call->datagrams[0] > 1 && (error == EIO || error == EINVAL || error == EMSGSIZE)) {
+        udp->singles = SINGLES_AFTER_REFUSAL;
         return 0;
     }
     /* Too large, no route, an error left by an earlier datagram: the link's own recovery repeats
@@ -280,6 +288,7 @@ void udp_batch_send(struct udp *udp)
             done += call.datagrams[i];
         if (sent < 0)
             done = send_refused(udp, &call, errno);
+        udp->singles -= MIN_OF(udp->singles, done);
         out_shift(udp, done);
     }
 }

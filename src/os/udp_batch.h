@@ -24,7 +24,8 @@ struct udp {
     int family;
     uint16_t port;
     bool blocked;     /* the last send would have blocked */
-    bool no_segments; /* UDP_SEGMENT is not there, was refused, or does something else */
+    bool no_segments; /* UDP_SEGMENT is not there, or does something else */
+    size_t singles;   /* it was refused: so many datagrams go one by one before the next try */
     struct loop_watch *watch;
     struct udp_handler handler;
     void (*on_ready)(void *context);
