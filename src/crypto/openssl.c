@@ -23,6 +23,7 @@
 #endif
 
 enum { NONCE_BYTES = 12, HMAC_BLOCK_BYTES = 64 };
+enum suite { AES_256, AES_128, CHACHA, SUITES };
 
 struct seal_cipher {
     EVP_CIPHER_CTX *seal;
@@ -39,7 +40,7 @@ struct crypto_suite {
 static EVP_MD *sha256;
 static EVP_MD_CTX *digest_context;
 static EVP_PKEY_CTX *x25519;
-static struct crypto_suite suites[3];
+static struct crypto_suite suites[SUITES];
 
 static void openssl_random_bytes(void *context, uint8_t *bytes, size_t length)
 {
@@ -241,7 +242,7 @@ static int suite_init(struct crypto_suite *suite, const char *cipher_name, const
     return suite->cipher ? 0 : -1;
 }
 
-/* Once per process; what was fetched stays. */
+/* Once per process; what was fetched stays. ChaCha20 may be missing, as it is in FIPS mode. */
 static bool openssl_prepare(void)
 {
     static bool tried, ready;
@@ -251,27 +252,30 @@ static bool openssl_prepare(void)
     sha256 = EVP_MD_fetch(NULL, "SHA2-256", NULL);
     digest_context = EVP_MD_CTX_new();
     x25519 = EVP_PKEY_CTX_new_from_name(NULL, "X25519", NULL);
-    ready = sha256 && digest_context && x25519 &&
-            suite_init(&suites[0], "AESGCM", "AES-256-GCM", false) == 0 &&
-            suite_init(&suites[1], "ChaChaPoly", "ChaCha20-Poly1305", true) == 0 &&
-            suite_init(&suites[2], "AESGCM128", "AES-128-GCM", false) == 0;
-    suites[0].table.alternative = &suites[1].table;
-    suites[1].table.alternative = &suites[0].table;
+    ready = sha256 && digest_context &&
+            suite_init(&suites[AES_256], "AESGCM", "AES-256-GCM", false) == 0 &&
+            suite_init(&suites[AES_128], "AESGCM128", "AES-128-GCM", false) == 0;
+    if (suite_init(&suites[CHACHA], "ChaChaPoly", "ChaCha20-Poly1305", true) == 0)
+        suites[AES_256].table.alternative = &suites[CHACHA].table;
+    suites[CHACHA].table.alternative = suites[CHACHA].table.fallback = &suites[AES_256].table;
     return ready;
+}
+
+static const struct seal_crypto *fastest(enum suite aes)
+{
+    if (!openssl_prepare())
+        return NULL;
+    return &suites[cpu_has_aes() || !suites[CHACHA].cipher ? aes : CHACHA].table;
 }
 
 const struct seal_crypto *crypto_openssl(void)
 {
-    if (!openssl_prepare())
-        return NULL;
-    return &suites[cpu_has_aes() ? 0 : 1].table;
+    return fastest(AES_256);
 }
 
 const struct seal_crypto *crypto_openssl_bulk(void)
 {
-    if (!openssl_prepare())
-        return NULL;
-    return &suites[cpu_has_aes() ? 2 : 1].table;
+    return fastest(AES_128);
 }
 
 const struct seal_crypto *crypto_openssl_with(const char *cipher_name)
@@ -279,8 +283,30 @@ const struct seal_crypto *crypto_openssl_with(const char *cipher_name)
     if (!openssl_prepare())
         return NULL;
     for (size_t i = 0; i < ARRAY_LEN(suites); i++) {
-        if (strcmp(suites[i].table.cipher_name, cipher_name) == 0)
+        if (suites[i].cipher && strcmp(suites[i].table.cipher_name, cipher_name) == 0)
             return &suites[i].table;
     }
     return NULL;
+}
+
+/* A provider may know the keys and refuse the exchange, so one is tried. */
+static bool has_key_exchange(void)
+{
+    static bool works;
+    const uint8_t private_key[SEAL_KEY_BYTES] = {8};
+    uint8_t public_key[SEAL_KEY_BYTES], shared[SEAL_KEY_BYTES];
+    works = works || (x25519 && openssl_public_key(NULL, private_key, public_key) == 0 &&
+                      openssl_dh(NULL, private_key, public_key, public_key, shared) == 0);
+    return works;
+}
+
+#define REFUSES(what)                                                                              \
+    "OpenSSL refuses " what " (FIPS mode?), so this host can only work alone; if your site "       \
+    "allows it, set OPENSSL_CONF for pvmd to a file that activates the default provider"
+
+const char *crypto_openssl_refusal(void)
+{
+    if (!openssl_prepare())
+        return REFUSES("SHA-256 or AES-GCM");
+    return has_key_exchange() ? NULL : REFUSES("X25519");
 }

@@ -315,7 +315,7 @@ static uint64_t link_probe_interval_max_ns(const struct link *link)
     uint64_t most_ns = LINK_PROBE_INTERVAL_MAX_NS;
     uint64_t dead_ns = link->mesh->config.dead_after_ns;
     if (link->state == LINK_SILENT)
-        return 5 * most_ns;
+        return 2 * most_ns;
     if (dead_ns)
         most_ns = MIN_OF(most_ns, MAX_OF(dead_ns / 4, UINT64_C(1000000)));
     return most_ns;

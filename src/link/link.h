@@ -53,7 +53,7 @@ enum {
 #define LINK_STALE_NS UINT64_C(50000000000)
 #define LINK_REST_NS UINT64_C(60000000000)
 #define LINK_NOTE_AGE_NS UINT64_C(2000000000) /* what waits for a session any longer is dropped */
-#define LINK_PROBE_INTERVAL_MAX_NS UINT64_C(2000000000)
+#define LINK_PROBE_INTERVAL_MAX_NS UINT64_C(1250000000)
 #define LINK_RETRY_NS UINT64_C(10000000) /* after memory was short */
 
 /* X(state): the table of what happens when is in link.c. */

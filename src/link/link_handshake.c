@@ -17,6 +17,7 @@
 enum {
     CALL_BACKOFF_MAX = 5,
     CALL_ROUNDS_SINGLE = 2,
+    CALL_ROUNDS_PREFERRED = 3, /* with a cipher that the peer may lack */
     CALL_ROUNDS_SOON = 16,
     REKEY_SENT_MAX = 10, /* HELLOs for new keys while the old ones work */
     HELLO_TOKENS_MAX = 2048,
@@ -102,7 +103,6 @@ static int calling_prepare(struct link *link, struct calling *calling)
                                      link->accepts_bare ? 0 : link->previous_psk_epoch}};
     memcpy(calling->epochs, hello.epochs, sizeof(calling->epochs));
     calling->epoch_count = hello.epoch_count;
-    calling->crypto = mesh->config.crypto;
     handshake_init(&calling->noise, calling->crypto, true, mesh->config.private_key,
                    mesh->public_key, link->public_key);
     return hello_write(&calling->noise, calling->local_index, &hello, calling->packet);
@@ -128,6 +128,7 @@ void link_call(struct link *link, uint64_t now_ns)
         live->retry_ns = now_ns + LINK_RETRY_NS;
         return;
     }
+    calling->crypto = live->current ? live->current->crypto : link->mesh->config.crypto;
     calling->local_index = index;
     calling->send_now = true;
     calling->next_ns = UINT64_MAX;
@@ -179,12 +180,17 @@ static void calling_next(struct calling *calling, size_t candidate_count)
     calling->round++;
 }
 
-/* The called side may have forgotten that it answered this HELLO, which is old to it then. */
+/* The called side may have forgotten that it answered this HELLO, which is old to it then. Or it
+ * may lack the cipher. */
 static void calling_renew(struct link *link, struct calling *calling, uint64_t now_ns)
 {
-    if (now_ns - calling->made_ns < CALL_RENEW_NS)
+    const bool falls_back = calling->crypto->fallback && !link->live->current &&
+                            calling->round >= CALL_ROUNDS_PREFERRED;
+    if (!falls_back && now_ns - calling->made_ns < CALL_RENEW_NS)
         return;
     struct calling made = *calling;
+    if (falls_back)
+        made.crypto = calling->crypto->fallback;
     if (calling_prepare(link, &made) == 0) {
         made.made_ns = now_ns;
         *calling = made;
@@ -273,7 +279,8 @@ void link_expire_handshake(struct link *link, uint64_t now_ns)
     if (live->calling && now_ns >= live->calling->next_ns) {
         live->calling->send_now = true;
         live->calling->next_ns = UINT64_MAX;
-        if (live->current && live->calling->sent >= REKEY_SENT_MAX) {
+        /* A silent peer may have forgotten the old keys: that call goes on. */
+        if (live->current && link->state != LINK_SILENT && live->calling->sent >= REKEY_SENT_MAX) {
             link_calling_stop(link);
             live->calling_pause_ns = now_ns + REKEY_PAUSE_NS;
         }
@@ -330,6 +337,8 @@ static void link_install(struct link *link, const struct agreement *agreed,
         link->previous_psk = NULL;
     }
     link_set_path(link, from, now_ns);
+    if (link->state == LINK_SILENT)
+        live->loss.probe_count = 0; /* the peer is back: the next probe is due now */
     live->received_ns = now_ns;
     live->asking_ns = 0;
     link_input(link, LINK_LIFE, NULL);

@@ -20,7 +20,7 @@ static void wipe(void *bytes, size_t length)
 
 static bool config_is_valid(const struct mesh_config *config)
 {
-    return config->crypto && config->datagram_bytes_max >= MESH_DATAGRAM_BYTES_MIN &&
+    return config->datagram_bytes_max >= MESH_DATAGRAM_BYTES_MIN &&
            config->datagram_bytes_max <= MESH_DATAGRAM_BYTES_MAX;
 }
 
@@ -43,8 +43,9 @@ struct mesh *mesh_create(const struct mesh_config *config, uint64_t now_ns)
     list_init(&mesh->partings);
     list_init(&mesh->relayed);
     credit_init(&mesh->credit, config->receive_buffer_bytes);
-    if (config->crypto->public_key(config->crypto->context, config->private_key, mesh->public_key) <
-            0 ||
+    const struct seal_crypto *crypto = config->crypto;
+    if ((crypto &&
+         crypto->public_key(crypto->context, config->private_key, mesh->public_key) < 0) ||
         heap_set(&mesh->timers, &mesh->credit_timer, UINT64_MAX) < 0) {
         mesh_destroy(mesh);
         return NULL;
@@ -171,7 +172,7 @@ static void mesh_forget_key(struct mesh *mesh, const struct link *gone)
 
 int mesh_peer_add(struct mesh *mesh, const struct mesh_peer_config *config, uint64_t now_ns)
 {
-    if (mesh_link(mesh, config->peer))
+    if (!mesh->config.crypto || mesh_link(mesh, config->peer))
         return -1;
     struct link *link = link_create(mesh, config);
     if (!link)
@@ -463,6 +464,10 @@ void mesh_receive(struct mesh *mesh, const struct mesh_address *from, const uint
     mesh->counters.bytes_in += length;
     if (mesh_address_is_via(from)) { /* nobody sends from port 0 */
         mesh->counters.dropped_malformed++;
+        return;
+    }
+    if (!mesh->config.crypto) {
+        mesh->counters.dropped_unknown++;
         return;
     }
     mesh_receive_packet(mesh, from, bytes, length, now_ns);

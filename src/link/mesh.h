@@ -63,7 +63,8 @@ struct mesh_address {
 };
 
 struct mesh_config {
-    const struct seal_crypto *crypto;    /* the primitives: OpenSSL in life, a toy in simulations */
+    const struct seal_crypto *crypto;    /* the primitives: OpenSSL in life, a toy in simulations;
+                                          * NULL = none: the mesh takes no peer */
     uint8_t private_key[SEAL_KEY_BYTES]; /* X25519, of this start of the daemon */
     enum seal_mode mode;                 /* encrypt, integrity, off */
     size_t receive_buffer_bytes;         /* what the socket really has (SO_RCVBUF as read back) */

@@ -58,13 +58,16 @@ void mtu_probe_lost(struct mtu *mtu, uint64_t now_ns)
 
 void mtu_acked(struct mtu *mtu, size_t bytes)
 {
-    if (bytes > mtu->base)
+    if (bytes >= mtu->lost_bytes_min)
         mtu->lost_in_row = 0;
 }
 
 bool mtu_lost(struct mtu *mtu, size_t bytes, uint64_t now_ns)
 {
-    if (bytes <= mtu->base || mtu->current <= mtu->base || ++mtu->lost_in_row < LOST_IN_ROW_MAX)
+    if (bytes <= mtu->base || mtu->current <= mtu->base)
+        return false;
+    mtu->lost_bytes_min = mtu->lost_in_row ? MIN_OF(mtu->lost_bytes_min, bytes) : bytes;
+    if (++mtu->lost_in_row < LOST_IN_ROW_MAX)
         return false;
     mtu->lost_in_row = 0;
     mtu->current = mtu->base;

@@ -23,7 +23,8 @@ struct mtu {
     size_t probing; /* size of the probe in flight; 0 = none */
     bool has_leapt; /* the first probe is over */
     unsigned probes_lost;
-    unsigned lost_in_row; /* large packets, none of them arrived in between */
+    unsigned lost_in_row; /* large packets, none as large arrived in between */
+    size_t lost_bytes_min; /* the smallest of them */
     uint64_t search_after_ns;
 };
 

@@ -26,6 +26,9 @@ struct seal_crypto {
     /* The same primitives with the other cipher, for peers whose CPU prefers that one; or NULL. The
      * caller of a handshake chooses, the called side follows if it has the cipher. */
     const struct seal_crypto *alternative;
+    /* Some peers lack this cipher (FIPS mode): a call that gets no answer goes on with that one.
+     * NULL for a cipher that all have. */
+    const struct seal_crypto *fallback;
     /* Fills |bytes| with random bytes fit for keys. */
     void (*random_bytes)(void *context, uint8_t *bytes, size_t length);
     /* X25519 of our |private_key|, whose public half is |own_public|, and |other_public|. Returns

@@ -275,6 +275,26 @@ static void meshes(void)
     EQUAL(buf_live_count(), 0, "no buffer is left");
 }
 
+static void peer_without_chacha(void)
+{
+    struct seal_crypto only_aes = *crypto_openssl_with("AESGCM");
+    struct net net;
+    only_aes.alternative = NULL;
+    net_init(&net, 2, 1);
+    for (unsigned i = 0; i < 2; i++) {
+        struct mesh_config config = net_config(&net, i);
+        config.crypto = i == 0 ? crypto_openssl_with("ChaChaPoly") : &only_aes;
+        config.rekey_after_ns = i == 0 ? 2 * SECOND : 0;
+        net_start(&net, i, &config);
+    }
+    net_join(&net, 0, 1);
+    net_say(&net, 0, 1, "hello");
+    OK(net_await(&net, &net.nodes[1].controls, 1, SECOND), "the caller falls back to AES");
+    net_talk(&net, 0, 1, 5);
+    OK(mesh_counters(net.nodes[0].mesh)->rekeys > 0, "and makes new keys with it");
+    net_fini(&net);
+}
+
 int main(void)
 {
     TEST(tables);
@@ -284,5 +304,6 @@ int main(void)
     TEST(half_a_key);
     TEST(sealing);
     TEST(meshes);
+    TEST(peer_without_chacha);
     return tap_done();
 }

@@ -191,6 +191,11 @@ static void path_size(void)
     mtu_probe_sent(&mtu, 65507);
     mtu_probe_acked(&mtu, 65507);
     EQUAL(mtu.current, 65507, "one probe is enough where all sizes pass");
+    for (int i = 0; i < 8; i++) {
+        mtu_acked(&mtu, 1400);
+        mtu_lost(&mtu, 8900, 0);
+    }
+    EQUAL(mtu.current, MTU_BASE, "packets of middle size that arrive do not hide a black hole");
     mtu_init(&mtu, MTU_BASE, 1300);
     EQUAL(mtu_probe_size(&mtu, 65507, 0), 1300, "a limit between two steps is reached too");
 }

@@ -679,6 +679,56 @@ static void larger_datagrams(void)
     net_fini(&net);
 }
 
+/* How long after an outage the data arrive that waited for its end. */
+static uint64_t recovery_ns(uint64_t dead_after_ns, uint64_t outage_ns)
+{
+    net_init(&net, 2, 38);
+    for (unsigned i = 0; i < 2; i++) {
+        struct mesh_config config = net_config(&net, i);
+        config.dead_after_ns = dead_after_ns;
+        net_start(&net, i, &config);
+    }
+    net_join(&net, 0, 1);
+    net_talk(&net, 0, 1, 1);
+    net.nodes[1].cut = true;
+    net_write(&net, 0, 1, 1, 100000, 0);
+    net_run(&net, outage_ns);
+    net.nodes[1].cut = false;
+    const uint64_t healed_ns = net.now_ns;
+    net_await(&net, &net.nodes[1].frames, 1, 60 * SECOND);
+    const uint64_t took_ns = net.now_ns - healed_ns;
+    net_fini(&net);
+    return took_ns;
+}
+
+static void outages(void)
+{
+    uint64_t short_ns = 0, long_ns = 0;
+    for (uint64_t outage_ns = SECOND; outage_ns < 18 * SECOND; outage_ns += 300 * MS)
+        short_ns = MAX_OF(short_ns, recovery_ns(20 * SECOND, outage_ns));
+    for (uint64_t outage_ns = 18 * SECOND; outage_ns < 40000 * SECOND; outage_ns += outage_ns / 5)
+        long_ns = MAX_OF(long_ns, recovery_ns(20 * SECOND, outage_ns));
+    printf("# back after %.2f s and %.2f s\n", (double)short_ns / 1e9, (double)long_ns / 1e9);
+    OK(short_ns < 1400 * MS, "a long dead_after does not delay the end of a short outage");
+    OK(long_ns < 4 * SECOND, "after an outage of up to ten hours the link is back in seconds");
+}
+
+static void without_primitives(void)
+{
+    net_init(&net, 2, 39);
+    net_start_all(&net);
+    struct mesh_config config = net_config(&net, 1);
+    config.crypto = NULL;
+    net_introduce(&net, 0, 1, true);
+    mesh_destroy(net.nodes[1].mesh);
+    net_start(&net, 1, &config);
+    EQUAL(net_introduce(&net, 1, 0, true), -1, "a mesh without cryptography takes no peer");
+    net_say(&net, 0, 1, "hello");
+    net_run(&net, SECOND);
+    OK(mesh_counters(net.nodes[1].mesh)->dropped_unknown > 0, "and drops calls");
+    net_fini(&net);
+}
+
 int main(void)
 {
     TEST(handshake_and_control);
@@ -687,6 +737,8 @@ int main(void)
     TEST(called_side_without_address);
     TEST(late_introduction);
     TEST(wrong_keys);
+    TEST(outages);
+    TEST(without_primitives);
     TEST(flows_in_order);
     TEST(flow_window_holds);
     TEST(peer_window_holds);
