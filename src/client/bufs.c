@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Message buffers by id: small numbers, used again when freed (API-36 to API-42). */
 #include "base/mem.h"
+#include "client/refuse.h"
 #include "client/state.h"
 
 enum { MIDS_INITIAL = 16 }; /* a power of two, as every capacity after it */
@@ -84,8 +85,10 @@ struct msg *bufs_make(struct client *client, int encoding, int *error)
 {
     uint32_t wire;
     *error = bufs_encoding(client, encoding, &wire);
-    if (*error < 0)
+    if (*error < 0) {
+        refuse_encoding(client, encoding);
         return NULL;
+    }
     struct msg *msg = msg_create(&client->pool, wire);
     if (!msg) {
         *error = CLIENT_PvmNoMem;

@@ -11,8 +11,6 @@
 
 #include <string.h>
 
-enum { TID_HOST_SHIFT = 18 };
-
 /* ---- questions ---- */
 
 static void write_nothing(struct wr *wr, const struct message *request)

@@ -4,6 +4,7 @@
  * Either all items of a call go in (come out) or none.
  */
 #include "base/mem.h"
+#include "client/refuse.h"
 #include "client/state.h"
 #include "client/xdr.h"
 #include "wire/trace.h"
@@ -163,11 +164,11 @@ int pack_items(struct client *client, struct msg *msg, enum client_type type, co
                int count, int stride)
 {
     if (count < 0)
-        return CLIENT_PvmBadParam;
+        return refuse_count(client, count);
     if (is_foreign(client, msg))
         return CLIENT_PvmBadMsg;
     if (msg->encoding == ENCODING_IN_PLACE && stride != 1)
-        return CLIENT_PvmNotImpl;
+        return refuse_stride(client, stride);
     const uint64_t length = packed_length(msg, type, (size_t)count);
     if (length > MSG_BODY_BYTES_MAX || msg_is_full(msg, (size_t)length))
         return CLIENT_PvmOverflow;
@@ -302,7 +303,7 @@ int unpack_items(struct client *client, struct msg *msg, enum client_type type, 
                  int count, int stride)
 {
     if (count < 0)
-        return CLIENT_PvmBadParam;
+        return refuse_count(client, count);
     if (type != CLIENT_BYTE && is_foreign(client, msg))
         return CLIENT_PvmBadMsg;
     if (packed_length(msg, type, (size_t)count) > msg_left(msg))

@@ -5,6 +5,7 @@
  * pairs.
  */
 #include "base/mem.h"
+#include "client/refuse.h"
 #include "client/state.h"
 
 #include <string.h>
@@ -277,7 +278,7 @@ int send_msg(struct client *client, struct msg *msg, int tid, int tag)
 int client_send(struct client *client, int tid, int tag)
 {
     if ((!tid_is_task(tid) || tag < 0) && !opts_value(client, OPTION_RESERVED_TIDS))
-        return CLIENT_PvmBadParam;
+        return refuse_address(client, tid, tag);
     struct msg *msg = bufs_find(client, client->thread->send_mid);
     if (!msg)
         return CLIENT_PvmNoBuf;
@@ -456,11 +457,13 @@ int client_mcast(struct client *client, const int *tids, int count, int tag)
     struct msg *msg = bufs_find(client, client->thread->send_mid);
     if (!msg)
         return CLIENT_PvmNoBuf;
-    if (count < 0 || (tag < 0 && !opts_value(client, OPTION_RESERVED_TIDS)))
-        return CLIENT_PvmBadParam;
+    if (count < 0)
+        return refuse_count(client, count);
+    if (tag < 0 && !opts_value(client, OPTION_RESERVED_TIDS))
+        return refuse_tag(client, tag);
     for (int i = 0; i < count; i++)
         if (!tid_is_task(tids[i]))
-            return CLIENT_PvmBadParam;
+            return refuse_tid(client, CLIENT_PvmBadParam, tids[i]);
     if (count == 0)
         return 0;
     if (client->identity.tid == 0)
@@ -539,13 +542,13 @@ int client_psend(struct client *client, int tid, int tag, const void *items, int
     if (item_type == CLIENT_TYPES)
         return CLIENT_PvmNotImpl;
     if (item_type < 0)
-        return CLIENT_PvmBadParam;
+        return refuse_type(client, type);
     if ((!tid_is_task(tid) || tag < 0) && !opts_value(client, OPTION_RESERVED_TIDS))
-        return CLIENT_PvmBadParam;
+        return refuse_address(client, tid, tag);
     if (client->identity.tid == 0)
         return CLIENT_PvmSysErr;
     if (count < 0)
-        return CLIENT_PvmBadParam;
+        return refuse_count(client, count);
     const size_t size = pack_native_size((enum client_type)item_type);
     if ((size_t)count > MSG_BODY_BYTES_MAX / size)
         return CLIENT_PvmOverflow;

@@ -5,6 +5,7 @@
  * waits for the last message of the task it is about (promise 1).
  */
 #include "base/mem.h"
+#include "client/refuse.h"
 #include "client/state.h"
 
 #include <string.h>
@@ -73,9 +74,19 @@ void peer_ended(struct client *client, int tid)
         client->config.routes.ended(client->config.routes.context, tid);
 }
 
+/* May a receive wait for |tid|, which is no task? A matcher gives it a meaning of its own, and a
+ * program may wait for nobody in order to run its handlers. */
+static bool may_wait_for(const struct client *client, int tid)
+{
+    return tid == -1 || tid_is_daemon(tid) || client->matcher ||
+           (!handlers_are_idle(&client->handlers) && !tid_is_index(tid));
+}
+
 int client_watch(struct client *client, int tid)
 {
-    if (!tid_is_task(tid) || tid == client->identity.tid || client->identity.tid == 0)
+    if (!tid_is_task(tid))
+        return may_wait_for(client, tid) ? 0 : refuse_tid(client, CLIENT_PvmNoTask, tid);
+    if (tid == client->identity.tid || client->identity.tid == 0)
         return 0;
     struct peer *peer = peer_get(client, tid);
     if (!peer)

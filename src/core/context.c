@@ -3,8 +3,8 @@
 #include "core/context.h"
 
 #include "base/mem.h"
+#include "base/tid.h"
 #include "core/status.h"
-#include "core/tid.h"
 
 enum { SYSTEM_CONTEXT_MIN = 0x7fff6 }; /* CST-12 */
 
@@ -27,8 +27,8 @@ void contexts_fini(struct contexts *contexts)
 static uint32_t next_free(const struct contexts *contexts, uint32_t host)
 {
     uint32_t local = contexts->last;
-    for (uint32_t step = 0; step < TID_LOCAL_MASK; step++) {
-        local = local % TID_LOCAL_MASK + 1;
+    for (uint32_t step = 0; step < TID_LOCAL; step++) {
+        local = local % TID_LOCAL + 1;
         const uint32_t context = tid_of_host(host) | local;
         const bool is_reserved = host == 1 && context >= SYSTEM_CONTEXT_MIN;
         if (!is_reserved && !map_get(&contexts->owners, context))
@@ -48,7 +48,7 @@ int32_t context_new(struct contexts *contexts, uint32_t host, uint32_t tid)
         return STATUS_NO_MEM;
     }
     owner->tid = tid;
-    contexts->last = context & TID_LOCAL_MASK;
+    contexts->last = context & TID_LOCAL;
     return (int32_t)context;
 }
 

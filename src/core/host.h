@@ -10,7 +10,7 @@
 
 #include "base/list.h"
 #include "base/map.h"
-#include "core/tid.h"
+#include "base/tid.h"
 #include "wire/msgs.h"
 
 struct host {

@@ -78,7 +78,7 @@ static int list_tasks(const struct node *node, uint32_t where, struct arena *are
     if (!items)
         return -1;
     TASKS_EACH(pos, following, &node->tasks) {
-        if (!(where & TID_LOCAL_MASK) || TASK_OF(pos)->tid == where)
+        if (!(where & TID_LOCAL) || TASK_OF(pos)->tid == where)
             items[count++] = describe(node, TASK_OF(pos));
     }
     *list = (struct wire_task_list){.count = count, .items = items};

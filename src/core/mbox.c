@@ -4,9 +4,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/tid.h"
 #include "core/mbox_state.h"
 #include "core/status.h"
-#include "core/tid.h"
 
 #include <string.h>
 

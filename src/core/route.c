@@ -99,12 +99,15 @@ void route_frame(struct node *node, const struct frame *frame)
         node->counters.frames_dropped++;
 }
 
-/* Messages to dead tasks and unknown hosts vanish (API-47). */
+/* Messages to dead tasks and unknown hosts vanish (API-47), as do those to a number that is no tid:
+ * older libraries and PvmResvTids let it pass. */
 static bool send_data(struct node *node, struct conn *conn, const struct frame *frame)
 {
     bool is_daemon = frame->destination & TID_DAEMON;
-    if (!is_daemon && !tid_is_task(frame->destination))
-        return false;
+    if (!is_daemon && !tid_is_task(frame->destination)) {
+        node->counters.frames_dropped++;
+        return true;
+    }
     switch (sender_note(conn->task->sender, frame)) {
     case SENDER_MALFORMED:
         return false;

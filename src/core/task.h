@@ -12,8 +12,8 @@
 
 #include "base/list.h"
 #include "base/map.h"
+#include "base/tid.h"
 #include "core/sender.h"
-#include "core/tid.h"
 #include "core/timer.h"
 #include "wire/msgs.h"
 

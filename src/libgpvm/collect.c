@@ -12,6 +12,7 @@
  */
 #include "libgpvm/plain.h"
 
+#include "base/tid.h"
 #include "libpvm/error.h"
 #include "libpvm/group.h"
 
@@ -21,7 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TREE_FAN = 16, HOST_BITS = 0x3ffc0000, FEW = 64, FEW_BYTES = FEW * sizeof(double) };
+enum { TREE_FAN = 16, FEW = 64, FEW_BYTES = FEW * sizeof(double) };
 
 typedef void (*operator_f)(int *type, void *x, void *y, int *count, int *info);
 
@@ -265,7 +266,7 @@ static int meet_in_order(struct meeting *meeting, const char *name, int root, in
 /* An open group is as if on one host. */
 static int host_of(const struct meeting *meeting, int tid)
 {
-    return meeting->group.is_frozen ? tid & HOST_BITS : 0;
+    return meeting->group.is_frozen ? tid & (int)TID_HOST : 0;
 }
 
 /* Who speaks for each host: the root for his, which comes first, else the member with the lowest

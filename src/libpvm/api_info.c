@@ -55,7 +55,7 @@ struct pvmhostinfo *api_hosts(enum lock_result result, const struct wire_host_li
     for (size_t i = 0; infos && i < hosts->count; i++) {
         const struct wire_host *host = &hosts->items[i];
         infos[i] = (struct pvmhostinfo){
-            .hi_tid = (int)(host->number << 18),
+            .hi_tid = (int)tid_of_host(host->number),
             .hi_name = text_keep(memory, host->name),
             .hi_arch = text_keep(memory, host->arch),
             .hi_speed = host->speed,

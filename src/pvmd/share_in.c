@@ -152,8 +152,6 @@ static const char *fault(const struct parcel *parcel)
         return "a multicast without a list that can be";
     if (parcel->length - list > INT32_MAX)
         return "a message of 2 GiB or more";
-    if (!parcel->is_mcast && parcel->party == 0)
-        return "a message to nobody";
     return NULL;
 }
 

@@ -9,7 +9,7 @@
 #include "pvmd/share_state.h"
 
 #include "base/mem.h"
-#include "core/tid.h"
+#include "base/tid.h"
 
 #include <string.h>
 

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/tid.h"
 #include "wire/packed.h"
 #include "wire/trace.h"
 
@@ -49,7 +50,7 @@ void trc_reader_destroy(struct trc_reader *reader)
 
 static uint64_t host_of(int tid)
 {
-    return (uint32_t)tid & 0x3ffc0000u;
+    return (uint32_t)tid & TID_HOST;
 }
 
 int reader_tell(struct trc_reader *reader)

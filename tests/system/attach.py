@@ -369,7 +369,6 @@ def lies():
         ("unknown flags", dict(kind=BYTES, flags=255)),
         ("more bytes than a slot has", dict(kind=BYTES, count=73)),
         ("a multicast of bytes", dict(kind=BYTES, count=8, flags=EXTRA | MCAST)),
-        ("a message to nobody", dict(kind=BYTES, count=8, party=0)),
         ("no pieces", dict(kind=PIECES, count=0)), ("too many pieces", dict(kind=PIECES, count=10)),
         ("a piece far outside", dict(kind=PIECES, count=1, payload=far)),
         ("a piece over the end", dict(kind=PIECES, count=1, payload=over)),

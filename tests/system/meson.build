@@ -32,6 +32,8 @@ if is_variable('pvm3_dep')
     system_programs += executable(name, name + '.c', dependencies: [gpvm3_dep, pvm3_dep],
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
+  system_programs += executable('wrong_numbers', 'wrong_numbers.c', c_args: '-D_DEFAULT_SOURCE',
+                                dependencies: [gpvm3_dep, pvm3_dep, base_dep])
   system_programs += executable('reduce', 'reduce.c',
                                 dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')],
                                 c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
@@ -41,6 +43,7 @@ if is_variable('pvm3_dep')
 endif
 # These measure nothing, and one of them mostly waits: they run side by side. All others alone.
 side_by_side = ['mixed', 'token']
+side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
 foreach name : found.stdout().split()
   if not name.endswith('_lib')

@@ -66,8 +66,11 @@ static void test_nobody_there(void)
     EQUAL(fake->nodes[1].consumed, fake->nodes[1].received, "their credit goes back");
     EQUAL(fake->nodes[1].resets, 1, "and the flow is given up");
     fake_send(fake, a, 0x40000001, 1, WHOLE, "x");
+    fake_send(fake, a, 0, 1, WHOLE, "x");
+    fake_send(fake, a, 2, 1, FRAME_FIRST, "x");
+    fake_send(fake, a, 2, 1, FRAME_LAST, "x");
     fake_run(fake);
-    OK(!a->is_open, "what is no destination at all closes the connection");
+    OK(a->is_open, "a destination that is no tid costs the message, not the connection");
     fake_destroy(fake);
 }
 

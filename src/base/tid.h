@@ -2,18 +2,18 @@
 /*
  * Task ids (CST-1): bit 31 a daemon, bit 30 a group, 12 bits host number, 18 bits local number. Of
  * these bit 17 says that the task is on a compute node of a multiprocessor: then three bits are its
- * place there and 14 its node (docs/mpp.md).
+ * place there and 14 its node (docs/mpp.md). Library and daemon both decide by this file.
  */
-#ifndef CORE_TID_H
-#define CORE_TID_H
+#ifndef BASE_TID_H
+#define BASE_TID_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TID_DAEMON UINT32_C(0x80000000)
+#define TID_DAEMON UINT32_C(0x80000000) /* alone: "my daemon" */
 #define TID_GROUP UINT32_C(0x40000000)
-#define TID_HOST_MASK UINT32_C(0x3ffc0000)
-#define TID_LOCAL_MASK UINT32_C(0x0003ffff)
+#define TID_HOST UINT32_C(0x3ffc0000)
+#define TID_LOCAL UINT32_C(0x0003ffff)
 #define TID_NODE UINT32_C(0x00020000)
 #define TID_PROCESS_MASK UINT32_C(0x0001ffff) /* local numbers of all other tasks */
 
@@ -21,7 +21,18 @@ enum { TID_HOST_SHIFT = 18, HOST_NUMBER_MAX = 4095 };
 
 static inline bool tid_is_task(uint32_t tid)
 {
-    return !(tid & (TID_DAEMON | TID_GROUP)) && (tid & TID_HOST_MASK) && (tid & TID_LOCAL_MASK);
+    return tid > TID_LOCAL && tid < TID_GROUP && (tid & TID_LOCAL);
+}
+
+/* A local number without a host: a program has taken an index for a tid. */
+static inline bool tid_is_index(uint32_t tid)
+{
+    return tid > 0 && tid <= TID_LOCAL;
+}
+
+static inline bool tid_is_daemon(uint32_t tid)
+{
+    return (tid & ~TID_HOST) == TID_DAEMON;
 }
 
 /* On a compute node. */
@@ -30,9 +41,15 @@ static inline bool tid_is_node(uint32_t tid)
     return !(tid & (TID_DAEMON | TID_GROUP)) && (tid & TID_NODE);
 }
 
+/* Two tasks on nodes of one machine, which have its network between them. */
+static inline bool tids_are_nodes(uint32_t tid, uint32_t other)
+{
+    return ((tid ^ other) & TID_HOST) == 0 && tid_is_node(tid) && tid_is_node(other);
+}
+
 static inline uint32_t tid_host_number(uint32_t tid)
 {
-    return (tid & TID_HOST_MASK) >> TID_HOST_SHIFT;
+    return (tid & TID_HOST) >> TID_HOST_SHIFT;
 }
 
 /* The tid of a host: what pvm_config() calls hi_tid. */

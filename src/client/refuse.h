@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Refusals of wrong numbers. Each gives its reason (client/reason.h) and returns the error. */
+#ifndef CLIENT_REFUSE_H
+#define CLIENT_REFUSE_H
+
+struct client;
+
+/* |tid| is not of a task. Returns |code|. */
+int refuse_tid(struct client *client, int code, int tid);
+/* These return PvmBadParam. */
+int refuse_tag(struct client *client, int tag);
+int refuse_address(struct client *client, int tid, int tag); /* one of the two is wrong */
+int refuse_count(struct client *client, int count);
+int refuse_type(struct client *client, int type);
+int refuse_encoding(struct client *client, int encoding);
+/* A stride other than 1 in place. Returns PvmNotImpl. */
+int refuse_stride(struct client *client, int stride);
+
+#endif
