@@ -6,6 +6,7 @@
 #include "core/flow.h"
 #include "core/life.h"
 #include "core/member.h"
+#include "core/reason.h"
 #include "core/route.h"
 #include "core/spawn.h"
 
@@ -90,6 +91,8 @@ static void start_failed(struct node *node, struct child *child, const struct ev
     struct task *task = child->task;
     node_log(node, LOG_LEVEL_INFO, "task t%x \"%s\": not started, %s", child->tid,
              task ? task->name : "", event->text ? event->text : "no reason given");
+    if (event->text)
+        reason_tell_wait(node, child->wait, "host \"%s\": %s", node->config.name, event->text);
     child->task = NULL;
     if (task) {
         task->child = NULL;

@@ -5,6 +5,7 @@
 #include "core/child.h"
 #include "core/member.h"
 #include "core/place.h"
+#include "core/reason.h"
 
 static void fill(struct wait *wait, uint32_t first, uint32_t count, int32_t result)
 {
@@ -56,6 +57,17 @@ static size_t leave_out_dead(const struct node *node, uint32_t flags, uint32_t *
     return kept;
 }
 
+static void tell_no_host(struct node *node, const struct wait *wait)
+{
+    const struct wire_tm_spawn *request = &wait->request.tm_spawn;
+    const char *lack = request->flags & SPAWN_COMPLEMENT ? "is left without"
+                       : request->flags & SPAWN_HOST     ? "has the name"
+                                                         : "has the architecture";
+    reason_tell_wait(node, wait->number,
+                     "no host of the virtual machine %s \"%s\"; `pvm conf` lists the hosts, "
+                     "`pvm add HOST` adds one", lack, request->where);
+}
+
 /* Deals tasks |first| and following to the hosts that qualify now. */
 static void deal(struct node *node, struct wait *wait, uint32_t first, uint32_t count)
 {
@@ -71,8 +83,10 @@ static void deal(struct node *node, struct wait *wait, uint32_t first, uint32_t 
                                  node->config.number, numbers);
     chosen = leave_out_dead(node, request->flags, numbers, chosen);
     size_t dealt = place_deal(numbers, chosen, count, &node->placement_next, shares);
-    if (dealt == 0)
+    if (dealt == 0) {
+        tell_no_host(node, wait);
         fill(wait, first, count, STATUS_NO_HOST);
+    }
     for (size_t i = 0; i < dealt; i++) {
         const struct host *host = host_by_number(&node->hosts, shares[i].number);
         send_share(node, wait, host, first, shares[i].count);

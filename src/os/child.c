@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 extern char **environ;
@@ -278,11 +279,42 @@ static const char *limit_words(int failure)
     switch (failure) {
     case EAGAIN:
         return " (no more processes: `ulimit -u`, or the limit of the container)";
+    case E2BIG:
+        return " (Linux takes less than 128 KiB in one argument, and `getconf ARG_MAX` bytes in "
+               "all: pass long data in a file)";
     case EMFILE:
         return " (of this daemon: `ulimit -n` where the virtual machine is started)";
     default:
         return "";
     }
+}
+
+static void explain_unfit(const char *path, char error[CHILD_ERROR_BYTES])
+{
+    struct stat status;
+    const bool is_directory = stat(path, &status) == 0 && S_ISDIR(status.st_mode);
+    str_format(error, CHILD_ERROR_BYTES, "%s %s", path,
+               is_directory ? "is a directory; name the program in it"
+                            : "is not executable; compile it, or allow it with `chmod +x`");
+}
+
+static void explain_missing(const char *file, const char *search, char error[CHILD_ERROR_BYTES])
+{
+    char directory[CHILD_PATH_BYTES];
+    if (!strchr(file, '/'))
+        str_format(error, CHILD_ERROR_BYTES,
+                   "no program \"%s\" in %s; put it there, give its full path, or name its "
+                   "directory with ep= in the hostfile", file, search);
+    else if (access(file, F_OK) != 0 && errno == EACCES)
+        str_format(error, CHILD_ERROR_BYTES,
+                   "no permission to reach %s; check the modes of its directories", file);
+    else if (file[0] != '/' && getcwd(directory, sizeof(directory)))
+        str_format(error, CHILD_ERROR_BYTES,
+                   "no program \"%s\" in %s, the working directory of the daemon; give its full "
+                   "path", file, directory);
+    else
+        str_format(error, CHILD_ERROR_BYTES,
+                   "no program %s; check the path, or copy the program to this host", file);
 }
 
 enum child_result child_find(const struct child_request *request, char *path, size_t size_bytes,
@@ -291,9 +323,10 @@ enum child_result child_find(const struct child_request *request, char *path, si
     const char *search = request->search ? request->search : "";
     if (spawn_find(request->file, search, path, size_bytes) == 0)
         return CHILD_STARTED;
-    str_format(error, CHILD_ERROR_BYTES, "%s: no such program%s%s", request->file,
-               strchr(request->file, '/') ? "" : " along ",
-               strchr(request->file, '/') ? "" : search);
+    if (spawn_find_any(request->file, search, path, size_bytes) == 0)
+        explain_unfit(path, error);
+    else
+        explain_missing(request->file, search, error);
     return CHILD_NO_FILE;
 }
 

@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { CHILD_ERROR_BYTES = 512, CHILD_PATH_BYTES = 4096 };
+enum { CHILD_ERROR_BYTES = 1536, CHILD_PATH_BYTES = 4096 };
 
 struct child_end {
     uint32_t pid;

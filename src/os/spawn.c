@@ -120,6 +120,21 @@ static void child_say(const char *text)
     (void)!write(STDERR_FILENO, text, strlen(text));
 }
 
+/* The file was found, so the system's own words mislead. */
+static const char *exec_remedy(int failure)
+{
+    switch (failure) {
+    case ENOENT:
+        return " (its interpreter is missing: check its #! line, also for a DOS line end)";
+    case ENOEXEC:
+        return " (begin a script with #!/bin/sh; compile a program for this kind of host)";
+    case EACCES:
+        return " (check its mode with `ls -l`, and that its file system is not mounted noexec)";
+    default:
+        return "";
+    }
+}
+
 /* Returns only on failure: its errno, or 0 when it is to count as the end of a process that ran. */
 static int child_exec(const struct launch *launch)
 {
@@ -138,11 +153,12 @@ static int child_exec(const struct launch *launch)
     child_reset_signals(launch);
     execve(plan->path, plan->argv, plan->environment);
     int failure = errno;
-    if (!plan->exec_failure_is_exit)
+    if (!plan->exec_failure_is_exit || failure == E2BIG)
         return failure;
     child_say(plan->argv[0]);
     child_say(": cannot execute: ");
     child_say(strerror(failure)); /* a look into a table: no locale was ever set */
+    child_say(exec_remedy(failure));
     child_say("\n");
     return 0;
 }
@@ -401,7 +417,13 @@ static bool is_program(const char *path)
     return stat(path, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & S_IXUSR);
 }
 
-static int find_as_given(const char *file, char *path, size_t size_bytes)
+static bool exists(const char *path)
+{
+    return access(path, F_OK) == 0;
+}
+
+static int find_as_given(const char *file, bool (*fits)(const char *), char *path,
+                         size_t size_bytes)
 {
     char directory[4096];
     size_t length;
@@ -411,26 +433,37 @@ static int find_as_given(const char *file, char *path, size_t size_bytes)
         length = str_format(path, size_bytes, "%s/%s", directory, file);
     else
         return -1;
-    return length + 1 < size_bytes && is_program(path) ? 0 : -1;
+    return length + 1 < size_bytes && fits(path) ? 0 : -1;
 }
 
-int spawn_find(const char *file, const char *search, char *path, size_t size_bytes)
+static int find(const char *file, const char *search, bool (*fits)(const char *), char *path,
+                size_t size_bytes)
 {
     if (file[0] == '\0')
         return -1;
     if (strchr(file, '/'))
-        return find_as_given(file, path, size_bytes);
+        return find_as_given(file, fits, path, size_bytes);
     while (*search) {
         size_t length = strcspn(search, ":");
         char candidate[4096];
         size_t written = str_format(candidate, sizeof(candidate), "%.*s/%s", (int)length, search,
                                     file);
         if (length > 0 && written + 1 < sizeof(candidate) &&
-            find_as_given(candidate, path, size_bytes) == 0)
+            find_as_given(candidate, fits, path, size_bytes) == 0)
             return 0;
         search += length + (search[length] == ':');
     }
     return -1;
+}
+
+int spawn_find(const char *file, const char *search, char *path, size_t size_bytes)
+{
+    return find(file, search, is_program, path, size_bytes);
+}
+
+int spawn_find_any(const char *file, const char *search, char *path, size_t size_bytes)
+{
+    return find(file, search, exists, path, size_bytes);
 }
 
 /* Does |entry| (NAME=value or NAME) name the same variable as |other|? */

@@ -24,7 +24,7 @@ struct spawn_plan {
     /* SIGKILL for it when the thread that starts it ends, however that was. Linux alone has it. */
     bool dies_with_us;
     /* A file that cannot be executed is no failure of the start: the process says why on its stderr
-     * and ends with 127. */
+     * and ends with 127. Arguments that are too long are a failure all the same. */
     bool exec_failure_is_exit;
 };
 
@@ -46,6 +46,9 @@ int spawn_pipe(int *read_fd, int *write_fd);
  * place in the ':'-separated |search| where it is a regular file that its owner may execute. 0, or
  * -1: nowhere. */
 int spawn_find(const char *file, const char *search, char *path, size_t size_bytes);
+
+/* The same for any file of that name, to say why spawn_find() did not take it. */
+int spawn_find_any(const char *file, const char *search, char *path, size_t size_bytes);
 
 /* A new environment: |base| with each NAME=value of the |count| lists added or replacing, without
  * those named in |without| (NULL-terminated; may be NULL). The array is freed by mem_free(); the
