@@ -260,6 +260,10 @@ int client_send_near(struct client *client, int tid, int tag, int context, const
 int client_receive(struct client *client, int tid, int tag);
 /* Mid of the first match, which stays; 0 = none. */
 int client_probe(struct client *client, int tid, int tag);
+/* Counts the program's messages that wait, by tag and context. The list of the result lies in
+ * |kinds|, and has the |room| oldest kinds at most. */
+struct wire_tm_unread client_unread(const struct client *client, struct wire_unread *kinds,
+                                    size_t room);
 /* What |count| items of a public |type| take here; 0 when they are none. */
 size_t client_items_bytes(int count, int type);
 /* Copies the body of the first match, at most |size_bytes|; 1, or 0 = none. Any result pointer

@@ -151,6 +151,31 @@ int client_probe(struct client *client, int tid, int tag)
     return msg ? bufs_give_mid(client, msg) : error;
 }
 
+struct wire_tm_unread client_unread(const struct client *client, struct wire_unread *kinds,
+                                    size_t room)
+{
+    uint32_t total = 0;
+    size_t used = 0;
+    LIST_EACH(node, following, &client->queue.messages) {
+        const struct msg *msg = LIST_ENTRY(node, struct msg, link);
+        const uint32_t context = (uint32_t)msg->context;
+        size_t i = 0;
+        if (msg->tag < 0 || msg->context == TID_CONTEXT_CONTROL)
+            continue;
+        total++;
+        while (i < used && (kinds[i].tag != msg->tag || kinds[i].context != context))
+            i++;
+        if (i == room)
+            continue;
+        if (i == used)
+            kinds[used++] = (struct wire_unread){msg->source, msg->tag, context, 0};
+        if (kinds[i].tid != msg->source)
+            kinds[i].tid = -1;
+        kinds[i].count++;
+    }
+    return (struct wire_tm_unread){.total = total, .kinds = {used, kinds}};
+}
+
 size_t client_items_bytes(int count, int type)
 {
     const int item_type = pack_type_of(type);

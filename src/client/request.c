@@ -62,6 +62,9 @@ int request_queue(struct client *client, const struct message *message)
 {
     struct slice body;
     int status = encode(message, &body);
+    if (status == CLIENT_PvmBadParam)
+        reason_give(client, status, "the arguments take more than %d MiB together; pass long data "
+                                    "in a file or a message", FRAME_CONTROL_BYTES_MAX >> 20);
     if (status == 0)
         status = queue_body(client, body);
     if (status < 0)
@@ -74,7 +77,8 @@ static bool has_answer(enum message_type type)
 {
     return type != TM_SIGNAL && type != TM_NOTIFY && type != TM_ENROL && type != TM_ATTACH &&
            type != TM_PEER && type != TM_GONE && type != TM_WAKE && type != TM_SERVICES &&
-           type != TM_ASK && type != TM_WANTS && type != TM_ALL_HERE && type != TM_SHELF;
+           type != TM_ASK && type != TM_WANTS && type != TM_ALL_HERE && type != TM_SHELF &&
+           type != TM_UNREAD;
 }
 
 static void request_destroy(struct request *request)
@@ -241,6 +245,14 @@ static struct wire_texts texts_of(char *const *texts)
     return list;
 }
 
+static bool has_overlong(const struct wire_texts *texts)
+{
+    for (size_t i = 0; i < texts->count; i++)
+        if (strlen(texts->items[i]) > WIRE_TEXT_BYTES_MAX)
+            return true;
+    return false;
+}
+
 int client_spawn(struct client *client, const char *file, char *const *argv, int flags,
                  const char *where, int count, char *const *environment)
 {
@@ -262,6 +274,9 @@ int client_spawn(struct client *client, const char *file, char *const *argv, int
                 .sinks = {.count = 2, .items = sinks},
             },
     };
+    if (has_overlong(&message.tm_spawn.argv) || has_overlong(&message.tm_spawn.environment))
+        return reason_give(client, CLIENT_PvmNoMem, "an argument or exported variable is longer "
+                                                    "than 1 MiB; pass long data in a file");
     return client_request(client, &message);
 }
 

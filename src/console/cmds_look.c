@@ -280,6 +280,13 @@ static int missing_print(const char *command, const char *group, const char *cal
     return MAX_OF(alone, 0);
 }
 
+static void unread_print(struct facts *facts)
+{
+    const double count = facts_number(facts, "unread", 0);
+    if (count > 0)
+        out_head("; %s wait%s unread", facts_text(facts, "unread_kinds", ""), count > 1 ? "" : "s");
+}
+
 /* All that is known of one task; returns for whom alone it waits, 0 = nobody alone, -1 = nothing is
  * known. */
 static int wait_print(const char *command, int tid)
@@ -313,6 +320,7 @@ static int wait_print(const char *command, int tid)
             out_head(", for %s", duration_text(seconds, since));
         if (left >= 0)
             out_head(" and %s more at most", duration_text(left, since));
+        unread_print(&facts);
         out_head("\n");
     }
     facts_fini(&facts);

@@ -255,7 +255,56 @@ static void report_want(const struct node *node, const struct conn *conn,
     report_us(report, "for", want->waited_ns / 1000);
     if (want->left_ns && want->request != TM_GATE) /* which is over when all are there */
         report_us(report, "left", want->left_ns / 1000);
-    report_end(report);
+}
+
+/* The inquiry that put |question| to the task of |conn|; NULL if it is over. A wait number may have
+ * the bit of the flag by itself. */
+static struct wait *asked(struct node *node, const struct conn *conn, uint32_t question,
+                          struct wait_part **part)
+{
+    const uint64_t self = node->config.epoch;
+    struct wait *wait = wait_find(node, question, WAIT_INQUIRY, self, part);
+    if (!wait)
+        wait = wait_find(node, question & ~WIRE_QUESTION_TAKES_UNREAD, WAIT_INQUIRY, self, part);
+    return wait && (*part)->first == conn->task->tid ? wait : NULL;
+}
+
+/* "4 messages with tag 2, 1 message of t40002 with tag 3 and 7 more". */
+static void describe_unread(const struct wire_tm_unread *unread, struct strbuf *text)
+{
+    uint32_t rest = unread->total;
+    for (size_t i = 0; i < unread->kinds.count; i++) {
+        const struct wire_unread *kind = &unread->kinds.items[i];
+        strbuf_addf(text, "%s%u message%s", i ? ", " : "", kind->count,
+                    kind->count == 1 ? "" : "s");
+        if (kind->tid > 0)
+            strbuf_addf(text, " of t%x", (unsigned)kind->tid);
+        strbuf_addf(text, " with tag %d", kind->tag);
+        if (kind->context)
+            strbuf_addf(text, " in context %u", kind->context);
+        rest -= MIN_OF(rest, kind->count);
+    }
+    if (rest)
+        strbuf_addf(text, " and %u more", rest);
+}
+
+/* The lines wait in the part until TM_WANTS comes. */
+void unread_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    struct wait_part *part;
+    struct strbuf kinds, report;
+    struct wait *wait = asked(node, conn, message->tm_unread.question, &part);
+    if (!wait || part->text)
+        return;
+    strbuf_init(&kinds);
+    strbuf_init(&report);
+    describe_unread(&message->tm_unread, &kinds);
+    report_number(&report, "unread", message->tm_unread.total);
+    report_text(&report, "unread_kinds", strbuf_text(&kinds));
+    if (!kinds.failed && !report.failed)
+        part->text = arena_strndup(&wait->arena, report.text, report.length);
+    strbuf_fini(&kinds);
+    strbuf_fini(&report);
 }
 
 void wants_request(struct node *node, struct conn *conn, const struct message *message)
@@ -263,12 +312,16 @@ void wants_request(struct node *node, struct conn *conn, const struct message *m
     const struct wire_tm_wants *wants = &message->tm_wants;
     struct wait_part *part;
     struct strbuf report;
-    struct wait *wait = wait_find(node, wants->question, WAIT_INQUIRY, node->config.epoch, &part);
-    if (!wait || part->first != conn->task->tid)
-        return; /* too late */
+    struct wait *wait = asked(node, conn, wants->question, &part);
+    if (!wait)
+        return;
     strbuf_init(&report);
-    for (size_t i = 0; i < wants->wants.count; i++)
+    for (size_t i = 0; i < wants->wants.count; i++) {
         report_want(node, conn, &wants->wants.items[i], &report);
+        if (part->text && i + 1 == wants->wants.count)
+            strbuf_addf(&report, "%s", part->text);
+        report_end(&report);
+    }
     answer_report(node, wait, part, &report);
 }
 
@@ -295,7 +348,8 @@ static void wait_look(struct node *node, struct wait *wait, struct wait_part *pa
     } else if (timer_set(node, &wait->timer, node->now_ns + ASK_NS) < 0) {
         answer_part(node, wait, part, STATUS_NO_MEM, NULL);
     } else {
-        struct message ask = {.type = TM_ASK, .tm_ask = {.question = wait->number}};
+        struct message ask = {.type = TM_ASK};
+        ask.tm_ask.question = wait->number | WIRE_QUESTION_TAKES_UNREAD;
         node_answer(node, task->conn, &ask);
     }
 }

@@ -19,7 +19,8 @@
 #include "core/state.h"
 
 void inquire_request(struct node *node, struct conn *conn, const struct message *message);
-/* TM_WANTS. */
+/* TM_UNREAD, TM_WANTS. */
+void unread_request(struct node *node, struct conn *conn, const struct message *message);
 void wants_request(struct node *node, struct conn *conn, const struct message *message);
 void inquire_question(struct node *node, uint64_t peer, const struct message *message);
 void report_answer(struct node *node, uint64_t peer, const struct message *message);

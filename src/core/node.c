@@ -61,6 +61,7 @@ static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_GATE] = gate_request,         [TM_CONTEXT] = context_request,
     [TM_ALL_HERE] = all_here_request, [TM_REGISTER] = register_request,
     [TM_INQUIRE] = inquire_request,   [TM_WANTS] = wants_request,
+    [TM_UNREAD] = unread_request,
     [TM_REACH] = reach_request,       [TM_LEND] = lend_request,
     [TM_SHELF] = shelf_request,
 };

@@ -8,6 +8,7 @@
 
 enum {
     THREADS_SHOWN = 16, /* others share a place with one of these */
+    KINDS_SHOWN = 4,    /* of unread messages */
     QUESTIONS_MAX = 8   /* more at a time find no answer */
 };
 
@@ -62,6 +63,16 @@ static uint64_t left_ns(const struct noted *noted, int64_t now_ns)
     return (uint64_t)MAX_OF(noted->deadline_ns - now_ns, 1);
 }
 
+static void tell_unread(struct client *client, uint32_t question)
+{
+    struct wire_unread kinds[KINDS_SHOWN];
+    struct message unread = {.type = TM_UNREAD};
+    unread.tm_unread = client_unread(client, kinds, KINDS_SHOWN);
+    unread.tm_unread.question = question;
+    if (unread.tm_unread.total > 0)
+        (void)client_request(client, &unread);
+}
+
 void want_answer(struct client *client)
 {
     struct wire_want items[THREADS_SHOWN];
@@ -79,6 +90,8 @@ void want_answer(struct client *client)
                 .left_ns = left_ns(noted, now_ns)};
     }
     for (size_t i = 0; i < wants.question_count; i++) {
+        if (wants.questions[i] & WIRE_QUESTION_TAKES_UNREAD)
+            tell_unread(client, wants.questions[i]);
         answer.tm_wants.question = wants.questions[i];
         (void)client_request(client, &answer); /* without memory it seems to run */
     }

@@ -296,6 +296,7 @@ const char *message_name(enum message_type type)
 #define DESCRIBE_LIST_group DESCRIBE_COUNT
 #define DESCRIBE_LIST_tracer DESCRIBE_COUNT
 #define DESCRIBE_LIST_want DESCRIBE_COUNT
+#define DESCRIBE_LIST_unread DESCRIBE_COUNT
 
 #define DESCRIBE_FIELD(kind, name)                                                                \
     strbuf_addf(text, " %s=", #name);                                                             \

@@ -20,6 +20,8 @@
 /* In the wait number of a task's request: its library takes TM_REASON. Other libraries never set
  * this bit, and a daemon that does not know it carries it back like the rest of the number. */
 #define WIRE_WAIT_WANTS_REASONS UINT32_C(0x80000000)
+/* In the question of TM_ASK, likewise: the daemon takes TM_UNREAD. */
+#define WIRE_QUESTION_TAKES_UNREAD UINT32_C(0x80000000)
 
 enum {
     PROTOCOL_TASK_VERSION = 2,
@@ -86,6 +88,7 @@ struct wire_texts {
 #define WIRE_TYPE_LIST_group struct wire_group_list
 #define WIRE_TYPE_LIST_tracer struct wire_tracer_list
 #define WIRE_TYPE_LIST_want struct wire_want_list
+#define WIRE_TYPE_LIST_unread struct wire_unread_list
 
 #define WIRE_FIELD(kind, name) WIRE_TYPE_##kind name;
 

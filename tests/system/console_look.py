@@ -54,6 +54,12 @@ def why(machine, hosts):
                     rf'    1 of 2 have come, not yet {missing}\n'
                     rf'{missing} .* waits for a message of anybody, .*\n', out),
        'why: who is missing at a barrier, and why', out)
+    deaf = spawn(machine, '-' + hosts[1], WAITS, 'unread')
+    out = until(machine, ('why', deaf), '4 messages')
+    ok(re.search(rf'tag 1, for \S+ s; 4 messages of {deaf} with tag 2, 1 message of {deaf} with '
+                 r'tag 3, .* tag 5 and 2 more wait unread\n', out), 'why: unread messages', out)
+    machine.run('kill', deaf)
+    machine.run('wait', deaf)
     status, out, _ = machine.run('why', '40fff', 'x')
     ok(status == 1 and 'why: t40fff: No such task\nwhy: x is not a task id\n' == out,
        'why: who is not there', out)

@@ -6,6 +6,7 @@
  *   mailbox   for a mailbox            spin   for nothing: it computes
  *   abort     ends by SIGABRT          enrol  prints "ready" when it is a task
  *   meet N    passes N barriers of two tasks, then for any message
+ *   unread    for tag 1, while messages with other tags lie there
  */
 #include <pvm3.h>
 #include <stdio.h>
@@ -30,6 +31,16 @@ static void meet(int barriers)
     pvm_recv(-1, -1);
 }
 
+static void unread(void)
+{
+    static const int tags[] = {2, 3, 2, 2, 4, 5, 6, 7, 2};
+    for (size_t i = 0; i < sizeof(tags) / sizeof(*tags); i++) {
+        pvm_initsend(PvmDataDefault);
+        pvm_send(pvm_mytid(), tags[i]);
+    }
+    pvm_recv(-1, 1);
+}
+
 int main(int argc, char **argv)
 {
     const char *how = argc > 1 ? argv[1] : "anybody";
@@ -45,6 +56,8 @@ int main(int argc, char **argv)
         pvm_recvinfo("letters", 0, PvmMboxWaitForInfo);
     else if (strcmp(how, "meet") == 0 && argc > 2)
         meet(atoi(argv[2]));
+    else if (strcmp(how, "unread") == 0)
+        unread();
     else if (strcmp(how, "abort") == 0)
         abort();
     else if (strcmp(how, "anybody") == 0)

@@ -82,6 +82,16 @@ static void waiting(void)
     answer_want(fake, b, fake_answer(fake, b).tm_ask.question, 0, 0);
     report = fake_answer(fake, a);
     OK(says(&report, "state \"waits\"\nfor 2.500\n"), "of other waits only how long is told");
+    ask(fake, a, "wait", b->tid);
+    const struct wire_unread kind = {.tid = -1, .tag = 2, .context = 9, .count = 4};
+    struct message unread = {.type = TM_UNREAD};
+    const uint32_t number = fake_answer(fake, b).tm_ask.question;
+    unread.tm_unread = (struct wire_tm_unread){number, 5, {1, &kind}};
+    fake_ask(fake, b, &unread);
+    answer_want(fake, b, number, -1, 0);
+    report = fake_answer(fake, a);
+    OK(says(&report, "unread 5\nunread_kinds \"4 messages with tag 2 in context 9 and 1 more\""),
+       "unread messages are told");
     fake_destroy(fake);
 }
 
