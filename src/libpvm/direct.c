@@ -540,12 +540,23 @@ void direct_host_gone(int host)
     meet_tend();
 }
 
+/* The other side holds back the notice of this task's end until the route has ended. The end of the
+ * connection may not get there, so the daemons bring the word too, after all messages. */
+static void hand_over(struct direct *route)
+{
+    rescue(route);
+    if (route->carrier != &by_stream || route->state < LIFE_MEETING)
+        return;
+    client_set_direct(books.client, route->tid, NULL);
+    decline(route->tid, route->secret.id, true);
+}
+
 void direct_leave(bool must_rescue)
 {
     while (books.by_tid.count > 0) {
         struct direct *route = books.by_tid.entries[books.by_tid.count - 1].value;
         if (must_rescue)
-            rescue(route);
+            hand_over(route);
         route->carrier->close(route);
         route_bury(route);
     }

@@ -7,6 +7,7 @@
  *   direct.c   the books: by tid, the callbacks of the client layer, invitations, what life.h says
  *   meet.c     listening, calling, knocking: until both connections stand
  *   stream.c   messages over them
+ *   stall.c    connections that stand still: their messages go by the daemons
  *   sockets.c  slots and TCP
  *   native.c   the network of the nodes: how it is opened, messages over it
  *   mover.c    a thread for it, if that is wanted

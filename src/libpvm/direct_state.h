@@ -63,6 +63,15 @@ struct carrier {
 };
 extern const struct carrier by_stream, by_network;
 
+/* How far the connection that is written to has come: stall.c. */
+struct progress {
+    bool is_open;
+    bool is_stalled;
+    uint64_t written_bytes;
+    uint64_t acked_bytes; /* by the other host, at the last check */
+    int64_t since_ns;     /* an acknowledgement is awaited since then; 0 = none is */
+};
+
 struct direct {
     struct list link; /* among the dead */
     int tid;
@@ -79,6 +88,7 @@ struct direct {
     struct socket reading, writing;
     struct direct_in in;
     struct direct_out out;
+    struct progress progress;
     bool is_used;     /* the client layer sends by it */
     bool is_unsent;   /* counted in direct_glance.unsent */
     bool is_out_lost; /* found where nothing could be done about it */
@@ -101,6 +111,10 @@ extern struct direct_books {
     int reach_wait; /* TM_REACH is under way */
     bool is_reach_known;
     struct letter home; /* mode, cipher, addresses */
+
+    struct socket stall_timer; /* open while it has users */
+    unsigned stall_users;
+    int64_t stall_check_ns; /* when it expires; 0 = it does not run */
 
     struct direct *landing; /* a message lands, or has, in memory of the program: stream.c */
 
@@ -153,6 +167,16 @@ void stream_push(struct direct *route);
 /* As direct_lend() and direct_reclaim(). */
 void stream_lend(void);
 void stream_reclaim(void);
+
+/* ---- stall.c ---- */
+
+/* With the connection that |route| writes to. 0, or -1: there is no timer. */
+int stall_open(struct direct *route);
+void stall_close(struct direct *route);
+/* A message was written. If the connection stalls, all that was not taken goes by the daemon. */
+void stall_watch(struct direct *route);
+/* The connection has stalled and has not caught up yet. */
+bool stall_lasts(struct direct *route);
 
 /* ---- native.c ---- */
 

@@ -12,6 +12,7 @@
 #include <netinet/tcp.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -230,6 +231,12 @@ ssize_t tcp_write(int fd, const void *bytes, size_t length)
 {
     const ssize_t sent = send(fd, bytes, length, MSG_NOSIGNAL);
     return sent >= 0 ? sent : is_temporary(errno) ? 0 : -1;
+}
+
+size_t tcp_unacked_bytes(int fd)
+{
+    int bytes = 0;
+    return ioctl(fd, TIOCOUTQ, &bytes) == 0 && bytes > 0 ? (size_t)bytes : 0;
 }
 
 bool tcp_has_ended(int fd)

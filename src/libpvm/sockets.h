@@ -53,6 +53,8 @@ bool tcp_is_connected(int fd);
 /* Bytes, 0 = none now, -1 = ended or broken. */
 ssize_t tcp_read(int fd, void *bytes, size_t length);
 ssize_t tcp_write(int fd, const void *bytes, size_t length);
+/* Written, and not yet acknowledged by the other host. */
+size_t tcp_unacked_bytes(int fd);
 /* Of a connection that is only written to. */
 bool tcp_has_ended(int fd);
 

@@ -46,6 +46,7 @@ void stream_push(struct direct *route)
             break;
         direct_out_sent(&route->out, (size_t)sent);
         books.sent_bytes += (uint64_t)sent;
+        route->progress.written_bytes += (uint64_t)sent;
     }
     if (route->out.is_broken)
         out_lost(route);
@@ -73,12 +74,16 @@ static void tell(struct direct *route, bool at_once)
 static int stream_send(struct direct *route, const struct parcel *parcel)
 {
     if (route->is_out_lost || direct_out_is_stuck(&route->out) ||
-        route->out.kept_bytes > KEPT_BYTES_MAX)
+        route->out.kept_bytes > KEPT_BYTES_MAX || stall_lasts(route)) {
+        if (route->progress.since_ns)
+            stall_watch(route);
         return 0;
+    }
     tell(route, false);
     if (direct_out_put(&route->out, parcel) < 0)
         return PvmNoMem;
     stream_push(route);
+    stall_watch(route);
     direct_glance.has_work |= route->out.kept_bytes > KEPT_LOOK_BYTES;
     return 1;
 }
@@ -95,7 +100,8 @@ static int stream_rescue(struct direct *route, bool all)
 int stream_open_out(struct direct *route, int fd)
 {
     route->writing = (struct socket){.fd = fd, .ready = writing_ready};
-    if (direct_out_init(&route->out, &route->secret, route->side, direct_room) == 0)
+    if (stall_open(route) == 0 &&
+        direct_out_init(&route->out, &route->secret, route->side, direct_room) == 0)
         return socket_add(&route->writing);
     close(fd);
     route->writing.fd = -1;
@@ -105,6 +111,7 @@ int stream_open_out(struct direct *route, int fd)
 static void stream_close_out(struct direct *route)
 {
     socket_close(&route->writing);
+    stall_close(route);
     if (route->out.bytes)
         direct_count_unsent(route, false);
     direct_out_fini(&route->out);

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Finds connections of direct routes that stand still (docs/datapath.md, "A lost path").
+ *
+ * A timer runs while the other host has not acknowledged all that was written. It has a slot like a
+ * socket, so it also wakes a program that sleeps on pvm_getfds(). A stalled connection is not
+ * closed: the outage may end, and it may hold the last messages of a task that was killed.
+ */
+#include "libpvm/direct_state.h"
+
+#include "libpvm/task.h"
+
+#include <sys/timerfd.h>
+
+enum {
+    CHECK_NS = 100 * 1000 * 1000,
+    STALL_NS = 300 * 1000 * 1000 /* TCP repairs a single loss sooner */
+};
+
+static void timer_set(bool runs)
+{
+    const struct itimerspec when = {.it_value.tv_nsec = runs ? CHECK_NS : 0};
+    timerfd_settime(books.stall_timer.fd, 0, &when, NULL);
+    books.stall_check_ns = runs ? task_now_ns() + CHECK_NS : 0;
+}
+
+static void check(struct direct *route, int64_t now_ns)
+{
+    struct progress *progress = &route->progress;
+    const uint64_t acked_bytes = progress->written_bytes - tcp_unacked_bytes(route->writing.fd);
+    if (acked_bytes != progress->acked_bytes)
+        progress->since_ns = now_ns;
+    progress->acked_bytes = acked_bytes;
+    if (acked_bytes == progress->written_bytes && !route->is_unsent) {
+        progress->since_ns = 0;
+    } else if (now_ns - progress->since_ns >= STALL_NS) {
+        progress->is_stalled = true;
+        direct_glance.has_work = true; /* frames for the daemon */
+        if (route->carrier->rescue(route, true) == 0)
+            progress->since_ns = 0;
+    }
+}
+
+static void timer_ready(struct socket *timer)
+{
+    const int64_t now_ns = task_now_ns();
+    bool runs = false;
+    (void)timer;
+    for (size_t i = 0; i < books.by_tid.count; i++) {
+        struct direct *route = books.by_tid.entries[i].value;
+        if (route->progress.since_ns)
+            check(route, now_ns);
+        runs |= route->progress.since_ns != 0;
+    }
+    timer_set(runs);
+}
+
+int stall_open(struct direct *route)
+{
+    if (books.stall_users == 0) {
+        const int fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
+        books.stall_timer = (struct socket){.fd = fd, .ready = timer_ready};
+        books.stall_check_ns = 0;
+        if (fd < 0 || socket_add(&books.stall_timer) < 0)
+            return -1;
+    }
+    books.stall_users++;
+    route->progress.is_open = true;
+    return 0;
+}
+
+void stall_close(struct direct *route)
+{
+    if (route->progress.is_open && --books.stall_users == 0)
+        socket_close(&books.stall_timer);
+    route->progress = (struct progress){0};
+}
+
+void stall_watch(struct direct *route)
+{
+    const int64_t now_ns = task_now_ns();
+    if (!route->progress.since_ns)
+        route->progress.since_ns = now_ns;
+    if (!books.stall_check_ns)
+        timer_set(true);
+    else if (now_ns >= books.stall_check_ns)
+        direct_glance.has_work = true; /* a task that only sends would not see the timer */
+}
+
+bool stall_lasts(struct direct *route)
+{
+    if (route->progress.is_stalled && tcp_unacked_bytes(route->writing.fd) == 0)
+        route->progress.is_stalled = false;
+    return route->progress.is_stalled;
+}
