@@ -19,6 +19,7 @@ enum {
     CALL_ROUNDS_SINGLE = 2,
     CALL_ROUNDS_PREFERRED = 3, /* with a cipher that the peer may lack */
     CALL_ROUNDS_SOON = 16,
+    CALL_ROUNDS_SOON_BARE = 120, /* a minute: the tasks of this host wait for the answer */
     REKEY_SENT_MAX = 10, /* HELLOs for new keys while the old ones work */
     HELLO_TOKENS_MAX = 2048,
     HELLO_TOKENS_PER_SECOND = 2000
@@ -164,7 +165,8 @@ static uint64_t calling_interval_ns(const struct link *link, const struct callin
         return CALL_STAGGER_NS + patience_ns;
     /* Each interval twice: losses come in bursts. */
     unsigned backoff = MIN_OF((calling->round - 1) / 2, (unsigned)CALL_BACKOFF_MAX);
-    uint64_t interval_ns = MIN_OF(CALL_INTERVAL_NS << backoff, calling->round < CALL_ROUNDS_SOON
+    unsigned rounds_soon = link->accepts_bare ? CALL_ROUNDS_SOON_BARE : CALL_ROUNDS_SOON;
+    uint64_t interval_ns = MIN_OF(CALL_INTERVAL_NS << backoff, calling->round < rounds_soon
                                                                    ? CALL_INTERVAL_SOON_NS
                                                                    : CALL_INTERVAL_MAX_NS);
     return interval_ns + interval_ns / 1024 * (link->live->instance & 0xff) + patience_ns;
@@ -266,6 +268,13 @@ static bool calling_listens(struct calling *calling, uint64_t now_ns)
     return true;
 }
 
+/* The peer may have dropped the old keys: then only the call can reach it. */
+static bool may_be_forgotten(const struct link *link)
+{
+    return link->state == LINK_SILENT ||
+           (link->accepts_bare && link->live->received_ns < link->live->calling->first_sent_ns);
+}
+
 void link_expire_handshake(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -279,8 +288,7 @@ void link_expire_handshake(struct link *link, uint64_t now_ns)
     if (live->calling && now_ns >= live->calling->next_ns) {
         live->calling->send_now = true;
         live->calling->next_ns = UINT64_MAX;
-        /* A silent peer may have forgotten the old keys: that call goes on. */
-        if (live->current && link->state != LINK_SILENT && live->calling->sent >= REKEY_SENT_MAX) {
+        if (live->current && live->calling->sent >= REKEY_SENT_MAX && !may_be_forgotten(link)) {
             link_calling_stop(link);
             live->calling_pause_ns = now_ns + REKEY_PAUSE_NS;
         }
