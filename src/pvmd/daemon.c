@@ -21,6 +21,8 @@ enum {
 #define STOP_LIMIT_NS UINT64_C(1000000000)
 #define LATE_NS UINT64_C(2000000)
 #define TRIM_EVERY_NS UINT64_C(15000000000)
+#define TRIM_AFTER_BURST_NS UINT64_C(1000000000)
+#define BURST_BYTES_MIN UINT64_C(4194304)
 
 /* ---- effects ---- */
 
@@ -193,13 +195,27 @@ void daemon_give_up(struct daemon *daemon, const char *why)
 
 /* ---- the turn of the loop ---- */
 
+/* Memory goes back soon after a burst has drained. Otherwise the daemon does not wake for that. */
+static uint64_t plan_trim(struct daemon *daemon)
+{
+    const uint64_t bytes =
+        node_queued_bytes(daemon->node) + mesh_counters(daemon->mesh)->held_bytes;
+    daemon->peak_bytes = MAX_OF(daemon->peak_bytes, bytes);
+    if (daemon->peak_bytes < 2 * bytes + BURST_BYTES_MIN)
+        return UINT64_MAX;
+    daemon->trim_at_ns = MIN_OF(daemon->trim_at_ns, clock_now_ns() + TRIM_AFTER_BURST_NS);
+    return daemon->trim_at_ns;
+}
+
 static void set_timer(struct daemon *daemon)
 {
     uint64_t mesh_ns = clock_coarse_ns(mesh_deadline(daemon->mesh));
     uint64_t node_ns = daemon->stopping                 ? daemon->stop_at_ns
                        : daemon->rejoin != REJOIN_NONE ? UINT64_MAX
                                                        : node_deadline(daemon->node);
+    const uint64_t trim_ns = plan_trim(daemon);
     uint64_t at_ns = MIN_OF(mesh_ns, node_ns);
+    at_ns = MIN_OF(at_ns, trim_ns);
     at_ns = MIN_OF(at_ns, fate_deadline(daemon));
     loop_timer_set(daemon->timer, MIN_OF(at_ns, shares_deadline(daemon)));
 }
@@ -267,6 +283,7 @@ static void timer_ready(void *context)
     }
     if (daemon->trim_at_ns <= now_ns) {
         limits_trim_heap();
+        daemon->peak_bytes = 0;
         daemon->trim_at_ns = now_ns + TRIM_EVERY_NS;
     }
 }

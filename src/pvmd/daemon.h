@@ -95,6 +95,7 @@ struct daemon {
     struct list looks; /* debuggers at work: look.c */
 
     bool stopping;
+    uint64_t peak_bytes; /* the most that waited here since the last trim */
     uint64_t trim_at_ns; /* memory that nobody uses is given back */
     uint64_t stop_at_ns; /* leave then at the latest */
     int status;
