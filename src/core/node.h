@@ -11,6 +11,7 @@
 #define CORE_NODE_H
 
 #include "base/log.h"
+#include "base/ports.h"
 #include "core/effect.h"
 #include "core/event.h"
 
@@ -58,6 +59,7 @@ struct node_config {
     uint32_t log_entries_max; /* before the log is cut short; 0 = 256 */
     bool shares_memory;       /* tasks of our data signature may share memory with each other and
                                  with us */
+    struct ports ports;       /* a range of them is told to tasks, for their direct routes */
     uint8_t seal;             /* what protects messages between hosts, told to tasks: link/seal.h */
     const char *const *services; /* command lines of services to start here (DMN-12) */
     size_t service_count;

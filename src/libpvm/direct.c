@@ -160,6 +160,14 @@ void direct_message(struct client *client, int source)
 
 /* ---- how others reach this task ---- */
 
+/* Two entries without an ip, at the end of the list, are the first and the last port. */
+static struct ports read_ports(const struct wire_address_list *list)
+{
+    if (list->count < 2 || list->items[list->count - 2].ip.length != 0)
+        return (struct ports){0};
+    return (struct ports){list->items[list->count - 2].port, list->items[list->count - 1].port};
+}
+
 /* Asks the daemon once. True when it is known. */
 static bool is_home_known(void)
 {
@@ -183,6 +191,7 @@ static bool is_home_known(void)
                                               .network = ""};
         books.home = (struct letter){0};
         read_invitation(&books.home, &invite);
+        books.ports = read_ports(&invite.addresses);
         books.is_reach_known = true;
     }
     arena_fini(&arena);

@@ -111,6 +111,7 @@ extern struct direct_books {
     int reach_wait; /* TM_REACH is under way */
     bool is_reach_known;
     struct letter home; /* mode, cipher, addresses */
+    struct ports ports; /* to listen on */
 
     struct socket stall_timer; /* open while it has users */
     unsigned stall_users;

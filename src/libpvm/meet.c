@@ -131,7 +131,7 @@ static int meet_listen(uint16_t *port)
     for (size_t i = 0; i < books.home.address_count; i++)
         is_local &= is_loopback(books.home.ips[i]);
     if (meeting.listener.fd < 0) {
-        const int fd = tcp_listen(is_local, &meeting.port);
+        const int fd = tcp_listen(is_local, books.ports, &meeting.port);
         meeting.listener = (struct socket){.fd = fd, .ready = listener_ready};
         if (fd < 0 || socket_add(&meeting.listener) < 0)
             return -1;
@@ -148,9 +148,13 @@ int meet_invite(struct direct *route, struct wire_tm_invite *invite)
     secret->crypto = sealing(NULL);
     secret->mode = books.home.seal;
     const bool can_seal = secret->crypto || secret->mode == SEAL_OFF;
-    if (!can_seal || books.home.address_count == 0 || meet_listen(&port) < 0 ||
+    if (!can_seal || books.home.address_count == 0 ||
         getrandom(secret->key, sizeof(secret->key), 0) != sizeof(secret->key))
         return -1;
+    if (meet_listen(&port) < 0) {
+        client_set_direct(books.client, route->tid, NULL); /* a port may be free later */
+        return -1;
+    }
     for (size_t i = 0; i < books.home.address_count; i++) {
         addresses[i] = books.home.addresses[i];
         addresses[i].ip.data = books.home.ips[i];

@@ -146,11 +146,13 @@ static int listen_at(const union any_address *address, socklen_t length, uint16_
 {
     union any_address bound;
     socklen_t bound_length = sizeof(bound);
-    const int off = 0;
+    const int off = 0, on = 1;
     const int fd = socket(address->any.sa_family, SOCK_STREAM, 0);
     if (fd < 0)
         return -1;
     prepare(fd);
+    /* Routes that were accepted on a port do not keep others from listening there. */
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     if (address->any.sa_family == AF_INET6)
         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
     if (bind(fd, &address->any, length) < 0 || listen(fd, BACKLOG) < 0 ||
@@ -162,13 +164,21 @@ static int listen_at(const union any_address *address, socklen_t length, uint16_
     return fd;
 }
 
-int tcp_listen(bool is_local, uint16_t *port)
+static int listen_on(bool is_local, uint16_t wanted, uint16_t *port)
 {
-    const union any_address six = {.in6 = {.sin6_family = AF_INET6}};
-    union any_address four = {.in = {.sin_family = AF_INET}};
+    const union any_address six = {.in6 = {.sin6_family = AF_INET6, .sin6_port = htons(wanted)}};
+    union any_address four = {.in = {.sin_family = AF_INET, .sin_port = htons(wanted)}};
     four.in.sin_addr.s_addr = htonl(is_local ? INADDR_LOOPBACK : INADDR_ANY);
     const int fd = is_local ? -1 : listen_at(&six, sizeof(six.in6), port);
     return fd >= 0 ? fd : listen_at(&four, sizeof(four.in), port);
+}
+
+int tcp_listen(bool is_local, struct ports ports, uint16_t *port)
+{
+    int fd = -1;
+    for (uint32_t wanted = ports.first; fd < 0 && wanted <= ports.last; wanted++)
+        fd = listen_on(is_local, (uint16_t)wanted, port);
+    return fd;
 }
 
 int tcp_accept(int listener)

@@ -6,6 +6,7 @@
 #ifndef LIBPVM_SOCKETS_H
 #define LIBPVM_SOCKETS_H
 
+#include "base/ports.h"
 #include "wire/msgs.h"
 
 #include <stdbool.h>
@@ -44,8 +45,9 @@ bool sockets_have_news(void);
 /* In the child of a fork: closes the descriptors, forgets the rest. */
 void sockets_forked(void);
 
-/* Descriptors, or -1. A listener for everybody, or for this computer only. */
-int tcp_listen(bool is_local, uint16_t *port);
+/* Descriptors, or -1. A listener for everybody, or for this computer only, on the first of |ports|
+ * that is free. */
+int tcp_listen(bool is_local, struct ports ports, uint16_t *port);
 int tcp_accept(int listener);
 int tcp_connect(const struct wire_address *address, uint16_t port);
 /* After it became writable. */

@@ -31,13 +31,12 @@ static int bind_port(const struct udp *udp, uint16_t port, bool loopback_only)
     return bind(udp->fd, (struct sockaddr *)&address, (socklen_t)length);
 }
 
-/* ENV-2: from the port asked for upwards to the last. */
 static int bind_first_free(const struct udp *udp, const struct udp_config *config)
 {
-    for (uint32_t port = config->first_port; port <= UINT16_MAX; port++) {
+    for (uint32_t port = config->ports.first; port <= config->ports.last; port++) {
         if (bind_port(udp, (uint16_t)port, config->loopback_only) == 0)
             return 0;
-        if (config->first_port == 0 || (errno != EADDRINUSE && errno != EACCES))
+        if (errno != EADDRINUSE && errno != EACCES)
             return -1;
     }
     return -1;
@@ -86,6 +85,17 @@ static uint16_t bound_port(int fd)
     return parsed.port;
 }
 
+static void explain_failure(struct ports ports, char *error, size_t error_bytes)
+{
+    if (!ports.first)
+        str_format(error, error_bytes, "cannot open a UDP socket: %s", strerror(errno));
+    else
+        str_format(error, error_bytes,
+                   "cannot open a UDP port from %u to %u: %s; each daemon on a computer needs its "
+                   "own, so give more or other ports with PVM_PORTS=FIRST-LAST",
+                   ports.first, ports.last, strerror(errno));
+}
+
 struct udp *udp_open(const struct udp_config *config, char *error, size_t error_bytes)
 {
     struct udp *udp = mem_calloc(1, sizeof(*udp));
@@ -97,8 +107,7 @@ struct udp *udp_open(const struct udp_config *config, char *error, size_t error_
     int first_family = config->loopback_only ? AF_INET : AF_INET6;
     if (open_family(udp, first_family, config) < 0 &&
         (first_family == AF_INET || open_family(udp, AF_INET, config) < 0)) {
-        str_format(error, error_bytes, "cannot open a UDP socket%s: %s",
-                   config->first_port ? " (PVMNETSOCKPORT)" : "", strerror(errno));
+        explain_failure(config->ports, error, error_bytes);
         udp_batch_fini(udp);
         mem_free(udp);
         return NULL;

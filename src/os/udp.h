@@ -10,6 +10,7 @@
 #define OS_UDP_H
 
 #include "base/log.h"
+#include "base/ports.h"
 #include "os/loop.h"
 #include "os/netif.h"
 
@@ -24,7 +25,7 @@ enum {
 };
 
 struct udp_config {
-    uint16_t first_port; /* 0 = any; else this, or the next that is free (PVMNETSOCKPORT, ENV-2) */
+    struct ports ports; /* the first that is free is taken */
     bool loopback_only;
     const struct log_sink *log; /* NULL = no words about what the system lacks */
 };

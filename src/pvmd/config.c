@@ -24,6 +24,7 @@ const char config_help[] = USAGE
     "Runs one host of a virtual machine. The console `pvm` starts it when needed.\n"
     "  -dMASK    log in detail, and keep the log\n"
     "  -nNAME    the name of this host\n"
+    "  -P PORTS  listen on this port, or within FIRST-LAST, on every host\n"
     "  -t        print the protocol versions and the arguments, and exit\n"
     "  -J FILE   join a virtual machine with this token; -f stays in the foreground\n"
     "  -sz, -pn, -pool, -policy   run tasks on compute nodes: man pvm-mpp\n"
@@ -105,6 +106,18 @@ static int parse_dead_after(const char *text, struct config *config, char *error
     return -1;
 }
 
+static int parse_ports(const char *text, struct config *config, char *error)
+{
+    config->ports_text = text;
+    if (ports_parse(text, &config->ports) == 0)
+        return 0;
+    str_format(error, CONFIG_ERROR_BYTES,
+               "%s: ports (PVM_PORTS, -P) are a number from 1 to 65535, or a range such as "
+               "7000-7099",
+               text);
+    return -1;
+}
+
 static int parse_option(struct words *words, struct config *config, char *error)
 {
     const char *word = words->argv[words->at], *value;
@@ -130,6 +143,11 @@ static int parse_option(struct words *words, struct config *config, char *error)
     case 'a':
         value = option_value(words);
         if (value && parse_dead_after(value, config, error) < 0)
+            return -1;
+        break;
+    case 'P':
+        value = option_value(words);
+        if (value && parse_ports(value, config, error) < 0)
             return -1;
         break;
     case 'v':
@@ -170,7 +188,7 @@ static int token_option(void *context, char *line)
     struct token_reader *reader = context;
     char *argv[] = {NULL, line};
     struct words one = {.argc = 2, .argv = argv, .at = 1};
-    if (!line[1] || !strchr("nveadjm", line[1])) {
+    if (!line[1] || !strchr("Pnveadjm", line[1])) {
         str_copy(reader->error, CONFIG_ERROR_BYTES, "join token: it is damaged");
         return -1;
     }
@@ -272,6 +290,9 @@ static int read_environment(struct config *config, char *error)
     config->vmid = getenv("PVM_VMID");
     const char *dead_after = getenv("PVM_DEAD_AFTER");
     if (dead_after && *dead_after && parse_dead_after(dead_after, config, error) < 0)
+        return -1;
+    const char *ports = getenv("PVM_PORTS");
+    if (ports && *ports && parse_ports(ports, config, error) < 0)
         return -1;
     const char *seal = getenv("PVM_SEAL");
     return seal && *seal ? parse_seal(seal, config, error) : 0;

@@ -11,6 +11,7 @@
 #define PVMD_CONFIG_H
 
 #include "base/log.h"
+#include "base/ports.h"
 #include "core/answer.h"
 #include "link/seal.h"
 #include "pool/pool.h"
@@ -56,7 +57,9 @@ struct config {
     const char *seal_name; /* as given; NULL = default */
     enum seal_mode seal;
     bool loopback_only; /* nothing seals the packets, so they stay on this machine */
-    uint16_t first_port;
+    uint16_t first_port;    /* PVMNETSOCKPORT: of this daemon alone, unless |ports| are given */
+    struct ports ports;     /* -P, PVM_PORTS: of all daemons, and as a range of their tasks */
+    const char *ports_text; /* as given; NULL = none */
     uint64_t log_bytes_max;
     uint32_t tasks_max;
     const char *services[CONFIG_SERVICES_MAX]; /* to be started with the daemon (DMN-12) */

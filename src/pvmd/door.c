@@ -382,11 +382,12 @@ static void door_ready(void *context, int events)
 
 static int listen_at(const struct sockaddr *any, socklen_t length)
 {
-    const int off = 0;
+    const int off = 0, on = 1;
     const int fd = socket(any->sa_family, SOCK_STREAM, 0);
     if (fd < 0)
         return -1;
     fd_prepare(fd);
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     if (any->sa_family == AF_INET6)
         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
     if (bind(fd, any, length) == 0 && listen(fd, LISTEN_BACKLOG) == 0)
@@ -396,10 +397,10 @@ static int listen_at(const struct sockaddr *any, socklen_t length)
 }
 
 /* Of both families where there are both. */
-static int listen_anywhere(uint16_t *port)
+static int listen_anywhere(uint16_t wanted, uint16_t *port)
 {
-    const struct sockaddr_in6 six = {.sin6_family = AF_INET6};
-    const struct sockaddr_in four = {.sin_family = AF_INET};
+    const struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = htons(wanted)};
+    const struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = htons(wanted)};
     struct sockaddr_storage bound;
     socklen_t length = sizeof(bound);
     struct net_address address;
@@ -412,8 +413,20 @@ static int listen_anywhere(uint16_t *port)
     return fd;
 }
 
+static int listen_within(struct ports ports, uint16_t *port)
+{
+    int fd = -1;
+    for (uint32_t wanted = ports.first; fd < 0 && wanted <= ports.last; wanted++)
+        fd = listen_anywhere((uint16_t)wanted, port);
+    return fd;
+}
+
 int door_open(struct daemon *daemon)
 {
+    if (!crypto_openssl()) {
+        log_line(daemon->log, LOG_LEVEL_ERROR, "no compute nodes: %s", crypto_openssl_refusal());
+        return -1;
+    }
     struct door *door = daemon->door ? NULL : mem_calloc(1, sizeof(*door));
     if (daemon->door)
         return 0;
@@ -426,7 +439,7 @@ int door_open(struct daemon *daemon)
     map_init(&door->loads);
     map_init(&door->tunnels);
     daemon->door = door;
-    door->listener = listen_anywhere(&door->port);
+    door->listener = listen_within(daemon->config->ports, &door->port);
     door->timer = loop_timer_open(daemon->loop, callers_late, door);
     door->watch = door->listener < 0
                       ? NULL

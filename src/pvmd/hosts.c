@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "core/status.h"
+#include "crypto/crypto.h"
 #include "os/resolve.h"
 #include "os/starter_ssh.h"
 #include "pvmd/address.h"
@@ -176,6 +177,8 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
         add_option(arguments, "-v", vmid);
     if (config->seal_name)
         add_option(arguments, "-e", config->seal_name);
+    if (config->ports_text)
+        add_option(arguments, "-P", config->ports_text);
     char seconds[32];
     str_format(seconds, sizeof(seconds), "%g", (double)config->dead_after_ns / 1e9);
     add_option(arguments, "-a", seconds);
@@ -198,6 +201,8 @@ static void write_token_options(const struct daemon *daemon, const struct host_s
         strbuf_addf(options, "-v%s\n", vmid);
     if (config->seal_name)
         strbuf_addf(options, "-e%s\n", config->seal_name);
+    if (config->ports_text)
+        strbuf_addf(options, "-P%s\n", config->ports_text);
     if (config->debug_mask)
         strbuf_addf(options, "-d0x%x\n", config->debug_mask);
 }
@@ -284,6 +289,11 @@ static int start_by(struct daemon *daemon, const struct effect *effect,
 void perform_host_start(struct daemon *daemon, struct effect *effect)
 {
     struct strbuf arguments;
+    const char *refusal = crypto_openssl_refusal();
+    if (refusal) {
+        say_failed(daemon, effect->ticket, refusal);
+        return;
+    }
     if (effect->start.token) {
         make_token(daemon, effect);
         return;

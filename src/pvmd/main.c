@@ -193,12 +193,14 @@ static int open_directory(struct parts *parts)
 static int open_sockets(struct parts *parts)
 {
     char error[512];
-    struct udp_config udp_config = {.first_port = parts->config.first_port,
+    struct udp_config udp_config = {.ports = parts->config.ports,
                                     .loopback_only = parts->config.loopback_only,
                                     .log = &parts->logfile.sink};
     parts->listener = unixsock_listen(parts->dir.path, "sock", error, sizeof(error));
     if (parts->listener < 0)
         return complain(error);
+    if (!udp_config.ports.first && parts->config.first_port) /* ENV-2 */
+        udp_config.ports = (struct ports){parts->config.first_port, UINT16_MAX};
     parts->udp = udp_open(&udp_config, error, sizeof(error));
     return parts->udp ? 0 : complain(error);
 }
@@ -233,8 +235,9 @@ static void list_addresses(struct parts *parts)
 
 static int make_mesh(struct parts *parts)
 {
+    const char *refusal = crypto_openssl_refusal();
     struct mesh_config config = {
-        .crypto = crypto_openssl(),
+        .crypto = refusal ? NULL : crypto_openssl(),
         .mode = parts->config.seal,
         .receive_buffer_bytes = udp_receive_buffer_bytes(parts->udp),
         .datagram_bytes_max = UDP_DATAGRAM_BYTES_MAX,
@@ -242,8 +245,8 @@ static int make_mesh(struct parts *parts)
         .rekey_after_ns = REKEY_AFTER_NS,
         .log = &parts->logfile.sink,
     };
-    if (!config.crypto)
-        return complain("OpenSSL's libcrypto refuses an algorithm that links between hosts need");
+    if (refusal && parts->config.is_new_host)
+        return complain(refusal);
     rand_bytes(NULL, config.private_key, sizeof(config.private_key));
     parts->mesh = mesh_create(&config, clock_now_ns());
     return parts->mesh ? 0 : complain("no memory");
@@ -357,6 +360,7 @@ static int run(struct parts *parts)
         .queue_bytes_max = limits_memory_bytes() / 2, /* decision D16 */
         .shares_memory = share_is_possible(),
         .seal = (uint8_t)config->seal,
+        .ports = config->ports,
         .tasks_max = config->tasks_max,
         .services = config->services,
         .service_count = config->service_count,

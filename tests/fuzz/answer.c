@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/ports.h"
 #include "core/answer.h"
 
 #include <string.h>
@@ -38,6 +39,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (answer_parse(text, &answer, addresses, ips, &status) == 0 &&
         answer.protocol == PROTOCOL_DAEMON_VERSION)
         answer_again(&answer);
+    struct ports ports;
+    if (ports_parse(text, &ports) == 0)
+        CHECK(ports.first > 0 && ports.first <= ports.last);
     char *second = strchr(text, ' ');
     if (second) {
         *second = '\0';

@@ -46,7 +46,7 @@ static void got_turn(void *context)
 static struct udp *open_udp(struct ear *ear, uint16_t port)
 {
     char error[256] = "";
-    struct udp_config config = {.first_port = port};
+    struct udp_config config = {.ports = {port, port ? UINT16_MAX : 0}};
     struct udp *udp = udp_open(&config, error, sizeof(error));
     OK(udp != NULL, "a socket");
     struct udp_handler handler = {

@@ -88,6 +88,15 @@ static void test_environment(void)
     unsetenv("PVMNETSOCKPORT");
     unsetenv("PVMDDEBUG");
     unsetenv("PVM_MAX_TASKS");
+    static const char *const no_ports[] = {"0", "65536", "9-8", "7-", "-7", "7,8", "4294974296"};
+    for (size_t i = 0; i < sizeof(no_ports) / sizeof(no_ports[0]); i++) {
+        setenv("PVM_PORTS", no_ports[i], 1);
+        bad(READ("-nx"), "PVM_PORTS", no_ports[i]);
+    }
+    setenv("PVM_PORTS", "7000-65535", 1);
+    OK(READ("-nx") == 0 && config.ports.first == 7000 && config.ports.last == 65535, "a range");
+    OK(READ("-P80") == 0 && config.ports.first == 80 && config.ports.last == 80, "the option wins");
+    unsetenv("PVM_PORTS");
     setenv("PVM_SEAL", "off", 1);
     EQUAL(READ("-nx"), 0, "unsealed packets");
     OK(config.seal == SEAL_OFF && config.loopback_only, "stay on this machine");
