@@ -5,28 +5,28 @@
  */
 #include "console/cmds.h"
 #include "console/events.h"
+#include "console/paths.h"
 #include "console/spawnopts.h"
 
 #include "base/mem.h"
+#include "tracer/outfile.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* ---- sinks ---- */
 
 static void file_write(void *context, const char *text, size_t length)
 {
-    FILE *file = context;
-    fwrite(text, 1, length, file);
-    fflush(file); /* somebody may be following the file */
+    outfile_write(context, text, length);
 }
 
-static void file_close(void *context)
+static int file_close(void *context)
 {
-    fclose(context);
+    return outfile_close(context);
 }
 
 /* Output is among the events of a traced job. */
@@ -49,15 +49,11 @@ static int sink_open(struct console *console, const struct spawn_options *option
         *sink = (struct job_sink){nothing_write, NULL, NULL};
         return 0;
     }
-    /* O_APPEND in both cases: what others write to the same file meanwhile stays. */
-    const int start = options->output == SPAWN_OUTPUT_FILE ? O_TRUNC : 0;
-    const int fd = open(options->output_file, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | start,
-                        0666);
-    FILE *file = fd < 0 ? NULL : fdopen(fd, "a");
+    const bool is_anew = options->output == SPAWN_OUTPUT_FILE;
+    struct outfile *file =
+        outfile_open("pvm", options->output_file, is_anew ? OUTFILE_LIVE : OUTFILE_APPEND);
     if (!file) {
         out_say("%s: %s\n", options->output_file, strerror(errno));
-        if (fd >= 0)
-            close(fd);
         return -1;
     }
     *sink = (struct job_sink){file_write, file_close, file};
@@ -89,21 +85,34 @@ static void route_restore(const struct route *route)
         pvm_setopt(route->options[i], route->values[i]);
 }
 
+/* The library has printed the reasons of the daemons; this adds what only the console knows. */
+static void failure_explain(const struct spawn_options *options, const char *program, int error)
+{
+    if (error == PvmNoFile)
+        paths_suggest(program);
+    if (error == PvmNoHost && (str_equal(options->where, "n") || str_equal(options->where, "np")))
+        out_explain("-%s names a host; for four tasks write -4", options->where);
+}
+
 static int tasks_start(struct console *console, struct spawn_options *options, char **argv,
                        struct job *job, int *tids)
 {
     struct route output = output_route, events = event_route;
+    struct paths paths;
+    paths_resolve(&paths, argv[options->first], options);
     if (job)
         route_set(console, CONSOLE_TAG_JOB + job->number, &output);
     if (job && job->events)
         route_set(console, CONSOLE_TAG_EVENTS + job->number, &events);
-    const int started = pvm_spawn(argv[options->first], argv + options->first + 1,
-                                  options->flags | PvmNoSpawnParent, options->where, options->count,
+    const int started = pvm_spawn(paths.program, argv + options->first + 1,
+                                  options->flags | PvmNoSpawnParent, paths.where, options->count,
                                   tids);
     if (job && job->events)
         route_restore(&events);
     if (job)
         route_restore(&output);
+    if (started >= 0 && started < options->count)
+        failure_explain(options, argv[options->first], tids[started]);
     return started;
 }
 
@@ -125,6 +134,18 @@ static int started_print(const struct spawn_options *options, int started, const
     }
     out_list_end();
     return started != options->count;
+}
+
+static void job_began(struct job *job, const struct spawn_options *options, const int *tids,
+                      int count)
+{
+    for (int i = 0; i < count; i++)
+        (void)job_add_task(job, tids[i]); /* if not now, then with its first message */
+    job->spawned_count = job->task_count;
+    if (options->output_file)
+        outfile_begin(job->sink.context);
+    if (job->events)
+        events_begin(job->events);
 }
 
 static int job_start(struct console *console, struct spawn_options *options, char **argv, int *tids)
@@ -150,16 +171,30 @@ static int job_start(struct console *console, struct spawn_options *options, cha
     out_number("job", "[%d]\n", job->number);
     fflush(stdout);
     if (job->events)
-        events_begin(job->events);
+        events_prepare(job->events);
     const int started = tasks_start(console, options, argv, job, tids);
     const int status = started_print(options, started, tids);
-    for (int i = 0; started > 0 && i < options->count; i++) {
-        if (tids[i] > 0)
-            (void)job_add_task(job, tids[i]); /* if not now, then with its first message */
-    }
-    if (started <= 0)
+    if (started > 0)
+        job_began(job, options, tids, started);
+    else
         job_discard(job);
     return status;
+}
+
+/* A shell reads `pvm spawn -> prog arg` as `pvm spawn - arg >prog`, and has emptied prog before we
+ * start. Says so. True if the file was a program: then "arg" must not run in its place. */
+static bool redirection_hit_program(const struct console *console,
+                                    const struct spawn_options *options)
+{
+    struct stat status;
+    if (console->is_interactive || !options->has_lone_dash || fstat(STDOUT_FILENO, &status) < 0 ||
+        !S_ISREG(status.st_mode))
+        return false;
+    const bool is_program = status.st_mode & S_IXUSR;
+    out_explain("the shell took -> for a redirection to the file named after it%s; in a shell "
+                "write `pvm spawn --follow PROGRAM`",
+                is_program && status.st_size == 0 ? " and emptied it: restore that program" : "");
+    return is_program;
 }
 
 int command_spawn(struct console *console, int argc, char **argv)
@@ -168,10 +203,14 @@ int command_spawn(struct console *console, int argc, char **argv)
     char error[SPAWN_ERROR_BYTES_MAX];
     if (spawn_options_parse(argc, argv, &options, error)) {
         out_say("spawn: %s\n", error);
+        out_explain("`help spawn` lists the options; those of the program go after its name");
         return 1;
     }
+    if (redirection_hit_program(console, &options))
+        return 1;
     if (options.first == argc) {
         out_say("incorrect arg count\n");
+        out_explain("spawn needs a program; name it after the options and a blank");
         return 1;
     }
     int *tids = mem_calloc((size_t)options.count, sizeof(*tids));

@@ -139,6 +139,8 @@ int command_ps(struct console *console, int argc, char **argv)
         if (argv[i][0] == '-' && letters_read(&options, hosts, host_count, argv[i], argv[i + 1]))
             i++;
     }
+    if (options.status)
+        out_explain("`help ps` lists the options, `conf` the hosts");
     if (options.where < 0)
         options.where = pvm_tidtohost(console->tid);
     if (options.has_ended)
@@ -179,20 +181,36 @@ int command_pstat(struct console *console, int argc, char **argv)
     return status;
 }
 
+static int nobody_explain(int tid)
+{
+    out_explain("no task t%x; `ps -a` lists the tasks that run, `ps -ae` those that ended",
+                (unsigned)tid);
+    return 1;
+}
+
+/* pvm_sendsig() gets no answer, so we ask before. */
+static bool task_exists(int tid)
+{
+    const int report = pvm_setopt(PvmAutoErr, 0);
+    const int result = pvm_pstat(tid);
+    pvm_setopt(PvmAutoErr, report);
+    return result >= 0;
+}
+
 /* One signal to one task, given by its word. */
 static int signal_send(const struct console *console, const char *command, const char *word,
                        int number)
 {
     const int tid = tid_parse(word);
     if (tid < 0) {
-        fprintf(stderr, "%s: %s is not a task id\n", command, word);
+        fprintf(stderr, "%s: %s is not a task id; `ps -a` lists them\n", command, word);
         return 1;
     }
     if (tid == console->tid) {
         out_say("t%x: that's me.\n", (unsigned)tid);
         return 1;
     }
-    return pvm_sendsig(tid, number) < 0;
+    return task_exists(tid) ? pvm_sendsig(tid, number) < 0 : nobody_explain(tid);
 }
 
 static int children_kill(const struct console *console, const char *word)
@@ -201,17 +219,19 @@ static int children_kill(const struct console *console, const char *word)
     struct pvmtaskinfo *tasks;
     int count;
     int status = 0;
+    bool is_known = false;
     if (parent < 0) {
-        fprintf(stderr, "kill: %s is not a task id\n", word);
+        fprintf(stderr, "kill: %s is not a task id; `ps -a` lists them\n", word);
         return 1;
     }
     if (pvm_tasks(0, &count, &tasks) < 0)
         return 1;
     for (int i = 0; i < count; i++) {
+        is_known |= tasks[i].ti_ptid == parent || tasks[i].ti_tid == parent;
         if (tasks[i].ti_ptid == parent && tasks[i].ti_tid > 0 && tasks[i].ti_tid != console->tid)
             status |= pvm_kill(tasks[i].ti_tid) < 0;
     }
-    return status;
+    return is_known ? status : nobody_explain(parent);
 }
 
 int command_kill(struct console *console, int argc, char **argv)
@@ -219,6 +239,7 @@ int command_kill(struct console *console, int argc, char **argv)
     const bool children = strcmp(argv[1], "-c") == 0;
     if (argv[1][0] == '-' && !children) {
         out_say("unknown flag %s\n", argv[1]);
+        out_explain("kill sends SIGTERM; for another signal write `sig KILL TID`");
         return 1;
     }
     if (argc < 2 + children) {
@@ -261,6 +282,7 @@ int command_sig(struct console *console, int argc, char **argv)
     const int number = signal_parse(argv[1]);
     if (number < 0) {
         out_say("sig: %s is not a signal\n", argv[1]);
+        out_explain("the signal comes first, as a number or a name: `sig STOP TID`");
         return 1;
     }
     int status = 0;

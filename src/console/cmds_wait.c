@@ -21,15 +21,14 @@ static bool all_ended(const struct console *console)
     return true;
 }
 
-/* Waits for the tasks in console->awaited. */
+/* Waits for the tasks in console->awaited; if there are none, for the last lines of jobs. */
 static int await(struct console *console, int limit_s)
 {
-    enum wait_result result = WAIT_IDLE;
     const int count = console->awaited_count;
     if (count > 0 && pvm_notify(PvmTaskExit, CONSOLE_TAG_TASK_GONE, count, console->awaited) < 0)
         return 1;
-    if (count > 0)
-        result = console_wait_until(console, all_ended, limit_s);
+    const enum wait_result result = count > 0 ? console_wait_until(console, all_ended, limit_s)
+                                              : console_wait_for_jobs(console, limit_s);
     if (result == WAIT_INTERRUPTED)
         out_say("wait: interrupted\n");
     if (result == WAIT_LATE)

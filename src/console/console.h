@@ -12,6 +12,7 @@
 #include "console/job.h"
 
 #include <pvm3.h>
+#include <pvmproto.h>
 #include <stdbool.h>
 
 /* Message tags of the console's own; the output of job n has CONSOLE_TAG_JOB + n, what its tasks
@@ -20,7 +21,7 @@ enum {
     CONSOLE_TAG_HOST_ADDED = 1,
     CONSOLE_TAG_HOST_GONE = 2,
     CONSOLE_TAG_TASK_GONE = 3,
-    CONSOLE_TAG_JOB = 16,
+    CONSOLE_TAG_JOB = TO_STATUS_FIRST,
     CONSOLE_TAG_EVENTS = 0x40000000
 };
 
@@ -31,6 +32,7 @@ struct known_host {
 
 struct console {
     int tid;
+    bool is_interactive; /* it reads commands; else it runs the one on its command line */
     bool terminal;   /* a person is there: the line editor or the terminal shows what is typed */
     bool leaving;    /* the command was the last: quit, halt, or no daemon any more */
     int exit_status; /* of the program, when leaving */
@@ -116,6 +118,8 @@ enum wait_result {
 /* Signals are noted and end a wait. |interactive|: SIGINT is, too; otherwise it stays as it is. 0
  * or -1. */
 int signals_init(bool interactive);
+/* From now on SIGINT counts as a signal that asks the program to end, unless it is ignored. */
+void signals_end_on_interrupt(void);
 /* The signal that asks the program to end, or 0. */
 int signal_pending(void);
 /* Deals with messages until |fd| is readable. */
@@ -123,6 +127,8 @@ enum wait_result console_wait(struct console *console, int fd);
 /* Deals with messages until |is_done|, at most |limit_s| seconds, 0 = for ever. */
 enum wait_result console_wait_until(struct console *console,
                                     bool (*is_done)(const struct console *console), int limit_s);
+/* The same until all jobs have finished. */
+enum wait_result console_wait_for_jobs(struct console *console, int limit_s);
 /* Deals with the messages that are there: 0, or -1 when the daemon is gone. */
 int console_drain(struct console *console);
 
@@ -135,6 +141,10 @@ void notice_fini(struct console *console);
 void notice_hosts_known(struct console *console);
 /* That the host |name| goes will be no news. */
 void notice_host_deleted(struct console *console, const char *name);
+/* Sees to it that the loss of the host of task |tid| is told, even if it is gone already. */
+void notice_watch_host(struct console *console, int tid);
+/* The name of the host of task |tid|; "" if it is not known. */
+const char *notice_host_name(const struct console *console, int tid);
 /* Message |mid| with |tag| from |source|, the active receive buffer. */
 void notice_handle(struct console *console, int tag, int source);
 

@@ -33,6 +33,7 @@ struct editor {
     History *history;
     const char *prompt;
     char *line; /* the last one given out */
+    int columns; /* of the screen, as libedit knows it */
     enum wait_result result;
 };
 
@@ -67,7 +68,10 @@ static int cursor_row(const struct editor *editor)
         const int width = wcwidth(*at);
         column += width > 0 ? width : 0;
     }
-    return column / screen_columns();
+    /* Some terminals wrap their text anew when they are resized, others do not. With the smaller
+     * number of rows nothing above the line is erased on either. */
+    const int columns = screen_columns();
+    return column / MAX_OF(columns, editor->columns);
 }
 
 /* ECMA-48: CUU, carriage return, ED. Terminals that do not know them are refused in
@@ -80,9 +84,19 @@ static void line_hide(void *context)
     printf("\r\033[J");
 }
 
+/* The width is compared before anything is drawn, so SIGWINCH needs no handler. */
+static void size_update(struct editor *editor)
+{
+    const int columns = screen_columns();
+    if (columns != editor->columns)
+        el_resize(editor->edit);
+    editor->columns = columns;
+}
+
 static void line_show(void *context)
 {
-    const struct editor *editor = context;
+    struct editor *editor = context;
+    size_update(editor);
     el_set(editor->edit, EL_REFRESH);
     fflush(stdout);
 }
@@ -106,6 +120,10 @@ static int edit_getc(EditLine *edit, wchar_t *character)
         if (editor->result != WAIT_READABLE) {
             errno = EINTR;
             return -1;
+        }
+        if (screen_columns() != editor->columns) {
+            line_hide(editor);
+            line_show(editor);
         }
         const ssize_t count = read(STDIN_FILENO, &byte, 1);
         if (count < 0 && errno == EINTR)
@@ -234,6 +252,7 @@ enum wait_result editor_line(struct editor *editor, const char **line)
     HistEvent event;
     editor->result = WAIT_IDLE;
     fflush(stdout);
+    size_update(editor);
     /* Before the prompt: libedit does it after, and keys typed in between would be shown twice. */
     el_set(editor->edit, EL_PREP_TERM, 1);
     const char *text = el_gets(editor->edit, &count);

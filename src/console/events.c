@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "console/out.h"
 #include "tracer/hosts.h"
+#include "tracer/outfile.h"
 
 #include "pvm3.h"
 #include "pvmtrc.h"
@@ -21,7 +22,8 @@ struct events {
     struct job_sink screen;
     long long first_us; /* 0 = nothing was told yet */
     struct trc_writer *writer; /* of |file|; both NULL for the terminal */
-    FILE *file;
+    struct outfile *file;
+    bool has_begun;
 };
 
 /* ---- lines ---- */
@@ -95,10 +97,8 @@ static void write_out(struct events *events)
 {
     size_t length = 0;
     const char *text = events->writer ? trc_writer_take(events->writer, &length) : NULL;
-    if (text && length > 0) {
-        fwrite(text, 1, length, events->file);
-        fflush(events->file);
-    }
+    if (text && length > 0)
+        outfile_write(events->file, text, length);
 }
 
 void events_message(struct events *events, int source, const void *body, size_t length)
@@ -128,7 +128,7 @@ static int file_open(struct events *events, const char *path)
     const time_t now = time(NULL);
     char date[32] = "";
     struct tm local;
-    events->file = fopen(path, "w");
+    events->file = outfile_open("pvm", path, OUTFILE_LIVE);
     if (!events->file) {
         out_say("%s: %s\n", path, strerror(errno));
         return -1;
@@ -154,23 +154,30 @@ struct events *events_open(struct job *job, const char *path, struct job_sink sc
     return NULL;
 }
 
-void events_begin(struct events *events)
+void events_prepare(struct events *events)
 {
     hosts_tell(events->reader, NULL, 0);
+}
+
+void events_begin(struct events *events)
+{
+    events->has_begun = true;
+    if (events->file)
+        outfile_begin(events->file);
     write_out(events);
 }
 
-void events_close(struct events *events)
+int events_close(struct events *events)
 {
     if (!events)
-        return;
-    if (events->writer) {
+        return 0;
+    if (events->writer && events->has_begun) {
         trc_write_end(events->writer);
         write_out(events);
     }
     trc_writer_destroy(events->writer);
     trc_reader_destroy(events->reader);
-    if (events->file)
-        fclose(events->file);
+    const int status = outfile_close(events->file);
     mem_free(events);
+    return status;
 }

@@ -18,9 +18,11 @@ struct trc_event;
 /* For |job|; |path| NULL: to |screen|. NULL: it was said why. */
 struct events *events_open(struct job *job, const char *path, struct job_sink screen);
 /* Tells which hosts there are, and how far their clocks are from ours: before the job starts. */
+void events_prepare(struct events *events);
+/* The job has started: from now on the file is written. */
 void events_begin(struct events *events);
-/* NULL is fine. */
-void events_close(struct events *events);
+/* 0, or -1 if the file is incomplete. NULL is fine. */
+int events_close(struct events *events);
 /* The |length| bytes of a message to the trace sink; then |job| may have come to its end. */
 void events_message(struct events *events, int source, const void *body, size_t length);
 /* What job_output() is told, as events. */

@@ -10,12 +10,12 @@
 #include "base/mem.h"
 
 #include <string.h>
+#include <sys/wait.h>
 
 void job_set_init(struct job_set *set, struct job_sink screen)
 {
+    *set = (struct job_set){.screen = screen};
     list_init(&set->list);
-    set->last_number = 0;
-    set->screen = screen;
 }
 
 struct job *job_create(struct job_set *set, int number, struct job_sink sink)
@@ -39,17 +39,19 @@ struct job *job_find(const struct job_set *set, int number)
     return NULL;
 }
 
-void job_discard(struct job *job)
+int job_discard(struct job *job)
 {
+    int failed = 0;
     list_remove(&job->link);
     for (size_t i = 0; i < job->task_count; i++)
         strbuf_fini(&job->tasks[i].partial);
     if (job->sink.close)
-        job->sink.close(job->sink.context);
+        failed |= job->sink.close(job->sink.context);
     if (job->events)
-        job->events_close(job->events);
+        failed |= job->events_close(job->events);
     mem_free(job->tasks);
     mem_free(job);
+    return failed;
 }
 
 static struct job_task *task_find(struct job *job, int tid)
@@ -118,7 +120,14 @@ static int text_take(struct job *job, struct job_task *task, const char *bytes, 
     return failed ? -1 : 0;
 }
 
-static int task_end(struct job *job, struct job_task *task)
+int job_exit_status(int how)
+{
+    if (how < 0)
+        return how == JOB_END_HOST_LOST;
+    return WIFSIGNALED(how) ? 128 + WTERMSIG(how) : WEXITSTATUS(how);
+}
+
+static int task_end(struct job_set *set, struct job *job, struct job_task *task, int how)
 {
     if (task->ended)
         return 0;
@@ -126,7 +135,12 @@ static int task_end(struct job *job, struct job_task *task)
     if (task->partial.length > 0)
         failed |= partial_flush(job, task);
     task->ended = true;
-    return line_write(job, task->tid, "EOF", 3) | failed;
+    failed |= line_write(job, task->tid, "EOF", 3);
+    if (set->exit_status == 0 && task < job->tasks + job->spawned_count)
+        set->exit_status = job_exit_status(how);
+    if (set->task_ended)
+        set->task_ended(set->screen.context, task->tid, how);
+    return failed;
 }
 
 void job_settle(struct job_set *set, struct job *job)
@@ -137,23 +151,27 @@ void job_settle(struct job_set *set, struct job *job)
     }
     char text[64];
     const size_t length = str_format(text, sizeof(text), "[%d] finished\n", job->number);
-    job_discard(job);
+    if (job_discard(job) < 0 && set->exit_status == 0)
+        set->exit_status = 1;
     set->screen.write(set->screen.context, text, length);
+}
+
+int job_task_ended(struct job_set *set, struct job *job, int tid, int how)
+{
+    if (job_add_task(job, tid) < 0)
+        return -1;
+    const int failed = task_end(set, job, task_find(job, tid), how);
+    job_settle(set, job);
+    return failed;
 }
 
 int job_output(struct job_set *set, struct job *job, int tid, int op, const char *bytes)
 {
-    int failed = job_add_task(job, tid);
-    struct job_task *task = task_find(job, tid);
-    if (!task)
+    if (op == JOB_OUTPUT_EOF)
+        return job_task_ended(set, job, tid, JOB_END_UNKNOWN);
+    if (job_add_task(job, tid) < 0)
         return -1;
-    if (op > 0)
-        failed |= text_take(job, task, bytes, (size_t)op);
-    if (op == JOB_OUTPUT_EOF) {
-        failed |= task_end(job, task);
-        job_settle(set, job);
-    }
-    return failed;
+    return op > 0 ? text_take(job, task_find(job, tid), bytes, (size_t)op) : 0;
 }
 
 int job_trace_task(struct job *job, int tid, bool began)
@@ -172,7 +190,7 @@ void job_set_forget(struct job_set *set, bool (*gone)(int tid, int host_tid), in
         for (size_t i = 0; i < job->task_count; i++) {
             if (!gone(job->tasks[i].tid, host_tid))
                 continue;
-            (void)task_end(job, &job->tasks[i]);
+            (void)task_end(set, job, &job->tasks[i], JOB_END_HOST_LOST);
             job->tasks[i].traced = false;
         }
         job_settle(set, job);

@@ -25,10 +25,14 @@ enum {
 /* What the daemon says of a task's output: a positive number is a count of bytes (pvmproto.h). */
 enum job_output { JOB_OUTPUT_EOF = 0, JOB_OUTPUT_SPAWNED = -1, JOB_OUTPUT_NEW = -2 };
 
-/* Takes whole lines. |close| (may be NULL) is called once, when the job ends. */
+/* How a task ended, if not with a status as of waitpid(). */
+enum { JOB_END_UNKNOWN = -1, JOB_END_HOST_LOST = -2 };
+
+/* Takes whole lines. |close| (may be NULL) is called once, when the job ends; it returns 0, or -1
+ * if lines were lost. */
 struct job_sink {
     void (*write)(void *context, const char *text, size_t length);
-    void (*close)(void *context);
+    int (*close)(void *context);
     void *context;
 };
 
@@ -46,14 +50,20 @@ struct job {
     struct job_task *tasks;
     size_t task_count;
     size_t task_capacity;
+    size_t spawned_count;  /* the console spawned the first tasks; they spawned the others */
     struct events *events; /* NULL = it is not traced */
-    void (*events_close)(struct events *events); /* called when the job ends */
+    int (*events_close)(struct events *events); /* as |close| of the sink */
 };
 
 struct job_set {
     struct list list;
     int last_number;
     struct job_sink screen; /* says when a job has finished */
+    /* May be NULL. Called with the context of |screen| after the last line of each task. */
+    void (*task_ended)(void *context, int tid, int how);
+    /* job_exit_status() of the first task that failed among those the console spawned; 1 if a file
+     * is incomplete. Other tasks do not count: masters often end their workers by pvm_kill(). */
+    int exit_status;
 };
 
 void job_set_init(struct job_set *set, struct job_sink screen);
@@ -63,14 +73,18 @@ void job_set_fini(struct job_set *set);
  * sink is not closed then). */
 struct job *job_create(struct job_set *set, int number, struct job_sink sink);
 struct job *job_find(const struct job_set *set, int number);
-/* Ends |job| without a word: nothing was started. */
-void job_discard(struct job *job);
+/* Ends |job| without a word: nothing was started. -1 if one of its files is incomplete. */
+int job_discard(struct job *job);
 /* Makes |tid| a task of |job|; known ones stay as they are. 0, or -1 without memory. */
 int job_add_task(struct job *job, int tid);
 /* One message about the output of |tid|: |op| as above, |bytes| for a positive one. A task not
  * heard of before joins the job: it was spawned by one of its tasks. Ends the job when all its
  * tasks have. Returns 0, or -1 without memory (output may be missing then). */
 int job_output(struct job_set *set, struct job *job, int tid, int op, const char *bytes);
+/* JOB_OUTPUT_EOF, when it is known |how| the task ended. */
+int job_task_ended(struct job_set *set, struct job *job, int tid, int how);
+/* As a shell has it: the exit status, or 128 and the signal. 1 for a lost host. */
+int job_exit_status(int how);
 /* An event told that |tid| began, or ended; job_settle() is to follow. 0, or -1 without memory. */
 int job_trace_task(struct job *job, int tid, bool began);
 /* Ends |job| when all its tasks have. */

@@ -5,6 +5,7 @@
  */
 #include "console/console.h"
 #include "console/edit.h"
+#include "console/ends.h"
 #include "console/out.h"
 #include "console/reader.h"
 #include "console/startup.h"
@@ -36,6 +37,7 @@ static void console_init(struct console *console)
     memset(console, 0, sizeof(*console));
     alias_set_init(&console->aliases);
     job_set_init(&console->jobs, (struct job_sink){screen_write, NULL, console});
+    console->jobs.task_ended = ends_tell;
 }
 
 static void console_fini(struct console *console)
@@ -43,6 +45,13 @@ static void console_fini(struct console *console)
     job_set_fini(&console->jobs);
     alias_set_fini(&console->aliases);
     notice_fini(console);
+}
+
+static void daemon_lost(struct console *console)
+{
+    out_explain("the connection to the daemon is lost; `pvm conf` shows whether the virtual "
+                "machine still runs, `pvm` starts a new one");
+    console->exit_status = EXIT_FAILURE;
 }
 
 /* ---- lines ---- */
@@ -76,6 +85,7 @@ static bool interruption_handle(struct console *console, enum wait_result result
     case WAIT_READABLE:
         return true;
     case WAIT_INTERRUPTED:
+        ends_tell_running(console);
         return true;
     case WAIT_LATE:
     case WAIT_IDLE:
@@ -84,9 +94,7 @@ static bool interruption_handle(struct console *console, enum wait_result result
         return false;
     case WAIT_LOST:
         printf("\n");
-        fflush(stdout);
-        fprintf(stderr, "pvm: the connection to the daemon is lost\n");
-        console->exit_status = EXIT_FAILURE;
+        daemon_lost(console);
         return false;
     case WAIT_TERMINATED:
         return false;
@@ -173,6 +181,7 @@ static void loop(struct console *console)
 
 static void interactive(struct console *console)
 {
+    console->is_interactive = true;
     notice_init(console);
     rc_run(console);
     fflush(stdout);
@@ -180,20 +189,30 @@ static void interactive(struct console *console)
         loop(console);
 }
 
-/* `pvm COMMAND ARGUMENT...`: one command; output that was asked for is waited for. */
-static bool jobs_are_done(const struct console *console)
+static void jobs_follow(struct console *console)
 {
-    return job_set_is_empty(&console->jobs);
+    signals_end_on_interrupt();
+    if (console_wait_for_jobs(console, 0) == WAIT_LOST)
+        daemon_lost(console);
+    else if (signal_pending() == SIGINT)
+        ends_tell_running(console);
+    else if (signal_pending())
+        out_explain("stopped by signal %d before the job finished; `pvm ps -a` shows whether its "
+                    "tasks still run", signal_pending());
+    else if (console->exit_status == 0)
+        console->exit_status = console->jobs.exit_status;
 }
 
+/* `pvm COMMAND ARGUMENT...`: one command; output that was asked for is waited for. */
 static void single(struct console *console, const struct startup *startup)
 {
     console->json_lines = command_is_for_programs(startup->command_argc, startup->command_argv);
     console->exit_status = console_run_words(console, startup->command_argc, startup->command_argv);
     fflush(stdout);
-    if (!console->leaving && !jobs_are_done(console) &&
-        console_wait_until(console, jobs_are_done, 0) == WAIT_LOST) {
-        fprintf(stderr, "pvm: the connection to the daemon is lost\n");
+    if (!console->leaving && !job_set_is_empty(&console->jobs))
+        jobs_follow(console);
+    if (ferror(stdout) && !signal_pending()) {
+        out_explain("standard output could not be written; if it is a file, make room on its disk");
         console->exit_status = EXIT_FAILURE;
     }
 }

@@ -1,8 +1,9 @@
 # The console is a task like any other: base for its own needs, else only the public interface.
 console_sources = files('alias.c', 'cmds.c', 'cmds_env.c', 'cmds_host.c', 'cmds_look.c',
   'cmds_mbox.c', 'cmds_spawn.c', 'cmds_task.c', 'cmds_trace.c', 'cmds_vm.c', 'cmds_wait.c',
-  'complete.c', 'events.c', 'facts.c', 'job.c', 'line.c', 'main.c', 'notice.c', 'out.c',
-  'reader.c', 'record.c', 'spawnopts.c', 'spelling.c', 'startup.c', 'text.c', 'wait.c')
+  'complete.c', 'ends.c', 'events.c', 'facts.c', 'job.c', 'line.c', 'main.c', 'notice.c', 'out.c',
+  'paths.c', 'reader.c', 'record.c', 'spawnopts.c', 'spelling.c', 'startup.c', 'text.c',
+  'wait.c')
 
 if not get_option('console').disabled()
   libedit = dependency('libedit', required: get_option('console'))
@@ -19,7 +20,7 @@ if not get_option('console').disabled()
     console_pvm3 = cc.find_library('pvm3', required: get_option('console'))
   endif
   if console_pvm3.found()
-    pvm_console = executable('pvm', console_sources + tracer_hosts, c_args: os_args,
+    pvm_console = executable('pvm', console_sources + tracer_common, c_args: os_args,
       include_directories: [src_inc, pub_inc],
       dependencies: [base_dep, trc_dep, libedit, console_pvm3], install: true,
       # Its own library, whatever else of that name the machine has.

@@ -92,6 +92,21 @@ void notice_host_deleted(struct console *console, const char *name)
     }
 }
 
+void notice_watch_host(struct console *console, int tid)
+{
+    int host = tid & TID_HOST_MASK;
+    if (!host_find(console, tid) && !console->is_interactive) /* else hosts_added() learns it */
+        notice_hosts_known(console);
+    if (!host_find(console, tid))
+        pvm_notify(PvmHostDelete, CONSOLE_TAG_HOST_GONE, 1, &host);
+}
+
+const char *notice_host_name(const struct console *console, int tid)
+{
+    const struct known_host *host = host_find(console, tid);
+    return host ? host->name : "";
+}
+
 void notice_init(struct console *console)
 {
     notice_hosts_known(console);
@@ -151,9 +166,9 @@ static void host_gone(struct console *console)
         console_announce(console, strbuf_text(&text), text.length);
         strbuf_fini(&text);
     }
+    job_set_forget(&console->jobs, same_host, tid);
     if (host)
         host_forget(console, host);
-    job_set_forget(&console->jobs, same_host, tid);
 }
 
 /* ---- tasks ---- */
@@ -169,6 +184,18 @@ static void task_gone(struct console *console)
 }
 
 /* ---- output ---- */
+
+/* The rest of the message is still to be unpacked. 0, or -1 without memory. */
+static int output_apply(struct console *console, struct job *job, int tid, int op,
+                        const char *bytes)
+{
+    int how;
+    if (op == JOB_OUTPUT_EOF && pvm_upkint(&how, 1, 1) == 0)
+        return job_task_ended(&console->jobs, job, tid, how);
+    if (op < 0)
+        notice_watch_host(console, tid);
+    return job_output(&console->jobs, job, tid, op, bytes);
+}
 
 /* Layout of the message: task, count of bytes or what happened (pvmproto.h, TO_*), bytes. */
 static void output_take(struct console *console, int number)
@@ -192,7 +219,7 @@ static void output_take(struct console *console, int number)
         job = job_create(&console->jobs, number, console->jobs.screen);
     if (job && job->events)
         events_output(job->events, tid, op, bytes);
-    if (job && job_output(&console->jobs, job, tid, op, bytes))
+    if (job && output_apply(console, job, tid, op, bytes))
         console_announce(console, "Console: no memory, output is missing\n", 38);
     mem_free(bytes);
 }
@@ -222,6 +249,6 @@ void notice_handle(struct console *console, int tag, int source)
         host_gone(console);
     else if (tag == CONSOLE_TAG_TASK_GONE)
         task_gone(console);
-    else if (tag > CONSOLE_TAG_JOB)
+    else if (tag > CONSOLE_TAG_JOB && tag <= TO_STATUS_LAST)
         output_take(console, tag - CONSOLE_TAG_JOB);
 }

@@ -5,7 +5,10 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "console/console.h"
+#include "console/ends.h"
+#include "console/paths.h"
 #include "tracer/hosts.h"
+#include "tracer/outfile.h"
 
 #include "pvmtev.h"
 #include "pvmtrc.h"
@@ -17,7 +20,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/time.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 enum {
@@ -30,11 +32,11 @@ enum {
 };
 
 struct recording {
-    FILE *file;
+    struct outfile *file;
     struct trc_reader *reader;
     struct trc_writer *writer;
     int root;        /* the program */
-    int status;      /* of its process, as of waitpid(); -1 = not told yet */
+    int status;      /* of its process, as of waitpid(), or JOB_END_UNKNOWN */
     int *tasks;      /* all that ever were */
     size_t count, capacity;
     size_t living;
@@ -108,8 +110,10 @@ static void write_out(struct recording *recording)
 {
     size_t length;
     const char *text = trc_writer_take(recording->writer, &length);
-    if (!text || fwrite(text, 1, length, recording->file) != length)
-        recording->failed = true;
+    if (text)
+        outfile_write(recording->file, text, length);
+    else
+        outfile_fail(recording->file, ENOMEM);
 }
 
 static void handle(struct recording *recording, int mid)
@@ -196,18 +200,12 @@ static int start(struct recording *recording, char **argv)
     }
     fprintf(stderr, "pvm trace: %s: %s\n", argv[0],
             pvm_text(started < 0 ? started : recording->root));
+    if (recording->root == PvmNoFile)
+        paths_suggest(argv[0]);
     return -1;
 }
 
-static int exit_status(const struct recording *recording)
-{
-    const int status = recording->status;
-    if (status < 0)
-        return 1;
-    return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-}
-
-static int record(struct recording *recording, const struct console *console, char **argv)
+static int record(struct recording *recording, struct console *console, char **argv)
 {
     const struct sigaction action = {.sa_handler = on_signal};
     recording->reader = trc_reader_create(take, recording);
@@ -220,18 +218,20 @@ static int record(struct recording *recording, const struct console *console, ch
     hosts_tell(recording->reader, NULL, 0);
     if (start(recording, argv) < 0)
         return 1;
+    outfile_begin(recording->file);
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     follow(recording);
     trc_write_end(recording->writer);
     write_out(recording);
-    return exit_status(recording);
+    ends_tell(console, recording->root, recording->status);
+    return recording->status == JOB_END_UNKNOWN ? 1 : job_exit_status(recording->status);
 }
 
 /* trace --out FILE [--] PROGRAM ...: where the file and the program stand; 0 = nowhere. */
 static int file_index(int argc, char **argv)
 {
-    return argc > 3 && str_equal(argv[0], "trace") && str_equal(argv[1], "--out") ? 2 : 0;
+    return argc > 2 && str_equal(argv[0], "trace") && str_equal(argv[1], "--out") ? 2 : 0;
 }
 
 bool record_is_meant(int argc, char **argv)
@@ -241,22 +241,22 @@ bool record_is_meant(int argc, char **argv)
 
 int record_run(struct console *console, int argc, char **argv)
 {
-    struct recording recording = {.status = -1};
+    struct recording recording = {.status = JOB_END_UNKNOWN};
     const char *path = argv[file_index(argc, argv)];
     char **program = argv + file_index(argc, argv) + 1;
-    if (str_equal(*program, "--"))
+    if (*program && str_equal(*program, "--"))
         program++;
     if (!*program) {
-        fprintf(stderr, "pvm trace: which program?\n");
+        fprintf(stderr, "pvm trace: which program? Write `trace --out FILE PROGRAM`\n");
         return 1;
     }
-    recording.file = fopen(path, "w");
-    if (!recording.file) {
-        fprintf(stderr, "pvm trace: %s: %s\n", path, strerror(errno));
+    recording.file = outfile_open("pvm trace", path, OUTFILE_WHOLE);
+    if (!recording.file)
         return 1;
-    }
-    const int status = record(&recording, console, program);
-    if (fclose(recording.file) != 0 || recording.failed)
+    int status = record(&recording, console, program);
+    if (outfile_close(recording.file) < 0 && status == 0)
+        status = 1;
+    if (recording.failed)
         fprintf(stderr, "pvm trace: %s: something is missing in it\n", path);
     trc_reader_destroy(recording.reader);
     trc_writer_destroy(recording.writer);

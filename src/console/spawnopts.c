@@ -74,6 +74,14 @@ static int output_read(const char *text, struct spawn_options *options, char *er
     return 0;
 }
 
+static int file_read(const char *text, enum spawn_output output, struct spawn_options *options,
+                     char *error)
+{
+    options->output = output;
+    options->output_file = strchr(text, '=') + 1;
+    return *options->output_file ? 0 : FAIL("-%s: which file?", text);
+}
+
 static int option_read(const char *text, struct spawn_options *options, struct place *place,
                        char *error)
 {
@@ -84,6 +92,12 @@ static int option_read(const char *text, struct spawn_options *options, struct p
         return count_read(text, options, error);
     if (first == '>')
         return output_read(text + 1, options, error);
+    if (str_equal(text, "-follow"))
+        return output_read("", options, error);
+    if (str_has_prefix(text, "-output="))
+        return file_read(text, SPAWN_OUTPUT_FILE, options, error);
+    if (str_has_prefix(text, "-append="))
+        return file_read(text, SPAWN_OUTPUT_APPEND, options, error);
     if (first == '?' && !text[1]) {
         options->flags |= PvmTaskDebug;
         return 0;
@@ -125,12 +139,14 @@ int spawn_options_parse(int argc, char *const *argv, struct spawn_options *optio
             options->first = i;
             break;
         }
+        options->has_lone_dash |= str_equal(argv[i], "-");
         if (option_read(argv[i] + 1, options, &place, error))
             return -1;
     }
     const size_t directory_length = place.directory ? strlen(place.directory) : 0;
     if (place.name_length + directory_length + 2 > SPAWN_WHERE_BYTES_MAX)
         return FAIL("the name of the place is too long");
+    options->place_length = (int)place.name_length;
     str_format(options->where, sizeof(options->where), "%.*s%s%s", (int)place.name_length,
                place.name ? place.name : "", place.directory ? ":" : "",
                place.directory ? place.directory : "");

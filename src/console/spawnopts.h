@@ -25,10 +25,12 @@ struct spawn_options {
     int count;
     int flags;                         /* PvmTaskHost and so on */
     char where[SPAWN_WHERE_BYTES_MAX]; /* [host or ARCH][:directory] */
+    int place_length;                  /* of the part before the colon */
     enum spawn_output output;
     const char *output_file; /* points into |argv|; NULL unless FILE or APPEND */
     bool traced;             /* -@      what the tasks do is told on the terminal */
     const char *trace_file;  /* -@file  or there: as output_file */
+    bool has_lone_dash;      /* a shell leaves that of an unquoted -> */
     int first;               /* argv[first] is the program; argc when there is none */
 };
 

@@ -17,11 +17,12 @@ enum { PVM_SOCKETS_MAX = 64 }; /* the console takes part in no direct links, so 
 static int signal_pipe[2] = {-1, -1};
 static volatile sig_atomic_t signal_interrupt;
 static volatile sig_atomic_t signal_end;
+static volatile sig_atomic_t interrupt_ends;
 
 static void signal_note(int number)
 {
     const int saved = errno;
-    if (number == SIGINT)
+    if (number == SIGINT && !interrupt_ends)
         signal_interrupt = 1;
     else
         signal_end = number;
@@ -51,6 +52,16 @@ int signals_init(bool interactive)
     return 0;
 }
 
+void signals_end_on_interrupt(void)
+{
+    struct sigaction action;
+    if (sigaction(SIGINT, NULL, &action) < 0 || action.sa_handler == SIG_IGN)
+        return;
+    interrupt_ends = 1;
+    action.sa_handler = signal_note;
+    sigaction(SIGINT, &action, NULL);
+}
+
 int signal_pending(void)
 {
     return signal_end;
@@ -64,14 +75,20 @@ static void signals_read(void)
         continue;
 }
 
+static bool signal_is_due(void)
+{
+    return signal_interrupt || signal_end == SIGINT;
+}
+
 int console_drain(struct console *console)
 {
     int tag;
     int source;
     /* The loss of the daemon is said once, by us. */
     const int report = pvm_setopt(PvmAutoErr, 0);
-    int mid;
-    while ((mid = pvm_nrecv(-1, -1)) > 0) {
+    int mid = 0;
+    /* A job may print without a pause: signals must be seen all the same. */
+    while (!signal_is_due() && (mid = pvm_nrecv(-1, -1)) > 0) {
         if (pvm_bufinfo(mid, NULL, &tag, &source) >= 0)
             notice_handle(console, tag, source);
         pvm_freebuf(mid);
@@ -160,4 +177,14 @@ enum wait_result console_wait_until(struct console *console,
                                              .is_done = is_done,
                                              .deadline_ms =
                                                  limit_s ? now_ms() + (int64_t)limit_s * 1000 : 0});
+}
+
+static bool jobs_are_done(const struct console *console)
+{
+    return job_set_is_empty(&console->jobs);
+}
+
+enum wait_result console_wait_for_jobs(struct console *console, int limit_s)
+{
+    return jobs_are_done(console) ? WAIT_IDLE : console_wait_until(console, jobs_are_done, limit_s);
 }

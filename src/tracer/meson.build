@@ -1,6 +1,7 @@
 # The tracer is a task like any other; trcsort needs no virtual machine at all.
-tracer_hosts = files('hosts.c') # for the console too
-executable('tracer', tracer_hosts, 'sink.c', 'tracer.c', c_args: os_args,
+tracer_common = files('hosts.c', 'outfile.c') # for the console too
+executable('tracer', tracer_common, 'sink.c', 'tracer.c', c_args: os_args,
            dependencies: [trc_dep, pvm3_dep], install: true,
            install_rpath: '$ORIGIN' / '..' / get_option('libdir'))
-executable('trcsort', 'trcsort.c', c_args: os_args, dependencies: trc_dep, install: true)
+executable('trcsort', 'outfile.c', 'trcsort.c', c_args: os_args,
+           dependencies: trc_dep, install: true)

@@ -27,9 +27,10 @@ static void file_write(void *context, const char *text, size_t length)
     snprintf(file + used, sizeof(file) - used, "%.*s", (int)length, text);
 }
 
-static void file_close(void *context)
+static int file_close(void *context)
 {
     files_closed++;
+    return 0;
 }
 
 static struct job *job_new(void)
@@ -150,9 +151,10 @@ static void long_lines_come_in_pieces(void)
 
 static struct events *events_closed;
 
-static void events_note(struct events *events)
+static int events_note(struct events *events)
 {
     events_closed = events;
+    return 0;
 }
 
 static void a_traced_job_waits_for_the_last_event(void)

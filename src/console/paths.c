@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Relative paths in a spawn command: see the header. */
+#include "console/paths.h"
+
+#include "base/str.h"
+#include "console/out.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static bool is_in_default_directory(void)
+{
+    struct stat here, there;
+    const char *directory = getenv("PVM_WD");
+    if (!directory || !*directory)
+        directory = getenv("HOME");
+    return directory && stat(directory, &there) == 0 && stat(".", &here) == 0 &&
+           here.st_dev == there.st_dev && here.st_ino == there.st_ino;
+}
+
+static bool exists_here(const char *path)
+{
+    return path[0] != '/' && access(path, F_OK) == 0;
+}
+
+void paths_resolve(struct paths *paths, const char *program, const struct spawn_options *options)
+{
+    char here[SPAWN_WHERE_BYTES_MAX];
+    const char *colon = options->where + options->place_length;
+    str_copy(paths->program, sizeof(paths->program), program);
+    str_copy(paths->where, sizeof(paths->where), options->where);
+    if (is_in_default_directory() || !getcwd(here, sizeof(here)))
+        return;
+    if (*colon && exists_here(colon + 1))
+        str_format(paths->where, sizeof(paths->where), "%.*s:%s/%s", options->place_length,
+                   options->where, here, colon + 1);
+    if (!strchr(program, '/') || !exists_here(program))
+        return;
+    str_format(paths->program, sizeof(paths->program), "%s/%s", here,
+               program + (str_has_prefix(program, "./") ? 2 : 0));
+    if (!*colon)
+        str_format(paths->where, sizeof(paths->where), "%s:%s", options->where, here);
+}
+
+static bool suggest_in(const char *directory, size_t length, const char *program)
+{
+    char path[SPAWN_WHERE_BYTES_MAX];
+    struct stat status;
+    str_format(path, sizeof(path), "%.*s/%s", (int)length, directory, program);
+    if (stat(path, &status) < 0 || !S_ISREG(status.st_mode) || access(path, X_OK) < 0)
+        return false;
+    out_explain("daemons search neither the current directory nor PATH; write %s", path);
+    return true;
+}
+
+void paths_suggest(const char *program)
+{
+    if (strchr(program, ' '))
+        out_explain("\"%s\" is one word; write the program and its arguments without quotes",
+                    program);
+    if (strchr(program, '/')) {
+        if (program[0] != '/' && !exists_here(program))
+            out_explain("%s is not in the current directory either", program);
+        return;
+    }
+    bool is_found = suggest_in(".", 1, program);
+    for (const char *rest = getenv("PATH"); rest && *rest && !is_found;) {
+        const size_t length = strcspn(rest, ":");
+        is_found = suggest_in(rest, length, program);
+        rest += length + (rest[length] == ':');
+    }
+}
