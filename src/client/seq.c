@@ -12,6 +12,9 @@
 
 /* Of the daemons about a task that has ended: what it sent may lie seconds in a full network. */
 #define SILENCE_NS UINT64_C(60000000000)
+/* Of the time between two looks no more counts: this task may have been stopped for an outage, in
+ * which the daemons could bring nothing. */
+#define LOOK_GAP_MAX_NS UINT64_C(5000000000)
 
 static struct peer *peer_create(struct client *client, int tid)
 {
@@ -167,7 +170,7 @@ static void mark_lacking(struct client *client, struct peer *peer)
     if (is_lacking == !list_is_empty(&peer->lacking))
         return;
     list_remove(&peer->lacking);
-    peer->silent_since_ns = 0;
+    peer->looked_ns = 0;
     if (is_lacking)
         list_push_back(&client->lacking, &peer->lacking);
 }
@@ -207,11 +210,12 @@ bool client_skip_missing(struct client *client, uint64_t now_ns)
         const struct msg *first = list_is_empty(&peer->pending)
                                       ? NULL
                                       : LIST_ENTRY(list_first(&peer->pending), struct msg, link);
-        if (!peer->silent_since_ns)
-            peer->silent_since_ns = now_ns;
-        if (!first || now_ns - peer->silent_since_ns < silence_ns(client, first))
+        const uint64_t gap_ns = MIN_OF(now_ns - peer->looked_ns, LOOK_GAP_MAX_NS);
+        peer->silent_ns = peer->looked_ns ? peer->silent_ns + gap_ns : 0;
+        peer->looked_ns = now_ns;
+        if (!first || peer->silent_ns < silence_ns(client, first))
             continue;
-        peer->silent_since_ns = 0;
+        peer->looked_ns = 0;
         peer->next = MAX_OF(peer->next, first->sequence);
         peer_advance(client, peer);
         has_skipped = true;
@@ -323,7 +327,7 @@ static struct peer *peer_heard(struct client *client, int tid, uint64_t sequence
     struct peer *peer = peer_get(client, tid);
     if (!peer)
         return NULL;
-    peer->silent_since_ns = 0;
+    peer->looked_ns = 0;
     if (peer->is_over && sequence == 1)
         peer_begin(peer);
     if (client->lost_hosts.count > 0)

@@ -33,7 +33,8 @@ struct peer {
     bool is_heard;       /* it may say something by a direct route: notices wait */
     bool may_lack;       /* one broke: messages may have been lost with their sender */
     struct list lacking; /* in client->lacking: a notice waits for such messages, perhaps */
-    uint64_t silent_since_ns; /* 0 = not looked at since something came from it */
+    uint64_t looked_ns;  /* 0 = not looked at since something came from it */
+    uint64_t silent_ns;  /* up to then, while this task ran */
     struct list pending; /* its messages from |next| on, by sequence */
     struct list notices; /* of its end: |sequence| is the message they come after */
 };

@@ -257,7 +257,10 @@ static void missing_is_skipped(void)
     frames(a, b);
     OK(!client_skip_missing(b, 62 * second_ns), "longer while something comes");
     EQUAL(take_number(b), -1, "in order");
-    OK(client_skip_missing(b, 122 * second_ns), "then what is here is given out");
+    uint64_t at_s = 3600;
+    while (at_s < 4000 && !client_skip_missing(b, at_s * second_ns))
+        at_s++;
+    EQUAL(at_s, 3655, "what is here is given out after a minute; an hour's stop counts as 5 s");
     OK(take_number(b) == 3 && take_number(b) == 4, "all of it");
     OK(client_receive(b, -1, 77) > 0, "and the notice");
     OK(!client_is_lacking(b), "that is all");
