@@ -43,6 +43,23 @@ void config_request(struct node *node, struct conn *conn, const struct message *
     node_answer(node, conn, &answer);
 }
 
+/* A range of ports follows the addresses as two entries without an ip, which libraries that know
+ * nothing of ranges pass over. */
+static struct wire_address_list with_ports(struct node *node, struct wire_address_list list)
+{
+    const struct ports ports = node->config.ports;
+    if (ports.first == ports.last)
+        return list;
+    struct wire_address *items = arena_calloc(&node->scratch, list.count + 2, sizeof(*items));
+    if (!items)
+        return (struct wire_address_list){0};
+    for (size_t i = 0; i < list.count; i++)
+        items[i] = list.items[i];
+    items[list.count].port = ports.first;
+    items[list.count + 1].port = ports.last;
+    return (struct wire_address_list){.count = list.count + 2, .items = items};
+}
+
 void reach_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct host *own = host_by_number(&node->hosts, node->config.number);
@@ -51,7 +68,7 @@ void reach_request(struct node *node, struct conn *conn, const struct message *m
                                             .status = own ? 0 : STATUS_SYS_ERR,
                                             .seal = node->config.seal}};
     if (own)
-        answer.tm_reached.addresses = own->info.addresses;
+        answer.tm_reached.addresses = with_ports(node, own->info.addresses);
     node_answer(node, conn, &answer);
 }
 
