@@ -20,15 +20,14 @@ enum seal_mode { SEAL_ENCRYPT, SEAL_INTEGRITY, SEAL_OFF };
 /* An AEAD with its key prepared (key schedule done once per session). */
 struct seal_cipher;
 
+/* The layout is an ABI: programs that were linked statically get this table from a newer
+ * libpvm3seal.so. New fields go at the end. */
 struct seal_crypto {
     void *context;
     const char *cipher_name; /* "AESGCM" or "ChaChaPoly": goes into the Noise protocol name */
     /* The same primitives with the other cipher, for peers whose CPU prefers that one; or NULL. The
      * caller of a handshake chooses, the called side follows if it has the cipher. */
     const struct seal_crypto *alternative;
-    /* Some peers lack this cipher (FIPS mode): a call that gets no answer goes on with that one.
-     * NULL for a cipher that all have. */
-    const struct seal_crypto *fallback;
     /* Fills |bytes| with random bytes fit for keys. */
     void (*random_bytes)(void *context, uint8_t *bytes, size_t length);
     /* X25519 of our |private_key|, whose public half is |own_public|, and |other_public|. Returns
@@ -56,6 +55,9 @@ struct seal_crypto {
      * place). -1 when it was not sealed with this key, nonce and ad. */
     int (*open)(struct seal_cipher *cipher, uint64_t nonce, const void *ad, size_t ad_length,
                 const uint8_t *sealed, size_t length, uint8_t *plain);
+    /* Some peers lack this cipher (FIPS mode): a call that gets no answer goes on with that one.
+     * NULL for a cipher that all have. */
+    const struct seal_crypto *fallback;
 };
 
 #endif
