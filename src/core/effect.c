@@ -7,6 +7,9 @@
 
 #include <string.h>
 
+/* A longer list is freed after its step: a task that enrols may get a million frames in one. */
+enum { EFFECTS_KEPT_MAX = 4096 };
+
 void effects_init(struct effects *effects)
 {
     *effects = (struct effects){0};
@@ -32,6 +35,10 @@ void effects_fini(struct effects *effects)
 
 void effects_reset(struct effects *effects)
 {
+    if (effects->capacity > EFFECTS_KEPT_MAX) {
+        effects_fini(effects);
+        return;
+    }
     effects_drop(effects);
     arena_reset(&effects->arena);
 }

@@ -10,6 +10,7 @@
 #include <sys/uio.h>
 
 enum { ITEMS_PER_WRITE = 64, CAPACITY_FIRST = 16, WASTE_FACTOR_MAX = 4 };
+enum { CAPACITY_KEPT_MAX = 4096 }; /* a larger ring is freed when it is empty */
 
 struct outqueue_item {
     struct slice body;
@@ -123,6 +124,10 @@ static void drop_first(struct outqueue *queue, struct report *report)
     struct outqueue_item gone = *item; /* reporting may add items and move the ring */
     slice_drop(&item->body);
     fds_drop(item->fds);
+    if (queue->count == 0 && queue->capacity > CAPACITY_KEPT_MAX) {
+        mem_free(queue->items);
+        *queue = (struct outqueue){.written_total = queue->written_total};
+    }
     report_item(report, &gone);
 }
 

@@ -5,6 +5,7 @@
 #include "tap.h"
 #include "until.h"
 
+#include <errno.h>
 #include <sys/socket.h>
 
 static struct loop *loop;
@@ -207,6 +208,63 @@ static void test_many_refusals(void)
 #endif
 }
 
+#if defined(PLATFORM_LINUX) && defined(__GLIBC__)
+static int refusal; /* the errno of a device with an MTU of 1500; 0 = it takes all */
+static size_t segmented_calls;
+
+/* Stands in for the system's. */
+int sendmmsg(int fd, struct mmsghdr *messages, unsigned count, int flags)
+{
+    const struct msghdr *first = &messages[0].msg_hdr;
+    if (refusal && first->msg_iov[0].iov_len > 1472) {
+        errno = refusal;
+        return -1;
+    }
+    segmented_calls += first->msg_iovlen > 1;
+    return sendmsg(fd, first, flags) < 0 ? -1 : 1;
+}
+
+/* Sends |large| datagrams and then two small ones. True when the small ones arrive. */
+static bool small_arrive(struct udp *from, struct udp *to, struct ear *ear, int large)
+{
+    for (int i = 0; i < large + 2; i++)
+        send_one(from, udp_port(to), i < large ? 4000 : 1200, 1);
+    ear->wanted += 2;
+    return udp_flush(from) && until(loop, heard, ear);
+}
+
+static void refused_with(int error)
+{
+    struct ear a, b;
+    struct udp *one = open_udp(&a, 0), *two = open_udp(&b, 0);
+    segmented_calls = 0;
+    small_arrive(one, two, &b, 0);
+    const size_t usual = segmented_calls; /* 0 on a system without offload */
+    refusal = error;
+    OK(small_arrive(one, two, &b, 1), "a refused probe takes no data with it");
+    EQUAL(segmented_calls, 2 * usual, "and leaves the offload on");
+    if (error != ENOBUFS) {
+        OK(small_arrive(one, two, &b, 2), "refused segments go one by one");
+        segmented_calls = 0;
+        for (int i = 0; i < 200 && !segmented_calls; i++)
+            small_arrive(one, two, &b, 0);
+        EQUAL(segmented_calls, usual, "and the offload comes back");
+    }
+    refusal = 0;
+    udp_close(one);
+    udp_close(two);
+}
+#else
+#define refused_with(error) SKIP("a device refuses datagrams", "needs sendmmsg of glibc")
+#endif
+
+static void test_too_large(void)
+{
+    refused_with(EMSGSIZE);
+    refused_with(EINVAL);
+    refused_with(ENOBUFS);
+}
+
 int main(void)
 {
     loop = loop_create();
@@ -214,6 +272,7 @@ int main(void)
     TEST(test_full_batch);
     TEST(test_nobody_there);
     TEST(test_many_refusals);
+    TEST(test_too_large);
     TEST(test_first_port);
     TEST(test_loopback_only);
     loop_destroy(loop);
