@@ -3,7 +3,7 @@
  * Makes public calls in a seeded order, with arguments drawn from the values that programs get
  * wrong. After each call the task must still be served; at the end two other tasks must answer.
  *
- *   wrong_numbers SEED CALLS     prints each call with its arguments, and "done"
+ *   wrong_numbers SEED CALLS     prints each call with the values as they are drawn, and "done"
  *
  * Arguments are narrowed only where a correct call waits for ever, ends a task or reads memory
  * that the program does not have.
@@ -144,7 +144,7 @@ static int read_own(void)
     X(pvm_start_pvmd(FEW, bad_hosts, NUMBER)) X(pvm_config(out, out, &got.hosts))                  \
     X(pvm_addhosts(bad_hosts, FEW, out)) X(pvm_delhosts(bad_hosts, FEW, out)) X(pvm_mstat(name())) \
     X(pvm_hostsync(TID, &got.time, NULL)) X(pvm_archcode(name()))                                  \
-    X(pvm_tickle(FEW, (int[LIST_MAX]){UP_TO(10), NUMBER}, out, out)) X(pvm_getfds(&got.ints))      \
+    X(pvm_tickle(FEW, (int[LIST_MAX]){UP_TO(10), NUMBER}, out, results)) X(pvm_getfds(&got.ints))  \
     X(pvm_inquire(topics[ONE_OF(0, 1, 2, 3, 4, 5)], TID, NUMBER, &got.text)) X(!pvm_version())     \
     X(pvm_spawn(name(), NULL, FLAGS, name(), ONE_OF(0, 1, 3, 0x40000, EDGES), out))                \
     X(pvm_tasks(TID, out, &got.tasks)) X(pvm_pstat(TID)) X(pvm_kill(NOBODY))                       \
