@@ -3,18 +3,27 @@
 #include "core/add.h"
 
 #include "base/mem.h"
+#include "core/addfile.h"
 #include "core/addjob.h"
+#include "core/answer.h"
 #include "core/feed.h"
 #include "core/hoster.h"
 #include "core/member.h"
 
 #include <string.h>
 
+/* A host of a hostfile that is ready waits so long for the others: while all are prompt, they get
+ * their numbers in the order of the file. */
+#define GATHER_NS (2 * NODE_SECOND)
+/* A daemon that has just answered its starter, and sends no packet for so long, is cut off. */
+#define FIRST_PACKET_NS (8 * NODE_SECOND)
+
 /* What an item is waiting for, by state; a happening that its state does not wait for is late and
  * ignored. */
 static const char *const state_names[ADD_STATES] = {
     [ADD_NEW] = "new",           [ADD_RESOLVING] = "resolving", [ADD_STARTING] = "starting",
-    [ADD_WELCOMED] = "welcomed", [ADD_READY] = "ready",         [ADD_FAILED] = "failed",
+    [ADD_WELCOMED] = "welcomed", [ADD_READY] = "ready",         [ADD_PROPOSED] = "proposed",
+    [ADD_DONE] = "done",         [ADD_FAILED] = "failed",
 };
 
 static void move(struct node *node, struct add_item *item, enum add_state state)
@@ -27,9 +36,11 @@ void add_item_fail(struct node *node, struct add_item *item, int32_t status, con
 {
     struct add_job *job = item->job;
     enum add_state before = item->state;
-    if (before == ADD_FAILED)
+    if (add_item_is_over(item))
         return;
     node_log(node, LOG_LEVEL_WARN, "host \"%s\": not added, %s", item->name, why);
+    if (job->kind == ADD_HOSTFILE)
+        addfile_host_failed(node, item, why);
     move(node, item, ADD_FAILED);
     timer_stop(node, &item->timer);
     item->status = status;
@@ -81,7 +92,7 @@ static size_t hosts_expected(const struct node *node)
     LIST_EACH(pos, following, &node->lead.jobs) {
         const struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++)
-            count += job->items[i].epoch && job->items[i].state != ADD_FAILED;
+            count += job->items[i].epoch && !add_item_is_over(&job->items[i]);
     }
     return count;
 }
@@ -106,7 +117,9 @@ void add_item_start(struct node *node, struct add_item *item)
     item->hoster = by_hoster ? service_tid(node, SERVICE_HOSTER) : 0;
     item->command = NULL;
     item->letter = 0;
-    if (timer_set(node, &item->timer, node->now_ns + limit_ns) < 0) {
+    /* The job may end in this very step, before the shell looks at the effect. */
+    const struct host_spec *spec = host_spec_keep(&node->effects->arena, &item->spec);
+    if (!spec || timer_set(node, &item->timer, node->now_ns + limit_ns) < 0) {
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
         return;
     }
@@ -115,7 +128,7 @@ void add_item_start(struct node *node, struct add_item *item)
     effect->ticket = item->ticket;
     effect->start = (struct host_start){
         .starter = by_hoster ? HOST_STARTER_HOSTER : host_spec_starter(&item->spec),
-        .spec = &item->spec,
+        .spec = spec,
         .addresses = node_addresses(node, item->addresses.items, item->addresses.count),
         .address_count = item->addresses.count,
         .number = hosts_free_number(&node->hosts, node->hosts.last_number),
@@ -162,7 +175,7 @@ static bool share_an_ip(const struct wire_address *a, size_t a_count, const stru
     return false;
 }
 
-/* Another daemon on this address is there, or being added by the same request. */
+/* Another daemon on this address is there, or being added. */
 static bool is_duplicate(const struct node *node, const struct add_item *item,
                          const struct event *event)
 {
@@ -171,25 +184,40 @@ static bool is_duplicate(const struct node *node, const struct add_item *item,
         if (share_an_ip(event->addresses, event->address_count, known->items, known->count))
             return true;
     }
-    for (size_t i = 0; i < item->job->count; i++) {
-        const struct add_item *other = &item->job->items[i];
-        if (other != item && other->state != ADD_FAILED &&
-            share_an_ip(event->addresses, event->address_count, other->addresses.items,
-                        other->addresses.count))
-            return true;
+    LIST_EACH(pos, following, &node->lead.jobs) {
+        const struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            const struct add_item *other = &job->items[i];
+            if (!add_item_is_over(other) &&
+                share_an_ip(event->addresses, event->address_count, other->addresses.items,
+                            other->addresses.count))
+                return true;
+        }
     }
     return false;
 }
 
+/* Of an item with an address of this computer. Hostfiles often list it, by any of its names. */
+static bool names_the_master(const struct add_item *item)
+{
+    const struct host_spec *spec = &item->spec;
+    return item->job->kind == ADD_HOSTFILE && !spec->duplicate_allowed && !spec->port;
+}
+
+/* A host that only ssh can find has no address yet. */
 void add_resolved(struct node *node, const struct event *event)
 {
     struct add_item *item = item_by_ticket(node, event->ticket, ADD_RESOLVING);
     if (!item)
         return;
-    if (event->status < 0 || event->address_count == 0)
+    if (event->status < 0)
         add_item_fail(node, item, STATUS_NO_HOST, event->text ? event->text : "no such host");
+    else if (event->is_own && names_the_master(item))
+        move(node, item, ADD_DONE);
     else if (!item->spec.duplicate_allowed && (event->is_own || is_duplicate(node, item, event)))
-        add_item_fail(node, item, STATUS_DUP_HOST, "its address is in the virtual machine already");
+        add_item_fail(node, item, STATUS_DUP_HOST,
+                      "its address is in the virtual machine already; for a second daemon there, "
+                      "write $ before its name in a hostfile");
     else if (wire_addresses_copy(&item->job->arena, &item->addresses, event->addresses,
                                  event->address_count) < 0)
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
@@ -236,12 +264,19 @@ static void begin_link(struct node *node, struct add_item *item)
     feed_tell_voters(node, item->epoch);
 }
 
+static void set_limit(struct node *node, struct add_item *item, uint64_t limit_ns)
+{
+    if (!add_item_is_over(item) && timer_set(node, &item->timer, node->now_ns + limit_ns) < 0)
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+}
+
 static void take_answer(struct node *node, struct add_item *item, const struct host_answer *answer)
 {
     if (answer->protocol != PROTOCOL_DAEMON_VERSION) {
         char words[LOG_LINE_BYTES_MAX];
         str_format(words, sizeof(words),
-                   "its daemon speaks version %u of the protocol, this one %u",
+                   "its daemon speaks version %u of the protocol, this one %u; install the same "
+                   "PVM there, or name its pvmd with dx=",
                    answer->protocol, PROTOCOL_DAEMON_VERSION);
         add_item_fail(node, item, STATUS_BAD_VERSION, words);
     } else if (answer->address_count == 0) {
@@ -250,6 +285,9 @@ static void take_answer(struct node *node, struct add_item *item, const struct h
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
     } else {
         begin_link(node, item);
+        item->awaits_link = host_spec_starter(&item->spec) != HOST_STARTER_LOCAL;
+        if (item->awaits_link)
+            set_limit(node, item, FIRST_PACKET_NS);
     }
 }
 
@@ -318,10 +356,7 @@ void arrived_message(struct node *node, uint64_t peer, const struct message *mes
         add_item_fail(node, item, STATUS_CANT_START, "its daemon came with a damaged token");
     } else {
         node_effect(node, EFFECT_HOST_CANCEL)->ticket = item->ticket;
-        if (timer_set(node, &item->timer, node->now_ns + ADD_ITEM_NS) < 0)
-            add_item_fail(node, item, STATUS_NO_MEM, "no memory");
-        else
-            take_answer(node, item, &host);
+        take_answer(node, item, &host);
     }
     answer.dm_rejoined = (struct wire_dm_rejoined){
         .status = item->status, .error = item->error, .public_key = arrived->public_key};
@@ -346,12 +381,39 @@ void ready_message(struct node *node, uint64_t peer, const struct message *messa
     }
     move(node, item, ADD_READY);
     timer_stop(node, &item->timer);
+    if (item->job->kind == ADD_HOSTFILE)
+        set_limit(node, item, GATHER_NS);
+}
+
+static bool is_cut_off(const struct node *node, const struct add_item *item)
+{
+    const struct peer *peer = peer_find(node, item->epoch);
+    return item->state == ADD_WELCOMED && item->awaits_link && peer && !peer->was_up;
+}
+
+static void fail_cut_off(struct node *node, struct add_item *item)
+{
+    const struct node_config *config = &node->config;
+    char words[LOG_LINE_BYTES_MAX];
+    struct strbuf there;
+    strbuf_init(&there);
+    address_write(&there, &item->addresses.items[0]);
+    str_format(words, sizeof(words),
+               "its pvmd started at %s, but no UDP packet of it arrives: a firewall may drop them. "
+               "Open UDP port %u there and %u on \"%s\"; to have the same ports every time, set "
+               "PVM_PORTS=FIRST-LAST before the virtual machine starts",
+               strbuf_text(&there), (unsigned)item->addresses.items[0].port,
+               config->address_count ? config->addresses[0].port : 0u, config->name);
+    strbuf_fini(&there);
+    add_item_fail(node, item, STATUS_CANT_START, words);
 }
 
 void add_peer_down(struct node *node, uint64_t peer)
 {
     struct add_item *item = item_by_epoch(node, peer);
-    if (item && item->is_peer && !item->job->is_proposed)
+    if (item && is_cut_off(node, item))
+        fail_cut_off(node, item);
+    else if (item && item->is_peer && item->state != ADD_PROPOSED)
         add_item_fail(node, item, STATUS_CANT_START, "its daemon went away");
 }
 
@@ -397,21 +459,28 @@ static void propose(struct node *node, struct add_job *job)
 {
     struct wire_host_list hosts = ready_hosts(node, job);
     const struct wire_added *results = addjob_results(job, &node->scratch);
+    for (size_t i = 0; i < job->count; i++) {
+        if (job->items[i].state != ADD_READY)
+            continue;
+        timer_stop(node, &job->items[i].timer);
+        move(node, &job->items[i], ADD_PROPOSED);
+    }
+    job->is_due = false;
     job->is_proposed = true;
     job->term = log_term(node->log);
-    if (hosts.items && results)
-        job->index = append(node, job, hosts, results);
+    job->index = hosts.items && results ? append(node, job, hosts, results) : 0;
     if (!job->index)
         give_up(node, job);
 }
 
-static bool is_complete(const struct add_job *job)
+static bool is_to_propose(const struct add_job *job)
 {
+    bool has_ready = false, has_coming = false;
     for (size_t i = 0; i < job->count; i++) {
-        if (job->items[i].state != ADD_READY && job->items[i].state != ADD_FAILED)
-            return false;
+        has_ready |= job->items[i].state == ADD_READY;
+        has_coming |= job->items[i].state < ADD_READY;
     }
-    return job->is_begun && !job->is_proposed;
+    return job->is_begun && !job->is_proposed && (!has_coming || (job->is_due && has_ready));
 }
 
 void add_begin(struct node *node, struct add_job *job)
@@ -424,18 +493,24 @@ void add_begin(struct node *node, struct add_job *job)
     node->lead.is_stirred = true;
 }
 
-/* Those that are no hosts now will never be. */
-static void fail_rest(struct node *node, struct add_job *job, const char *why)
+/* It is a host now, or will never be. True: it has just become one. */
+static bool settle(struct node *node, struct add_item *item, const char *why)
 {
-    for (size_t i = 0; i < job->count; i++) {
-        if (!host_by_epoch(&node->hosts, job->items[i].epoch))
-            add_item_fail(node, &job->items[i], STATUS_CANT_START, why);
-    }
+    if (!host_by_epoch(&node->hosts, item->epoch))
+        add_item_fail(node, item, STATUS_CANT_START, why);
+    if (add_item_is_over(item))
+        return false;
+    move(node, item, ADD_DONE);
+    item->job->added_count++;
+    return true;
 }
 
 static void finish(struct node *node, struct add_job *job, const char *why)
 {
-    fail_rest(node, job, why);
+    for (size_t i = 0; i < job->count; i++)
+        settle(node, &job->items[i], why);
+    if (job->kind == ADD_HOSTFILE)
+        addfile_answer(node, &job->asker, job->added_count);
     addjob_destroy(node, job);
 }
 
@@ -444,12 +519,20 @@ static void applied(struct node *node, struct add_job *job)
 {
     uint64_t *epochs = arena_calloc(&node->scratch, job->count, sizeof(*epochs));
     size_t count = 0;
-    for (size_t i = 0; epochs && i < job->count; i++) {
-        if (host_by_epoch(&node->hosts, job->items[i].epoch))
-            epochs[count++] = job->items[i].epoch;
+    bool has_more = false;
+    for (size_t i = 0; i < job->count; i++) {
+        struct add_item *item = &job->items[i];
+        if (item->state == ADD_PROPOSED &&
+            settle(node, item, "nobody wants it any more, or its name is taken") && epochs)
+            epochs[count++] = item->epoch;
+        has_more |= !add_item_is_over(item);
     }
     feed_tell_feeders(node, epochs, count); /* without memory: when they ask */
-    finish(node, job, "nobody wants it any more, or its name is taken");
+    job->is_proposed = false;
+    if (has_more && node_is_master(node))
+        node->lead.is_stirred = true;
+    else
+        give_up(node, job);
 }
 
 static void give_up(struct node *node, struct add_job *job)
@@ -461,7 +544,7 @@ void add_run(struct node *node)
 {
     LIST_EACH(pos, following, &node->lead.jobs) {
         struct add_job *job = ADD_JOB_OF(pos);
-        if (is_complete(job))
+        if (is_to_propose(job))
             propose(node, job);
         else if (job->is_proposed && log_applied_index(node->log) >= job->index)
             applied(node, job);
@@ -491,8 +574,20 @@ void add_term_began(struct node *node)
 void add_timer(struct node *node, struct timer *timer)
 {
     struct add_item *item = CONTAINER_OF(timer, struct add_item, timer);
-    add_item_fail(node, item, STATUS_CANT_START,
-                  item->token ? "nobody came with its token in time" : "it did not come in time");
+    if (item->state == ADD_READY) {
+        item->job->is_due = true;
+    } else if (is_cut_off(node, item)) {
+        fail_cut_off(node, item);
+    } else if (item->awaits_link) {
+        item->awaits_link = false;
+        set_limit(node, item, ADD_ITEM_NS);
+    } else if (item->token) {
+        add_item_fail(node, item, STATUS_CANT_START, "nobody came with its token in time");
+    } else {
+        add_item_fail(node, item, STATUS_CANT_START,
+                      item->hoster ? "the hoster did not start it in time"
+                                   : "it did not come in time");
+    }
 }
 
 void add_cancel(struct node *node)

@@ -26,7 +26,7 @@ void starting_request(struct node *node, struct conn *conn, const struct message
 void ready_message(struct node *node, uint64_t peer, const struct message *message);
 void arrived_message(struct node *node, uint64_t peer, const struct message *message);
 
-/* The hosts of the hostfile. */
+/* The hosts of the founder's hostfile: core/addfile.h. */
 void add_hostfile(struct node *node);
 /* A failed host comes back: 0 = it is welcomed; else why not, in words at *|why|. */
 int32_t add_rejoined(struct node *node, const struct wire_dm_rejoin *request,

@@ -89,7 +89,7 @@ int added_answer(struct node *node, struct command_origin *origin,
 static bool is_busy(const struct node *node)
 {
     LIST_EACH(pos, following, &node->lead.jobs) {
-        if (ADD_JOB_OF(pos)->kind != ADD_REJOIN)
+        if (ADD_JOB_OF(pos)->kind == ADD_ASKED)
             return true;
     }
     return false;
@@ -119,34 +119,4 @@ void addhosts_work(struct node *node, const struct command_id *id, const struct 
     if (job)
         addjob_destroy(node, job);
     answer_status(node, id, STATUS_NO_MEM);
-}
-
-/* A line that names the master itself only says how it works (HF-6). */
-void add_hostfile(struct node *node)
-{
-    const struct hostfile *hostfile = &node->lead.hostfile;
-    struct add_job *job = addjob_create(node, ADD_HOSTFILE, NULL);
-    int failed = !job;
-    for (size_t i = 0; !failed && i < hostfile->count; i++) {
-        const struct host_spec *spec = &hostfile->specs[i];
-        if (!spec->deferred && !str_equal(spec->name, node->config.name))
-            failed = addjob_add_spec(node, job, spec);
-    }
-    if (failed)
-        node_fatal(node, "no memory for the hosts of the hostfile");
-    else if (job->count)
-        add_begin(node, job);
-    if (job && (failed || job->count == 0))
-        addjob_destroy(node, job);
-}
-
-void starting_request(struct node *node, struct conn *conn, const struct message *message)
-{
-    int32_t trying = 0;
-    LIST_EACH(pos, following, &node->lead.jobs) {
-        const struct add_job *job = ADD_JOB_OF(pos);
-        for (size_t i = 0; job->kind != ADD_REJOIN && i < job->count; i++)
-            trying += job->items[i].state != ADD_FAILED;
-    }
-    node_answer_done(node, conn, message->tm_starting.wait, trying);
 }

@@ -57,26 +57,36 @@ bool addjob_name_is_taken(const struct node *node, const char *name)
     LIST_EACH(pos, following, &node->lead.jobs) {
         const struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++) {
-            if (job->items[i].state != ADD_FAILED && str_equal(job->items[i].name, name))
+            if (!add_item_is_over(&job->items[i]) && str_equal(job->items[i].name, name))
                 return true;
         }
     }
     return false;
 }
 
+static bool names(const struct add_job *job, const char *name)
+{
+    for (size_t i = 0; i < job->count; i++) {
+        if (str_equal(job->items[i].name, name))
+            return true;
+    }
+    return false;
+}
+
 /* Hosts of this machine are called <host>-1, <host>-2 ..., Slurm's slurm-1 and so on: the next that
- * is free; the new daemon is started under that name. 0, or -1 without memory. */
+ * is free; the new daemon is started under that name. A hostfile counts those that are there, so
+ * that it can be given twice. 0, or -1 without memory. */
 static int name_local(const struct node *node, struct add_item *item)
 {
     char name[sizeof(item->name)];
-    for (uint32_t i = item->job->local_last + 1; i <= HOST_NUMBER_MAX; i++) {
+    for (uint32_t i = item->job->local_last + 1;; i++) {
         item->job->local_last = i;
         str_format(name, sizeof(name), "%.240s-%u",
                    item->spec.by_slurm ? "slurm" : node->config.name, i);
-        if (!addjob_name_is_taken(node, name))
+        if (item->job->kind == ADD_HOSTFILE ? !names(item->job, name)
+                                            : !addjob_name_is_taken(node, name))
             break;
     }
-    str_copy(item->name, sizeof(item->name), name);
     char *copy = mem_strdup(name);
     if (!copy)
         return -1;
@@ -94,12 +104,13 @@ static int add_one(struct node *node, struct add_job *job, const struct host_spe
         item->spec.local_count = 1;
         if (name_local(node, item) < 0)
             return -1;
-    } else if (addjob_name_is_taken(node, spec->name)) {
-        str_copy(item->name, sizeof(item->name), spec->name);
-        add_item_fail(node, item, STATUS_DUP_HOST, "this name is in the virtual machine already");
-    } else {
-        str_copy(item->name, sizeof(item->name), spec->name);
     }
+    const bool is_taken = addjob_name_is_taken(node, item->spec.name);
+    str_copy(item->name, sizeof(item->name), item->spec.name);
+    if (is_taken && job->kind == ADD_HOSTFILE)
+        item->state = ADD_DONE;
+    else if (is_taken)
+        add_item_fail(node, item, STATUS_DUP_HOST, "this name is in the virtual machine already");
     return 0;
 }
 
@@ -116,7 +127,7 @@ int addjob_add_name(struct node *node, struct add_job *job, const char *text)
 {
     struct host_spec spec;
     char error[ERROR_BYTES];
-    if (host_spec_parse(text, false, &spec, error, sizeof(error)) < 0) {
+    if (host_spec_parse(text, &spec, error, sizeof(error)) < 0) {
         struct add_item *item = new_item(job);
         if (!item)
             return -1;
@@ -152,6 +163,7 @@ const struct wire_added *addjob_results(const struct add_job *job, struct arena 
 
 void add_fini(struct node *node)
 {
+    strbuf_fini(&node->lead.untold);
     LIST_EACH(pos, following, &node->lead.jobs)
         addjob_destroy(node, ADD_JOB_OF(pos));
 }

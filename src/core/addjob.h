@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A request to add hosts that is under way at the master: its hosts, who asked, its answer. There
- * is one of a task or of the hostfile at a time (DMN-8), and any number of hosts that come back
- * (core/rejoin.h). What moves it: core/add.c.
+ * is one of a task at a time (DMN-8), and any number of hostfiles (core/addfile.h) and of hosts
+ * that come back (core/rejoin.h). What moves it: core/add.c.
  */
 #ifndef CORE_ADDJOB_H
 #define CORE_ADDJOB_H
@@ -15,6 +15,8 @@ enum add_state {
     ADD_STARTING,  /* EFFECT_HOST_START is */
     ADD_WELCOMED,  /* its daemon was told who it is; it gets the table */
     ADD_READY,     /* it has the table: the next command makes it a host */
+    ADD_PROPOSED,  /* that command is under way */
+    ADD_DONE,      /* it became a host, or was one before */
     ADD_FAILED,
     ADD_STATES
 };
@@ -35,6 +37,7 @@ struct add_item {
     uint32_t letter;               /* by which the hoster was asked, 0 = it was not */
     uint32_t host_tid;             /* what it is called there */
     bool is_peer;                  /* the mesh knows it */
+    bool awaits_link;              /* |timer| is the short one for its first packet */
     struct wire_address_list addresses; /* resolved, then those it named itself */
     const char *arch;
     uint32_t signature;
@@ -48,6 +51,9 @@ struct add_job {
     struct list link;              /* in node->lead.jobs */
     enum add_kind kind;
     struct command_id id;          /* ADD_ASKED: who */
+    struct asker asker;            /* ADD_HOSTFILE: who; nobody for the founder's file */
+    const char *file_name;         /* ADD_HOSTFILE */
+    int32_t added_count;
     struct arena arena;
     struct add_item *items;
     size_t count;
@@ -55,12 +61,18 @@ struct add_job {
     size_t asked_count;            /* names in the request */
     uint32_t local_last;           /* of local hosts: numbers up to it are taken */
     bool is_begun;                 /* all items are made */
+    bool is_due;                   /* those that are ready wait for the others no longer */
     bool is_proposed;
     uint64_t index;                /* of the command, 0 = none was needed */
     uint64_t term;                 /* in which it was proposed */
 };
 
 #define ADD_JOB_OF(pos) LIST_ENTRY(pos, struct add_job, link)
+
+static inline bool add_item_is_over(const struct add_item *item)
+{
+    return item->state == ADD_DONE || item->state == ADD_FAILED;
+}
 
 /* NULL without memory. */
 struct add_job *addjob_create(struct node *node, enum add_kind kind, const struct command_id *id);

@@ -36,7 +36,10 @@ void hoster_command(struct node *node, const struct event *event)
     if (!item)
         return;
     item->command = arena_strndup(&item->job->arena, event->text, strlen(event->text));
-    if (!item->command)
+    if (item->spec.port)
+        add_item_fail(node, item, STATUS_BAD_PARAM,
+                      "a hoster cannot be told a port: write it into ~/.ssh/config instead");
+    else if (!item->command)
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
 }
 
@@ -111,11 +114,13 @@ static void take_line(struct node *node, const struct add_item *item, const char
 {
     struct wire_address addresses[ANSWER_ADDRESSES_MAX];
     uint8_t ips[ANSWER_ADDRESSES_MAX][16];
-    struct event event = {.kind = EVENT_HOST_STARTED, .ticket = item->ticket, .text = line};
-    if (answer_parse(line, &event.answer, addresses, ips, &event.status) == -1) {
+    struct event event = {.kind = EVENT_HOST_STARTED, .ticket = item->ticket};
+    const int found = answer_parse(line, &event.answer, addresses, ips, &event.status);
+    if (found == -1)
         event.status = STATUS_CANT_START;
-        event.text = "the hoster gave no answer of a new pvmd";
-    }
+    if (found < 0)
+        event.text = arena_format(&node->scratch, "the hoster t%x gave no answer of a new pvmd, "
+                                  "but \"%.*s\"", item->hoster, (int)strcspn(line, "\r\n"), line);
     add_started(node, &event);
 }
 

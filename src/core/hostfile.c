@@ -14,6 +14,7 @@ enum { ERROR_BYTES = 256 };
 struct place {
     const char *name;
     unsigned line;
+    size_t names; /* read so far */
     const struct log_sink *log;
 };
 
@@ -38,52 +39,77 @@ static void leave_out(struct hostfile *hostfile, const struct place *place, cons
     log_line(place->log, LOG_LEVEL_WARN, "%s:%u: %s", place->name, place->line, why);
 }
 
-/* Takes over |spec|. */
+const char *hostfile_fault(const void *bytes, size_t length)
+{
+    const uint8_t *at = bytes;
+    const bool has_mark = length >= 2 && (!memcmp(at, "\xff\xfe", 2) || !memcmp(at, "\xfe\xff", 2));
+    const bool is_wide = length >= 4 && !at[0] != !at[1] && !at[0] == !at[2] && !at[1] == !at[3];
+    if (length > HOSTFILE_BYTES_MAX)
+        return "is longer than 4 MiB";
+    if (has_mark || is_wide)
+        return "is written in UTF-16: save it as UTF-8, or convert it with iconv(1)";
+    return length > 0 && memchr(at, '\0', length) ? "is no text" : NULL;
+}
+
+/* A batch system lists a host once for each of its processors: that is no mistake. */
+static bool is_named_above(struct hostfile *hostfile, const struct place *place,
+                           const struct host_spec *spec)
+{
+    char why[ERROR_BYTES];
+    if (spec->local_count || hostfile->count == 0)
+        return false;
+    const struct host_spec *above = &hostfile->specs[hostfile->count - 1];
+    if (!str_equal(above->name, spec->name))
+        above = hostfile_find(hostfile, spec->name);
+    if (above && !host_spec_equal(above, spec)) {
+        str_format(why, sizeof(why), "this host is named above, in line %u, with other options: "
+                                     "keep one line for \"%.64s\"", above->line, spec->name);
+        leave_out(hostfile, place, why);
+    }
+    return above != NULL;
+}
+
+static void move_spec(struct host_spec *to, struct host_spec *from)
+{
+    *to = *from;
+    host_spec_init(from);
+}
+
+/* Leaves |spec| empty when it is kept. */
 static int take_spec(struct hostfile *hostfile, const struct place *place, struct host_spec *spec)
 {
+    spec->line = place->line;
     if (str_equal(spec->name, "*")) {
         host_spec_fini(&hostfile->defaults);
-        hostfile->defaults = *spec;
+        move_spec(&hostfile->defaults, spec);
         return 0;
-    }
-    if (hostfile->count >= HOSTFILE_HOSTS_MAX || hostfile_find(hostfile, spec->name)) {
-        bool is_full = hostfile->count >= HOSTFILE_HOSTS_MAX;
-        if (is_full || !spec->local_count) {
-            leave_out(hostfile, place, is_full ? "too many hosts" : "this host is named above");
-            host_spec_fini(spec);
-            return 0;
-        }
     }
     if (host_spec_inherit(spec, &hostfile->defaults) < 0 ||
         mem_grow((void **)&hostfile->specs, &hostfile->capacity, hostfile->count + 1,
-                 sizeof(*hostfile->specs)) < 0) {
-        host_spec_fini(spec);
+                 sizeof(*hostfile->specs)) < 0)
         return -1;
-    }
-    hostfile->specs[hostfile->count++] = *spec;
+    if (hostfile->count >= HOSTFILE_HOSTS_MAX)
+        leave_out(hostfile, place, "too many hosts");
+    else if (!is_named_above(hostfile, place, spec))
+        move_spec(&hostfile->specs[hostfile->count++], spec);
     return 0;
 }
 
-static int read_line(struct hostfile *hostfile, const struct place *place, const char *text,
+static int read_line(struct hostfile *hostfile, struct place *place, const char *text,
                      size_t length)
 {
-    char line[HOST_LINE_BYTES_MAX + 2];
+    char copy[HOST_LINE_BYTES_MAX + 2]; /* a line that is too long stays too long */
     char error[ERROR_BYTES];
-    struct host_spec spec;
-    if (length > HOST_LINE_BYTES_MAX || memchr(text, '\0', length)) {
-        str_format(error, sizeof(error), "longer than %d bytes", HOST_LINE_BYTES_MAX);
+    struct host_line line;
+    int result = 0;
+    str_format(copy, sizeof(copy), "%.*s", (int)length, text);
+    if (host_line_parse(copy, &line, error, sizeof(error)) < 0)
         leave_out(hostfile, place, error);
-        return 0;
-    }
-    str_format(line, sizeof(line), "%.*s", (int)length, text);
-    const char *first = line + strspn(line, " \t\r\v\f");
-    if (*first == '\0' || *first == '#')
-        return 0;
-    if (host_spec_parse(line, true, &spec, error, sizeof(error)) < 0) {
-        leave_out(hostfile, place, error);
-        return 0;
-    }
-    return take_spec(hostfile, place, &spec);
+    for (size_t i = 0; result == 0 && i < line.count; i++)
+        result = take_spec(hostfile, place, &line.specs[i]);
+    place->names += line.count;
+    host_line_fini(&line);
+    return result;
 }
 
 int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,
@@ -91,8 +117,8 @@ int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,
 {
     struct place place = {.name = name && *name ? name : "hostfile", .line = 1, .log = log};
     while (*text) {
-        size_t length = strcspn(text, "\n");
-        if (place.line > HOSTFILE_LINES_MAX) {
+        size_t length = strcspn(text, "\r\n");
+        if (place.line > HOSTFILE_LINES_MAX || place.names > HOSTFILE_LINES_MAX) {
             leave_out(hostfile, &place, "too many lines: the rest is left out");
             break;
         }
@@ -100,7 +126,9 @@ int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,
             hostfile_fini(hostfile);
             return -1;
         }
-        text += length + (text[length] == '\n');
+        text += length;
+        text += *text == '\r';
+        text += *text == '\n';
         place.line++;
     }
     return 0;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A whole hostfile (items HF-1..HF-8 of the surface): which hosts to start, what to remember of
- * others, and the defaults for all that is not in it. One line: core/hostspec.h.
+ * others, and the defaults for all that is not in it. One line: core/hostline.h.
  */
 #ifndef CORE_HOSTFILE_H
 #define CORE_HOSTFILE_H
 
 #include "base/log.h"
-#include "core/hostspec.h"
+#include "core/hostline.h"
 
 #include <stddef.h>
 
@@ -27,6 +27,8 @@ struct hostfile {
 
 void hostfile_init(struct hostfile *hostfile);
 void hostfile_fini(struct hostfile *hostfile);
+/* Why these bytes are no hostfile at all, as in "is no text"; NULL when they may be one. */
+const char *hostfile_fault(const void *bytes, size_t length);
 /* Reads |text|; a line that cannot be is left out and logged as `name:line: why`. 0, or -1 without
  * memory (then |hostfile| is empty). */
 int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * One host as a user names it: a line of a hostfile, or a string given to pvm_addhosts() or the
- * console (items HF-1..HF-8 of the surface). Reading whole hostfiles: core/hostfile.h.
+ * console (items HF-1..HF-8 of the surface). Reading them: core/hostline.h, core/hostfile.h.
  */
 #ifndef CORE_HOSTSPEC_H
 #define CORE_HOSTSPEC_H
+
+#include "base/arena.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -42,6 +44,8 @@ struct host_spec {
     char *options;   /* so=  */
     char *address;   /* ip=: the name to resolve and to log in to, else NULL */
     char *vmid;      /* id=  */
+    char *port;      /* port=: of ssh */
+    uint32_t line;   /* in its hostfile, 0 = in none */
     int32_t speed;   /* sp=, 1000 by default */
     bool speed_given;
     uint32_t local_count; /* local:N asks for N more hosts of this machine; 0 = an ordinary host */
@@ -55,15 +59,17 @@ void host_spec_init(struct host_spec *spec);
 void host_spec_fini(struct host_spec *spec);
 /* 0, or -1 without memory (then |copy| is empty). */
 int host_spec_copy(struct host_spec *copy, const struct host_spec *spec);
+/* A copy that lives as long as |arena|; NULL without memory. */
+const struct host_spec *host_spec_keep(struct arena *arena, const struct host_spec *spec);
 /* Fills what |spec| does not say from |from|: options only, not the name. 0, or -1 without
  * memory. */
 int host_spec_inherit(struct host_spec *spec, const struct host_spec *from);
+/* The same name and the same options. */
+bool host_spec_equal(const struct host_spec *a, const struct host_spec *b);
+/* Where the option with which |word| begins, such as "lo=me", is kept; NULL: it is no string. */
+char **host_spec_option(struct host_spec *spec, const char *word);
 enum host_starter host_spec_starter(const struct host_spec *spec);
 /* How long a token of this host is good; 0 = it is started otherwise, or that is no life. */
 uint32_t host_spec_token_life_s(const struct host_spec *spec);
-/* Reads one line. |allow_prefixes|: & and $ are for files only. 0; -1 with one line of words at
- * |error| (unknown option "xx=": known are lo= dx= ...). */
-int host_spec_parse(const char *line, bool allow_prefixes, struct host_spec *spec, char *error,
-                    uint32_t error_bytes);
 
 #endif

@@ -9,6 +9,7 @@
 #define CORE_MASTER_H
 
 #include "base/list.h"
+#include "base/str.h"
 #include "core/hostfile.h"
 #include "core/timer.h"
 
@@ -22,6 +23,7 @@ struct master_state {
     bool is_stirred;           /* something new to do came up */
     bool has_doomed;           /* a peer with is_doomed may be there */
     struct hostfile hostfile;  /* the founder's, for defaults */
+    struct strbuf untold;      /* reasons about it that no task has fetched: core/addfile.h */
     struct list jobs;          /* struct add_job: hosts being added, core/addjob.h */
     struct list leaving;       /* struct leave: hosts that go in order, core/leave.h */
     struct list told;          /* who hears when all have applied a command: core/everywhere.h */

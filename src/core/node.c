@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "core/add.h"
+#include "core/addfile.h"
 #include "core/alive.h"
 #include "core/child.h"
 #include "core/command.h"
@@ -63,6 +64,7 @@ static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_INQUIRE] = inquire_request,   [TM_WANTS] = wants_request,
     [TM_UNREAD] = unread_request,
     [TM_REACH] = reach_request,       [TM_LEND] = lend_request,
+    [TM_HOSTFILE] = addfile_request,
     [TM_SHELF] = shelf_request,
 };
 
@@ -153,6 +155,8 @@ static const struct peer_rule {
     [DM_GROUPS] = {groups_question, FROM_HOST},
     [DM_GROUPLIST] = {groups_answer, FROM_HOST},
     [DM_LETTER] = {letter_message, FROM_HOST},
+    [DM_HOSTFILE] = {addfile_question, FROM_HOST},
+    [DM_HOSTFILE_DONE] = {addfile_done, FROM_HOST},
     [DM_REASON] = {reason_message, FROM_HOST},
     [DM_INQUIRE] = {inquire_question, FROM_HOST},
     [DM_REPORT] = {report_answer, FROM_HOST},

@@ -19,6 +19,7 @@ static const struct {
     [WAIT_EVERYWHERE] = {everywhere_part_lost, everywhere_finish, false},
     [WAIT_GROUPS] = {status_part_lost, groups_finish, true},
     [WAIT_INQUIRY] = {inquiry_part_lost, inquiry_finish, false},
+    [WAIT_HOSTFILE] = {status_part_lost, addfile_finish, false},
     [WAIT_START] = {start_part_lost, start_finish, false},
 };
 

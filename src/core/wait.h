@@ -18,6 +18,7 @@ enum wait_kind {
     WAIT_EVERYWHERE, /* an answer that waits until all hosts have applied its command */
     WAIT_GROUPS,   /* who is in all groups? */
     WAIT_INQUIRY,  /* core/inquiry.h */
+    WAIT_HOSTFILE, /* core/addfile.h */
     WAIT_START,    /* processes of one share of a spawn being started here */
     WAIT_KINDS
 };
@@ -104,6 +105,7 @@ void tasklist_finish(struct node *node, struct wait *wait);
 void tasklist_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
 void inquiry_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
 void inquiry_finish(struct node *node, struct wait *wait);
+void addfile_finish(struct node *node, struct wait *wait);
 void clock_finish(struct node *node, struct wait *wait);
 void groups_finish(struct node *node, struct wait *wait);
 void everywhere_part_lost(struct node *node, struct wait *wait, struct wait_part *part);

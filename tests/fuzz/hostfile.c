@@ -7,6 +7,8 @@
 #include "base/str.h"
 #include "core/hostfile.h"
 
+#include <string.h>
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static size_t lines_logged;
@@ -26,6 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct host_spec spec;
     char error[256];
     char *text = mem_strndup((const char *)data, size);
+    CHECK(hostfile_fault(data, size) || strlen(text) == size);
     lines_logged = 0;
     hostfile_init(&hostfile);
     CHECK(hostfile_read(&hostfile, "file", text, &sink) == 0);
@@ -33,7 +36,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (size_t i = 0; i < hostfile.count; i++)
         CHECK(hostfile.specs[i].name && *hostfile.specs[i].name);
     hostfile_fini(&hostfile);
-    if (host_spec_parse(text, false, &spec, error, sizeof(error)) == 0) {
+    if (host_spec_parse(text, &spec, error, sizeof(error)) == 0) {
         CHECK(!spec.deferred && !spec.duplicate_allowed);
         host_spec_fini(&spec);
     }

@@ -247,6 +247,68 @@ static void test_token_not_used(void)
     fake_destroy(fake);
 }
 
+static void test_slow_host_in_hostfile(void)
+{
+    struct fake *fake = fake_create("slow so=tk\nlocal:2\n");
+    struct fake_task *a = fake_task(fake, 0, 0, 0);
+    struct message starting = {.type = TM_STARTING};
+    const uint64_t token = fake->token;
+    fake_advance(fake, 3 * second);
+    EQUAL(node_host_count(fake->nodes[0].node), 3, "the prompt hosts do not wait for the slow one");
+    EQUAL(fake_request(fake, a, &starting).tm_done.status, 1, "which is still being tried");
+    OK(add_one(fake, a, "c") > 0, "nor does one that a task adds");
+    arrive(fake, 1, token, fake->nodes[1].epoch);
+    EQUAL(node_host_count(fake->nodes[0].node), 5, "the slow one joins when it comes");
+    EQUAL(fake_request(fake, a, &starting).tm_done.status, 0, "and is the last");
+    OK(fake_tables_agree(fake), "the tables agree");
+    fake_destroy(fake);
+}
+
+/* The first message that comes back. */
+static struct message give_file(struct fake *fake, struct fake_task *task, uint32_t wait,
+                                const char *text)
+{
+    struct message request = {.type = TM_HOSTFILE};
+    request.tm_hostfile =
+        (struct wire_tm_hostfile){wait, "more", {(const uint8_t *)text, strlen(text)}};
+    fake_ask(fake, task, &request);
+    fake_run(fake);
+    return fake_answer(fake, task);
+}
+
+static void test_hostfile_later(void)
+{
+    static const char text[] = "local:2\nnohost\nself\nd\n";
+    struct fake *fake = fake_create("");
+    fake_machine(fake, 2);
+    struct fake_task *c = fake_task(fake, 1, 0, 0);
+    struct message answer = give_file(fake, c, 1, text);
+    EQUAL(answer.type, TM_DONE, "a library that asks for no reasons gets none");
+    EQUAL(answer.tm_done.status, 2, "the hosts that were missing came");
+    answer = give_file(fake, c, 2 | WIRE_WAIT_WANTS_REASONS, text);
+    OK(answer.type == TM_REASON && str_has_prefix(answer.tm_reason.text, "more:2: host \"nohost\""),
+       "the master's reason reaches a task of another host");
+    answer = fake_answer(fake, c);
+    OK(answer.type == TM_DONE && answer.tm_done.status == 0, "the same file again adds nothing");
+    EQUAL(give_file(fake, c, 3, "").type, TM_DONE, "an empty file is answered too");
+    EQUAL(node_wait_count(fake->nodes[1].node), 0, "nothing waits");
+    fake_destroy(fake);
+}
+
+static void test_no_packet_arrives(void)
+{
+    struct fake *fake = fake_create("");
+    struct fake_task *a = fake_task(fake, 0, 0, 0);
+    ask_by_token(fake, a, "b so=tk");
+    fake->nodes[1].is_cut = true;
+    arrive(fake, 1, fake->token, fake->nodes[1].epoch);
+    fake_advance(fake, 9 * second);
+    const struct message answer = fake_answer(fake, a);
+    OK(answer.type == TM_ADDED && strstr(answer.tm_added.hosts.items[0].error, "UDP port 4001"),
+       "a daemon that started and is not heard: the port to open is named soon");
+    fake_destroy(fake);
+}
+
 int main(void)
 {
     TEST(test_by_token);
@@ -259,6 +321,9 @@ int main(void)
     TEST(test_answer_waits_for_all);
     TEST(test_requester_dies);
     TEST(test_hostfile);
+    TEST(test_slow_host_in_hostfile);
+    TEST(test_hostfile_later);
+    TEST(test_no_packet_arrives);
     TEST(test_same_name_again);
     EQUAL(buf_live_count(), 0, "no buffer is left");
     return tap_done();

@@ -30,7 +30,7 @@ static void test_options(void)
     struct host_spec spec;
     char error[256];
     EQUAL(host_spec_parse("  node1 lo=me dx=/x/pvmd ep=$HOME/bin:/b wd=/tmp bx=gdb so=ms ip=n1 "
-                          "id=v sp=500", false, &spec, error, sizeof(error)), 0, "all options");
+                          "id=v sp=500", &spec, error, sizeof(error)), 0, "all options");
     SAME_TEXT(spec.name, "node1", "name");
     SAME_TEXT(spec.login, "me", "lo=");
     SAME_TEXT(spec.daemon, "/x/pvmd", "dx=");
@@ -42,7 +42,7 @@ static void test_options(void)
     EQUAL(spec.speed, 500, "sp=");
     EQUAL(host_spec_starter(&spec), HOST_STARTER_MANUAL, "so=ms is by hand");
     host_spec_fini(&spec);
-    host_spec_parse("n sp=1 sp=2 lo=a lo=b", false, &spec, error, sizeof(error));
+    host_spec_parse("n sp=1 sp=2 lo=a lo=b", &spec, error, sizeof(error));
     SAME_TEXT(spec.login, "a", "of two, the earlier one counts");
     EQUAL(spec.speed, 1, "also of numbers");
     EQUAL(host_spec_starter(&spec), HOST_STARTER_SSH, "the rest goes by ssh");
@@ -53,17 +53,17 @@ static void test_quotes_and_brackets(void)
 {
     struct host_spec spec;
     char error[256];
-    EQUAL(host_spec_parse("n 'wd=/my dir' ep=\"/a b\":/c dx='\"/x y\"/pvmd'", false, &spec, error,
+    EQUAL(host_spec_parse("n 'wd=/my dir' ep=\"/a b\":/c dx='\"/x y\"/pvmd'", &spec, error,
                           sizeof(error)), 0, "blanks in quotes");
     SAME_TEXT(spec.directory, "/my dir", "belong to the word");
     SAME_TEXT(spec.path, "/a b:/c", "wherever the quotes are");
     SAME_TEXT(spec.daemon, "\"/x y\"/pvmd", "and quotes in others are kept, for the shell there");
     host_spec_fini(&spec);
-    host_spec_parse("[2001:db8::7] lo=me", false, &spec, error, sizeof(error));
+    host_spec_parse("[2001:db8::7] lo=me", &spec, error, sizeof(error));
     SAME_TEXT(spec.name, "[2001:db8::7]", "an address in brackets is a name");
     SAME_TEXT(spec.address, "2001:db8::7", "and is connected to without them");
     host_spec_fini(&spec);
-    host_spec_parse("[::1] ip=other", false, &spec, error, sizeof(error));
+    host_spec_parse("[::1] ip=other", &spec, error, sizeof(error));
     SAME_TEXT(spec.address, "other", "unless ip= says otherwise");
     host_spec_fini(&spec);
 }
@@ -72,7 +72,7 @@ static void refused(const char *line, const char *words)
 {
     struct host_spec spec;
     char error[256] = "";
-    EQUAL(host_spec_parse(line, false, &spec, error, sizeof(error)), -1, line);
+    EQUAL(host_spec_parse(line, &spec, error, sizeof(error)), -1, line);
     OK(strstr(error, words), words);
 }
 
@@ -128,20 +128,119 @@ static void test_file(void)
     hostfile_fini(&file);
 }
 
+/* The hosts of |file| in the plain spelling, each followed by a bar. */
+static void spell(const struct hostfile *file, struct strbuf *text)
+{
+    for (size_t i = 0; i < file->count; i++) {
+        const struct host_spec *spec = &file->specs[i];
+        const char *const options[][2] = {{"lo", spec->login}, {"ip", spec->address},
+                                          {"port", spec->port}, {"wd", spec->directory}};
+        strbuf_addf(text, "%s%s", spec->deferred ? "&" : "", spec->name);
+        for (size_t j = 0; j < ARRAY_LEN(options); j++) {
+            if (options[j][1])
+                strbuf_addf(text, " %s=%s", options[j][0], options[j][1]);
+        }
+        strbuf_addf(text, "|");
+    }
+}
+
+static void test_forms(void)
+{
+    static const char *const forms[][2] = {
+        {"a # Anna's desk\nb#old\nc lo=me\t# it's \"slow", "a|b|c lo=me|"},
+        {"a wd=/x#1,2\nb 'wd=/y #2,'", "a wd=/x#1,2|b wd=/y #2,|"},
+        {"\357\273\277a\n\357\273\277# a second file\nb", "a|b|"},
+        {"a\302\240lo=me\302\240\nb\342\200\213\n\032", "a lo=me|b|"},
+        {"a\r\nb\r\n", "a|b|"},
+        {"# old Mac\ra\rb\r", "a|b|"},
+        {"me@a\nme@corp.example@b", "a lo=me|b lo=me@corp.example|"},
+        {"* lo=all port=23\nme@a:22\nb", "a lo=me port=22|b lo=all port=23|"},
+        {"a:2222\nssh://me@b:2200\nc port=222", "a port=2222|b lo=me port=2200|c port=222|"},
+        {"a slots=4\nb slots=2 max_slots=8 lo=me\nc cpu=2", "a|b lo=me|c|"},
+        {"a\na\nb\na\nb", "a|b|"},
+        {"a,b, c ,d,\n,,\n\"e\";\"f\";", "a|b|c|d|e|f|"},
+        {"&a, you@b lo=me", "&a lo=me|&b lo=you|"},
+        {"a, lo=me, wd=/x,\nb,lo=me,wd=/y,slots=2", "a lo=me wd=/x|b lo=me wd=/y|"},
+        {"2001:db8::7\n2001:DB8:0:0:0:0:0:22", "2001:db8::7|2001:DB8:0:0:0:0:0:22|"},
+        {"::ffff:192.0.2.1\nme@fe80::1%eth0", "::ffff:192.0.2.1|fe80::1%eth0 lo=me|"},
+        {"me@[fe80::1%eth0]:2222", "[fe80::1%eth0] lo=me ip=fe80::1%eth0 port=2222|"},
+        {"a ip=[::1]\nb ip=::2", "a ip=::1|b ip=::2|"},
+        {"a:1 ip=a\n7 so=tk\nlocal:22", "a:1 ip=a|7|local:22|"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
+        struct hostfile file;
+        struct strbuf text = {0};
+        read_file(&file, forms[i][0]);
+        spell(&file, &text);
+        strbuf_addf(&text, "%s", log_text);
+        SAME_TEXT(strbuf_text(&text), forms[i][1], "a form is taken without complaint");
+        strbuf_fini(&text);
+        hostfile_fini(&file);
+    }
+}
+
+static void test_mistakes(void)
+{
+    static const char *const mistakes[][2] = {
+        {"a:4", "write \"a port=4\" for a port of ssh, or \"a\" if it counts processes"},
+        {"a:70000", "from 1 to 65535"},
+        {"a:/home/me", "is no port"},
+        {"a port=ssh", "is no port"},
+        {"a speed=3", "write sp=3"},
+        {"a user=me", "write lo=me"},
+        {"a lo = me", "without blanks"},
+        {"a b c", "commas between hosts"},
+        {"192.0.2.1 a", "unknown option \"a\""},
+        {"a,4", "\"4\" is no host name"},
+        {"a lo=me, b", "a line of its own"},
+        {"a,&b", "at the start of a line"},
+        {"node[01-04,07]", "name each host"},
+        {"node{1..4}", "name each host"},
+        {"[2001:db8::7", "as in [2001:db8::7]"},
+        {"lo=me", "with * for options"},
+        {"me@", "is no host name"},
+        {"-oBatchMode", "is no host name"},
+        {"//old", "before a comment"},
+        {";old", "before a comment"},
+        {"a 'wd=/x", "close it with '"},
+        {"&", "no host name"},
+        {"me@first", "in line 1, with other options"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(mistakes); i++) {
+        struct hostfile file;
+        char text[128];
+        str_format(text, sizeof(text), "first\r\n\r%s\nlast\n", mistakes[i][0]);
+        read_file(&file, text);
+        OK(file.count == 2 && str_has_prefix(log_text, "hosts:3: "), mistakes[i][0]);
+        OK(strstr(log_text, mistakes[i][1]), mistakes[i][1]);
+        hostfile_fini(&file);
+    }
+    refused("a,b", "put blanks between them");
+}
+
+static void test_encodings(void)
+{
+    static const char wide[][5] = {"\377\376a\0", "\376\377\0a", "a\0b\0", "\0a\0b"};
+    for (size_t i = 0; i < ARRAY_LEN(wide); i++)
+        OK(strstr(hostfile_fault(wide[i], 4), "UTF-16"), "UTF-16 is called so");
+    SAME_TEXT(hostfile_fault("\177ELF\0", 5), "is no text", "a program is not");
+    OK(!hostfile_fault("a # M\374ller", 10) && !hostfile_fault("", 0), "Latin-1 and nothing pass");
+}
+
 static void test_added_later(void)
 {
     struct hostfile file;
     struct host_spec spec;
     char error[128];
     read_file(&file, "& later sp=7 ep=/later\n* lo=all\n");
-    host_spec_parse("later wd=/w", false, &spec, error, sizeof(error));
+    host_spec_parse("later wd=/w", &spec, error, sizeof(error));
     EQUAL(hostfile_complete(&file, &spec), 0, "a host that the file knows");
     EQUAL(spec.speed, 7, "has what the file says");
     SAME_TEXT(spec.path, "/later", "all of it");
     SAME_TEXT(spec.directory, "/w", "and what was said now");
     OK(!spec.login, "its line was above the *");
     host_spec_fini(&spec);
-    host_spec_parse("other", false, &spec, error, sizeof(error));
+    host_spec_parse("other", &spec, error, sizeof(error));
     hostfile_complete(&file, &spec);
     SAME_TEXT(spec.login, "all", "one that it does not know has the last defaults");
     host_spec_fini(&spec);
@@ -153,7 +252,7 @@ static void test_limits(void)
     struct hostfile file;
     char *text = mem_alloc(HOST_LINE_BYTES_MAX * 2);
     memset(text, 'y', HOST_LINE_BYTES_MAX * 2);
-    str_copy(text + HOST_LINE_BYTES_MAX + 100, 20, "\nnext\nnext\n");
+    str_copy(text + HOST_LINE_BYTES_MAX + 100, 20, "\nnext\nnext sp=2\n");
     read_file(&file, text);
     EQUAL(file.count, 1, "a line too long is left out, a name twice counts once");
     OK(strstr(log_text, "hosts:1: longer than 4096 bytes"), "both are told: length");
@@ -180,6 +279,9 @@ int main(void)
     TEST(test_options);
     TEST(test_quotes_and_brackets);
     TEST(test_refusals);
+    TEST(test_forms);
+    TEST(test_mistakes);
+    TEST(test_encodings);
     TEST(test_file);
     TEST(test_added_later);
     TEST(test_limits);
