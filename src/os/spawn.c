@@ -38,6 +38,7 @@ struct launch {
     int files[3];            /* as in the plan, or where they were put for the child */
     int keep_fd;             /* not closed; -1 = none */
     int shared_above;        /* the table of descriptors is the parent's: away with all above; -1 */
+    volatile int refusal;    /* errno: the child could not get a table of its own */
     volatile int failure;    /* errno of what went wrong before the program ran */
 };
 
@@ -81,27 +82,10 @@ static void child_close_from(int first, int keep)
             close(fd);
 }
 
-/* From here on the table of descriptors is the child's own. */
-static int child_own_files(const struct launch *launch)
-{
-#if defined(PLATFORM_LINUX) && defined(SYS_close_range)
-    enum { UNSHARE = 1 << 1 }; /* CLOSE_RANGE_UNSHARE, which old headers lack */
-    if (launch->shared_above < 0 ||
-        syscall(SYS_close_range, launch->shared_above + 1, ~0u, UNSHARE) == 0)
-        return 0;
-    return unshare(CLONE_FILES); /* before Linux 5.9: a copy of all */
-#else
-    (void)launch;
-    return 0;
-#endif
-}
-
 /* Puts the three descriptors in place and closes all others, without needing a further one: the
  * daemon may have come to its limit. */
 static int child_set_files(const struct launch *launch)
 {
-    if (child_own_files(launch) < 0)
-        return -1;
     for (int i = 0; i < 3; i++) {
         if (launch->files[i] < 0)
             close(i);
@@ -295,11 +279,27 @@ static void slots_empty(const struct launch *launch)
             slot_set(i, slots[SLOT_PARKED]);
 }
 
+/* From here on the table of descriptors is the child's own. */
+static int child_own_files(const struct launch *launch)
+{
+#ifdef SYS_close_range
+    enum { UNSHARE = 1 << 1 }; /* CLOSE_RANGE_UNSHARE, which old headers lack */
+    if (syscall(SYS_close_range, launch->shared_above + 1, ~0u, UNSHARE) == 0)
+        return 0;
+#else
+    (void)launch;
+#endif
+    return unshare(CLONE_FILES); /* before Linux 5.9: a copy of all */
+}
+
 /* In memory that is ours until it executes: what it writes here we can read, vfork(2). */
 static int child_main(void *context)
 {
     struct launch *launch = context;
-    launch->failure = child_exec(launch);
+    if (child_own_files(launch) < 0)
+        launch->refusal = errno;
+    else
+        launch->failure = child_exec(launch);
     _exit(127);
 }
 
@@ -329,6 +329,11 @@ static pid_t start_in_our_memory(struct launch *launch)
     pid_t child = clone_child(launch);
     int saved = errno;
     slots_empty(launch);
+    if (launch->refusal) { /* Docker's seccomp profile refuses unshare(2) */
+        waitpid(child, NULL, 0);
+        child = -1;
+        saved = launch->refusal;
+    }
     errno = saved;
     return child;
 }
