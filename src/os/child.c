@@ -6,6 +6,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "os/session.h"
 #include "os/spawn.h"
 
 #include <errno.h>
@@ -42,6 +43,7 @@ struct children {
     struct map by_ticket;
     struct map by_pid;       /* those not reaped */
     struct loop_timer *kick; /* goes on with children that ended while paused */
+    bool needs_sessions;     /* ours has a terminal or is the starter's: each child gets its own */
 };
 
 static void finish_resumed(void *context);
@@ -54,6 +56,7 @@ struct children *children_create(struct loop *loop, struct pid_watcher *watcher,
         return NULL;
     children->loop = loop;
     children->watcher = watcher;
+    children->needs_sessions = !session_is_own();
     children->handler = *handler;
     map_init(&children->by_ticket);
     map_init(&children->by_pid);
@@ -229,8 +232,8 @@ static char **argv_make(const struct child_request *request, const char *path)
     return (char **)(uintptr_t)argv; /* execve() wants it without const, and changes nothing */
 }
 
-static int spawn_with_pipe(const struct child_request *request, const char *path, int *output_fd,
-                           pid_t *pid)
+static int spawn_with_pipe(const struct children *children, const struct child_request *request,
+                           const char *path, int *output_fd, pid_t *pid)
 {
     int write_fd = -1;
     const char *const *lists[] = {request->environment};
@@ -245,6 +248,7 @@ static int spawn_with_pipe(const struct child_request *request, const char *path
                                   .stdin_fd = request->input ? request->input : -1,
                                   .stdout_fd = write_fd,
                                   .stderr_fd = write_fd,
+                                  .new_session = children->needs_sessions,
                                   .exec_failure_is_exit = true};
         failure = spawn_process(&plan, pid);
         close(write_fd);
@@ -341,7 +345,7 @@ enum child_result child_start(struct children *children, uint64_t ticket,
     int failure = child ? 0 : ENOMEM;
     if (child) {
         *child = (struct child){.children = children, .ticket = ticket, .output_fd = -1};
-        failure = spawn_with_pipe(request, path, &child->output_fd, &child->pid);
+        failure = spawn_with_pipe(children, request, path, &child->output_fd, &child->pid);
     }
     if (failure) {
         mem_free(child);

@@ -77,10 +77,14 @@ static int join(char *dst, const char *directory, const char *name)
     return length + 1 < DIR_PATH_BYTES_MAX ? 0 : -1;
 }
 
-static int paths_make(struct host_dir *dir, const char *tmp, const char *vmid, const char *host,
-                      char *error)
+int dir_locate(struct host_dir *dir, const char *tmp, const char *vmid, const char *host,
+               char error[DIR_ERROR_BYTES])
 {
     char user[32], name[512];
+    *dir = (struct host_dir){.lock_fd = -1, .user_fd = -1};
+    tmp = tmp && *tmp ? tmp : "/tmp";
+    vmid = vmid && *vmid ? vmid : "default";
+    str_copy(dir->tmp_path, sizeof(dir->tmp_path), tmp);
     str_format(user, sizeof(user), "pvm-%lu", (unsigned long)geteuid());
     host_file_name(name, sizeof(name), host);
     if (!dir_vmid_is_sane(vmid))
@@ -115,6 +119,29 @@ static long lock_owner(int fd)
     return strtol(text, NULL, 10);
 }
 
+bool dir_lacks(const struct host_dir *dir, const char *name)
+{
+    char path[DIR_PATH_BYTES_MAX];
+    struct stat st;
+    return join(path, dir->path, name) == 0 && lstat(path, &st) < 0 && errno == ENOENT;
+}
+
+/* True if |fd| is the file that is now called `lock`. */
+static bool is_the_lock(const struct host_dir *dir, int fd)
+{
+    char path[DIR_PATH_BYTES_MAX];
+    struct stat held, named;
+    return join(path, dir->path, "lock") == 0 && fstat(fd, &held) == 0 &&
+           lstat(path, &named) == 0 && held.st_ino == named.st_ino && held.st_dev == named.st_dev;
+}
+
+static int ensure_directories(const struct host_dir *dir, char *error)
+{
+    if (ensure_private(dir->user_path, error) < 0 || ensure_private(dir->vm_path, error) < 0)
+        return -1;
+    return ensure_private(dir->path, error);
+}
+
 enum lock_result { LOCK_GOT, LOCK_RETRY, LOCK_HELD, LOCK_FAILED };
 
 /* One attempt at the lock of the directory; |owner|: who holds it. */
@@ -132,12 +159,11 @@ static enum lock_result lock_try(struct host_dir *dir, const char *lock_path, lo
         return saved == EWOULDBLOCK ? LOCK_HELD : LOCK_FAILED;
     }
     /* The former holder may have removed the name before it let go: then this is no lock at all. */
-    struct stat held, named;
-    if (fstat(fd, &held) < 0 || lstat(lock_path, &named) < 0 || held.st_ino != named.st_ino ||
-        held.st_dev != named.st_dev) {
+    if (!is_the_lock(dir, fd)) {
         close(fd);
         return LOCK_RETRY;
     }
+    dir_close(dir);
     dir->lock_fd = fd;
     return LOCK_GOT;
 }
@@ -161,8 +187,7 @@ static enum dir_result lock_take(struct host_dir *dir, char *error)
     if (ensure_private(dir->user_path, error) < 0)
         return DIR_ERROR;
     for (int tries = 0; tries < LOCK_TRIES; tries++) {
-        if (ensure_private(dir->user_path, error) < 0 || ensure_private(dir->vm_path, error) < 0 ||
-            ensure_private(dir->path, error) < 0) {
+        if (ensure_directories(dir, error) < 0) {
             if (errno == ENOENT)
                 continue; /* removed by another daemon between two calls */
             return DIR_ERROR;
@@ -216,21 +241,55 @@ void dir_remove_token(const struct host_dir *dir, uint64_t number)
     closedir(listing);
 }
 
+/* Fails while a cleaner holds the directory; the next dir_restore() tries again. */
+static void keep_cleaners_out(struct host_dir *dir)
+{
+    if (dir->user_fd < 0)
+        dir->user_fd = open(dir->user_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    if (dir->user_fd >= 0)
+        (void)flock(dir->user_fd, LOCK_SH | LOCK_NB);
+}
+
+/* With a new lock: socket and log may be those of a dead daemon. */
+static void move_in(struct host_dir *dir)
+{
+    keep_cleaners_out(dir);
+    remove_file(dir, "sock");
+    remove_file(dir, "log");
+}
+
 enum dir_result dir_open(struct host_dir *dir, const char *tmp, const char *vmid, const char *host,
                          char error[DIR_ERROR_BYTES])
 {
-    memset(dir, 0, sizeof(*dir));
-    dir->lock_fd = -1;
-    if (paths_make(dir, tmp && *tmp ? tmp : "/tmp", vmid && *vmid ? vmid : "default", host, error) <
-        0)
+    if (dir_locate(dir, tmp, vmid, host, error) < 0)
         return DIR_ERROR;
     enum dir_result result = lock_take(dir, error);
     if (result == DIR_OK) {
-        remove_file(dir, "sock");
-        remove_file(dir, "log");
+        move_in(dir);
         dir_remove_token(dir, 0);
     }
     return result;
+}
+
+int dir_restore(struct host_dir *dir, char error[DIR_ERROR_BYTES])
+{
+    char lock_path[DIR_PATH_BYTES_MAX + 8];
+    long owner;
+    if (is_the_lock(dir, dir->lock_fd)) {
+        keep_cleaners_out(dir);
+        return 0;
+    }
+    (void)mkdir(dir->tmp_path, 0700); /* /tmp/pvm* may have matched PVM_TMP itself */
+    if (ensure_directories(dir, error) < 0)
+        return -1;
+    str_format(lock_path, sizeof(lock_path), "%s/lock", dir->path);
+    const enum lock_result result = lock_try(dir, lock_path, &owner);
+    if (result != LOCK_GOT)
+        return fail(error, lock_path,
+                    result == LOCK_HELD ? "another pvmd holds it now" : strerror(errno));
+    move_in(dir);
+    dir_set_owner(dir, (long)getpid());
+    return 1;
 }
 
 void dir_set_owner(const struct host_dir *dir, long pid)
@@ -246,7 +305,7 @@ int dir_open_log(const struct host_dir *dir)
 {
     char path[DIR_PATH_BYTES_MAX + 16];
     str_format(path, sizeof(path), "%s/log", dir->path);
-    return open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return open(path, O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
 }
 
 /* ---- here ---- */
@@ -313,6 +372,13 @@ static void here_get(const struct host_dir *dir, char *host, size_t size_bytes)
         host[0] = '\0';
 }
 
+bool dir_is_here(const struct host_dir *dir)
+{
+    char host[512];
+    here_get(dir, host, sizeof(host));
+    return str_equal(host, last_name(dir->path));
+}
+
 /* `here` names another daemon, and that one lives. */
 static bool here_is_good(const struct host_dir *dir)
 {
@@ -367,8 +433,7 @@ static void here_release(const struct host_dir *dir)
     int fd = vm_lock(dir);
     if (fd < 0)
         return;
-    here_get(dir, host, sizeof(host));
-    if (strcmp(host, last_name(dir->path)) == 0) {
+    if (dir_is_here(dir)) {
         char here[DIR_PATH_BYTES_MAX + 8];
         str_format(here, sizeof(here), "%s/here", dir->vm_path);
         other_host(dir, host, sizeof(host));
@@ -378,14 +443,23 @@ static void here_release(const struct host_dir *dir)
     close(fd);
 }
 
+static bool is_taken_over(const struct host_dir *dir)
+{
+    return !is_the_lock(dir, dir->lock_fd) && !dir_lacks(dir, "lock");
+}
+
 void dir_abandon(const struct host_dir *dir)
 {
+    if (is_taken_over(dir))
+        return;
     remove_file(dir, "sock");
     here_release(dir);
 }
 
 void dir_remove(const struct host_dir *dir, bool keep_log)
 {
+    if (is_taken_over(dir))
+        return;
     dir_remove_token(dir, 0);
     remove_file(dir, "sock");
     if (!keep_log)
@@ -399,7 +473,10 @@ void dir_remove(const struct host_dir *dir, bool keep_log)
 
 void dir_close(struct host_dir *dir)
 {
-    if (dir->lock_fd >= 0)
-        close(dir->lock_fd);
-    dir->lock_fd = -1;
+    if (dir->lock_fd < 0)
+        return;
+    close(dir->lock_fd);
+    if (dir->user_fd >= 0)
+        close(dir->user_fd);
+    dir->lock_fd = dir->user_fd = -1;
 }

@@ -9,6 +9,8 @@
  * long as the daemon or its guardian lives; who gets it removes what a dead daemon left. A daemon
  * that programs can connect to has both a lock that is held and a sock; changes of `here` are made
  * under a lock on <vmid> itself, so that daemons that come and go together leave it right.
+ *
+ * A shared flock() on pvm-<uid> makes systemd-tmpfiles skip everything below it, tmpfiles.d(5).
  */
 #ifndef OS_DIR_H
 #define OS_DIR_H
@@ -20,11 +22,13 @@
 enum { DIR_PATH_BYTES_MAX = 4096, DIR_ERROR_BYTES = 1024, DIR_VMID_BYTES_MAX = 64 };
 
 struct host_dir {
+    char tmp_path[DIR_PATH_BYTES_MAX];
     char user_path[DIR_PATH_BYTES_MAX]; /* .../pvm-<uid> */
     char vm_path[DIR_PATH_BYTES_MAX];   /* .../pvm-<uid>/<vmid> */
     char path[DIR_PATH_BYTES_MAX];      /* .../pvm-<uid>/<vmid>/<host> */
     char sock_path[DIR_PATH_BYTES_MAX];
     int lock_fd;
+    int user_fd; /* holds the shared lock; valid only while |lock_fd| is */
 };
 
 enum dir_result { DIR_OK, DIR_ERROR, DIR_TAKEN /* another daemon serves this host */ };
@@ -37,6 +41,16 @@ bool dir_vmid_is_sane(const char *vmid);
  * Otherwise one line of words at |error| and nothing is held. */
 enum dir_result dir_open(struct host_dir *dir, const char *tmp, const char *vmid, const char *host,
                          char error[DIR_ERROR_BYTES]);
+/* Fills in the paths as dir_open() does, and touches no file. 0, or -1 with |error|. */
+int dir_locate(struct host_dir *dir, const char *tmp, const char *vmid, const char *host,
+               char error[DIR_ERROR_BYTES]);
+/* Makes the directories and the lock again if the lock was removed; never waits. 0: it was there;
+ * 1: |lock_fd| is a new lock, and socket and log have to be made again; -1 with |error|. */
+int dir_restore(struct host_dir *dir, char error[DIR_ERROR_BYTES]);
+/* True if the directory has no entry |name|. */
+bool dir_lacks(const struct host_dir *dir, const char *name);
+/* True if `here` points to this host. */
+bool dir_is_here(const struct host_dir *dir);
 /* Writes the process number of the daemon into the lock file, for the message of a second one. */
 void dir_set_owner(const struct host_dir *dir, long pid);
 /* A new log file, or -1 with errno. */
@@ -56,7 +70,8 @@ int dir_claim_here(const struct host_dir *dir, bool take_over);
  * was ours. What else there is stays until dir_remove(). */
 void dir_abandon(const struct host_dir *dir);
 /* Removes socket, lock, directory, `here` when it was ours (and gives it to another living daemon),
- * and the log unless |keep_log|. The lock stays held until dir_close(). */
+ * and the log unless |keep_log|. The lock stays held until dir_close(). Like dir_abandon(), it does
+ * nothing if our lock was removed and another daemon has moved in. */
 void dir_remove(const struct host_dir *dir, bool keep_log);
 void dir_close(struct host_dir *dir);
 

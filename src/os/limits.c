@@ -2,12 +2,12 @@
 /* Limits of the machine: see the header. */
 #include "os/limits.h"
 
-#include <fcntl.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
 #ifdef PLATFORM_LINUX
+#include <sched.h>
 #include <sys/syscall.h>
 #endif
 #ifdef __GLIBC__
@@ -24,25 +24,6 @@ enum {
 
 static struct rlimit files_before;
 static bool files_raised;
-
-#ifdef PLATFORM_LINUX
-/* The number in a one-line file, or UINT64_MAX ("max", missing). */
-static uint64_t read_number(const char *path)
-{
-    char text[64];
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return UINT64_MAX;
-    ssize_t got = read(fd, text, sizeof(text) - 1);
-    close(fd);
-    if (got <= 0)
-        return UINT64_MAX;
-    text[got] = '\0';
-    if (text[0] < '0' || text[0] > '9')
-        return UINT64_MAX;
-    return strtoull(text, NULL, 10);
-}
-#endif
 
 void limits_keep_heap(void)
 {
@@ -71,6 +52,8 @@ void limits_short_turns(void)
         uint32_t priority;
         uint64_t runtime_ns, deadline_ns, period_ns;
     } turns = {.size = sizeof(turns), .flags = RESET_ON_FORK, .runtime_ns = TURN_NS};
+    if (sched_getscheduler(0) != SCHED_OTHER)
+        return; /* the call would replace the policy that the user chose */
     turns.nice = getpriority(PRIO_PROCESS, 0);
     if (turns.nice < 0)
         return; /* what tasks do not inherit is this too, sched(7) */
@@ -78,7 +61,7 @@ void limits_short_turns(void)
 #endif
 }
 
-uint64_t limits_memory_bytes(void)
+uint64_t limits_physical_bytes(void)
 {
     uint64_t bytes = MEMORY_GUESS_BYTES;
 #ifdef _SC_PHYS_PAGES
@@ -86,15 +69,6 @@ uint64_t limits_memory_bytes(void)
     long page_bytes = sysconf(_SC_PAGESIZE);
     if (pages > 0 && page_bytes > 0)
         bytes = (uint64_t)pages * (uint64_t)page_bytes;
-#endif
-#ifdef PLATFORM_LINUX
-    /* Inside a container both stand at the root of the mount, cgroups(7). */
-    static const char *const paths[] = {"/sys/fs/cgroup/memory.max",
-                                        "/sys/fs/cgroup/memory/memory.limit_in_bytes"};
-    for (int i = 0; i < 2; i++) {
-        uint64_t limit = read_number(paths[i]);
-        bytes = limit < bytes ? limit : bytes;
-    }
 #endif
     return bytes;
 }

@@ -7,9 +7,8 @@
 
 #include <stdint.h>
 
-/* Bytes of memory this process may count on: of the machine, or of its cgroup when that has less.
- */
-uint64_t limits_memory_bytes(void);
+/* Bytes of memory that the machine has. share/machine.h also knows the limits of cgroups. */
+uint64_t limits_physical_bytes(void);
 /* Lets the allocator keep what a burst of datagrams needed (up to 16 MiB): the buffers of the next
  * one would else cost a page fault for each of their pages, a fifth of what moving their bytes
  * costs. */
@@ -19,7 +18,7 @@ void limits_keep_heap(void);
 void limits_trim_heap(void);
 /* Asks the scheduler for short turns, which come the sooner: a daemon has little to do, and the
  * leases of others hang on when it does it. Its children are not concerned. Where the system does
- * not know this (Linux does from 6.12 on) nothing changes. */
+ * not know this (Linux does from 6.12 on) nothing changes, nor under a policy set by chrt(1). */
 void limits_short_turns(void);
 /* Raises the soft limit of open files to the hard one. Returns the new limit. */
 uint64_t limits_raise_files(void);

@@ -2,6 +2,7 @@
 /* The daemon's log: see the header. */
 #include "os/logfile.h"
 
+#include "base/logtext.h"
 #include "base/mem.h"
 #include "os/clock.h"
 
@@ -62,6 +63,56 @@ static size_t line_format(const struct logfile *logfile, char *line, size_t size
     return length;
 }
 
+/* As logfile_tail(). */
+static int read_tail(int fd, uint64_t lines, size_t bytes_max, struct strbuf *text)
+{
+    struct stat status;
+    char *bytes = fstat(fd, &status) < 0 ? NULL : mem_alloc(bytes_max + 1);
+    if (!bytes)
+        return -1;
+    const off_t from = status.st_size > (off_t)bytes_max ? status.st_size - (off_t)bytes_max : 0;
+    const ssize_t length = pread(fd, bytes, bytes_max, from);
+    if (length >= 0) {
+        const char *end = bytes + length;
+        const char *first = from ? memchr(bytes, '\n', (size_t)length) : bytes;
+        first = !first ? end : from ? first + 1 : first;
+        const char *start = logtext_tail(first, (size_t)(end - first), lines);
+        strbuf_add(text, start, (size_t)(end - start));
+    }
+    mem_free(bytes);
+    return length < 0 ? -1 : 0;
+}
+
+/* Replaces the log by |head| and the newest lines of |from_fd|, up to |kept_bytes| of them. */
+static void rewrite(struct logfile *logfile, const char *head, size_t head_bytes, int from_fd,
+                    uint64_t kept_bytes)
+{
+    struct strbuf text;
+    strbuf_init(&text);
+    strbuf_add(&text, head, head_bytes);
+    kept_bytes = MIN_OF(kept_bytes, (uint64_t)LOGFILE_KEPT_BYTES_MAX);
+    (void)read_tail(from_fd, 0, (size_t)kept_bytes, &text); /* new lines matter more */
+    if (ftruncate(logfile->fd, 0) == 0) {
+        logfile->bytes = 0;
+        logfile_put(logfile, strbuf_text(&text), text.length);
+    }
+    strbuf_fini(&text);
+}
+
+/* True if |length| bytes fit afterwards. */
+static bool make_room(struct logfile *logfile, size_t length)
+{
+    char note[160];
+    if (logfile->bytes + length <= logfile->bytes_max)
+        return true;
+    const size_t note_bytes = line_format(logfile, note, sizeof(note),
+                                          "log: size limit (PVMDLOGMAX), older lines were dropped");
+    if (note_bytes + length > logfile->bytes_max)
+        return false;
+    rewrite(logfile, note, note_bytes, logfile->fd, (logfile->bytes_max - note_bytes - length) / 2);
+    return logfile->bytes + length <= logfile->bytes_max;
+}
+
 static void logfile_write(void *context, enum log_level level, const char *text)
 {
     struct logfile *logfile = context;
@@ -69,16 +120,12 @@ static void logfile_write(void *context, enum log_level level, const char *text)
     size_t length = line_format(logfile, line, sizeof(line), text);
     if (logfile->echo && level <= LOG_LEVEL_WARN)
         say_on_stderr(line, length);
-    if (logfile->fd < 0 || logfile->truncated) {
+    if (level == LOG_LEVEL_ERROR)
+        str_copy(logfile->last_error, sizeof(logfile->last_error), text);
+    if (logfile->fd >= 0 && make_room(logfile, length))
+        logfile_put(logfile, line, length);
+    else
         logfile->lines_lost++;
-        return;
-    }
-    if (logfile->bytes + length > logfile->bytes_max) {
-        logfile->truncated = true;
-        length = line_format(logfile, line, sizeof(line),
-                             "log: size limit reached (PVMDLOGMAX), nothing more is written");
-    }
-    logfile_put(logfile, line, length);
 }
 
 void logfile_init(struct logfile *logfile, enum log_level level, uint64_t bytes_max, bool echo)
@@ -90,7 +137,12 @@ void logfile_init(struct logfile *logfile, enum log_level level, uint64_t bytes_
 
 void logfile_attach(struct logfile *logfile, int fd)
 {
+    const int old_fd = logfile->fd;
     logfile->fd = fd;
+    if (old_fd < 0)
+        return;
+    rewrite(logfile, "", 0, old_fd, logfile->bytes);
+    close(old_fd);
 }
 
 void logfile_set_tid(struct logfile *logfile, uint32_t tid)
@@ -105,41 +157,14 @@ void logfile_fini(struct logfile *logfile)
     logfile->fd = -1;
 }
 
-/* Where the last |lines| lines of |text| begin. */
-static const char *last_lines(const char *text, size_t length, uint64_t lines)
-{
-    const char *start = text + length;
-    while (start > text && lines > 0) {
-        start--; /* over the newline that ends this line */
-        while (start > text && start[-1] != '\n')
-            start--;
-        lines--;
-    }
-    return start;
-}
-
 int logfile_tail(const char *path, uint64_t lines, size_t bytes_max, struct strbuf *text)
 {
-    struct stat status;
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
-    char *bytes = fd < 0 || fstat(fd, &status) < 0 ? NULL : mem_alloc(bytes_max);
-    ssize_t length = -1;
-    off_t from = 0;
-    if (bytes) {
-        from = status.st_size > (off_t)bytes_max ? status.st_size - (off_t)bytes_max : 0;
-        length = pread(fd, bytes, bytes_max, from);
-    }
-    if (length >= 0) {
-        const char *end = bytes + length;
-        const char *first = from ? memchr(bytes, '\n', (size_t)length) : bytes;
-        first = !first ? end : from ? first + 1 : first;
-        const char *start = lines ? last_lines(first, (size_t)(end - first), lines) : first;
-        strbuf_add(text, start, (size_t)(end - start));
-    }
+    if (fd < 0)
+        return -1;
+    const int result = read_tail(fd, lines, bytes_max, text);
     const int failure = errno;
-    mem_free(bytes);
-    if (fd >= 0)
-        close(fd);
+    close(fd);
     errno = failure;
-    return length < 0 ? -1 : 0;
+    return result;
 }

@@ -8,6 +8,7 @@
 #include "os/outqueue.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -274,6 +275,11 @@ void stream_close_after_flush(struct stream *stream)
 bool stream_is_finished(const struct stream *stream)
 {
     return stream->closing && (stream->broken || outqueue_is_empty(&stream->out));
+}
+
+int stream_duplicate(const struct stream *stream)
+{
+    return fcntl(stream->fd, F_DUPFD_CLOEXEC, 3);
 }
 
 uint64_t stream_queued_bytes(const struct stream *stream)

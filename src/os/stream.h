@@ -79,6 +79,8 @@ void stream_pause(struct stream *stream, bool paused);
  * stream_is_finished() says so. */
 void stream_close_after_flush(struct stream *stream);
 bool stream_is_finished(const struct stream *stream);
+/* Another descriptor of the socket: the other side sees no end until that is closed too. Or -1. */
+int stream_duplicate(const struct stream *stream);
 /* Bytes queued and not written. */
 uint64_t stream_queued_bytes(const struct stream *stream);
 

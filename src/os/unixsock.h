@@ -10,8 +10,8 @@
 
 /* Listens on |directory|/|name|, 0600, however long the path is: sun_path holds only some 100
  * bytes, so the name is bound from inside the directory. The descriptor is non-blocking and
- * close-on-exec; -1 with words at |error|. To be called before there are threads: it changes the
- * working directory and back. */
+ * close-on-exec; -1 with words at |error|. It changes the working directory and back, so no other
+ * thread may use relative paths. */
 int unixsock_listen(const char *directory, const char *name, char *error, size_t error_bytes);
 
 /* Connects to |directory|/sock, without waiting. The descriptor is non-blocking and close-on-exec;

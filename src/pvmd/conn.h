@@ -25,6 +25,7 @@ struct conn {
     bool is_paused;       /* by the core */
     bool is_cut;          /* by the core: nothing more is read from it */
     bool has_ended;       /* its socket is at its end; the core hears of it when all was read */
+    bool asked_halt;
     bool dead;            /* to be destroyed at its next turn */
     char why[128];        /* has_ended */
 };

@@ -68,6 +68,8 @@ static void feed(struct conn *conn, const struct frame *frame)
         event.fds = share_accept(conn);
     else if (is_message(frame, TM_LEND))
         event.fds = hall_accept(conn);
+    else if (is_message(frame, TM_HALT))
+        conn->asked_halt = true;
     daemon_event(conn->daemon, &event);
 }
 
@@ -232,15 +234,33 @@ static void listener_again(void *context)
         loop_watch_set(daemon->listener_watch, LOOP_READABLE);
 }
 
+static void stop_listening(struct daemon *daemon)
+{
+    if (!daemon->listener_watch)
+        return;
+    loop_watch_close(daemon->listener_watch);
+    close(daemon->listener);
+    daemon->listener_watch = NULL;
+}
+
+int conns_listen(struct daemon *daemon, int listener)
+{
+    struct loop_watch *watch = loop_watch_open(daemon->loop, listener, listener_ready, daemon);
+    if (!watch) {
+        close(listener);
+        return -1;
+    }
+    stop_listening(daemon);
+    daemon->listener = listener;
+    daemon->listener_watch = watch;
+    loop_watch_set(watch, LOOP_READABLE);
+    return 0;
+}
+
 int conns_start(struct daemon *daemon)
 {
     daemon->listener_retry = loop_timer_open(daemon->loop, listener_again, daemon);
-    daemon->listener_watch = loop_watch_open(daemon->loop, daemon->listener, listener_ready,
-                                             daemon);
-    if (!daemon->listener_watch || !daemon->listener_retry)
-        return -1;
-    loop_watch_set(daemon->listener_watch, LOOP_READABLE);
-    return 0;
+    return daemon->listener_retry ? conns_listen(daemon, daemon->listener) : -1;
 }
 
 /* ---- turns ---- */
@@ -283,10 +303,12 @@ bool conns_have_pid(const struct daemon *daemon, uint32_t pid)
 
 void conns_close(struct daemon *daemon)
 {
-    loop_watch_close(daemon->listener_watch);
-    daemon->listener_watch = NULL;
+    stop_listening(daemon);
     for (size_t i = 0; i < daemon->conns.count; i++) {
         struct conn *conn = daemon->conns.entries[i].value;
+        /* pvm_halt() returns when its connection ends. Only our exit closes these duplicates. */
+        if (conn->asked_halt)
+            daemon->end.halter_fd = stream_duplicate(conn->stream);
         stream_close_after_flush(conn->stream);
         conn_make_ready(conn);
     }
@@ -308,9 +330,8 @@ void conns_destroy(struct daemon *daemon)
 {
     conns_drop(daemon);
     map_fini(&daemon->conns);
-    loop_watch_close(daemon->listener_watch);
+    stop_listening(daemon);
     loop_timer_close(daemon->listener_retry);
-    daemon->listener_watch = NULL;
     daemon->listener_retry = NULL;
 }
 

@@ -35,7 +35,7 @@ static void perform_stop(struct daemon *daemon, struct effect *effect)
     daemon->stop_at_ns = clock_now_ns() + STOP_LIMIT_NS;
     log_line(daemon->log, LOG_LEVEL_INFO, "stopping with status %d", daemon->status);
     conns_close(daemon);
-    dir_abandon(daemon->dir); /* who looks for a daemon now shall find another one */
+    names_withdraw(daemon);
     children_signal_all(daemon->children, SIGKILL);
 }
 
@@ -109,6 +109,9 @@ static void post(struct daemon *daemon, const struct event *event)
 
 static void perform_all(struct daemon *daemon)
 {
+    /* Before tasks get SIGTERM: a script may start a new daemon as soon as its task has ended. */
+    if (node_is_halting(daemon->node))
+        names_withdraw(daemon);
     for (size_t i = 0; i < daemon->effects.count; i++) {
         struct effect *effect = &daemon->effects.items[i];
         performers[effect->kind](daemon, effect);
@@ -329,7 +332,7 @@ static int daemon_start(struct daemon *daemon, const struct daemon_parts *parts)
     }
     if (fate_start(daemon) < 0 || tasks_start(daemon) < 0 || hosts_start(daemon) < 0 ||
         peers_start(daemon) < 0 ||
-        conns_start(daemon) < 0) {
+        conns_start(daemon) < 0 || names_start(daemon) < 0) {
         log_line(daemon->log, LOG_LEVEL_ERROR, "cannot start: no memory or no descriptors");
         return -1;
     }
@@ -339,6 +342,7 @@ static int daemon_start(struct daemon *daemon, const struct daemon_parts *parts)
 
 static void daemon_fini(struct daemon *daemon)
 {
+    names_withdraw(daemon);
     conns_destroy(daemon);
     pool_destroy(daemon);
     shares_destroy(daemon);
@@ -360,7 +364,7 @@ static void daemon_fini(struct daemon *daemon)
     }
 }
 
-int daemon_run(const struct daemon_parts *parts, bool *has_failed)
+int daemon_run(const struct daemon_parts *parts, struct daemon_end *end)
 {
     struct daemon daemon = {
         .config = parts->config,
@@ -377,6 +381,7 @@ int daemon_run(const struct daemon_parts *parts, bool *has_failed)
         .epoch = parts->epoch,
         .next_conn = 1,
         .status = 1,
+        .end = {.halter_fd = -1},
     };
     effects_init(&daemon.effects);
     list_init(&daemon.posted);
@@ -393,6 +398,7 @@ int daemon_run(const struct daemon_parts *parts, bool *has_failed)
         loop_run(daemon.loop);
     }
     daemon_fini(&daemon);
-    *has_failed = daemon.tid_logged && daemon.status == 1;
+    *end = daemon.end;
+    end->has_failed = daemon.tid_logged && daemon.status == 1;
     return daemon.status;
 }

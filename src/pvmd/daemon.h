@@ -24,6 +24,7 @@
 #include "os/udp.h"
 #include "pvmd/config.h"
 #include "pvmd/guardian.h"
+#include "pvmd/names.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -42,11 +43,18 @@ enum rejoin {
     REJOIN_WAITING /* for the last process to end */
 };
 
+/* How a daemon ended, beside its exit status. */
+struct daemon_end {
+    bool has_failed; /* it was a host, and could not go on */
+    int halter_fd;   /* the connection of a task that waits in pvm_halt(); -1 = none */
+};
+
 struct daemon {
     const struct config *config;
     const char *name;     /* of this host in the table */
     const char *own_path; /* of this program */
     struct host_dir *dir;
+    struct names names;
     struct logfile *logfile;
     const struct log_sink *log;
     struct guardian *guardian;
@@ -99,6 +107,7 @@ struct daemon {
     uint64_t trim_at_ns; /* memory that nobody uses is given back */
     uint64_t stop_at_ns; /* leave then at the latest */
     int status;
+    struct daemon_end end;
 };
 
 /* Steps the node with |event| (time is filled in) and performs what comes out; from inside of
@@ -134,6 +143,8 @@ void perform_peer_reset(struct daemon *daemon, struct effect *effect);
 
 /* ---- conns.c ---- */
 int conns_start(struct daemon *daemon);
+/* Takes over |listener| in place of the one before. 0, or -1: it is closed. */
+int conns_listen(struct daemon *daemon, int listener);
 /* One turn of each connection that needs one; true = there is more. */
 bool conns_turn(struct daemon *daemon);
 /* |fd| is the connection of a task on another machine, for which |pid| stands here. */
@@ -203,14 +214,13 @@ struct daemon_parts {
     struct guardian *guardian;
     struct mesh *mesh;
     struct udp *udp;
-    int listener;
+    int listener;   /* the daemon closes it */
     int starter_fd; /* pvmd/starting.h; -1 = nobody holds it. The daemon closes it */
     uint64_t epoch;
     const struct node_config *node_config;
 };
 
-/* Runs until the node stops; returns the exit status. Words about a failing start go to the log.
- * |*has_failed|: it was a host, and could not go on. */
-int daemon_run(const struct daemon_parts *parts, bool *has_failed);
+/* Runs until the node stops; returns the exit status. Words about a failing start go to the log. */
+int daemon_run(const struct daemon_parts *parts, struct daemon_end *end);
 
 #endif

@@ -6,7 +6,7 @@
 #include "base/str.h"
 #include "crypto/crypto.h"
 #include "os/clock.h"
-#include "os/dir.h"
+#include "os/dirwatch.h"
 #include "os/fds.h"
 #include "os/netif.h"
 #include "os/signals.h"
@@ -44,6 +44,7 @@ struct keeper {
     uint32_t calls;
     char doors[1024];
     struct host_dir dir;
+    struct dir_watch dir_watch;
     int listener;
     struct loop_watch *listener_watch;
     struct shelf *shelf; /* NULL: tasks of this node share no memory */
@@ -278,6 +279,36 @@ static void listener_ready(void *context, int events)
         carry(keeper, fd);
 }
 
+/* NULL, or why not. */
+static const char *listen_anew(struct keeper *keeper, char error[DIR_ERROR_BYTES])
+{
+    const int listener = unixsock_listen(keeper->dir.path, "sock", error, DIR_ERROR_BYTES);
+    if (listener < 0)
+        return error;
+    loop_watch_close(keeper->listener_watch);
+    if (keeper->listener >= 0)
+        close(keeper->listener);
+    keeper->listener = listener;
+    keeper->listener_watch = loop_watch_open(keeper->loop, listener, listener_ready, keeper);
+    if (!keeper->listener_watch)
+        return "no memory";
+    loop_watch_set(keeper->listener_watch, LOOP_READABLE);
+    return NULL;
+}
+
+/* For os/dirwatch.h. */
+static int restore_names(void *context)
+{
+    struct keeper *keeper = context;
+    char error[DIR_ERROR_BYTES];
+    int result = dir_restore(&keeper->dir, error);
+    if (result >= 0 && dir_lacks(&keeper->dir, "sock"))
+        result = listen_anew(keeper, error) ? -1 : 1;
+    if (result >= 0 && keeper->shelf && dir_lacks(&keeper->dir, "shelf"))
+        result = shelf_listen(keeper->shelf, keeper->dir.path) < 0 ? -1 : 1;
+    return result;
+}
+
 /* The scheduler ends the step: first it asks. */
 static void got_signal(void *context, int number)
 {
@@ -317,8 +348,7 @@ static const char *make_socket(struct keeper *keeper, char error[DIR_ERROR_BYTES
                vmid && *vmid ? vmid : "default");
     if (dir_open(&keeper->dir, getenv("PVM_TMP"), machine, name, error) != DIR_OK)
         return error;
-    keeper->listener = unixsock_listen(keeper->dir.path, "sock", error, DIR_ERROR_BYTES);
-    return keeper->listener < 0 ? error : NULL;
+    return listen_anew(keeper, error);
 }
 
 static const char *call_daemon(struct keeper *keeper)
@@ -336,14 +366,12 @@ static const char *call_daemon(struct keeper *keeper)
 static const char *watch_all(struct keeper *keeper)
 {
     keeper->control_watch = loop_watch_open(keeper->loop, keeper->control, control_ready, keeper);
-    keeper->listener_watch = loop_watch_open(keeper->loop, keeper->listener, listener_ready,
-                                             keeper);
     keeper->last_words = loop_timer_open(keeper->loop, give_up, keeper);
-    if (!keeper->control_watch || !keeper->listener_watch || !keeper->last_words ||
+    if (!keeper->control_watch || !keeper->last_words ||
+        dir_watch_start(&keeper->dir_watch, keeper->loop, &keeper->dir, restore_names, keeper) ||
         loop_signal(keeper->loop, SIGTERM, got_signal, keeper) < 0)
         return "no memory";
     loop_watch_set(keeper->control_watch, LOOP_READABLE);
-    loop_watch_set(keeper->listener_watch, LOOP_READABLE);
     return NULL;
 }
 
@@ -381,6 +409,7 @@ int keeper_main(int argc, char **argv)
         fprintf(stderr, "pvmd: %s\n", why);
     if (keeper.pid)
         kill(-keeper.pid, SIGKILL);
+    dir_watch_stop(&keeper.dir_watch);
     shelf_close(keeper.shelf);
     if (keeper.dir.lock_fd >= 0) {
         dir_remove(&keeper.dir, false);

@@ -10,7 +10,9 @@
 #include "crypto/crypto.h"
 #include "os/clock.h"
 #include "os/limits.h"
+#include "os/presence.h"
 #include "os/rand.h"
+#include "os/session.h"
 #include "os/signals.h"
 #include "os/unixsock.h"
 #include "pvmd/address.h"
@@ -21,6 +23,8 @@
 #include "pvmd/daemon.h"
 #include "pvmd/share.h"
 #include "pvmd/starting.h"
+#include "pvmd/succession.h"
+#include "share/machine.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -55,16 +59,19 @@ struct parts {
     struct guardian guardian;
     uint64_t epoch;
     int starter_fd; /* to the process that the starter sees: pvmd/starting.h; -1 = none */
-    bool has_failed; /* it was a host, and could not go on */
+    struct daemon_end end;
 };
 
-static struct log_sink *crash_log;
+static struct parts *crash_parts; /* from when it has a directory and a log */
 
 static void say_check_failed(const char *condition, const char *file, int line)
 {
     fprintf(stderr, "pvmd: a mistake in pvmd itself: %s:%d: %s\n", file, line, condition);
-    log_line(crash_log, LOG_LEVEL_ERROR, "a mistake in pvmd itself: %s:%d: %s", file, line,
-             condition);
+    if (!crash_parts)
+        return;
+    log_line(&crash_parts->logfile.sink, LOG_LEVEL_ERROR, "a mistake in pvmd itself: %s:%d: %s",
+             file, line, condition);
+    succession_leave_failure(&crash_parts->dir, &crash_parts->logfile, crash_parts->name);
 }
 
 static int complain(const char *words)
@@ -138,11 +145,14 @@ static void show(const struct parts *parts, int argc, char **argv)
 /* ---- what we need ---- */
 
 /* A host that was removed a moment ago may still be putting its things away: a new host of its name
- * gives it this long. A master's name is taken at once or not at all. */
+ * gives it this long. A master waits for all daemons of the virtual machine before it. */
 static enum dir_result open_when_free(struct parts *parts, char error[DIR_ERROR_BYTES])
 {
     const struct config *config = &parts->config;
     const uint64_t until_ns = clock_now_ns() + NAME_WAIT_NS;
+    if (!config->is_new_host &&
+        dir_locate(&parts->dir, getenv("PVM_TMP"), config->vmid, parts->name, error) == 0)
+        succession_await_start(&parts->dir);
     for (;;) {
         enum dir_result result = dir_open(&parts->dir, getenv("PVM_TMP"), config->vmid, parts->name,
                                           error);
@@ -176,6 +186,7 @@ static int open_directory(struct parts *parts)
     if (result == DIR_OK) {
         if (refuse_second(parts) < 0)
             return -1;
+        presence_declare(&parts->dir);
         dir_set_owner(&parts->dir, (long)getpid());
         logfile_attach(&parts->logfile, dir_open_log(&parts->dir));
         if (parts->logfile.fd < 0)
@@ -183,10 +194,11 @@ static int open_directory(struct parts *parts)
                     strerror(errno));
         return 0;
     }
-    if (result == DIR_TAKEN && config->is_new_host) {
+    if (result == DIR_TAKEN && config->is_new_host)
         printf("PvmDupHost\n"); /* the literal name that a starter understands, DMN-4 */
-        fflush(stdout);
-    }
+    else if (result == DIR_TAKEN && !dir_lacks(&parts->dir, "sock"))
+        printf("%s\n", parts->dir.sock_path); /* as refuse_second() does */
+    fflush(stdout);
     return complain(error);
 }
 
@@ -333,6 +345,15 @@ static int announce(struct parts *parts)
 
 /* ---- running ---- */
 
+static uint64_t memory_bytes(void)
+{
+#ifdef PLATFORM_LINUX
+    return machine_memory_bytes("");
+#else
+    return limits_physical_bytes();
+#endif
+}
+
 static int run(struct parts *parts)
 {
     const struct config *config = &parts->config;
@@ -357,7 +378,7 @@ static int run(struct parts *parts)
         .hostfile_name = config->hostfile_name ? config->hostfile_name : "",
         .hostfile_text = config->hostfile_text ? config->hostfile_text : "",
         .flow_window_bytes = MESH_FLOW_WINDOW_BYTES,
-        .queue_bytes_max = limits_memory_bytes() / 2, /* decision D16 */
+        .queue_bytes_max = memory_bytes() / 2, /* decision D16 */
         .shares_memory = share_is_possible(),
         .seal = (uint8_t)config->seal,
         .ports = config->ports,
@@ -385,7 +406,7 @@ static int run(struct parts *parts)
         .epoch = parts->epoch,
         .node_config = &node_config,
     };
-    return daemon_run(&daemon_parts, &parts->has_failed);
+    return daemon_run(&daemon_parts, &parts->end);
 }
 
 static void guard(struct parts *parts)
@@ -401,14 +422,15 @@ static int prepare(struct parts *parts)
 {
     const struct config *config = &parts->config;
     logfile_init(&parts->logfile, config_log_level(config), config->log_bytes_max, true);
-    crash_log = &parts->logfile.sink;
     if (config->is_new_host && !config->stay) {
         parts->starter_fd = starting_fork(config->is_held);
         if (parts->starter_fd < 0)
             return complain("cannot go to the background: no processes or no descriptors");
     }
+    session_leave();
     if (open_directory(parts) < 0)
         return -1;
+    crash_parts = parts;
     guard(parts);
     if (open_sockets(parts) < 0 || set_environment(parts) < 0 || make_mesh(parts) < 0)
         return -1;
@@ -419,8 +441,15 @@ static int prepare(struct parts *parts)
 
 static void log_start(struct parts *parts)
 {
+    const char *user = getenv("USER");
     log_line(&parts->logfile.sink, LOG_LEVEL_INFO, "%s (port %u) %s 3.4.6, process %ld",
              parts->name, udp_port(parts->udp), arch_name(), (long)getpid());
+    succession_report_failure(&parts->dir, &parts->logfile.sink);
+    if (session_ends_at_logout("", user ? user : ""))
+        log_line(&parts->logfile.sink, LOG_LEVEL_WARN,
+                 "systemd-logind will kill this pvmd and its tasks at logout (KillUserProcesses "
+                 "in logind.conf): run `loginctl enable-linger` once, and start it under "
+                 "`systemd-run --user --scope`; see pvmd(8)");
 }
 
 /* Removes what prepare() made, also when it failed half way. The log of a daemon that could not go
@@ -428,10 +457,15 @@ static void log_start(struct parts *parts)
 static int leave(struct parts *parts, int status)
 {
     if (parts->dir.lock_fd >= 0) {
-        dir_remove(&parts->dir, parts->config.debug_mask != 0 || parts->has_failed);
+        if (parts->end.has_failed)
+            succession_leave_failure(&parts->dir, &parts->logfile, parts->name);
+        /* Under the lock: the guardian would take the tasks of a successor for ours. */
         guardian_finish(&parts->guardian);
+        dir_remove(&parts->dir, parts->config.debug_mask != 0 || parts->end.has_failed);
         dir_close(&parts->dir);
     }
+    if (parts->end.halter_fd >= 0)
+        succession_await_end(&parts->dir, parts->end.halter_fd);
     mesh_destroy(parts->mesh);
     logfile_fini(&parts->logfile);
     config_fini(&parts->config);
@@ -444,6 +478,7 @@ int main(int argc, char **argv)
                                  .listener = -1,
                                  .guardian = {.fd = -1},
                                  .logfile = {.fd = -1},
+                                 .end = {.halter_fd = -1},
                                  .starter_fd = -1};
     char error[CONFIG_ERROR_BYTES];
     ensure_stdio();

@@ -103,23 +103,44 @@ static void listener_ready(void *context, int events)
         let_in(shelf, fd);
 }
 
-struct shelf *shelf_open(struct loop *loop, const char *directory)
+static void stop_listening(struct shelf *shelf)
+{
+    loop_watch_close(shelf->watch);
+    if (shelf->listener >= 0) {
+        close(shelf->listener);
+        unlink(shelf->path);
+    }
+    shelf->watch = NULL;
+    shelf->listener = -1;
+}
+
+int shelf_listen(struct shelf *shelf, const char *directory)
 {
     char error[DIR_ERROR_BYTES];
+    stop_listening(shelf);
+    shelf->listener = unixsock_listen(directory, "shelf", error, sizeof(error));
+    if (shelf->listener >= 0)
+        shelf->watch = loop_watch_open(shelf->loop, shelf->listener, listener_ready, shelf);
+    if (!shelf->watch) {
+        stop_listening(shelf);
+        return -1;
+    }
+    loop_watch_set(shelf->watch, LOOP_READABLE);
+    return 0;
+}
+
+struct shelf *shelf_open(struct loop *loop, const char *directory)
+{
     struct shelf *shelf = mem_calloc(1, sizeof(*shelf));
     if (!shelf)
         return NULL;
     shelf->loop = loop;
-    shelf->listener = unixsock_listen(directory, "shelf", error, sizeof(error));
+    shelf->listener = -1;
     str_format(shelf->path, sizeof(shelf->path), "%s/shelf", directory);
-    if (shelf->listener >= 0)
-        shelf->watch = loop_watch_open(loop, shelf->listener, listener_ready, shelf);
-    if (!shelf->watch) {
-        shelf_close(shelf);
-        return NULL;
-    }
-    loop_watch_set(shelf->watch, LOOP_READABLE);
-    return shelf;
+    if (shelf_listen(shelf, directory) == 0)
+        return shelf;
+    mem_free(shelf);
+    return NULL;
 }
 
 void shelf_close(struct shelf *shelf)
@@ -128,10 +149,6 @@ void shelf_close(struct shelf *shelf)
         return;
     for (size_t i = 0; i < VISITORS_MAX; i++)
         see_off(&shelf->visitors[i]);
-    loop_watch_close(shelf->watch);
-    if (shelf->listener >= 0) {
-        close(shelf->listener);
-        unlink(shelf->path);
-    }
+    stop_listening(shelf);
     mem_free(shelf);
 }

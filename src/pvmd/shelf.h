@@ -14,6 +14,8 @@ struct shelf;
 
 /* NULL: tasks of this node go by its network. */
 struct shelf *shelf_open(struct loop *loop, const char *directory);
+/* Makes the socket again after it was removed; the descriptors on the shelf stay. 0 or -1. */
+int shelf_listen(struct shelf *shelf, const char *directory);
 /* Also removes the socket. NULL is fine. */
 void shelf_close(struct shelf *shelf);
 

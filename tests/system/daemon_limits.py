@@ -102,7 +102,7 @@ def files_left(machine, words):
     """Without the log of a daemon that began and could not go on: that stays (pvmd.8)."""
     places = list(machine.tmp.glob("**/pvm-*"))
     names = [path.name for place in places for path in place.glob("**/*") if not path.is_dir()]
-    if "stopping: " in words and names == ["log"]:
+    if "stopping: " in words and sorted(names) == ["@failed.log", "log"]:
         shutil.rmtree(places[0])
         return []
     return places

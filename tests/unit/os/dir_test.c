@@ -230,6 +230,25 @@ static void test_after_a_crash(void)
     dir_close(&dir);
 }
 
+static void test_taken_over(void)
+{
+    struct host_dir dir, second;
+    EQUAL(dir_open(&dir, tmp, "vm", "n", error), DIR_OK, "a daemon");
+    EQUAL(dir_restore(&dir, error), 0, "has nothing to restore");
+    remove_tree(dir.user_path);
+    EQUAL(dir_open(&second, tmp, "vm", "n", error), DIR_OK, "after rm -rf another moves in");
+    make_socket(&second);
+    EQUAL(dir_restore(&dir, error), -1, "the first cannot come back");
+    dir_abandon(&dir);
+    dir_remove(&dir, false);
+    OK(exists(second.sock_path), "and removes nothing of the other's");
+    dir_remove(&second, false);
+    dir_close(&second);
+    EQUAL(dir_restore(&dir, error), 1, "it comes back when the other has ended");
+    dir_remove(&dir, false);
+    dir_close(&dir);
+}
+
 static void test_refusals(void)
 {
     struct host_dir dir;
@@ -286,6 +305,7 @@ int main(void)
     TEST(test_here_races);
     TEST(test_locked_for_ever);
     TEST(test_after_a_crash);
+    TEST(test_taken_over);
     TEST(test_refusals);
     TEST(test_odd_host_names);
     remove_tree(tmp);

@@ -46,15 +46,23 @@ static void test_size_limit(void)
 {
     struct logfile log;
     logfile_init(&log, LOG_LEVEL_INFO, 500, false);
-    logfile_attach(&log, open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND, 0600));
+    logfile_attach(&log, open(path, O_RDWR | O_CREAT | O_TRUNC | O_APPEND, 0600));
     for (int i = 0; i < 100; i++)
         log_line(&log.sink, LOG_LEVEL_INFO, "line %d of many", i);
     const char *got = contents();
     const char *said = strstr(got, "PVMDLOGMAX");
     OK(said != NULL, "the limit is said in the log");
     OK(said && strstr(said + 1, "PVMDLOGMAX") == NULL, "once");
-    OK(strlen(got) < 700, "and nothing comes after it");
-    OK(log.lines_lost > 80, "what was dropped is counted");
+    OK(strlen(got) <= 500, "the limit holds");
+    OK(strstr(got, "line 97 of") && strstr(got, "line 99 of"), "the newest lines are there");
+    OK(!strstr(got, "line 0 of"), "the oldest are not");
+    EQUAL(strchr(got, '\n')[1], '[', "the cut is between two lines");
+    log_line(&log.sink, LOG_LEVEL_INFO, "%600s", "long");
+    EQUAL(log.lines_lost, 1, "only a line that can never fit is lost");
+    const size_t length = strlen(got);
+    unlink(path);
+    logfile_attach(&log, open(path, O_RDWR | O_CREAT | O_APPEND, 0600));
+    EQUAL(strlen(contents()), length, "a new file gets the lines of the removed one");
     logfile_fini(&log);
 }
 

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Noticing removed names: see the header. */
+#include "os/dirwatch.h"
+
+#include "base/check.h"
+#include "os/clock.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <unistd.h>
+
+#define SETTLE_NS UINT64_C(50000000) /* `rm -r` fails if names come back before it is done */
+#define POLL_NS UINT64_C(5000000000)
+#define POLL_WITH_REPORTS_NS UINT64_C(60000000000)
+
+static void unsubscribe(struct dir_watch *watch)
+{
+    for (size_t i = 0; i < ARRAY_LEN(watch->fds); i++) {
+        if (watch->fds[i] >= 0)
+            close(watch->fds[i]);
+        watch->fds[i] = -1;
+    }
+}
+
+/* Asks for one report from each directory. False: the system will not report. */
+static bool subscribe(struct dir_watch *watch)
+{
+    unsubscribe(watch);
+#ifdef F_NOTIFY
+    const char *const paths[] = {watch->dir->path, watch->dir->vm_path};
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        watch->fds[i] = open(paths[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        if (watch->fds[i] < 0 || fcntl(watch->fds[i], F_NOTIFY, DN_DELETE) < 0)
+            return false;
+    }
+    return true;
+#else
+    return false;
+#endif
+}
+
+/* Subscribes first, so that no removal falls between the check and the subscription. */
+static void check(void *context)
+{
+    struct dir_watch *watch = context;
+    const bool has_reports = subscribe(watch);
+    const int result = watch->restore(watch->context);
+    uint64_t wait_ns = has_reports && result == 0 ? POLL_WITH_REPORTS_NS : POLL_NS;
+    if (result > 0)
+        wait_ns = SETTLE_NS; /* to subscribe to the new directories */
+    loop_timer_set(watch->timer, clock_now_ns() + wait_ns);
+}
+
+static void got_report(void *context, int number)
+{
+    struct dir_watch *watch = context;
+    (void)number;
+    if (watch->timer)
+        loop_timer_set(watch->timer, clock_now_ns() + SETTLE_NS);
+}
+
+int dir_watch_start(struct dir_watch *watch, struct loop *loop, const struct host_dir *dir,
+                    int (*restore)(void *context), void *context)
+{
+    *watch = (struct dir_watch){
+        .dir = dir, .restore = restore, .context = context, .fds = {-1, -1}};
+    watch->timer = loop_timer_open(loop, check, watch);
+    if (!watch->timer || loop_signal(loop, SIGIO, got_report, watch) < 0)
+        return -1;
+    check(watch);
+    return 0;
+}
+
+void dir_watch_stop(struct dir_watch *watch)
+{
+    if (!watch->timer)
+        return;
+    unsubscribe(watch);
+    loop_timer_close(watch->timer);
+    watch->timer = NULL;
+}

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Daemons that exist on this computer: see the header. */
+#include "os/presence.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+/* A classic lock is lost when the process closes any descriptor of the directory, fcntl(2). */
+#ifdef F_OFD_SETLK
+enum { SET_LOCK = F_OFD_SETLK };
+#else
+enum { SET_LOCK = F_SETLK };
+#endif
+
+static int held_fd = -1;
+
+static struct flock lock_of(const struct host_dir *dir, short type)
+{
+    uint32_t hash = 2166136261u; /* FNV-1a of "/pvm-<uid>/<vmid>" */
+    for (const char *at = dir->vm_path + strlen(dir->tmp_path); *at; at++)
+        hash = (hash ^ (uint8_t)*at) * 16777619u;
+    return (struct flock){
+        .l_type = type, .l_whence = SEEK_SET, .l_start = (off_t)(hash >> 1), .l_len = 1};
+}
+
+void presence_declare(const struct host_dir *dir)
+{
+    struct flock lock = lock_of(dir, F_RDLCK);
+    presence_withdraw();
+    held_fd = open(dir->tmp_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (held_fd >= 0)
+        (void)fcntl(held_fd, SET_LOCK, &lock);
+}
+
+void presence_withdraw(void)
+{
+    if (held_fd >= 0)
+        close(held_fd);
+    held_fd = -1;
+}
+
+bool presence_of_others(const struct host_dir *dir)
+{
+    struct flock lock = lock_of(dir, F_WRLCK);
+    const int fd = open(dir->tmp_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    const bool is_held = fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+    close(fd);
+    return is_held;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The names of a running daemon: see the header. */
+#include "pvmd/names.h"
+
+#include "os/presence.h"
+#include "os/unixsock.h"
+#include "pvmd/daemon.h"
+
+#include <signal.h>
+
+/* Each restore function returns 0 if its name was there, 1 if it made it, -1 with |error|. */
+
+static int restore_directory(struct daemon *daemon, char error[DIR_ERROR_BYTES])
+{
+    const int result = dir_restore(daemon->dir, error);
+    if (result <= 0)
+        return result;
+    presence_declare(daemon->dir);
+    /* The guardian must share the new lock. fate.c starts another, which inherits it. */
+    if (daemon->guardian_watch)
+        kill(daemon->guardian->pid, SIGKILL);
+    return 1;
+}
+
+static int restore_socket(struct daemon *daemon, char error[DIR_ERROR_BYTES])
+{
+    if (!dir_lacks(daemon->dir, "sock"))
+        return 0;
+    const int listener = unixsock_listen(daemon->dir->path, "sock", error, DIR_ERROR_BYTES);
+    if (listener < 0)
+        return -1;
+    if (conns_listen(daemon, listener) == 0)
+        return 1;
+    dir_abandon(daemon->dir);
+    str_copy(error, DIR_ERROR_BYTES, "no memory");
+    return -1;
+}
+
+static bool restore_log(struct daemon *daemon)
+{
+    const int fd = dir_lacks(daemon->dir, "log") ? dir_open_log(daemon->dir) : -1;
+    if (fd >= 0)
+        logfile_attach(daemon->logfile, fd);
+    return fd >= 0;
+}
+
+/* The daemon that had the link takes it back, so that consoles enrol where they did before. */
+static void restore_here(struct daemon *daemon, bool has_new_socket)
+{
+    if (has_new_socket || dir_lacks(daemon->dir, "../here"))
+        (void)dir_claim_here(daemon->dir, daemon->names.was_here);
+    daemon->names.was_here = dir_is_here(daemon->dir);
+}
+
+static int restore(void *context)
+{
+    struct daemon *daemon = context;
+    char error[DIR_ERROR_BYTES];
+    const int directory = restore_directory(daemon, error);
+    const int socket = directory < 0 ? -1 : restore_socket(daemon, error);
+    if (socket < 0 && !daemon->names.is_failing)
+        log_line(daemon->log, LOG_LEVEL_WARN,
+                 "the files of this pvmd were removed, and new tasks cannot reach it: %s; "
+                 "trying again", error);
+    daemon->names.is_failing = socket < 0;
+    if (socket < 0)
+        return -1;
+    restore_here(daemon, socket > 0);
+    if (!restore_log(daemon) && !directory && !socket)
+        return 0;
+    log_line(daemon->log, LOG_LEVEL_WARN, "%s: files were removed; made them again",
+             daemon->dir->path);
+    return 1;
+}
+
+int names_start(struct daemon *daemon)
+{
+    return dir_watch_start(&daemon->names.watch, daemon->loop, daemon->dir, restore, daemon);
+}
+
+void names_withdraw(struct daemon *daemon)
+{
+    if (!daemon->names.watch.timer)
+        return;
+    dir_watch_stop(&daemon->names.watch);
+    dir_abandon(daemon->dir);
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* From one virtual machine to the next: see the header. */
+#include "pvmd/succession.h"
+
+#include "base/logtext.h"
+#include "os/clock.h"
+#include "os/presence.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { POLL_MS = 2, PATH_BYTES = DIR_PATH_BYTES_MAX + 32 };
+#define START_WAIT_NS UINT64_C(5000000000)
+#define END_WAIT_NS UINT64_C(3000000000)
+
+void succession_await_start(const struct host_dir *dir)
+{
+    char path[DIR_PATH_BYTES_MAX];
+    const uint64_t until_ns = clock_now_ns() + START_WAIT_NS;
+    while (presence_of_others(dir) && dir_lacks(dir, "sock") && !dir_find_living(dir, path) &&
+           clock_now_ns() < until_ns)
+        poll(NULL, 0, POLL_MS);
+}
+
+void succession_await_end(const struct host_dir *dir, int halter_fd)
+{
+    struct pollfd hangup = {.fd = halter_fd};
+    const uint64_t until_ns = clock_now_ns() + END_WAIT_NS;
+    presence_withdraw();
+    while (presence_of_others(dir) && clock_now_ns() < until_ns)
+        if (poll(&hangup, 1, POLL_MS) > 0)
+            return;
+}
+
+void succession_leave_failure(const struct host_dir *dir, struct logfile *logfile, const char *host)
+{
+    char own[PATH_BYTES], failed[PATH_BYTES];
+    logfile->echo = false;
+    log_line(&logfile->sink, LOG_LEVEL_WARN, "host \"%s\" gave up: %s", host,
+             logfile->last_error[0] ? logfile->last_error : "the log has the reason");
+    str_format(own, sizeof(own), "%s/log", dir->path);
+    str_format(failed, sizeof(failed), "%s/" LOGTEXT_FAILED, dir->vm_path);
+    unlink(failed);
+    if (link(own, failed) < 0)
+        rename(own, failed); /* a file system without hard links */
+}
+
+void succession_report_failure(const struct host_dir *dir, const struct log_sink *log)
+{
+    char failed[PATH_BYTES], previous[PATH_BYTES];
+    struct strbuf line;
+    str_format(failed, sizeof(failed), "%s/" LOGTEXT_FAILED, dir->vm_path);
+    str_format(previous, sizeof(previous), "%s/" LOGTEXT_PREVIOUS, dir->vm_path);
+    if (rename(failed, previous) < 0)
+        return;
+    strbuf_init(&line);
+    (void)logfile_tail(previous, 1, 2 * LOG_LINE_BYTES_MAX, &line);
+    const char *why = logtext_without_tid(strbuf_text(&line));
+    log_line(log, LOG_LEVEL_WARN, "the last daemon failed (%.*s); its log is %s",
+             (int)strcspn(why, "\n"), why, previous);
+    strbuf_fini(&line);
+}

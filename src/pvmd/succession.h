@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * One virtual machine ends on this computer and the next of the same name begins: each side waits
+ * for the other, and the reason of a failure is handed on (base/logtext.h).
+ */
+#ifndef PVMD_SUCCESSION_H
+#define PVMD_SUCCESSION_H
+
+#include "os/dir.h"
+#include "os/logfile.h"
+
+/* Before a master takes |dir|: waits until daemons without a socket have ended or made it again,
+ * for 5 s at most. */
+void succession_await_start(const struct host_dir *dir);
+/* Before the exit closes |halter_fd|, the connection of a task in pvm_halt(): waits until the other
+ * daemons of this computer have ended or that task has, for 3 s at most. */
+void succession_await_end(const struct host_dir *dir, int halter_fd);
+/* Ends the log with its last error, and leaves it for consoles and for the next daemon. */
+void succession_leave_failure(const struct host_dir *dir, struct logfile *logfile,
+                              const char *host);
+/* Warns of a failure that was left, and sets its log aside. */
+void succession_report_failure(const struct host_dir *dir, const struct log_sink *log);
+
+#endif
