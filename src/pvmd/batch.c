@@ -84,6 +84,7 @@ static void submitted(void *context, int wait_status, bool timed_out)
         str_copy(batch->why, sizeof(batch->why), "sbatch failed without a word");
     batch->command = NULL;
     if (timed_out || wait_status != 0) {
+        list_remove(&batch->link); /* the event may come back as batch_cancel() */
         if (!batch->is_unwanted)
             daemon_event(daemon, &event);
         batch_free(batch);

@@ -386,7 +386,7 @@ int daemon_run(const struct daemon_parts *parts, struct daemon_end *end)
     effects_init(&daemon.effects);
     list_init(&daemon.posted);
     list_init(&daemon.looks);
-    list_init(&daemon.jobs);
+    list_init(&daemon.pool.jobs);
     list_init(&daemon.batches);
     list_init(&daemon.ready_conns);
     map_init(&daemon.peers);

@@ -43,6 +43,14 @@ enum rejoin {
     REJOIN_WAITING /* for the last process to end */
 };
 
+/* Commands of the scheduler under way: pool.c. */
+struct pool_jobs {
+    struct list jobs;
+    struct loop_timer *timer; /* NULL = there is no scheduler */
+    bool is_checking;         /* whether the allocations still exist */
+    uint64_t checked_at_ns, check_at_ns;
+};
+
 /* How a daemon ended, beside its exit status. */
 struct daemon_end {
     bool has_failed; /* it was a host, and could not go on */
@@ -95,7 +103,7 @@ struct daemon {
     struct children *children;
     struct task_settings tasks;
     struct list batches; /* hosts that wait in a queue: batch.h */
-    struct list jobs;  /* commands of the scheduler under way: pool.c */
+    struct pool_jobs pool;
     struct door *door; /* for calls from compute nodes; NULL = nobody calls */
     struct starters *starters;
     struct manual *manual;

@@ -5,9 +5,11 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "core/status.h"
+#include "os/clock.h"
 #include "os/command.h"
 #include "os/spawn.h"
 #include "pvmd/door.h"
+#include "pvmd/scheduler.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,59 +20,15 @@
 
 extern char **environ;
 
-enum { LOCAL_NODES = 4 /* when nobody says how many */ };
+enum { LOCAL_NODES = 4 /* when nobody says how many */, ARGUMENTS_MAX = POOL_NODES_MAX / 8 };
 #define SCHEDULER_LIMIT_NS UINT64_C(30000000000)
-
-/* ---- the commands of schedulers ---- */
-
-/* Each is the beginning of a shell command, its arguments follow; NULL = the variable of the user's
- * that the header of the table names. Slurm's are asked so that they never wait for long, and that
- * the loss of one node ends nothing else. */
-static const struct scheduler {
-    const char *name;
-    const char *list;     /* prints the names of all nodes; NULL = nobody knows them */
-    const char *allocate; /* PVM_ALLOC COUNT [NODE...]: prints an id, then the nodes, of which
-                             there may be fewer, but not fewer than PVM_MIN_NODES */
-    const char *load;     /* PVM_LOAD ID NODE COMMAND...: runs it there, and waits for it */
-    const char *check;    /* PVM_CHECK ID: fails when the allocation is no more */
-    const char *free;     /* PVM_FREE ID */
-} schedulers[] = {
-    {"command", NULL, NULL, NULL, NULL, NULL},
-    {"slurm",
-     "f() { if [ \"$PVM_POOL_GIVEN\" ]; then scontrol show hostnames \"$SLURM_JOB_NODELIST\"; "
-     "else sinfo -h -N -o %N ${PVM_PARTITION:+-p \"$PVM_PARTITION\"} | uniq; fi; }; f",
-     "f() { n=$1; shift; w=$(IFS=,; echo \"$*\"); "
-     "said=$(salloc --no-shell --no-kill --immediate=10 --exclusive -J pvm "
-     "-N \"$PVM_MIN_NODES-$n\" ${PVM_PARTITION:+-p \"$PVM_PARTITION\"} ${w:+-w \"$w\"} 2>&1); "
-     "case $said in *'Granted job allocation '*) ;; *) echo \"$said\" >&2; return 1;; esac; "
-     "job=${said##*Granted job allocation }; job=${job%%[!0-9]*}; echo \"$job\"; "
-     "scontrol show hostnames \"$(squeue -h -j \"$job\" -o %N)\"; }; f",
-     "f() { job=$1 node=$2; shift 2; exec srun --jobid=\"$job\" --overlap --no-kill "
-     "--kill-on-bad-exit=0 -N1 -n1 -w \"$node\" --mpi=none -Q \"$@\"; }; f",
-     "f() { all=$(squeue -h -u \"$(id -u)\" -o ' %A ') || return 0; "
-     "case $all in *\" $1 \"*) ;; *) return 1;; esac; }; f",
-     "scancel -Q"},
-};
-
-/* Holds an allocation as long as its stdin is open, which ends with this daemon however that ends;
- * looks now and then whether it is still there. */
-static const char hold_script[] =
-    "answer=$(eval \"$PVM_ALLOC \\\"\\$@\\\"\") || exit 1\n"
-    "[ -n \"$answer\" ] || exit 1\n"
-    "printf '%s\\n' \"$answer\" end\n"
-    "id=$(printf '%s\\n' \"$answer\" | head -n 1)\n"
-    "until timeout 10 cat > /dev/null; do eval \"${PVM_CHECK:-:} \\\"\\$id\\\"\" || exit 1; done\n"
-    "eval \"$PVM_FREE \\\"\\$id\\\"\" > /dev/null 2>&1\n";
+#define NODES_READY_LIMIT_NS UINT64_C(1800000000000) /* granted nodes boot and run a prolog */
+#define CHECKS_APART_NS UINT64_C(10000000000)        /* however many tasks fail */
 
 /* NULL = the nodes are processes of this machine. */
 static const struct scheduler *scheduler_of(const struct daemon *daemon)
 {
-    const char *provider = daemon->config->pool.provider;
-    for (size_t i = 0; provider && i < ARRAY_LEN(schedulers); i++) {
-        if (str_equal(schedulers[i].name, provider))
-            return &schedulers[i];
-    }
-    return NULL;
+    return scheduler_find(daemon->config->pool.provider);
 }
 
 bool pool_is_far(const struct daemon *daemon)
@@ -80,96 +38,54 @@ bool pool_is_far(const struct daemon *daemon)
 
 /* ---- one command under way ---- */
 
-/* Of allocate: as long as the allocation lives. Of list: until it ends. */
+enum job_state {
+    JOB_QUERY, /* a list of nodes or a check; all others hold an allocation */
+    JOB_ASKING,
+    JOB_GRANTED,
+    JOB_RELEASED /* the core has forgotten it */
+};
+
+/* Lives until its command ends. No effect frees it: effects also come from inside its callbacks. */
 struct job {
     struct list link;
     struct daemon *daemon;
-    uint64_t ticket; /* 0 = a list of nodes */
+    enum job_state state;
+    uint64_t ticket;
+    uint64_t limit_at_ns; /* while it is asking */
     struct command *command;
     int hold; /* its stdin */
-    bool is_granted;
+    bool is_checked; /* the last check asked about it */
     char id[128]; /* of the scheduler's */
     struct strbuf names;
     uint32_t count;
     char why[256];
 };
 
+/* The script gives the allocation back, also one that is granted only later. */
+static void job_release(struct job *job)
+{
+    if (job->hold >= 0)
+        close(job->hold);
+    job->hold = -1;
+    job->state = JOB_RELEASED;
+}
+
 static void job_destroy(struct job *job)
 {
     list_remove(&job->link);
-    if (job->hold >= 0)
-        close(job->hold);
+    job_release(job);
     strbuf_fini(&job->names);
     mem_free(job);
 }
 
 static struct job *job_find(const struct daemon *daemon, uint64_t ticket)
 {
-    LIST_EACH(pos, following, &daemon->jobs) {
+    LIST_EACH(pos, following, &daemon->pool.jobs) {
         struct job *job = LIST_ENTRY(pos, struct job, link);
-        if (job->ticket == ticket)
+        if (job->state != JOB_QUERY && job->ticket == ticket)
             return job;
     }
     return NULL;
-}
-
-static void grant(struct job *job)
-{
-    struct event event = {.kind = EVENT_POOL_ALLOCATED,
-                          .ticket = job->ticket,
-                          .count = job->count,
-                          .text = strbuf_text(&job->names)};
-    job->is_granted = true;
-    command_no_limit(job->command);
-    daemon_event(job->daemon, &event);
-}
-
-static void got_line(void *context, enum command_stream stream, const char *line)
-{
-    struct job *job = context;
-    if (stream == COMMAND_ERRORS)
-        str_copy(job->why, sizeof(job->why), line);
-    else if (job->ticket && !job->id[0])
-        str_copy(job->id, sizeof(job->id), line);
-    else if (job->ticket && str_equal(line, "end"))
-        grant(job);
-    else {
-        strbuf_addf(&job->names, "%s%s", job->count ? " " : "", line);
-        job->count++;
-    }
-}
-
-static void say_nodes(struct job *job, bool has_failed)
-{
-    const uint32_t size = job->daemon->config->pool.size;
-    struct event event = {.kind = EVENT_POOL_OPENED,
-                          .count = size ? MIN_OF(size, job->count) : job->count,
-                          .text = strbuf_text(&job->names)};
-    if (has_failed || job->count == 0) {
-        event.status = STATUS_OUT_OF_RES;
-        event.text = job->why[0] ? job->why : "the scheduler names none";
-    }
-    daemon_event(job->daemon, &event);
-}
-
-static void got_end(void *context, int wait_status, bool timed_out)
-{
-    struct job *job = context;
-    struct event event = {.kind = job->is_granted ? EVENT_POOL_LOST : EVENT_POOL_ALLOCATED,
-                          .ticket = job->ticket,
-                          .status = STATUS_OUT_OF_RES,
-                          .text = job->why};
-    if (timed_out)
-        str_copy(job->why, sizeof(job->why), "the scheduler did not answer in time");
-    else if (!job->why[0])
-        command_status_text(wait_status, job->why, sizeof(job->why));
-    if (job->is_granted)
-        event.text = "";
-    if (job->ticket)
-        daemon_event(job->daemon, &event);
-    else
-        say_nodes(job, timed_out || wait_status != 0);
-    job_destroy(job);
 }
 
 static char **environment_of(const struct daemon *daemon, const struct scheduler *scheduler,
@@ -178,10 +94,10 @@ static char **environment_of(const struct daemon *daemon, const struct scheduler
     const struct pool_settings *settings = &daemon->config->pool;
     char least[24];
     str_format(least, sizeof(least), "%llu", (unsigned long long)count_min);
-    const char *texts[] = {least, scheduler->allocate, scheduler->check, scheduler->free,
+    const char *texts[] = {least, scheduler->allocate, scheduler->free,
                            settings->partition, settings->is_given ? "1" : NULL};
-    static const char *const names[] = {"PVM_MIN_NODES", "PVM_ALLOC",     "PVM_CHECK",
-                                        "PVM_FREE",      "PVM_PARTITION", "PVM_POOL_GIVEN"};
+    static const char *const names[] = {"PVM_MIN_NODES", "PVM_ALLOC", "PVM_FREE",
+                                        "PVM_PARTITION", "PVM_POOL_GIVEN"};
     static char words[ARRAY_LEN(names)][2048]; /* used up before the next call */
     const char *added[ARRAY_LEN(names) + 1];
     size_t count = 0;
@@ -198,12 +114,13 @@ static char **environment_of(const struct daemon *daemon, const struct scheduler
     return spawn_environment(environ, lists, 1, without);
 }
 
-/* Runs |script| with |arguments|, NULL-terminated. NULL with words at |why|. */
-static struct job *job_start(struct daemon *daemon, uint64_t ticket, const char *script,
-                             const char *const *arguments, uint64_t count_min,
+/* Runs |script| with |arguments|, NULL-terminated: a query if |count_min| is 0, else the holder of
+ * at least so many nodes. NULL with words at |why|. */
+static struct job *job_start(struct daemon *daemon, struct command_handler handler,
+                             const char *script, const char *const *arguments, uint64_t count_min,
                              char why[CHILD_ERROR_BYTES])
 {
-    const char *argv[POOL_NODES_MAX / 8] = {"sh", "-c", script, "pvm-nodes"};
+    const char *argv[ARGUMENTS_MAX + 5] = {"sh", "-c", script, "pvm-nodes"};
     size_t count = 4;
     while (*arguments && count < ARRAY_LEN(argv) - 1)
         argv[count++] = *arguments++;
@@ -212,15 +129,14 @@ static struct job *job_start(struct daemon *daemon, uint64_t ticket, const char 
     int pipe_ends[2] = {-1, -1};
     int failure = !job || !environment ? ENOMEM : spawn_pipe(&pipe_ends[0], &pipe_ends[1]);
     if (!failure) {
-        const struct command_handler handler = {
-            .context = job, .line = got_line, .ended = got_end};
+        handler.context = job;
         fcntl(pipe_ends[0], F_SETFL, 0);
-        *job = (struct job){.daemon = daemon, .ticket = ticket, .hold = pipe_ends[1]};
+        *job = (struct job){.daemon = daemon, .hold = pipe_ends[1]};
         strbuf_init(&job->names);
-        list_push_back(&daemon->jobs, &job->link);
+        list_push_back(&daemon->pool.jobs, &job->link);
         job->command =
             command_start(daemon->loop, daemon->pids, (char *const *)(uintptr_t)argv, environment,
-                          pipe_ends[0], SCHEDULER_LIMIT_NS, &handler, &failure);
+                          pipe_ends[0], count_min ? 0 : SCHEDULER_LIMIT_NS, &handler, &failure);
         close(pipe_ends[0]);
         if (failure)
             job_destroy(job);
@@ -234,6 +150,163 @@ static struct job *job_start(struct daemon *daemon, uint64_t ticket, const char 
     return NULL;
 }
 
+static void set_timer(struct daemon *daemon)
+{
+    uint64_t at_ns = UINT64_MAX;
+    LIST_EACH(pos, following, &daemon->pool.jobs) {
+        const struct job *job = LIST_ENTRY(pos, struct job, link);
+        if (job->state == JOB_ASKING)
+            at_ns = MIN_OF(at_ns, job->limit_at_ns);
+        else if (job->state == JOB_GRANTED && !daemon->pool.is_checking)
+            at_ns = MIN_OF(at_ns, daemon->pool.check_at_ns);
+    }
+    loop_timer_set(daemon->pool.timer, at_ns);
+}
+
+/* ---- the list of nodes ---- */
+
+static void list_said(void *context, enum command_stream stream, const char *line)
+{
+    struct job *job = context;
+    if (stream == COMMAND_ERRORS)
+        str_copy(job->why, sizeof(job->why), line);
+    else
+        strbuf_addf(&job->names, "%s%s", job->count++ ? " " : "", line);
+}
+
+static void list_ended(void *context, int wait_status, bool timed_out)
+{
+    struct job *job = context;
+    const uint32_t size = job->daemon->config->pool.size;
+    struct event event = {.kind = EVENT_POOL_OPENED,
+                          .count = size ? MIN_OF(size, job->count) : job->count,
+                          .text = strbuf_text(&job->names)};
+    if (timed_out)
+        str_copy(job->why, sizeof(job->why), "the scheduler did not answer in time");
+    if (wait_status != 0 || job->count == 0) {
+        event.status = STATUS_OUT_OF_RES;
+        event.text = job->why[0] ? job->why : "the scheduler names none";
+    }
+    daemon_event(job->daemon, &event);
+    job_destroy(job);
+}
+
+/* ---- an allocation ---- */
+
+static void grant(struct job *job)
+{
+    struct event event = {.kind = EVENT_POOL_ALLOCATED,
+                          .ticket = job->ticket,
+                          .count = job->count,
+                          .text = strbuf_text(&job->names)};
+    job->state = JOB_GRANTED;
+    daemon_event(job->daemon, &event);
+    set_timer(job->daemon);
+}
+
+static void refuse(struct job *job, const char *why)
+{
+    struct event event = {.kind = EVENT_POOL_ALLOCATED,
+                          .ticket = job->ticket,
+                          .status = STATUS_OUT_OF_RES,
+                          .text = why};
+    job_release(job);
+    daemon_event(job->daemon, &event);
+}
+
+static void holder_said(void *context, enum command_stream stream, const char *line)
+{
+    struct job *job = context;
+    if (job->state != JOB_ASKING)
+        return;
+    if (stream == COMMAND_OUTPUT && !job->id[0]) {
+        str_copy(job->id, sizeof(job->id), line);
+        job->limit_at_ns = clock_now_ns() + NODES_READY_LIMIT_NS;
+        log_line(job->daemon->log, LOG_LEVEL_INFO, "allocation %s: waiting for its nodes", job->id);
+    } else if (stream == COMMAND_OUTPUT && str_equal(line, SCHEDULER_GRANTED)) {
+        grant(job);
+    } else {
+        list_said(job, stream, line);
+    }
+}
+
+static void holder_ended(void *context, int wait_status, bool timed_out)
+{
+    struct job *job = context;
+    (void)wait_status;
+    (void)timed_out;
+    if (job->state == JOB_ASKING)
+        refuse(job, job->why[0] ? job->why : "the scheduler gave no reason");
+    else if (job->state == JOB_GRANTED)
+        daemon_event(job->daemon, &(struct event){.kind = EVENT_POOL_LOST, .ticket = job->ticket});
+    job_destroy(job);
+}
+
+/* ---- one check for all allocations ---- */
+
+static void check_said(void *context, enum command_stream stream, const char *line)
+{
+    static const char lost[] = SCHEDULER_LOST "\n";
+    const struct job *check = context;
+    LIST_EACH(pos, following, &check->daemon->pool.jobs) {
+        const struct job *job = LIST_ENTRY(pos, struct job, link);
+        if (stream == COMMAND_OUTPUT && job->state == JOB_GRANTED && job->is_checked &&
+            str_equal(job->id, line))
+            (void)!write(job->hold, lost, strlen(lost)); /* holder_ended() follows */
+    }
+}
+
+static void check_ended(void *context, int wait_status, bool timed_out)
+{
+    struct job *check = context;
+    (void)wait_status; /* a scheduler that does not answer has taken nothing back */
+    (void)timed_out;
+    check->daemon->pool.is_checking = false;
+    set_timer(check->daemon);
+    job_destroy(check);
+}
+
+static void check_start(struct daemon *daemon, uint64_t now_ns)
+{
+    static const struct command_handler handler = {.line = check_said, .ended = check_ended};
+    const struct scheduler *scheduler = scheduler_of(daemon);
+    const char *ids[ARGUMENTS_MAX + 1] = {NULL};
+    char why[CHILD_ERROR_BYTES];
+    size_t count = 0;
+    LIST_EACH(pos, following, &daemon->pool.jobs) {
+        struct job *job = LIST_ENTRY(pos, struct job, link);
+        job->is_checked = job->state == JOB_GRANTED && count < ARGUMENTS_MAX;
+        if (job->is_checked)
+            ids[count++] = job->id;
+    }
+    daemon->pool.checked_at_ns = now_ns;
+    daemon->pool.check_at_ns = now_ns + scheduler->check_every_ns;
+    daemon->pool.is_checking = count && job_start(daemon, handler, scheduler->check, ids, 0, why);
+}
+
+void pool_check_soon(struct daemon *daemon)
+{
+    if (!daemon->pool.timer)
+        return;
+    daemon->pool.check_at_ns = daemon->pool.checked_at_ns + CHECKS_APART_NS;
+    set_timer(daemon);
+}
+
+static void timer_ready(void *context)
+{
+    struct daemon *daemon = context;
+    const uint64_t now_ns = clock_now_ns();
+    LIST_EACH(pos, following, &daemon->pool.jobs) {
+        struct job *job = LIST_ENTRY(pos, struct job, link);
+        if (job->state == JOB_ASKING && job->limit_at_ns <= now_ns)
+            refuse(job, job->id[0] ? "they were granted, but did not get ready in time"
+                                   : "the scheduler did not answer in time");
+    }
+    if (!daemon->pool.is_checking && daemon->pool.check_at_ns <= now_ns)
+        check_start(daemon, now_ns);
+    set_timer(daemon);
+}
+
 /* ---- effects ---- */
 
 void perform_pool_open(struct daemon *daemon, struct effect *effect)
@@ -242,14 +315,18 @@ void perform_pool_open(struct daemon *daemon, struct effect *effect)
     const struct scheduler *scheduler = scheduler_of(daemon);
     const uint32_t size = daemon->config->pool.size;
     struct event event = {.kind = EVENT_POOL_OPENED, .count = size ? size : LOCAL_NODES};
-    char script[1024], why[CHILD_ERROR_BYTES];
-    if (scheduler && door_open(daemon) < 0) {
+    char why[CHILD_ERROR_BYTES];
+    if (scheduler) {
+        daemon->pool.timer = loop_timer_open(daemon->loop, timer_ready, daemon);
+        daemon->pool.check_at_ns = clock_now_ns() + scheduler->check_every_ns;
+    }
+    if (scheduler && (!daemon->pool.timer || door_open(daemon) < 0)) {
         event.status = STATUS_OUT_OF_RES;
         event.text = "nodes could not call this daemon";
     } else if (scheduler && scheduler->list) {
         static const char *const nothing[] = {NULL};
-        str_format(script, sizeof(script), "%s", scheduler->list);
-        if (job_start(daemon, 0, script, nothing, 0, why))
+        static const struct command_handler handler = {.line = list_said, .ended = list_ended};
+        if (job_start(daemon, handler, scheduler->list, nothing, 0, why))
             return;
         event.status = STATUS_OUT_OF_RES;
         event.text = why;
@@ -273,22 +350,36 @@ static const char **split(const char *first, char *text)
     return words;
 }
 
+/* 0, or -1 with words at |why|. */
+static int ask(struct daemon *daemon, const struct effect *effect, char why[CHILD_ERROR_BYTES])
+{
+    static const struct command_handler handler = {.line = holder_said, .ended = holder_ended};
+    char count[24];
+    char *names = mem_strdup(effect->text);
+    str_format(count, sizeof(count), "%llu", (unsigned long long)effect->count);
+    str_copy(why, CHILD_ERROR_BYTES, "no memory");
+    const char **arguments = names ? split(count, names) : NULL;
+    struct job *job = arguments ? job_start(daemon, handler, scheduler_hold_script, arguments,
+                                            effect->flag ? 1 : effect->count, why)
+                                : NULL;
+    mem_free(arguments);
+    mem_free(names);
+    if (!job)
+        return -1;
+    job->state = JOB_ASKING;
+    job->ticket = effect->ticket;
+    job->limit_at_ns = clock_now_ns() + SCHEDULER_LIMIT_NS;
+    set_timer(daemon);
+    return 0;
+}
+
 void perform_pool_allocate(struct daemon *daemon, struct effect *effect)
 {
-    const struct pool_settings *settings = &daemon->config->pool;
+    char why[CHILD_ERROR_BYTES];
     struct event event = {
         .kind = EVENT_POOL_ALLOCATED, .ticket = effect->ticket, .count = effect->count};
-    if (pool_is_far(daemon) && !settings->is_given) {
-        char count[16], why[CHILD_ERROR_BYTES] = "no memory";
-        char *names = mem_strdup(effect->text);
-        str_format(count, sizeof(count), "%llu", (unsigned long long)effect->count);
-        const char **arguments = names ? split(count, names) : NULL;
-        const bool is_under_way =
-            arguments && job_start(daemon, effect->ticket, hold_script, arguments,
-                                   effect->flag ? 1 : effect->count, why);
-        mem_free(arguments);
-        mem_free(names);
-        if (is_under_way)
+    if (pool_is_far(daemon) && !daemon->config->pool.is_given) {
+        if (ask(daemon, effect, why) == 0)
             return;
         event.status = STATUS_OUT_OF_RES;
         event.text = why;
@@ -296,24 +387,26 @@ void perform_pool_allocate(struct daemon *daemon, struct effect *effect)
     daemon_event(daemon, &event);
 }
 
-/* Whoever holds it frees it when nobody holds him. */
-static void let_go(struct job *job)
-{
-    command_release(job->command);
-    job_destroy(job);
-}
-
 void perform_pool_free(struct daemon *daemon, struct effect *effect)
 {
     struct job *job = job_find(daemon, effect->ticket);
     if (job)
-        let_go(job);
+        job_release(job);
 }
 
 void pool_destroy(struct daemon *daemon)
 {
-    LIST_EACH(pos, following, &daemon->jobs)
-        let_go(LIST_ENTRY(pos, struct job, link));
+    LIST_EACH(pos, following, &daemon->pool.jobs) {
+        struct job *job = LIST_ENTRY(pos, struct job, link);
+        if (job->state == JOB_QUERY)
+            command_destroy(job->command);
+        else
+            command_release(job->command);
+        job_destroy(job);
+    }
+    loop_timer_close(daemon->pool.timer);
+    daemon->pool.timer = NULL;
+    daemon->pool.is_checking = false;
     door_close(daemon);
 }
 

@@ -21,6 +21,8 @@
 /* The program at |path| is to run elsewhere: starts what loads it and stands for it here. */
 enum child_result pool_load(struct daemon *daemon, const struct effect *effect, const char *path,
                             const char *debugger, uint32_t *pid, char error[CHILD_ERROR_BYTES]);
+/* A task failed: the scheduler may have taken its allocation back. */
+void pool_check_soon(struct daemon *daemon);
 /* Compute nodes are other machines. */
 bool pool_is_far(const struct daemon *daemon);
 

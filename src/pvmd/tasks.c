@@ -36,6 +36,8 @@ static void got_exited(void *context, uint64_t ticket, const struct child_end *e
     event.pid = end->pid;
     event.usage = (struct usage){end->usage.user_us, end->usage.system_us, end->usage.memory_kib};
     door_ended(daemon, ticket, &event);
+    if (event.wait_status != 0)
+        pool_check_soon(daemon);
     if (daemon->config->pool.provider && daemon->config->pool.policy->has_relay)
         dir_remove_token(daemon->dir, ticket);
     daemon_event(daemon, &event);
