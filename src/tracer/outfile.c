@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,8 +54,7 @@ void outfile_fail(struct outfile *file, int failure)
 
 /* ---- opening ---- */
 
-/* By its content: on some file systems every file is executable. */
-static bool is_program(const char *path)
+bool file_is_program(const char *path)
 {
     struct stat status;
     char magic[5] = "";
@@ -131,7 +129,7 @@ static int open_stream(struct outfile *file, const char *path)
 
 struct outfile *outfile_open(const char *program, const char *path, enum outfile_mode mode)
 {
-    if (is_program(path)) {
+    if (file_is_program(path)) {
         fprintf(stderr, "%s: %s is a program and is not written over; name another file for the "
                         "result\n", program, path);
         errno = EEXIST;
@@ -166,12 +164,24 @@ void outfile_begin(struct outfile *file)
         outfile_fail(file, errno);
 }
 
-void outfile_write(struct outfile *file, const char *text, size_t length)
+static void finish_write(struct outfile *file, bool is_written)
 {
     CHECK(file->has_begun);
-    if (fwrite(text, 1, length, file->stream) != length ||
-        (file->mode != OUTFILE_WHOLE && fflush(file->stream) != 0))
+    if (!is_written || (file->mode != OUTFILE_WHOLE && fflush(file->stream) != 0))
         outfile_fail(file, errno);
+}
+
+void outfile_write(struct outfile *file, const char *text, size_t length)
+{
+    finish_write(file, fwrite(text, 1, length, file->stream) == length);
+}
+
+void outfile_print(struct outfile *file, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    finish_write(file, vfprintf(file->stream, format, args) >= 0);
+    va_end(args);
 }
 
 static void replace_or_drop(struct outfile *file)

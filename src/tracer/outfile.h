@@ -9,6 +9,9 @@
 #ifndef TRACER_OUTFILE_H
 #define TRACER_OUTFILE_H
 
+#include "base/check.h"
+
+#include <stdbool.h>
 #include <stddef.h>
 
 enum outfile_mode {
@@ -27,9 +30,13 @@ struct outfile *outfile_open(const char *program, const char *path, enum outfile
 /* There will be a result. Comes before the first write. */
 void outfile_begin(struct outfile *file);
 void outfile_write(struct outfile *file, const char *text, size_t length);
+void outfile_print(struct outfile *file, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Something that belongs in the file is missing because of the errno value |failure|. */
 void outfile_fail(struct outfile *file, int failure);
 /* 0, or -1 if something is missing in it. NULL is fine. */
 int outfile_close(struct outfile *file);
+
+/* Judged by its first bytes: on some file systems every file is executable. */
+bool file_is_program(const char *path);
 
 #endif

@@ -7,20 +7,8 @@
 #include "pvm3.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
-#include <unistd.h>
-
-static FILE *create(const char *path)
-{
-    const int file = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
-    FILE *stream = file < 0 ? NULL : fdopen(file, "w");
-    if (!stream)
-        fprintf(stderr, "tracer: %s: %s\n", path, strerror(errno));
-    return stream;
-}
 
 /* To the trace file, and what was printed to the other one. */
 static void take(void *argument, const struct trc_event *event)
@@ -31,9 +19,8 @@ static void take(void *argument, const struct trc_event *event)
         return;
     const char *text = event->fields[0].texts[0];
     if (!str_equal(text, "CREATION") && !str_equal(text, "GOTSPAWN"))
-        fprintf(sink->output, "[0x%x] %s\n", (unsigned)event->tid,
-                str_equal(text, "GOTEOF") ? "EOF" : text);
-    fflush(sink->output);
+        outfile_print(sink->output, "[0x%x] %s\n", (unsigned)event->tid,
+                      str_equal(text, "GOTEOF") ? "EOF" : text);
 }
 
 void sink_write(struct sink *sink)
@@ -41,14 +28,12 @@ void sink_write(struct sink *sink)
     size_t length;
     const char *text = trc_writer_take(sink->writer, &length);
     if (text && length > 0) {
-        fwrite(text, 1, length, sink->trace);
+        outfile_write(sink->trace, text, length);
         if (sink->is_shown)
             fwrite(text, 1, length, stdout);
     }
-    if ((!text || fflush(sink->trace) != 0) && !sink->failed) {
-        sink->failed = true;
-        fprintf(stderr, "tracer: events are lost: %s\n", text ? strerror(errno) : "no memory");
-    }
+    if (!text)
+        outfile_fail(sink->trace, ENOMEM);
 }
 
 int sink_open(struct sink *sink, const char *trace_path, const char *output_path)
@@ -57,9 +42,9 @@ int sink_open(struct sink *sink, const char *trace_path, const char *output_path
     char date[32] = "";
     struct tm local;
     strftime(date, sizeof(date), "%a %b %d %H:%M:%S %Y", localtime_r(&now, &local));
-    if (!(sink->trace = create(trace_path)))
+    if (!(sink->trace = outfile_open("tracer", trace_path, OUTFILE_NEW)))
         return -1;
-    if (output_path && !(sink->output = create(output_path)))
+    if (output_path && !(sink->output = outfile_open("tracer", output_path, OUTFILE_NEW)))
         return -1;
     sink->writer = trc_writer_create(TRC_FILE, date, "Tracer (PVM " PVM_VER ")");
     sink->reader = trc_reader_create(take, sink);
@@ -67,6 +52,14 @@ int sink_open(struct sink *sink, const char *trace_path, const char *output_path
         return 0;
     fprintf(stderr, "tracer: no memory\n");
     return -1;
+}
+
+void sink_begin(struct sink *sink)
+{
+    sink->has_begun = true;
+    outfile_begin(sink->trace);
+    if (sink->output)
+        outfile_begin(sink->output);
 }
 
 void sink_message(struct sink *sink, int source, int length, bool is_output)
@@ -84,11 +77,11 @@ void sink_message(struct sink *sink, int source, int length, bool is_output)
 
 int sink_close(struct sink *sink)
 {
-    trc_write_end(sink->writer);
-    sink_write(sink);
+    if (sink->has_begun) {
+        trc_write_end(sink->writer);
+        sink_write(sink);
+    }
     trc_writer_destroy(sink->writer);
     trc_reader_destroy(sink->reader);
-    if (fclose(sink->trace) != 0 || (sink->output && fclose(sink->output) != 0))
-        sink->failed = true;
-    return sink->failed ? -1 : 0;
+    return outfile_close(sink->trace) | outfile_close(sink->output);
 }

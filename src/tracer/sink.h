@@ -6,23 +6,27 @@
 #ifndef TRACER_SINK_H
 #define TRACER_SINK_H
 
+#include "tracer/outfile.h"
+
 #include "pvmtrc.h"
 
 #include <stdbool.h>
 #include <stdio.h>
 
 struct sink {
-    FILE *trace;
-    FILE *output; /* or NULL */
+    struct outfile *trace;
+    struct outfile *output; /* or NULL */
     struct trc_writer *writer;
     struct trc_reader *reader;
     bool is_shown; /* events go to the terminal too */
-    bool failed;   /* a file could not be written: told once */
+    bool has_begun;
 };
 
 /* Opens |trace_path|, which must not exist yet, and |output_path| unless NULL. 0, or -1: told on
- * stderr. */
+ * stderr. sink_close() follows in both cases. */
 int sink_open(struct sink *sink, const char *trace_path, const char *output_path);
+/* Tracing begins. Without this call sink_close() leaves no file. */
+void sink_begin(struct sink *sink);
 /* The active receive buffer, sent by |source|: |is_output| or events. */
 void sink_message(struct sink *sink, int source, int length, bool is_output);
 /* Events that |reader| was told otherwise go to the files. */

@@ -413,9 +413,11 @@ int main(int argc, char **argv)
     mask_usual();
     tracer.context = pvm_getcontext();
     if (sink_open(&tracer.sink, trace, output) < 0 || registration() < 0) {
+        sink_close(&tracer.sink);
         pvm_exit();
         return EXIT_FAILURE;
     }
+    sink_begin(&tracer.sink);
     const struct sigaction action = {.sa_handler = on_signal};
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/version.h"
+#include "tracer/outfile.h"
 
 #include "pvmtrc.h"
 
@@ -17,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 struct record {
@@ -27,7 +29,9 @@ struct record {
 
 static struct {
     struct trc_writer *writer;
-    FILE *output; /* what tasks printed, or NULL */
+    struct outfile *to;     /* NULL = standard output */
+    struct outfile *output; /* for |printed|, or NULL */
+    struct strbuf printed;  /* by tasks */
     struct strbuf head;
     struct record *records;
     size_t count, capacity;
@@ -56,7 +60,8 @@ static void collect(void *argument, const struct trc_event *event)
     sorted.records[sorted.count] = (struct record){event->time_us, sorted.count, copy};
     sorted.count++;
     if (sorted.output && str_equal(event->name, "output"))
-        fprintf(sorted.output, "[0x%x] %s\n", (unsigned)event->tid, event->fields[0].texts[0]);
+        strbuf_addf(&sorted.printed, "[0x%x] %s\n", (unsigned)event->tid,
+                    event->fields[0].texts[0]);
 }
 
 static int compare(const void *first, const void *second)
@@ -80,12 +85,25 @@ static void read_all(FILE *file, struct strbuf *text)
         strbuf_add(text, piece, got);
 }
 
-static int write_all(FILE *to)
+static void put(const char *text)
 {
-    fputs(strbuf_text(&sorted.head), to);
+    if (sorted.to)
+        outfile_write(sorted.to, text, strlen(text));
+    else
+        fputs(text, stdout);
+}
+
+static void write_all(void)
+{
+    if (sorted.to)
+        outfile_begin(sorted.to);
+    put(strbuf_text(&sorted.head));
     for (size_t i = 0; i < sorted.count; i++)
-        fputs(sorted.records[i].text, to);
-    return fflush(to);
+        put(sorted.records[i].text);
+    if (sorted.output) {
+        outfile_begin(sorted.output);
+        outfile_write(sorted.output, strbuf_text(&sorted.printed), sorted.printed.length);
+    }
 }
 
 /* The two lines at the head of the file read, for that of the other. */
@@ -97,7 +115,7 @@ static void head_of(const char *text, const char *name, char *value, size_t size
         str_format(value, size_bytes, "%.*s", (int)strcspn(found + 3, "\"\n"), found + 3);
 }
 
-static int sort(const char *path, FILE *file, const char *to_path)
+static int sort(const char *path, FILE *file)
 {
     char date[128] = "", origin[128] = "", line[64];
     struct strbuf text;
@@ -115,18 +133,42 @@ static int sort(const char *path, FILE *file, const char *to_path)
         return fail(path, "no memory");
     strbuf_addf(&sorted.head, "%s", trc_writer_take(sorted.writer, &length));
     const int bad_line = trc_read_file(reader, strbuf_text(&text), text.length);
-    if (sorted.failed || sorted.head.failed)
+    if (sorted.failed || sorted.head.failed || sorted.printed.failed)
         return fail(path, "no memory");
     if (bad_line) {
         str_format(line, sizeof(line), "line %d cannot be read", bad_line);
         fail(path, line);
     }
+    if (sorted.count == 0 && (bad_line || (sorted.to && !*date)))
+        return fail(path, "not a trace file; name one that tracer or `spawn -@FILE` wrote");
     if (sorted.count > 0)
         qsort(sorted.records, sorted.count, sizeof(*sorted.records), compare);
-    FILE *to = to_path ? fopen(to_path, "w") : stdout;
-    if (!to || write_all(to) != 0)
-        return fail(to_path ? to_path : "standard output", strerror(errno));
+    write_all();
+    if (fflush(stdout) != 0 || ferror(stdout))
+        return fail("standard output", strerror(errno));
     return bad_line ? EXIT_FAILURE : EXIT_SUCCESS;
+}
+
+static bool is_same_file(FILE *file, const char *path)
+{
+    struct stat one, other;
+    return fstat(fileno(file), &one) == 0 && S_ISREG(one.st_mode) && stat(path, &other) == 0 &&
+           one.st_dev == other.st_dev && one.st_ino == other.st_ino;
+}
+
+/* Each path may be NULL. */
+static int sort_files(const char *from, const char *to, const char *output)
+{
+    FILE *file = from ? fopen(from, "r") : stdin;
+    if (!file)
+        return fail(from, strerror(errno));
+    if (output && is_same_file(file, output))
+        return fail(output, "-O would replace the trace; to sort it in place write -o");
+    sorted.to = to ? outfile_open("trcsort", to, OUTFILE_WHOLE) : NULL;
+    sorted.output = output ? outfile_open("trcsort", output, OUTFILE_WHOLE) : NULL;
+    const bool are_open = (!to || sorted.to) && (!output || sorted.output);
+    const int status = are_open ? sort(from ? from : "standard input", file) : EXIT_FAILURE;
+    return outfile_close(sorted.to) | outfile_close(sorted.output) ? EXIT_FAILURE : status;
 }
 
 static const char usage[] = "usage: trcsort [tracefile] [-o sortedfile] [-O outputfile]\n"
@@ -138,7 +180,7 @@ int main(int argc, char **argv)
     const char *answer = version_or_help(argc, argv, "trcsort " PVM_VERSION_WORDS "\n", usage);
     if (answer)
         return fputs(answer, stdout) < 0;
-    const char *from = NULL, *to = NULL;
+    const char *from = NULL, *to = NULL, *output = NULL;
     for (;;) { /* the file may stand before the options */
         const int option = getopt(argc, argv, "o:O:hv");
         if (option == -1 && optind < argc && !from)
@@ -147,13 +189,12 @@ int main(int argc, char **argv)
             break;
         else if (option == 'o')
             to = optarg;
-        else if (option == 'O' && !(sorted.output = fopen(optarg, "w")))
-            return fail(optarg, strerror(errno));
+        else if (option == 'O')
+            output = optarg;
         else if (option == 'h' || option == '?') {
             fputs(usage, option == 'h' ? stdout : stderr);
             return option == 'h' ? EXIT_SUCCESS : EXIT_FAILURE;
         }
     }
-    FILE *file = from ? fopen(from, "r") : stdin;
-    return file ? sort(from ? from : "standard input", file, to) : fail(from, strerror(errno));
+    return sort_files(from, to, output);
 }
