@@ -70,7 +70,55 @@ void reasons_settle(struct client *client, int code)
     client->thread->reasons.is_gathering = false;
 }
 
+static const char *usual_reason(int code)
+{
+    switch (code) {
+    case CLIENT_PvmMismatch:
+        return "all tasks at a barrier must give the same count, and messages that are joined must "
+               "have the same encoding\n";
+    case CLIENT_PvmOverflow:
+        return "a value or the message is too large; use PvmDataRaw for a long beyond 32 bits, and "
+               "keep a message below 2 GiB\n";
+    case CLIENT_PvmNoData:
+        return "the message holds less than is unpacked; unpack the types and counts that were "
+               "packed, in the same order\n";
+    case CLIENT_PvmNoHost:
+        return "the virtual machine has no such host; `pvm conf` lists the hosts\n";
+    case CLIENT_PvmDenied:
+        return "the entry is taken or belongs to another task; put it with PvmMboxOverWritable to "
+               "let others change it\n";
+    case CLIENT_PvmBadMsg:
+        return "the message has another format; unpack the types that were packed, and use "
+               "PvmDataDefault between hosts of different kinds\n";
+    case CLIENT_PvmNoBuf:
+        return "no buffer is active; call pvm_initsend() before packing and sending, pvm_recv() "
+               "before unpacking\n";
+    case CLIENT_PvmNoSuchBuf:
+        return "the buffer was freed or never made; each pvm_recv() and pvm_initsend() frees the "
+               "one before, unless pvm_setrbuf(0) or pvm_setsbuf(0) keeps it\n";
+    case CLIENT_PvmNullGroup:
+        return "the name of the group is empty; pass a name\n";
+    case CLIENT_PvmDupGroup:
+        return "the task is a member already, or the group is frozen; join once, and ask "
+               "pvm_getinst() for the instance\n";
+    case CLIENT_PvmNoGroup:
+        return "no task has joined a group of that name; call pvm_joingroup() first\n";
+    case CLIENT_PvmNotInGroup:
+        return "the task is not a member of the group; it must call pvm_joingroup() first\n";
+    case CLIENT_PvmNoInst:
+        return "the caller or that instance is not in the group; instances count from 0, and "
+               "pvm_barrier() waits until all have joined\n";
+    case CLIENT_PvmHostFail:
+        return "a host was lost or does not answer; `pvm log` says which\n";
+    case CLIENT_PvmNoTask:
+        return "the task has ended or never ran; `pvm ps -ae` lists those that ended\n";
+    default:
+        return "";
+    }
+}
+
 const char *reasons_text(const struct client *client)
 {
-    return strbuf_text(&client->thread->reasons.lines);
+    const struct reasons *reasons = &client->thread->reasons;
+    return reasons->lines.length > 0 ? reasons->lines.text : usual_reason(reasons->code);
 }

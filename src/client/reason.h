@@ -29,7 +29,7 @@ void reasons_take(struct client *client, const char *lines);
 /* The call ends with |code|; 0 = at most parts of it failed. Reasons for anything else are
  * dropped. */
 void reasons_settle(struct client *client, int code);
-/* The lines, "" when there are none. */
+/* The lines. If the error has none: its usual cause and remedy, or "". */
 const char *reasons_text(const struct client *client);
 /* Adds the lines of |text| that |lines| lacks, while there is room. */
 void reason_lines_add(struct strbuf *lines, const char *text);

@@ -175,6 +175,63 @@ static void host_status(const char *name, int result, const char *good)
     out_text("host", "%24s  ", name);
     out_text(result < 0 ? "error" : "state", "%s", result < 0 ? pvm_text(result) : good);
     out_row_end();
+    if (result == PvmNoHost)
+        out_explain("no host is called \"%s\"; `conf` lists the names", name);
+}
+
+/* The first of |names| that is the host of this console; |count| if none is. */
+static int own_host_find(const struct console *console, char **names, int count)
+{
+    struct pvmhostinfo *hosts;
+    int host_count, i = 0;
+    if (pvm_config(&host_count, NULL, &hosts) < 0)
+        return count;
+    const char *own = host_name(hosts, host_count, pvm_tidtohost(console->tid));
+    while (i < count && !str_equal(names[i], own))
+        i++;
+    return i;
+}
+
+/* 0 or an error. The daemon answers by SIGTERM and the end of the connection (pvm_delhosts(3)). */
+static int own_host_delete(struct console *console, char *name)
+{
+    int result = 0;
+    const int report = pvm_setopt(PvmAutoErr, 0);
+    signals_expect_end(true);
+    const int deleted = pvm_delhosts(&name, 1, &result);
+    pvm_setopt(PvmAutoErr, report);
+    console->leaving = deleted == 1 || (deleted == PvmSysErr && signal_pending());
+    if (console->leaving)
+        return 0;
+    signals_expect_end(false);
+    return deleted < 0 ? deleted : result;
+}
+
+/* As pvm_delhosts(), but our own host goes last: no result comes back after that. */
+static int hosts_delete(struct console *console, char **names, int count, int *results)
+{
+    const int own = own_host_find(console, names, count);
+    if (own == count)
+        return pvm_delhosts(names, count, results);
+    int deleted = 0;
+    for (int i = 0; i < count; i++) {
+        results[i] = PvmDupHost;
+        const int one = str_equal(names[i], names[own]) ? 0
+                                                        : pvm_delhosts(names + i, 1, results + i);
+        if (one < 0)
+            return one;
+        deleted += one;
+    }
+    results[own] = own_host_delete(console, names[own]);
+    return deleted + (results[own] == 0);
+}
+
+static void deletion_explain(const char *name, int result)
+{
+    if (result == PvmBadParam && str_equal(name, "."))
+        out_explain("delete does not take \".\"; write the name that `conf` shows");
+    else if (result == PvmBadParam)
+        out_explain("%s is the last host; `halt` ends the virtual machine", name);
 }
 
 int command_delete(struct console *console, int argc, char **argv)
@@ -184,7 +241,7 @@ int command_delete(struct console *console, int argc, char **argv)
         out_say("delete: no memory\n");
         return 1;
     }
-    const int deleted = pvm_delhosts(argv + 1, argc - 1, results);
+    const int deleted = hosts_delete(console, argv + 1, argc - 1, results);
     if (deleted < 0) {
         out_say("delete: %s\n", pvm_text(deleted));
     } else {
@@ -193,11 +250,14 @@ int command_delete(struct console *console, int argc, char **argv)
         out_list("hosts");
         for (int i = 1; i < argc; i++) {
             host_status(argv[i], results[i - 1], "deleted");
+            deletion_explain(argv[i], results[i - 1]);
             if (results[i - 1] >= 0)
                 notice_host_deleted(console, argv[i]);
         }
         out_list_end();
     }
+    if (console->leaving)
+        out_explain("this console ends with its host; the other hosts go on");
     mem_free(results);
     return deleted != argc - 1;
 }

@@ -26,6 +26,8 @@ const char *inquire(const char *command, const char *topic, int tid, int limit, 
         return text;
     out_say("%s: %s%s%s\n", command, shown, *shown ? ": " : "",
             text && *text ? text : pvm_text(result));
+    if (result == PvmNoTask)
+        explain_no_task(tid);
     return NULL;
 }
 
@@ -349,6 +351,12 @@ static int chain_print(const char *command, int tid)
     return 0;
 }
 
+static void tid_refuse(const char *command, const char *word)
+{
+    out_say("%s: %s is not a task id\n", command, word);
+    out_explain("`ps -a` lists the task ids");
+}
+
 int command_why(struct console *console, int argc, char **argv)
 {
     int status = 0;
@@ -357,7 +365,7 @@ int command_why(struct console *console, int argc, char **argv)
     for (int i = 1; i < argc; i++) {
         const int tid = tid_parse(argv[i]);
         if (tid < 0)
-            out_say("why: %s is not a task id\n", argv[i]);
+            tid_refuse(argv[0], argv[i]);
         status |= tid < 0 || chain_print(argv[0], tid);
     }
     out_list_end();
@@ -384,7 +392,7 @@ int command_stack(struct console *console, int argc, char **argv)
         const int tid = tid_parse(argv[i]);
         const char *text = tid < 0 ? NULL : inquire(argv[0], "stack", tid, 0, argv[i]);
         if (tid < 0)
-            out_say("stack: %s is not a task id\n", argv[i]);
+            tid_refuse(argv[0], argv[i]);
         if (text)
             text_out("task", argv[i], text);
         status |= !text;

@@ -181,13 +181,6 @@ int command_pstat(struct console *console, int argc, char **argv)
     return status;
 }
 
-static int nobody_explain(int tid)
-{
-    out_explain("no task t%x; `ps -a` lists the tasks that run, `ps -ae` those that ended",
-                (unsigned)tid);
-    return 1;
-}
-
 /* pvm_sendsig() gets no answer, so we ask before. */
 static bool task_exists(int tid)
 {
@@ -210,7 +203,7 @@ static int signal_send(const struct console *console, const char *command, const
         out_say("t%x: that's me.\n", (unsigned)tid);
         return 1;
     }
-    return task_exists(tid) ? pvm_sendsig(tid, number) < 0 : nobody_explain(tid);
+    return task_exists(tid) ? pvm_sendsig(tid, number) < 0 : explain_no_task(tid);
 }
 
 static int children_kill(const struct console *console, const char *word)
@@ -231,7 +224,7 @@ static int children_kill(const struct console *console, const char *word)
         if (tasks[i].ti_ptid == parent && tasks[i].ti_tid > 0 && tasks[i].ti_tid != console->tid)
             status |= pvm_kill(tasks[i].ti_tid) < 0;
     }
-    return is_known ? status : nobody_explain(parent);
+    return is_known ? status : explain_no_task(parent);
 }
 
 int command_kill(struct console *console, int argc, char **argv)

@@ -26,8 +26,10 @@ int command_halt(struct console *console, int argc, char **argv)
 {
     /* Comes back when the daemon has closed the connection: SIGTERM, which it sends to all its
      * tasks, is only noted here (wait.c). */
+    signals_expect_end(true);
     const int result = pvm_halt();
     if (result < 0) {
+        signals_expect_end(false);
         out_say("halt: %s\n", pvm_text(result));
         return 1;
     }

@@ -115,9 +115,14 @@ enum wait_result {
     WAIT_LOST         /* the daemon is gone */
 };
 
-/* Signals are noted and end a wait. |interactive|: SIGINT is, too; otherwise it stays as it is. 0
- * or -1. */
+/* Signals are noted and end a wait. |interactive|: SIGINT is, too; otherwise it stays as it is. If
+ * the console is blocked in the library, SIGTERM, SIGHUP and a second SIGINT end it a second later.
+ * 0 or -1. */
 int signals_init(bool interactive);
+/* |handler| NULL: the signal is noted. SIGHUP stays ignored under nohup(1). */
+void signal_catch(int number, void (*handler)(int));
+/* While set, the first SIGTERM is the daemon's answer to a command, which may take its time. */
+void signals_expect_end(bool is_expected);
 /* From now on SIGINT counts as a signal that asks the program to end, unless it is ignored. */
 void signals_end_on_interrupt(void);
 /* The signal that asks the program to end, or 0. */
@@ -158,6 +163,10 @@ void console_announced(struct console *console);
 const char *pvm_text(int result);
 /* pvm_reason(3), or "" with a library that has no such call. */
 const char *reason_lines(void);
+/* The same on standard error, after a call that fails without printing. */
+void reasons_explain(void);
+/* Says on standard error that there is no task |tid|. Returns 1, as a command that fails. */
+int explain_no_task(int tid);
 /* The number of a task in hex, with or without t or 0x in front. -1 when |text| is no task id. */
 int tid_parse(const char *text);
 /* The name of the host of |host_tid| in |hosts|, "-" when it is not there. */

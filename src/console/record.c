@@ -51,6 +51,14 @@ static void on_signal(int number)
     interrupts++;
 }
 
+static void signals_catch(void (*handler)(int))
+{
+    interrupts = 0;
+    signal_catch(SIGINT, handler);
+    signal_catch(SIGTERM, handler);
+    signal_catch(SIGHUP, handler);
+}
+
 /* ---- tasks ---- */
 
 static void meet(struct recording *recording, int tid)
@@ -207,7 +215,6 @@ static int start(struct recording *recording, char **argv)
 
 static int record(struct recording *recording, struct console *console, char **argv)
 {
-    const struct sigaction action = {.sa_handler = on_signal};
     recording->reader = trc_reader_create(take, recording);
     recording->writer = trc_writer_create(TRC_TIMELINE, "", "");
     if (!recording->reader || !recording->writer) {
@@ -219,9 +226,9 @@ static int record(struct recording *recording, struct console *console, char **a
     if (start(recording, argv) < 0)
         return 1;
     outfile_begin(recording->file);
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
+    signals_catch(on_signal);
     follow(recording);
+    signals_catch(NULL);
     trc_write_end(recording->writer);
     write_out(recording);
     ends_tell(console, recording->root, recording->status);

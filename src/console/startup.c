@@ -5,8 +5,10 @@
 #include "console/startup.h"
 
 #include "base/str.h"
+#include "base/version.h"
 #include "console/cmds.h"
 #include "console/record.h"
+#include "tracer/outfile.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -49,6 +51,9 @@ static bool is_hostfile(const char *word)
                     strerror(failure));
     else if (S_ISDIR(status.st_mode))
         command_suggest(word, "is a directory, not a command or a hostfile");
+    else if ((status.st_mode & S_IXUSR) && file_is_program(word))
+        out_explain("%s is a program, not a hostfile; start it with `pvm spawn --follow %s%s`",
+                    word, strchr(word, '/') ? "" : "./", word);
     else
         return true;
     return false;
@@ -192,10 +197,11 @@ static enum startup_result command_start(const struct startup *startup, struct c
         return connect_anyhow(startup, console, false) == 0 ? STARTUP_READY : STARTUP_FAILED;
     if (enrol(console, need == COMMAND_DAEMON) == 0)
         return STARTUP_READY;
-    if (need == COMMAND_DAEMON)
-        fprintf(stderr, "pvm: no daemon is running\n");
-    /* Nothing runs: just what halt is to achieve. */
-    return str_equal(command->name, "halt") ? STARTUP_DONE : STARTUP_FAILED;
+    out_explain("no daemon is running");
+    if (str_equal(command->name, "halt"))
+        return STARTUP_DONE; /* nothing runs: just what halt is to achieve */
+    reasons_explain();
+    return STARTUP_FAILED;
 }
 
 static enum startup_result console_start(const struct startup *startup, struct console *console)
@@ -221,7 +227,8 @@ enum startup_result startup_run(struct startup *startup, struct console *console
         return STARTUP_DONE;
     }
     if (word_asked(argc, argv, "--version")) {
-        printf("pvm %s\n", pvm_version());
+        /* Scripts read the second word. */
+        printf("pvm %s (this is " PVM_VERSION_WORDS ")\n", pvm_version());
         return STARTUP_DONE;
     }
     if (!arguments_read(startup, argc, argv))

@@ -3,6 +3,7 @@
  * Small conversions between PVM's numbers and what a person reads or types; declared in console.h.
  */
 #include "console/console.h"
+#include "console/out.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +25,19 @@ const char *pvm_text(int result)
 const char *reason_lines(void)
 {
     return pvm_reason ? pvm_reason() : "";
+}
+
+void reasons_explain(void)
+{
+    for (const char *line = reason_lines(), *end; (end = strchr(line, '\n')); line = end + 1)
+        out_explain("%.*s", (int)(end - line), line);
+}
+
+int explain_no_task(int tid)
+{
+    out_explain("no task t%x; `ps -a` lists the tasks that run, `ps -ae` those that ended",
+                (unsigned)tid);
+    return 1;
 }
 
 int tid_parse(const char *text)

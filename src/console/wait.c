@@ -13,19 +13,42 @@
 #include <unistd.h>
 
 enum { PVM_SOCKETS_MAX = 64 }; /* the console takes part in no direct links, so there is one */
+enum { SIGNAL_GRACE_S = 1 };
 
 static int signal_pipe[2] = {-1, -1};
-static volatile sig_atomic_t signal_interrupt;
+static volatile sig_atomic_t signal_interrupt; /* how many */
 static volatile sig_atomic_t signal_end;
 static volatile sig_atomic_t interrupt_ends;
+static volatile sig_atomic_t end_is_expected;
+
+/* SIGALRM: a signal was noted and nobody acted on it, because a call of the library waits. */
+static void signal_overdue(int alarm_number)
+{
+    static const char text[] =
+        "\npvm: the command waits for a daemon; a second interrupt ends this console\n";
+    const int saved = errno;
+    const int number = signal_end ? signal_end : signal_interrupt > 1 ? SIGINT : 0;
+    (void)alarm_number;
+    if (number) {
+        sigaction(number, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+        raise(number);
+    } else if (signal_interrupt) {
+        (void)!write(STDERR_FILENO, text, sizeof(text) - 1);
+    }
+    errno = saved;
+}
 
 static void signal_note(int number)
 {
     const int saved = errno;
     if (number == SIGINT && !interrupt_ends)
-        signal_interrupt = 1;
+        signal_interrupt++;
     else
         signal_end = number;
+    if (number == SIGTERM && end_is_expected)
+        end_is_expected = 0;
+    else if (number != SIGINT || signal_interrupt <= 2)
+        alarm(SIGNAL_GRACE_S);
     /* A byte ends the poll even when the signal came just before it; a full pipe does too. */
     const ssize_t written = write(signal_pipe[1], "", 1);
     (void)written;
@@ -38,28 +61,39 @@ static int pipe_prepare(int fd)
     return flags < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) || fcntl(fd, F_SETFD, FD_CLOEXEC);
 }
 
+void signal_catch(int number, void (*handler)(int))
+{
+    struct sigaction action;
+    if (number == SIGHUP && sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
+        return;
+    action = (struct sigaction){.sa_handler = handler ? handler : signal_note};
+    sigemptyset(&action.sa_mask);
+    sigaction(number, &action, NULL);
+}
+
 int signals_init(bool interactive)
 {
-    struct sigaction action = {0};
     if (pipe(signal_pipe) || pipe_prepare(signal_pipe[0]) || pipe_prepare(signal_pipe[1]))
         return -1;
-    action.sa_handler = signal_note;
-    sigemptyset(&action.sa_mask);
-    sigaction(SIGTERM, &action, NULL);
-    sigaction(SIGHUP, &action, NULL);
+    signal_catch(SIGALRM, signal_overdue);
+    signal_catch(SIGTERM, NULL);
+    signal_catch(SIGHUP, NULL);
     if (interactive)
-        sigaction(SIGINT, &action, NULL);
+        signal_catch(SIGINT, NULL);
     return 0;
 }
 
 void signals_end_on_interrupt(void)
 {
     struct sigaction action;
-    if (sigaction(SIGINT, NULL, &action) < 0 || action.sa_handler == SIG_IGN)
-        return;
     interrupt_ends = 1;
-    action.sa_handler = signal_note;
-    sigaction(SIGINT, &action, NULL);
+    if (sigaction(SIGINT, NULL, &action) == 0 && action.sa_handler != SIG_IGN)
+        signal_catch(SIGINT, NULL);
+}
+
+void signals_expect_end(bool is_expected)
+{
+    end_is_expected = is_expected;
 }
 
 int signal_pending(void)
@@ -141,6 +175,7 @@ static enum wait_result wait_for(struct console *console, const struct until *un
             return WAIT_TERMINATED;
         if (signal_interrupt) {
             signal_interrupt = 0;
+            alarm(0);
             return WAIT_INTERRUPTED;
         }
         if (console_drain(console))

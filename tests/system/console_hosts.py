@@ -86,7 +86,7 @@ def delete(session, machine, name, task):
     text = session.command(f'delete {name} nosuch')
     ok(text.startswith(f'delete {name} nosuch\n1 successful\n                    HOST  STATUS\n'
                        f'{name:>24}  deleted\n{"nosuch":>24}  No such host\n'), 'delete', text)
-    ok(session.expect(r'\[2:t[0-9a-f]+\] EOF\n\[2\] finished\n'),
+    ok(session.expect(r'\[2:t[0-9a-f]+\] EOF\npvm: task .*\n\[2\] finished\n'),
        'a job ends when the host of its last task goes', session.text)
     text = session.command('conf')
     ok(text.startswith('conf\n3 hosts') and name not in text, 'the host is gone', text)

@@ -38,7 +38,7 @@ def no_daemon(machine):
     ok(status == 0 and 'List virtual machine configuration' in out and not err,
        'help works without a daemon', (out, err))
     status, out, _ = machine.run('--version')
-    ok(status == 0 and re.fullmatch(r'pvm 3\.\d+\.\d+\n', out), '--version', out)
+    ok(status == 0 and re.fullmatch(r'pvm 3\.4\.6 \(.*\d\.\d.*\)\n', out), '--version', out)
     status, out, _ = machine.run('--help')
     ok(status == 0 and out.startswith('usage: pvm'), '--help', out)
     status, out, _ = machine.run('spawn', '--help')

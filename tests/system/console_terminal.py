@@ -3,6 +3,7 @@
 """The console on a terminal: editing, history, completion, interrupts, text that comes while a line
 is being typed, and the ways to leave."""
 import os
+import re
 import signal
 
 from console_lib import CONSOLE, Machine, Session, done, ok, skip
@@ -114,6 +115,23 @@ def narrow_terminal(machine):
     session.close()
 
 
+def resized_terminal(machine):
+    """The way to the start of a line of 110 columns shows which width the editor believes in."""
+    session = Session(machine, terminal=True)
+    session.expect('pvm> ')
+    session.send('echo ' + 'x' * 99 + 'y')
+    session.expect('y')
+    for columns, rows in ((30, 3), (200, 0)):
+        session.resize(24, columns)
+        session.send(CTRL_E + 'z')
+        ok(session.expect(r'pvm> #?echo x[^z]*z'), f'the line is drawn anew for {columns} columns')
+        session.send('\x7f' + CTRL_A + '#')
+        text = session.expect('#') or ''
+        up = sum(int(count or 1) for count in re.findall(r'\x1b\[(\d*)A', text))
+        ok(up == rows, f'and begins {rows} rows above its end', repr(text))
+    session.close()
+
+
 def no_editor(machine):
     """On a terminal that can do nothing the terminal itself shows what is typed."""
     machine.environment['TERM'] = 'dumb'
@@ -204,6 +222,7 @@ def main():
     end_of_file(session)
     terminal_restored(machine)
     narrow_terminal(machine)
+    resized_terminal(machine)
     no_editor(machine)
     halt(machine)
     done()

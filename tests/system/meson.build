@@ -28,7 +28,7 @@ if is_variable('pvm3_dep')
     system_programs += executable(name, name + '.c', dependencies: pvm3_dep,
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
-  foreach name : ['groups', 'mixed_groups', 'native', 'node', 'waits']
+  foreach name : ['groups', 'mistakes', 'mixed_groups', 'native', 'node', 'waits']
     system_programs += executable(name, name + '.c', dependencies: [gpvm3_dep, pvm3_dep],
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
@@ -42,7 +42,8 @@ if is_variable('pvm3_dep')
                                 c_args: ['-D_GNU_SOURCE'])
 endif
 # These measure nothing, and one of them mostly waits: they run side by side. All others alone.
-side_by_side = ['mixed', 'token']
+side_by_side = ['console_jobs', 'mistakes',
+                'mixed', 'token']
 side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
 foreach name : found.stdout().split()
