@@ -5,5 +5,5 @@
 #     sbatch -N 8 slurm.sh PROGRAM [ARGUMENT ...]
 #
 # pvm starts a daemon on the first node, which has the nodes of the job; see pvm-mpp(7).
-pvm spawn "-$SLURM_JOB_NUM_NODES" '->' "$@"
+pvm spawn "-$SLURM_JOB_NUM_NODES" --follow "$@"
 pvm halt
