@@ -42,7 +42,8 @@ if is_variable('pvm3_dep')
                                 c_args: ['-D_GNU_SOURCE'])
 endif
 # These measure nothing, and one of them mostly waits: they run side by side. All others alone.
-side_by_side = ['console_jobs', 'mistakes',
+side_by_side = ['daemon_life', 'nodes_lost',
+                'console_jobs', 'mistakes',
                 'mixed', 'token']
 side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)

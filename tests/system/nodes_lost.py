@@ -19,7 +19,7 @@ from pvmtest import Tap, end_on_signals, end_pid, require_build, wait_until  # n
 # A file with the name of a step is run at that step.
 PRELUDE = """#!/bin/sh
 cd "$PVM_TMP"; echo "${0##*/} $*" >> trace
-step() { [ ! -e "$1" ] || . "./$1"; }
+step() { eval "$(cat "$1" 2> /dev/null)"; }
 """
 COMMANDS = {
     "sinfo": "seq -f c%g 4",
@@ -27,8 +27,8 @@ COMMANDS = {
               'echo "salloc: Granted job allocation $$" >&2; step prolog',
     "squeue": '[ "$2" = -j ] && exec cat "jobs/$3"; ls jobs | sed "s/.*/ & R /"',
     "scontrol": 'echo "$3"; step named',
-    "srun": 'step load; [ -e "jobs/${1#*=}" ] || exit 1; echo $$ >> steps\n'
-            'while [ "$1" != -Q ]; do shift; done; shift; exec "$@"',
+    "srun": 'step load; [ -e "jobs/${1#*=}" ] || exit 1\n'
+            'while [ "$1" != -Q ]; do shift; done; shift; "$@" & echo $! >> steps; wait $!',
     "scancel": 'rm "jobs/$2"',
     "sbatch": "echo 'sbatch: error: no such partition' >&2; exit 1",
 }
@@ -44,7 +44,7 @@ class Cluster(Multiprocessor):
             (self.tmp / "bin" / name).write_text(PRELUDE + text + "\n")
             (self.tmp / "bin" / name).chmod(0o755)
         for name, text in steps.items():
-            (self.tmp / name).write_text("rm -f %s; %s\n" % (name, text))
+            (self.tmp / name).write_text(text)
         self.env["PATH"] = "%s/bin:%s" % (self.tmp, self.env["PATH"])
         self.env.pop("SLURM_JOB_ID", None)
 
@@ -67,6 +67,7 @@ class Cluster(Multiprocessor):
     def wait_for_loss(self):
         wait_until(lambda: ": lost" in self.log() or self.trace("scancel"),
                    "the daemon lets go of the nodes", 40)
+        wait_until(lambda: "lost" not in self.run([self.build.pvm, "nodes"]).out, "their tasks end")
 
     def finish(self):
         assert not self.master_end(), self.master_end()
@@ -156,10 +157,10 @@ def stories(build):
            Multiprocessor(build, "far", size=2, policy="default", check="false"), own_check)
     for policy in ("nodes", "cube", "default", "partition"):
         for when, loss, steps in (
-                ("by a failing prolog", lost_early, {"prolog": "exit 1"}),
-                ("before they are named", lost_early, {"prolog": "rm jobs/*"}),
-                ("when they are named", lost_early, {"named": "rm jobs/*"}),
-                ("while tasks are loaded", lost_early, {"load": "rm -f jobs/*"}),
+                ("by a failing prolog", lost_early, {"prolog": "rm prolog; exit 1"}),
+                ("before they are named", lost_early, {"prolog": "rm jobs/* prolog"}),
+                ("when they are named", lost_early, {"named": "rm jobs/* named"}),
+                ("while tasks are loaded", lost_early, {"load": "rm -f jobs/* load"}),
                 ("under tasks", lost_with_tasks, {}), ("after tasks", lost_without_tasks, {})):
             yield ("%s: nodes are lost %s" % (policy, when), Cluster(build, policy, **steps),
                    goes_on, loss)
