@@ -69,7 +69,7 @@ void guardian_set_tombstones(struct guardian *guardian, const struct guardian_to
 void guardian_set_lease(struct guardian *guardian, uint64_t until_ns);
 /* The host was removed: processes that were stopped are killed, and no lease holds any more. */
 void guardian_drop_lease(struct guardian *guardian);
-/* The daemon ends in order and has removed its files: the guardian ends what still runs. Waits for
+/* The daemon ends in order and removes its own files: the guardian ends what still runs. Waits for
  * it, for a few seconds at most. */
 void guardian_finish(struct guardian *guardian);
 
