@@ -17,6 +17,9 @@ if is_variable('pvm3_dep')
                                     dependencies: [cc.find_library('dl', required: false),
                                                    dependency('threads')],
                                     gnu_symbol_visibility: 'default')
+  system_programs += shared_library('withhold', 'withhold.c', c_args: standin_args,
+                                    dependencies: cc.find_library('dl', required: false),
+                                    gnu_symbol_visibility: 'default')
   if have_pvmd
     system_programs += executable('attack_host', 'attack_host.c', c_args: ['-D_GNU_SOURCE'],
                                   include_directories: src_inc,
@@ -24,7 +27,7 @@ if is_variable('pvm3_dep')
   endif
   foreach name : ['across', 'again', 'chaos', 'big', 'direct', 'idle', 'lent', 'local_route',
                   'mixed', 'nemesis', 'own_host', 'scale', 'soak', 'spawn_many', 'traced',
-                  'wordsize']
+                  'wordsize', 'echoes']
     system_programs += executable(name, name + '.c', dependencies: pvm3_dep,
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
@@ -46,6 +49,7 @@ side_by_side = ['daemon_life', 'nodes_lost',
                 'console_jobs', 'mistakes',
                 'mixed', 'token']
 side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
+side_by_side += ['burst', 'fips']
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
 foreach name : found.stdout().split()
   if not name.endswith('_lib')

@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Three hosts in network namespaces, with different MTUs, lost paths and fixed ports.
+
+With --long the outage lasts 150 s, so that TCP gives its connections up.
+"""
+import contextlib
+import os
+import pathlib
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import pvmtest  # noqa: E402
+import namespaces  # noqa: E402
+from echoes_lib import Echoes, stopped  # noqa: E402
+from namespaces import HOSTS, command  # noqa: E402
+
+OUTAGE_S = 150 if "--long" in sys.argv else 1
+DETOUR_LIMIT_S = 5
+BULK = ("20 300000", "take")
+
+
+@contextlib.contextmanager
+def three_hosts(build, network, *options):
+    with pvmtest.Machine(build, wrap=network.enter("h0")) as machine:
+        machine.env.update({
+            "PVM_RSH": namespaces.__file__,
+            namespaces.REACH: " ".join("%s=%d" % (h, p.pid) for h, p in network.holders.items())})
+        machine.start("-a600", *options)
+        machine.console("\n".join(map(namespaces.add_line, HOSTS[1:])))
+        namespaces.expect_hosts(machine, HOSTS)
+        yield machine
+
+
+def set_mtus(network, near, switch, far):
+    for host, mtu in (("h0", near), ("h1", far)):
+        command(*network.enter(host), "ip", "link", "set", "eth0", "mtu", str(mtu),
+                "gso_max_segs", "1")  # else a veth passes segments of any size
+        command("ip", "link", "set", "v-" + host, "mtu", str(switch))
+
+
+@contextlib.contextmanager
+def isolated(*hosts):
+    """The switch passes nothing between these hosts."""
+    def switch(state):
+        for host in hosts:
+            command("ip", "link", "set", "v-" + host, "type", "bridge_slave", "isolated", state)
+    switch("on")
+    try:
+        yield
+    finally:
+        switch("off")
+
+
+def udp_ports(pid):
+    """Of all sockets in the network of |pid|."""
+    return [int(row.split()[1].split(b":")[1], 16) for table in ("net/udp", "net/udp6")
+            for row in pvmtest.read_proc(pid, table).splitlines()[1:]]
+
+
+def tcp_segments_sent(pid):
+    names, values = [row.split() for row in pvmtest.read_proc(pid, "net/snmp").splitlines()
+                     if row.startswith(b"Tcp:")]
+    return int(values[names.index(b"OutSegs")])
+
+
+def sizes(tap, build, network):
+    jumbo = (9000, 9000, 9000)
+    for words, steps in (("is larger on our side", [(9000, 1500, 1500)]),
+                         ("is smaller behind the switch", [(9000, 9000, 1280)]),
+                         ("shrinks on our side", [jumbo, (1400, 9000, 9000)]),
+                         ("shrinks in the switch", [jumbo, (9000, 1500, 9000)])):
+        set_mtus(network, *steps[0])
+        with tap.story("messages arrive when the MTU " + words), \
+                three_hosts(build, network) as machine:
+            pairs = [Echoes(machine, "h1", route) for route in ("daemons", "direct")]
+            for mtus in steps:
+                set_mtus(network, *mtus)
+                print("# %s: %.2f s, direct %.2f s" % (mtus, *(p.do(*BULK) for p in pairs)))
+    set_mtus(network, 1500, 1500, 1500)
+
+
+def ports(tap, build, network):
+    with tap.story("a fixed port reaches every daemon, and a second one there says what to do"), \
+            three_hosts(build, network, "-P7000") as machine:
+        found = [udp_ports(pid) for pid in machine.daemons().values()]
+        assert found == [[7000]] * 3, found
+        outcome = machine.add("local:1")
+        assert "PVM_PORTS" in str(outcome), outcome
+    with tap.story("a range holds the daemons, and more direct routes than it has ports"), \
+            three_hosts(build, network, "-P7000-7001") as machine:
+        machine.add("local:1")
+        assert sorted(udp_ports(machine.master.pid)) == [7000, 7001]
+        for _ in range(3):
+            found = Echoes(machine, "h1", "direct").ports
+            assert {7000, 7001} & set(found), found
+
+
+def paths(tap, machine):
+    pair, leaving = Echoes(machine, "h1", "direct"), Echoes(machine, "h1", "direct")
+    with isolated("h0", "h1"):
+        with tap.story("a direct route goes round a lost path"):
+            took_s = pair.do("1 8", "take")
+            print("# there and back in %.2f s" % took_s)
+            assert took_s < DETOUR_LIMIT_S
+            pair.do(*BULK)
+        with tap.story("so does the end of a task"):
+            assert leaving.do("end") < DETOUR_LIMIT_S
+    with tap.story("the route is used again when the path is back"):
+        def is_direct():
+            before = tcp_segments_sent(pair.near)
+            pair.do(*["1 8", "take"] * 50)
+            return tcp_segments_sent(pair.near) - before >= 100
+        pvmtest.wait_until(is_direct, "messages and acknowledgements go by TCP")
+    with tap.story("nothing is lost when tasks and network stand still for %d s" % OUTAGE_S):
+        pair.do("100 100")
+        with stopped(pair.far), isolated(*HOSTS):
+            pair.do("100 100", "10 300000")
+            with stopped(pair.near):
+                time.sleep(OUTAGE_S)
+        print("# all there after %.2f s" % pair.do("100 100", "take", "end"))
+
+
+def main():
+    pvmtest.end_on_signals()
+    build = pvmtest.require_build()
+    if not os.environ.get(namespaces.INSIDE):
+        os.environ.update({namespaces.INSIDE: "1", "PATH": os.environ["PATH"] + ":/usr/sbin:/sbin"})
+        os.execvp("unshare", namespaces.unshare_words() + [sys.executable] + sys.argv)
+    tap = pvmtest.Tap()
+    with contextlib.ExitStack() as stack:
+        try:
+            network = stack.enter_context(namespaces.Network())
+        except (pvmtest.Failure, OSError) as problem:
+            pvmtest.skip_all("no network of our own: %s" % problem)
+        sizes(tap, build, network)
+        ports(tap, build, network)
+        paths(tap, stack.enter_context(three_hosts(build, network)))
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
