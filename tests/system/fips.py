@@ -36,7 +36,8 @@ def main():
     with tap.story("without ChaCha20 links and direct routes work"), \
             without(build, "ChaCha20-Poly1305") as machine:
         machine.start().add("local:1")
-        Echoes(machine, "h0-1", "direct").do("3 300000", "take", "end")
+        route = "direct" if (build.lib / "libpvm3seal.so").exists() else "daemons"
+        Echoes(machine, "h0-1", route).do("3 300000", "take", "end")
     with tap.story("without X25519 one host works, and says why it stays alone"), \
             without(build, "ChaCha20-Poly1305 X25519") as machine:
         expect_alone(machine, "X25519")

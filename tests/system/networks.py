@@ -125,6 +125,8 @@ def paths(tap, machine):
 def main():
     pvmtest.end_on_signals()
     build = pvmtest.require_build()
+    if not (build.lib / "libpvm3seal.so").exists():
+        pvmtest.skip_all("no direct routes on this platform")
     if not os.environ.get(namespaces.INSIDE):
         os.environ.update({namespaces.INSIDE: "1", "PATH": os.environ["PATH"] + ":/usr/sbin:/sbin"})
         os.execvp("unshare", namespaces.unshare_words() + [sys.executable] + sys.argv)
