@@ -163,7 +163,8 @@ def differences(machine):
 
 def job_files(machine):
     path = os.path.join(machine.directory, 'out')
-    for mark, times, wanted in (('->', 2, 1), ('->>', 2, 3)):
+    for mark, times, wanted in (('->', 2, 1), ('->>', 2, 3), ('--output=', 1, 1),
+                                ('--append=', 1, 2)):
         for _ in range(times):
             machine.run('spawn', mark + path, '/bin/echo', 'line')
         with open(path) as file:
