@@ -25,14 +25,15 @@ static const char usage[] =
     "       pvm [-dMASK] [-nNAME] [--slurm NODES] COMMAND [ARGUMENT ...]\n"
     "\n"
     "The first form reads commands (type help); the second runs one. Both start a daemon\n"
-    "when they need one and none is running; options and HOSTFILE are for that daemon.\n";
+    "when they need one and none is running; options are for that daemon. The hosts of\n"
+    "HOSTFILE are added, also to a virtual machine that runs already.\n";
 
 /* ---- arguments ---- */
 
 /* Words for the daemon whose value is the next word: pvmd/poolconf.h. */
 static bool has_value(const char *word)
 {
-    static const char *const words[] = {"-sz", "-pn", "-pool", "-policy", "--slurm"};
+    static const char *const words[] = {"-n", "-sz", "-pn", "-pool", "-policy", "--slurm"};
     size_t i = 0;
     while (i < ARRAY_LEN(words) && !str_equal(words[i], word))
         i++;
@@ -70,8 +71,10 @@ static bool arguments_read(struct startup *startup, int argc, char **argv)
             i += has_value(argv[i]);
             continue;
         }
-        if (!command_find(argv[i]))
+        if (!command_find(argv[i])) {
+            startup->hostfile = argv[i];
             return is_hostfile(argv[i]);
+        }
         startup->daemon_argc = i - 1;
         startup->command_argc = argc - i;
         startup->command_argv = argv + i;
@@ -106,7 +109,30 @@ static void options_set(void)
     trace_usual();
 }
 
-/* 0; else a PVM error, said on stderr. */
+static void reasons_say(void)
+{
+    for (const char *line = reason_lines(), *end; (end = strchr(line, '\n')); line = end + 1)
+        out_explain("%.*s", (int)(end - line), line);
+}
+
+/* The original's library has no such function. */
+int pvmi_hostfile(const char *path);
+#pragma weak pvmi_hostfile
+
+static void hostfile_add(const char *path)
+{
+    const int report = pvm_setopt(PvmAutoErr, 0);
+    const int added = pvmi_hostfile ? pvmi_hostfile(path) : PvmNotImpl;
+    reasons_say();
+    pvm_setopt(PvmAutoErr, report);
+    if (added < 0)
+        out_explain("%s: not added to the running virtual machine: %s", path, pvm_text(added));
+    else
+        out_explain("%s: %d host%s added to the running virtual machine", path, added,
+                    added == 1 ? "" : "s");
+}
+
+/* 0; 1 = one runs already; else a PVM error, said on stderr. */
 static int daemon_start(const struct startup *startup, bool is_told)
 {
     const int report = pvm_setopt(PvmAutoErr, 0);
@@ -116,10 +142,12 @@ static int daemon_start(const struct startup *startup, bool is_told)
         if (is_told)
             printf("pvmd already running.\n");
         fflush(stdout);
-        return 0;
+        return 1;
     }
     if (result < 0)
         pvm_perror((char *)"Console");
+    else
+        reasons_say();
     return result < 0 ? result : 0;
 }
 
@@ -147,10 +175,14 @@ static int connect_anyhow(const struct startup *startup, struct console *console
     const struct timespec wait = {.tv_nsec = ENROL_WAIT_NS};
     for (int tries = 1;; tries++) {
         const bool is_last = tries == ENROL_TRIES;
-        if (daemon_start(startup, is_told && tries == 1))
+        const int was_running = daemon_start(startup, is_told && tries == 1);
+        if (was_running < 0)
             return -1;
-        if (enrol(console, !is_last) == 0)
+        if (enrol(console, !is_last) == 0) {
+            if (was_running && startup->hostfile)
+                hostfile_add(startup->hostfile);
             return 0;
+        }
         if (is_last)
             return -1;
         nanosleep(&wait, NULL);

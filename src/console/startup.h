@@ -11,6 +11,7 @@
 struct startup {
     int daemon_argc; /* for a daemon that is started */
     char **daemon_argv;
+    const char *hostfile; /* among these words; NULL = none */
     int command_argc; /* 0: commands are read from standard input */
     char **command_argv;
 };

@@ -5,6 +5,8 @@
 
 #include "pvm3.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 /* The daemon's words on each host of the last pvm_addhosts(). Its codes do not say why ssh
@@ -84,6 +86,49 @@ int pvm_addhosts(char **names, int count, int *results)
 {
     lock_enter();
     return api_leave_parts("pvm_addhosts", addhosts(names, count, results));
+}
+
+/* 0, or an errno value. */
+static int read_file(const char *path, struct strbuf *text)
+{
+    char bytes[BUFSIZ];
+    size_t got;
+    FILE *file = fopen(path, "r");
+    if (!file)
+        return errno;
+    int failure = 0;
+    while (!failure && (got = fread(bytes, 1, sizeof(bytes), file)) > 0) {
+        strbuf_add(text, bytes, got);
+        failure = text->failed ? ENOMEM : text->length > FRAME_CONTROL_BYTES_MAX ? EFBIG : 0;
+    }
+    if (ferror(file))
+        failure = errno;
+    fclose(file);
+    return failure;
+}
+
+static int add_hostfile(const char *path)
+{
+    struct strbuf text = {0};
+    int status = path ? task_enrol() : PvmBadParam;
+    if (status < 0)
+        return status;
+    const int failure = read_file(path, &text);
+    struct message request = {.type = TM_HOSTFILE, .tm_hostfile = {.name = path}};
+    request.tm_hostfile.text = (struct wire_bytes){(const uint8_t *)text.text, text.length};
+    status = failure ? explain(PvmNoFile, "hostfile \"%s\": %s", path, strerror(failure))
+                     : task_done(client_request(task_client(), &request));
+    strbuf_fini(&text);
+    return status;
+}
+
+/* For the console: adds the hosts of the file that are not there yet. How many, or an error. */
+int pvmi_hostfile(const char *path);
+
+int pvmi_hostfile(const char *path)
+{
+    lock_enter();
+    return api_leave_parts("pvmi_hostfile", add_hostfile(path));
 }
 
 static int delhosts(char **names, int count, int *results)

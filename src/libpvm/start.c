@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * pvm_start_pvmd() (API-19): finds the daemon's program, starts it apart from this process, reads
- * the path of its socket from the line it prints, and enrols.
+ * the path of its socket from the line it prints, and enrols. What the daemon writes to its
+ * standard error until then becomes the reason of the call.
  */
 #include "base/mem.h"
 #include "base/str.h"
@@ -17,6 +18,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -27,7 +29,14 @@
 #define PATH_MAX 4096
 #endif
 
-enum { LINE_BYTES = 1024, START_WAIT_S = 30 };
+enum {
+    LINE_BYTES = 1024,
+    ERRORS_BYTES = 4096,
+    START_WAIT_S = 30,
+    ASK_FIRST_MS = 20, /* between two questions about the hostfile */
+    ASK_LAST_MS = 500,
+    PATIENCE_S = 5     /* then a person is told what is waited for */
+};
 
 /* ---- where the program is ---- */
 
@@ -89,131 +98,217 @@ static bool beside_library(char *path)
 }
 #endif
 
-static bool in_search_path(char *path)
+static bool in_root(char *path)
 {
-    const char *search = getenv("PATH");
-    while (search && *search) {
-        const size_t length = strcspn(search, ":");
+    const char *root = getenv("PVM_ROOT");
+    return root && *root &&
+           (try_path(path, root, "/lib/pvmd") || try_path(path, root, "/bin/pvmd"));
+}
+
+/* The next one along *|search|, which is what remains of PATH. */
+static bool in_search_path(char *path, const char **search)
+{
+    while (*search && **search) {
+        const size_t length = strcspn(*search, ":");
         char directory[PATH_MAX];
-        if (length > 0 && length < sizeof(directory)) {
-            memcpy(directory, search, length);
-            directory[length] = '\0';
-            if (try_path(path, directory, "/pvmd"))
-                return true;
-        }
-        search += length;
-        search += *search == ':';
+        str_format(directory, sizeof(directory), "%.*s", (int)length, *search);
+        *search += length + ((*search)[length] == ':');
+        if (length > 0 && try_path(path, directory, "/pvmd"))
+            return true;
     }
     return false;
 }
 
-/* The first that is there; what the user named is not passed over for another. */
-static int find_program(char path[PATH_MAX])
-{
-    const char *given = getenv("PVM_DPATH"), *root = getenv("PVM_ROOT");
-    if (given && *given) {
-        str_copy(path, PATH_MAX, given);
-        return is_program(path) ? 0 : PvmCantStart;
-    }
-    if (root && *root && (try_path(path, root, "/lib/pvmd") || try_path(path, root, "/bin/pvmd")))
-        return 0;
-    if (beside_program(path) || beside_library(path) || in_search_path(path))
-        return 0;
-    return PvmCantStart;
-}
-
 /* ---- the start ---- */
 
-static int open_null(int flags)
+struct launch {
+    pid_t pid;
+    int output[2], errors[2]; /* pipes; -1 = closed */
+    char line[LINE_BYTES];    /* the first of its output */
+    char said[ERRORS_BYTES];  /* on its standard error */
+    bool is_late;
+};
+
+static int open_pipe(int ends[2])
 {
-    return open("/dev/null", flags | O_CLOEXEC);
+    if (pipe(ends) < 0)
+        return -1;
+    fcntl(ends[0], F_SETFD, FD_CLOEXEC);
+    fcntl(ends[1], F_SETFD, FD_CLOEXEC);
+    return 0;
 }
 
-/* In the grandchild: nothing of the starter's is kept but what it prints to. */
-static void become_daemon(const char *program, char **argv, int output)
+static void close_end(int *end)
 {
-    const int in = open_null(O_RDONLY), error = open_null(O_WRONLY);
+    if (*end >= 0)
+        close(*end);
+    *end = -1;
+}
+
+/* In the grandchild: nothing of the starter's is kept but what it prints to. Its pid goes first. */
+static void become_daemon(char **argv, const struct launch *launch)
+{
+    const pid_t pid = getpid();
+    /* A caller without standard streams has the pipes at their numbers. */
+    const int output = fcntl(launch->output[1], F_DUPFD_CLOEXEC, 3);
+    const int errors = fcntl(launch->errors[1], F_DUPFD_CLOEXEC, 3);
+    const int in = open("/dev/null", O_RDONLY | O_CLOEXEC);
     struct sigaction ignore = {.sa_handler = SIG_IGN};
     sigemptyset(&ignore.sa_mask);
     sigaction(SIGINT, &ignore, NULL);
     sigaction(SIGQUIT, &ignore, NULL);
     sigaction(SIGTSTP, &ignore, NULL);
-    if (in >= 0 && error >= 0 && dup2(in, STDIN_FILENO) >= 0 && dup2(output, STDOUT_FILENO) >= 0 &&
-        dup2(error, STDERR_FILENO) >= 0)
-        execv(program, argv);
+    sigaction(SIGPIPE, &ignore, NULL); /* nobody reads the pipes after the first line */
+    if (write(output, &pid, sizeof(pid)) == sizeof(pid) && dup2(in, STDIN_FILENO) >= 0 &&
+        dup2(output, STDOUT_FILENO) >= 0 && dup2(errors, STDERR_FILENO) >= 0)
+        execv(argv[0], argv);
     _exit(127);
 }
 
-/* Starts the program in a grandchild, so that it is nobody's zombie. The read end of its output,
- * or -1. */
-static int launch(const char *program, char **argv)
+/* Starts the program in a grandchild, so that it is nobody's zombie. 0, or an errno value. */
+static int launch_begin(struct launch *launch, char **argv)
 {
-    int pipe_ends[2];
-    if (pipe(pipe_ends) < 0)
-        return -1;
-    fcntl(pipe_ends[0], F_SETFD, FD_CLOEXEC);
-    fcntl(pipe_ends[1], F_SETFD, FD_CLOEXEC);
-    const pid_t child = fork();
+    *launch = (struct launch){.output = {-1, -1}, .errors = {-1, -1}};
+    const bool has_pipes = open_pipe(launch->output) == 0 && open_pipe(launch->errors) == 0;
+    const pid_t child = has_pipes ? fork() : -1;
+    const int failure = errno;
     if (child == 0) {
-        const pid_t grandchild = fork();
-        if (grandchild == 0)
-            become_daemon(program, argv, pipe_ends[1]);
-        _exit(grandchild < 0);
+        if (fork() == 0)
+            become_daemon(argv, launch);
+        _exit(0);
     }
-    close(pipe_ends[1]);
-    int status = -1;
-    if (child > 0)
-        while (waitpid(child, &status, 0) < 0 && errno == EINTR)
-            continue;
-    if (child < 0 || status != 0) {
-        close(pipe_ends[0]);
-        return -1;
-    }
-    return pipe_ends[0];
+    close_end(&launch->output[1]);
+    close_end(&launch->errors[1]);
+    if (child < 0)
+        return failure;
+    while (waitpid(child, NULL, 0) < 0 && errno == EINTR)
+        continue;
+    ssize_t got;
+    do
+        got = read(launch->output[0], &launch->pid, sizeof(launch->pid));
+    while (got < 0 && errno == EINTR);
+    return got == sizeof(launch->pid) ? 0 : EAGAIN;
 }
 
-/* The first line of what the daemon prints. 0, or -1: none came. */
-static int read_line(int descriptor, char line[LINE_BYTES])
+/* Appends what has come to |text|, as far as it fits. Closes the pipe at its end. */
+static void read_more(int *end, char *text, size_t size_bytes)
+{
+    char bytes[ERRORS_BYTES];
+    const size_t length = strlen(text);
+    const ssize_t got = read(*end, bytes, sizeof(bytes));
+    if (got > 0)
+        str_format(text + length, size_bytes - length, "%.*s", (int)got, bytes);
+    else if (got == 0 || errno != EINTR)
+        close_end(end);
+}
+
+/* Reads until the first line of output is whole, or cannot come. */
+static void launch_listen(struct launch *launch)
 {
     const int64_t deadline_ns = task_now_ns() + (int64_t)START_WAIT_S * 1000000000;
-    size_t length = 0;
-    while (length < LINE_BYTES - 1) {
-        const int64_t left_ns = deadline_ns - task_now_ns();
-        struct pollfd poller = {.fd = descriptor, .events = POLLIN};
-        if (left_ns <= 0)
-            return -1;
-        if (poll(&poller, 1, (int)(left_ns / 1000000) + 1) <= 0)
-            continue;
-        const ssize_t got = read(descriptor, line + length, 1);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got <= 0 || line[length] == '\n')
-            break;
-        length++;
+    while (launch->output[0] >= 0 && !strchr(launch->line, '\n') && !launch->is_late) {
+        struct pollfd pipes[] = {{.fd = launch->output[0], .events = POLLIN},
+                                 {.fd = launch->errors[0], .events = POLLIN}};
+        poll(pipes, ARRAY_LEN(pipes), task_timeout_ms(deadline_ns));
+        if (pipes[0].revents)
+            read_more(&launch->output[0], launch->line, sizeof(launch->line));
+        if (pipes[1].revents)
+            read_more(&launch->errors[0], launch->said, sizeof(launch->said));
+        launch->is_late = task_now_ns() >= deadline_ns;
     }
-    line[length] = '\0';
-    return length > 0 ? 0 : -1;
+    launch->line[strcspn(launch->line, "\n")] = '\0';
 }
 
-/* argv[0] is the program's name, the caller's arguments follow. */
-static int start_program(int argc, char **argv, char line[LINE_BYTES])
+/* PVM 3.4 prints another kind of address, or gives up in words of its own. */
+static bool is_foreign(const struct launch *launch)
+{
+    const char *name = strrchr(launch->line, '/');
+    if (*launch->line)
+        return !name || !str_equal(name, "/sock");
+    return strstr(launch->said, "pvmbailout") != NULL;
+}
+
+/* Lines of its log, which begin with a bracket, come as reasons of their own. */
+static void explain_warnings(const char *said)
+{
+    for (const char *end; (end = strchr(said, '\n')); said = end + 1) {
+        if (*said != '[')
+            explain(0, "%.*s", (int)(end - said), said);
+    }
+}
+
+/* Starts argv[0] and points PVMSOCK to it. 0; PvmBadVersion: it is no pvmd of ours, and was ended;
+ * or another error. */
+static int try_program(char **argv)
+{
+    struct launch launch;
+    const int failure = launch_begin(&launch, argv);
+    if (!failure)
+        launch_listen(&launch);
+    close_end(&launch.output[0]);
+    close_end(&launch.errors[0]);
+    if (failure)
+        return explain(PvmCantStart, "%s cannot be started: %s; see `ulimit -a`", argv[0],
+                       strerror(failure));
+    if (is_foreign(&launch)) {
+        if (*launch.line)
+            kill(launch.pid, SIGTERM);
+        return PvmBadVersion;
+    }
+    if (*launch.line) {
+        explain_warnings(launch.said);
+        return setenv("PVMSOCK", launch.line, 1) < 0 ? PvmNoMem : 0;
+    }
+    if (*launch.said && !launch.is_late)
+        return explain(PvmCantStart, "%s", launch.said);
+    return explain(PvmCantStart, "%s\n%s %s; run it by hand to see why", launch.said, argv[0],
+                   launch.is_late ? "did not get ready in time" : "ended without a word");
+}
+
+/* What the user named is not passed over for another. */
+static int start_named(char **argv, const char *named)
+{
+    str_copy(argv[0], PATH_MAX, named);
+    const int status = is_program(argv[0]) ? try_program(argv) : PvmNoFile;
+    if (status != PvmNoFile && status != PvmBadVersion)
+        return status;
+    return explain(PvmCantStart, "PVM_DPATH=%s is %s; type `unset PVM_DPATH`, and remove its line "
+                                 "from your shell's start-up file, such as ~/.bashrc",
+                   named, status == PvmNoFile ? "no program here" : "not the pvmd of this PVM");
+}
+
+/* The daemon that was installed with this library comes first: PVM_ROOT, and the folder of an
+ * interpreter such as /usr/bin/python3, often hold the one of PVM 3.4. */
+static int start_found(char **argv)
+{
+    static bool (*const places[])(char *path) = {beside_library, beside_program, in_root};
+    const char *search = getenv("PATH");
+    int status = PvmBadVersion;
+    for (size_t i = 0; status == PvmBadVersion && i < ARRAY_LEN(places); i++) {
+        if (places[i](argv[0]))
+            status = try_program(argv);
+    }
+    while (status == PvmBadVersion && in_search_path(argv[0], &search))
+        status = try_program(argv);
+    if (status != PvmBadVersion)
+        return status;
+    return explain(PvmCantStart, "the pvmd of this PVM is neither beside the library or the "
+                                 "program, nor in PVM_ROOT or PATH; add its folder to PATH");
+}
+
+static int start_program(int argc, char **argv)
 {
     char program[PATH_MAX];
-    if (find_program(program) < 0)
-        return PvmCantStart;
+    const char *named = getenv("PVM_DPATH");
     char **args = mem_calloc((size_t)argc + 2, sizeof(*args));
     if (!args)
         return PvmNoMem;
     args[0] = program;
     for (int i = 0; i < argc; i++)
         args[i + 1] = argv[i];
-    const int output = launch(program, args);
+    const int status = named && *named ? start_named(args, named) : start_found(args);
     mem_free(args);
-    if (output < 0)
-        return PvmCantStart;
-    const int status = read_line(output, line);
-    close(output);
-    return status < 0 ? PvmCantStart : 0;
+    return status;
 }
 
 /* ---- the call ---- */
@@ -241,34 +336,38 @@ static int starting_count(void)
     return task_done(client_request(task_client(), &request));
 }
 
-/* Asks after 1, 2, 4, 8, 8... seconds; news that come meanwhile are taken in. */
+/* News that come meanwhile are taken in. */
 static int wait_for_hosts(void)
 {
-    int seconds = 1, status;
+    const int64_t tell_at_ns = task_now_ns() + (int64_t)PATIENCE_S * 1000000000;
+    bool is_to_tell = isatty(STDERR_FILENO);
+    int pause_ms = ASK_FIRST_MS, status;
     while ((status = starting_count()) > 0) {
-        const int64_t deadline_ns = task_now_ns() + (int64_t)seconds * 1000000000;
+        const int64_t deadline_ns = task_now_ns() + (int64_t)pause_ms * 1000000;
+        if (is_to_tell && deadline_ns > tell_at_ns) {
+            fprintf(stderr, "libpvm: waiting for %d of the hostfile's hosts; the others can be "
+                            "used from another terminal\n", status);
+            is_to_tell = false;
+        }
         do
             status = task_wait(deadline_ns);
         while (status > 0);
         if (status < 0)
             return status;
-        seconds = MIN_OF(seconds * 2, 8);
+        pause_ms = MIN_OF(pause_ms * 2, ASK_LAST_MS);
     }
     return status;
 }
 
 static int start_pvmd(int argc, char **argv, int block)
 {
-    char line[LINE_BYTES];
     if (argc < 0 || (argc > 0 && !argv))
         return PvmBadParam;
     if (is_there())
         return PvmDupHost;
-    int status = start_program(argc, argv, line);
+    int status = start_program(argc, argv);
     if (status < 0)
         return status;
-    if (setenv("PVMSOCK", line, 1) < 0)
-        return PvmNoMem;
     status = task_enrol();
     if (status < 0)
         return status;
@@ -278,5 +377,5 @@ static int start_pvmd(int argc, char **argv, int block)
 int pvm_start_pvmd(int argc, char **argv, int block)
 {
     lock_enter();
-    return api_leave("pvm_start_pvmd", start_pvmd(argc, argv, block));
+    return api_leave_parts("pvm_start_pvmd", start_pvmd(argc, argv, block));
 }

@@ -6,7 +6,9 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "os/clock.h"
 #include "os/command.h"
+#include "os/starter_ssh.h"
 
 #include <string.h>
 
@@ -22,6 +24,7 @@ struct job {
     struct command *command; /* NULL while pending */
     bool done;               /* answered, failed or cancelled: nothing more is said */
     bool is_counted;         /* among those that are waited for */
+    uint64_t slow_at_ns;     /* then it gives its place to the next */
     char last_error[512];    /* last line of stderr */
 };
 
@@ -63,15 +66,20 @@ static void kick(struct starters *starters)
     loop_timer_set(starters->kick, 0);
 }
 
-/* It gives its place to the next. The command may run on: as long as its daemon is held. */
-static void job_done(struct job *job)
+static void job_give_place(struct job *job)
 {
-    job->done = true;
     if (job->is_counted) {
         job->is_counted = false;
         job->starters->waited_count--;
         kick(job->starters);
     }
+}
+
+/* The command may run on: as long as its daemon is held. */
+static void job_done(struct job *job)
+{
+    job->done = true;
+    job_give_place(job);
 }
 
 static void job_free(struct job *job)
@@ -88,7 +96,9 @@ static void job_line(void *context, enum command_stream stream, const char *line
     struct job *job = context;
     struct starters *starters = job->starters;
     if (stream == COMMAND_ERRORS) {
-        str_copy(job->last_error, sizeof(job->last_error), line);
+        const int length = (int)strcspn(line, "\r"); /* ssh ends its lines with one */
+        if (length > 0)
+            str_format(job->last_error, sizeof(job->last_error), "%.*s", length, line);
         log_line(starters->log, LOG_LEVEL_INFO, "stderr@%s: %s", job->host, line);
         return;
     }
@@ -107,8 +117,8 @@ static void job_fail(struct job *job, const char *how)
     if (job->done)
         return;
     job_done(job);
-    str_format(words, sizeof(words), "host \"%s\": %s %s%s%s", job->host, job->argv[0], how,
-               job->last_error[0] ? ": " : "", job->last_error);
+    str_format(words, sizeof(words), "%s %s%s%s%s", job->argv[0], how,
+               job->last_error[0] ? ": " : "", job->last_error, starter_advice(job->last_error));
     starters->handler.failed(starters->handler.context, job->ticket, words);
 }
 
@@ -148,6 +158,7 @@ static void job_begin(struct job *job)
     list_remove(&job->link);
     list_push_back(&starters->running, &job->link);
     job->is_counted = true;
+    job->slow_at_ns = clock_now_ns() + STARTER_SLOW_NS;
     starters->waited_count++;
     starters->handler.process(starters->handler.context, command_pid(job->command), true);
 }
@@ -155,8 +166,16 @@ static void job_begin(struct job *job)
 static void begin_pending(void *context)
 {
     struct starters *starters = context;
+    const uint64_t now_ns = clock_now_ns();
+    LIST_EACH(pos, following, &starters->running) {
+        struct job *job = LIST_ENTRY(pos, struct job, link);
+        if (now_ns >= job->slow_at_ns)
+            job_give_place(job);
+    }
     while (!list_is_empty(&starters->pending) && starters->waited_count < STARTERS_AT_ONCE_MAX)
         job_begin(LIST_ENTRY(list_first(&starters->pending), struct job, link));
+    if (!list_is_empty(&starters->pending))
+        loop_timer_set(starters->kick, now_ns + STARTER_SLOW_NS / 4);
 }
 
 /* ---- the queue ---- */

@@ -19,6 +19,8 @@
 
 enum { STARTERS_AT_ONCE_MAX = 5, STARTER_WORDS_BYTES = 1024 };
 #define STARTER_LIMIT_NS (UINT64_C(60) * 1000000000)
+/* A command without an answer for so long no longer counts among the few. */
+#define STARTER_SLOW_NS (UINT64_C(2) * 1000000000)
 
 struct starter_handler {
     void *context;

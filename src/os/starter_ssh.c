@@ -65,11 +65,16 @@ static int add_words(struct word_list *list, const char *text)
     return 0;
 }
 
+static int add_option(struct word_list *list, const char *option, const char *value)
+{
+    if (!value || !value[0])
+        return 0;
+    return word_list_add(list, option) < 0 ? -1 : word_list_add(list, value);
+}
+
 static int add_login(struct word_list *list, const struct starter_target *target)
 {
-    if (!target->login || !target->login[0])
-        return 0;
-    return word_list_add(list, "-l") < 0 || word_list_add(list, target->login) < 0 ? -1 : 0;
+    return add_option(list, "-l", target->login) < 0 ? -1 : add_option(list, "-p", target->port);
 }
 
 static int build_ssh(struct word_list *list, const struct starter_target *target, const char *rsh,
@@ -125,4 +130,45 @@ char **starter_local_argv(const struct starter_target *target)
         return list.words;
     word_list_free(list.words);
     return NULL;
+}
+
+static bool is_ssh(const char *program)
+{
+    const char *slash = strrchr(program, '/');
+    return str_equal(slash ? slash + 1 : program, "ssh");
+}
+
+char **starter_ssh_settings_argv(const char *name, const char *rsh)
+{
+    struct word_list list = {0};
+    if (add_words(&list, rsh && *rsh ? rsh : "ssh") == 0 && list.count > 0 &&
+        is_ssh(list.words[0]) && add_words(&list, "-T -G --") == 0 &&
+        word_list_add(&list, name) == 0)
+        return list.words;
+    word_list_free(list.words);
+    return NULL;
+}
+
+#define WHICH_PVMD                                                                                 \
+    "install this PVM there in the same folder as here, or write dx=PATH behind the host's "       \
+    "name; if PVM_DPATH is set, correct it or remove its line from your shell's start-up file)"
+
+const char *starter_advice(const char *last_words)
+{
+    static const char *const advice[][2] = {
+        {"pvmbailout", " (that is the pvmd of PVM 3.4, which cannot join: " WHICH_PVMD},
+        {"not found", " (" WHICH_PVMD},
+        {"pvmd: No such file", " (" WHICH_PVMD},
+        {"Permission denied (", " (ssh may not ask for a password here: install a key with "
+                                "ssh-copy-id, and write login@host for another login)"},
+        {"Host key verification", " (log in there once with ssh, and check its key)"},
+        {"Connection refused", " (start sshd there, or write port=NUMBER behind the host's name)"},
+        {"Connection timed out", " (see whether it is up, and whether a firewall drops ssh)"},
+        {"No route to host", " (see whether it is up, and whether a firewall rejects ssh)"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(advice); i++) {
+        if (strstr(last_words, advice[i][0]))
+            return advice[i][1];
+    }
+    return "";
 }

@@ -10,6 +10,7 @@
 struct starter_target {
     const char *address;  /* where to log in */
     const char *login;    /* NULL = as here */
+    const char *port;     /* NULL = the usual one */
     const char *daemon;   /* dx= or PVM_DPATH: a command for the shell there; NULL = look for it */
     const char *own_path; /* absolute path of this daemon's program */
     const char *arguments; /* of the new daemon, quoted for a shell, starting with a blank */
@@ -18,6 +19,11 @@ struct starter_target {
 /* argv of the ssh, or of |rsh| (PVM_RSH: words separated by blanks; NULL or "" = ssh), freed by
  * word_list_free(). NULL without memory. */
 char **starter_ssh_argv(const struct starter_target *target, const char *rsh);
+/* argv that prints ssh's settings for |name|, without connecting. NULL when |rsh| is another
+ * program than ssh, or without memory. */
+char **starter_ssh_settings_argv(const char *name, const char *rsh);
+/* What to do about the last words of a start that failed: " (...)", or "". */
+const char *starter_advice(const char *last_words);
 /* The command for the remote shell alone: what a person would type (so=ms). */
 void starter_remote_command(struct strbuf *text, const struct starter_target *target);
 /* argv that starts another daemon on this machine, from the same program when |daemon| is NULL. */

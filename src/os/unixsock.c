@@ -89,7 +89,7 @@ int unixsock_connect(const char *directory)
 static int peer_of(int fd, uint32_t *pid, uint32_t *uid)
 {
     *pid = 0;
-#ifdef SO_PEERCRED
+#if defined(SO_PEERCRED) && defined(__linux__) /* OpenBSD has its fields in another order */
     struct {
         pid_t pid;
         uid_t uid;

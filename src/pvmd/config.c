@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "core/hostfile.h"
 #include "os/dir.h"
 #include "os/logfile.h"
 #include "pvmd/poolconf.h"
@@ -325,10 +326,7 @@ static int read_hostfile(struct config *config, char *error)
     }
     errno = 0;
     size_t length = fread(text, 1, CONFIG_HOSTFILE_BYTES_MAX + 1, file);
-    const char *problem = ferror(file)                         ? strerror(errno)
-                          : length > CONFIG_HOSTFILE_BYTES_MAX ? "is longer than 4 MiB"
-                          : memchr(text, '\0', length)         ? "is no text"
-                                                               : NULL;
+    const char *problem = ferror(file) ? strerror(errno) : hostfile_fault(text, length);
     fclose(file);
     if (problem) {
         mem_free(text);

@@ -105,6 +105,7 @@ struct daemon {
     struct list batches; /* hosts that wait in a queue: batch.h */
     struct pool_jobs pool;
     struct door *door; /* for calls from compute nodes; NULL = nobody calls */
+    struct aliases *aliases; /* pvmd/lookup.h */
     struct starters *starters;
     struct manual *manual;
     size_t lookups; /* names being resolved */

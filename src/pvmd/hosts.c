@@ -1,74 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Names to look up and daemons to start on other hosts: see pvmd/daemon.h and os/starter.h. */
+/* Daemons to start on other hosts: see pvmd/daemon.h and os/starter.h. */
 #include "pvmd/daemon.h"
 
-#include "base/mem.h"
 #include "base/str.h"
 #include "core/status.h"
 #include "crypto/crypto.h"
-#include "os/resolve.h"
 #include "os/starter_ssh.h"
-#include "pvmd/address.h"
 #include "pvmd/batch.h"
+#include "pvmd/lookup.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* ---- names ---- */
-
-struct lookup {
-    struct daemon *daemon;
-    uint64_t epoch; /* who asked: another one does not want to know */
-    uint64_t ticket;
-    char name[256];
-};
-
-static void looked_up(void *context, const struct net_address *addresses, size_t count,
-                      const char *error)
-{
-    struct lookup *lookup = context;
-    struct daemon *daemon = lookup->daemon;
-    struct wire_address found[RESOLVE_ADDRESSES_MAX];
-    char words[512];
-    struct event event = {.kind = EVENT_RESOLVED, .ticket = lookup->ticket};
-    for (size_t i = 0; i < count; i++) {
-        found[i] = address_to_wire(&addresses[i]);
-        event.is_own = event.is_own || netif_is_own(&addresses[i]);
-    }
-    event.addresses = found;
-    event.address_count = count;
-    if (count == 0) {
-        str_format(words, sizeof(words), "host \"%s\": %s", lookup->name, error);
-        event.status = STATUS_NO_HOST;
-        event.text = words;
-    }
-    bool is_wanted = lookup->epoch == daemon->epoch;
-    daemon->lookups--;
-    mem_free(lookup);
-    if (is_wanted)
-        daemon_event(daemon, &event);
-}
-
-void perform_resolve(struct daemon *daemon, struct effect *effect)
-{
-    struct lookup *lookup = mem_calloc(1, sizeof(*lookup));
-    if (lookup) {
-        lookup->daemon = daemon;
-        lookup->epoch = daemon->epoch;
-        lookup->ticket = effect->ticket;
-        str_copy(lookup->name, sizeof(lookup->name), effect->text);
-        if (resolve_start(daemon->loop, effect->text, looked_up, lookup) == 0) {
-            daemon->lookups++;
-            return;
-        }
-        mem_free(lookup);
-    }
-    struct event event = {.kind = EVENT_RESOLVED,
-                          .ticket = effect->ticket,
-                          .status = STATUS_NO_HOST,
-                          .text = "the name cannot be looked up"};
-    daemon_event(daemon, &event);
-}
 
 /* ---- answers ---- */
 
@@ -78,6 +20,10 @@ static void say_failed(void *context, uint64_t ticket, const char *words)
         .kind = EVENT_HOST_STARTED, .ticket = ticket, .status = STATUS_CANT_START, .text = words};
     daemon_event(context, &event);
 }
+
+static const char in_another_machine[] =
+    "it is in another virtual machine: a pvmd of yours already runs there; end that one with "
+    "`pvm halt` there, or write id=NAME behind the host's name to run a second one";
 
 /* True when |line| was the answer of a new daemon, good or bad. */
 static bool got_line(void *context, uint64_t ticket, const char *line)
@@ -89,7 +35,7 @@ static bool got_line(void *context, uint64_t ticket, const char *line)
     case 0:
         break;
     case -2:
-        event.text = line;
+        event.text = event.status == STATUS_DUP_HOST ? in_another_machine : line;
         break;
     default:
         return false;
@@ -117,12 +63,13 @@ int hosts_start(struct daemon *daemon)
         .context = daemon, .line = got_typed_line, .failed = say_failed};
     daemon->starters = starters_create(daemon->loop, daemon->pids, daemon->log, &handler);
     daemon->manual = manual_create(daemon->loop, &manual_handler);
-    return daemon->starters && daemon->manual ? 0 : -1;
+    return daemon->starters && daemon->manual ? lookups_start(daemon) : -1;
 }
 
 void hosts_destroy(struct daemon *daemon)
 {
     batches_forget(daemon);
+    lookups_destroy(daemon);
     starters_destroy(daemon->starters);
     manual_destroy(daemon->manual);
     daemon->starters = NULL;
@@ -272,6 +219,7 @@ static int start_by(struct daemon *daemon, const struct effect *effect,
     struct starter_target target = {
         .address = spec->address ? spec->address : spec->name,
         .login = spec->login,
+        .port = spec->port,
         .daemon = daemon_command(start),
         .own_path = daemon->own_path,
         .arguments = arguments,

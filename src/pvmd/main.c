@@ -19,6 +19,7 @@
 #include "pvmd/arch.h"
 #include "pvmd/arrive.h"
 #include "pvmd/keeper.h"
+#include "pvmd/profile.h"
 #include "pvmd/relay.h"
 #include "pvmd/daemon.h"
 #include "pvmd/share.h"
@@ -493,6 +494,7 @@ int main(int argc, char **argv)
     const char *answer = version_or_help(argc, argv, "pvmd " PVM_VERSION_WORDS "\n", config_help);
     if (answer)
         return fputs(answer, stdout) < 0;
+    profile_read();
     if (config_read(&parts.config, argc, argv, error) < 0)
         return complain(error) < 0 ? 1 : 0;
     if (refuse_root() < 0 || choose_name(&parts) < 0)

@@ -111,6 +111,25 @@ static void exports(void)
     SAME_TEXT(getenv("PVM_EXPORT"), "", "the last leaves an empty list");
 }
 
+static void reasons(void)
+{
+    static const char words[] = "Can't contact local daemon\nlibpvm: no virtual machine runs here";
+    setenv("PVM_TMP", "/no-such-folder", 1);
+    capture_begin(&capture);
+    pvm_mytid();
+    OK(strstr(capture_end(&capture), words), "the first call says why, below the old line");
+    pvm_setopt(PvmAutoErr, 0);
+    capture_begin(&capture);
+    pvm_mytid();
+    SAME_TEXT(capture_end(&capture), "", "not in mode 0");
+    capture_begin(&capture);
+    pvm_perror("mine");
+    OK(strstr(capture_end(&capture), words), "pvm_perror says it in any mode");
+    OK(strstr(pvm_reason(), "start one with `pvm`"), "and a program can have the text");
+    lpvmerr("own", PvmSysErr);
+    SAME_TEXT(pvm_reason(), "", "the next error does not inherit it");
+}
+
 int main(void)
 {
     unsetenv("PVMSOCK");
@@ -118,5 +137,6 @@ int main(void)
     TEST(modes);
     TEST(helpers);
     TEST(exports);
+    TEST(reasons);
     return tap_done();
 }

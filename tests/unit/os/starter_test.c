@@ -88,11 +88,12 @@ static void test_failures(void)
     add(3, "kill -9 $$");
     OK(until(loop, all_ended, NULL), "commands that fail end");
     SAME_TEXT(results[1].words,
-              "host \"node7\": sh exited with 255: Permission denied (publickey).",
+              "sh exited with 255: Permission denied (publickey). (ssh may not ask for a password "
+              "here: install a key with ssh-copy-id, and write login@host for another login)",
               "with status and last line of errors");
-    SAME_TEXT(results[2].words, "host \"node7\": sh ended without the answer of a new pvmd",
+    SAME_TEXT(results[2].words, "sh ended without the answer of a new pvmd",
               "without an answer");
-    SAME_TEXT(results[3].words, "host \"node7\": sh was ended by signal 9", "by a signal");
+    SAME_TEXT(results[3].words, "sh was ended by signal 9", "by a signal");
     begin(1);
     struct word_list list = {0};
     word_list_add(&list, "no-such-rsh");
