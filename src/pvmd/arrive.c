@@ -44,7 +44,8 @@ static void nobody_answered(struct arrival *arrival, const char *what)
                    what, (unsigned long long)(now_s - expires_s));
     else
         str_format(words, sizeof(words),
-                   "%s: is the token used, expired or damaged, or the master gone or out of reach?",
+                   "%s: is the token used, expired or damaged, or the master gone or out of reach? "
+                   "A firewall must let UDP through: see PVM_PORTS in pvmd(8)",
                    what);
     end(arrival, words);
 }

@@ -61,6 +61,8 @@ SetEnv PVM_ALLOW_ROOT=1 PVM_PATH={path}
 """
 
 SSH_CONFIG = """
+Host sunrise
+    HostName east
 Host *
     IdentityFile {keys}/user
     UserKnownHostsFile {keys}/known_hosts

@@ -37,6 +37,10 @@ def stories(tap, machine, bed):
         assert "1 successful" in outcome.out, outcome
         pvmtest.wait_until(lambda: not bed.processes("east"), "east is empty", 10)
         expect_hosts(machine, HOSTS[:2])
+    with tap.story("a name from ssh's configuration is added, with a login and a port"):
+        outcome = machine.console("add root@sunrise:22\ndelete sunrise", 90)
+        assert outcome.out.count("1 successful") == 2, outcome
+        pvmtest.wait_until(lambda: not bed.processes("east"), "east is empty", 10)
     with tap.story("a host without an sshd is said to be so, with ssh's last words"):
         bed.stop_server("east")
         outcome = machine.console("add east", 60)
