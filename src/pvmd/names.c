@@ -2,14 +2,16 @@
 /* The names of a running daemon: see the header. */
 #include "pvmd/names.h"
 
+#include "os/clock.h"
 #include "os/presence.h"
 #include "os/unixsock.h"
 #include "pvmd/daemon.h"
 
 #include <signal.h>
 
-/* Each restore function returns 0 if its name was there, 1 if it made it, -1 with |error|. */
+#define CLAIM_AFTER_NS UINT64_C(4000000000)
 
+/* This and the next: 0 if the name was there, 1 if it was made, -1 with |error|. */
 static int restore_directory(struct daemon *daemon, char error[DIR_ERROR_BYTES])
 {
     const int result = dir_restore(daemon->dir, error);
@@ -44,12 +46,21 @@ static bool restore_log(struct daemon *daemon)
     return fd >= 0;
 }
 
-/* The daemon that had the link takes it back, so that consoles enrol where they did before. */
-static void restore_here(struct daemon *daemon, bool has_new_socket)
+/* The daemon that had the link makes it again, so that consoles enrol where they did before. The
+ * others give it some time. False while the link is missing. */
+static bool restore_here(struct daemon *daemon)
 {
-    if (has_new_socket || dir_lacks(daemon->dir, "../here"))
-        (void)dir_claim_here(daemon->dir, daemon->names.was_here);
-    daemon->names.was_here = dir_is_here(daemon->dir);
+    struct names *names = &daemon->names;
+    const uint64_t now_ns = clock_now_ns();
+    if (dir_lacks(daemon->dir, "../here")) {
+        if (!names->claim_at_ns)
+            names->claim_at_ns = now_ns + (names->was_here ? 0 : CLAIM_AFTER_NS);
+        if (now_ns < names->claim_at_ns || dir_claim_here(daemon->dir, false) < 0)
+            return false;
+    }
+    names->claim_at_ns = 0;
+    names->was_here = dir_is_here(daemon->dir);
+    return true;
 }
 
 static int restore(void *context)
@@ -65,9 +76,9 @@ static int restore(void *context)
     daemon->names.is_failing = socket < 0;
     if (socket < 0)
         return -1;
-    restore_here(daemon, socket > 0);
+    const bool has_here = restore_here(daemon);
     if (!restore_log(daemon) && !directory && !socket)
-        return 0;
+        return has_here ? 0 : -1;
     log_line(daemon->log, LOG_LEVEL_WARN, "%s: files were removed; made them again",
              daemon->dir->path);
     return 1;

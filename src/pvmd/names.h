@@ -12,6 +12,7 @@ struct daemon;
 
 struct names {
     struct dir_watch watch;
+    uint64_t claim_at_ns; /* `here` is missing, and is ours from then on; 0 = it is there */
     bool was_here;   /* the link pointed to this daemon at the last check */
     bool is_failing; /* the log says why already */
 };
