@@ -5,6 +5,7 @@
  */
 #include "console/cmds.h"
 #include "console/inquire.h"
+#include "console/lastlog.h"
 #include "console/facts.h"
 
 #include "base/mem.h"
@@ -417,6 +418,17 @@ static int host_tid_of(const struct console *console, const char *name)
 
 enum { LOG_LINES = 20 };
 
+/* Without a daemon there is one log, whichever hosts were named. */
+static int last_log_out(uint64_t lines)
+{
+    const char *text = lastlog_text(lines);
+    out_list("hosts");
+    if (text)
+        text_out("host", ".", text);
+    out_list_end();
+    return !text;
+}
+
 int command_log(struct console *console, int argc, char **argv)
 {
     static char here[] = ".";
@@ -431,6 +443,8 @@ int command_log(struct console *console, int argc, char **argv)
         }
         names++;
     }
+    if (console->tid <= 0)
+        return last_log_out((uint64_t)lines);
     out_list("hosts");
     for (char **name = *names ? names : standard; *name; name++) {
         const int tid = host_tid_of(console, *name);

@@ -7,6 +7,7 @@
 #include "base/str.h"
 #include "base/version.h"
 #include "console/cmds.h"
+#include "console/lastlog.h"
 #include "console/record.h"
 #include "tracer/outfile.h"
 
@@ -136,8 +137,11 @@ static void hostfile_add(const char *path)
 static int daemon_start(const struct startup *startup, bool is_told)
 {
     const int report = pvm_setopt(PvmAutoErr, 0);
+    const bool has_failed = lastlog_text(1) != NULL;
     const int result = pvm_start_pvmd(startup->daemon_argc, startup->daemon_argv, 1);
     pvm_setopt(PvmAutoErr, report);
+    if (has_failed && !lastlog_text(1))
+        lastlog_explain_previous();
     if (result == PvmDupHost) {
         if (is_told)
             printf("pvmd already running.\n");
@@ -230,6 +234,9 @@ static enum startup_result command_start(const struct startup *startup, struct c
     if (enrol(console, need == COMMAND_DAEMON) == 0)
         return STARTUP_READY;
     out_explain("no daemon is running");
+    if (str_equal(command->name, "log") && lastlog_text(1))
+        return STARTUP_READY;
+    lastlog_explain();
     if (str_equal(command->name, "halt"))
         return STARTUP_DONE; /* nothing runs: just what halt is to achieve */
     reasons_explain();
