@@ -5,6 +5,7 @@
  */
 #include "base/mem.h"
 #include "client/manager.h"
+#include "client/refuse.h"
 #include "client/state.h"
 
 #include <string.h>
@@ -341,7 +342,7 @@ int client_mstat(struct client *client, const char *host)
 int client_pstat(struct client *client, int tid)
 {
     if (!tid_is_task(tid))
-        return CLIENT_PvmBadParam;
+        return refuse_tid(client, CLIENT_PvmBadParam, tid);
     struct message message = {.type = TM_PSTAT, .tm_pstat = {.tid = (uint32_t)tid}};
     return client_request(client, &message);
 }
@@ -349,14 +350,14 @@ int client_pstat(struct client *client, int tid)
 int client_sendsig(struct client *client, int tid, int signal)
 {
     if (!tid_is_task(tid))
-        return CLIENT_PvmBadParam;
+        return refuse_tid(client, CLIENT_PvmBadParam, tid);
     struct message message = {.type = TM_SIGNAL,
                               .tm_signal = {.tid = (uint32_t)tid, .signal = signal}};
     return client_request(client, &message);
 }
 
 /* NTF-2 to NTF-5: what each kind wants of |count| and |tids|. */
-static int notify_check(int what, int count, const int *tids)
+static int notify_check(struct client *client, int what, int count, const int *tids)
 {
     switch (what) {
     case NOTIFY_HOST_ADD:
@@ -369,7 +370,7 @@ static int notify_check(int what, int count, const int *tids)
             return CLIENT_PvmBadParam;
         for (int i = 0; what != NOTIFY_HOST_DELETE && i < count; i++)
             if (!tid_is_task(tids[i]))
-                return CLIENT_PvmBadParam;
+                return refuse_tid(client, CLIENT_PvmBadParam, tids[i]);
         return 0;
     default:
         return CLIENT_PvmBadParam;
@@ -379,9 +380,9 @@ static int notify_check(int what, int count, const int *tids)
 int client_notify(struct client *client, int what, int tag, int count, const int *tids)
 {
     if (tag < 0 && !opts_value(client, OPTION_RESERVED_TIDS))
-        return CLIENT_PvmBadParam;
+        return refuse_tag(client, tag);
     const int kind = what & ~NOTIFY_CANCEL;
-    if (notify_check(kind, count, tids) < 0)
+    if (notify_check(client, kind, count, tids) < 0)
         return CLIENT_PvmBadParam;
     if (kind == NOTIFY_ROUTE_ADD || kind == NOTIFY_ROUTE_DELETE)
         return direct_notify(client, what, tag, count, tids);

@@ -6,17 +6,16 @@
 #include "console/console.h"
 
 #include "base/mem.h"
+#include "base/tid.h"
 #include "console/events.h"
 
 #include <stdio.h>
 #include <string.h>
 
 /* Number of the host in a task id (CST-1). */
-#define TID_HOST_MASK 0x3ffc0000
-
 static bool same_host(int tid, int host_tid)
 {
-    return (tid & TID_HOST_MASK) == (host_tid & TID_HOST_MASK);
+    return tid_host_number(tid) == tid_host_number(host_tid);
 }
 
 void console_announce(struct console *console, const char *text, size_t length)
