@@ -216,6 +216,16 @@ struct pvmmboxinfo {
     int *mi_flags;
 };
 
+/* Text that a call only reads. C++ needs const for string literals; C keeps the types of PVM 3.4.6,
+ * which old programs repeat in declarations of their own. -DPVM_CONST= gives C++ those too. */
+#ifndef PVM_CONST
+#ifdef __cplusplus
+#define PVM_CONST const
+#else
+#define PVM_CONST
+#endif
+#endif
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -231,30 +241,31 @@ int pvm_siblings(int **tids);
 int pvm_tidtohost(int tid);
 
 /* The virtual machine. */
-int pvm_start_pvmd(int argc, char **argv, int block);
+int pvm_start_pvmd(int argc, PVM_CONST char *PVM_CONST *argv, int block);
 int pvm_halt(void);
 int pvm_config(int *nhost, int *narch, struct pvmhostinfo **hosts);
-int pvm_addhosts(char **names, int count, int *results);
-int pvm_delhosts(char **names, int count, int *results);
-int pvm_mstat(char *host);
+int pvm_addhosts(PVM_CONST char *PVM_CONST *names, int count, int *results);
+int pvm_delhosts(PVM_CONST char *PVM_CONST *names, int count, int *results);
+int pvm_mstat(PVM_CONST char *host);
 int pvm_hostsync(int host, struct timeval *clock, struct timeval *delta);
-int pvm_archcode(char *arch);
+int pvm_archcode(PVM_CONST char *arch);
 int pvm_tickle(int narg, int *args, int *nresp, int *resp);
 int pvm_getfds(int **fds);
 /* Not in PVM 3.4.6: see pvm_inquire(3) and pvm_reason(3). */
-int pvm_inquire(char *topic, int tid, int limit, char **text);
+int pvm_inquire(PVM_CONST char *topic, int tid, int limit, char **text);
 char *pvm_reason(void);
 char *pvm_version(void);
 
 /* Tasks. */
-int pvm_spawn(char *file, char **argv, int flags, char *where, int count, int *tids);
+int pvm_spawn(PVM_CONST char *file, PVM_CONST char *PVM_CONST *argv, int flags,
+              PVM_CONST char *where, int count, int *tids);
 int pvm_tasks(int where, int *ntask, struct pvmtaskinfo **tasks);
 int pvm_pstat(int tid);
 int pvm_kill(int tid);
 int pvm_sendsig(int tid, int signal);
 int pvm_notify(int what, int tag, int count, int *tids);
-int pvm_export(char *name);
-int pvm_unexport(char *name);
+int pvm_export(PVM_CONST char *name);
+int pvm_unexport(PVM_CONST char *name);
 #ifdef EOF /* <stdio.h> was included */
 int pvm_catchout(FILE *file);
 #endif
@@ -262,7 +273,7 @@ int pvm_catchout(FILE *file);
 /* Options, errors. */
 int pvm_getopt(int what);
 int pvm_setopt(int what, int value);
-int pvm_perror(char *message);
+int pvm_perror(PVM_CONST char *message);
 char *pvm_strerror(void);
 
 /* Message buffers. */
@@ -278,7 +289,7 @@ int pvm_getminfo(int mid, struct pvmminfo *info);
 int pvm_setminfo(int mid, struct pvmminfo *info);
 
 /* Packing. */
-int pvm_pkbyte(char *items, int count, int stride);
+int pvm_pkbyte(PVM_CONST char *items, int count, int stride);
 int pvm_pkcplx(float *items, int count, int stride);
 int pvm_pkdcplx(double *items, int count, int stride);
 int pvm_pkdouble(double *items, int count, int stride);
@@ -289,7 +300,7 @@ int pvm_pkshort(short *items, int count, int stride);
 int pvm_pkuint(unsigned int *items, int count, int stride);
 int pvm_pkulong(unsigned long *items, int count, int stride);
 int pvm_pkushort(unsigned short *items, int count, int stride);
-int pvm_pkstr(char *text);
+int pvm_pkstr(PVM_CONST char *text);
 int pvm_packf(const char *format, ...);
 int pvm_pkmesg(int mid);
 int pvm_pkmesgbody(int mid);
@@ -313,7 +324,7 @@ int pvm_upkmesg(void);
 /* Sending. */
 int pvm_send(int tid, int tag);
 int pvm_mcast(int *tids, int count, int tag);
-int pvm_psend(int tid, int tag, void *items, int count, int type);
+int pvm_psend(int tid, int tag, PVM_CONST void *items, int count, int type);
 
 /* Receiving. */
 int pvm_recv(int tid, int tag);
@@ -333,28 +344,30 @@ int pvm_newcontext(void);
 int pvm_freecontext(int context);
 
 /* Mailboxes. */
-int pvm_putinfo(char *name, int mid, int flags);
-int pvm_recvinfo(char *name, int index, int flags);
-int pvm_delinfo(char *name, int index, int flags);
-int pvm_getmboxinfo(char *pattern, int *nclass, struct pvmmboxinfo **classes);
-int pvm_insert(char *name, int index, int data);
-int pvm_lookup(char *name, int index, int *data);
-int pvm_delete(char *name, int index);
+int pvm_putinfo(PVM_CONST char *name, int mid, int flags);
+int pvm_recvinfo(PVM_CONST char *name, int index, int flags);
+int pvm_delinfo(PVM_CONST char *name, int index, int flags);
+int pvm_getmboxinfo(PVM_CONST char *pattern, int *nclass, struct pvmmboxinfo **classes);
+int pvm_insert(PVM_CONST char *name, int index, int data);
+int pvm_lookup(PVM_CONST char *name, int index, int *data);
+int pvm_delete(PVM_CONST char *name, int index);
 int pvm_getnoresets(int **tids, int *count);
 
 /* Groups: link with -lgpvm3 before -lpvm3. */
-int pvm_joingroup(char *group);
-int pvm_lvgroup(char *group);
-int pvm_gsize(char *group);
-int pvm_getinst(char *group, int tid);
-int pvm_gettid(char *group, int instance);
-int pvm_barrier(char *group, int count);
-int pvm_bcast(char *group, int tag);
-int pvm_freezegroup(char *group, int count);
+int pvm_joingroup(PVM_CONST char *group);
+int pvm_lvgroup(PVM_CONST char *group);
+int pvm_gsize(PVM_CONST char *group);
+int pvm_getinst(PVM_CONST char *group, int tid);
+int pvm_gettid(PVM_CONST char *group, int instance);
+int pvm_barrier(PVM_CONST char *group, int count);
+int pvm_bcast(PVM_CONST char *group, int tag);
+int pvm_freezegroup(PVM_CONST char *group, int count);
 int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), void *data, int count,
-               int type, int tag, char *group, int root);
-int pvm_gather(void *result, void *data, int count, int type, int tag, char *group, int root);
-int pvm_scatter(void *result, void *data, int count, int type, int tag, char *group, int root);
+               int type, int tag, PVM_CONST char *group, int root);
+int pvm_gather(void *result, void *data, int count, int type, int tag, PVM_CONST char *group,
+               int root);
+int pvm_scatter(void *result, void *data, int count, int type, int tag, PVM_CONST char *group,
+                int root);
 void PvmMax(int *type, void *x, void *y, int *count, int *info);
 void PvmMin(int *type, void *x, void *y, int *count, int *info);
 void PvmSum(int *type, void *x, void *y, int *count, int *info);
@@ -364,8 +377,8 @@ void PvmProduct(int *type, void *x, void *y, int *count, int *info);
 int pvm_reg_hoster(void);
 int pvm_reg_tasker(void);
 int pvm_reg_rm(struct pvmhostinfo **master);
-int pvm_reg_tracer(int trace_context, int trace_tag, int output_context, int output_tag, char *mask,
-                   int buffer, int options);
+int pvm_reg_tracer(int trace_context, int trace_tag, int output_context, int output_tag,
+                   PVM_CONST char *mask, int buffer, int options);
 
 /* What the library itself works with. */
 char *pvmgetrsh(void);

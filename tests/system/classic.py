@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A project of the nineties (the folder classic) is built by aimk from an installed tree, with
 nothing set but PVM_ROOT, and runs: in C of that time, in Fortran and in C++."""
-import os
 import pathlib
 import shutil
 import subprocess
@@ -55,6 +54,11 @@ def stories(tap, machine, root):
             assert outcome.status == 0, outcome
             outcome = machine.run([programs / name])
             assert outcome.out == expected, outcome
+    with tap.story("the prefix serves as PVM_ROOT; another installation is named"):
+        outcome = machine.run(["env", "PVM_ROOT=%s" % root.parent.parent, aimk], cwd=str(project))
+        assert outcome.status == 0 and "aimk:" not in outcome.err, outcome
+        outcome = machine.run(["env", "PVM_ROOT=%s" % project, aimk], cwd=str(project))
+        assert "export PVM_ROOT=%s" % root.resolve() in outcome.err, outcome
     with tap.story("a makefile of its own comes first, -here stays, an unknown machine is refused"):
         (project / arch / "Makefile").write_text("all:\n\t@echo own $(PVM_ARCH)\n")
         assert "own " + arch in machine.run([aimk], cwd=str(project)).out

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """What `make install` puts into a folder is enough: a machine is started from there, a program is
-compiled by pkg-config's words against it, runs, and the manual pages are where man looks."""
+compiled by pkg-config's words against it, runs, and the manual pages are where man looks.
+The folder is not the configured prefix, so all of it holds for a prefix that was moved."""
 import json
 import os
 import pathlib
@@ -25,18 +26,46 @@ def option_of(build, name):
     return next(o["value"] for o in json.loads(run.stdout) if o["name"] == name)
 
 
-def compiled(machine, libraries, source, target, static=False):
-    """Compiles a program as a user would; pkg-config puts the folder of this test before all."""
+def compiled(libraries, source, target, static=False):
+    """Compiles a program as a user would."""
     module, compiler = "pvm3", os.environ.get("CC", "cc")
     if source.suffix == ".f90":
         module, compiler = "fpvm3", "gfortran"
-    environment = dict(os.environ, PKG_CONFIG_SYSROOT_DIR=str(machine.tmp / "root"),
-                       PKG_CONFIG_PATH=str(libraries / "pkgconfig"))
+    environment = dict(os.environ, PKG_CONFIG_PATH=str(libraries / "pkgconfig"))
     words = subprocess.run(["pkg-config", "--cflags", "--libs", module], env=environment,
                            check=True, stdout=subprocess.PIPE, text=True).stdout.split()
     if static:
         words = [str(libraries / "libpvm3.a") if w == "-lpvm3" else w for w in words]
     subprocess.run([compiler, str(source), "-o", str(target)] + words, check=True)
+
+
+def succeeds(machine, *command, **variables):
+    outcome = machine.run(command, 60, env=dict(machine.env, **variables))
+    assert outcome.status == 0, outcome
+    return outcome.out
+
+
+def other_builds(tap, machine, root, libraries):
+    """The ways of docs/building.md."""
+    compile_hosts = ["cc", machine.build.source / "examples/hosts.c", "-I", root / "include"]
+    with tap.story("a binary without a run path gets the library by LD_LIBRARY_PATH"):
+        succeeds(machine, *compile_hosts, "-L", libraries, "-lpvm3")
+        assert "1 hosts" in succeeds(machine, "pvm", "spawn", "--follow", machine.tmp / "a.out",
+                                     LD_LIBRARY_PATH=libraries, PVM_EXPORT="LD_LIBRARY_PATH")
+    if option_of(machine.build, "classic"):
+        with tap.story("-L$(PVM_ROOT)/lib/$(PVM_ARCH) links it when PVM_ROOT is the prefix"):
+            arch = succeeds(machine, root / "lib/pvmgetarch").strip()
+            succeeds(machine, *compile_hosts, "-L", root / "lib" / arch, "-lgpvm3", "-lpvm3")
+            assert "1 hosts" in succeeds(machine, "./a.out")
+    name = "CMake finds it, and C++ with string literals compiles with -Wall -Werror"
+    if not shutil.which("cmake") or not shutil.which("c++"):
+        tap.skip(name, "cmake or c++ is not installed")
+        return
+    with tap.story(name):
+        succeeds(machine, "cmake", "-S", machine.build.source / "tests/system/cmake", "-B", "cmake",
+                 "-DCMAKE_PREFIX_PATH=%s" % root)
+        succeeds(machine, "cmake", "--build", "cmake")
+        assert succeeds(machine, "cmake/literals") == "instance 0\n"
 
 
 def stories(tap, machine, root):
@@ -64,19 +93,18 @@ def stories(tap, machine, root):
         with tap.story("%s is compiled against it and runs" % name):
             programs = machine.tmp / "bin"
             programs.mkdir(exist_ok=True)
-            machine.env["LD_LIBRARY_PATH"] = str(libraries)
             source = build.source / "examples"
-            compiled(machine, libraries, source / "hosts.c", programs / name, static)
+            compiled(libraries, source / "hosts.c", programs / name, static)
             outcome = machine.run([programs / name])
             assert outcome.status == 0 and "1 hosts" in outcome.out, outcome
     if (root / "include" / "pvm3.mod").exists():
         with tap.story("a Fortran program is compiled against it and runs"):
-            compiled(machine, libraries, source / "hello.f90", programs / "hello_fortran")
-            machine.env["PVM_EXPORT"] = "LD_LIBRARY_PATH"
+            compiled(libraries, source / "hello.f90", programs / "hello_fortran")
             outcome = machine.run([programs / "hello_fortran"])
             assert outcome.out == "hello, world\n", outcome
     else:
         tap.skip("a Fortran program is compiled against it and runs", "built without gfortran")
+    other_builds(tap, machine, root, libraries)
     with tap.story("nothing is left after halt"):
         machine.run([root / "bin" / "pvm"], 30, text="halt\n")
         machine.expect_nothing_left()
