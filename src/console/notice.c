@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Number of the host in a task id (CST-1). */
 static bool same_host(int tid, int host_tid)
 {
     return tid_host_number(tid) == tid_host_number(host_tid);
@@ -93,7 +92,7 @@ void notice_host_deleted(struct console *console, const char *name)
 
 void notice_watch_host(struct console *console, int tid)
 {
-    int host = tid & TID_HOST_MASK;
+    int host = tid & (int)TID_HOST;
     if (!host_find(console, tid) && !console->is_interactive) /* else hosts_added() learns it */
         notice_hosts_known(console);
     if (!host_find(console, tid))
