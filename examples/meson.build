@@ -4,7 +4,8 @@ if is_variable('pvm3_dep')
   example_args = ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE']
   foreach name, sources : {'hello': ['hello.c'], 'hello_other': ['hello_other.c'],
                            'hosts': ['hosts.c'], 'picture': ['picture.c', 'scene.c', 'png.c']}
-    executable(name, sources, c_args: example_args, dependencies: [pvm3_dep, m_dep])
+    executable(name, sources, c_args: example_args, dependencies: [pvm3_dep, m_dep],
+               override_options: ['optimization=2']) # or the demo takes a minute to draw
   endforeach
   install_data('hello.c', 'hello_other.c', 'hosts.c', 'picture.c', 'scene.c', 'scene.h', 'png.c',
                'png.h', 'slurm.sh', install_dir: get_option('datadir') / 'doc' / 'pvm' / 'examples')

@@ -5,6 +5,7 @@ system_limits_s = {'across': 300, 'attack': 300, 'chaos': 500, 'crash': 300, 'di
                    'local_route': 400, 'masterkill': 300, 'mixed': 900, 'native': 600,
                    'nemesis': 300, 'nemesis_limits': 240, 'nemesis_links': 240,
                    'nodes': 400, 'nodes_slurm': 600, 'ssh': 180, 'wordsize': 600}
+system_limits_s += {'manual': 400, 'readme': 900}
 system_programs = []
 if is_variable('pvm3_dep')
   system_programs += executable('relay', 'relay.c')

@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The commands of README.md work in their order and print what it shows.
+
+One shell runs them in a copy of the source, ~/pvm of a fresh home folder; under root it belongs to
+the user nobody. Only `make check` is left out, which runs this test. The copy is compiled without
+optimisation to save time, and then serves to check what `make install` builds and refuses.
+"""
+import os
+import pathlib
+import re
+import shutil
+import socket
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import pvmtest  # noqa: E402
+
+NOBODY = 65534
+AS_NOBODY = ["setpriv", "--reuid=%d" % NOBODY, "--regid=%d" % NOBODY, "--clear-groups"]
+SYSTEM_PATH = "/usr/local/bin:/usr/bin:/bin"
+LIMIT_S = 400
+END = "command ended with "
+
+
+def steps_of(readme):
+    """[(command, lines typed into it, lines shown)]. A block without prompts has only commands."""
+    steps = []
+    for block in re.findall(r"(?ms)^```\n(.*?)^```", readme):
+        for line in block.splitlines():
+            if line.startswith("$ ") or not block.startswith("$ "):
+                steps.append((re.sub(r"^\$ |\s+# .*", "", line), [], []))
+            elif line.startswith("pvm> "):
+                steps[-1][1].append(line.removeprefix("pvm> "))
+            else:
+                steps[-1][2].append(line)
+    return [step for step in steps if step[0] != "make check"]
+
+
+def general(line, host):
+    """The line without what differs between computers and runs."""
+    line = re.sub(r"\b%s(-\d+)?\b" % re.escape(host), "HOST", line)
+    return re.sub(r"\bt[0-9a-f]{5}\b|\b0x[0-9a-f]+|\bLINUX\w*", "*", line).split()
+
+
+class Shell:
+    """A user's shell in ~/pvm. It finds every program of the system but gfortran."""
+
+    def __init__(self, machine):
+        self.source = machine.tmp / "pvm"
+        self.programs = machine.tmp / "programs"
+        shutil.copytree(machine.build.source, self.source, ignore=lambda folder, names: [
+            n for n in names if n == ".git" or os.path.exists("%s/%s/build.ninja" % (folder, n))])
+        self.programs.mkdir()
+        found = {path.name: path for folder in reversed(SYSTEM_PATH.split(":"))
+                 for path in pathlib.Path(folder).glob("*")}
+        for name in found.keys() - {"gfortran", "ccache"}:
+            (self.programs / name).symlink_to(found[name])
+        if machine.wrap:
+            subprocess.run(["chown", "-hR", str(NOBODY), machine.tmp], check=True)
+        machine.env = dict(HOME=machine.tmp, PVM_TMP=machine.tmp, TMPDIR=machine.tmp,
+                           PATH=str(self.programs), OFFLINE="1", MESON_OPTIONS="--buildtype=plain")
+        self.bash = machine.popen(["bash", "-o", "pipefail"], cwd=self.source, bufsize=0,
+                                  stdin=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.lines = pvmtest.Lines(self.bash)
+
+    def run(self, command, typed=(), status=0):
+        """The lines that the command prints."""
+        script = ["{ %s; } <<'TYPED'" % command, *typed, "TYPED", 'echo "\n%s$?"\n' % END]
+        self.bash.stdin.write("\n".join(script).encode())
+        lines = []
+        while not (line := self.lines.next(LIMIT_S)).startswith(END):
+            lines.append(line)
+        assert line == END + str(status), "\n".join(lines[-30:] + [line])
+        return lines[:-1]
+
+
+def follow_readme(tap, shell):
+    steps = steps_of((shell.source / "README.md").read_text())
+    tap.ok(steps[0][0] == "make demo" and steps[-1][0] == "pvm halt", "it leads from demo to halt")
+    for command, typed, shown in steps:
+        with tap.story(command.replace("#", "")):
+            lines = shell.run(command, typed)
+            printed = [general(line, socket.gethostname()) for line in lines]
+            missing = [line for line in shown if general(line, "vm") not in printed]
+            assert not missing, "%s is not in:\n%s" % (missing, "\n".join(lines))
+            assert not command.startswith("make install") or len(lines) <= 6, lines
+        if tap.failed:
+            return
+
+
+def check_building(tap, shell):
+    with tap.story("no test was compiled, and only files that name the prefix were compiled twice"):
+        objects = re.findall(r"\t(\S+\.o)\t", (shell.source / "build/.ninja_log").read_text())
+        assert objects and not [o for o in objects if o.startswith(("tests/", "sim/"))], objects
+        build = shell.source / "build"
+        demo_ns = (shell.source / "picture.png").stat().st_mtime_ns
+        again = [o for o in build.glob("src/libpvm/liblibpvm.a.p/*.o")
+                 if o.stat().st_mtime_ns > demo_ns]
+        assert 1 <= len(again) <= 2, again
+    shell.run("cd ~/pvm && ln -s pvm ~/link")
+    for words, reason in (("PREFIX=$HOME/pvm", "source folder"), ("PREFIX=.", "source folder"),
+                          ("PREFIX='~/link/'", "source folder"), ("PREFIX=", "is empty"),
+                          ("DESTDIR=$HOME PREFIX=/pvm", "source folder"),
+                          ("PREFIX=README.md/x", "not a folder")):
+        with tap.story("make install %s is refused" % words):
+            lines = shell.run("make install " + words, status=2)
+            assert reason in "".join(lines) and (shell.source / "include/pvm3.h").exists(), lines
+    name = "a Fortran compiler that comes later gets its module, in a prefix with a blank"
+    compiler = shutil.which("gfortran", path=SYSTEM_PATH)
+    if not compiler:
+        tap.skip(name, "gfortran is not installed")
+        return
+    with tap.story(name):
+        shell.run("! test -e ~/.local/include/pvm3.mod")
+        (shell.programs / "gfortran").symlink_to(compiler)
+        shell.run('to="$HOME/my pvm"; make install PREFIX="$to"')
+        shell.run('gfortran examples/hello.f90 -I"$to/include" -L"$to/lib" -lfpvm3 -lgpvm3 -lpvm3')
+
+
+def main():
+    pvmtest.end_on_signals()
+    build = pvmtest.require_build()
+    wrap = AS_NOBODY if os.geteuid() == 0 else []
+    if build.is_sanitized():
+        pvmtest.skip_all("it makes a build of its own, without sanitizers")
+    for tool in ["bash", "make", "meson", "ninja", "python3"] + wrap[:1]:
+        if not shutil.which(tool, path=SYSTEM_PATH):
+            pvmtest.skip_all("%s is not installed for all users" % tool)
+    if subprocess.run(wrap + ["true"], check=False).returncode != 0:
+        pvmtest.skip_all("root cannot become another user here")
+    tap = pvmtest.Tap()
+    with pvmtest.Machine(build, wrap=wrap) as machine:
+        shell = Shell(machine)
+        follow_readme(tap, shell)
+        if not tap.failed:
+            check_building(tap, shell)
+            with tap.story("nothing is left running"):
+                shell.bash.stdin.close()
+                machine.expect_nothing_left()
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
