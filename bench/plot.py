@@ -67,7 +67,7 @@ def draw(title, series):
     place_x = scale(sizes[0], sizes[1], LEFT, WIDTH - RIGHT)
     place_y = scale(times[0], times[1], HEIGHT - BOTTOM, TOP)
     body = [text(LEFT, 24, title, "start", ' font-weight="bold"'), *grid(place_x, place_y, sizes,
-                                                                        times)]
+                                                                         times)]
     for number, (name, points) in enumerate(series.items()):
         body += curve(number, name, points, place_x, place_y, "," in name)
     return (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {HEIGHT}" '

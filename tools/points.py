@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The results of a check as TAP: each point is good when nothing is wrong with it."""
+from collections.abc import Iterable
 
 
 class Points:
     """Prints as it goes; main() ends with done()."""
 
-    def __init__(self):
+    def __init__(self) -> None:
         self.count = 0
         self.failed = 0
 
-    def ok(self, problems, name):
+    def ok(self, problems: Iterable[str], name: str) -> None:
         """|problems|: lines of words, told below the point."""
         problems = list(problems)
         self.count += 1
@@ -18,11 +19,11 @@ class Points:
         for words in problems:
             print("# " + words)
 
-    def skip(self, name, reason):
+    def skip(self, name: str, reason: str) -> None:
         self.count += 1
         print("ok %d - %s # SKIP %s" % (self.count, name, reason))
 
-    def done(self):
+    def done(self) -> int:
         """The exit status."""
         print("1..%d" % self.count)
         return 1 if self.failed else 0

@@ -237,7 +237,7 @@ def prototypes(arguments, include, directory):
     """Our declarations of functions, one text each."""
     source = directory / "prototypes.c"
     source.write_text("#include <stdio.h>\n" + "".join('#include "%s/%s"\n' % (include, header)
-                                                      for header in HEADERS))
+                                                       for header in HEADERS))
     lines = run(*arguments.cc, "-E", source).stdout.splitlines()
     ours, keep = [], False
     for line in lines:
@@ -327,7 +327,7 @@ def check_original(arguments, directory):
                 if "pvm_recvf" not in text]
     source = directory / "both.c"
     source.write_text("#include <stdio.h>\n" + "".join('#include "%s/%s"\n' % (theirs, header)
-                                                      for header in HEADERS) + "\n".join(declared))
+                                                       for header in HEADERS) + "\n".join(declared))
     built = run(*arguments.cc, "-fsyntax-only", source)
     check(len(declared) > 100 and built.returncode == 0, "%s (%d)" % (what[2], len(declared)),
           built.stderr)

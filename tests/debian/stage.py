@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 CONFORMANCE = HERE.parent / "conformance"
 sys.path.insert(0, str(CONFORMANCE))
 sys.path.insert(0, str(CONFORMANCE.parent / "lib"))
-import machine  # noqa: E402
+import machine  # noqa: E402, F401  (for run.py)
 import mppbed  # noqa: E402, F401  (for run.py)
 
 DEBIAN = pathlib.Path("/usr/bin")

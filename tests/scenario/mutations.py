@@ -71,7 +71,7 @@ def search(program, mutant, first, count, jobs):
     """(caught, the seed that did, what it said)"""
     done = run([str(program), "seeds", str(first), str(count), "--scenario", mutant.mix, "--first",
                 "--jobs", str(jobs)], 60 + count)
-    if done is None: # a seed that never ends has found it too
+    if done is None:  # a seed that never ends has found it too
         return True, first, "never ends"
     if done.returncode not in mutant.wanted and done.returncode >= 0:
         return False, 0, ""

@@ -151,7 +151,7 @@ def frozen_host(build):
         bed.when_out("h0-2", 20)
         expect(is_alive(task), "the task is there, stopped")
         for pid in (daemon, guardian, task):
-            with contextlib.suppress(ProcessLookupError): # who woke first has ended it
+            with contextlib.suppress(ProcessLookupError):  # who woke first has ended it
                 os.kill(pid, signal.SIGCONT)
         wait_until(lambda: not is_alive(task), "the task ends", 3, 0.002)
         wait_until(lambda: not is_alive(daemon) or

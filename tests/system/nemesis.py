@@ -105,7 +105,7 @@ class Run:
         lost = {name for name, tid in before.items() if after.get(name) != tid}
         if lost - fault.costs:
             raise pvmtest.Failure("%s lost its place by %s" % (" ".join(sorted(lost - fault.costs)),
-                                                              fault.words))
+                                                               fault.words))
         self.recoveries.append(time.monotonic() - begin)
 
     def all_faults(self):
@@ -114,7 +114,6 @@ class Run:
             self.one_fault()
 
     def end(self):
-        machine = self.machine
         self.job.stop()
         rounds, _, _, messages, ended = self.job.status()
         print("# %d faults; %d rounds, %d messages, %d members ended; whole again after %.1f s, "

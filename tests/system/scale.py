@@ -107,7 +107,7 @@ class Bed:
     def spawn(self):
         if not TASKS:
             return
-        self.settle() # all these hosts share a few processors: one burst at a time
+        self.settle()  # all these hosts share a few processors: one burst at a time
         began = time.monotonic()
         self.program = self.machine.popen([self.build.helpers / "scale", TASKS], stdin=-1)
         self.lines = Lines(self.program)

@@ -93,7 +93,7 @@ def main():
             for who in ("pvmd", "guardian"):
                 grown = looks[-1].bytes[who] - looks[1].bytes[who]
                 print("# %s: %d KiB, then %+d KiB" % (who, looks[1].bytes[who] // 1024,
-                                                     grown // 1024))
+                                                      grown // 1024))
                 tap.ok(grown <= GROWTH_BYTES_MAX, "%s: no memory is kept" % who, grown)
                 tap.ok(looks[-1].files[who] == looks[0].files[who],
                        "%s: no descriptor is kept" % who, looks[0].files, looks[-1].files)
