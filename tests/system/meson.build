@@ -48,7 +48,7 @@ endif
 # These measure nothing, and one of them mostly waits: they run side by side. All others alone.
 side_by_side = ['daemon_life', 'nodes_lost',
                 'console_jobs', 'mistakes',
-                'mixed', 'token']
+                'mixed', 'start_reasons', 'token']
 side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
 side_by_side += ['burst', 'fips']
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
