@@ -6,25 +6,24 @@ foreach page : run_command('ls', meson.current_source_dir(), check: true).stdout
     continue
   endif
   install_man(page)
-  if page.endswith('.3')
-    text = fs.read(page)
-    foreach line : text.split('.Sh SYNOPSIS')[0].split('\n')
-      if line.startswith('.Nm ') and line.split(' ')[1] + '.3' != page
-        install_man(configure_file(input: 'alias.in', output: line.split(' ')[1] + '.3',
-                                   configuration: {'page': page}))
-      endif
-    endforeach
-    foreach line : text.split('\n')
-      if line.startswith('.Li call pvmf')
-        fortran_pages += {line.split('(')[0].split(' ')[2]: page}
-      endif
-    endforeach
-  endif
+  section = page.split('.')[-1]
+  text = fs.read(page)
+  foreach line : text.split('.Nd ')[0].split('\n')
+    if line.startswith('.Nm ') and line.split(' ')[1] + '.' + section != page
+      install_man(configure_file(input: 'alias.in', output: line.split(' ')[1] + '.' + section,
+                                 configuration: {'page': 'man' + section / page}))
+    endif
+  endforeach
+  foreach line : text.split('\n')
+    if line.startswith('.Li call pvmf')
+      fortran_pages += {line.split('(')[0].split(' ')[2]: page}
+    endif
+  endforeach
 endforeach
 foreach line : fs.read('../../src/libfpvm/fpvm.def').split('\n')
   if line.startswith('FORTRAN')
     routine = line.split('(')[1].split(',')[0]
     install_man(configure_file(input: 'alias.in', output: routine + '.3', configuration:
-                               {'page': fortran_pages.get(routine, 'pvm_fortran.3')}))
+                               {'page': 'man3' / fortran_pages.get(routine, 'pvm_fortran.3')}))
   endif
 endforeach
