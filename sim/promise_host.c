@@ -3,6 +3,7 @@
 #include "sim/promise.h"
 
 #include "base/mem.h"
+#include "detect/times.h"
 #include "sim/host.h"
 #include "sim/proc.h"
 #include "sim/task.h"
@@ -86,11 +87,40 @@ static void check_leader(struct sim_world *world, struct sim_host *host)
     }
 }
 
+/* What an effect costs a real daemon on a busy machine. */
+static uint64_t cost_ns(const struct effect *effect)
+{
+    switch (effect->kind) {
+    case EFFECT_CHILD_START:
+    case EFFECT_POOL_ALLOCATE:
+        return 2 * SIM_NS_PER_MS;
+    case EFFECT_CHILD_FIND:
+    case EFFECT_CHILD_SIGNAL:
+    case EFFECT_RESOLVE:
+    case EFFECT_HOST_START: /* the shell queues these */
+        return 10 * SIM_NS_PER_US;
+    default:
+        return SIM_NS_PER_US + effect->bytes.length;
+    }
+}
+
+/* A daemon gives no sign of life within a step, so none may take a tenth of the lease. */
+static void check_step_is_short(struct sim_world *world, const struct sim_host *host)
+{
+    uint64_t busy_ns = 0;
+    for (size_t i = 0; i < world->effects.count; i++)
+        busy_ns += cost_ns(&world->effects.items[i]);
+    if (busy_ns > time_of(world->settings.dead_after_ns, TIME_LEASE) / 10)
+        sim_promise_broken(world, "%s is busy for %llu ms in one step", host->name,
+                           (unsigned long long)(busy_ns / SIM_NS_PER_MS));
+}
+
 static void check_suspended(struct sim_world *world, struct sim_host *host);
 
 void sim_promise_stepped(struct sim_world *world, struct sim_host *host)
 {
     check_leader(world, host);
+    check_step_is_short(world, host);
     check_suspended(world, host);
     const uint64_t index = node_applied_index(host->node);
     if (index == host->applied)

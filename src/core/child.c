@@ -20,6 +20,7 @@ struct child *child_create(struct node *node, struct task *task)
     if (!child)
         return NULL;
     child->ticket = node_ticket(node);
+    list_init(&child->launch_link);
     child->tid = task->tid;
     child->parent = task->parent;
     child->sink = task->sinks[0];
@@ -59,6 +60,7 @@ void children_end_relayed(struct node *node, const struct child *child)
 void child_destroy(struct node *node, struct child *child)
 {
     map_remove(&node->children, child->ticket);
+    list_remove(&child->launch_link);
     node->taskers.child_count -= child->tasker != 0;
     if (child->is_on_node)
         mpp_leave(node, child->place);
@@ -125,6 +127,8 @@ void child_started(struct node *node, const struct event *event)
     if (start_is_for_service(node, child->wait)) /* no daemon of a spawner says it */
         output_tell(node, &child->sink, child->tid, OUTPUT_SPAWNED, child->parent);
     start_resolved(node, child->wait, child->part, (int32_t)child->tid);
+    if (child->early_signal && child->pid)
+        send_signal(node, child->pid, child->early_signal);
     if (node->state == NODE_HALTING && child->pid)
         send_signal(node, child->pid, SIGNAL_TERM);
 }

@@ -26,6 +26,8 @@ struct child {
     uint32_t tid;
     int32_t parent;
     uint32_t pid;           /* 0 until it runs */
+    struct list launch_link; /* core/launch.h */
+    int32_t early_signal;   /* sent to it before it ran; 0 = none */
     uint64_t started_ns;
     bool is_running;
     bool is_at_eof;

@@ -2,6 +2,7 @@
 /* Questions about hosts and tasks: see the header. */
 #include "core/info.h"
 
+#include "core/child.h"
 #include "core/early.h"
 #include "core/wait.h"
 
@@ -389,6 +390,8 @@ void clock_finish(struct node *node, struct wait *wait)
 static void signal_own(struct node *node, uint32_t tid, int32_t number)
 {
     const struct task *task = task_find(&node->tasks, tid);
+    if (task && !task->pid && task->child)
+        task->child->early_signal = number;
     if (!task || !task->pid)
         return;
     struct effect *effect = node_effect(node, EFFECT_CHILD_SIGNAL);

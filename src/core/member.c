@@ -183,18 +183,17 @@ static void forget_host_counts(struct node *node, uint32_t number)
         sender_forget_host(TASK_OF(pos)->sender, number);
 }
 
-/* A deleted host is told to halt and has a little time to say goodbye. Of the others the link is
- * dropped; one that failed may live, and calls again (core/suspend.h): a goodbye would forbid
- * it. */
+/* The voters tell a deleted host to halt, and it has a little time to say goodbye. They say no
+ * goodbye to a host that may not know of its removal: it could not call again (core/suspend.h). */
 static void part_from(struct node *node, uint64_t epoch, int32_t reason)
 {
     struct peer *peer = peer_find(node, epoch);
     struct message halt = {.type = DM_HALT, .dm_halt = {.order = 1}};
     if (!peer)
         return;
-    if (!node_is_master(node) || reason != REMOVAL_DELETED || peer->is_down ||
-        timer_set(node, &peer->timer, node->now_ns + PARTING_NS) < 0) {
-        peer_remove(node, epoch, reason != REMOVAL_FAILED);
+    const bool tells = reason == REMOVAL_DELETED && log_is_voter(node->log, node->config.epoch);
+    if (!tells || peer->is_down || timer_set(node, &peer->timer, node->now_ns + PARTING_NS) < 0) {
+        peer_remove(node, epoch, !tells && reason != REMOVAL_FAILED);
         return;
     }
     peer->role = PEER_PARTING;
@@ -475,7 +474,7 @@ void member_goodbye(struct node *node, uint64_t epoch, const struct message *mes
 void member_peer_timer(struct node *node, struct timer *timer)
 {
     struct peer *peer = CONTAINER_OF(timer, struct peer, timer);
-    peer_remove(node, peer->epoch, true);
+    peer_remove(node, peer->epoch, !lost_find(&node->lost, peer->epoch));
     if (node->log)
         member_sync_lost(node); /* it said no goodbye: perhaps it comes back, and does not know */
 }

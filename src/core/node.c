@@ -229,7 +229,7 @@ static void fire_halt(struct node *node, struct timer *timer)
 static void (*const fire[TIMER_KINDS])(struct node *node, struct timer *timer) = {
     [TIMER_COMMANDS] = commands_timer, [TIMER_MASTER] = master_timer, [TIMER_MCAST] = mcast_timer,
     [TIMER_GATES] = group_calls_timer, [TIMER_MPP] = mpp_timer,
-    [TIMER_SUSPEND] = suspend_timer,
+    [TIMER_SUSPEND] = suspend_timer, [TIMER_LAUNCH] = launch_timer,
     [TIMER_WAIT] = wait_timer, [TIMER_JOIN] = fire_join,         [TIMER_HALT] = fire_halt,
     [TIMER_ADD] = add_timer,   [TIMER_PEER] = member_peer_timer, [TIMER_LINGER] = life_linger_timer,
 };
@@ -313,6 +313,7 @@ void node_step(struct node *node, const struct event *event, struct effects *eff
         handlers[event->kind](node, event);
     member_run_log(node);
     hear_held(node);
+    launch_run(node);
     halt_check(node);
     if (node->state == NODE_HALTING)
         member_run_log(node); /* it may have given its place away */
@@ -442,6 +443,7 @@ struct node *node_create(const struct node_config *config)
     timer_init(&node->timer, TIMER_JOIN);
     timer_init(&node->mcast_timer, TIMER_MCAST);
     timer_init(&node->mpp.idle, TIMER_MPP);
+    launches_init(&node->launches);
     suspension_init(&node->suspension);
     /* Until the table says who we are (join_done()) there are no tasks and nothing is said. */
     task_table_init(&node->tasks, 1, config->tasks_max);

@@ -7,11 +7,59 @@
 #include "core/member.h"
 #include "core/route.h"
 
+/* ---- finding watches ---- */
+
+#define ANY UINT64_MAX /* subject or watcher */
+
+static int index_add(struct node *node, uint64_t subject, uint64_t watcher, struct list *link)
+{
+    struct list *list = map_get2(&node->watches.lists, subject, watcher);
+    list_init(link);
+    if (!list) {
+        list = mem_alloc(sizeof(*list));
+        if (!list || map_put2(&node->watches.lists, subject, watcher, list) < 0) {
+            mem_free(list);
+            return -1;
+        }
+        list_init(list);
+    }
+    list_push_back(list, link);
+    return 0;
+}
+
+static void index_remove(struct node *node, uint64_t subject, uint64_t watcher, struct list *link)
+{
+    const struct list *list = map_get2(&node->watches.lists, subject, watcher);
+    list_remove(link);
+    if (list && list_is_empty(list))
+        mem_free(map_remove2(&node->watches.lists, subject, watcher));
+}
+
+/* The watch behind |after|, or the oldest after NULL; NULL at the end. */
+static struct watch *index_next(const struct node *node, uint64_t subject, uint64_t watcher,
+                                struct watch *after)
+{
+    const struct list *list = map_get2(&node->watches.lists, subject, watcher);
+    const size_t offset = subject == ANY   ? offsetof(struct watch, of_watcher)
+                          : watcher == ANY ? offsetof(struct watch, of_subject)
+                                           : offsetof(struct watch, of_pair);
+    const struct list *at = after ? (void *)((char *)after + offset) : list;
+    return list && at->next != list ? (void *)((char *)at->next - offset) : NULL;
+}
+
+/* Oldest first; |each| may be destroyed. */
+#define WATCHES_EACH(each, node, subject, watcher)                                                \
+    for (struct watch *each = index_next(node, subject, watcher, NULL), *behind;                  \
+         each && (behind = index_next(node, subject, watcher, each), true); each = behind)
+
 /* ---- the watcher's side ---- */
 
 static void watch_destroy(struct node *node, struct watch *watch)
 {
     list_remove(&watch->link);
+    index_remove(node, watch->subject, ANY, &watch->of_subject);
+    index_remove(node, ANY, watch->watcher, &watch->of_watcher);
+    index_remove(node, watch->subject, watch->watcher, &watch->of_pair);
     node->watches.count--;
     mem_free(watch);
 }
@@ -26,7 +74,13 @@ static struct watch *watch_create(struct node *node, const struct task *task, in
                             .tag = request->tag, .subject = subject, .left = request->count};
     list_push_back(&node->watches.all, &watch->link);
     node->watches.count++;
-    return watch;
+    int failed = index_add(node, subject, ANY, &watch->of_subject);
+    failed |= index_add(node, ANY, task->tid, &watch->of_watcher);
+    failed |= index_add(node, subject, task->tid, &watch->of_pair);
+    if (!failed)
+        return watch;
+    watch_destroy(node, watch);
+    return NULL;
 }
 
 /* Gives the notice of a task's or host's end; the watch is gone. */
@@ -39,23 +93,19 @@ static void watch_fire(struct node *node, struct watch *watch, uint64_t after)
     route_notice(node, fired.watcher, source, after, fired.context, fired.tag, &subject, 1);
 }
 
-/* All watches for the end of |subject|, of |watcher| alone when that is not 0. */
+/* All watches for the end of |subject| that |watcher| has. */
 static void fire_task(struct node *node, uint32_t subject, uint32_t watcher, uint64_t after)
 {
-    LIST_EACH(pos, following, &node->watches.all) {
-        struct watch *watch = LIST_ENTRY(pos, struct watch, link);
-        if (watch->what == NOTIFY_TASK_EXIT && watch->subject == subject &&
-            watch->watcher == watcher)
+    WATCHES_EACH(watch, node, subject, watcher) {
+        if (watch->what == NOTIFY_TASK_EXIT)
             watch_fire(node, watch, after);
     }
 }
 
 static bool is_watched(const struct node *node, uint32_t subject, uint32_t watcher)
 {
-    LIST_EACH(pos, following, &node->watches.all) {
-        const struct watch *watch = LIST_ENTRY(pos, struct watch, link);
-        if (watch->what == NOTIFY_TASK_EXIT && watch->subject == subject &&
-            watch->watcher == watcher)
+    WATCHES_EACH(watch, node, subject, watcher) {
+        if (watch->what == NOTIFY_TASK_EXIT)
             return true;
     }
     return false;
@@ -80,12 +130,12 @@ static void not_come(struct node *node, struct command *command, struct message 
 {
     struct message barrier;
     (void)answer;
-    if (message_decode(command->body.data, command->body.length, &node->scratch, &barrier) < 0)
-        barrier.cmd_barrier.subject = 0; /* without memory all that waits is told */
-    uint32_t subject = barrier.cmd_barrier.subject;
-    LIST_EACH(pos, following, &node->watches.all) {
-        struct watch *watch = LIST_ENTRY(pos, struct watch, link);
-        if (watch->is_early && (!subject || watch->subject == subject))
+    if (message_decode(command->body.data, command->body.length, &node->scratch, &barrier) < 0) {
+        node_fatal(node, "no memory for a notice");
+        return;
+    }
+    WATCHES_EACH(watch, node, barrier.cmd_barrier.subject, ANY) {
+        if (watch->is_early)
             watch_fire(node, watch, 0);
     }
 }
@@ -103,10 +153,8 @@ static bool wait_for_host(struct node *node, struct watch *watch)
 /* One question for each pair of subject and watcher. */
 static bool was_asked(const struct node *node, const struct watch *watch)
 {
-    LIST_EACH(pos, following, &node->watches.all) {
-        const struct watch *other = LIST_ENTRY(pos, struct watch, link);
-        if (other != watch && !other->is_early && other->what == NOTIFY_TASK_EXIT &&
-            other->subject == watch->subject && other->watcher == watch->watcher)
+    WATCHES_EACH(other, node, watch->subject, watch->watcher) {
+        if (other != watch && !other->is_early && other->what == NOTIFY_TASK_EXIT)
             return true;
     }
     return false;
@@ -158,46 +206,50 @@ static int watch_host(struct node *node, const struct task *task,
     return 0;
 }
 
-static bool is_same(const struct watch *watch, const struct task *task, int32_t what,
-                    const struct wire_tm_notify *request)
+static bool is_same(const struct watch *watch, int32_t what, const struct wire_tm_notify *request)
 {
-    return watch->what == what && watch->watcher == task->tid &&
-           watch->context == request->context && watch->tag == request->tag;
+    return watch->what == what && watch->context == request->context && watch->tag == request->tag;
+}
+
+static void forget_additions(struct node *node, const struct task *task,
+                             const struct wire_tm_notify *request)
+{
+    WATCHES_EACH(watch, node, 0, task->tid) {
+        if (is_same(watch, NOTIFY_HOST_ADD, request))
+            watch_destroy(node, watch);
+    }
 }
 
 /* One registration for each (task, context, tag): a later call takes its place (NTF-4). */
 static int watch_additions(struct node *node, const struct task *task,
                            const struct wire_tm_notify *request)
 {
-    LIST_EACH(pos, following, &node->watches.all) {
-        struct watch *watch = LIST_ENTRY(pos, struct watch, link);
-        if (is_same(watch, task, NOTIFY_HOST_ADD, request))
-            watch_destroy(node, watch);
-    }
+    forget_additions(node, task, request);
     if (request->count == 0)
         return 0;
     return watch_create(node, task, NOTIFY_HOST_ADD, request, 0) ? 0 : -1;
 }
 
-/* Cancelled notices of an end are given out at once; others are only forgotten (NTF-6). */
+/* Cancelled notices of an end are given out at once, oldest first; others are only forgotten
+ * (NTF-6). */
 static void cancel(struct node *node, const struct task *task, int32_t what,
                    const struct wire_tm_notify *request)
 {
-    LIST_EACH(pos, following, &node->watches.all) {
-        struct watch *watch = LIST_ENTRY(pos, struct watch, link);
-        if (!is_same(watch, task, what, request))
-            continue;
-        if (what == NOTIFY_HOST_ADD) {
-            watch_destroy(node, watch);
-            continue;
-        }
-        for (size_t i = 0; i < request->tids.count; i++) {
-            if (request->tids.items[i] == watch->subject) {
-                watch_fire(node, watch, 0);
-                break;
-            }
-        }
+    struct map named;
+    if (what == NOTIFY_HOST_ADD) {
+        forget_additions(node, task, request);
+        return;
     }
+    map_init(&named);
+    for (size_t i = 0; i < request->tids.count && !node->is_broken; i++) {
+        if (map_put(&named, request->tids.items[i], node) < 0)
+            node_fatal(node, "no memory for a notice");
+    }
+    WATCHES_EACH(watch, node, ANY, task->tid) {
+        if (is_same(watch, what, request) && map_get(&named, watch->subject))
+            watch_fire(node, watch, 0);
+    }
+    map_fini(&named);
 }
 
 void notify_request(struct node *node, struct conn *conn, const struct message *message)
@@ -237,11 +289,8 @@ void notify_ended(struct node *node, uint64_t peer, const struct message *messag
 
 void notify_forget_watcher(struct node *node, uint32_t watcher)
 {
-    LIST_EACH(pos, following, &node->watches.all) {
-        struct watch *watch = LIST_ENTRY(pos, struct watch, link);
-        if (watch->watcher == watcher)
-            watch_destroy(node, watch);
-    }
+    WATCHES_EACH(watch, node, ANY, watcher)
+        watch_destroy(node, watch);
 }
 
 /* ---- the subject's side ---- */
@@ -288,9 +337,8 @@ void notify_drop_remote(struct task *task)
 
 void notify_task_ended(struct node *node, struct task *task)
 {
-    LIST_EACH(pos, following, &node->watches.all) {
-        struct watch *watch = LIST_ENTRY(pos, struct watch, link);
-        if (watch->what == NOTIFY_TASK_EXIT && watch->subject == task->tid)
+    WATCHES_EACH(watch, node, task->tid, ANY) {
+        if (watch->what == NOTIFY_TASK_EXIT)
             watch_fire(node, watch, sender_last(task->sender, watch->watcher));
     }
     LIST_EACH(pos, following, &task->watchers) {
@@ -360,4 +408,5 @@ void notify_fini(struct node *node)
 {
     LIST_EACH(pos, following, &node->watches.all)
         watch_destroy(node, LIST_ENTRY(pos, struct watch, link));
+    map_fini(&node->watches.lists);
 }

@@ -19,6 +19,8 @@ enum notify_kind {
 
 struct watch {
     struct list link;
+    /* Among those of its subject, of its watcher, and of both: a task may watch thousands. */
+    struct list of_subject, of_watcher, of_pair;
     int32_t what;
     uint32_t watcher;
     uint32_t context;

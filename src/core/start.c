@@ -117,19 +117,6 @@ void start_process(struct node *node, const struct child *child, const struct wi
     effect->child = start_of(node, child->task, spawn);
 }
 
-/* The tasker of this machine, if there is one, wants to know where the program is. */
-static void start_or_find(struct node *node, const struct child *child,
-                          const struct wire_dm_spawn *spawn)
-{
-    if (child->is_on_node || !tasker_now(node)) {
-        start_process(node, child, spawn);
-        return;
-    }
-    struct effect *effect = node_effect(node, EFFECT_CHILD_FIND);
-    effect->ticket = child->ticket;
-    effect->child.file = node_text(node, spawn->file);
-}
-
 bool start_is_for_service(const struct node *node, uint32_t number)
 {
     const struct wait *wait = map_get(&node->waits.by_number, number);
@@ -184,7 +171,7 @@ static int32_t start_one(struct node *node, struct wait *wait, uint32_t instance
     }
     child->wait = wait->number;
     child->part = (uint32_t)wait->part_count - 1;
-    start_or_find(node, child, spawn);
+    launch_queue(node, child);
     return STATUS_OK;
 }
 
@@ -218,8 +205,10 @@ static void begin(struct node *node, struct wait *wait, const struct wire_dm_spa
         mpp_start(node, wait);
         return;
     }
+    /* After one refusal there is room for no other, and looking for a free tid takes long. */
     for (uint32_t i = 0; i < spawn->count; i++)
-        wait->tids[i] = start_one(node, wait, i, spawn, NULL);
+        wait->tids[i] = i && wait->tids[i - 1] < 0 ? wait->tids[i - 1]
+                                                   : start_one(node, wait, i, spawn, NULL);
     wait_start(node, wait);
 }
 
@@ -292,12 +281,10 @@ void start_share(struct node *node, struct asker asker, const struct wire_dm_spa
     struct wire_i32s nothing = {0};
     bool is_refused = spawn->count < 1 || spawn->count > SPAWN_COUNT_MAX ||
                       node->state != NODE_RUNNING;
-    const bool is_for_later = !alive_may_act(node) || tasker_now(node) ||
-                              mpp_is_meant(node, spawn->flags);
     struct wait *wait = is_refused ? NULL : wait_create(node, WAIT_START, asker);
     if (wait)
         wait->tids = arena_calloc(&wait->arena, spawn->count, sizeof(*wait->tids));
-    if (!wait || !wait->tids || (is_for_later && hold(wait, spawn) < 0)) {
+    if (!wait || !wait->tids || hold(wait, spawn) < 0) {
         if (wait)
             wait_destroy(node, wait);
         answer(node, &asker, spawn->instance, &nothing);

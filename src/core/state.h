@@ -22,6 +22,7 @@
 #include "core/host.h"
 #include "core/hostfile.h"
 #include "core/join.h"
+#include "core/launch.h"
 #include "core/lost.h"
 #include "core/master.h"
 #include "core/mbox.h"
@@ -81,6 +82,7 @@ struct waits {
 };
 
 struct watches {
+    struct map lists; /* (subject, watcher) -> struct list: core/notify.h */
     struct list all;      /* struct watch, oldest first */
     size_t count;
 };
@@ -170,6 +172,7 @@ struct node {
     struct master_state lead;   /* core/master.h */
     struct alive alive;         /* core/alive.h */
     struct suspension suspension; /* core/suspend.h */
+    struct launches launches;   /* core/launch.h */
     struct joining joining;     /* core/join.h */
     struct rejoin *rejoin;      /* core/rejoin.h; NULL: it was a host of no machine before */
     struct halting halting;     /* core/halt.h */

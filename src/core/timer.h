@@ -25,6 +25,7 @@ enum timer_kind {
     TIMER_GATES,    /* a barrier has been hopeless for long enough */
     TIMER_MPP,      /* compute nodes were idle for long enough */
     TIMER_SUSPEND,  /* no majority was reached for so long */
+    TIMER_LAUNCH,   /* the next batch of processes may start */
     TIMER_KINDS
 };
 

@@ -1,5 +1,5 @@
 if is_variable('sim_dep')
-  foreach name : ['clock', 'fault', 'trace', 'net', 'promise', 'stories']
+  foreach name : ['busy', 'clock', 'fault', 'trace', 'net', 'promise', 'stories']
     test('sim_' + name, executable('sim_' + name + '_test', name + '_test.c',
                                    dependencies: sim_dep, include_directories: tap_inc),
          suite: 'sim', protocol: 'tap', timeout: 120)
