@@ -64,8 +64,7 @@ static bool outweigh(const struct swarm *swarm, const uint64_t *ids, size_t coun
     return 2 * well > all;
 }
 
-/* Who leads, as far as anybody is certain; NULL = nobody now. */
-static struct sim_host *leader(const struct swarm *swarm)
+struct sim_host *swarm_leader(const struct swarm *swarm)
 {
     struct sim_host *found = NULL;
     LIST_EACH(pos, following, &swarm->world->hosts) {
@@ -80,7 +79,7 @@ static struct sim_host *leader(const struct swarm *swarm)
 /* The voters that are well decide without the others. */
 static bool has_quorum(const struct swarm *swarm)
 {
-    const struct sim_host *host = leader(swarm);
+    const struct sim_host *host = swarm_leader(swarm);
     const struct log_voters *voters = host ? node_voters(host->node) : NULL;
     return voters && outweigh(swarm, voters->ids, voters->count, voters->tie) &&
            (!voters->old_count ||
@@ -98,6 +97,15 @@ static bool may_strike(struct swarm *swarm, struct sim_host *host)
     return false;
 }
 
+void swarm_kill_master(struct swarm *swarm)
+{
+    struct sim_host *master = swarm_leader(swarm);
+    if (!master || !may_strike(swarm, master))
+        return;
+    SIM_TELL(swarm->world, SIM_TRACE_FAULT, "world", "kill %s", master->name);
+    sim_host_kill(master);
+}
+
 /* ---- the kinds ---- */
 
 /* Of one host, which may be lost by it. */
@@ -112,7 +120,7 @@ static bool strike_host(struct strike *strike)
 /* The same of who leads now. */
 static bool strike_master(struct strike *strike)
 {
-    strike->host = leader(strike->swarm);
+    strike->host = swarm_leader(strike->swarm);
     return strike->host && strike_host(strike);
 }
 

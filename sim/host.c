@@ -154,6 +154,7 @@ int sim_host_begin(struct sim_host *host, struct node_config *config)
     config->queue_bytes_max = settings->queue_bytes_max;
     config->tasks_max = settings->tasks_max;
     config->dead_after_ns = settings->dead_after_ns;
+    config->majority_wait_ns = settings->majority_wait_ns;
     config->request_timeout_ns = settings->request_timeout_ns;
     config->shares_memory = settings->shares_memory != 0;
     config->mpp.policy = settings->nodes ? pool_policy_find(settings->policy) : NULL;

@@ -153,6 +153,7 @@ static int world_set(struct command *command)
         uint64_t *value;
         uint64_t unit;
     } known[] = {
+        {"majority-wait-ms", &settings->majority_wait_ns, SIM_NS_PER_MS},
         {"dead-after-ms", &settings->dead_after_ns, SIM_NS_PER_MS},
         {"join-timeout-ms", &settings->join_timeout_ns, SIM_NS_PER_MS},
         {"request-timeout-ms", &settings->request_timeout_ns, SIM_NS_PER_MS},

@@ -10,7 +10,8 @@
 #include <string.h>
 
 enum {
-    HOSTS_MIN = 2, HOSTS_MAX = 15, HOSTS_MANY = 60,
+    HOSTS_MIN = 2, HOSTS_MAX = 15, HOSTS_MANY = 60, OUTAGES_MAX = 3,
+    WILD_WAIT_S = 120,       /* for a majority that may be gone for ever */
     QUIET_LIMIT_S = 400,     /* after healing: longer than a start or a join may take */
     CALL_LIMIT_S = 30,       /* then calls must be answered within so long */
     HALT_LIMIT_S = 10,
@@ -63,6 +64,8 @@ static void draw_parameters(struct swarm *swarm, enum sim_mix mix)
     drawn->jitter_ns = (uint64_t)swarm_draw(rng, 0, 300) * SIM_NS_PER_US;
     drawn->drift_ppm = swarm_draw(rng, 0, 2000);
     drawn->dead_after_ns = rng_chance(rng, 200000) ? SIM_NS_PER_S : 5 * SIM_NS_PER_S;
+    if (drawn->mix == SIM_MIX_OUTAGES && rng_chance(rng, 500000))
+        drawn->dead_after_ns = 20 * SIM_NS_PER_S;
     drawn->shares = rng_chance(rng, 500000);
     drawn->same_address = rng_chance(rng, 300000);
     draw_wire(swarm);
@@ -70,7 +73,9 @@ static void draw_parameters(struct swarm *swarm, enum sim_mix mix)
         return;
     drawn->fault_ppm = swarm_draw(rng, 5000, 100000);
     drawn->fault_count = swarm_draw(rng, 1, 12);
-    drawn->wild = rng_chance(rng, 100000);
+    drawn->wild = rng_chance(rng, 100000) && drawn->mix != SIM_MIX_OUTAGES;
+    if (drawn->mix == SIM_MIX_OUTAGES)
+        drawn->fault_count = 1 + drawn->fault_count % OUTAGES_MAX;
 }
 
 /* ---- the run ---- */
@@ -98,6 +103,9 @@ static void run_safety(struct swarm *swarm)
             sim_run_for(world, swarm_draw(swarm->rng, 1, 8) * SIM_NS_PER_S);
         if (faults >= drawn->fault_count || !rng_chance(swarm->rng, drawn->fault_ppm)) {
             swarm_act(swarm);
+        } else if (drawn->mix == SIM_MIX_OUTAGES) {
+            faults++;
+            swarm_outage(swarm);
         } else if (swarm_befall(swarm)) {
             faults++;
             if (rng_chance(swarm->rng, 400000)) /* and time to notice it */
@@ -292,6 +300,7 @@ void sim_swarm_run(uint64_t seed, enum sim_mix mix, uint32_t shown,
     world->settings.shares_memory = world->settings.shares_always = swarm.drawn.shares;
     world->settings.drift_ppm_max = swarm.drawn.drift_ppm;
     world->settings.dead_after_ns = swarm.drawn.dead_after_ns;
+    world->settings.majority_wait_ns = swarm.drawn.wild ? WILD_WAIT_S * SIM_NS_PER_S : 0;
     world->settings.same_address = swarm.drawn.same_address;
     draw_settings(&swarm);
     draw_pool(world);

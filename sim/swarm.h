@@ -15,6 +15,7 @@
     M(SIM_MIX_WIRE, "wire")       /* loss, duplicates, reordering; nobody dies of it */           \
     M(SIM_MIX_CRASHES, "crashes") /* hosts and daemons die, stand still; starts fail */           \
     M(SIM_MIX_SPLITS, "splits")   /* the network falls apart in every way */                      \
+    M(SIM_MIX_OUTAGES, "outages") /* hosts pause or are cut off for up to 10 h, and come back */  \
     M(SIM_MIX_ANY, "any")         /* one of these */
 
 enum sim_mix {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A story being drawn: shared by swarm.c (parameters and phases), act.c (what tasks do) and
- * befall.c (what happens to hosts and the network). Nobody else needs it.
+ * A story being drawn: shared by swarm.c (parameters and phases), act.c (what tasks do),
+ * befall.c and outage.c (what happens to hosts and the network). Nobody else needs it.
  */
 #ifndef SIM_SWARM_STATE_H
 #define SIM_SWARM_STATE_H
@@ -49,5 +49,11 @@ void swarm_act(struct swarm *swarm);
 void swarm_enrol(struct swarm *swarm, struct sim_task *task);
 /* Something strikes. False: what was drawn cannot be now. */
 bool swarm_befall(struct swarm *swarm);
+/* The host that leads the newest term; NULL = none now. */
+struct sim_host *swarm_leader(const struct swarm *swarm);
+/* Kills the master's daemon, if the virtual machine can survive that. */
+void swarm_kill_master(struct swarm *swarm);
+/* A whole outage, from its begin until all has settled. */
+void swarm_outage(struct swarm *swarm);
 
 #endif

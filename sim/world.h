@@ -46,6 +46,7 @@ struct sim_settings {
     uint64_t log_entries_max;      /* before a log is cut short; 0 = as ever */
     uint64_t queue_bytes_max;
     uint64_t dead_after_ns;
+    uint64_t majority_wait_ns;     /* 0 = as ever */
     uint64_t rekey_after_ns;
     uint64_t join_timeout_ns;
     uint64_t request_timeout_ns;

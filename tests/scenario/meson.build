@@ -6,7 +6,8 @@ if is_variable('pvmsim')
          protocol: 'tap', timeout: 60)
   endforeach
   # The mixes side by side, so that each has its own line in the report.
-  foreach mix, count : {'calm': '100', 'wire': '100', 'crashes': '150', 'splits': '150'}
+  foreach mix, count : {'calm': '100', 'wire': '100', 'crashes': '150', 'splits': '150',
+                        'outages': '150'}
     test('seeds_' + mix, pvmsim, args: ['seeds', '1', count, '--scenario', mix], suite: 'sim',
          protocol: 'tap', timeout: 300)
   endforeach
