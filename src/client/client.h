@@ -92,6 +92,8 @@ struct client_identity {
     /* Registered services, as the daemon says whenever that changes. */
     int manager; /* tid of the resource manager, 0 = none */
     struct client_tracer tracer;
+    bool is_suspended;    /* its host reaches no majority */
+    uint32_t resumptions; /* how often that has ended */
 };
 
 /* What belongs to one thread of the program (decision D14): zeroed at first. A buffer is active in

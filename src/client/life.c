@@ -98,6 +98,7 @@ void client_leave(struct client *client)
     client->identity.daemon_tid = 0;
     client->identity.parent = CLIENT_PvmNoParent;
     client->identity.manager = 0;
+    client->identity.is_suspended = false;
     client->identity.tracer = (struct client_tracer){0};
 }
 

@@ -1,5 +1,7 @@
 # The conversions are loops over whole messages: worth the vector code that -O3 makes of them.
-client_xdr_lib = static_library('client_xdr', files('xdr.c'), include_directories: src_inc,
+client_xdr_lib = static_library('client_xdr', files('timeout.c',
+  'xdr.c'),
+  include_directories: src_inc,
   pic: true, override_options: ['optimization=3'], gnu_symbol_visibility: 'hidden')
 client_sources = files('bufs.c', 'direct.c', 'group.c', 'handlers.c', 'life.c', 'manager.c',
                        'match.c', 'mbox.c', 'msg.c', 'opts.c', 'out.c', 'pack.c', 'packf.c',

@@ -78,6 +78,7 @@ static bool has_answer(enum message_type type)
 {
     return type != TM_SIGNAL && type != TM_NOTIFY && type != TM_ENROL && type != TM_ATTACH &&
            type != TM_PEER && type != TM_GONE && type != TM_WAKE && type != TM_SERVICES &&
+           type != TM_SUSPENDED &&
            type != TM_ASK && type != TM_WANTS && type != TM_ALL_HERE && type != TM_SHELF &&
            type != TM_UNREAD;
 }
@@ -184,6 +185,9 @@ int request_answered(struct client *client, const struct slice *body)
         status = life_enrolled(client, &message.tm_enrolled);
     } else if (message.type == TM_SERVICES) {
         life_services(client, &message.tm_services);
+    } else if (message.type == TM_SUSPENDED) {
+        client->identity.is_suspended = message.tm_suspended.is_on;
+        client->identity.resumptions += !message.tm_suspended.is_on;
     } else if (has_answer(message.type)) {
         const uint32_t wait = message.tm_done.wait & ~WIRE_WAIT_WANTS_REASONS;
         struct request *request = map_get(&client->requests, wait);

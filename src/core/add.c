@@ -231,6 +231,7 @@ static void welcome(struct node *node, struct add_item *item)
     struct wire_dm_welcome *text = &message.dm_welcome;
     *text = (struct wire_dm_welcome){
         .version = PROTOCOL_DAEMON_VERSION,
+        .majority_wait_ns = node->config.majority_wait_ns,
         .epoch = item->epoch,
         .path = item->spec.path,
         .directory = item->spec.directory,

@@ -104,6 +104,8 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
     share_begin(node, conn, enrol->signature);
     services_tell(node, conn);
     answer_enrolled(node, conn, task);
+    if (node->suspension.is_on)
+        suspend_tell_task(node, task);
     route_flush_pending(node, task);
     share_task_enrolled(node, task);
     if (!task->was_forked)

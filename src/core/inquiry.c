@@ -70,6 +70,8 @@ void inquiry_finish(struct node *node, struct wait *wait)
 
 static const char *role(const struct node *node)
 {
+    if (node->suspension.is_on)
+        return "waits";
     if (node_is_master(node))
         return "master";
     return log_is_voter(node->log, node->config.epoch) ? "voter" : "member";
@@ -460,6 +462,8 @@ static bool is_meant(const struct node *node, const struct topic *topic, uint32_
 {
     if (tid)
         return host->info.number == tid_host_number(tid);
+    if (node->suspension.is_on) /* the others may not answer for hours */
+        return host->info.epoch == node->config.epoch;
     return topic->whom != OF_MASTER || host->info.epoch == node_master(node);
 }
 

@@ -142,6 +142,7 @@ void join_welcome(struct node *node, uint64_t peer, const struct message *messag
         node->joining.welcomer = peer;
         if (node->rejoin)
             node->joining.until_ns = node->rejoin->until_ns;
+        node->config.majority_wait_ns = welcome->majority_wait_ns;
         configure(node, welcome->path, welcome->directory, welcome->debugger);
         say_ready(node);
     }

@@ -38,6 +38,26 @@ static void accept_bare_links(struct node *node, bool accept)
 
 /* ---- standing still ---- */
 
+void suspend_tell_task(struct node *node, const struct task *task)
+{
+    const bool is_on = node->suspension.is_on;
+    const char *text = is_on ? "this host reaches no majority of the virtual machine: its tasks "
+                               "are stopped, and calls that need other hosts wait; check the "
+                               "network, or end this host with `pvm halt`"
+                             : "this host reaches the virtual machine again and goes on";
+    const struct message message = {
+        .type = TM_SUSPENDED,
+        .tm_suspended = {.is_on = is_on, .text = task->was_forked ? "" : text}};
+    if (task->conn)
+        node_answer(node, task->conn, &message);
+}
+
+static void tell_tasks(struct node *node)
+{
+    TASKS_EACH(pos, following, &node->tasks)
+        suspend_tell_task(node, TASK_OF(pos));
+}
+
 /* Some host that did not vote may do so now, and know that this host was removed. What is said does
  * not matter: a voter tells it to any removed host that speaks as if it were one. */
 static void knock(struct node *node)
@@ -86,6 +106,7 @@ void suspend_begin(struct node *node)
     node_log(node, LOG_LEVEL_WARN,
              "no majority of the hosts that decide can be reached: the tasks here stand still "
              "until one can");
+    tell_tasks(node);
     accept_bare_links(node, true);
     look_again_later(node);
 }
@@ -98,6 +119,7 @@ static void go_on(struct node *node)
              seconds_of(node->now_ns - suspension->since_ns));
     suspension->is_on = false;
     timer_stop(node, &suspension->timer);
+    tell_tasks(node);
     accept_bare_links(node, false);
     node->alive.is_due = true;
 }

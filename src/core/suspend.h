@@ -27,7 +27,7 @@
  *
  * Not suspended are programs that users started by themselves, the console among them: a stopped
  * one would hand its terminal back to the shell. What they ask of this host alone is answered, what
- * needs others waits.
+ * needs others waits, and their timeouts do not run out (client/timeout.h).
  */
 #ifndef CORE_SUSPEND_H
 #define CORE_SUSPEND_H
@@ -37,6 +37,7 @@
 
 struct node;
 struct message;
+struct task;
 
 /* A part of struct node. */
 struct suspension {
@@ -54,6 +55,8 @@ struct suspension {
 void suspension_init(struct suspension *suspension);
 /* The lease is over: DETECT_LEASE_LOST. */
 void suspend_begin(struct node *node);
+/* Tells |task| whether this host is suspended: TM_SUSPENDED. */
+void suspend_tell_task(struct node *node, const struct task *task);
 /* In every step: asks to return as soon as a majority confirms this host. */
 void suspend_run(struct node *node);
 void suspend_timer(struct node *node, struct timer *timer);

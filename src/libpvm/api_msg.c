@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Sending and receiving (API-47 to API-55), contexts as far as they are local (API-59). */
+#include "client/timeout.h"
 #include "libpvm/api.h"
 #include "libpvm/direct.h"
 #include "libpvm/group.h"
@@ -93,10 +94,12 @@ static int wait_for(struct client *client, const struct want *want)
 }
 
 /* What is next is looked at first; everything that has come, when it was not there; then what comes
- * until |deadline_ns|. */
-static int receive_until(int tid, int tag, int64_t deadline_ns)
+ * within |timeout_ns|. */
+static int receive_within(int tid, int tag, int64_t timeout_ns)
 {
     const struct want want = {.tid = tid, .tag = tag};
+    struct timeout timeout = {.length_ns = timeout_ns};
+    int64_t end_ns;
     int status = task_enrol();
     if (status == 0)
         status = task_look(tid);
@@ -108,20 +111,21 @@ static int receive_until(int tid, int tag, int64_t deadline_ns)
         if (mid != 0)
             return mid;
         if (!is_pumped)
-            status = deadline_ns == TASK_FOREVER ? task_glance() : task_pump();
-        else if (deadline_ns == TASK_FOREVER)
+            status = timeout_ns == TASK_FOREVER ? task_glance() : task_pump();
+        else if (timeout_ns == TASK_FOREVER)
             status = wait_for(client, &want);
-        else if (task_now_ns() >= deadline_ns)
+        else if (!timeout_ns ||
+                 !(end_ns = timeout_deadline(&timeout, client_identity(client), task_now_ns())))
             return 0;
         else if ((status = client_end(client, tid, true)) == 0)
-            status = task_wait_for(&want, deadline_ns);
+            status = task_wait_for(&want, end_ns);
     }
     return status;
 }
 
-static int receive(int tid, int tag, int64_t deadline_ns)
+static int receive(int tid, int tag, int64_t timeout_ns)
 {
-    const int status = receive_until(tid, tag, deadline_ns);
+    const int status = receive_within(tid, tag, timeout_ns);
     want_end();
     task_show();
     return status;
@@ -139,23 +143,22 @@ int pvm_nrecv(int tid, int tag)
     return api_leave("pvm_nrecv", receive(tid, tag, 0));
 }
 
-static int64_t deadline_of(const struct timeval *timeout)
+static int64_t length_of(const struct timeval *timeout)
 {
     if (!timeout)
         return TASK_FOREVER;
     if (timeout->tv_sec < 0 || timeout->tv_usec < 0 ||
         (timeout->tv_sec == 0 && timeout->tv_usec == 0))
         return 0;
-    const int64_t now_ns = task_now_ns();
-    if (timeout->tv_sec >= (TASK_FOREVER - now_ns) / 1000000000 - 1)
+    if (timeout->tv_sec >= TASK_FOREVER / 2 / 1000000000 - 1)
         return TASK_FOREVER;
-    return now_ns + (int64_t)timeout->tv_sec * 1000000000 + (int64_t)timeout->tv_usec * 1000;
+    return (int64_t)timeout->tv_sec * 1000000000 + (int64_t)timeout->tv_usec * 1000;
 }
 
 int pvm_trecv(int tid, int tag, struct timeval *timeout)
 {
     lock_enter();
-    return api_leave("pvm_trecv", receive(tid, tag, deadline_of(timeout)));
+    return api_leave("pvm_trecv", receive(tid, tag, length_of(timeout)));
 }
 
 static int probe_now(int tid, int tag)

@@ -7,6 +7,7 @@
 #include "libpvm/link.h"
 
 #include "libpvm/direct.h"
+#include "libpvm/error.h"
 #include "libpvm/hall.h"
 #include "libpvm/pairs.h"
 #include "libpvm/want.h"
@@ -45,6 +46,8 @@ static int feed_control(struct client *client, const struct frame *frame)
         message.type = MESSAGE_NONE; /* the client layer counts it */
     else if (message.type == TM_ASK)
         want_ask(message.tm_ask.question);
+    else if (message.type == TM_SUSPENDED && *message.tm_suspended.text)
+        note("%s", message.tm_suspended.text);
     else
         status = pairs_control(&message, task_link.xport);
     if (status == 0 && message.type == TM_HALL)

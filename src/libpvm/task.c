@@ -3,6 +3,7 @@
 #include "libpvm/task.h"
 
 #include "base/mem.h"
+#include "client/timeout.h"
 #include "base/str.h"
 #include "libpvm/direct.h"
 #include "libpvm/error.h"
@@ -594,7 +595,7 @@ static int connect_daemon(void)
 /* Says who we are and waits for the daemon's word. */
 static int introduce(void)
 {
-    const int64_t deadline_ns = task_now_ns() + (int64_t)ENROL_WAIT_S * 1000000000;
+    struct timeout timeout = {.length_ns = (int64_t)ENROL_WAIT_S * 1000000000};
     int status = client_enrol(task.client, (uint32_t)getpid(), cookie(), pvmmytaskname);
     if (status == 0)
         status = push();
@@ -603,8 +604,10 @@ static int introduce(void)
         status = client_enrolled(task.client, &error);
         if (status != 0)
             break;
-        status = task_wait(deadline_ns);
-        if (status == 0)
+        const int64_t end_ns =
+            timeout_deadline(&timeout, client_identity(task.client), task_now_ns());
+        status = task_wait(end_ns);
+        if (status == 0 && !end_ns)
             return explain(PvmSysErr, "the daemon does not answer within %d s; see with ps whether "
                                       "pvmd is stopped", ENROL_WAIT_S);
     }
