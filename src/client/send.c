@@ -550,7 +550,7 @@ int client_psend(struct client *client, int tid, int tag, const void *items, int
     if (count < 0)
         return refuse_count(client, count);
     const size_t size = pack_native_size((enum client_type)item_type);
-    if ((size_t)count > MSG_BODY_BYTES_MAX / size)
+    if ((uint64_t)count * size > MSG_BODY_BYTES_MAX)
         return CLIENT_PvmOverflow;
     return psend_bytes(client, tid, tag, items, (size_t)count * size);
 }

@@ -4,6 +4,7 @@
  * tell to a trace file. Its commands change what they tell, while they run. Manual page tracer(1).
  */
 #include "base/str.h"
+#include "base/tid.h"
 #include "base/version.h"
 #include "tracer/hosts.h"
 #include "tracer/sink.h"
@@ -177,7 +178,7 @@ static void handle(int mid)
         if (pvm_upkint(&tid, 1, 1) == 0)
             part(tid);
     } else {
-        if (tag == TAG_EVENT && !(source & (int)0x80000000))
+        if (tag == TAG_EVENT && tid_is_task(source))
             meet(source);
         sink_message(&tracer.sink, source, length, tag == TAG_OUTPUT);
     }
