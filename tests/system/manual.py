@@ -1,0 +1,244 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Programs and their manual pages (sections 1, 5, 7 and 8) agree.
+
+Every form of a synopsis and every listed option, keyword and command is run from an installation,
+each in a virtual machine of its own, and must succeed. An argument such as `Ar file` gets its value
+from VALUES. Options, commands and variables found in the source must be on a page.
+
+    manual.py [TEXT]     runs only the forms that contain TEXT
+"""
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import manual_lib
+import pvmtest
+
+SOURCE = pvmtest.Build().source
+PAGES = sorted(SOURCE.glob("docs/man/*.[1578]"))
+
+VALUES = {
+    "addresses": "0", "argument": "all", "bytes": "100", "class": "box", "command": "echo",
+    "count": "2", "dir": "/", "directory": "/", "event": "send", "file": "new", "flags": "0",
+    "function": "1", "group": "all", "host": "h0-1", "hostfile": "hosts", "identity": "0",
+    "index": "0", "kind": "local", "lines": "5", "login": "guest", "mask": "0x10",
+    "mode": "integrity", "name": "word", "nodes": "16", "number": "1", "option": "PvmAutoErr",
+    "outfile": "out", "partition": "main", "path": "pvmd", "pattern": "box",
+    "ports": "41000-41999",
+    "program": "/bin/true", "seconds": "30", "signal": "CONT", "sortedfile": "sorted",
+    "tracefile": "trace", "value": "1", "vmid": "t", "word": "echo",
+}
+# Where a name means something else, or a form needs more than it shows: (pattern, replacement).
+SPECIAL = [
+    (r"add \{host\}", "add local"), (r"spawn \{option\}", "spawn -2"),
+    (r"-policy \{name\}", "-policy cube"), (r"ip=\{name\}", "ip=127.0.0.1"),
+    (r"id=\{name\}", "id=t"), (r"~\{ARCH\}", "~VAX"),
+    (r"^pvmd (-policy \w+)$", r"pvmd -pool local -sz 16 \1"),
+    (r"^pvm ((?:un)?alias \{name\})$", r"pvm <alias {name} echo\n\1"),
+    (r"setenv \{name\}$", "setenv HOME"), (r"(wait.*)\{tid\}", r"\1t5ffff"), ("='$", "=2'"),
+]
+# Where the options of a program are parsed, and its pages.
+PARSERS = [
+    ("src/pvmd/config.c src/pvmd/poolconf.c src/pvmd/main.c", "pvmd.8"),
+    ("src/console/startup.c src/console/cmds*.c src/console/record.c", "pvm.1 pvm-mpp.7"),
+    ("src/tracer/tracer.c", "tracer.1"), ("src/tracer/trcsort.c", "trcsort.1"),
+    ("src/libgpvm/gstat.c src/libgpvm/groups.c", "pvm_gstat.1"),
+    ("classic/pvmgetarch.c", "pvmgetarch.1"), ("classic/aimk", "aimk.1"),
+]
+
+
+# ---- from the pages to the programs ----
+
+def template_of(form):
+    """(command line with %s for the rest, the rest). Text behind " <" is typed in."""
+    program, rest = form.page.split(".")[0], form.tokens[2:]
+    if form.kind == "Nm":
+        return form.tokens[1] + " %s", rest
+    if form.kind == "Ic":
+        return "pvm %s %%s" % form.tokens[1], rest
+    if form.heading == "Commands":
+        return "%s <%s %%s" % (program, form.tokens[1]), rest
+    if form.command == "spawn":
+        return "pvm spawn %s {program}", form.tokens
+    if form.command:
+        return "pvm %s %%s" % form.command, form.tokens
+    if form.heading == "Policies":
+        return "pvmd -policy %s", form.tokens
+    others = {"pvm-mpp": "pvmd %s", "pvm_hostfile": "pvm add 'local %s'"}
+    return others.get(program, program + " %s"), form.tokens
+
+
+def command_lines():
+    """{command line: its form}."""
+    lines = {}
+    for form in (form for page in PAGES for form in manual_lib.forms_of(page)):
+        template, tokens = template_of(form)
+        for spelling in manual_lib.spellings(tokens):
+            line = (template % spelling).strip()
+            for pattern, replacement in SPECIAL:
+                line = re.sub(pattern, replacement, line)
+            lines.setdefault(line, form)
+    return lines
+
+
+class Stage(pvmtest.Machine):
+    """The surroundings that the values name. Its `ssh` and Slurm's commands only fail."""
+
+    def __init__(self, build, programs):
+        super().__init__(build, {"PVM_RSH": "false", "PVM_DEBUGGER": "/bin/true"})
+        self.env["PATH"] = "%s:%s:%s" % (programs, self.tmp, self.env["PATH"])
+        for name in ("salloc", "sbatch", "scancel", "scontrol", "sinfo", "squeue", "srun"):
+            (self.tmp / name).symlink_to("/bin/false")
+        for name, text in (("hosts", "local\n"), ("Makefile", "all:\n")):
+            (self.tmp / name).write_text(text)
+
+    def succeeds(self, *command, text=None):
+        outcome = self.run(command, 60, text)
+        assert outcome.status == 0, outcome
+        return outcome
+
+    def __getitem__(self, name):
+        """The value of an argument."""
+        if name == "tid":
+            return self.succeeds("pvm", "spawn", "/bin/sleep", "600").out.split()[-1]
+        if name == "ARCH":
+            return self.succeeds("pvmgetarch").out.strip()
+        assert name in VALUES, "add a value for %s to VALUES" % name
+        return VALUES[name]
+
+    def join_by_token(self, add, join):
+        console = self.popen(add)
+        tokens = pvmtest.wait_until(lambda: [
+            path for path in self.host_folder("h0").glob("join-*") if path.read_bytes()], "a token")
+        self.popen([tokens[0] if word == VALUES["file"] else word for word in join])
+        assert console.wait(pvmtest.STEP_LIMIT_S) == 0, console.communicate()
+
+    def run_daemon(self, words):
+        daemon = self.popen(words, stderr=subprocess.STDOUT)
+        first_line = pvmtest.Lines(daemon).next()
+        if first_line.endswith("/sock"):
+            self.succeeds("pvm", "halt")
+        assert daemon.wait(pvmtest.STEP_LIMIT_S) == 0, first_line
+
+    def try_line(self, line, form):
+        if re.match(r"pvm [a-z<]|tracer|trcsort|pvm_gstat|pvmgroups|pvmd -J", line):
+            self.start()
+            if "{host}" in line:
+                self.add("local")
+        command, _, typed = line.format_map(self).partition(" <")
+        words = shlex.split(command)
+        if form.heading == "Internal options":  # only another daemon can give their values
+            assert "unknown option" not in self.run(words + ["-t"] * ("relay" not in line)).err
+        elif "-J" in words:
+            self.join_by_token(["pvm", "add", "guest so=tk"], words)
+        elif "so=tk" in line:
+            self.join_by_token(words[:2] + [words[2].replace("local", "guest")],
+                               ["pvmd", "-J", VALUES["file"]])
+        elif words[0] == "pvmd":
+            self.run_daemon(words)
+        elif words[0] == "trcsort":
+            self.succeeds("tracer", "-T", VALUES["tracefile"], text="quit\n")
+            self.succeeds(*words, text=(self.tmp / VALUES["tracefile"]).read_text())
+        else:
+            outcome = self.succeeds(*words, text=typed + "\nquit\n")
+            assert not typed or not re.search("is called|is no|unknown", str(outcome)), outcome
+
+
+def run_forms(tap, build, programs, wanted):
+    for line, form in command_lines().items():
+        name = "%s: %r" % (form.page, line)
+        if form.page == "aimk.1" and not (programs / "aimk").exists():
+            tap.skip(name, "built with -Dclassic=false")
+        elif wanted in line:
+            with tap.story(name), Stage(build, programs) as stage:
+                stage.try_line(line, form)
+
+
+def check_answers(tap, stage, programs):
+    version = re.search(r"version: '(.*?)'", (SOURCE / "meson.build").read_text())[1]
+    for name in sorted(path.name for path in programs.iterdir()):
+        with tap.story("%s has a page, --help and both versions" % name):
+            assert list(programs.parent.glob("share/man/man[18]/%s.*" % name)), "no page"
+            assert stage.succeeds(name, "--help").out.startswith("usage: " + name)
+            said = stage.succeeds(name, "--version").out
+            assert said.startswith(name) and version in said and "3.4.6" in said, said
+    with tap.story("pvm_gstat and pvmgroups say that they found nothing"):
+        stage.start()
+        for command in (["pvm_gstat"], ["pvm_gstat", "crew"], ["pvmgroups"]):
+            outcome = stage.succeeds(*command)
+            assert not outcome.out and "no group" in outcome.err, outcome
+    with tap.story("they tell of a group that exists"):
+        stage.popen([stage.build.helpers / "waits", "meet", "0"])
+        pvmtest.wait_until(lambda: "size: 1" in stage.succeeds("pvm_gstat").out, "a member")
+        assert "1 group written" in stage.succeeds("pvmgroups").err
+
+
+# ---- from the source to the pages ----
+
+def text_of(patterns, folder=SOURCE):
+    """The files that match, without C comments."""
+    texts = [path.read_text() for pattern in patterns.split() for path in folder.glob(pattern)]
+    return re.sub(r"(?s)/\*\s.*?\*/", "", "".join(texts))
+
+
+def options_in(source):
+    letters = re.findall(r"case '(\w)':", source) + re.findall(r'getopt\(.*?"(.*?)"', source)
+    return (set("".join(letters).replace(":", ""))
+            | set(re.findall(r'(?:"|= )-(-?[a-z][a-z-]*)=?(?:"| \])', source)))
+
+
+def options_on(pages):
+    lines = [manual_lib.tokens_of(line) for line in pages.splitlines() if "Fl " in line]
+    words = {word for line in lines for word in re.findall(r"(?:Fl|[,|](?! Fl)) (\S+)",
+                                                           " ".join(line))}
+    bundles = re.findall(r"O[op] Fl ([a-z]+)(?: Oc|\n)", pages)
+    return {word.rstrip("=") for word in words} | set("".join(bundles))
+
+
+def check_source(tap):
+    def same(missing, name):
+        tap.ok(not missing, name, sorted(missing))
+
+    manual = SOURCE / "docs/man"
+    for sources, pages in PARSERS:
+        same(options_in(text_of(sources)) - options_on(text_of(pages, manual)),
+             "every option is in " + pages)
+    console = text_of("pvm.1", manual)
+    spawn = set(re.findall(r'"(-[a-z]+)=?"', text_of("src/console/spawnopts.c")))
+    same(spawn - options_on(console), "every long option of spawn is in pvm.1")
+    commands = set(re.findall(r"(?m)^COMMAND\((\w+)", text_of("src/console/cmds.def")))
+    same(commands - set(re.findall(r"(?:Ic|,) (\w+)", console)), "every command is in pvm.1")
+    # Entries of the form {"speed=", "sp"} are misspellings that the parser only explains.
+    keys = set(re.findall(r'"([a-z_-]+=)"(?!, "\w+"})', text_of("src/core/host[sl]*.c")))
+    same(keys - set(re.findall(r"(?:Cm|,) ([a-z_-]+=)", text_of("pvm_hostfile.5", manual))),
+         "every option of a host is in pvm_hostfile.5")
+    source = text_of("src/*/*.[ch] classic/aimk")
+    used = set(re.findall(r'(?:getenv\("|"(?=PVM))([A-Z_]{4,})["=]', source))
+    lines = " ".join(re.findall(r"\bEv (.*)", text_of("*.[1-8]", manual)))
+    documented = set(re.findall(r"\b[A-Z][A-Z_]{3,}\b", lines))
+    same(used - documented, "every variable is on a page")
+    same(documented - set(re.findall(r'["${]([A-Z_]+)', source)), "every variable of a page exists")
+
+
+def main():
+    pvmtest.end_on_signals()
+    build = pvmtest.require_build()
+    tap = pvmtest.Tap()
+    check_source(tap)
+    with tempfile.TemporaryDirectory(prefix="pvmt-") as root:
+        subprocess.run(["meson", "install", "-C", build.folder, "--no-rebuild", "--quiet",
+                        "--destdir", root], check=True, stdout=subprocess.DEVNULL)
+        programs = next(pathlib.Path(root).glob("**/bin/pvmd")).parent
+        with Stage(build, programs) as stage:
+            check_answers(tap, stage, programs)
+        run_forms(tap, build, programs, " ".join(sys.argv[1:]))
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
