@@ -3,6 +3,7 @@
 #include "pvmd/keeper.h"
 
 #include "base/list.h"
+#include "base/mem.h"
 #include "base/str.h"
 #include "crypto/crypto.h"
 #include "os/clock.h"
@@ -220,6 +221,7 @@ static void start_program(struct keeper *keeper)
                                     .dies_with_us = true, /* the scheduler may end us at once */
                                     .exec_failure_is_exit = true};
     const int failure = environment ? spawn_process(&plan, &keeper->pid) : ENOMEM;
+    mem_free(environment);
     close(plan.stdout_fd);
     close(plan.stderr_fd);
     keeper->pid_watch = failure ? NULL
