@@ -443,8 +443,10 @@ static int prepare(struct parts *parts)
 static void log_start(struct parts *parts)
 {
     const char *user = getenv("USER");
-    log_line(&parts->logfile.sink, LOG_LEVEL_INFO, "%s (port %u) %s 3.4.6, process %ld",
-             parts->name, udp_port(parts->udp), arch_name(), (long)getpid());
+    log_line(&parts->logfile.sink, LOG_LEVEL_INFO,
+             "%s (port %u) %s 3.4.6, process %ld, %llu MiB of memory",
+             parts->name, udp_port(parts->udp), arch_name(), (long)getpid(),
+             (unsigned long long)(memory_bytes() >> 20));
     succession_report_failure(&parts->dir, &parts->logfile.sink);
     if (session_ends_at_logout("", user ? user : ""))
         log_line(&parts->logfile.sink, LOG_LEVEL_WARN,

@@ -137,6 +137,16 @@ def full_disk(build):
         wait_until(lambda: not machine.processes(), "nothing of it is left", 5)
 
 
+def own_cgroup(build, root):
+    """The limit stands in the group of a batch job, not at the root of the mount."""
+    script = ("mount -t tmpfs groups /sys/fs/cgroup && cd /sys/fs/cgroup && mkdir -p job/step && "
+              "echo 314572800 > job/memory.max && echo 0::/job/step > own && "
+              'mount --bind own /proc/$$/cgroup && exec "$@"')
+    with Machine(build, wrap=["unshare", *root, "--mount", "sh", "-c", script, "sh"]) as machine:
+        log = pathlib.Path(machine.start().socket).with_name("log")
+        wait_until(lambda: " 300 MiB of memory" in log.read_text(), "the log names the limit")
+
+
 def strangers(build):
     with Machine(build) as machine:
         machine.start()
@@ -184,6 +194,9 @@ def main():
     if unshare_works("--mount", *root):
         with tap.story("a full disk does not stop it"):
             full_disk(build)
+        if (build.folder / "src" / "share" / "libshare.a").exists():  # not in a generic build
+            with tap.story("it counts on the memory of its own cgroup"):
+                own_cgroup(build, root)
     else:
         tap.skip("a full disk does not stop it", "no mounts of our own here")
     if os.geteuid() == 0 and shutil.which("setpriv") and os.path.exists("/usr/bin/python3"):
