@@ -141,6 +141,9 @@ class Stage(pvmtest.Machine):
                                ["pvmd", "-J", VALUES["file"]])
         elif words[0] == "pvmd":
             self.run_daemon(words)
+        elif "stack" in words:  # the system may lack a debugger, or forbid it
+            outcome = self.run(words, 60)
+            assert outcome.status == 0 or re.search("gdb: is not|ptrace", str(outcome)), outcome
         elif words[0] == "trcsort":
             self.succeeds("tracer", "-T", VALUES["tracefile"], text="quit\n")
             self.succeeds(*words, text=(self.tmp / VALUES["tracefile"]).read_text())
