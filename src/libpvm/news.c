@@ -138,7 +138,8 @@ bool news_exist(int tid)
 
 bool news_of_socket(void)
 {
-    return shm_ears_socket(&pairs.ears);
+    /* The daemon cannot say so before it has this task's memory. */
+    return shm_ears_socket(&pairs.ears) || !pairs.fds_sent;
 }
 
 int news_drain_daemon(void)

@@ -74,6 +74,7 @@ static int accept_fds(struct conn *conn, const int fds[SHARE_FDS])
     share->peer = peer;
     share->owns_view = true;
     conn->share = share;
+    share_wrote(conn); /* perhaps, while the descriptors were on their way */
     return 0;
 }
 
