@@ -102,6 +102,7 @@ struct client_thread {
     int send_mid; /* active buffers */
     int receive_mid;
     int context;
+    uint64_t refused; /* client_skip_refused() */
     struct reasons reasons;
     bool is_listed;
     struct client_thread *next;
@@ -260,8 +261,19 @@ int client_send_near(struct client *client, int tid, int tag, int context, const
 /* Frees the active receive buffer; takes the first match, makes it active, returns its mid; 0 =
  * none. */
 int client_receive(struct client *client, int tid, int tag);
-/* Mid of the first match, which stays; 0 = none. */
+/* The two polls. They search the messages that the program has seen and one more (client/queue.h).
+ * The first is as client_receive(). The second returns the mid of the match, which stays. */
+int client_nrecv(struct client *client, int tid, int tag);
 int client_probe(struct client *client, int tid, int tag);
+/* True when a poll is sure to find a message. Changes nothing that a program can notice. */
+bool client_can_poll(struct client *client, int tid, int tag);
+/* Polls can find every message that was delivered so far. */
+void client_see_all(struct client *client);
+/* How many messages were delivered so far. */
+uint64_t client_arrivals(const struct client *client);
+/* The next search goes on with one that failed at |arrivals|: the program's matcher is not asked
+ * again about the messages that it refused then. */
+void client_skip_refused(struct client *client, uint64_t arrivals);
 /* Counts the program's messages that wait, by tag and context. The list of the result lies in
  * |kinds|, and has the |room| oldest kinds at most. */
 struct wire_tm_unread client_unread(const struct client *client, struct wire_unread *kinds,

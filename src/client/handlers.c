@@ -182,6 +182,7 @@ static int run_one(struct client *client, struct msg *msg, client_handler_f func
     thread->context = msg->context;
     msg_rewind(msg);
     msg->is_reading = true;
+    queue_see_all(&client->queue); /* they came before this one */
     call(function, mid, msg->context);
     client->thread = thread;
     struct msg *left = bufs_find(client, thread->send_mid);

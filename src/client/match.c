@@ -11,6 +11,7 @@ void match_clear(struct client *client)
 {
     LIST_EACH(node, following, &client->queue.messages)
     bufs_release(client, LIST_ENTRY(node, struct msg, link));
+    queue_see_all(&client->queue);
 }
 
 /* The notices of client_watch(): for this layer alone. */
@@ -82,14 +83,23 @@ int client_match_default(const struct client *client, int mid, int tid, int tag)
 }
 
 /* Asks the program's function about each message: 1 takes it at once, more is a rank, the
- * highest wins and the earliest among equals. */
-static struct msg *find_ranked(struct client *client, int tid, int tag, int *error)
+ * highest wins and the earliest among equals. An unseen message is offered only while none has a
+ * rank, and a poll offers only one. */
+static struct msg *find_ranked(struct client *client, int tid, int tag, bool is_poll, int *error)
 {
+    const uint64_t refused = client->thread->refused;
+    client->thread->refused = 0;
+    bool may_see_more = true;
     struct msg *best = NULL;
     int best_rank = 0;
     LIST_EACH(node, following, &client->queue.messages)
     {
         struct msg *msg = LIST_ENTRY(node, struct msg, link);
+        const bool is_seen = queue_is_seen(&client->queue, msg);
+        if (msg->arrival <= refused || (!is_seen && (best || !may_see_more)))
+            continue;
+        may_see_more &= is_seen || !is_poll;
+        queue_see(&client->queue, msg);
         const int mid = bufs_give_mid(client, msg);
         const int rank = mid < 0 ? mid : client->matcher(mid, tid, tag);
         if (rank < 0) {
@@ -106,17 +116,68 @@ static struct msg *find_ranked(struct client *client, int tid, int tag, int *err
     return best;
 }
 
+/* The oldest match; a receive sees every message up to it. */
+static inline struct msg *find_oldest(struct queue *queue, int tid, int tag, int context)
+{
+    struct msg *msg = queue_find(queue, tid, tag, context);
+    if (msg)
+        queue_see(queue, msg);
+    else
+        queue_see_all(queue);
+    return msg;
+}
+
 /* The message to take, or NULL and *error (0 = none waits). */
-static struct msg *match_find(struct client *client, int tid, int tag, int *error)
+static inline struct msg *match_find(struct client *client, int tid, int tag, int *error)
 {
     *error = 0;
     if (client->matcher)
-        return find_ranked(client, tid, tag, error);
-    return queue_find(&client->queue, tid, tag, client->thread->context);
+        return find_ranked(client, tid, tag, false, error);
+    return find_oldest(&client->queue, tid, tag, client->thread->context);
+}
+
+static struct msg *find_in_reach(struct client *client, int tid, int tag)
+{
+    struct msg *msg = queue_find(&client->queue, tid, tag, client->thread->context);
+    return msg && queue_is_in_reach(&client->queue, msg) ? msg : NULL;
+}
+
+/* As match_find(), for a poll. */
+static struct msg *match_poll(struct client *client, int tid, int tag, int *error)
+{
+    *error = 0;
+    if (client->matcher)
+        return find_ranked(client, tid, tag, true, error);
+    struct msg *msg = find_in_reach(client, tid, tag);
+    if (msg)
+        queue_see(&client->queue, msg);
+    else
+        queue_see_next(&client->queue);
+    return msg;
+}
+
+bool client_can_poll(struct client *client, int tid, int tag)
+{
+    return !client->matcher && find_in_reach(client, tid, tag);
+}
+
+void client_see_all(struct client *client)
+{
+    queue_see_all(&client->queue);
+}
+
+uint64_t client_arrivals(const struct client *client)
+{
+    return client->queue.arrivals;
+}
+
+void client_skip_refused(struct client *client, uint64_t arrivals)
+{
+    client->thread->refused = client->matcher ? arrivals : 0;
 }
 
 /* A message that was only looked at (pvm_probe) and made active still waits: it is not freed. */
-static void receive_buffer_free(struct client *client)
+static inline void receive_buffer_free(struct client *client)
 {
     struct msg *active = bufs_find(client, client->thread->receive_mid);
     client->thread->receive_mid = 0;
@@ -124,13 +185,9 @@ static void receive_buffer_free(struct client *client)
         bufs_release(client, active);
 }
 
-int client_receive(struct client *client, int tid, int tag)
+/* Makes |msg| the active receive buffer. Its mid, or PvmNoMem. */
+static inline int receive_take(struct client *client, struct msg *msg)
 {
-    receive_buffer_free(client);
-    int error;
-    struct msg *msg = match_find(client, tid, tag, &error);
-    if (!msg)
-        return error;
     const int mid = bufs_give_mid(client, msg);
     if (mid < 0)
         return mid;
@@ -144,10 +201,26 @@ int client_receive(struct client *client, int tid, int tag)
     return mid;
 }
 
+int client_receive(struct client *client, int tid, int tag)
+{
+    receive_buffer_free(client);
+    int error;
+    struct msg *msg = match_find(client, tid, tag, &error);
+    return msg ? receive_take(client, msg) : error;
+}
+
+int client_nrecv(struct client *client, int tid, int tag)
+{
+    receive_buffer_free(client);
+    int error;
+    struct msg *msg = match_poll(client, tid, tag, &error);
+    return msg ? receive_take(client, msg) : error;
+}
+
 int client_probe(struct client *client, int tid, int tag)
 {
     int error;
-    struct msg *msg = match_find(client, tid, tag, &error);
+    struct msg *msg = match_poll(client, tid, tag, &error);
     return msg ? bufs_give_mid(client, msg) : error;
 }
 
@@ -221,7 +294,7 @@ bool client_is_next(struct client *client, int tid, int tag, const struct parcel
 
 int client_take_near(struct client *client, int tid, int tag, int context, void *bytes, size_t room)
 {
-    struct msg *msg = queue_find(&client->queue, tid, tag, context);
+    struct msg *msg = find_oldest(&client->queue, tid, tag, context);
     if (!msg)
         return 0;
     if (msg->encoding != client->config.signature || msg->length > room)

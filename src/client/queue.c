@@ -32,9 +32,21 @@ static struct list *place_by_time(struct queue *queue, const struct msg *msg)
     return place;
 }
 
+/* Gives |msg| its number. Unseen messages behind it move up by one. */
+static void number(struct queue *queue, struct msg *msg)
+{
+    msg->arrival = ++queue->arrivals;
+    for (struct list *node = queue->messages.prev; node != &msg->link; node = node->prev) {
+        struct msg *other = LIST_ENTRY(node, struct msg, link);
+        if (other->arrival > queue->seen)
+            msg->arrival = other->arrival++;
+    }
+}
+
 static void link_after(struct queue *queue, struct msg *msg, struct list *place)
 {
     list_insert_between(&msg->link, place, place->next);
+    number(queue, msg);
     msg->is_queued = true;
     queue->count++;
     if (queue->index && queue_index_add(queue->index, &queue->messages, msg, &queue->steps) < 0)

@@ -6,6 +6,11 @@
  * for its shape (client/queue_index.h); it is kept up until few messages are left. The index only
  * finds what the list holds: without memory for it the list is walked, and nothing is lost.
  *
+ * PVM 3.4 reads messages from a socket one at a time, and a poll reads at most one. Programs depend
+ * on that: polls for two tags in turn find two messages in the order of sending. Here messages
+ * arrive in bulk, so the queue numbers them and counts how many the program has "seen", that is,
+ * how many PVM 3.4 would have read. The numbers of unseen messages ascend along the list.
+ *
  * Who pushes must tell by queue_changed() when it changes source, tag or context of a message that
  * waits.
  */
@@ -29,6 +34,9 @@ struct queue_index;
 struct queue {
     struct list messages; /* by struct msg.link */
     size_t count;
+    uint64_t arrivals;         /* the highest msg.arrival so far */
+    uint64_t seen;             /* messages up to this number are seen, */
+    uint64_t seen_time;        /* and those sent before this time, however late they arrive */
     struct queue_index *index; /* NULL = few wait, nobody looked far, or no memory */
     uint64_t steps;            /* messages and lists looked at beyond the first, for tests */
 };
@@ -67,6 +75,7 @@ static inline void queue_push(struct queue *queue, struct msg *msg)
     }
     list_push_back(&queue->messages, &msg->link);
     msg->is_queued = true;
+    msg->arrival = ++queue->arrivals;
     queue->count = 1;
 }
 
@@ -93,6 +102,36 @@ static inline void queue_take(struct queue *queue, struct msg *msg)
         queue_take_indexed(queue, msg);
     else
         queue_unlink(queue, msg);
+}
+
+static inline bool queue_is_seen(const struct queue *queue, const struct msg *msg)
+{
+    return msg->arrival <= queue->seen || (msg->time != 0 && msg->time < queue->seen_time);
+}
+
+/* A poll can find the messages that are seen, and one more. */
+static inline bool queue_is_in_reach(const struct queue *queue, const struct msg *msg)
+{
+    return msg->arrival == queue->seen + 1 || queue_is_seen(queue, msg);
+}
+
+/* |msg| and all messages before it are seen. */
+static inline void queue_see(struct queue *queue, const struct msg *msg)
+{
+    if (msg->arrival > queue->seen)
+        queue->seen = msg->arrival;
+    if (msg->time > queue->seen_time)
+        queue->seen_time = msg->time;
+}
+
+static inline void queue_see_next(struct queue *queue)
+{
+    queue->seen += queue->seen < queue->arrivals;
+}
+
+static inline void queue_see_all(struct queue *queue)
+{
+    queue->seen = queue->arrivals;
 }
 
 /* Searches walk again, until one has to walk far. */

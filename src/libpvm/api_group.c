@@ -105,8 +105,11 @@ static int pass(const char *name, enum pvmi_gate gate, int count)
     struct message answer;
     uint32_t turn = 0;
     int status;
-    if (gate == PVMI_BARRIER && hall_barrier(name, &count, &turn, &status))
+    if (gate == PVMI_BARRIER && hall_barrier(name, &count, &turn, &status)) {
+        task_catch_up();
+        task_show();
         return status;
+    }
     struct message request = {.type = TM_GATE};
     request.tm_gate = (struct wire_tm_gate){.name = name,
                                             .kind = (uint8_t)gate,

@@ -12,6 +12,9 @@
 #include "pvmtev.h"
 #include "libpvm/data.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 static int send_message(int tid, int tag)
 {
     int status = task_enrol();
@@ -83,6 +86,8 @@ int pvm_psend(int tid, int tag, void *items, int count, int type)
 
 /* ---- receiving ---- */
 
+static client_matcher_f program_matcher; /* NULL = the default */
+
 /* Waits for its sender to send something, if he still can: nothing waits for a task that has ended
  * (D15). */
 static int wait_for(struct client *client, const struct want *want)
@@ -93,13 +98,34 @@ static int wait_for(struct client *client, const struct want *want)
     return status < 0 ? status : task_wait_for(want, TASK_FOREVER);
 }
 
+/* Waits while the program has a matcher. Tid and tag are only its arguments then, so the wait is
+ * for any message, and the search that follows offers only the new ones. As task_wait_for(). */
+static int wait_for_new(struct client *client, int64_t end_ns)
+{
+    static const struct want any = {.tid = -1, .tag = -1};
+    const uint64_t refused = client_arrivals(client);
+    int status = task_pump();
+    if (status == 0 && end_ns != 0 && client_arrivals(client) == refused)
+        status = task_wait_for(&any, end_ns);
+    if (status >= 0)
+        client_skip_refused(client, refused);
+    return status;
+}
+
+/* When a wait is to end; 0 = now. */
+static int64_t deadline_of(struct timeout *timeout, const struct client *client)
+{
+    if (timeout->length_ns == 0 || timeout->length_ns == TASK_FOREVER)
+        return timeout->length_ns;
+    return timeout_deadline(timeout, client_identity(client), task_now_ns());
+}
+
 /* What is next is looked at first; everything that has come, when it was not there; then what comes
  * within |timeout_ns|. */
 static int receive_within(int tid, int tag, int64_t timeout_ns)
 {
     const struct want want = {.tid = tid, .tag = tag};
     struct timeout timeout = {.length_ns = timeout_ns};
-    int64_t end_ns;
     int status = task_enrol();
     if (status == 0)
         status = task_look(tid);
@@ -110,13 +136,15 @@ static int receive_within(int tid, int tag, int64_t timeout_ns)
         const int mid = client_receive(client, tid, tag);
         if (mid != 0)
             return mid;
-        if (!is_pumped)
+        const int64_t end_ns = is_pumped ? deadline_of(&timeout, client) : 0;
+        if (is_pumped && end_ns == 0)
+            return 0;
+        if (program_matcher)
+            status = wait_for_new(client, end_ns);
+        else if (!is_pumped)
             status = timeout_ns == TASK_FOREVER ? task_glance() : task_pump();
         else if (timeout_ns == TASK_FOREVER)
             status = wait_for(client, &want);
-        else if (!timeout_ns ||
-                 !(end_ns = timeout_deadline(&timeout, client_identity(client), task_now_ns())))
-            return 0;
         else if ((status = client_end(client, tid, true)) == 0)
             status = task_wait_for(&want, end_ns);
     }
@@ -137,12 +165,6 @@ int pvm_recv(int tid, int tag)
     return api_leave("pvm_recv", receive(tid, tag, TASK_FOREVER));
 }
 
-int pvm_nrecv(int tid, int tag)
-{
-    lock_enter();
-    return api_leave("pvm_nrecv", receive(tid, tag, 0));
-}
-
 static int64_t length_of(const struct timeval *timeout)
 {
     if (!timeout)
@@ -161,30 +183,43 @@ int pvm_trecv(int tid, int tag, struct timeval *timeout)
     return api_leave("pvm_trecv", receive(tid, tag, length_of(timeout)));
 }
 
-static int probe_now(int tid, int tag)
+/* PVM_POLL=all: see pvm_nrecv(3). */
+static bool polls_see_all(void)
+{
+    static int answer = -1;
+    if (answer < 0) {
+        const char *given = getenv("PVM_POLL");
+        answer = given && strcmp(given, "all") == 0;
+    }
+    return answer;
+}
+
+/* Calls |search| exactly once, since each call sees one more message. */
+static int poll_by(int (*search)(struct client *, int, int), int tid, int tag)
 {
     int status = task_enrol();
     if (status == 0)
         status = task_look(tid);
-    if (status == 0)
-        status = client_probe(task_client(), tid, tag);
-    if (status != 0)
-        return status;
-    status = task_pump();
-    return status < 0 ? status : client_probe(task_client(), tid, tag);
-}
-
-static int probe(int tid, int tag)
-{
-    const int status = probe_now(tid, tag);
+    if (status == 0 && !client_can_poll(task_client(), tid, tag))
+        status = task_pump();
+    if (status >= 0 && polls_see_all())
+        client_see_all(task_client());
+    if (status >= 0)
+        status = search(task_client(), tid, tag);
     task_show();
     return status;
+}
+
+int pvm_nrecv(int tid, int tag)
+{
+    lock_enter();
+    return api_leave("pvm_nrecv", poll_by(client_nrecv, tid, tag));
 }
 
 int pvm_probe(int tid, int tag)
 {
     lock_enter();
-    return api_leave("pvm_probe", probe(tid, tag));
+    return api_leave("pvm_probe", poll_by(client_probe, tid, tag));
 }
 
 static int precv_until(const struct want *want, void *items, int count, int type, int *source,
@@ -202,7 +237,10 @@ static int precv_until(const struct want *want, void *items, int count, int type
         /* What has landed in the program's memory is taken, also when the wait failed. */
         if (taken != 0 || status < 0)
             return taken > 0 ? 0 : MIN_OF(taken, status);
-        status = is_pumped ? wait_for(client, want) : task_glance();
+        if (program_matcher)
+            status = wait_for_new(client, TASK_FOREVER);
+        else
+            status = is_pumped ? wait_for(client, want) : task_glance();
     }
 }
 
@@ -278,8 +316,6 @@ int pvmi_group_take(int tid, int tag, void *bytes, size_t room)
 }
 
 /* ---- matching ---- */
-
-static client_matcher_f program_matcher; /* NULL = the default */
 
 static int match_default(int mid, int tid, int tag)
 {

@@ -212,6 +212,9 @@ static int pump(bool is_waiting)
         if (status < 0)
             return status == PvmSysErr ? lost() : status;
         came |= status;
+        /* A task that only polls must answer an offer of shared memory too. */
+        if (pairs_glance.has_work)
+            link_push(task.client);
     }
     if (direct_glance.is_open) {
         const int status = direct_pump(!is_waiting);
@@ -253,6 +256,13 @@ int task_look(int tid)
     if (taken > 0)
         lock_news();
     return handler_safe_point(task.client);
+}
+
+void task_catch_up(void)
+{
+    if (pairs_glance.is_open && pump_pairs() > 0)
+        lock_news();
+    client_see_all(task.client);
 }
 
 /* Sends what goes without waiting. 0 or an error. */
@@ -481,6 +491,7 @@ static int answer_until(int wait, struct message *answer, int64_t deadline_ns)
     while (status >= 0) {
         status = client_answer(task.client, wait, &task.answers, answer);
         if (status != 0) {
+            task_catch_up();
             task_show();
             return status < 0 ? status : 0;
         }

@@ -224,9 +224,9 @@ static void notice_waits(void)
     send_number(a, FAR_TID, 1);
     client_hear(b, ROOM_TID);
     feed_notice(b, ROOM_TID, 0);
-    EQUAL(client_probe(b, -1, 77), 0, "a notice waits while something may still come");
+    EQUAL(client_receive(b, -1, 77), 0, "a notice waits while something may still come");
     client_feed_parcel(b, ROOM_TID, &shell.parcels[0]);
-    EQUAL(client_probe(b, -1, 77), 0, "whatever does");
+    EQUAL(client_receive(b, -1, 77), 0, "whatever does");
     client_heard(b, ROOM_TID, false);
     EQUAL(take_number(b), 1, "the message");
     OK(client_receive(b, -1, 77) > 0, "then the notice");

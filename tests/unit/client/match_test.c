@@ -89,6 +89,7 @@ static void functions(void)
     for (int tag = 0; tag < 5; tag++)
         send_int(1, 0, tag, 400 + tag);
     memcpy(ranks, (int[]){0, 2, 5, 5, 0, 0, 0, 0}, sizeof(ranks));
+    client_see_all(a);
     EQUAL(take(-1, -1), 402, "the highest rank, the earliest of equals");
     ranks[4] = 1;
     EQUAL(take(-1, -1), 404, "rank 1 is taken at once when it is met... last");
@@ -210,6 +211,7 @@ static void renamed(void)
     struct client *a = room.tasks[0];
     for (int i = 0; i < 200; i++)
         send_int(1, 0, i, i);
+    client_see_all(a);
     OK(client_probe(a, -1, 150) > 0, "there is an index by tag");
     const int sent = client_probe(a, -1, 160), named = client_probe(a, -1, 170);
     client_setsbuf(a, sent);

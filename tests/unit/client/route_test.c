@@ -317,9 +317,9 @@ static void notice_after(void)
     wr_fini(&wr);
     client_feed_parcel(b, room_tid(0), &shell.held[0].parcel);
     client_feed(b, &notice);
-    EQUAL(client_probe(b, -1, 77), 0, "a notice waits for the second message");
+    EQUAL(client_receive(b, -1, 77), 0, "a notice waits for the second message");
     client_feed_parcel(b, room_tid(0), &shell.held[1].parcel);
-    OK(client_probe(b, -1, 77) > 0, "then it comes");
+    OK(client_receive(b, -1, 77) > 0, "then it comes");
     frame_drop(&notice);
     client_destroy(a);
     client_destroy(b);
