@@ -475,7 +475,7 @@ int client_mcast(struct client *client, const int *tids, int count, int tag)
         return status;
     status = mcast_send(client, msg, set, set_count, tag);
     mem_free(set);
-    if (status == 0) {
+    if (status == 0 && set_count > 0) {
         queue_changed(&client->queue, msg);
         msg->tag = tag;
         msg->context = client->thread->context;

@@ -230,26 +230,30 @@ static int watch_additions(struct node *node, const struct task *task,
     return watch_create(node, task, NOTIFY_HOST_ADD, request, 0) ? 0 : -1;
 }
 
-/* Cancelled notices of an end are given out at once, oldest first; others are only forgotten
- * (NTF-6). */
+/* Gives out the oldest notice that |task| wants of the end of |tid|. Any tid of a host names it. */
+static void cancel_one(struct node *node, const struct task *task, int32_t what,
+                       const struct wire_tm_notify *request, uint32_t tid)
+{
+    const bool is_host = what == NOTIFY_HOST_DELETE;
+    const uint32_t mask = is_host ? TID_HOST : UINT32_MAX;
+    WATCHES_EACH(watch, node, is_host ? ANY : tid, task->tid) {
+        if (is_same(watch, what, request) && (watch->subject & mask) == (tid & mask)) {
+            watch_fire(node, watch, 0);
+            return;
+        }
+    }
+}
+
+/* Cancelled notices of an end are given out at once; others are only forgotten (NTF-6). */
 static void cancel(struct node *node, const struct task *task, int32_t what,
                    const struct wire_tm_notify *request)
 {
-    struct map named;
     if (what == NOTIFY_HOST_ADD) {
         forget_additions(node, task, request);
         return;
     }
-    map_init(&named);
-    for (size_t i = 0; i < request->tids.count && !node->is_broken; i++) {
-        if (map_put(&named, request->tids.items[i], node) < 0)
-            node_fatal(node, "no memory for a notice");
-    }
-    WATCHES_EACH(watch, node, ANY, task->tid) {
-        if (is_same(watch, what, request) && map_get(&named, watch->subject))
-            watch_fire(node, watch, 0);
-    }
-    map_fini(&named);
+    for (size_t i = 0; i < request->tids.count; i++)
+        cancel_one(node, task, what, request, request->tids.items[i]);
 }
 
 void notify_request(struct node *node, struct conn *conn, const struct message *message)

@@ -129,7 +129,12 @@ int pvmi_group_gate(const char *name, enum pvmi_gate gate, int count)
 {
     lock_enter();
     const int status = begin(name);
-    return leave_quietly(status < 0 ? status : pass(name, gate, count));
+    if (status < 0)
+        return leave_quietly(status);
+    const int answer = pass(name, gate, count);
+    lock_leave();
+    /* A refusal to freeze leaves pvm_errno alone (CONV-5). */
+    return gate == PVMI_FREEZE && answer != PvmSysErr ? answer : result_quiet(answer);
 }
 
 static const int *keep_tids(const struct wire_u32s *tids, struct arena *memory)
