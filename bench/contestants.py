@@ -11,6 +11,7 @@ import glob
 import os
 import pathlib
 import re
+import resource
 import shutil
 import subprocess
 import sys
@@ -74,6 +75,17 @@ def listens(port):
     ends = [pathlib.Path("/proc/net", name) for name in ("tcp", "tcp6")]
     return any(re.search(f":{port:04X} 0+:0000 0A", end.read_text()) for end in ends
                if end.exists())
+
+
+@contextlib.contextmanager
+def usual_file_limit():
+    """The original's spawn takes longer the more files may be open; most users may have 1,024."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (min(soft, 1024), hard))
+    try:
+        yield
+    finally:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
 
 
 def netpipe_arguments(chunk, out):
@@ -267,6 +279,12 @@ class Pvm(Contestant):
         with self.machine() as machine:
             return self.task(machine, [program, *measure.command(scale)])
 
+    def play_old(self, measure, scale):
+        program = self.program("old_ways")
+        hosts, *words = measure.command(scale)
+        with usual_file_limit(), self.machine(int(hosts)) as machine:
+            return self.task(machine, [program, *words])
+
     def play_direct(self, measure, scale):
         program = self.program("patterns", "world_pvm.c")
         with self.machine(2) as machine:
@@ -331,8 +349,8 @@ class OriginalBuild:
 
 class Original(Pvm):
     """Direct routes for its tasks, as a program that wants speed would ask for."""
-    SPACE = ("ip link set lo up && ip addr add 10.9.0.1/32 dev lo && "
-             "ip addr add 10.9.0.2/32 dev lo && echo ready && exec cat")
+    SPACE = ("ip link set lo up && for i in 1 2 3 4; do ip addr add 10.9.0.$i/32 dev lo; done && "
+             "echo ready && exec cat")
 
     def __init__(self, name, work, tree):
         super().__init__(name, work, OriginalBuild, tree)
@@ -348,29 +366,32 @@ class Original(Pvm):
         with pvmtest.Machine(self.build, more, name) as machine:
             machine.environments = [machine.env]
             if hosts > 1:
-                self.start_two(machine)
+                self.start_several(machine, hosts)
             else:
                 machine.start()
             yield machine
 
-    def start_two(self, machine):
+    def start_several(self, machine, hosts):
         """
-        Two daemons need two addresses, and it refuses those of loopback's own net: a network
-        namespace has others. The second daemon is told its own PVM_TMP by what stands for rsh.
+        Each daemon needs an address, and it refuses those of loopback's own net: a network
+        namespace has others. A further daemon is told its own PVM_TMP by what stands for rsh.
         """
         space = machine.popen(["unshare", "-Urn", "sh", "-c", self.SPACE], stdin=subprocess.PIPE)
         if space.stdout.readline() != b"ready\n":
             words = space.stderr.read().decode().strip()
             raise Failed("no namespace for a second daemon: " + words)
         machine.wrap = ["nsenter", "-t", str(space.pid), "-U", "-n", "--preserve-credentials"]
-        second, shell = machine.tmp / "second", machine.tmp / "rsh"
-        second.mkdir()
-        shell.write_text(f"#!/bin/sh\nshift\nexport PVM_TMP={second}\nexec sh -c \"$*\"\n")
+        shell = machine.tmp / "rsh"
+        shell.write_text(f"#!/bin/sh\nexport PVM_TMP={machine.tmp}/$1\nshift\nexec sh -c \"$*\"\n")
         shell.chmod(0o755)
         machine.env["PVM_RSH"] = str(shell)
-        machine.environments.append(dict(machine.env, PVM_TMP=str(second)))
-        machine.start().add("10.9.0.2")
-        pvmtest.wait_until(lambda: list(second.glob("pvmd.*")), "the second daemon is there")
+        machine.start()
+        for number in range(2, hosts + 1):
+            folder = machine.tmp / f"10.9.0.{number}"
+            folder.mkdir()
+            machine.environments.append(dict(machine.env, PVM_TMP=str(folder)))
+            machine.add(folder.name)
+            pvmtest.wait_until(lambda: list(folder.glob("pvmd.*")), f"{folder.name} has a daemon")
 
 
 class Ours(Pvm):

@@ -14,13 +14,13 @@ FULL = {
     "blocked": 201, "idle_hosts": 8, "idle_s": 30, "spawn": 50, "spawn_many": 1000, "exits": 2000,
     "netpipe": ((1, 3072, 400), (4096, 49152, 100), (65536, 786432, 40), (MIB, 8 * MIB, 8)),
     "ucx": 5000000, "large": 64 * MIB, "hosts_many": 64, "members": 64, "meet_ms": 1500,
-    "fi_trips": 300,
+    "fi_trips": 300, "jobs": 2000, "flood": 10000, "forget": 100,
 }
 QUICK = {
     "ms": 5, "asleep_ms": 40, "others": 3, "pairs": 4, "queue": 100, "tasks": 5, "blocked": 5,
     "idle_hosts": 2, "idle_s": 0.2, "spawn": 4, "spawn_many": 6, "exits": 2,
     "netpipe": ((1, 2, 2), (4096, 4096, 2)), "ucx": 2000, "large": 2 * MIB, "hosts_many": 8,
-    "members": 4, "meet_ms": 20, "fi_trips": 2,
+    "members": 4, "meet_ms": 20, "fi_trips": 2, "jobs": 4, "flood": 8, "forget": 4,
 }
 P50_P99 = {"p50_us": "p50, µs", "p99_us": "p99, µs"}
 MICROSECONDS = {"us": "µs"}
@@ -82,6 +82,17 @@ def nodes(way, title, who=("ours",)):
                    {size: NETPIPE_SHOWN[size] for size in NODE_SIZES}, who)
 
 
+def old_ways(hosts, title):
+    return Measure(16, f"old{hosts}", "old ways, " + title, "old",
+                   f"{hosts} {{jobs}} {{flood}} {{forget}}", OLD_WAYS, PVMS)
+
+
+OLD_WAYS = {"empty_us": "a poll that finds nothing, µs",
+            "nrecv_us": "master polls by nrecv, µs a job",
+            "probe_us": "master polls by probe, µs a job",
+            "all_poll_us": "workers poll too, µs a job",
+            "flood_ms": "10,000 small messages to one, ms",
+            "forget_us": "spawn and forget, µs a task"}
 NODE_SIZES = (8, 65536, MIB)
 NETPIPE_SHOWN = {size: (f"{size} B" if size < 1024 else f"{size >> 10} KiB" if size < MIB else
                         f"{size >> 20} MiB") + ", µs" for size in SHOWN_SIZES}
@@ -131,6 +142,8 @@ MEASURES = (
     together("sum64", "reduction of 64", "sum n={members}"),
     together("meet8", "barrier of 64, 8 local hosts", "meet n={members}", ("ours", *MPIS), "eight"),
     together("sum8", "reduction of 64, 8 local hosts", "sum n={members}", ("ours", *MPIS), "eight"),
+    old_ways(1, "one host"),
+    old_ways(4, "four hosts"),
     Measure(0, "hosts4", "add 4 local hosts", "hosts", "4", {"ms": "ms"}, ("ours",)),
     Measure(0, "hosts64", "add 64 local hosts", "hosts", "{hosts_many}", {"ms": "ms"}, ("ours",)),
     floor("copy1", "memcpy 1 MiB, one process", f"copy {MIB}"),
@@ -235,6 +248,12 @@ def nodes_bandwidth(figures):
     return shares[worst], "the worst is " + NETPIPE_SHOWN[worst].split(",")[0]
 
 
+def old_ways_worst(key):
+    def of_original(figures, metric):
+        return figures.get(key, metric) / figures.get(key, metric, "PVM 3.4.6")
+    return lambda m: worst_of(m, OLD_WAYS, of_original, max)
+
+
 def plain(key, metric, scale=1.0):
     return lambda m: (m.get(key, metric) * scale, "")
 
@@ -285,6 +304,8 @@ BARS = (
     (15, "between nodes, 8 B, ours / fi_pingpong", "<=", 1.3, "",
      lambda m: (of_pingpong(m, 8), "")),
     (15, "between nodes, bandwidth from 64 KiB, of fi_pingpong", ">=", 90, "%", nodes_bandwidth),
+    (16, "old ways on one host, ours / original", "<=", 1, "", old_ways_worst("old1")),
+    (16, "old ways on four hosts, ours / original", "<=", 1, "", old_ways_worst("old4")),
 )
 
 

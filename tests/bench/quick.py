@@ -20,7 +20,7 @@ import report  # noqa: E402
 
 LIMIT_S = 240  # 20 s on two idle cores
 NEEDS_NETPIPE = ("netpipe", "across")
-AGAINST_RIVALS = (1, 12, 13, 15)  # bars that have no figure where no rival is installed
+AGAINST_RIVALS = (1, 12, 13, 15, 16)  # bars that have no figure where no rival is installed
 
 
 def bench(build, out):
@@ -55,7 +55,7 @@ def expect_samples(results):
         for who in players:
             assert any(who in metric for metric in cells.values()), \
                 "%s: nothing from %s" % (measure.key, who)
-            if measure.kind in ("patterns", "spawn", "idle") and who == "ours":
+            if measure.kind in ("patterns", "spawn", "idle", "old") and who == "ours":
                 missing = [m for m in measure.metrics if who not in cells.get(m, {})]
                 assert not missing, "%s: no %s" % (measure.key, missing)
 
