@@ -151,6 +151,7 @@ int sim_host_begin(struct sim_host *host, struct node_config *config)
     config->flow_window_bytes = settings->flow_window_bytes;
     config->mcast_width = (uint32_t)settings->mcast_width;
     config->log_entries_max = (uint32_t)settings->log_entries_max;
+    config->log_part_bytes = (uint32_t)settings->piece_bytes * 4;
     config->queue_bytes_max = settings->queue_bytes_max;
     config->tasks_max = settings->tasks_max;
     config->dead_after_ns = settings->dead_after_ns;

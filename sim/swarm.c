@@ -35,7 +35,7 @@ static void draw_wire(struct swarm *swarm)
 }
 
 /* Few copies: then few hosts make a tree with relays. Few entries: then members who are behind get
- * snapshots, though a story is short. */
+ * snapshots, though a story is short. Small pieces: then bodies and snapshots have several. */
 static void draw_settings(struct swarm *swarm)
 {
     struct rng *rng = &swarm->world->settings_rng;
@@ -43,6 +43,8 @@ static void draw_settings(struct swarm *swarm)
         swarm->world->settings.mcast_width = swarm_draw(rng, 1, 4);
     if (rng_chance(rng, 600000))
         swarm->world->settings.log_entries_max = swarm_draw(rng, 4, 60);
+    if (rng_chance(rng, 400000))
+        swarm->world->settings.piece_bytes = swarm_draw(rng, 100, 800);
 }
 
 static void draw_parameters(struct swarm *swarm, enum sim_mix mix)

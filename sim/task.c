@@ -401,7 +401,11 @@ int sim_task_create(struct sim_proc *proc)
     struct sim_task *task = mem_calloc(1, sizeof(*task));
     if (!task)
         return -1;
-    const struct client_config config = {.signature = SIM_SIGNATURE, .copy_in_place = true};
+    const size_t piece_bytes = (size_t)proc->host->world->settings.piece_bytes;
+    const struct client_config config = {.signature = SIM_SIGNATURE,
+                                         .copy_in_place = true,
+                                         .wants_reasons = piece_bytes != 0,
+                                         .piece_bytes = piece_bytes};
     task->proc = proc;
     list_init(&task->wanted);
     task->client = client_create(&config);

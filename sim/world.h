@@ -44,6 +44,7 @@ struct sim_settings {
     uint64_t flow_window_bytes;
     uint64_t mcast_width;          /* copies that the source of a multicast sends; 0 = as ever */
     uint64_t log_entries_max;      /* before a log is cut short; 0 = as ever */
+    uint64_t piece_bytes;          /* of messages for mailboxes, and of snapshots; 0 = as ever */
     uint64_t queue_bytes_max;
     uint64_t dead_after_ns;
     uint64_t majority_wait_ns;     /* 0 = as ever */

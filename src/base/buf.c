@@ -85,3 +85,31 @@ uint64_t buf_live_count(void)
 {
     return live_count;
 }
+
+int slices_add(struct slices *slices, const struct slice *items, size_t count)
+{
+    if (mem_grow((void **)&slices->items, &slices->capacity, slices->count + count,
+                 sizeof(*items)) < 0)
+        return -1;
+    for (size_t i = 0; i < count; i++) {
+        slices->items[slices->count++] = slice_hold(items[i]);
+        slices->bytes += items[i].length;
+    }
+    return 0;
+}
+
+int slices_add_copy(struct slices *slices, const void *bytes, size_t length)
+{
+    struct slice copy = slice_copy(bytes, length);
+    const int failed = copy.length == length ? slices_add(slices, &copy, 1) : -1;
+    slice_drop(&copy);
+    return failed;
+}
+
+void slices_fini(struct slices *slices)
+{
+    for (size_t i = 0; i < slices->count; i++)
+        slice_drop(&slices->items[i]);
+    mem_free(slices->items);
+    *slices = (struct slices){0};
+}

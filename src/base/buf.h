@@ -45,4 +45,18 @@ void slice_drop(struct slice *slice);
 /* Number of live buffers in this thread: for leak checks in tests and in the simulator. */
 uint64_t buf_live_count(void);
 
+/* Slices in a row, each with a reference of its own. {0} is empty. */
+struct slices {
+    struct slice *items;
+    size_t count;
+    size_t capacity;
+    uint64_t bytes; /* of all */
+};
+
+/* Appends references to |count| slices, or a copy of |bytes|. 0, -1 without memory (nothing
+ * changed). */
+int slices_add(struct slices *slices, const struct slice *items, size_t count);
+int slices_add_copy(struct slices *slices, const void *bytes, size_t length);
+void slices_fini(struct slices *slices);
+
 #endif

@@ -71,6 +71,7 @@ struct client_config {
      * until the outbox is empty again (libpvm sends before it returns). */
     bool copy_in_place;
     bool wants_reasons; /* of the daemon: client/reason.h */
+    size_t piece_bytes; /* longer messages go to a mailbox in such pieces; 0 outside of tests */
 };
 
 /* The registered tracer (API-82): where events and output are to go, and how. */

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Mailboxes as the library sees them (API-63 to API-69): messages to bytes and back, and the
- * requests. In a mailbox a message is: tid of who put it (u32), message head, body.
+ * requests. In a mailbox a message is: tid of its sender (u32), message head, body.
  */
 #include "base/mem.h"
 #include "client/state.h"
+#include "client/upload.h"
 
 #include <string.h>
 
@@ -17,13 +18,11 @@ static bool name_is_good(const char *name)
 
 /* ---- messages to bytes and back ---- */
 
-/* One copy of the whole, to be freed; *length says how long. NULL: too long, or no memory. */
+/* One copy of the whole, to be freed; *length says how long. NULL: no memory. */
 static uint8_t *info_write(const struct client *client, const struct msg *msg, size_t *length)
 {
-    uint8_t *bytes = NULL;
     *length = INFO_HEAD_BYTES + msg->length;
-    if (*length <= WIRE_MBOX_BYTES_MAX)
-        bytes = mem_alloc(*length);
+    uint8_t *bytes = mem_alloc(*length);
     if (!bytes)
         return NULL;
     const bool in_place = msg->encoding == ENCODING_IN_PLACE;
@@ -36,7 +35,7 @@ static uint8_t *info_write(const struct client *client, const struct msg *msg, s
     };
     struct wr wr;
     wr_init_fixed(&wr, bytes, *length);
-    wr_u32(&wr, (uint32_t)client->identity.tid);
+    wr_u32(&wr, (uint32_t)(msg->source > 0 ? msg->source : client->identity.tid));
     message_head_write(&wr, &head);
     for (size_t i = 0; i < msg->fragment_count; i++)
         wr_bytes(&wr, msg->fragments[i].slice.data, msg->fragments[i].slice.length);
@@ -97,11 +96,65 @@ int client_info_value(struct client *client, const struct wire_tm_info *info, in
     return 0;
 }
 
+/* ---- a long put in pieces: client/upload.h ---- */
+
+enum { PIECE_BYTES = 512 * 1024 };
+
+struct upload {
+    struct message piece; /* the last one */
+    size_t piece_bytes;
+    uint8_t bytes[]; /* the message, then the name */
+};
+
+/* A message that fits one request stays in one piece, so that older libraries can read it. */
+bool upload_is_needed(const struct client_config *config, const struct message *request)
+{
+    const size_t bytes_max = config->piece_bytes ? config->piece_bytes : WIRE_MBOX_PIECE_BYTES_MAX;
+    return request->type == TM_PUTINFO && request->tm_putinfo.message.length > bytes_max;
+}
+
+struct upload *upload_create(const struct client_config *config, const struct wire_tm_putinfo *put)
+{
+    const size_t length = put->message.length;
+    const size_t name_bytes = strlen(put->name) + 1;
+    struct upload *upload = mem_alloc(sizeof(*upload) + length + name_bytes);
+    if (!upload)
+        return NULL;
+    memcpy(upload->bytes, put->message.data, length);
+    memcpy(upload->bytes + length, put->name, name_bytes);
+    upload->piece_bytes = config->piece_bytes ? config->piece_bytes : PIECE_BYTES;
+    upload->piece = (struct message){.type = TM_PUTPIECE,
+                                     .tm_putpiece = {.wait = put->wait,
+                                                     .name = (const char *)upload->bytes + length,
+                                                     .index = put->index,
+                                                     .flags = put->flags,
+                                                     .left = (uint32_t)length}};
+    return upload;
+}
+
+bool upload_has_more(const struct upload *upload)
+{
+    return upload && upload->piece.tm_putpiece.left > 0;
+}
+
+const struct message *upload_next(struct upload *upload)
+{
+    struct wire_tm_putpiece *piece = &upload->piece.tm_putpiece;
+    const size_t length = MIN_OF((size_t)piece->left, upload->piece_bytes);
+    piece->offset += (uint32_t)piece->message.length;
+    piece->message = (struct wire_bytes){upload->bytes + piece->offset, length};
+    piece->left -= (uint32_t)length;
+    return &upload->piece;
+}
+
 /* ---- requests ---- */
 
 static int put_msg(struct client *client, const char *name, const struct msg *msg, int index,
                    int flags)
 {
+    if (msg->length > WIRE_MBOX_BYTES_MAX - INFO_HEAD_BYTES)
+        return reason_give(client, CLIENT_PvmNoMem, "a message in a mailbox must be shorter than "
+                           "%d MiB; put it in several entries", WIRE_MBOX_BYTES_MAX >> 20);
     size_t length;
     uint8_t *bytes = info_write(client, msg, &length);
     if (!bytes)

@@ -7,6 +7,7 @@
 #include "client/manager.h"
 #include "client/refuse.h"
 #include "client/state.h"
+#include "client/upload.h"
 
 #include <string.h>
 
@@ -30,6 +31,7 @@ struct request {
     struct strbuf reasons; /* that came before the answer */
     int manager;           /* who was asked, 0 = the daemon */
     struct slice question; /* for the daemon, should the manager end */
+    struct upload *upload; /* of a long put; NULL */
 };
 
 /* 0 and the encoded |message|, or an error. */
@@ -89,6 +91,7 @@ static void request_destroy(struct request *request)
         return;
     slice_drop(&request->answer);
     slice_drop(&request->question);
+    mem_free(request->upload);
     strbuf_fini(&request->reasons);
     mem_free(request);
 }
@@ -97,6 +100,11 @@ static void request_destroy(struct request *request)
 static int ask(struct client *client, struct request *request, int wait,
                const struct message *message)
 {
+    if (upload_is_needed(&client->config, message)) {
+        request->upload = upload_create(&client->config, &message->tm_putinfo);
+        return request->upload ? request_queue(client, upload_next(request->upload))
+                               : CLIENT_PvmNoMem;
+    }
     const int manager = manager_of(client, message->type);
     if (!manager)
         return request_queue(client, message);
@@ -170,6 +178,48 @@ int client_request(struct client *client, struct message *message)
     return wait;
 }
 
+/* Appends |piece| to |answer|. The first piece says how long the whole is. 0 or an error. */
+static int gather(struct slice *answer, const struct wire_tm_piece *piece)
+{
+    const uint64_t length = (uint64_t)answer->length + piece->bytes.length + piece->left;
+    if (length > 2 * WIRE_MBOX_BYTES_MAX || (answer->buf && length != answer->buf->capacity))
+        return CLIENT_PvmBadMsg;
+    if (!answer->buf)
+        answer->buf = buf_create((size_t)length);
+    if (!answer->buf)
+        return CLIENT_PvmNoMem;
+    answer->data = answer->buf->data;
+    memcpy(answer->buf->data + answer->length, piece->bytes.data, piece->bytes.length);
+    answer->length += piece->bytes.length;
+    return 0;
+}
+
+/* After a failure the rest is still fetched, since the daemon holds it until then. */
+static int take_piece(struct client *client, struct request *request,
+                      const struct wire_tm_piece *piece)
+{
+    const struct message more = {.type = TM_MORE, .tm_more = {piece->wait}};
+    if (!request->failure)
+        request->failure = gather(&request->answer, piece);
+    request->is_answered = piece->left == 0;
+    return request->is_answered ? 0 : request_queue(client, &more);
+}
+
+/* |message| is |body|, decoded. */
+static int take_answer(struct client *client, struct request *request,
+                       const struct message *message, const struct slice *body)
+{
+    if (message->type == TM_PIECE)
+        return take_piece(client, request, &message->tm_piece);
+    if (upload_has_more(request->upload) && message->type == TM_DONE &&
+        message->tm_done.status == 0)
+        return request_queue(client, upload_next(request->upload));
+    slice_drop(&request->answer);
+    request->answer = slice_copy(body->data, body->length);
+    request->is_answered = request->answer.buf != NULL;
+    return request->is_answered ? 0 : CLIENT_PvmNoMem;
+}
+
 int request_answered(struct client *client, const struct slice *body)
 {
     struct arena arena;
@@ -194,9 +244,7 @@ int request_answered(struct client *client, const struct slice *body)
         if (request && message.type == TM_REASON) {
             reason_lines_add(&request->reasons, message.tm_reason.text);
         } else if (request && !request->is_answered) {
-            request->answer = slice_copy(body->data, body->length);
-            request->is_answered = request->answer.buf != NULL;
-            status = request->is_answered ? 0 : CLIENT_PvmNoMem;
+            status = take_answer(client, request, &message, body);
         }
     }
     arena_fini(&arena);

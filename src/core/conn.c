@@ -3,6 +3,7 @@
 #include "core/conn.h"
 
 #include "base/mem.h"
+#include "core/download.h"
 #include "core/child.h"
 #include "core/life.h"
 #include "core/member.h"
@@ -253,6 +254,7 @@ void conn_destroy(struct node *node, struct conn *conn)
     take_bytes(node, conn, UINT64_MAX);
     node->conns_waiting -= (size_t)conn->waits_for_queue + conn->pair_is_paused;
     share_forget(node, conn);
+    downloads_fini(conn);
     mem_free(conn->sent);
     mem_free(conn);
 }

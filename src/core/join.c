@@ -29,7 +29,8 @@ static int create_log(struct node *node)
                                 .election_ns = dead_after_ns / 100 * ELECTION_PERCENT,
                                 .election_spread_ns = pace_ns / 100 * ELECTION_SPREAD_PERCENT,
                                 .seed = node_random(node),
-                                .entries_max = node->config.log_entries_max};
+                                .entries_max = node->config.log_entries_max,
+                                .part_bytes = node->config.log_part_bytes};
     node->log = log_create(&config);
     return node->log ? 0 : -1;
 }

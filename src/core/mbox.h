@@ -6,8 +6,9 @@
  *
  * A body is what the library made of a message; here it is bytes, kept once however many refer to
  * it: an entry, and those who took it and have not confirmed that they have it. (The daemon of one
- * who took may see a snapshot in place of the command that gave it.) Everything is counted against
- * MBOX_STORE_BYTES_MAX, by the same arithmetic on all hosts; over it PvmNoMem.
+ * who took may see a snapshot in place of the command that gave it.) A long body comes in pieces,
+ * one command each, and stays in these pieces. Everything is counted against the limits below, by
+ * the same arithmetic on all hosts; over them PvmNoMem.
  *
  * Who asks whom: core/mbox_request.h. Results that are no memory here are -1 and not of the state:
  * a host that has no memory to apply a command must stop.
@@ -15,14 +16,16 @@
 #ifndef CORE_MBOX_H
 #define CORE_MBOX_H
 
+#include "base/buf.h"
 #include "base/list.h"
+#include "base/map.h"
 #include "wire/msgs.h"
 
 #include <stdbool.h>
 
 enum {
-    /* With tables and requests a snapshot fits into one message (WIRE_MESSAGE_BYTES_MAX). */
-    MBOX_STORE_BYTES_MAX = 8 * 1024 * 1024,
+    MBOX_BODIES_BYTES_MAX = 512 * 1024 * 1024,
+    MBOX_TABLES_BYTES_MAX = 32 * 1024 * 1024, /* names and items: one step writes them all */
     MBOX_ITEM_BYTES = 64 /* of an entry, a class, one who waits or took, beside body and name */
 };
 
@@ -34,6 +37,7 @@ enum mbox_flag {
     MBOX_FIRST_AVAIL = 8,
     MBOX_READ_AND_DELETE = 16,
     MBOX_WAIT_FOR_INFO = 32,
+    MBOX_ONE_PIECE = 64, /* ours, of a read: the library cannot take a body of several pieces */
     MBOX_DIRECT_SHIFT = 10
 };
 
@@ -41,8 +45,12 @@ struct mbox_body {
     struct list link;      /* in mboxes.bodies, ascending number */
     uint64_t number;
     uint32_t references;
-    size_t length;
-    uint8_t bytes[];
+    size_t length;         /* when it is whole */
+    struct slices pieces;  /* at least one */
+    uint32_t uploader;     /* the task that is still sending it; 0 = it is whole */
+    uint32_t upload;       /* its request */
+    struct list owned;     /* in mboxes.owners, while it is an upload or the entry of a live task */
+    struct mbox_class *class; /* of that entry */
 };
 
 struct mbox_entry {
@@ -54,6 +62,7 @@ struct mbox_entry {
 
 struct mbox_class {
     struct list link;      /* in mboxes.classes, in the order of creation */
+    struct mbox_class *same_hash; /* the next whose name has the same hash */
     struct mbox_entry *entries; /* ascending index, at least one */
     size_t count;
     size_t capacity;
@@ -91,7 +100,11 @@ struct mboxes {
     struct list waiters;
     struct list taken;
     uint64_t last_body;
-    uint64_t bytes;        /* counted */
+    struct map by_name;    /* hash of a name -> struct mbox_class */
+    struct map owners;     /* tid -> struct list of bodies */
+    struct map uploads;    /* (tid, request) -> struct mbox_body */
+    uint64_t table_bytes;  /* counted */
+    uint64_t body_bytes;
     size_t entry_count;
     uint64_t changes;      /* grows with every change of an entry; not of the state */
 };
@@ -99,11 +112,13 @@ struct mboxes {
 void mboxes_init(struct mboxes *mboxes);
 void mboxes_fini(struct mboxes *mboxes);
 
-/* Puts |bytes| under |name|. *status is the index or an error. |index| >= 0: there and nowhere
- * else, PvmDenied when it is taken (pvm_insert); -1: as the flags say. 0, -1 without memory.
- * Whoever waited for it is now among mboxes->taken, at the end. */
-int mboxes_put(struct mboxes *mboxes, uint32_t tid, const char *name, int32_t index, uint32_t flags,
-               struct wire_bytes bytes, int32_t *status);
+/* Puts a message. *status is the index or an error. put->index >= 0: there and nowhere else,
+ * PvmDenied when it is taken (pvm_insert); -1: as the flags say. 0, -1 without memory. The tasks
+ * that waited for it are now among mboxes->taken, at the end.
+ *
+ * Of a message in pieces, the first reserves the room for all and the last makes the entry; until
+ * then *status is 0. An error drops the pieces that came before. */
+int mboxes_put(struct mboxes *mboxes, const struct wire_cmd_mbox_put *put, int32_t *status);
 
 /* What a read comes to. */
 enum mbox_read {
@@ -114,7 +129,7 @@ enum mbox_read {
     MBOX_NO_MEMORY
 };
 enum mbox_read mboxes_recv(struct mboxes *mboxes, const struct mbox_asker *asker, const char *name,
-                           int32_t index, uint32_t flags, struct wire_bytes *body,
+                           int32_t index, uint32_t flags, const struct mbox_body **body,
                            int32_t *status);
 /* The index, or an error. */
 int32_t mboxes_delete(struct mboxes *mboxes, uint32_t tid, const char *name, int32_t index);
@@ -144,7 +159,10 @@ bool mboxes_waits(const struct mboxes *mboxes, uint64_t epoch, uint64_t number);
 /* Fills the mbox fields of |state|, pointing into |mboxes| and |arena|; and back. 0; -1 without
  * memory or when it cannot be. */
 int mboxes_save(const struct mboxes *mboxes, struct arena *arena, struct wire_cmd_state *state);
-int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state);
+int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
+                   const struct slices *pieces);
+/* Adds the pieces of all bodies, which |state| only counts. 0, -1 without memory. */
+int mboxes_save_pieces(const struct mboxes *mboxes, struct slices *pieces);
 uint64_t mboxes_hash(const struct mboxes *mboxes);
 
 /* API-66: a part of |name|, with '*' for anything; "\*" is a star unless it begins a part. "" and

@@ -2,42 +2,81 @@
 /* Requests of mailboxes: see the header. */
 #include "core/mbox_request.h"
 
+#include "core/download.h"
 #include "core/mbox_state.h"
+#include "core/reason.h"
+
+enum {
+    SHORT_ANSWER_BYTES = 64 * 1024, /* longer ones are fetched: one put may serve many tasks */
+    SHORT_TABLES_BYTES = 256 * 1024 /* longer ones are listed for one task at a time */
+};
 
 /* ---- asking ---- */
 
-static void ask(struct node *node, struct conn *conn, uint32_t wait, const struct message *command)
+/* False: it was refused. */
+static bool ask_in_order(struct node *node, struct conn *conn, uint32_t wait, uint32_t order,
+                         const struct message *command)
 {
-    struct command_ask ask = {
-        .conn = conn, .wait = wait, .lane = COMMAND_SHORT, .order = conn->task->tid};
-    if (command_ask(node, &ask, command) < 0)
-        node_answer_done(node, conn, wait, STATUS_NO_MEM);
+    struct command_ask ask = {.conn = conn, .wait = wait, .lane = COMMAND_SHORT, .order = order};
+    if (command_ask(node, &ask, command) == 0)
+        return true;
+    reason_tell(node, &(struct asker){.conn = conn, .wait = wait},
+                "host \"%s\" has no room for more requests to mailboxes at a time; try again",
+                node->config.name);
+    node_answer_done(node, conn, wait, STATUS_NO_MEM);
+    return false;
+}
+
+static bool ask(struct node *node, struct conn *conn, uint32_t wait, const struct message *command)
+{
+    return ask_in_order(node, conn, wait, conn->task->tid, command);
+}
+
+static void ask_put(struct node *node, struct conn *conn, const struct wire_tm_putpiece *put)
+{
+    const uint32_t tid = conn->task->tid;
+    struct message command = {.type = CMD_MBOX_PUT};
+    command.cmd_mbox_put = (struct wire_cmd_mbox_put){.tid = tid,
+                                                      .name = put->name,
+                                                      .index = put->index,
+                                                      .flags = put->flags,
+                                                      .message = put->message,
+                                                      .upload = put->wait,
+                                                      .offset = put->offset,
+                                                      .left = put->left};
+    conn->task->is_in_log = true;
+    if (put->message.length > WIRE_MBOX_PIECE_BYTES_MAX) {
+        node_answer_done(node, conn, put->wait, STATUS_NO_MEM);
+    } else if (!ask(node, conn, put->wait, &command) && put->offset) {
+        /* A piece without a name fails on all hosts, which drops the pieces before it. */
+        command.cmd_mbox_put = (struct wire_cmd_mbox_put){.tid = tid, .upload = put->wait};
+        command_say(node, tid, &command);
+    }
 }
 
 void putinfo_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_putinfo *put = &message->tm_putinfo;
-    struct message command = {.type = CMD_MBOX_PUT};
-    command.cmd_mbox_put = (struct wire_cmd_mbox_put){.tid = conn->task->tid,
-                                                      .name = put->name,
-                                                      .index = put->index,
-                                                      .flags = put->flags,
-                                                      .message = put->message};
-    conn->task->is_in_log = true;
-    if (put->message.length > WIRE_MBOX_BYTES_MAX)
-        node_answer_done(node, conn, put->wait, STATUS_NO_MEM);
-    else
-        ask(node, conn, put->wait, &command);
+    ask_put(node, conn, &(struct wire_tm_putpiece){put->wait, put->name, put->index, put->flags,
+                                                   put->message, 0, 0});
+}
+
+void putpiece_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    ask_put(node, conn, &message->tm_putpiece);
 }
 
 void recvinfo_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_recvinfo *recv = &message->tm_recvinfo;
+    const uint32_t flags = download_is_possible(recv->wait)
+                               ? recv->flags & ~(uint32_t)MBOX_ONE_PIECE
+                               : recv->flags | MBOX_ONE_PIECE;
     struct message command = {.type = CMD_MBOX_RECV};
     command.cmd_mbox_recv = (struct wire_cmd_mbox_recv){.tid = conn->task->tid,
                                                         .name = recv->name,
                                                         .index = recv->index,
-                                                        .flags = recv->flags};
+                                                        .flags = flags};
     conn->task->is_in_log |= recv->flags & MBOX_WAIT_FOR_INFO;
     ask(node, conn, recv->wait, &command);
 }
@@ -59,7 +98,9 @@ void listinfo_request(struct node *node, struct conn *conn, const struct message
     struct message command = {.type = CMD_MBOX_LIST};
     command.cmd_mbox_list.tid = conn->task->tid;
     command.cmd_mbox_list.pattern = list->pattern;
-    ask(node, conn, list->wait, &command);
+    const bool is_long = node->mboxes.table_bytes > SHORT_TABLES_BYTES;
+    ask_in_order(node, conn, list->wait, is_long ? node_daemon_tid(node) : conn->task->tid,
+                 &command);
 }
 
 void resetinfo_request(struct node *node, struct conn *conn, const struct message *message)
@@ -88,12 +129,54 @@ void mbox_confirm_own(struct node *node)
 
 /* ---- answering ---- */
 
-static struct message info_of(const struct mbox_taken *taken)
+/* A TM_INFO up to the bytes of its message, which are its end. */
+static struct slice info_head(uint32_t wait, int32_t status, size_t length)
 {
-    struct message answer = {.type = TM_INFO, .tm_info = {.status = taken->status}};
-    if (taken->body)
-        answer.tm_info.message = (struct wire_bytes){taken->body->bytes, taken->body->length};
+    uint8_t bytes[sizeof(uint16_t) + 3 * sizeof(uint32_t)];
+    struct wr wr;
+    wr_init_fixed(&wr, bytes, sizeof(bytes));
+    wr_u16(&wr, TM_INFO);
+    wr_u32(&wr, wait);
+    wr_u32(&wr, (uint32_t)status);
+    wr_u32(&wr, (uint32_t)length);
+    return slice_copy(bytes, sizeof(bytes));
+}
+
+/* The task fetches its answer, so the end of |command| sends it none. */
+static void let_fetch(struct node *node, struct command *command, struct slice head,
+                      const struct slices *rest)
+{
+    download_begin(node, command->conn, command->wait, head, rest);
+    command->conn = NULL;
+}
+
+/* The answer with which the read |command| is to end. |body| is NULL with an error. */
+static struct message give(struct node *node, struct command *command, int32_t status,
+                           const struct mbox_body *body)
+{
+    struct message answer = {.type = TM_INFO, .tm_info = {.status = status}};
+    if (!body || !command->conn)
+        return answer;
+    if (body->pieces.count > 1 ||
+        (body->length > SHORT_ANSWER_BYTES && download_is_possible(command->wait))) {
+        struct slice head = info_head(command->wait, status, body->length);
+        let_fetch(node, command, head, &body->pieces);
+        slice_drop(&head);
+    } else {
+        answer.tm_info.message = (struct wire_bytes){body->pieces.items[0].data, body->length};
+    }
     return answer;
+}
+
+static void tell_if_full(struct node *node, const struct command *own, int32_t status)
+{
+    if (!own || status != STATUS_NO_MEM)
+        return;
+    reason_tell(node, &(struct asker){.conn = own->conn, .wait = own->wait},
+                "the mailboxes have no room for this: messages take %u of %d MiB, names and "
+                "entries %u of %d MiB; delete entries with pvm_delinfo()",
+                (unsigned)(node->mboxes.body_bytes >> 20), MBOX_BODIES_BYTES_MAX >> 20,
+                (unsigned)(node->mboxes.table_bytes >> 20), MBOX_TABLES_BYTES_MAX >> 20);
 }
 
 static int answer_status(struct node *node, struct command_origin *origin, int32_t status)
@@ -106,12 +189,13 @@ void mbox_answer_waiters(struct node *node, const struct list *last)
 {
     for (struct list *pos = last->next; pos != &node->mboxes.taken; pos = pos->next) {
         const struct mbox_taken *taken = MBOX_TAKEN_OF(pos);
-        struct message answer = info_of(taken);
         if (taken->epoch != node->config.epoch)
             continue;
         struct command *command = command_waiting(node, taken->number);
-        if (command)
+        if (command) {
+            struct message answer = give(node, command, taken->status, taken->body);
             command_finish(node, command, &answer);
+        }
         confirm(node, taken->number);
     }
 }
@@ -128,7 +212,7 @@ bool mbox_restored(struct node *node, struct command_origin *origin)
     const struct mbox_taken *taken = mboxes_taken(&node->mboxes, id->asker, id->number);
     if (!taken)
         return false;
-    struct message answer = info_of(taken);
+    struct message answer = give(node, origin->own, taken->status, taken->body);
     command_answer_read(node, origin, &answer);
     return true;
 }
@@ -141,9 +225,10 @@ static int apply_put(struct node *node, struct command_origin *origin,
     struct mboxes *mboxes = &node->mboxes;
     const struct list *last = mboxes->taken.prev;
     int32_t status;
-    if (mboxes_put(mboxes, put->tid, put->name, put->index, put->flags, put->message, &status) <
-            0 ||
-        answer_status(node, origin, status) < 0)
+    if (mboxes_put(mboxes, put, &status) < 0)
+        return -1;
+    tell_if_full(node, origin->own, status);
+    if (answer_status(node, origin, status) < 0)
         return -1;
     mbox_answer_waiters(node, last);
     return 0;
@@ -154,11 +239,10 @@ static int apply_recv(struct node *node, struct command_origin *origin,
 {
     struct mboxes *mboxes = &node->mboxes;
     struct mbox_asker asker = {origin->id.asker, origin->id.number, recv->tid};
-    struct message answer = {.type = TM_INFO};
-    struct wire_tm_info *info = &answer.tm_info;
+    const struct mbox_body *body = NULL;
     int32_t status = 0;
     enum mbox_read read = mboxes_recv(mboxes, &asker, recv->name, recv->index, recv->flags,
-                                      &info->message, &status);
+                                      &body, &status);
     switch (read) {
     case MBOX_NO_MEMORY:
         return -1;
@@ -166,31 +250,36 @@ static int apply_recv(struct node *node, struct command_origin *origin,
         command_waits(node, origin);
         return 0;
     case MBOX_TOOK:
-        answer = info_of(MBOX_TAKEN_OF(mboxes->taken.prev));
+        body = MBOX_TAKEN_OF(mboxes->taken.prev)->body;
         if (asker.epoch == node->config.epoch)
             confirm(node, asker.number);
         break;
     case MBOX_FAILED:
     case MBOX_READ:
-        info->status = status;
+        tell_if_full(node, origin->own, status);
         break;
     }
-    if (origin->own)
+    if (origin->own) {
+        struct message answer = give(node, origin->own, status, body);
         command_answer_read(node, origin, &answer);
+    }
     return 0;
 }
 
-/* A list too long for a frame is no list. */
+/* A list too long for a frame is an error to a library that cannot fetch it. */
 static void apply_list(struct node *node, struct command_origin *origin, const char *pattern)
 {
     struct message answer = {.type = TM_INFOLIST};
     struct wire_tm_infolist *list = &answer.tm_infolist;
-    if (!origin->own)
+    if (!origin->own || !origin->own->conn)
         return;
+    list->wait = origin->own->wait;
     if (mboxes_list(&node->mboxes, pattern, &node->scratch, &list->classes) < 0)
         list->status = STATUS_NO_MEM;
     struct slice bytes = node_encode(&answer);
-    if (!bytes.buf || bytes.length > FRAME_CONTROL_BYTES_MAX)
+    if (bytes.length > SHORT_ANSWER_BYTES && download_is_possible(list->wait))
+        let_fetch(node, origin->own, bytes, NULL);
+    else if (!bytes.buf || bytes.length > FRAME_CONTROL_BYTES_MAX)
         list->status = STATUS_NO_MEM;
     if (list->status < 0)
         list->classes.count = 0;

@@ -13,8 +13,9 @@
 #include "core/mbox.h"
 #include "core/state.h"
 
-/* TM_PUTINFO, TM_RECVINFO, TM_DELINFO, TM_LISTINFO, TM_RESETINFO. */
+/* TM_PUTINFO, TM_PUTPIECE, TM_RECVINFO, TM_DELINFO, TM_LISTINFO, TM_RESETINFO. */
 void putinfo_request(struct node *node, struct conn *conn, const struct message *message);
+void putpiece_request(struct node *node, struct conn *conn, const struct message *message);
 void recvinfo_request(struct node *node, struct conn *conn, const struct message *message);
 void delinfo_request(struct node *node, struct conn *conn, const struct message *message);
 void listinfo_request(struct node *node, struct conn *conn, const struct message *message);

@@ -108,7 +108,8 @@ static int save_bodies(const struct mboxes *mboxes, struct arena *arena,
     LIST_EACH(pos, following, &mboxes->bodies) {
         const struct mbox_body *body = MBOX_BODY_OF(pos);
         records[list->count++] =
-            (struct wire_mbox_body){body->number, {body->bytes, body->length}};
+            (struct wire_mbox_body){body->number, (uint32_t)body->length,
+                                    (uint32_t)body->pieces.count, body->uploader, body->upload};
     }
     return 0;
 }
@@ -192,22 +193,47 @@ int mboxes_save(const struct mboxes *mboxes, struct arena *arena, struct wire_cm
                : 0;
 }
 
+int mboxes_save_pieces(const struct mboxes *mboxes, struct slices *pieces)
+{
+    LIST_EACH(pos, following, &mboxes->bodies) {
+        const struct slices *own = &MBOX_BODY_OF(pos)->pieces;
+        if (slices_add(pieces, own->items, own->count) < 0)
+            return -1;
+    }
+    return 0;
+}
+
 /* ---- from a snapshot ---- */
 
-static int restore_bodies(struct mboxes *mboxes, const struct wire_mbox_body_list *list,
-                          struct map *bodies)
+static int restore_pieces(struct mboxes *mboxes, struct mbox_body *body,
+                          const struct wire_mbox_body *record, const struct slice *pieces)
 {
+    if (slices_add(&body->pieces, pieces, record->pieces) < 0)
+        return -1;
+    if (record->tid && body->pieces.bytes < body->length)
+        return mbox_upload_begin(mboxes, body, record->tid, record->upload);
+    return body->pieces.bytes == body->length ? 0 : -1;
+}
+
+static int restore_bodies(struct mboxes *mboxes, const struct wire_mbox_body_list *list,
+                          const struct slices *pieces, struct map *bodies)
+{
+    size_t used = 0;
     for (size_t i = 0; i < list->count; i++) {
         const struct wire_mbox_body *record = &list->items[i];
-        if (record->number == 0 || map_get(bodies, record->number))
+        if (record->number == 0 || map_get(bodies, record->number) || record->pieces == 0 ||
+            record->pieces > pieces->count - used)
             return -1;
-        struct mbox_body *body = mbox_body_create(mboxes, record->number, record->bytes);
+        struct mbox_body *body = mbox_body_create(mboxes, record->number, record->length);
         if (!body)
             return -1;
         if (map_put(bodies, record->number, body) < 0) {
             mbox_body_drop(mboxes, body);
             return -1;
         }
+        if (restore_pieces(mboxes, body, record, pieces->items + used) < 0)
+            return -1;
+        used += record->pieces;
     }
     return 0;
 }
@@ -218,7 +244,7 @@ static int restore_entry(struct mboxes *mboxes, struct mbox_class *class,
     struct mbox_entry entry = {record->index, record->owner, record->flags,
                                map_get(bodies, record->body)};
     bool ascends = class->count == 0 || class->entries[class->count - 1].index < record->index;
-    if (!entry.body || record->index < 0 || !ascends ||
+    if (!entry.body || entry.body->references > 1 || record->index < 0 || !ascends ||
         mbox_entry_insert(mboxes, class, &entry) < 0)
         return -1;
     entry.body->references++;
@@ -253,21 +279,22 @@ static int restore_askers(struct mboxes *mboxes, const struct wire_cmd_state *st
     for (size_t i = 0; i < state->mbox_taken.count; i++) {
         const struct wire_mbox_taken *record = &state->mbox_taken.items[i];
         struct mbox_body *body = record->body ? map_get(bodies, record->body) : NULL;
-        if ((record->body && !body) || !mbox_taken_create(mboxes, record->asker, record->number,
-                                                          record->status, body))
+        if ((record->body && (!body || body->uploader)) ||
+            !mbox_taken_create(mboxes, record->asker, record->number, record->status, body))
             return -1;
     }
     return 0;
 }
 
 /* Each body has a reference of |bodies| while it is built, so that all are let go the same way. */
-int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state)
+int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
+                   const struct slices *pieces)
 {
     struct map bodies;
     map_init(&bodies);
     mboxes_fini(mboxes);
     mboxes->last_body = state->mbox_last_body;
-    int failed = restore_bodies(mboxes, &state->mbox_bodies, &bodies);
+    int failed = restore_bodies(mboxes, &state->mbox_bodies, pieces, &bodies);
     if (failed == 0)
         failed = restore_classes(mboxes, &state->mboxes, &bodies);
     if (failed == 0)
@@ -305,8 +332,11 @@ uint64_t mboxes_hash(const struct mboxes *mboxes)
 {
     uint64_t hash = hash_classes(hash_number(HASH_BEGIN, mboxes->last_body), mboxes);
     LIST_EACH(pos, following, &mboxes->bodies) {
-        hash = hash_number(hash, MBOX_BODY_OF(pos)->number);
-        hash = hash_bytes(hash, MBOX_BODY_OF(pos)->bytes, MBOX_BODY_OF(pos)->length);
+        const struct mbox_body *body = MBOX_BODY_OF(pos);
+        hash = hash_number(hash, body->number);
+        hash = hash_number(hash, (uint64_t)body->uploader << 32 | body->upload);
+        for (size_t i = 0; i < body->pieces.count; i++)
+            hash = hash_bytes(hash, body->pieces.items[i].data, body->pieces.items[i].length);
     }
     LIST_EACH(pos, following, &mboxes->waiters) {
         const struct mbox_waiter *waiter = MBOX_WAITER_OF(pos);
@@ -324,5 +354,5 @@ uint64_t mboxes_hash(const struct mboxes *mboxes)
         hash = hash_number(hash, (uint32_t)taken->status);
         hash = hash_number(hash, taken->body ? taken->body->number : 0);
     }
-    return hash_number(hash, mboxes->bytes);
+    return hash_number(hash, mboxes->table_bytes + mboxes->body_bytes);
 }

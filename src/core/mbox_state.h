@@ -13,9 +13,10 @@
 #define MBOX_WAITER_OF(pos) LIST_ENTRY(pos, struct mbox_waiter, link)
 #define MBOX_TAKEN_OF(pos) LIST_ENTRY(pos, struct mbox_taken, link)
 
-/* With one reference, the caller's. |number| is above all others. */
-struct mbox_body *mbox_body_create(struct mboxes *mboxes, uint64_t number,
-                                   struct wire_bytes bytes);
+/* Without pieces, with one reference, the caller's. |number| is above all others. */
+struct mbox_body *mbox_body_create(struct mboxes *mboxes, uint64_t number, size_t length);
+/* The rest of |body| is to come from |tid|. Takes a reference of its own. */
+int mbox_upload_begin(struct mboxes *mboxes, struct mbox_body *body, uint32_t tid, uint32_t upload);
 void mbox_body_drop(struct mboxes *mboxes, struct mbox_body *body);
 /* The newest, without entries. */
 struct mbox_class *mbox_class_create(struct mboxes *mboxes, const char *name);

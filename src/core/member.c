@@ -261,12 +261,12 @@ static void table_changed(struct node *node, const struct hosts_change *change)
 
 /* ---- the log ---- */
 
-static int restore(struct node *node, const struct message *state)
+static int restore(struct node *node, const struct message *state, const struct slices *attachments)
 {
     struct hosts_change change;
     hosts_change_init(&change);
     int failed = state->type != CMD_STATE ||
-                 replica_restore(node, &state->cmd_state, &change) < 0;
+                 replica_restore(node, &state->cmd_state, attachments, &change) < 0;
     if (!failed) {
         table_changed(node, &change);
         commands_restored(node);
@@ -288,7 +288,7 @@ static int apply_entry(struct node *node, const struct log_entry *entry)
     if (message_decode(entry->command, entry->length, &node->scratch, &command) < 0)
         return -1;
     if (entry->is_snapshot)
-        return restore(node, &command);
+        return restore(node, &command, entry->attachments);
     node->chain = hash_bytes(node->chain, entry->command, entry->length);
     hosts_change_init(&change);
     int failed = replica_apply(node, &command, &change);
@@ -313,13 +313,22 @@ static void apply_committed(struct node *node)
 int member_compact(struct node *node)
 {
     struct wr wr;
+    struct slices attachments = {0};
     int failed = -1;
     wr_init(&wr);
-    replica_encode(node, &wr);
+    replica_encode(node, &wr, &attachments);
     if (!wr.bad)
-        failed = log_compact(node->log, wr.bytes, wr.length);
+        failed = log_compact(node->log, wr.bytes, wr.length, &attachments);
+    slices_fini(&attachments);
     wr_fini(&wr);
     return failed;
+}
+
+/* Bodies that were deleted from mailboxes stay in memory until the next snapshot. */
+static bool snapshot_holds_garbage(const struct node *node)
+{
+    return !node->is_broken &&
+           log_attached_bytes(node->log) > node->mboxes.body_bytes + LOG_BYTES_MAX;
 }
 
 /* Proposals of a master that is its own majority are applied in the same step. */
@@ -362,7 +371,7 @@ void member_run_log(struct node *node)
     if (log_deadline(node->log) <= node->now_ns)
         log_expire(node->log, node->now_ns);
     settle(node);
-    if (log_wants_compaction(node->log))
+    if (log_wants_compaction(node->log) || snapshot_holds_garbage(node))
         member_compact(node); /* without memory: tried again at the next step */
     while (!node->is_broken && log_pull(node->log, node->now_ns, &node->scratch, &to, &message))
         send_for_log(node, to, &message);
@@ -408,6 +417,10 @@ void member_log_message(struct node *node, uint64_t peer, const struct message *
     /* Who goes takes no place over: the leader hears of it by the goodbye. */
     if (message->type == DM_TAKE_OVER && node->state == NODE_HALTING)
         return;
+    /* A new host does not give up while a long snapshot is arriving. */
+    if (message->type == DM_SNAPSHOT && node->state == NODE_JOINING && !is_stranger)
+        node->joining.until_ns =
+            MAX_OF(node->joining.until_ns, node->now_ns + node->config.dead_after_ns / 2);
     if (!node->log || is_stranger || log_receive(node->log, peer, message, node->now_ns) < 0)
         node->counters.peer_malformed++;
 }

@@ -1,5 +1,6 @@
 core_lib = static_library('core', files('add.c', 'addfile.c', 'addhosts.c', 'addjob.c', 'alive.c',
-  'answer.c', 'applied.c', 'child.c', 'command.c', 'conn.c', 'context.c', 'delete.c', 'early.c',
+  'answer.c', 'applied.c', 'child.c', 'command.c', 'conn.c', 'context.c', 'delete.c', 'download.c',
+  'early.c',
   'effect.c', 'ended.c', 'enrol.c', 'everywhere.c', 'feed.c', 'flow.c', 'gate.c', 'group.c',
   'group_call.c', 'group_request.c', 'hall.c', 'halt.c', 'host.c', 'hoster.c', 'hostfile.c',
   'hostline.c', 'hostspec.c', 'info.c', 'inquiry.c', 'join.c', 'launch.c', 'leave.c', 'lend.c',

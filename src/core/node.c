@@ -10,6 +10,7 @@
 #include "core/child.h"
 #include "core/command.h"
 #include "core/delete.h"
+#include "core/download.h"
 #include "core/early.h"
 #include "core/enrol.h"
 #include "core/everywhere.h"
@@ -66,6 +67,7 @@ static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_REACH] = reach_request,       [TM_LEND] = lend_request,
     [TM_HOSTFILE] = addfile_request,
     [TM_SHELF] = shelf_request,
+    [TM_PUTPIECE] = putpiece_request, [TM_MORE] = more_request,
 };
 
 static void task_message(struct node *node, struct conn *conn, const struct frame *frame)
@@ -126,6 +128,7 @@ static const struct peer_rule {
     [DM_APPEND] = {member_log_message, FROM_HOST | FROM_WELCOMER},
     [DM_APPENDED] = {member_log_message, FROM_HOST},
     [DM_SNAPSHOT] = {member_log_message, FROM_HOST | FROM_WELCOMER},
+    [DM_SNAPSHOT_MORE] = {member_log_message, FROM_HOST},
     [DM_VOTE] = {member_log_message, FROM_HOST},
     [DM_VOTED] = {member_log_message, FROM_HOST},
     [DM_TAKE_OVER] = {member_log_message, FROM_HOST},

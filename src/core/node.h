@@ -57,6 +57,7 @@ struct node_config {
     uint64_t queue_bytes_max; /* so much may be untaken in our memory before senders wait */
     uint32_t mcast_width;     /* a multicast to more hosts is passed on by so many; 0 = 8 */
     uint32_t log_entries_max; /* before the log is cut short; 0 = 256 */
+    uint32_t log_part_bytes;  /* of a snapshot in one message; 0 = 1 MiB */
     bool shares_memory;       /* tasks of our data signature may share memory with each other and
                                  with us */
     struct ports ports;       /* a range of them is told to tasks, for their direct routes */

@@ -117,11 +117,6 @@ static int save_mboxes(const struct node *node, struct arena *arena, struct wire
     return mboxes_save(&node->mboxes, arena, state);
 }
 
-static int restore_mboxes(struct node *node, const struct wire_cmd_state *state)
-{
-    return mboxes_restore(&node->mboxes, state);
-}
-
 static uint64_t hash_mboxes(const struct node *node)
 {
     return mboxes_hash(&node->mboxes);
@@ -149,7 +144,7 @@ static const struct replica_part parts[] = {
     {"lost", save_lost, restore_lost, hash_lost},
     {"hostfile", save_hostfile, restore_hostfile, hash_hostfile},
     {"applied", save_applied, restore_applied, hash_applied},
-    {"mailboxes", save_mboxes, restore_mboxes, hash_mboxes},
+    {"mailboxes", save_mboxes, NULL, hash_mboxes}, /* restored apart, with the attachments */
     {"groups", save_groups, restore_groups, hash_groups},
 };
 
@@ -217,7 +212,7 @@ int replica_apply(struct node *node, const struct message *command, struct hosts
 
 /* ---- all of them ---- */
 
-void replica_encode(const struct node *node, struct wr *wr)
+void replica_encode(const struct node *node, struct wr *wr, struct slices *attachments)
 {
     struct message message = {.type = CMD_STATE};
     struct arena arena;
@@ -226,13 +221,14 @@ void replica_encode(const struct node *node, struct wr *wr)
         if (parts[i].save(node, &arena, &message.cmd_state) < 0)
             wr->bad = true;
     }
+    wr->bad |= mboxes_save_pieces(&node->mboxes, attachments) < 0;
     if (!wr->bad)
         message_encode(wr, &message);
     arena_fini(&arena);
 }
 
 int replica_restore(struct node *node, const struct wire_cmd_state *state,
-                    struct hosts_change *change)
+                    const struct slices *attachments, struct hosts_change *change)
 {
     if (hosts_restore(&node->hosts, state, change) < 0)
         return -1;
@@ -241,7 +237,7 @@ int replica_restore(struct node *node, const struct wire_cmd_state *state,
         if (parts[i].restore && parts[i].restore(node, state) < 0)
             return -1;
     }
-    return 0;
+    return mboxes_restore(&node->mboxes, state, attachments);
 }
 
 uint64_t replica_hash(const struct node *node)

@@ -24,12 +24,12 @@ struct replica_part {
  * became of the hosts; those who are removed are gone from everything. 0, -1 without memory: the
  * node can do nothing more. */
 int replica_apply(struct node *node, const struct message *command, struct hosts_change *change);
-/* Appends a CMD_STATE; a bad writer without memory. */
-void replica_encode(const struct node *node, struct wr *wr);
+/* Appends a CMD_STATE and its attachments (log/log.h); a bad writer without memory. */
+void replica_encode(const struct node *node, struct wr *wr, struct slices *attachments);
 /* Puts a state in the place of all parts; |change| says the difference of the host table. 0; -1: no
  * memory, or what cannot be. Afterwards, when |change| was dealt with: commands_restored(). */
 int replica_restore(struct node *node, const struct wire_cmd_state *state,
-                    struct hosts_change *change);
+                    const struct slices *attachments, struct hosts_change *change);
 uint64_t replica_hash(const struct node *node);
 
 #endif

@@ -82,10 +82,10 @@ static void write_body(struct wr *wr, uint32_t tid, const struct wire_tracer_lis
 bool service_tracer(const struct node *node, struct arena *arena, struct wire_tracer *tracer)
 {
     const struct mbox_entry *entry = find(node, SERVICE_TRACER, 0);
-    if (!entry || entry->body->length < BODY_HEAD_BYTES)
+    const struct slice *body = entry ? &entry->body->pieces.items[0] : NULL;
+    if (!body || body->length < BODY_HEAD_BYTES)
         return false;
-    struct rd rd = rd_init(entry->body->bytes + BODY_HEAD_BYTES,
-                           entry->body->length - BODY_HEAD_BYTES);
+    struct rd rd = rd_init(body->data + BODY_HEAD_BYTES, body->length - BODY_HEAD_BYTES);
     *tracer = (struct wire_tracer){.tid = rd_u32(&rd)};
     tracer->trace_context = rd_u32(&rd);
     tracer->trace_tag = unpack_int(&rd);
@@ -147,10 +147,12 @@ static int put(struct node *node, const struct wire_cmd_service *command, int32_
     struct wr wr;
     wr_init(&wr);
     write_body(&wr, command->tid, &command->tracer);
-    int failed = wr.bad ? -1
-                        : mboxes_put(&node->mboxes, command->tid, services[service].class, -1,
-                                     services[service].mbox_flags,
-                                     (struct wire_bytes){wr.bytes, wr.length}, status);
+    const struct wire_cmd_mbox_put entry = {.tid = command->tid,
+                                            .name = services[service].class,
+                                            .index = -1,
+                                            .flags = services[service].mbox_flags,
+                                            .message = {wr.bytes, wr.length}};
+    int failed = wr.bad ? -1 : mboxes_put(&node->mboxes, &entry, status);
     wr_fini(&wr);
     if (failed == 0)
         mbox_answer_waiters(node, last);

@@ -84,10 +84,10 @@ static void log_mailboxes(const struct node *node)
     LIST_EACH(pos, following, &mboxes->waiters) {
         const struct mbox_waiter *waiter = MBOX_WAITER_OF(pos);
         node_log(node, LOG_LEVEL_INFO, "mailbox \"%s\" %d: t%x waits, flags 0x%x", waiter->name,
-                 waiter->index, waiter->asker.tid, waiter->flags);
+                 waiter->index, waiter->asker.tid, waiter->flags & ~(uint32_t)MBOX_ONE_PIECE);
     }
     node_log(node, LOG_LEVEL_INFO, "mailboxes: %zu entries, %llu bytes counted",
-             mboxes->entry_count, (unsigned long long)mboxes->bytes);
+             mboxes->entry_count, (unsigned long long)(mboxes->table_bytes + mboxes->body_bytes));
 }
 
 static void log_groups(const struct node *node)

@@ -39,6 +39,7 @@ void accept_commit(struct log *log, uint64_t index)
     }
     if (index == before)
         return;
+    parts_forget(log, index);
     followers_wake(log);
     voters_committed(log);
     election_role_changed(log);
@@ -128,8 +129,8 @@ int accept_append(struct log *log, uint64_t from, const struct wire_dm_append *a
     return 0;
 }
 
-/* InstallSnapshot (section 5.1), in one piece: the control lane takes messages of any length. Who
- * has the entry that it ends with keeps what he has behind it: he may have said so. */
+/* InstallSnapshot (section 5.1). A member that has the entry with which the snapshot ends keeps the
+ * entries behind it: it may have confirmed them. */
 int accept_snapshot(struct log *log, uint64_t from, const struct wire_dm_snapshot *snapshot)
 {
     struct wire_cmd_voters fields = {snapshot->voters, snapshot->tie, snapshot->old_voters,
@@ -144,8 +145,11 @@ int accept_snapshot(struct log *log, uint64_t from, const struct wire_dm_snapsho
         accept_commit(log, MAX_OF(log->commit_index, snapshot->index));
     } else if (log->role == LOG_LEADER) {
         return -1;
-    } else if (snapshot_install(log, snapshot, &voters) < 0) {
-        return 0;
+    } else {
+        struct image *image = parts_take(log, from, snapshot);
+        if (!image)
+            return 0;
+        snapshot_install(log, snapshot, &voters, image);
     }
     answer(log, from, true, snapshot->index);
     return 0;

@@ -48,6 +48,7 @@ static void destroy(struct log *log, struct follower *follower)
 {
     list_remove(&follower->link);
     map_remove(&log->followers, follower->id);
+    parts_stop_sending(follower);
     mem_free(follower);
     log->report_due = true;
 }

@@ -35,7 +35,9 @@ void log_destroy(struct log *log)
         return;
     followers_fini(log);
     entries_fini(log);
-    mem_free(log->snapshot.state);
+    image_drop(log->snapshot.image);
+    parts_forget(log, UINT64_MAX);
+    map_fini(&log->arriving);
     mem_free(log->out);
     mem_free(log);
 }
@@ -84,14 +86,15 @@ bool log_next_committed(const struct log *log, struct log_entry *next)
     if (log->applied_index >= log->commit_index)
         return false;
     if (log->applied_index < log->base_index) {
+        const struct image *image = log->snapshot.image;
         *next = (struct log_entry){log->snapshot.index, log->snapshot.term, true,
-                                   log->snapshot.state, log->snapshot.length};
+                                   image->state.bytes, image->state.length, &image->attachments};
         return true;
     }
     const struct entry *entry = entry_at(log, log->applied_index + 1);
     *next = (struct log_entry){log->applied_index + 1, entry->term, false,
                                entry->voters ? NULL : entry->command,
-                               entry->voters ? 0 : entry->length};
+                               entry->voters ? 0 : entry->length, NULL};
     return true;
 }
 
@@ -144,6 +147,8 @@ int log_receive(struct log *log, uint64_t from, const struct message *message, u
         return election_receive_voted(log, from, &message->dm_voted);
     case DM_TAKE_OVER:
         return election_receive_take_over(log, from, &message->dm_take_over);
+    case DM_SNAPSHOT_MORE:
+        return parts_receive_more(log, from, &message->dm_snapshot_more);
     case DM_FEED:
         return feed_for_another(log, message->dm_feed.id);
     default:

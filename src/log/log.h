@@ -23,6 +23,7 @@
 #define LOG_LOG_H
 
 #include "base/arena.h"
+#include "base/buf.h"
 #include "wire/msgs.h"
 
 #include <stdbool.h>
@@ -33,6 +34,7 @@ enum {
     LOG_ENTRIES_PER_APPEND = 64,
     LOG_BYTES_MAX = 16 * 1024 * 1024, /* of entries, likewise: bodies of mailboxes are in them */
     LOG_BYTES_PER_APPEND = 4 * 1024 * 1024, /* unless one entry alone is longer */
+    LOG_PART_BYTES = 1024 * 1024,           /* a part of a snapshot is full with so many */
     LOG_VOTERS_MAX = 7,
     LOG_WEIGHT = 2,
     LOG_WEIGHT_TIE = 3
@@ -47,6 +49,7 @@ struct log_config {
     uint64_t election_spread_ns; /* ... and up to so much more, drawn anew each time */
     uint64_t seed;               /* of those draws */
     uint64_t entries_max;        /* LOG_ENTRIES_MAX when 0 */
+    size_t part_bytes;           /* LOG_PART_BYTES when 0 */
 };
 
 /* Who votes. Two sets while a change is under way, else |old_count| is 0. */
@@ -139,7 +142,7 @@ void log_leader_heard(struct log *log, uint64_t leader, uint64_t term, uint64_t 
 void log_dead(struct log *log, uint64_t id, uint64_t now_ns);
 
 /* A message of the log (DM_APPEND, DM_APPENDED, DM_SNAPSHOT, DM_VOTE, DM_VOTED, DM_TAKE_OVER,
- * DM_FEED) from
+ * DM_FEED, DM_SNAPSHOT_MORE) from
  * |from|. 0; -1 when it is none of these, old, or not from one who may say it; without memory it
  * counts as lost: it is sent again. */
 int log_receive(struct log *log, uint64_t from, const struct message *message, uint64_t now_ns);
@@ -152,6 +155,7 @@ struct log_entry {
     bool is_snapshot;       /* |command| is a whole state, to be put in the place of the old one */
     const uint8_t *command; /* NULL: of the log itself (CMD_VOTERS), nothing to apply */
     size_t length;
+    const struct slices *attachments; /* of a snapshot */
 };
 /* The next entry to apply, valid until the next call on |log|; false when there is none. Asking
  * again gives the same until log_applied() was called. The first entry of each term is a CMD_NOOP
@@ -172,8 +176,12 @@ bool log_pull(struct log *log, uint64_t now_ns, struct arena *arena, uint64_t *t
 uint64_t log_deadline(const struct log *log);
 
 /* Snapshots (section 5.1). |state| is what the commands up to log_applied_index() made (copied);
- * the entries up to there go. 0, -1 without memory (nothing changed). */
-int log_compact(struct log *log, const void *state, size_t length);
+ * the entries up to there go. |attachments| (NULL = none) are bulk data that belong to the state:
+ * they are held, not copied. 0, -1 without memory (nothing changed). */
+int log_compact(struct log *log, const void *state, size_t length,
+                const struct slices *attachments);
+/* Of the attachments that the newest snapshot holds. */
+uint64_t log_attached_bytes(const struct log *log);
 /* Too many entries are kept, or one who has nothing is about to be fed: it gets the state of now,
  * not the history of those who have gone. */
 bool log_wants_compaction(const struct log *log);

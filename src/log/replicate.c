@@ -84,13 +84,6 @@ static int make_append(const struct log *log, struct follower *follower, struct 
     return 0;
 }
 
-static int make_snapshot(const struct log *log, struct follower *follower, struct arena *arena,
-                         struct message *message)
-{
-    follower->sent_index = log->snapshot.index;
-    return snapshot_message(log, follower, arena, message);
-}
-
 /* Entries that are kept no more come as the snapshot (section 5.1). Who has nothing begins with it:
  * not all that it holds was made by commands. */
 static int make_next(const struct log *log, struct follower *follower, struct arena *arena,
@@ -98,7 +91,8 @@ static int make_next(const struct log *log, struct follower *follower, struct ar
 {
     const bool has_nothing = follower->next_index <= 1;
     if (follower->next_index <= log->base_index || (has_nothing && log->snapshot.index))
-        return make_snapshot(log, follower, arena, message);
+        return parts_next(log, follower, arena, message);
+    parts_stop_sending(follower);
     return make_append(log, follower, arena, message);
 }
 
@@ -184,6 +178,8 @@ static void take_answer(struct log *log, struct follower *follower,
     if (answer->matched) {
         follower->match_index = MAX_OF(follower->match_index, index);
         follower->next_index = follower->match_index + 1;
+        if (index >= follower->sending.index)
+            parts_stop_sending(follower);
     } else {
         follower->next_index = index + 1;
         log->has_newcomer |= index == 0 && log->snapshot.index < log->applied_index;

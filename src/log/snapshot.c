@@ -8,6 +8,38 @@
 
 #include "base/mem.h"
 
+enum { STATE_STEP_BYTES = 64 * 1024 };
+
+struct image *image_create(uint64_t index)
+{
+    struct image *image = mem_calloc(1, sizeof(*image));
+    if (!image)
+        return NULL;
+    image->references = 1;
+    image->index = index;
+    wr_init(&image->state);
+    return image;
+}
+
+void image_drop(struct image *image)
+{
+    if (!image || --image->references > 0)
+        return;
+    wr_fini(&image->state);
+    slices_fini(&image->attachments);
+    mem_free(image);
+}
+
+static size_t state_bytes(const struct log *log)
+{
+    return log->snapshot.image ? log->snapshot.image->state.length : 0;
+}
+
+uint64_t log_attached_bytes(const struct log *log)
+{
+    return log->snapshot.image ? log->snapshot.image->attachments.bytes : 0;
+}
+
 static uint64_t entries_max(const struct log *log)
 {
     return log->config.entries_max ? log->config.entries_max : LOG_ENTRIES_MAX;
@@ -25,40 +57,74 @@ static uint64_t tail_begin(const struct log *log)
     return index;
 }
 
-int log_compact(struct log *log, const void *state, size_t length)
+/* The lowest index, |index| at most, from which a follower can go on with entries. */
+static uint64_t least_needed(const struct log *log, uint64_t index)
+{
+    for (size_t i = 0; i < log->followers.count; i++) {
+        const struct follower *follower = log->followers.entries[i].value;
+        const uint64_t has = MAX_OF(follower->sending.index, follower->match_index);
+        if (!follower->muted && has && has >= log->base_index)
+            index = MIN_OF(index, has);
+    }
+    return index;
+}
+
+/* A snapshot of several parts takes time to send, and the log goes on meanwhile. The entries that
+ * followers need are spared while they are shorter than it; else each transfer would end too late
+ * and call for another. */
+static void forget_entries(struct log *log)
+{
+    const uint64_t snapshot_bytes = state_bytes(log) + log_attached_bytes(log);
+    uint64_t index = tail_begin(log);
+    const uint64_t needed = snapshot_bytes > parts_bytes(log) ? least_needed(log, index) : index;
+    log->spared_count = 0;
+    log->spared_bytes = 0;
+    for (; index > needed && log->spared_bytes < snapshot_bytes; index--) {
+        log->spared_count++;
+        log->spared_bytes += entry_at(log, index)->length;
+    }
+    entries_forget(log, index);
+}
+
+int log_compact(struct log *log, const void *state, size_t length,
+                const struct slices *attachments)
 {
     uint64_t voters_index;
-    uint8_t *copy = mem_dup(state, length);
-    if (!copy)
+    struct image *image = image_create(log->applied_index);
+    if (!image)
         return -1;
+    wr_bytes(&image->state, state, length);
+    if (image->state.bad || (attachments && slices_add(&image->attachments, attachments->items,
+                                                       attachments->count) < 0)) {
+        image_drop(image);
+        return -1;
+    }
     log->snapshot.voters = *entries_voters(log, log->applied_index, &voters_index);
     log->snapshot.voters_index = voters_index;
     log->snapshot.term = entry_term(log, log->applied_index);
     log->snapshot.index = log->applied_index;
-    mem_free(log->snapshot.state);
-    log->snapshot.state = copy;
-    log->snapshot.length = length;
+    image_drop(log->snapshot.image);
+    log->snapshot.image = image;
     log->has_newcomer = false;
-    entries_forget(log, tail_begin(log));
+    forget_entries(log);
     return 0;
 }
 
+/* A longer state is written less often, so that its cost for each entry stays the same. */
 bool log_wants_compaction(const struct log *log)
 {
-    return (log->count > entries_max(log) || log->bytes > LOG_BYTES_MAX || log->has_newcomer) &&
+    const uint64_t count_max = entries_max(log) * (1 + state_bytes(log) / STATE_STEP_BYTES);
+    return (log->count > log->spared_count + count_max ||
+            log->bytes > log->spared_bytes + LOG_BYTES_MAX || log->has_newcomer) &&
            log->applied_index > log->snapshot.index;
 }
 
-int snapshot_install(struct log *log, const struct wire_dm_snapshot *from,
-                     const struct log_voters *voters)
+void snapshot_install(struct log *log, const struct wire_dm_snapshot *from,
+                      const struct log_voters *voters, struct image *image)
 {
-    uint8_t *copy = mem_dup(from->state.data, from->state.length);
-    if (!copy)
-        return -1;
-    mem_free(log->snapshot.state);
+    image_drop(log->snapshot.image);
     log->snapshot = (struct snapshot){
-        .state = copy,
-        .length = from->state.length,
+        .image = image,
         .index = from->index,
         .term = from->index_term,
         .voters = *voters,
@@ -67,39 +133,8 @@ int snapshot_install(struct log *log, const struct wire_dm_snapshot *from,
     entries_forget(log, MAX_OF(from->index, log_last_index(log)));
     log->base_index = log->commit_index = from->index;
     log->base_term = from->index_term;
+    log->spared_count = 0;
+    log->spared_bytes = 0;
+    parts_forget(log, from->index);
     voters_changed(log);
-    return 0;
-}
-
-static struct voter_records *write_voters(const struct log *log, struct arena *arena,
-                                          struct wire_cmd_voters *fields)
-{
-    struct voter_records *records = arena_alloc(arena, sizeof(*records));
-    if (records)
-        voters_write(&log->snapshot.voters, records, fields);
-    return records;
-}
-
-int snapshot_message(const struct log *log, const struct follower *follower, struct arena *arena,
-                     struct message *message)
-{
-    bool direct = follower->why & FOLLOWS_AS_VOTER;
-    struct wire_cmd_voters fields;
-    if (!write_voters(log, arena, &fields))
-        return -1;
-    message->type = DM_SNAPSHOT;
-    message->dm_snapshot = (struct wire_dm_snapshot){
-        .term = direct ? log->term : log->known_term,
-        .leader = direct ? log->config.self : log->known_leader,
-        .fed = !direct,
-        .index = log->snapshot.index,
-        .index_term = log->snapshot.term,
-        .voters_index = log->snapshot.voters_index,
-        .voters = fields.voters,
-        .tie = fields.tie,
-        .old_voters = fields.old_voters,
-        .old_tie = fields.old_tie,
-        .state = {log->snapshot.state, log->snapshot.length},
-    };
-    return 0;
 }

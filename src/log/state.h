@@ -30,10 +30,17 @@ struct entry {
     uint64_t leader;           /* of a CMD_NOOP, else 0 */
 };
 
+/* The bytes of a snapshot. The log shares them with the transfers that are under way. */
+struct image {
+    uint32_t references;
+    uint64_t index;
+    struct wr state;
+    struct slices attachments;
+};
+
 /* The state after entry |index|, and who votes then (section 5.1). Index 0: there is none. */
 struct snapshot {
-    uint8_t *state;
-    size_t length;
+    struct image *image;
     uint64_t index;
     uint64_t term;
     struct log_voters voters;
@@ -65,6 +72,8 @@ struct follower {
     bool waits;          /* for the answer to what is under way */
     bool ask;            /* send something, if only a question */
     bool muted;          /* log_follower_remove() of a voter */
+    struct snapshot sending; /* in parts; .image NULL = none */
+    size_t sending_offset;   /* it has so much of that */
 };
 
 /* One who gives entries to this member, and wants to know what was applied. */
@@ -100,6 +109,9 @@ struct log {
     uint64_t base_index;
     uint64_t base_term;
     struct snapshot snapshot;
+    size_t spared_count; /* entries that the last compaction kept for followers, beyond the tail */
+    uint64_t spared_bytes;
+    struct map arriving; /* sender -> struct image, not yet whole */
     uint64_t commit_index;
     uint64_t applied_index;
     struct log_voters voters; /* the newest, and the entry (or snapshot) that says so */
@@ -275,12 +287,26 @@ int feed_for_another(struct log *log, uint64_t id);
 
 /* ---- snapshot.c ---- */
 
-/* The own snapshot for |follower|; -1 without memory. */
-int snapshot_message(const struct log *log, const struct follower *follower, struct arena *arena,
-                     struct message *message);
-/* Puts what was received in the place of everything. 0, -1 without memory (nothing changed). */
-int snapshot_install(struct log *log, const struct wire_dm_snapshot *from,
-                     const struct log_voters *voters);
+/* Empty, with one reference; NULL without memory. */
+struct image *image_create(uint64_t index);
+/* NULL is fine. */
+void image_drop(struct image *image);
+/* Puts what was received in the place of everything; takes over the reference to |image|. */
+void snapshot_install(struct log *log, const struct wire_dm_snapshot *from,
+                      const struct log_voters *voters, struct image *image);
+
+/* ---- parts.c: snapshots on their way ---- */
+
+size_t parts_bytes(const struct log *log);
+/* The next part for |follower|; -1 without memory. */
+int parts_next(const struct log *log, struct follower *follower, struct arena *arena,
+               struct message *message);
+int parts_receive_more(struct log *log, uint64_t from, const struct wire_dm_snapshot_more *more);
+void parts_stop_sending(struct follower *follower);
+/* The image, with a reference for the caller, if |part| makes it whole. Else NULL. */
+struct image *parts_take(struct log *log, uint64_t from, const struct wire_dm_snapshot *part);
+/* Drops what has arrived of snapshots up to |index|. */
+void parts_forget(struct log *log, uint64_t index);
 
 /* ---- log.c ---- */
 

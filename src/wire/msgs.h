@@ -17,8 +17,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* In the wait number of a task's request: its library takes TM_REASON. Other libraries never set
- * this bit, and a daemon that does not know it carries it back like the rest of the number. */
+/* In the wait number of a task's request: its library takes TM_REASON and TM_PIECE. Other libraries
+ * never set this bit, and a daemon that does not know it carries it back with the number. */
 #define WIRE_WAIT_WANTS_REASONS UINT32_C(0x80000000)
 /* In the question of TM_ASK, likewise: the daemon takes TM_UNREAD. */
 #define WIRE_QUESTION_TAKES_UNREAD UINT32_C(0x80000000)
@@ -29,7 +29,8 @@ enum {
     WIRE_KEY_BYTES = 32,
     WIRE_TEXT_BYTES_MAX = 1024 * 1024,
     WIRE_MESSAGE_BYTES_MAX = 16 * 1024 * 1024,
-    WIRE_MBOX_BYTES_MAX = 2 * 1024 * 1024, /* a message in a mailbox, with its head */
+    WIRE_MBOX_BYTES_MAX = 256 * 1024 * 1024,     /* a message in a mailbox, with its head */
+    WIRE_MBOX_PIECE_BYTES_MAX = 2 * 1024 * 1024, /* of it in one request */
     WIRE_MBOX_NAME_BYTES_MAX = 4096
 };
 
@@ -88,6 +89,7 @@ struct wire_texts {
 #define WIRE_TYPE_LIST_group struct wire_group_list
 #define WIRE_TYPE_LIST_tracer struct wire_tracer_list
 #define WIRE_TYPE_LIST_want struct wire_want_list
+#define WIRE_TYPE_LIST_attachment struct wire_attachment_list
 #define WIRE_TYPE_LIST_unread struct wire_unread_list
 
 #define WIRE_FIELD(kind, name) WIRE_TYPE_##kind name;

@@ -94,6 +94,8 @@ static void make_append(struct rd *rd, uint64_t from, struct message *message)
 static void make_snapshot(struct rd *rd, uint64_t from, struct message *message)
 {
     static const uint8_t state[] = "state";
+    static const struct wire_attachment attachment = {{state, sizeof(state)}};
+    const uint32_t shape = rd_u8(rd);
     message->type = DM_SNAPSHOT;
     message->dm_snapshot = (struct wire_dm_snapshot){
         .term = near(rd, log_term(log_)),
@@ -105,13 +107,16 @@ static void make_snapshot(struct rd *rd, uint64_t from, struct message *message)
         .voters = make_voters(rd),
         .tie = rd_u8(rd) % 8,
         .state = {state, sizeof(state)},
+        .attachments = {shape >> 4 & 1, &attachment},
+        .offset = shape & 8 ? shape & 7 : 0,
+        .left = shape >> 7,
     };
 }
 
 static void make_message(struct rd *rd, uint64_t from, struct message *message)
 {
     uint64_t term = near(rd, log_term(log_));
-    switch (rd_u8(rd) % 6) {
+    switch (rd_u8(rd) % 7) {
     case 0:
         make_append(rd, from, message);
         break;
@@ -133,6 +138,11 @@ static void make_message(struct rd *rd, uint64_t from, struct message *message)
         message->type = DM_VOTED;
         message->dm_voted = (struct wire_dm_voted){term, rd_u8(rd) % 2, rd_u8(rd) % 2,
                                                    rd_u8(rd) % 8};
+        break;
+    case 6:
+        message->type = DM_SNAPSHOT_MORE;
+        message->dm_snapshot_more.index = near(rd, log_applied_index(log_));
+        message->dm_snapshot_more.offset = rd_u8(rd) % 8;
         break;
     default:
         message->type = DM_TAKE_OVER;
@@ -260,7 +270,7 @@ static void step(struct rd *rd)
         break;
     default:
         if (log_applied_index(log_) > 0)
-            log_compact(log_, "state", 5);
+            log_compact(log_, "state", 5, NULL);
         break;
     }
     apply_and_pull();

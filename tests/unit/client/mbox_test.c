@@ -78,13 +78,18 @@ static void parameters(void)
     EQUAL(client_delinfo(task, "x", -1, 0), CLIENT_PvmBadParam, "nor here");
     EQUAL(client_insert(task, "x", -2, 0, 0), CLIENT_PvmBadParam, "nor here");
     mem_free(name);
-    static char bytes[WIRE_MBOX_BYTES_MAX];
-    const int room = WIRE_MBOX_BYTES_MAX - 4 - MESSAGE_HEAD_BYTES;
+    static char bytes[WIRE_MBOX_PIECE_BYTES_MAX];
+    const int room = WIRE_MBOX_PIECE_BYTES_MAX - 4 - MESSAGE_HEAD_BYTES;
     client_initsend(task, 1);
     client_pack(task, CLIENT_BYTE, bytes, room, 1);
-    OK(client_putinfo(task, "x", client_getsbuf(task), 0) > 0, "the longest message");
+    OK(client_putinfo(task, "x", client_getsbuf(task), 0) > 0, "the longest message of old");
+    struct arena arena;
+    arena_init(&arena);
+    EQUAL(pulled(&arena).type, TM_PUTINFO, "is one request");
     client_pack(task, CLIENT_BYTE, bytes, 1, 1);
-    EQUAL(client_putinfo(task, "x", client_getsbuf(task), 0), CLIENT_PvmNoMem, "and one byte more");
+    client_putinfo(task, "x", client_getsbuf(task), 0);
+    EQUAL(pulled(&arena).type, TM_PUTPIECE, "one byte more goes in pieces");
+    arena_fini(&arena);
 }
 
 static void bad_answers(void)

@@ -231,7 +231,7 @@ static void test_shown_in_the_log(void)
 
 static void test_full(void)
 {
-    static uint8_t bytes[WIRE_MBOX_BYTES_MAX + 1];
+    static uint8_t bytes[WIRE_MBOX_PIECE_BYTES_MAX + 1];
     struct fake *fake = fake_create("");
     struct fake_task *a = fake_machine(fake, 2);
     struct message request = {.type = TM_PUTINFO};
@@ -240,6 +240,12 @@ static void test_full(void)
     EQUAL(fake_request(fake, a, &request).tm_done.status, STATUS_NO_MEM, "too long a message");
     request.tm_putinfo.message.length--;
     request.tm_putinfo.flags = MBOX_MULTI_INSTANCE;
+    for (int i = 0; i < 2; i++) { /* long puts that have begun reserve all but 8 MiB */
+        struct message first = {.type = TM_PUTPIECE};
+        first.tm_putpiece = (struct wire_tm_putpiece){.wait = 900 + (uint32_t)i, .name = "long",
+            .index = -1, .message = {bytes, 1}, .left = WIRE_MBOX_BYTES_MAX - (4 << 20)};
+        EQUAL(fake_request(fake, a, &first).tm_done.status, 0, "a first piece");
+    }
     int put_count = 0;
     while (put_count < 10 && fake_request(fake, a, &request).tm_done.status >= 0)
         put_count++;

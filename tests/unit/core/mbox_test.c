@@ -12,12 +12,29 @@
 
 #include <stdlib.h>
 
+static int put_whole(struct mboxes *mboxes, uint32_t tid, const char *name, int32_t index,
+                     uint32_t flags, struct wire_bytes bytes, int32_t *status)
+{
+    const struct wire_cmd_mbox_put whole = {tid, name, index, flags, bytes, 0, 0, 0};
+    return mboxes_put(mboxes, &whole, status);
+}
+
+static const char *text_of(const struct mbox_body *body)
+{
+    static char text[64];
+    size_t at = 0;
+    for (size_t i = 0; i < body->pieces.count; at += body->pieces.items[i++].length)
+        memcpy(text + at, body->pieces.items[i].data, body->pieces.items[i].length);
+    text[at] = '\0';
+    return text;
+}
+
 static int32_t put(struct mboxes *mboxes, uint32_t tid, const char *name, uint32_t flags,
                    const char *text)
 {
     int32_t status = -1000;
     struct wire_bytes bytes = {(const uint8_t *)text, strlen(text)};
-    if (mboxes_put(mboxes, tid, name, -1, flags, bytes, &status) < 0)
+    if (put_whole(mboxes, tid, name, -1, flags, bytes, &status) < 0)
         return -2000;
     return status;
 }
@@ -32,18 +49,14 @@ static const char *recv_text(struct mboxes *mboxes, uint32_t tid, uint64_t numbe
                              int32_t index, uint32_t flags)
 {
     static char text[64];
-    struct wire_bytes body = {0};
+    const struct mbox_body *body = NULL;
     int32_t status = 0;
     struct mbox_asker asker = asker_of(tid, number);
     switch (mboxes_recv(mboxes, &asker, name, index, flags, &body, &status)) {
     case MBOX_READ:
-        snprintf(text, sizeof(text), "%.*s", (int)body.length, (const char *)body.data);
-        return text;
-    case MBOX_TOOK: {
-        const struct mbox_taken *taken = mboxes_taken(mboxes, asker.epoch, number);
-        snprintf(text, sizeof(text), "%.*s", (int)taken->body->length, taken->body->bytes);
-        return text;
-    }
+        return text_of(body);
+    case MBOX_TOOK:
+        return text_of(mboxes_taken(mboxes, asker.epoch, number)->body);
     case MBOX_WAITS:
         return "";
     default:
@@ -100,9 +113,9 @@ static void test_owners_and_flags(void)
     EQUAL(mboxes_delete(&m, ALICE, "a", 0), STATUS_NOT_FOUND, "it is gone");
     EQUAL(mboxes_delete(&m, BOB, "a", 1), STATUS_DENIED, "deleting is for owners");
     EQUAL(mboxes_delete(&m, ALICE, "a", 1), 1, "and says the index");
-    uint64_t before = m.bytes;
+    uint64_t before = m.body_bytes;
     mboxes_confirm(&m, 101, 2);
-    OK(m.bytes < before && !mboxes_taken(&m, 101, 2), "what was taken is kept until confirmed");
+    OK(m.body_bytes < before && !mboxes_taken(&m, 101, 2), "what was taken stays until confirmed");
     mboxes_fini(&m);
 }
 
@@ -112,13 +125,13 @@ static void test_insert(void)
     int32_t status;
     struct wire_bytes bytes = {(const uint8_t *)"x", 1};
     mboxes_init(&m);
-    mboxes_put(&m, ALICE, "i", 7, 3, bytes, &status);
+    put_whole(&m, ALICE, "i", 7, 3, bytes, &status);
     EQUAL(status, 7, "exactly there");
-    mboxes_put(&m, ALICE, "i", 7, 3, bytes, &status);
+    put_whole(&m, ALICE, "i", 7, 3, bytes, &status);
     EQUAL(status, STATUS_DENIED, "once, for its owner too");
-    mboxes_put(&m, ALICE, "i", INT32_MAX, 3, bytes, &status);
+    put_whole(&m, ALICE, "i", INT32_MAX, 3, bytes, &status);
     EQUAL(status, INT32_MAX, "up to the last index");
-    mboxes_put(&m, ALICE, "i", -2, 3, bytes, &status);
+    put_whole(&m, ALICE, "i", -2, 3, bytes, &status);
     EQUAL(status, STATUS_BAD_PARAM, "no other below 0 than -1");
     mboxes_fini(&m);
 }
@@ -192,33 +205,56 @@ static void test_ends(void)
     mboxes_fini(&m);
 }
 
+static int32_t put_piece(struct mboxes *mboxes, uint32_t tid, uint32_t offset, const char *text,
+                         uint32_t left)
+{
+    const struct wire_cmd_mbox_put piece = {
+        tid, "long", -1, 0, {(const uint8_t *)text, strlen(text)}, 7, offset, left};
+    int32_t status = -1000;
+    return mboxes_put(mboxes, &piece, &status) < 0 ? -2000 : status;
+}
+
+static void test_pieces(void)
+{
+    const uint32_t old_take = MBOX_ONE_PIECE | MBOX_READ_AND_DELETE | MBOX_WAIT_FOR_INFO;
+    struct mboxes m;
+    mboxes_init(&m);
+    put_piece(&m, ALICE, 0, "ab", 2);
+    put_piece(&m, BOB, 0, "xy", 2);
+    put_piece(&m, CAROL, 0, "12", 2);
+    SAME_TEXT(recv_text(&m, ALICE, 1, "long", 0, old_take), "", "half a message is no entry");
+    EQUAL(put_piece(&m, CAROL, 3, "4", 0), STATUS_BAD_PARAM, "a gap ends a put");
+    EQUAL(put_piece(&m, ALICE, 2, "cd", 0), 0, "the first that is whole gets the place");
+    EQUAL(put_piece(&m, BOB, 2, "z", 1), STATUS_DENIED, "the other learns it by its next piece");
+    EQUAL(m.body_bytes, 4, "failed puts leave nothing");
+    EQUAL(mboxes_taken(&m, 101, 1)->status, STATUS_NO_MEM, "an old library that waited is refused");
+    SAME_TEXT(recv_text(&m, ALICE, 2, "long", 0, old_take), "-10", "also one that asks now");
+    SAME_TEXT(recv_text(&m, BOB, 3, "long", 0, 0), "abcd", "and neither has deleted the entry");
+    mboxes_fini(&m);
+}
+
 static void test_limits(void)
 {
     struct mboxes m;
-    int32_t status = 0;
-    uint8_t *bytes = mem_calloc(1, WIRE_MBOX_BYTES_MAX + 1);
-    struct wire_bytes full = {bytes, WIRE_MBOX_BYTES_MAX};
-    struct wire_bytes over = {bytes, WIRE_MBOX_BYTES_MAX + 1};
     mboxes_init(&m);
-    mboxes_put(&m, ALICE, "big", -1, 0, over, &status);
-    EQUAL(status, STATUS_NO_MEM, "a body too long");
-    for (int i = 0; i < 3; i++)
-        mboxes_put(&m, ALICE, "big", -1, MBOX_MULTI_INSTANCE, full, &status);
-    EQUAL(status, 2, "three of the longest fit");
-    mboxes_put(&m, ALICE, "big", -1, MBOX_MULTI_INSTANCE, full, &status);
-    EQUAL(status, STATUS_NO_MEM, "with names and places a fourth is too much");
-    mboxes_put(&m, ALICE, "big", -1, 2 << MBOX_DIRECT_SHIFT, full, &status);
-    EQUAL(status, 2, "to replace one is not");
-    mboxes_put(&m, BOB, "big", -1, 2 << MBOX_DIRECT_SHIFT, over, &status);
-    EQUAL(status, STATUS_DENIED, "who may not is told that first");
-    recv_text(&m, ALICE, 1, "big", 2, MBOX_READ_AND_DELETE);
-    mboxes_put(&m, ALICE, "big", -1, MBOX_MULTI_INSTANCE, full, &status);
-    EQUAL(status, STATUS_NO_MEM, "what was taken counts");
+    EQUAL(put_piece(&m, ALICE, 0, "x", WIRE_MBOX_BYTES_MAX), STATUS_NO_MEM, "a body too long");
+    put(&m, ALICE, "a", 0, "1");
+    EQUAL(put_piece(&m, BOB, 0, "x", WIRE_MBOX_BYTES_MAX - 1), 0, "the longest");
+    EQUAL(put_piece(&m, CAROL, 0, "x", WIRE_MBOX_BYTES_MAX - 2), 0, "and the rest of the room");
+    EQUAL(put(&m, ALICE, "b", 0, "1"), STATUS_NO_MEM, "one byte more is too much");
+    EQUAL(put(&m, ALICE, "a", 0, "2"), 0, "to replace one is not");
+    EQUAL(put(&m, BOB, "a", 0, "22"), STATUS_DENIED, "a task that may not is told that first");
+    recv_text(&m, ALICE, 1, "a", 0, MBOX_READ_AND_DELETE);
+    EQUAL(put(&m, ALICE, "b", 0, "1"), STATUS_NO_MEM, "what was taken counts");
     mboxes_confirm(&m, 101, 1);
-    mboxes_put(&m, ALICE, "big", -1, MBOX_MULTI_INSTANCE, full, &status);
-    EQUAL(status, 2, "until it is confirmed");
+    EQUAL(put(&m, ALICE, "b", 0, "1"), 0, "until it is confirmed");
+    mboxes_task_ended(&m, BOB);
+    mboxes_host_gone(&m, 2, 102);
+    EQUAL(m.body_bytes, 1, "unfinished puts end with their tasks and hosts");
+    while (put(&m, ALICE, "b", MBOX_MULTI_INSTANCE, "") >= 0)
+        continue;
+    EQUAL(m.entry_count, MBOX_TABLES_BYTES_MAX / MBOX_ITEM_BYTES - 2, "entries have a limit too");
     mboxes_fini(&m);
-    mem_free(bytes);
 }
 
 /* ---- the model ---- */
@@ -374,16 +410,16 @@ static void step_put(struct both *both, uint32_t tid, int class)
     uint32_t value = ++both->value;
     struct wire_bytes bytes = {(const uint8_t *)&value, sizeof(value)};
     int32_t status = -1000;
-    mboxes_put(&both->mboxes, tid, class_names[class], index, flags, bytes, &status);
+    put_whole(&both->mboxes, tid, class_names[class], index, flags, bytes, &status);
     if (status != model_put(&both->model, tid, class, index, flags, value))
         differ(both, "a put");
 }
 
-static uint32_t value_of(struct wire_bytes bytes)
+static uint32_t value_of(const struct mbox_body *body)
 {
     uint32_t value = 0;
-    if (bytes.length == sizeof(value))
-        memcpy(&value, bytes.data, sizeof(value));
+    if (body->length == sizeof(value))
+        memcpy(&value, body->pieces.items[0].data, sizeof(value));
     return value;
 }
 
@@ -394,7 +430,7 @@ static void step_recv(struct both *both, uint32_t tid, int class)
                                      MBOX_FIRST_AVAIL | MBOX_READ_AND_DELETE};
     uint32_t flags = kinds[draw(both, 4)] | (draw(both, 2) ? MBOX_WAIT_FOR_INFO : 0u);
     struct mbox_asker asker = asker_of(tid, ++both->number);
-    struct wire_bytes body = {0};
+    const struct mbox_body *body = NULL;
     int32_t status = 0;
     int32_t index = (int32_t)draw(both, MODEL_INDEX_MAX);
     struct model_wait *wait = &both->model.waits[both->model.wait_count++];
@@ -541,7 +577,7 @@ static void compare_waits(struct both *both)
             differ(both, "who took");
         if (taken && (taken->status != wait->status ||
                       (taken->body &&
-                       value_of((struct wire_bytes){taken->body->bytes, taken->body->length}) !=
+                       value_of(taken->body) !=
                            wait->value)))
             differ(both, "what was taken");
     }
@@ -553,19 +589,22 @@ static void through_snapshot(struct both *both)
     struct arena arena;
     struct wr wr;
     struct message message = {.type = CMD_STATE};
+    struct slices pieces = {0};
     uint64_t hash = mboxes_hash(&both->mboxes);
     arena_init(&arena);
     wr_init(&wr);
-    if (mboxes_save(&both->mboxes, &arena, &message.cmd_state) < 0)
+    if (mboxes_save(&both->mboxes, &arena, &message.cmd_state) < 0 ||
+        mboxes_save_pieces(&both->mboxes, &pieces) < 0)
         differ(both, "saving");
     message_encode(&wr, &message);
     mboxes_fini(&both->mboxes);
     struct message back;
     if (message_decode(wr.bytes, wr.length, &arena, &back) < 0 ||
-        mboxes_restore(&both->mboxes, &back.cmd_state) < 0)
+        mboxes_restore(&both->mboxes, &back.cmd_state, &pieces) < 0)
         differ(both, "restoring");
     if (mboxes_hash(&both->mboxes) != hash)
         differ(both, "the hash");
+    slices_fini(&pieces);
     wr_fini(&wr);
     arena_fini(&arena);
 }
@@ -605,9 +644,9 @@ static void test_model(void)
 static void test_without_memory(void)
 {
     int told = 0;
-    for (uint64_t nth = 1; nth < 12; nth++) {
+    for (uint64_t nth = 1; nth < 21; nth++) {
         struct mboxes m;
-        struct wire_bytes body;
+        const struct mbox_body *body = NULL;
         int32_t status;
         struct mbox_asker asker = asker_of(BOB, 1);
         mboxes_init(&m);
@@ -623,29 +662,37 @@ static void test_without_memory(void)
         told += failed > 0;
         mboxes_fini(&m);
     }
-    EQUAL(told, 11, "each allocation that fails is told, and leaves what can be taken down");
+    EQUAL(told, 20, "each allocation that fails is told, and leaves what can be taken down");
 }
 
 static void test_bad_snapshots(void)
 {
     struct mboxes m;
     struct wire_mbox_entry entries[2] = {{.index = 1, .body = 1}, {.index = 1, .body = 1}};
-    struct wire_mbox_body body = {.number = 1, .bytes = {(const uint8_t *)"x", 1}};
+    struct wire_mbox_body body = {.number = 1, .length = 1, .pieces = 1};
+    struct slices pieces = {0};
+    slices_add_copy(&pieces, "x", 1);
     struct wire_mbox_box box = {.name = "b", .entries = {1, entries}};
     struct wire_cmd_state state = {.mbox_bodies = {1, &body}, .mboxes = {1, &box}};
     struct wire_mbox_taken taken = {.body = 9};
     mboxes_init(&m);
-    EQUAL(mboxes_restore(&m, &state), 0, "a state");
+    EQUAL(mboxes_restore(&m, &state, &pieces), 0, "a state");
+    body.pieces = 2;
+    EQUAL(mboxes_restore(&m, &state, &pieces), -1, "a piece that is not there");
+    body = (struct wire_mbox_body){.number = 1, .length = 2, .pieces = 1};
+    EQUAL(mboxes_restore(&m, &state, &pieces), -1, "a body that is cut short");
+    body.length = 1;
     box.entries.count = 2;
-    EQUAL(mboxes_restore(&m, &state), -1, "one index twice");
+    EQUAL(mboxes_restore(&m, &state, &pieces), -1, "one index twice");
     box.entries.count = 0;
-    EQUAL(mboxes_restore(&m, &state), -1, "a class of nothing");
+    EQUAL(mboxes_restore(&m, &state, &pieces), -1, "a class of nothing");
     box.entries.count = 1;
     entries[0].body = 2;
-    EQUAL(mboxes_restore(&m, &state), -1, "a body that is not there");
+    EQUAL(mboxes_restore(&m, &state, &pieces), -1, "a body that is not there");
     entries[0].body = 1;
     state.mbox_taken = (struct wire_mbox_taken_list){1, &taken};
-    EQUAL(mboxes_restore(&m, &state), -1, "taken but not there");
+    EQUAL(mboxes_restore(&m, &state, &pieces), -1, "taken but not there");
+    slices_fini(&pieces);
     mboxes_fini(&m);
 }
 
@@ -657,6 +704,7 @@ int main(void)
     TEST(test_waiting);
     TEST(test_order_of_takers);
     TEST(test_ends);
+    TEST(test_pieces);
     TEST(test_limits);
     TEST(test_model);
     TEST(test_without_memory);

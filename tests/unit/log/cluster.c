@@ -118,7 +118,7 @@ void cluster_compact(struct cluster *cluster, int member)
     struct member *self = &cluster->members[member];
     apply_all(cluster, self);
     if (log_applied_index(self->log) > 0)
-        log_compact(self->log, &self->hash, sizeof(self->hash));
+        log_compact(self->log, &self->hash, sizeof(self->hash), NULL);
 }
 
 /* By this member's own view of the voters; all who are there are in the table. */

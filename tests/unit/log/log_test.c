@@ -133,7 +133,7 @@ static void test_snapshot_for_new_one(void)
     log_propose(members[1].log, "b", 1);
     carry();
     const uint64_t voters_index = log_voters_index(members[1].log);
-    EQUAL(log_compact(members[1].log, "AB", 2), 0, "the leader compacts");
+    EQUAL(log_compact(members[1].log, "AB", 2, NULL), 0, "the leader compacts");
     log_follower_ask(members[1].log, 2);
     carry();
     EQUAL(log_voters_index(members[1].log), voters_index, "and knows since when these vote,");
@@ -143,7 +143,7 @@ static void test_snapshot_for_new_one(void)
     log_propose(members[1].log, "a", 1);
     log_propose(members[1].log, "b", 1);
     carry();
-    log_compact(members[1].log, "AB", 2);
+    log_compact(members[1].log, "AB", 2, NULL);
     log_propose(members[1].log, "c", 1);
     log_follower_ask(members[1].log, 2);
     carry();
@@ -159,14 +159,14 @@ static void test_newcomer_wants_new_snapshot(void)
     begin(2);
     log_propose(members[1].log, "a", 1);
     carry();
-    log_compact(members[1].log, "A", 1);
+    log_compact(members[1].log, "A", 1, NULL);
     log_propose(members[1].log, "b", 1);
     carry();
     OK(!log_wants_compaction(members[1].log), "few entries are kept as they are");
     log_follower_ask(members[1].log, 2);
     carry();
     OK(log_wants_compaction(members[1].log), "one who has nothing wants a new snapshot");
-    log_compact(members[1].log, "AB", 2);
+    log_compact(members[1].log, "AB", 2, NULL);
     OK(!log_wants_compaction(members[1].log), "which is then there");
     end();
 }
@@ -215,7 +215,7 @@ static void test_follower_that_lags_gets_snapshot(void)
     for (int i = 0; i < 100; i++)
         log_propose(members[1].log, "b", 1);
     carry();
-    log_compact(members[1].log, "AB", 2);
+    log_compact(members[1].log, "AB", 2, NULL);
     log_propose(members[1].log, "c", 1);
     carry();
     members[2].hears = true;
@@ -251,10 +251,49 @@ static void test_long_entries(void)
     log_follower_retry(members[1].log, 2);
     carry();
     EQUAL(log_applied_index(members[2].log), log_last_index(members[1].log), "until it has all");
-    EQUAL(log_compact(members[1].log, "S", 1), 0, "a snapshot");
+    EQUAL(log_compact(members[1].log, "S", 1, NULL), 0, "a snapshot");
     OK(!log_wants_compaction(members[1].log), "makes room");
     end();
     mem_free(command);
+}
+
+/* One message of member |from|, which arrives |times| times. Its type. */
+static enum message_type pass_one(int from, int times)
+{
+    struct message message;
+    uint64_t to;
+    apply_all(&members[from]);
+    if (!log_pull(members[from].log, now_ns, &arena, &to, &message))
+        return MESSAGE_NONE;
+    while (times-- > 0)
+        log_receive(members[to].log, (uint64_t)from, &message, now_ns);
+    return message.type;
+}
+
+static void test_long_snapshot_in_a_busy_log(void)
+{
+    enum { PARTS = 6 };
+    static uint8_t bytes[LOG_PART_BYTES];
+    struct slices attachments = {0};
+    int parts = 0;
+    for (int i = 0; i < PARTS; i++)
+        slices_add_copy(&attachments, bytes, sizeof(bytes));
+    begin(2);
+    log_follower_ask(members[1].log, 2);
+    for (int round = 0; round < 4 * PARTS; round++) {
+        for (int i = 0; i < 40; i++)
+            log_propose(members[1].log, "a", 1);
+        apply_all(&members[1]);
+        log_compact(members[1].log, "S", 1, &attachments);
+        parts += pass_one(1, 2) == DM_SNAPSHOT;
+        while (pass_one(2, 1) != MESSAGE_NONE)
+            continue;
+    }
+    EQUAL(parts, PARTS, "each part goes once, though newer snapshots are made meanwhile");
+    EQUAL(log_attached_bytes(members[2].log), attachments.bytes, "repeated parts count once");
+    EQUAL(log_applied_index(members[2].log), log_last_index(members[1].log), "entries do the rest");
+    end();
+    slices_fini(&attachments);
 }
 
 static void test_little_late_gets_entries(void)
@@ -266,7 +305,7 @@ static void test_little_late_gets_entries(void)
     members[2].hears = false;
     log_propose(members[1].log, "b", 1);
     carry();
-    log_compact(members[1].log, "AB", 2);
+    log_compact(members[1].log, "AB", 2, NULL);
     members[2].hears = true;
     log_follower_retry(members[1].log, 2);
     carry();
@@ -346,7 +385,7 @@ static void test_many_entries(void)
     log_follower_ask(members[1].log, 2);
     carry();
     EQUAL(strlen(members[2].applied), LOG_ENTRIES_MAX + 50, "they go out in several appends");
-    log_compact(members[1].log, "Z", 1);
+    log_compact(members[1].log, "Z", 1, NULL);
     OK(!log_wants_compaction(members[1].log), "after it, no more");
     end();
 }
@@ -424,6 +463,7 @@ int main(void)
     TEST(test_new_link_sends_again_at_once);
     TEST(test_follower_that_lags_gets_snapshot);
     TEST(test_long_entries);
+    TEST(test_long_snapshot_in_a_busy_log);
     TEST(test_little_late_gets_entries);
     TEST(test_strangers_and_old_terms);
     TEST(test_gap_is_refused);

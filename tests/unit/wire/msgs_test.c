@@ -50,6 +50,7 @@ static const char *const some_texts[] = {"", "two words"};
 #define FILL_LIST_tracer(v) ((v) = fill_list_tracer())
 #define FILL_LIST_sink(v) ((v) = fill_list_sink())
 #define FILL_LIST_want(v) ((v) = fill_list_want())
+#define FILL_LIST_attachment(v) ((v) = fill_list_attachment())
 #define FILL_LIST_unread(v) ((v) = fill_list_unread())
 
 #define FILL_FIELD(kind, name) FILL_##kind(value->name);
