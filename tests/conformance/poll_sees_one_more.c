@@ -6,12 +6,18 @@
  */
 #include "conf.h"
 
-enum { TAG_RESULT = 1, TAG_READY, TAG_JOB, JOBS = 40 };
+enum { TAG_RESULT = 1, TAG_READY, TAG_PID, JOBS = 40 };
 
+/* A signal gives it a job: a send of the master might take in a message too. */
 static void worker(void)
 {
+    sigset_t job;
+    sigemptyset(&job);
+    sigaddset(&job, SIGUSR1);
+    sigprocmask(SIG_BLOCK, &job, NULL);
+    conf_send_int(pvm_parent(), TAG_PID, getpid());
     for (int i = 0; i < JOBS; i++) {
-        conf_take(pvm_parent(), TAG_JOB);
+        sigwait(&job, &(int){0});
         conf_signal(pvm_parent(), TAG_RESULT);
         conf_signal(pvm_parent(), TAG_READY);
     }
@@ -25,9 +31,10 @@ static int probe_and_take(int tid, int tag)
 static int overtaken(int (*poll)(int, int), int names_sender)
 {
     const int tid = conf_spawn("worker"), from = names_sender ? tid : -1;
+    const int pid = conf_take_int(tid, TAG_PID);
     int count = 0;
     for (int i = 0; i < JOBS; i++) {
-        conf_signal(tid, TAG_JOB);
+        kill(pid, SIGUSR1);
         for (int ready = 0, result = 0; !ready || !result;) {
             conf_pause_ms(1); /* so that both messages wait */
             ready |= poll(from, TAG_READY) > 0;
