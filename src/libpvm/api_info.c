@@ -220,8 +220,11 @@ static int hostsync(int host, struct timeval *clock, struct timeval *delta)
                            answer.tm_clock.microseconds;
     if (clock)
         *clock = timeval_of(remote);
+    /* A time between question and answer is what an equal clock would say. */
+    const int64_t asked = microseconds(&before), answered = microseconds(&after);
+    const bool is_equal = asked <= remote && remote <= answered;
     if (delta)
-        *delta = timeval_of((microseconds(&before) + microseconds(&after)) / 2 - remote);
+        *delta = timeval_of(is_equal ? 0 : (asked + answered) / 2 - remote);
     return 0;
 }
 
