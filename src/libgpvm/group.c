@@ -67,6 +67,7 @@ int pvm_gettid(char *name, int instance)
     return group.tids[instance];
 }
 
+/* In the original a free instance has the tid -1, and programs ask for it. */
 int pvm_getinst(char *name, int tid)
 {
     struct pvmi_group group;
@@ -74,10 +75,10 @@ int pvm_getinst(char *name, int tid)
     if (status < 0)
         return status;
     for (int i = 0; i < group.count; i++) {
-        if (tid && group.tids[i] == tid)
+        if ((group.tids[i] ? group.tids[i] : -1) == tid)
             return i;
     }
-    return pvmi_group_error(PvmNotInGroup);
+    return tid == -1 ? group.count : pvmi_group_error(PvmNotInGroup);
 }
 
 /* A multicast in the caller's context, which says what else may be wrong. */
