@@ -64,12 +64,13 @@ void tracing_default(struct node *node, struct wire_sink sinks[2])
                                       tracer.output_tag};
 }
 
+/* A task that was started by hand is told as the original tells it: monitors show the name. */
 void tracing_began(struct node *node, const struct task *task)
 {
     const struct trace_field fields[] = {
-        {TRACE_FIELD_PT, TRACE_INT, task->parent, NULL},
-        {TRACE_FIELD_TF, TRACE_INT, (int)task->spawn_flags, NULL},
-        {TRACE_FIELD_TN, TRACE_STRING, 0, task->name},
+        {TRACE_FIELD_PT, TRACE_INT, task->was_forked ? task->parent : -1, NULL},
+        {TRACE_FIELD_TF, TRACE_INT, task->was_forked ? (int)task->spawn_flags : -1, NULL},
+        {TRACE_FIELD_TN, TRACE_STRING, 0, task->name && *task->name ? task->name : "-"},
         {0},
     };
     tell(node, &task->sinks[1], TRACE_newtask, KNOWN_BEGAN, task->tid, fields);

@@ -91,6 +91,7 @@ def tracer(machine):
     machine.popen([machine.build.helpers / "traced"])
     wait_until(lambda: told("probe") > 3, "a task that begins is traced")
     expect(not told("getsbuf"), "as the usual mask says")
+    expect(', -1, -1, [2] { "-" } }' in path.read_text(), "it was started by hand")
     say("mask + getsbuf - probe", "getrbuf")
     wait_until(lambda: told("getsbuf") > 3, "another event is told by a task that runs")
     count = told("probe")
@@ -115,6 +116,17 @@ def tracer(machine):
     expect(again.status == 1 and "File exists" in again.err, "no trace file is written over")
 
 
+def tracer_without_input(machine):
+    """As under cron. It halts the machine."""
+    child = machine.popen([machine.build.folder / "src/tracer/tracer", "-T", "idle", "full"],
+                          stdin=subprocess.DEVNULL)
+    expect("writes" in Lines(child).next(), "it begins")
+    stat = pathlib.Path("/proc/%d/stat" % child.pid)
+    wait_until(lambda: all(") S " in stat.read_text() for _ in range(1000)), "it sleeps")
+    machine.halt()
+    wait_until(lambda: child.poll() is not None, "it ends with the machine")
+
+
 def starts_a_daemon(machine):
     outcome, events = record(machine, "/bin/true")
     expect(outcome.status == 0 and events, outcome)
@@ -127,11 +139,10 @@ def main():
     tap = Tap()
     with Machine(build) as machine:
         machine.start()
-        for story in (timeline, ends, tracer):
+        for story in (timeline, ends, tracer, tracer_without_input):
             with tap.story(story.__name__):
                 story(machine)
         with tap.story("nothing is left"):
-            machine.halt()
             machine.expect_nothing_left()
     with Machine(build) as machine, tap.story("without a daemon one is started"):
         starts_a_daemon(machine)
