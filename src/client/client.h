@@ -256,6 +256,8 @@ int client_psend(struct client *client, int tid, int tag, const void *items, int
  * or an error. */
 int client_send_near(struct client *client, int tid, int tag, int context, const void *bytes,
                      size_t length);
+/* Whether a message went through the daemon to another task of this host since the last call. */
+bool client_take_relayed(struct client *client);
 
 /* ---- receiving (API-51 to API-55): what has been fed and is delivered ---- */
 

@@ -159,16 +159,18 @@ static struct parcel parcel_of(const struct message_head *head, int party, uint6
                            .sequence = sequence};
 }
 
-/* Asks for a route when there is enough to say (docs/datapath.md). */
+/* For a message without a route of its own. Asks for one when there is enough to say
+ * (docs/datapath.md). */
 static void want_route(struct client *client, struct peer *peer, int tid, size_t length)
 {
     enum { LARGE_BYTES = 16 * 1024 };
     const struct client_routes *routes = &client->config.routes;
+    const struct client_identity *identity = &client->identity;
+    const bool is_near = tid != identity->tid && ((tid ^ identity->tid) & (int)TID_HOST) == 0;
+    client->has_relayed |= is_near;
     if (!routes->wanted || (peer->sent == 0 && length < LARGE_BYTES))
         return;
-    const struct client_identity *identity = &client->identity;
-    if (!peer->route_wanted && tid != identity->tid &&
-        ((tid ^ identity->tid) & (int)TID_HOST) == 0) {
+    if (!peer->route_wanted && is_near) {
         peer->route_wanted = true;
         routes->wanted(routes->context, tid);
     }
@@ -176,6 +178,13 @@ static void want_route(struct client *client, struct peer *peer, int tid, size_t
         client->daemon_route_wanted = true;
         routes->wanted(routes->context, identity->daemon_tid);
     }
+}
+
+bool client_take_relayed(struct client *client)
+{
+    const bool has_relayed = client->has_relayed;
+    client->has_relayed = false;
+    return has_relayed;
 }
 
 int client_set_route(struct client *client, int tid, void *route)

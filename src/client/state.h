@@ -118,6 +118,7 @@ struct client {
     uint64_t multicasts;
     void *daemon_route; /* for whoever has no route of his own */
     bool daemon_route_wanted;
+    bool has_relayed; /* client_take_relayed() */
 
     /* request.c */
     struct map requests; /* wait number to struct request */

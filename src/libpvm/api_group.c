@@ -100,16 +100,28 @@ static int frozen(const struct wire_tm_groupinfo *answer)
     return size;
 }
 
+/* As hall_barrier(). Programs send, meet and then poll once, so the barrier must not overtake a
+ * message that is still in the daemon. */
+static bool pass_in_hall(const char *name, int *count, uint32_t *turn, int *status)
+{
+    /* A request without effect. The daemon may write its first answer before that message. */
+    if (client_take_relayed(task_client()) && context_request(TID_CONTEXT_CONTROL) != PvmSysErr)
+        context_request(TID_CONTEXT_CONTROL);
+    if (!hall_barrier(name, count, turn, status))
+        return false;
+    task_glance(); /* the next call reports a lost link */
+    client_see_all(task_client());
+    task_show();
+    return true;
+}
+
 static int pass(const char *name, enum pvmi_gate gate, int count)
 {
     struct message answer;
     uint32_t turn = 0;
     int status;
-    if (gate == PVMI_BARRIER && hall_barrier(name, &count, &turn, &status)) {
-        task_catch_up();
-        task_show();
+    if (gate == PVMI_BARRIER && pass_in_hall(name, &count, &turn, &status))
         return status;
-    }
     struct message request = {.type = TM_GATE};
     request.tm_gate = (struct wire_tm_gate){.name = name,
                                             .kind = (uint8_t)gate,

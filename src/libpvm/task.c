@@ -258,7 +258,8 @@ int task_look(int tid)
     return handler_safe_point(task.client);
 }
 
-void task_catch_up(void)
+/* After an answer of the daemon, polls can find every message that has come. No handler runs. */
+static void catch_up(void)
 {
     if (pairs_glance.is_open && pump_pairs() > 0)
         lock_news();
@@ -491,7 +492,7 @@ static int answer_until(int wait, struct message *answer, int64_t deadline_ns)
     while (status >= 0) {
         status = client_answer(task.client, wait, &task.answers, answer);
         if (status != 0) {
-            task_catch_up();
+            catch_up();
             task_show();
             return status < 0 ? status : 0;
         }

@@ -29,9 +29,6 @@ int task_glance(void);
 /* For a receive from |tid| (-1: anybody) that may find its message at once: takes in what is next
  * of those who could have sent it. 0 or an error; who finds no message then pumps. */
 int task_look(int tid);
-/* Ends a call that waited for the daemon or for other tasks: polls can find every message that has
- * come so far. No handler runs. */
-void task_catch_up(void);
 /* Sends all that waits to be sent. 0 or an error; PvmSysErr: the daemon is gone and so is the
  * tid. */
 int task_flush(void);

@@ -220,6 +220,20 @@ static const char *order(void)
     return text;
 }
 
+static void reach_of_polls(void)
+{
+    queue_see_all(&queue);
+    struct msg *third = push(1, 3, 0, 100), *first = push(2, 1, 0, 80), *second = push(2, 2, 0, 90);
+    OK(queue_is_in_reach(&queue, first), "a poll reaches the oldest, although it came later");
+    OK(!queue_is_in_reach(&queue, second), "and no other");
+    queue_see_next(&queue);
+    OK(queue_is_in_reach(&queue, second) && !queue_is_in_reach(&queue, third), "then one more");
+    queue_see(&queue, third);
+    OK(queue_is_seen(&queue, push(3, 4, 0, 70)), "a message sent before a seen one is seen");
+    OK(!queue_is_in_reach(&queue, push(3, 5, 0, 110)), "but the next does not overtake it");
+    empty_queue();
+}
+
 static void by_time(void)
 {
     push(1, 1, 0, 100);
@@ -467,6 +481,7 @@ int main(void)
     TEST(as_a_list_would);
     TEST(without_memory);
     TEST(by_time);
+    TEST(reach_of_polls);
     TEST(held_back);
     TEST(late_in_index);
     TEST(many);
