@@ -7,8 +7,14 @@
  */
 #ifndef PVM3_H
 #define PVM3_H
+#define _PVM3_H_ /* programs test for the original's guard */
 
 #include <sys/time.h>
+
+/* Old programs declare their functions with this: int f __ProtoGlarp__((int, char *)); */
+#ifndef __ProtoGlarp__
+#define __ProtoGlarp__(x) x
+#endif
 
 #define PVM_VER                    "3.4.6"
 #define PVM_MAJOR_VERSION          3

@@ -7,6 +7,7 @@
  */
 #ifndef PVMPROTO_H
 #define PVMPROTO_H
+#define _PVMPROTO_H_ /* programs test for the original's guard */
 
 /* Versions: daemon to daemon, task to daemon, resource manager. */
 #define DDPROTOCOL               2316
@@ -180,5 +181,12 @@
 #define FFFIN                    8
 #define FFDAT                    4
 #define FFACK                    16
+#define MAXHDR                   (DDFRAGHDR + MSGHDRLEN) /* the program defines MSGHDRLEN */
+#define TDSOCKNAME               "%s/pvmd.%d" /* this implementation makes no such file */
+
+/* The original's sequence numbers, which have 16 bits: the next one, and two orders. */
+#define NEXTSEQNUM(n)            (((n) + 1) % 0x10000)
+#define SEQLESSTHAN(a, b)        ((a) < (b) ? (b) - (a) < 0x8000 : (a) - (b) >= 0x8000)
+#define SEQNUMCOMPARE(a, b)      ((a) < (b) || ((a) > 0x8000 && (b) < 0x8000))
 
 #endif

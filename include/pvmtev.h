@@ -6,6 +6,7 @@
  */
 #ifndef PVMTEV_H
 #define PVMTEV_H
+#define _PVMTEV_H_ /* programs test for the original's guard */
 
 #include <sys/time.h>
 

@@ -192,8 +192,8 @@ def check_fortran(arguments):
         skip("all of the original are there", "its libfpvm3.a is not installed")
 
 
-def macros(arguments, include, directory):
-    """Macros without parameters that the headers define, in the order of their names."""
+def macros(arguments, include, directory, form=r" (.+)"):
+    """Macros that the headers define, with |form| after the name: constants, if none is given."""
     source = directory / "macros.c"
     source.write_text("#include <stdio.h>\n#include <sys/time.h>\n" +
                       "".join('#include "%s/%s"\n' % (include, header) for header in HEADERS))
@@ -202,7 +202,7 @@ def macros(arguments, include, directory):
     found = []
     for text in (source, base):
         out = run(*arguments.cc, "-E", "-dM", text).stdout
-        found.append(dict(re.findall(r"^#define (\w+) (.+)$", out, re.M)))
+        found.append(dict(re.findall(r"^#define (\w+)%s$" % form, out, re.M)))
     return {name: value for name, value in found[0].items() if name not in found[1]}
 
 
@@ -291,6 +291,7 @@ def check_headers(arguments, directory):
     for language, flags in (("c", ["-std=c99", "-pedantic"]), ("c++", [])):
         source = directory / ("each." + language.replace("+", "p"))
         source.write_text("".join('#include "%s"\n' % header for header in HEADERS) +
+                          "int old_way __ProtoGlarp__((int, char *));\n"
                           "#include <stdio.h>\nint main(void) { return 0; }\n")
         compiler = arguments.cxx if language == "c++" else arguments.cc
         if not compiler:
@@ -304,7 +305,8 @@ def check_headers(arguments, directory):
 
 def check_original(arguments, directory):
     what = ["every constant is worth what it is in the original",
-            "structures are laid out as there", "functions are declared as there"]
+            "structures are laid out as there", "functions are declared as there",
+            "every macro and guard is there", "sequence numbers compare as there"]
     if not ORIGINAL.exists() or "3.4.6" not in ORIGINAL.read_text(errors="replace"):
         for text in what:
             skip(text, "the original's headers are not installed")
@@ -312,8 +314,16 @@ def check_original(arguments, directory):
     theirs = ORIGINAL.parent
     names = sorted(name for name in macros(arguments, theirs, directory)
                    if not name.startswith("_") and name not in NOT_COMPARED)
-    known = macros(arguments, arguments.include, directory)
-    names = [name for name in names if name in known or name.startswith(("Pvm", "PVM_", "TEV_"))]
+    missing = (set(macros(arguments, theirs, directory, "(.*)")) -
+               set(macros(arguments, arguments.include, directory, "(.*)")))
+    check(not missing, what[3], sorted(missing))
+    edges = (0, 1, 20000, 32767, 32768, 32769, 50000, 65535)
+    calls = ["NEXTSEQNUM(%d)" % a for a in edges]
+    calls += ["%s(%d,%d)" % (name, a, b) for name in ("SEQLESSTHAN", "SEQNUMCOMPARE")
+              for a in edges for b in edges]
+    there, here = (values(arguments, side, calls, directory).items()
+                   for side in (theirs, arguments.include))
+    check(len(there) == len(calls) and there == here, what[4], there - here)
     original = values(arguments, theirs, names, directory)
     ours = values(arguments, arguments.include, names, directory)
     differ = {name: (original.get(name), ours.get(name)) for name in set(original) | set(ours)
