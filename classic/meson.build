@@ -11,10 +11,15 @@ if get_option('classic')
   install_symlink('aimk', install_dir: get_option('bindir'), pointing_to: '../lib/pvm3/lib/aimk')
   configure_file(input: 'arch.def.in', output: arch + '.def', configuration: {'PVM_ARCH': arch},
                  install_dir: root / 'conf')
-  install_emptydir(root / 'bin' / arch)
-  foreach name : ['pvm', 'pvmd', 'pvmgetarch']
+  executable('pvmgs', 'pvmgs.c', include_directories: src_inc, install: true)
+  foreach name : ['pvm', 'pvmd', 'pvmgetarch', 'pvmgs']
     install_symlink(name, install_dir: root / 'lib',
                     pointing_to: '../../..' / get_option('bindir') / name)
+  endforeach
+  # Configure scripts look for these where the original had them.
+  install_symlink('pvmgs', install_dir: root / 'bin' / arch, pointing_to: '../../lib/pvmgs')
+  foreach name, target : {'pvm': 'pvm', 'pvmd3': 'pvmd', 'pvmgs': 'pvmgs'}
+    install_symlink(name, install_dir: root / 'lib' / arch, pointing_to: '..' / target)
   endforeach
   install_symlink('include', install_dir: root, pointing_to: '../..' / get_option('includedir'))
   foreach name : ['libpvm3.a', 'libgpvm3.a', 'libfpvm3.a', 'libpvmtrc.a']
@@ -23,7 +28,7 @@ if get_option('classic')
   endforeach
   # The prefix itself serves as PVM_ROOT too. Without these the linker would pass over
   # -L$(PVM_ROOT)/lib/$(PVM_ARCH) in silence, and take the system's library.
-  foreach name : [arch, 'aimk', 'pvmgetarch']
+  foreach name : [arch, 'aimk', 'pvm', 'pvmd', 'pvmgetarch', 'pvmgs']
     install_symlink(name, install_dir: 'lib', pointing_to: 'pvm3/lib' / name)
   endforeach
 endif

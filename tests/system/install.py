@@ -57,6 +57,12 @@ def other_builds(tap, machine, root, libraries):
             arch = succeeds(machine, root / "lib/pvmgetarch").strip()
             succeeds(machine, *compile_hosts, "-L", root / "lib" / arch, "-lgpvm3", "-lpvm3")
             assert "1 hosts" in succeeds(machine, "./a.out")
+        with tap.story("the programs that configure scripts look for are in their old places"):
+            for name in ("pvm", "pvmd", "pvmgs", arch + "/pvm", arch + "/pvmd3", arch + "/pvmgs"):
+                succeeds(machine, root / "lib" / name, "--version")
+                succeeds(machine, root / "lib/pvm3/lib" / name, "--version")
+            succeeds(machine, root / "lib/pvm3/bin" / arch / "pvmgs")
+            succeeds(machine, root / "bin/pvmgs")
     name = "CMake finds it, and C++ with string literals compiles with -Wall -Werror"
     if not shutil.which("cmake") or not shutil.which("c++"):
         tap.skip(name, "cmake or c++ is not installed")
