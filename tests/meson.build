@@ -11,7 +11,7 @@ python = find_program('python3')
 names_in = [python, '-c', '''import pathlib, sys
 print(*sorted(p.stem for p in pathlib.Path(sys.argv[1]).glob("*" + sys.argv[2])))''']
 foreach suite : ['unit', 'scenario', 'xport', 'abi', 'api', 'conformance', 'debian', 'lint',
-                 'nodes', 'system', 'fuzz', 'model', 'kill', 'bench']
+                 'nodes', 'system', 'fuzz', 'model', 'kill', 'bench', 'random']
   if fs.exists(suite / 'meson.build')
     subdir(suite)
   endif
