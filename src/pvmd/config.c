@@ -278,15 +278,17 @@ static int environment_number(const char *name, int64_t min, int64_t max, int64_
 
 static int read_environment(struct config *config, char *error)
 {
-    int64_t port = 0, log_bytes = LOGFILE_BYTES_MAX_DEFAULT, mask = 0, tasks = 0;
+    int64_t port = 0, log_bytes = LOGFILE_BYTES_MAX_DEFAULT, mask = 0, tasks = 0, wait_s = 0;
     if (environment_number("PVMNETSOCKPORT", 0, UINT16_MAX, &port, error) < 0 ||
         environment_number("PVMDLOGMAX", 0, INT64_MAX, &log_bytes, error) < 0 ||
         environment_number("PVMDDEBUG", 0, UINT32_MAX, &mask, error) < 0 ||
+        environment_number("PVM_MAJORITY_WAIT", 1, INT32_MAX, &wait_s, error) < 0 ||
         environment_number("PVM_MAX_TASKS", 0, UINT32_MAX, &tasks, error) < 0)
         return -1;
     config->first_port = (uint16_t)port;
     config->log_bytes_max = (uint64_t)log_bytes;
     config->debug_mask = (uint32_t)mask;
+    config->majority_wait_ns = (uint64_t)wait_s * 1000000000;
     config->tasks_max = (uint32_t)tasks;
     config->vmid = getenv("PVM_VMID");
     const char *dead_after = getenv("PVM_DEAD_AFTER");

@@ -27,7 +27,7 @@ enum {
     CONFIG_FABRIC_BYTES = 256
 };
 
-#define CONFIG_DEAD_AFTER_S 5.0
+#define CONFIG_DEAD_AFTER_S 20.0
 #define CONFIG_DEAD_AFTER_MIN_S 0.25
 #define CONFIG_DEAD_AFTER_MAX_S 3600.0
 
@@ -65,6 +65,7 @@ struct config {
     const char *services[CONFIG_SERVICES_MAX]; /* to be started with the daemon (DMN-12) */
     size_t service_count;
     struct pool_settings pool;
+    uint64_t majority_wait_ns; /* PVM_MAJORITY_WAIT; 0 = the default of core/node.h */
     uint64_t dead_after_ns; /* -a, PVM_DEAD_AFTER: a silent host is given up within this */
     struct join_args join;
     char *token_text; /* of -J: owned, name and so on lead into it; NULL = no |token| */

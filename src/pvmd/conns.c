@@ -15,6 +15,7 @@
 
 enum {
     ACCEPTS_PER_TURN = 64,
+    TURNS_PER_LOOK = 16, /* at the clock */
     HELD_TURNS_MAX = 16 /* a task that never stops publishing is heard all the same */
 };
 #define ACCEPT_RETRY_NS UINT64_C(100000000)
@@ -281,7 +282,12 @@ bool conns_turn(struct daemon *daemon)
     struct list now;
     list_init(&now);
     list_splice_back(&now, &daemon->ready_conns);
-    while (!list_is_empty(&now)) {
+    for (unsigned turns = 1; !list_is_empty(&now); turns++) {
+        if (turns % TURNS_PER_LOOK == 0 && peers_are_overdue(daemon)) {
+            list_splice_back(&now, &daemon->ready_conns); /* those left keep their places */
+            list_splice_back(&daemon->ready_conns, &now);
+            break;
+        }
         struct conn *conn = LIST_ENTRY(list_first(&now), struct conn, ready);
         list_remove(&conn->ready);
         bool more = !conn->dead && conn_turn(conn);

@@ -125,7 +125,7 @@ static void step(struct daemon *daemon, const struct event *happened)
     event.now_ns = clock_now_ns();
     event.wall_clock_us = clock_wall_us();
     if (fate_lease_is_over(daemon, event.now_ns)) {
-        /* Stopped until now: what came meanwhile is not for who we were. */
+        /* Stopped until now: the node must not act on what came meanwhile as if it had a lease. */
         struct event deadline = {.kind = EVENT_DEADLINE};
         deadline.now_ns = event.now_ns;
         deadline.wall_clock_us = event.wall_clock_us;
@@ -284,6 +284,8 @@ static void timer_ready(void *context)
         struct event event = {.kind = EVENT_DEADLINE};
         daemon_event(daemon, &event);
     }
+    if (peers_are_overdue(daemon))
+        peers_flush(daemon);
     if (daemon->trim_at_ns <= now_ns) {
         limits_trim_heap();
         daemon->peak_bytes = 0;

@@ -71,7 +71,8 @@ struct daemon {
     uint64_t *mourners;                /* who is to be told when this daemon dies */
     size_t mourner_count;
     bool tombstones_are_old;           /* to be made anew before the loop sleeps */
-    uint64_t lease_until_ns;           /* UINT64_MAX = never, or its end was told to the node */
+    uint64_t lease_until_ns;           /* UINT64_MAX = never */
+    bool lease_end_is_told;            /* to the node */
     int starter_fd;                    /* of the process that holds us until we are a host; -1 */
     struct loop_watch *starter_watch;
     enum rejoin rejoin;
@@ -84,6 +85,7 @@ struct daemon {
     uint64_t epoch;
     struct effects effects;
     struct list posted; /* events that arose while effects were performed: struct posted */
+    uint64_t flushed_ns; /* when datagrams last went out */
     bool stepping;
     bool tid_logged;
 
@@ -134,6 +136,8 @@ int peers_start(struct daemon *daemon);
 /* Takes what the mesh has to say, then sends what it has to send. False: the socket is full. */
 void peers_events(struct daemon *daemon);
 bool peers_flush(struct daemon *daemon);
+/* Thousands of tasks have kept the loop from peers_flush() for long: signs of life must go out. */
+bool peers_are_overdue(const struct daemon *daemon);
 /* All that was said to every peer has arrived, or the peer is gone. */
 bool peers_are_flushed(const struct daemon *daemon);
 /* The last word to every peer: nobody need wait for us. */
@@ -154,7 +158,8 @@ void perform_peer_reset(struct daemon *daemon, struct effect *effect);
 int conns_start(struct daemon *daemon);
 /* Takes over |listener| in place of the one before. 0, or -1: it is closed. */
 int conns_listen(struct daemon *daemon, int listener);
-/* One turn of each connection that needs one; true = there is more. */
+/* One turn of each connection that needs one, as long as the peers can wait; true = there is
+ * more. */
 bool conns_turn(struct daemon *daemon);
 /* |fd| is the connection of a task on another machine, for which |pid| stands here. */
 void conns_take(struct daemon *daemon, int fd, uint32_t pid);

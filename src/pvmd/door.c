@@ -161,7 +161,27 @@ bool door_signal(struct daemon *daemon, uint32_t pid, int signal)
 {
     const struct load *load = find_load(daemon->door, 0, pid);
     const uint8_t byte = (uint8_t)signal;
+    if (load && (signal < 0 || signal >= KEEPER_LEASE))
+        return true; /* there is no such signal */
     return load && load->control >= 0 && send(load->control, &byte, 1, MSG_NOSIGNAL) == 1;
+}
+
+static void tell_lease(const struct load *load)
+{
+    const uint64_t until_ns = load->door->daemon->lease_until_ns, now_ns = clock_now_ns();
+    uint8_t word[KEEPER_LEASE_BYTES];
+    struct wr wr;
+    wr_init_fixed(&wr, word, sizeof(word));
+    wr_u8(&wr, KEEPER_LEASE);
+    wr_u64(&wr, until_ns == UINT64_MAX ? UINT64_MAX : MAX_OF(until_ns, now_ns) - now_ns);
+    if (load->control >= 0)
+        (void)!send(load->control, word, sizeof(word), MSG_NOSIGNAL);
+}
+
+void door_tell_lease(struct daemon *daemon)
+{
+    for (size_t i = 0; daemon->door && i < daemon->door->loads.count; i++)
+        tell_lease(daemon->door->loads.entries[i].value);
 }
 
 /* ---- the keeper's own call ---- */
@@ -202,6 +222,7 @@ static void take_control(struct load *load, int fd)
         keeper_gone(load);
         return;
     }
+    tell_lease(load);
     loop_watch_set(load->control_watch, LOOP_READABLE);
 }
 

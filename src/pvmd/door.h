@@ -31,5 +31,7 @@ void door_started(struct load *load, uint32_t pid);
 void door_ended(struct daemon *daemon, uint64_t ticket, struct event *end);
 /* Sends |signal| to the program that |pid| stands for; false: to none. */
 bool door_signal(struct daemon *daemon, uint32_t pid, int signal);
+/* The lease of this host is another one: the keepers hold their programs to it. */
+void door_tell_lease(struct daemon *daemon);
 
 #endif

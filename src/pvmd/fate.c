@@ -14,6 +14,7 @@
 #include "os/proctable.h"
 #include "os/rand.h"
 #include "pvmd/address.h"
+#include "pvmd/door.h"
 #include "pvmd/starting.h"
 
 #include <errno.h>
@@ -179,14 +180,16 @@ static void write_tombstones(struct daemon *daemon)
 void perform_lease(struct daemon *daemon, struct effect *effect)
 {
     daemon->lease_until_ns = effect->until_ns;
+    daemon->lease_end_is_told = false;
     guardian_set_lease(daemon->guardian, effect->until_ns);
+    door_tell_lease(daemon);
 }
 
 bool fate_lease_is_over(struct daemon *daemon, uint64_t now_ns)
 {
-    if (now_ns < daemon->lease_until_ns)
+    if (now_ns < daemon->lease_until_ns || daemon->lease_end_is_told)
         return false;
-    daemon->lease_until_ns = UINT64_MAX; /* said once */
+    daemon->lease_end_is_told = true;
     return true;
 }
 

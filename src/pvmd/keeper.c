@@ -9,6 +9,7 @@
 #include "os/clock.h"
 #include "os/dirwatch.h"
 #include "os/fds.h"
+#include "os/freezer.h"
 #include "os/netif.h"
 #include "os/signals.h"
 #include "os/spawn.h"
@@ -52,6 +53,10 @@ struct keeper {
     int control;         /* our end of the tunnel to the daemon; -1 = that is over */
     struct loop_watch *control_watch;
     struct loop_timer *last_words;
+    struct loop_timer *lease_timer;
+    uint64_t lease_until_ns;
+    uint8_t lease[KEEPER_LEASE_BYTES]; /* as far as it has come */
+    size_t lease_length;
     size_t tunnels;
     char *const *argv;
     pid_t pid; /* of the program; 0 = not started, or reaped */
@@ -59,6 +64,8 @@ struct keeper {
     bool has_ended;
     int status; /* ours */
 };
+
+static struct freezer freezer;
 
 /* ---- the report ---- */
 
@@ -235,9 +242,37 @@ static void start_program(struct keeper *keeper)
 
 /* ---- the daemon's words ---- */
 
-static void obey(struct keeper *keeper, int word)
+static void hold_to_lease(void *context)
 {
-    if (word == KEEPER_GO && !keeper->pid && !keeper->has_ended)
+    struct keeper *keeper = context;
+    char mark[DIR_PATH_BYTES_MAX + 16];
+    const _Atomic int32_t pid = keeper->pid;
+    if (clock_now_ns() < keeper->lease_until_ns) {
+        freezer_release(&freezer, SIGCONT);
+        loop_timer_set(keeper->lease_timer, keeper->lease_until_ns);
+        return;
+    }
+    str_format(mark, sizeof(mark), "PVMSOCK=%s", keeper->dir.sock_path);
+    freezer_stop(&freezer, &pid, 1, (const char *const[]){mark, "PVMEPID="});
+}
+
+static void read_lease(struct keeper *keeper, uint8_t byte)
+{
+    keeper->lease[keeper->lease_length++] = byte;
+    if (keeper->lease_length < sizeof(keeper->lease))
+        return;
+    struct rd rd = rd_init(keeper->lease + 1, sizeof(keeper->lease) - 1);
+    const uint64_t left_ns = rd_u64(&rd), now_ns = clock_now_ns();
+    keeper->lease_length = 0;
+    keeper->lease_until_ns = now_ns + MIN_OF(left_ns, UINT64_MAX - now_ns);
+    hold_to_lease(keeper);
+}
+
+static void obey(struct keeper *keeper, uint8_t word)
+{
+    if (keeper->lease_length || word == KEEPER_LEASE)
+        read_lease(keeper, word);
+    else if (word == KEEPER_GO && !keeper->pid && !keeper->has_ended)
         start_program(keeper);
     else if (word != KEEPER_GO && keeper->pid)
         kill(keeper->pid, word);
@@ -369,7 +404,8 @@ static const char *watch_all(struct keeper *keeper)
 {
     keeper->control_watch = loop_watch_open(keeper->loop, keeper->control, control_ready, keeper);
     keeper->last_words = loop_timer_open(keeper->loop, give_up, keeper);
-    if (!keeper->control_watch || !keeper->last_words ||
+    keeper->lease_timer = loop_timer_open(keeper->loop, hold_to_lease, keeper);
+    if (!keeper->control_watch || !keeper->last_words || !keeper->lease_timer ||
         dir_watch_start(&keeper->dir_watch, keeper->loop, &keeper->dir, restore_names, keeper) ||
         loop_signal(keeper->loop, SIGTERM, got_signal, keeper) < 0)
         return "no memory";
@@ -411,6 +447,7 @@ int keeper_main(int argc, char **argv)
         fprintf(stderr, "pvmd: %s\n", why);
     if (keeper.pid)
         kill(-keeper.pid, SIGKILL);
+    freezer_release(&freezer, SIGKILL);
     dir_watch_stop(&keeper.dir_watch);
     shelf_close(keeper.shelf);
     if (keeper.dir.lock_fd >= 0) {

@@ -5,7 +5,8 @@
  * It calls the daemon (door.h) with the token in its environment, and runs the program when the
  * daemon answers. The program finds its virtual machine by a socket as any task does; each
  * connection there is carried to the daemon. Signals come from the daemon, one byte each. How the
- * program ended is said to the daemon, last; when the daemon is gone the program is killed.
+ * program ended is said to the daemon, last; when the daemon is gone the program is killed. It
+ * is stopped while the daemon's host has no lease, as the guardian does with tasks there.
  */
 #ifndef PVMD_KEEPER_H
 #define PVMD_KEEPER_H
@@ -19,6 +20,8 @@
 
 enum {
     KEEPER_GO = 255, /* the byte that comes before any signal */
+    KEEPER_LEASE = 254, /* and a u64: nanoseconds for which the program may run, or UINT64_MAX */
+    KEEPER_LEASE_BYTES = 9,
     KEEPER_REPORT_BYTES = 28
 };
 

@@ -388,6 +388,7 @@ static int run(struct parts *parts)
         .service_count = config->service_count,
         .task_socket = parts->dir.sock_path,
         .dead_after_ns = config->dead_after_ns,
+        .majority_wait_ns = config->majority_wait_ns,
         .random_bytes = rand_bytes,
         .log = &parts->logfile.sink,
     };

@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#define FLUSH_EVERY_NS UINT64_C(5000000)
+
 /* ---- from the network ---- */
 
 static void got_datagram(void *context, const struct net_address *from, uint8_t *bytes,
@@ -27,7 +29,9 @@ static void got_unreachable(void *context, const struct net_address *to)
 
 static void socket_turned(void *context)
 {
-    peers_events(context); /* what is to be sent goes out before the loop sleeps */
+    peers_events(context);
+    if (peers_are_overdue(context)) /* else before the loop sleeps */
+        peers_flush(context);
 }
 
 int peers_start(struct daemon *daemon)
@@ -99,7 +103,7 @@ bool peers_flush(struct daemon *daemon)
     for (;;) {
         uint8_t *place;
         size_t length = 0;
-        uint64_t now_ns = clock_now_ns();
+        const uint64_t now_ns = daemon->flushed_ns = clock_now_ns();
         while ((place = udp_place(daemon->udp)) != NULL) {
             struct mesh_address to;
             length = mesh_pull(daemon->mesh, &to, place, now_ns);
@@ -113,6 +117,11 @@ bool peers_flush(struct daemon *daemon)
         if (length == 0)
             return true;
     }
+}
+
+bool peers_are_overdue(const struct daemon *daemon)
+{
+    return clock_now_ns() - daemon->flushed_ns > FLUSH_EVERY_NS;
 }
 
 bool peers_are_flushed(const struct daemon *daemon)

@@ -17,6 +17,7 @@ import time
 import pvmtest
 
 DEAD_AFTER_S = 5
+SETTINGS = {"PVM_DEAD_AFTER": str(DEAD_AFTER_S)}
 # A stop or a cut of this long costs a host its place; shorter than HARMLESS_S must not.
 HARMLESS_S = 3.0
 

@@ -137,6 +137,10 @@ def is_alive(pid):
     return bool(text) and text.rsplit(")", 1)[1].split()[0] not in "ZX"
 
 
+def is_stopped(pid):
+    return b"\nState:\tT" in read_proc(pid, "status")
+
+
 def parent_of(pid):
     text = read_proc(pid, "stat").decode(errors="replace")
     return int(text.rsplit(")", 1)[1].split()[1]) if text else 0

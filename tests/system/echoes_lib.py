@@ -35,9 +35,11 @@ class Echoes:
 
 
 @contextlib.contextmanager
-def stopped(pid):
-    os.kill(pid, signal.SIGSTOP)
+def stopped(*pids):
+    for pid in pids:
+        os.kill(pid, signal.SIGSTOP)
     try:
         yield
     finally:
-        os.kill(pid, signal.SIGCONT)
+        for pid in pids:
+            pvmtest.end_pid(pid, signal.SIGCONT)

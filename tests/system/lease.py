@@ -15,7 +15,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import nemesis  # noqa: E402
 from pvmtest import (Failure, Machine, Tap, end_on_signals, is_alive, parent_of,  # noqa: E402
-                     require_build, wait_until)
+                     is_stopped, require_build, wait_until)
 
 HOSTS = 4
 TASK = "#!/bin/sh\nexec sleep 600\n"
@@ -75,23 +75,23 @@ class Bed:
 
 
 class Watch:
-    """When a process ended; looked at every millisecond."""
+    """When a process was stopped; looked at every millisecond."""
 
     def __init__(self, pid):
-        self.pid, self.ended_s, self.stop = pid, None, threading.Event()
+        self.pid, self.stopped_s, self.stop = pid, None, threading.Event()
         self.thread = threading.Thread(target=self._look)
         self.thread.start()
 
     def _look(self):
-        while is_alive(self.pid) and not self.stop.wait(0.001):
+        while not is_stopped(self.pid) and not self.stop.wait(0.001):
             pass
         if not self.stop.is_set():
-            self.ended_s = time.monotonic()
+            self.stopped_s = time.monotonic()
 
     def done(self):
         self.stop.set()
         self.thread.join()
-        return self.ended_s
+        return self.stopped_s
 
 
 @contextlib.contextmanager
@@ -106,22 +106,21 @@ def network(build):
 
 
 def frozen_daemon(build):
-    """SIGSTOP for longer than the lease: the guardian ends the task before the others give up."""
+    """SIGSTOP for longer than the lease: the guardian stops the task before the others give up."""
     with Bed(build, 2) as bed:
         daemon, task = bed.machine.daemons()["h0-2"], bed.task_of("h0-2")
         watch = Watch(task)
         began_s = time.monotonic()
         os.kill(daemon, signal.SIGSTOP)
         out_s = bed.when_out("h0-2", 20)
-        ended_s = watch.done()
-        expect(ended_s is not None, "its task has ended when it is given up")
-        print("# dead after %g s: task ended after %.2f s, host out after %.2f s"
-              % (bed.dead_after_s, ended_s - began_s, out_s - began_s))
-        expect(ended_s <= out_s, "the task ended first")
-        wait_until(lambda: not is_alive(daemon), "the daemon is killed", 5)
-        wait_until(lambda: not bed.machine.host_folder("h0-2").exists(), "its directory goes", 5)
-        outcome = bed.machine.add("local")
-        expect("1 successful" in outcome.out, "its name is free: %s" % outcome)
+        stopped_s = watch.done()
+        expect(stopped_s is not None, "its task is stopped when it is given up")
+        print("# dead after %g s: task stopped after %.2f s, host out after %.2f s"
+              % (bed.dead_after_s, stopped_s - began_s, out_s - began_s))
+        expect(stopped_s <= out_s, "the task stopped first")
+        os.kill(daemon, signal.SIGCONT)
+        wait_until(lambda: not is_alive(task), "the task ends when the daemon goes on")
+        wait_until(lambda: "h0-2" in bed.table(), "it is a host again", 20, 0.1)
         bed.end()
 
 
@@ -153,7 +152,8 @@ def frozen_host(build):
         for pid in (daemon, guardian, task):
             with contextlib.suppress(ProcessLookupError):  # who woke first has ended it
                 os.kill(pid, signal.SIGCONT)
-        wait_until(lambda: not is_alive(task), "the task ends", 3, 0.002)
+        wait_until(lambda: is_stopped(task) or not is_alive(task), "the task stops", 3, 0.002)
+        wait_until(lambda: not is_alive(task), "and ends")
         wait_until(lambda: not is_alive(daemon) or
                    bed.table().get("h0-2", bed.first["h0-2"]) != bed.first["h0-2"],
                    "the daemon is another host, or none", 20, 0.1)
@@ -179,7 +179,7 @@ def guardian_killed(build):
 
 
 def cut_off(build):
-    """Cut off for long: its tasks end before the others give it up; healed, it is a host again,
+    """Cut off for long: its tasks stop before the others give it up; healed, it is a host again,
     under its name, as another one."""
     with network(build) as net, Bed(build, 2, net) as bed:
         daemon, task = bed.machine.daemons()["h0-2"], bed.task_of("h0-2")
@@ -190,10 +190,10 @@ def cut_off(build):
         net.cut(face)
         net.cut("*", face)
         out_s = bed.when_out("h0-2", 20)
-        ended_s = watch.done()
-        expect(ended_s is not None and ended_s <= out_s, "its task had ended then")
-        print("# dead after %g s: task ended after %.2f s, host out after %.2f s"
-              % (bed.dead_after_s, ended_s - began_s, out_s - began_s))
+        stopped_s = watch.done()
+        expect(stopped_s is not None and stopped_s <= out_s, "its task was stopped then")
+        print("# dead after %g s: task stopped after %.2f s, host out after %.2f s"
+              % (bed.dead_after_s, stopped_s - began_s, out_s - began_s))
         time.sleep(1)
         expect(is_alive(daemon), "the daemon lives: %s" % bed.machine.log("h0-2")[-500:])
         net.heal()
@@ -201,6 +201,7 @@ def cut_off(build):
                    % bed.machine.log("h0-2")[-500:], 20, 0.2)
         expect(bed.table()["h0-2"] != bed.first["h0-2"], "with another number: %s" % bed.table())
         expect(bed.machine.daemons()["h0-2"] == daemon, "the same daemon")
+        expect(not is_alive(task), "without its task")
         outcome = bed.machine.console("spawn -h0-2 sleeper")
         expect("1 successful" in outcome.out, "it runs tasks: %s" % outcome)
         expect("joins again" in bed.machine.log("h0-2"), "its log says so")
@@ -212,7 +213,7 @@ def main():
     end_on_signals()
     tap = Tap()
     for name, story in (
-            ("a stopped daemon's tasks end before it is given up", lambda: frozen_daemon(build)),
+            ("a stopped daemon's tasks stop before it is given up", lambda: frozen_daemon(build)),
             ("a stop of 3 s changes nothing", lambda: short_stop(build)),
             ("a host that was stopped as a whole ends its tasks when it wakes",
              lambda: frozen_host(build)),

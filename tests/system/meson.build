@@ -27,7 +27,8 @@ if is_variable('pvm3_dep')
                                   dependencies: [link_dep, wire_dep, base_dep, crypto_dep])
   endif
   foreach name : ['across', 'again', 'chaos', 'big', 'direct', 'idle', 'lent', 'local_route',
-                  'mixed', 'nemesis', 'own_host', 'scale', 'soak', 'spawn_many', 'traced',
+                  'mixed', 'nemesis', 'own_host', 'patient',
+                  'scale', 'soak', 'spawn_many', 'traced',
                   'wordsize', 'echoes']
     system_programs += executable(name, name + '.c', dependencies: pvm3_dep,
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
@@ -50,7 +51,7 @@ side_by_side = ['daemon_life', 'nodes_lost',
                 'console_jobs', 'mistakes',
                 'mixed', 'start_reasons', 'token']
 side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
-side_by_side += ['burst', 'fips']
+side_by_side += ['burst', 'fips', 'outage']
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
 foreach name : found.stdout().split()
   if not name.endswith('_lib')

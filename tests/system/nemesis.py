@@ -135,7 +135,8 @@ def run(tap, build, options):
         print("# without faults of the network: " + reason)
     net = None if reason else nemesis.Net(build, folder, seed)
     try:
-        with pvmtest.Machine(build, net.environment() if net else None) as machine:
+        environment = nemesis.SETTINGS | (net.environment() if net else {})
+        with pvmtest.Machine(build, environment) as machine:
             run_one = Run(options, machine, net, chance)
             with tap.story("%d hosts: every promise holds under torment" % options.hosts):
                 try:

@@ -27,7 +27,7 @@ class Work:
     """A machine at work; |prepare| is called with it before the first daemon."""
 
     def __init__(self, build, prepare=None, home=None):
-        self.machine = pvmtest.Machine(build)
+        self.machine = pvmtest.Machine(build, nemesis.SETTINGS)
         self.prepare = prepare
         self.home = home  # the job and the consoles are there, not at the master
         self.ended = 0  # tasks that ended because they were to

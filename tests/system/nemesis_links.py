@@ -109,7 +109,7 @@ def inside(options):
     except (pvmtest.Failure, OSError) as problem:
         pvmtest.skip_all("no network of our own: %s" % problem)
     try:
-        with pvmtest.Machine(build, wrap=network.enter("h0")) as machine, \
+        with pvmtest.Machine(build, nemesis.SETTINGS, wrap=network.enter("h0")) as machine, \
                 tap.story("five hosts whose cables are pulled: every promise holds"):
             machine.env.update({
                 "PVM_RSH": str(pathlib.Path(namespaces.__file__).resolve()),

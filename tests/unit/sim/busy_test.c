@@ -20,7 +20,10 @@ static void fill_u32(uint32_t *field, const char *name)
 
 static void fill_i32(int32_t *field, const char *name)
 {
-    *field = str_equal(name, "what"); /* the ends of tasks */
+    const int32_t task_exit = 1;
+    *field = str_equal(name, "what")  ? task_exit
+             : str_equal(name, "tag") ? SIM_TAG_NOTICE + task_exit
+                                      : 0;
 }
 
 static void fill_text(const char **field, const char *name)
@@ -62,7 +65,7 @@ static bool make_large(struct message *message, int number)
     }
     memset(message, 0, sizeof(*message));
     MSG_TABLE(MAKE)
-    return str_has_prefix(message_name(message->type), "TM_");
+    return str_has_prefix(message_name(message->type), "TM_") && number != TM_HALL;
 }
 
 static void say(struct sim_world *world, int number)

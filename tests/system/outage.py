@@ -1,0 +1,185 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""An outage costs only its own time: real daemons are paused, cut off and kept busy.
+
+    outage.py [STORY...] [--dead-after S] [--seconds S] [--tasks N]
+
+The story `crowded` runs only when it is named: 64 hosts beside 40 busy processes.
+"""
+import argparse
+import contextlib
+import os
+import pathlib
+import shutil
+import signal
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import mppbed  # noqa: E402
+import nemesis  # noqa: E402
+import pvmtest  # noqa: E402
+from echoes_lib import stopped  # noqa: E402
+from lease import network  # noqa: E402
+from pvmtest import is_alive, is_stopped, wait_until  # noqa: E402
+
+
+@contextlib.contextmanager
+def machine_of(build, hosts, **environment):
+    with pvmtest.Machine(build, environment) as machine:
+        machine.start("-a%g" % OPTIONS.dead_after)
+        machine.add("local:%d" % (hosts - 1))
+        assert len(machine.host_names()) == hosts, machine.log()
+        yield machine
+
+
+@contextlib.contextmanager
+def nothing_lost(machine):
+    """Runs a job that checks its messages and mailboxes, and one with timeouts, over the block."""
+    table = nemesis.table(machine)
+    job = nemesis.Job(machine, 1)
+    job.wait_until_steady(len(table), 0, 60)
+    patient = machine.popen([machine.build.helpers / "patient", int(OPTIONS.dead_after) + 1,
+                             "h0-1"])
+    pvmtest.Lines(patient).next()
+    yield
+    began_s = time.monotonic()
+    job.wait_until_steady(len(table), job.status()[0], 60)
+    print("# the job goes on after %.1f s" % (time.monotonic() - began_s))
+    assert job.status()[4] == 0, "tasks of the job ended"
+    assert nemesis.table(machine) == table, machine.log()
+    job.stop()
+    (machine.tmp / "done").touch()
+    assert patient.wait(20) == 0, "a receive timed out"
+
+
+def without_majority(machine):
+    """Stops the other daemons, until the end of the block."""
+    return stopped(*(pid for name, pid in machine.daemons().items() if name != machine.name))
+
+
+def paused(build):
+    """all processes of all hosts stand still: nothing is lost, no timeout runs out"""
+    with machine_of(build, 3) as machine, nothing_lost(machine), stopped(*machine.processes()):
+        time.sleep(OPTIONS.seconds)
+
+
+def unplugged(build):
+    """no daemon hears another: nothing is lost, no timeout runs out"""
+    with network(build) as net, machine_of(build, 9, **net.environment()) as machine, \
+            nothing_lost(machine):
+        net.cut("*", "*")
+        time.sleep(OPTIONS.seconds)
+        net.heal()
+
+
+def family(build):
+    """descendants of a task stop and go on with it; one that its user stopped stays so"""
+    with machine_of(build, 3) as machine:
+        machine.run([build.pvm, "spawn", "-h0", "/bin/sh", "-c",
+                     "(setsid sleep 601 &); env -i PVM_TMP=$PVM_TMP sleep 602 & sleep 603"])
+        wait_until(lambda: len(machine.tasks("sleep")) == 3, "three sleepers")
+        *others, users = sorted(machine.tasks("sleep"), key=pvmtest.words_of)
+        os.kill(users, signal.SIGSTOP)
+        with without_majority(machine):
+            wait_until(lambda: all(map(is_stopped, others)), "they are stopped", 60)
+            os.kill(others[0], signal.SIGCONT)
+            wait_until(lambda: is_stopped(others[0]), "one that was woken is stopped again")
+            first = machine.daemons()["h0"]
+            pvmtest.end_pid(*[p for p in machine.guardians() if pvmtest.parent_of(p) == first])
+        wait_until(lambda: not any(map(is_stopped, others)), "the next guardian lets them go on")
+        assert all(map(is_alive, others)) and is_stopped(users)
+
+
+def debugged(build):
+    """a task under a debugger gets no stop signal"""
+    with machine_of(build, 3) as machine:
+        machine.run([build.pvm, "spawn", "-h0", shutil.which("gdb"), "-batch", "-ex", "run",
+                     "--args", "/bin/sleep", "600"])
+        wait_until(lambda: machine.tasks("sleep"), "the task runs")
+        with without_majority(machine):
+            wait_until(lambda: is_stopped(*machine.tasks("gdb")), "the debugger stops", 60)
+            machine.console("conf")
+            assert b"\nState:\tS" in pvmtest.read_proc(*machine.tasks("sleep"), "status")
+
+
+def far_nodes(build):
+    """a task on a compute node stops and goes on with its host"""
+    with machine_of(build, 3, **mppbed.environment("far", size=2)) as machine:
+        machine.console("spawn -h0 /bin/sleep 600")
+        task, = wait_until(lambda: machine.tasks("sleep"), "the task runs")
+        with stopped(machine.master.pid, machine.daemons()["h0-1"]):
+            wait_until(lambda: is_stopped(task), "it is stopped", 60)
+        wait_until(lambda: is_alive(task) and not is_stopped(task), "it goes on")
+
+
+def left_alone(build):
+    """a host without a majority can be looked at and halted"""
+    with machine_of(build, 3) as machine, without_majority(machine):
+        machine.console("spawn -h0 /bin/sleep 600")
+        wait_until(lambda: "no majority" in machine.log(), "it stands still", 60)
+        for command, shown in (("conf", "3 hosts"), ("status", "waits"), ("log", "no majority")):
+            outcome = machine.run([build.pvm, command])
+            assert shown in outcome.out and "reaches no majority" in outcome.err, outcome
+        machine.halt()
+        assert not machine.tasks("sleep")
+
+
+def gives_up(build):
+    """a host gives up in the end, and the console shows why"""
+    with machine_of(build, 3, PVM_MAJORITY_WAIT="1") as machine:
+        machine.console("spawn -h0 /bin/sleep 600")
+        with without_majority(machine):
+            machine.wait_for_master(60)
+            assert not machine.tasks("sleep")
+            machine.end_all()
+        outcome = machine.run([build.pvm, "log"])
+        assert "no majority of the hosts was reached for 1 s" in outcome.out, outcome
+
+
+def busy(build):
+    """a large spawn costs no host its place"""
+    with machine_of(build, 2) as machine:
+        table = nemesis.table(machine)
+        outcome = machine.console("spawn -%d /bin/sleep 600" % OPTIONS.tasks, 120)
+        assert "%d successful" % OPTIONS.tasks in outcome.out, str(outcome)[:500]
+        assert nemesis.table(machine) == table, machine.log()
+
+
+def crowded(build):
+    """64 hosts beside 40 busy processes, each in a session of its own: nothing is lost"""
+    with machine_of(build, 64) as machine, nothing_lost(machine):
+        burners = [machine.popen(["sh", "-c", "while :; do :; done"]) for _ in range(40)]
+        time.sleep(OPTIONS.seconds)
+        for burner in burners:
+            burner.kill()
+        print("# %d hosts stood still" % sum("no majority" in machine.log(name)
+                                             for name in machine.daemons()))
+
+
+def main():
+    build = pvmtest.require_build()
+    pvmtest.end_on_signals()
+    tap = pvmtest.Tap()
+    lacking = {unplugged: nemesis.Net.reason_not(build),
+               debugged: not shutil.which("gdb") and "gdb is not installed"}
+    for story in (paused, unplugged, family, debugged, far_nodes, left_alone, gives_up, busy,
+                  crowded):
+        if story.__name__ not in OPTIONS.story if OPTIONS.story else story is crowded:
+            continue
+        if lacking.get(story):
+            tap.skip(story.__doc__, lacking[story])
+            continue
+        with tap.story(story.__doc__):
+            story(build)
+    return tap.done()
+
+
+if __name__ == "__main__":
+    PARSER = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    PARSER.add_argument("story", nargs="*")
+    PARSER.add_argument("--dead-after", type=float, default=2)
+    PARSER.add_argument("--seconds", type=float, default=4.5, help="of an outage")
+    PARSER.add_argument("--tasks", type=int, default=1000, help="of the large spawn")
+    OPTIONS = PARSER.parse_args()
+    sys.exit(main())
