@@ -29,7 +29,7 @@ if is_variable('pvm3_dep')
   foreach name : ['across', 'again', 'chaos', 'big', 'direct', 'idle', 'lent', 'local_route',
                   'mixed', 'nemesis', 'own_host', 'patient',
                   'scale', 'soak', 'spawn_many', 'traced',
-                  'wordsize', 'echoes']
+                  'wordsize', 'echoes', 'mailbox_size']
     system_programs += executable(name, name + '.c', dependencies: pvm3_dep,
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach

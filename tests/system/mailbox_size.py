@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Mailboxes hold 100,000 names and an entry of 100 MB. They outlive the host that put them, a host
+that is added later has them, and no host is removed for being busy, even with a short lease."""
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import pvmtest  # noqa: E402
+
+
+def run_on(machine, host, job):
+    machine.env["PVMSOCK"] = str(machine.host_folder(host) / "sock")
+    pvmtest.wait_until(lambda: '": ready' in machine.log(host), host + " is a host", 60)
+    outcome = machine.run([machine.build.helpers / "mailbox_size", job], limit_s=100)
+    if outcome.status != 0:
+        raise pvmtest.Failure("%s on %s: %s" % (job, host, outcome))
+    print("# " + outcome.out)
+
+
+def add(machine, count):
+    before = set(machine.daemons())
+    machine.add("local:%d" % count)
+    return sorted(set(machine.daemons()) - before)
+
+
+def main():
+    pvmtest.end_on_signals()
+    build = pvmtest.require_build()
+    tap = pvmtest.Tap()
+    hosts = []
+    with pvmtest.Machine(build, {"PVM_DEAD_AFTER": "5"}) as machine:
+        machine.start()
+        with tap.story("100,000 names are put"):
+            run_on(machine, machine.name, "names")
+        with tap.story("100 MB are put on three hosts"):
+            hosts += add(machine, 2)
+            run_on(machine, machine.name, "long")
+            run_on(machine, hosts[0], "get")
+        with tap.story("they outlive the master, where they were put"):
+            pvmtest.end_pid(machine.daemons()[machine.name])
+            run_on(machine, hosts[1], "get")
+        with tap.story("a host that is added later has them"):
+            hosts += add(machine, 1)
+            run_on(machine, hosts[2], "get")
+        log = machine.log(hosts[0])
+        tap.ok(sorted(machine.host_names()) == sorted(hosts) and
+               not any('"%s": failed' % host in log for host in hosts), "no other was removed", log)
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
