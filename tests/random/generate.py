@@ -266,7 +266,9 @@ class Writer:
     def spawn(self, task):
         if self.random() < 0.3:  # else stage.c starts it, which is cheaper
             self.call(task, "spawn", self.born, (0, 0, 1, 64))
-        self.settle(self.born)  # a message to the original's library would use up a poll
+            # In the original a spawned task gets a hidden message, which would use up a poll.
+            self.settle(task)
+        self.settle(self.born)
         self.call(self.born, "mytid")
         self.alive.append(self.born)
         self.born += 1
