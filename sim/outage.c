@@ -118,7 +118,7 @@ static uint64_t is_on_side(const void *context, uint64_t epoch)
         if (side->outage->members[i].epoch == epoch)
             return side_of(side->outage, i) == side->number;
     }
-    return 0;
+    return side->number < 2; /* it was added meanwhile, and reaches all that run */
 }
 
 /* Its side is a majority of the voters that it knows, and runs. */

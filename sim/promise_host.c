@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "detect/times.h"
+#include "log/log.h"
 #include "sim/host.h"
 #include "sim/proc.h"
 #include "sim/task.h"
@@ -213,6 +214,14 @@ void sim_promise_dropped(struct sim_world *world, struct sim_host *host, uint64_
                            tasks_that_run(gone));
 }
 
+/* |context| is the host that asks. */
+static uint64_t can_confirm(const void *context, uint64_t epoch)
+{
+    const struct sim_host *host = context;
+    const struct sim_host *voter = sim_host_of_epoch(host->world, epoch);
+    return voter && sim_host_is_running(voter) && !has_trouble(host->world, voter, host);
+}
+
 /* |host| stands still: that must have a reason, as a removal must. */
 static void check_suspended(struct sim_world *world, struct sim_host *host)
 {
@@ -229,7 +238,8 @@ static void check_suspended(struct sim_world *world, struct sim_host *host)
         if (other != host && sim_host_is_awake(other) && node_leads(other->node))
             master = other;
     }
-    if (master && !has_trouble(world, host, master) && !has_trouble(world, master, host))
+    if (master && !has_trouble(world, host, master) && !has_trouble(world, master, host) &&
+        log_is_quorum(node_voters(master->node), can_confirm, host))
         sim_promise_broken(world, "%s stands still, and could hear %s", host->name, master->name);
 }
 

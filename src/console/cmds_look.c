@@ -61,16 +61,19 @@ static const char *bare_tid(struct facts *facts, const char *name)
     return tid + (*tid == 't');
 }
 
-static void hosts_show(const char *report)
+/* True when only this host was asked, since it waits for a majority. */
+static bool hosts_show(const char *report)
 {
     struct facts facts;
     char up[DURATION_BYTES];
-    int rows = 0;
+    int rows = 0, seen = 0;
+    bool is_alone = false;
     facts_init(&facts);
     out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %s\n", "HOST", "DTID", "ROLE", "LOAD", "CPUS",
              "TASKS", "ENDED", "QUEUED", "UP");
     out_list("hosts");
     while (facts_next(&facts, &report)) {
+        is_alone = seen++ == 0 && strcmp(facts_text(&facts, "role", ""), "waits") == 0;
         if (out_is_json())
             facts_out(&facts);
         else if (rows++ < STATUS_HOSTS_MAX)
@@ -86,6 +89,7 @@ static void hosts_show(const char *report)
     if (rows > STATUS_HOSTS_MAX)
         out_head("%24s and %d more hosts: conf lists them\n", "", rows - STATUS_HOSTS_MAX);
     facts_fini(&facts);
+    return is_alone;
 }
 
 static int names_compare(const void *a, const void *b)
@@ -104,13 +108,13 @@ static void program_print(const char *name, int task_count, int row)
 }
 
 /* How many tasks there are of each program, in the order of their names. */
-static void programs_show(const struct console *console)
+static void programs_show(const struct console *console, int where)
 {
     struct pvmtaskinfo *tasks;
     int count;
     int name_count = 0;
     int rows = 0;
-    const char **names = pvm_tasks(0, &count, &tasks) < 0
+    const char **names = pvm_tasks(where, &count, &tasks) < 0
                              ? NULL
                              : mem_calloc((size_t)count + 1, sizeof(*names));
     if (!names)
@@ -165,8 +169,8 @@ int command_status(struct console *console, int argc, char **argv)
     const char *report = inquire(argv[0], "host", 0, 0, "");
     if (!report)
         return 1;
-    hosts_show(report);
-    programs_show(console);
+    const bool is_alone = hosts_show(report);
+    programs_show(console, is_alone ? pvm_tidtohost(console->tid) : 0);
     failures_show();
     return 0;
 }

@@ -189,18 +189,45 @@ int pvm_getmboxinfo(char *pattern, int *nclass, struct pvmmboxinfo **classes)
 
 /* ---- tasks that a reset leaves alone ---- */
 
+#define NORESET_WAIT_NS INT64_C(1000000000)
+
+static int noreset_wait; /* of the request that puts this task on the list, while it is under way */
+
+/* Waits for its answer until |deadline_ns|. 0, also when it has not come by then, or an error. */
+static int noreset_settle(int64_t deadline_ns)
+{
+    struct arena arena;
+    struct message answer;
+    int status = task_flush();
+    arena_init(&arena);
+    while (status >= 0 && !(status = client_answer(task_client(), noreset_wait, &arena, &answer)) &&
+           task_now_ns() < deadline_ns)
+        status = task_wait(deadline_ns);
+    arena_fini(&arena);
+    task_show();
+    if (status == 0)
+        return 0;
+    noreset_wait = 0;
+    if (status < 0 || answer.tm_done.status < 0)
+        return PvmSysErr;
+    pvmnoresetindex = answer.tm_done.status;
+    return 0;
+}
+
 /* Puts this task on the list, or takes it off. The index is kept: the original remembers another
- * number and takes away whatever stands at 0 (QRK-14). */
+ * number and takes away whatever stands at 0 (QRK-14). Every console begins with this, and must
+ * start on a host that reaches no majority, too: there the entry is made later. */
 int mbox_set_noreset(bool on)
 {
     struct client *client = task_client();
-    const int wait = on ? client_insert(client, PVMNORESETCLASS, -1, PvmMboxMultiInstance,
-                                        task_tid())
-                        : client_delinfo(client, PVMNORESETCLASS, pvmnoresetindex, 0);
-    const int status = index_of(wait);
-    if (status < 0)
+    if (on) {
+        noreset_wait = client_insert(client, PVMNORESETCLASS, -1, PvmMboxMultiInstance, task_tid());
+        return noreset_settle(task_now_ns() + NORESET_WAIT_NS);
+    }
+    if ((noreset_wait && noreset_settle(TASK_FOREVER) < 0) ||
+        index_of(client_delinfo(client, PVMNORESETCLASS, pvmnoresetindex, 0)) < 0)
         return PvmSysErr;
-    pvmnoresetindex = on ? status : 0;
+    pvmnoresetindex = 0;
     return 0;
 }
 

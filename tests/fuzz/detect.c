@@ -26,7 +26,7 @@ static uint8_t byte(struct input *in)
     return in->at < in->end ? *in->at++ : 0;
 }
 
-static void answers_take(struct detect *detect, uint64_t now_ns, bool *is_lost)
+static void answers_take(struct detect *detect, uint64_t now_ns)
 {
     struct arena arena;
     struct message message, again;
@@ -37,18 +37,15 @@ static void answers_take(struct detect *detect, uint64_t now_ns, bool *is_lost)
         struct wr wr;
         wr_init(&wr);
         message_encode(&wr, &message);
-        CHECK(!wr.bad && wr.length < 512 && to != 1 && !*is_lost);
+        CHECK(!wr.bad && wr.length < 512 && to != 1);
         CHECK(message_decode(wr.bytes, wr.length, &arena, &again) == 0);
         wr_fini(&wr);
         arena_reset(&arena);
     }
     arena_fini(&arena);
-    while (detect_next(detect, &news)) {
-        CHECK(!*is_lost);
-        *is_lost = news.kind == DETECT_LEASE_LOST;
-        CHECK(!*is_lost || detect_lease_until(detect) <= now_ns);
-    }
-    CHECK(!*is_lost || !detect_may_act(detect));
+    while (detect_next(detect, &news))
+        CHECK(news.kind != DETECT_LEASE_LOST || !detect_may_act(detect) ||
+              detect_lease_until(detect) > now_ns);
     CHECK(detect_local_health(detect) <= DETECT_HEALTH_MAX);
 }
 
@@ -146,7 +143,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct detect_voter voters[] = {{1, 3, 0}, {2, 2, 0}, {3, 2, 0}};
     const struct detect_config config = {.self = 1, .dead_after_ns = 1000000000, .seed = 1};
     struct detect *detect = detect_create(&config, now_ns);
-    bool is_lost = false;
     CHECK(detect);
     if (size && data[0] & 1) {
         detect_set_members(detect, members, 5, now_ns);
@@ -154,7 +150,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     while (in.at < in.end) {
         step(detect, &in, &now_ns);
-        answers_take(detect, now_ns, &is_lost);
+        answers_take(detect, now_ns);
     }
     detect_destroy(detect);
     return 0;

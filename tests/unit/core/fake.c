@@ -44,6 +44,8 @@ static void step(struct fake *fake, int index, struct event *event)
     node_step(node->node, event, &node->effects);
     mem_fail_at(0, 0);
     fake_perform(fake, index);
+    if (!node->is_stopped && node_deadline(node->node) <= fake->now_ns)
+        fake_push(fake, index, EVENT_DEADLINE);
 }
 
 int fake_index_of(const struct fake *fake, uint64_t epoch)

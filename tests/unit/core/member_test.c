@@ -78,8 +78,9 @@ static void test_master_falls_silent(void)
 
 static void test_survivor_of_two(void)
 {
-    struct fake *fake = fake_create("");
+    struct fake *fake = fake_create_unstarted();
     fake->majority_wait_ns = 60 * second;
+    fake_start(fake);
     fake_machine(fake, 2);
     fake_advance(fake, 2 * second); /* its first lease is confirmed */
     fake->nodes[1].is_cut = true;

@@ -3,6 +3,7 @@
 #include "pvmd/guardian.h"
 
 #include "os/clock.h"
+#include "os/proctable.h"
 #include "tap.h"
 
 #include <arpa/inet.h>
@@ -30,7 +31,7 @@ enum behaviour {
     DAEMON_RUNS,
     DAEMON_ENDS_IN_ORDER,
     DAEMON_RENEWS,    /* its lease, again and again */
-    DAEMON_RESIGNS,   /* sees the end of its lease and says so */
+    DAEMON_RESIGNS,   /* learns after the end of its lease that it was removed */
     DAEMON_MAKES_ANOTHER_GUARDIAN
 };
 
@@ -105,8 +106,8 @@ static void behave(const struct story *story, struct guardian *guardian, const s
         nap(20);
         if (story->behaviour == DAEMON_RENEWS)
             guardian_set_lease(guardian, clock_now_ns() + lease_ns);
-        if (story->behaviour == DAEMON_RESIGNS && clock_now_ns() >= end_ns + 100 * MS)
-            guardian_set_lease(guardian, UINT64_MAX);
+        if (story->behaviour == DAEMON_RESIGNS && clock_now_ns() >= end_ns + 500 * MS)
+            guardian_drop_lease(guardian);
     }
 }
 
@@ -239,20 +240,28 @@ static void test_order(void)
     expect_tombstones(0, "and nobody is told that it is dead");
 }
 
+static bool stops(pid_t pid)
+{
+    const uint64_t limit_ns = clock_now_ns() + WAIT_MS * MS;
+    struct process process;
+    while (proctable_read(pid, &process) && process.state != 'T' && clock_now_ns() < limit_ns)
+        nap(2);
+    return process.state == 'T';
+}
+
 static void test_frozen(void)
 {
     struct story story = {.behaviour = DAEMON_RUNS, .script = "sleep 60", .lease_ms = 600};
-    int status = 0;
     uint64_t begun_ns = clock_now_ns();
     begin(&story);
     kill(story.daemon, SIGSTOP);
     nap(200);
     OK(runs(story.task), "while the lease lasts the task of a stopped daemon runs on");
-    OK(ends(story.task), "then it ends");
+    OK(stops(story.task), "then it is stopped");
     OK(clock_now_ns() - begun_ns < 5000 * MS, "not long after");
-    OK(ends(story.daemon), "and the daemon");
-    waitpid(story.daemon, &status, 0);
-    OK(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL, "which is killed");
+    OK(runs(story.daemon), "the daemon is left alone");
+    kill_daemon(&story);
+    OK(ends(story.task), "the task ends when the daemon dies");
     OK(directory_goes(), "and its directory goes");
     expect_tombstones(TOMBSTONES, "and everybody was told");
 }
@@ -277,7 +286,7 @@ static void test_resigned(void)
 {
     struct story story = {.behaviour = DAEMON_RESIGNS, .script = "sleep 60", .lease_ms = 300};
     begin(&story);
-    OK(ends(story.task), "at the end of the lease the task ends");
+    OK(ends(story.task), "the stopped task of a removed host ends");
     nap(1000);
     OK(runs(story.daemon), "a daemon that knows of that end lives on");
     expect_tombstones(0, "and nobody is told that it is dead");
