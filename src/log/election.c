@@ -125,7 +125,7 @@ void election_step_down(struct log *log, uint64_t term)
 
 /* Whoever names a newer term is believed, so one who lies could name the last there is, and nobody
  * could be elected ever after. No honest member is far ahead: who misses more elections than
- * LOG_TERMS_MISSED has lost its lease and begins anew. So a term that is far away is approached in
+ * LOG_TERMS_MISSED was removed and begins anew. So a term that is far away is approached in
  * steps with a pause between. The last term is decades of lies away then, and members that were
  * told different ones meet again as fast as they were driven apart. */
 bool election_reaches(struct log *log, uint64_t term)

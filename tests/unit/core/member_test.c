@@ -160,6 +160,8 @@ static void test_nobody_hears_anybody(void)
     EQUAL(suspended, 0, "and go on when they hear each other");
     EQUAL(node_host_count(fake->nodes[0].node), 9, "nobody was removed");
     OK(fake_tables_agree(fake), "the tables agree");
+    OK(fake_answer(fake, a).tm_suspended.is_on, "a task was told of the suspension");
+    EQUAL(fake_answer(fake, a).type, TM_SUSPENDED, "and of its end");
     OK(fake_spawn(fake, a, 0, "", 9).tm_spawned.tids.items[8] > 0, "tasks are started as before");
     fake_destroy(fake);
 }

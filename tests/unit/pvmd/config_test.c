@@ -108,7 +108,7 @@ static void test_environment(void)
 static void test_dead_after(void)
 {
     EQUAL(READ("-nx"), 0, "nothing said");
-    OK(config.dead_after_ns == UINT64_C(5000000000), "a silent host is given up after 5 s");
+    OK(config.dead_after_ns == UINT64_C(20000000000), "a silent host is given up after 20 s");
     setenv("PVM_DEAD_AFTER", "1", 1);
     EQUAL(READ("-nx"), 0, "PVM_DEAD_AFTER");
     OK(config.dead_after_ns == UINT64_C(1000000000), "is in seconds");
