@@ -59,12 +59,23 @@ static void draw_moment(struct swarm *swarm)
     sim_run_for(swarm->world, rng_below(swarm->rng, within_ns));
 }
 
+/* An add that was begun twice leaves two daemons on one machine: the younger one counts. */
+static bool is_replaced(const struct sim_host *host)
+{
+    for (const struct list *at = host->link.next; at != &host->world->hosts; at = at->next) {
+        const struct sim_host *other = LIST_ENTRY(at, struct sim_host, link);
+        if (sim_host_is_running(other) && other->place == host->place)
+            return true;
+    }
+    return false;
+}
+
 /* In a drawn order. */
 static void list_members(struct outage *outage)
 {
     LIST_EACH(pos, following, &outage->swarm->world->hosts) {
         struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
-        if (!sim_host_is_running(host) || outage->count == MEMBERS_MAX)
+        if (!sim_host_is_running(host) || is_replaced(host) || outage->count == MEMBERS_MAX)
             continue;
         const size_t at = (size_t)rng_below(outage->swarm->rng, outage->count + 1);
         outage->members[outage->count++] = outage->members[at];
@@ -178,6 +189,9 @@ static void strike(const struct outage *outage)
                                     "%s,", name);
         if (side && outage->kind != OUTAGE_PARTITION)
             apply(world, (char *[]){faults[outage->kind], name}, 2);
+        if (side && outage->kind <= OUTAGE_FREEZE) /* the name means the oldest daemon there */
+            sim_host_halt(outage->members[i].host,
+                          outage->kind == OUTAGE_PAUSE ? SIM_SUSPENDED : SIM_DAEMON_STOPPED);
     }
     if (outage->kind == OUTAGE_PARTITION)
         apply(world, (char *[]){faults[outage->kind], sides[0], sides[1]}, 3);
