@@ -197,7 +197,7 @@ void sim_promise_dropped(struct sim_world *world, struct sim_host *host, uint64_
         return;
     if (sim_host_is_running(gone) && !node_is_member(gone->node) && !gone->removed)
         return;
-    if (gone->removed || host->leaving || host->removed)
+    if (gone->removed || ((host->leaving || host->removed) && node_knows_host(host->node, epoch)))
         return;
     gone->removed = true;
     gone->removed_ns = world->now_ns;

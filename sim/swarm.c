@@ -184,8 +184,12 @@ static enum sim_verdict run_calls(struct swarm *swarm, struct sim_swarm_result *
 static struct sim_task *any_staying_task(struct swarm *swarm)
 {
     struct sim_task *task = swarm_any_task(swarm);
-    for (int i = 0; i < DRAWS_MAX && task && node_is_halting(task->proc->host->node); i++)
+    for (int i = 0; i < DRAWS_MAX && task; i++) {
+        const struct sim_host *host = task->proc->host;
+        if (!node_is_halting(host->node) && !node_is_suspended(host->node) && !host->removed)
+            break;
         task = swarm_any_task(swarm);
+    }
     return task;
 }
 

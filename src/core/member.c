@@ -458,6 +458,7 @@ void member_peer_down(struct node *node, const struct event *event)
     node_log(node, LOG_LEVEL_INFO, "host \"%s\": link lost, %s", host ? host->info.name : "?",
              event->text ? event->text : "no reason given");
     peer->is_down = true;
+    node->members_changed |= peer->role == PEER_PARTING; /* it is among the lost from now on */
     if (peer->role == PEER_PARTING || halt_is_for_all(node) ||
         (node->state == NODE_HALTING && node->halting.told == event->peer))
         peer_remove(node, event->peer, false);

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An outage costs only its own time: real daemons are paused, cut off and kept busy.
 
-    outage.py [STORY...] [--dead-after S] [--seconds S] [--tasks N]
+    outage.py [STORY...] [--dead-after S] [--seconds S] [--tasks N] [--busy N]
 
 The story `crowded` runs only when it is named: 64 hosts beside 40 busy processes.
 """
@@ -149,7 +149,8 @@ def busy(build):
 def crowded(build):
     """64 hosts beside 40 busy processes, each in a session of its own: nothing is lost"""
     with machine_of(build, 64) as machine, nothing_lost(machine):
-        burners = [machine.popen(["sh", "-c", "while :; do :; done"]) for _ in range(40)]
+        burners = [machine.popen(["sh", "-c", "while :; do :; done"])
+                   for _ in range(OPTIONS.busy)]
         time.sleep(OPTIONS.seconds)
         for burner in burners:
             burner.kill()
@@ -181,5 +182,6 @@ if __name__ == "__main__":
     PARSER.add_argument("--dead-after", type=float, default=2)
     PARSER.add_argument("--seconds", type=float, default=4.5, help="of an outage")
     PARSER.add_argument("--tasks", type=int, default=1000, help="of the large spawn")
+    PARSER.add_argument("--busy", type=int, default=40, help="processes of `crowded`")
     OPTIONS = PARSER.parse_args()
     sys.exit(main())
