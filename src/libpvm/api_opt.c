@@ -43,6 +43,8 @@ static int set_option(int what, int value, int *previous)
     bool must_tell;
     client_getopt(client, what, previous);
     int status = client_setopt(client, what, value, &must_tell);
+    if (is_self_sink(what) && !must_tell)
+        *previous = 0; /* a code without a sink: nothing was replaced */
     if (status == 0 && what == PvmNoReset && !*previous != !value)
         status = mbox_set_noreset(value != 0);
     if (status == 0 && what == PvmAutoErr) {

@@ -72,12 +72,14 @@ static void mask_take(char *mask, const char *text)
         str_copy(mask, TEV_MASK_LENGTH, text);
 }
 
-/* Of the environment; -1 = not there. */
+enum { ABSENT = INT32_MIN };
+
+/* Of the environment, or ABSENT. */
 static int number_of(const char *name)
 {
     int64_t value;
     const char *text = getenv(name);
-    return text && str_to_i64(text, &value) == 0 ? (int)value : -1;
+    return text && str_to_i64(text, &value) == 0 ? (int)value : ABSENT;
 }
 
 /* For this task and those it spawns. What cannot be changes nothing. */
@@ -85,7 +87,7 @@ static void adopt(struct client *client, const char *mask, int buffer, int optio
 {
     mask_take(pvmtrc.tmask, mask);
     mask_take(pvmctrc.tmask, mask);
-    if (buffer >= 0) {
+    if (buffer != ABSENT) {
         client_setopt(client, PvmSelfTraceBuffer, buffer, NULL);
         client_setopt(client, PvmTraceBuffer, buffer, NULL);
     }
