@@ -85,6 +85,7 @@ struct sim_host {
     bool leaving;        /* somebody asked to delete it, or it was told to stop */
     bool removed;        /* a leader has removed it, under the epoch it has now */
     uint64_t removed_ns;
+    uint64_t dropped_epoch; /* under which a host dropped it while it was joining */
     bool suspended;      /* as it was seen last */
     uint64_t troubled_ns; /* the last moment at which a fault kept it from being heard, or from
                              acting */

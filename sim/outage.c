@@ -235,6 +235,12 @@ void swarm_outage(struct swarm *swarm)
     const struct sim_path weather = world->net.standard;
     sim_fault_end_all(world);
     world->net.standard = weather;
+    if (outage.duration_ns > world->settings.dead_after_ns) { /* one is back later than the rest */
+        char ms[24];
+        str_format(ms, sizeof(ms), "%u",
+                   (unsigned)(world->settings.dead_after_ns / 4 / SIM_NS_PER_MS));
+        apply(world, (char *[]){"blackout", outage.members[0].host->name, ms}, 3);
+    }
     sim_run_for(world, 2 * world->settings.dead_after_ns + SETTLE_S * SIM_NS_PER_S);
     check_members(&outage);
 }

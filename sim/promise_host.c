@@ -195,8 +195,10 @@ void sim_promise_dropped(struct sim_world *world, struct sim_host *host, uint64_
     /* Who joins drops those whom it asked; who could not join is dropped and was no host. */
     if (!gone || gone == host || gone->epoch != epoch || !node_is_member(host->node))
         return;
-    if (sim_host_is_running(gone) && !node_is_member(gone->node) && !gone->removed)
+    if (sim_host_is_running(gone) && !node_is_member(gone->node) && !gone->removed) {
+        gone->dropped_epoch = epoch;
         return;
+    }
     if (gone->removed || ((host->leaving || host->removed) && node_knows_host(host->node, epoch)))
         return;
     gone->removed = true;
@@ -212,6 +214,18 @@ void sim_promise_dropped(struct sim_world *world, struct sim_host *host, uint64_
     if (sim_host_has_power(gone) && tasks_that_run(gone))
         sim_promise_broken(world, "%s is removed while %zu tasks of it run", gone->name,
                            tasks_that_run(gone));
+}
+
+/* To a host that has applied more of the log. */
+static bool is_unknown(const struct sim_world *world, const struct sim_host *host)
+{
+    LIST_EACH(pos, following, &world->hosts) {
+        const struct sim_host *other = LIST_ENTRY(pos, struct sim_host, link);
+        if (sim_host_is_running(other) && other->applied > host->applied &&
+            !node_knows_host(other->node, host->epoch))
+            return true;
+    }
+    return false;
 }
 
 /* |context| is the host that asks. */
@@ -230,6 +244,8 @@ static void check_suspended(struct sim_world *world, struct sim_host *host)
     if (is_suspended == host->suspended)
         return;
     host->suspended = is_suspended;
+    /* It was removed before it read that it had been added. */
+    host->removed |= is_suspended && host->dropped_epoch == host->epoch && is_unknown(world, host);
     if (!is_suspended || host->removed)
         return;
     world->promises.suspensions++;
@@ -246,7 +262,7 @@ static void check_suspended(struct sim_world *world, struct sim_host *host)
 void sim_promise_gives_up(struct sim_world *world, const struct sim_host *host)
 {
     world->promises.rejoins++;
-    if (!host->removed)
+    if (!host->removed && host->dropped_epoch != host->epoch)
         sim_promise_broken(world, "%s gives itself up, and nobody has removed it", host->name);
 }
 

@@ -158,10 +158,12 @@ void guardian_drop_lease(struct guardian *guardian)
     guardian_set_lease(guardian, UINT64_MAX);
 }
 
-void guardian_finish(struct guardian *guardian)
+void guardian_finish(struct guardian *guardian, bool keep_log)
 {
-    if (guardian->shared)
+    if (guardian->shared) {
+        atomic_store(&guardian->shared->keeps_log, keep_log);
         atomic_store(&guardian->shared->in_order, 1);
+    }
     if (guardian->fd >= 0) {
         close(guardian->fd);
         guardian->fd = -1;

@@ -69,8 +69,8 @@ void guardian_set_tombstones(struct guardian *guardian, const struct guardian_to
 void guardian_set_lease(struct guardian *guardian, uint64_t until_ns);
 /* The host was removed: processes that were stopped are killed, and no lease holds any more. */
 void guardian_drop_lease(struct guardian *guardian);
-/* The daemon ends in order and removes its own files: the guardian ends what still runs. Waits for
- * it, for a few seconds at most. */
-void guardian_finish(struct guardian *guardian);
+/* The daemon ends in order: the guardian ends what still runs and removes the files, also if the
+ * daemon is killed meanwhile. Waits for it, for a few seconds at most. */
+void guardian_finish(struct guardian *guardian, bool keep_log);
 
 #endif

@@ -54,6 +54,7 @@ struct keeper {
     struct loop_watch *control_watch;
     struct loop_timer *last_words;
     struct loop_timer *lease_timer;
+    struct freezer *freezer;
     uint64_t lease_until_ns;
     uint8_t lease[KEEPER_LEASE_BYTES]; /* as far as it has come */
     size_t lease_length;
@@ -64,8 +65,6 @@ struct keeper {
     bool has_ended;
     int status; /* ours */
 };
-
-static struct freezer freezer;
 
 /* ---- the report ---- */
 
@@ -248,12 +247,12 @@ static void hold_to_lease(void *context)
     char mark[DIR_PATH_BYTES_MAX + 16];
     const _Atomic int32_t pid = keeper->pid;
     if (clock_now_ns() < keeper->lease_until_ns) {
-        freezer_release(&freezer, SIGCONT);
+        freezer_release(keeper->freezer, SIGCONT);
         loop_timer_set(keeper->lease_timer, keeper->lease_until_ns);
         return;
     }
     str_format(mark, sizeof(mark), "PVMSOCK=%s", keeper->dir.sock_path);
-    freezer_stop(&freezer, &pid, 1, (const char *const[]){mark, "PVMEPID="});
+    freezer_stop(keeper->freezer, &pid, 1, (const char *const[]){mark, "PVMEPID="});
 }
 
 static void read_lease(struct keeper *keeper, uint8_t byte)
@@ -420,7 +419,8 @@ static const char *keep(struct keeper *keeper, char error[DIR_ERROR_BYTES])
         return why;
     keeper->loop = loop_create();
     keeper->pids = keeper->loop ? pid_watcher_create(keeper->loop, &keeper->log) : NULL;
-    if (!keeper->pids)
+    keeper->freezer = calloc(1, sizeof(*keeper->freezer)); /* pages are touched only when used */
+    if (!keeper->pids || !keeper->freezer)
         return "no memory";
     why = make_socket(keeper, error);
     why = why ? why : call_daemon(keeper);
@@ -447,7 +447,8 @@ int keeper_main(int argc, char **argv)
         fprintf(stderr, "pvmd: %s\n", why);
     if (keeper.pid)
         kill(-keeper.pid, SIGKILL);
-    freezer_release(&freezer, SIGKILL);
+    if (keeper.freezer)
+        freezer_release(keeper.freezer, SIGKILL);
     dir_watch_stop(&keeper.dir_watch);
     shelf_close(keeper.shelf);
     if (keeper.dir.lock_fd >= 0) {

@@ -464,7 +464,7 @@ static int leave(struct parts *parts, int status)
         if (parts->end.has_failed)
             succession_leave_failure(&parts->dir, &parts->logfile, parts->name);
         /* Under the lock: the guardian would take the tasks of a successor for ours. */
-        guardian_finish(&parts->guardian);
+        guardian_finish(&parts->guardian, parts->end.has_failed);
         dir_remove(&parts->dir, parts->config.debug_mask != 0 || parts->end.has_failed);
         dir_close(&parts->dir);
     }

@@ -170,7 +170,6 @@ static void end_after_crash(void)
     wait_ms(SEND_AGAIN_MS);
     send_tombstones();
     kill_all();
-    dir_remove(guard.ward.dir, guard.ward.keep_log);
 }
 
 /* ---- life ---- */
@@ -289,5 +288,6 @@ _Noreturn void ward_run(const struct ward *ward, int fd)
         end_in_order();
     else
         end_after_crash();
+    dir_remove(ward->dir, ward->keep_log || atomic_load(&ward->shared->keeps_log));
     _exit(0);
 }

@@ -29,7 +29,7 @@ def here_of(machine):
 
 
 def machine_of(build, count):
-    machine = Machine(build)
+    machine = Machine(build, {"PVM_DEAD_AFTER": "5"})
     machine.start()
     machine.add("local:%d" % (count - 1))
     wait_until(lambda: len(machine.host_names()) == count, "%d hosts" % count)

@@ -86,7 +86,7 @@ static void end_in_order(struct guardian *guardian, const struct host_dir *dir, 
     kill(task, SIGKILL);
     waitpid(task, NULL, 0);
     dir_remove(dir, false);
-    guardian_finish(guardian);
+    guardian_finish(guardian, false);
     _exit(0);
 }
 

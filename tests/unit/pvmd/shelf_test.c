@@ -24,11 +24,11 @@
 static char folder[] = "/tmp/pvm-shelf-XXXXXX";
 static pid_t keeper;
 
-static void keep(void)
+static void keep(int ready_fd)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     struct loop *loop = loop_create();
-    if (loop && shelf_open(loop, folder))
+    if (loop && shelf_open(loop, folder) && write(ready_fd, "", 1) == 1)
         loop_run(loop);
     _exit(1);
 }
@@ -133,10 +133,9 @@ int main(void)
     OK(shelf_put(1, fds) < 0, "and nothing can be left");
     keeper = fork();
     if (keeper == 0)
-        keep();
-    const uint64_t limit_ns = clock_now_ns() + LIMIT_NS;
-    while (!shelf_is_used() && clock_now_ns() < limit_ns)
-        usleep(1000);
+        keep(fds[1]);
+    char ready;
+    OK(read(fds[0], &ready, 1) == 1 && shelf_is_used(), "a keeper has one");
     OK(stat(shelf_path(), &status) == 0 && (status.st_mode & 0777) == 0600, "for this user only");
     shelf_heard(shelf_path());
     test_leave_and_fetch(fds);
