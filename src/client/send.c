@@ -484,14 +484,15 @@ int client_mcast(struct client *client, const int *tids, int count, int tag)
         return status;
     status = mcast_send(client, msg, set, set_count, tag);
     mem_free(set);
-    if (status == 0 && set_count > 0) {
-        queue_changed(&client->queue, msg);
+    if (status < 0)
+        return status;
+    msg->context = client->thread->context;
+    if (set_count > 0) {
         msg->tag = tag;
-        msg->context = client->thread->context;
         msg->destination = client->identity.tid | (int)TID_GROUP;
-        queue_changed(&client->queue, msg);
     }
-    return status;
+    queue_changed(&client->queue, msg);
+    return 0;
 }
 
 /* By a route of |peer|'s own, from where the items are. As client_routes.send. */
