@@ -20,6 +20,7 @@ struct tombstone_set {
 struct guardian_shared {
     _Atomic uint64_t lease_until_ns;
     _Atomic uint32_t in_order;      /* the daemon removes its files itself */
+    _Atomic uint32_t keeps_log;     /* it says why the daemon ended */
     _Atomic uint32_t was_removed;   /* stopped processes are to be killed, not to go on */
     _Atomic uint32_t set_in_use;    /* the other one is being written */
     struct tombstone_set sets[2];

@@ -134,7 +134,7 @@ def inside():
     except (pvmtest.Failure, OSError) as problem:
         pvmtest.skip_all("no network of our own: %s" % problem)
     try:
-        with pvmtest.Machine(build, wrap=network.enter("h0")) as machine:
+        with pvmtest.Machine(build, {"PVM_DEAD_AFTER": "5"}, wrap=network.enter("h0")) as machine:
             machine.env.update({
                 "PVM_RSH": str(pathlib.Path(__file__).resolve()),
                 REACH: " ".join("%s=%d" % (h, p.pid) for h, p in network.holders.items())})
