@@ -147,7 +147,8 @@ static void note_who_must_stay(struct outage *outage)
     const bool is_short = outage->duration_ns < outage->swarm->drawn.dead_after_ns / 2;
     for (size_t i = 0; i < outage->count; i++) {
         const struct sim_host *host = outage->members[i].host;
-        bool must_stay = sim_host_is_running(host) && node_is_member(host->node) && !host->removed;
+        bool must_stay = sim_host_is_running(host) && node_is_member(host->node) &&
+                         !host->removed && host->dropped_epoch != host->epoch;
         for (size_t j = 0; must_stay && !is_short && j < outage->count; j++)
             must_stay = side_of(outage, j) == side_of(outage, i) || !may_decide(outage, j);
         outage->members[i].must_stay = must_stay;

@@ -52,9 +52,10 @@ static bool trains_vanish(const struct detect *detect)
     return false;
 }
 
+/* Little is left of the lease, or of the time to get the first one. */
 static bool is_urgent(const struct detect *detect)
 {
-    return detect->is_confirmed && detect->has_lease &&
+    return !detect->is_over && detect->has_lease &&
            detect->lease_until_ns < detect->now_ns + share(detect, TIME_URGENT);
 }
 
