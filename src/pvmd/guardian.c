@@ -136,7 +136,8 @@ void guardian_set_tombstones(struct guardian *guardian, const struct guardian_to
     uint32_t fresh = 1 - atomic_load(&shared->set_in_use);
     struct tombstone_set *set = &shared->sets[fresh];
     set->count = (uint32_t)MIN_OF(count, (size_t)GUARDIAN_TOMBSTONES_MAX);
-    memcpy(set->items, tombstones, set->count * sizeof(set->items[0]));
+    if (count)
+        memcpy(set->items, tombstones, set->count * sizeof(set->items[0]));
     atomic_store(&shared->set_in_use, fresh);
 }
 

@@ -115,24 +115,20 @@ static void head_of(const char *text, const char *name, char *value, size_t size
         str_format(value, size_bytes, "%.*s", (int)strcspn(found + 3, "\"\n"), found + 3);
 }
 
-static int sort(const char *path, FILE *file)
+static int sort_text(const char *path, const struct strbuf *text)
 {
     char date[128] = "", origin[128] = "", line[64];
-    struct strbuf text;
     size_t length;
-    strbuf_init(&text);
     strbuf_init(&sorted.head);
-    read_all(file, &text);
-    if (text.failed || ferror(file))
-        return fail(path, text.failed ? "no memory" : strerror(errno));
-    head_of(strbuf_text(&text), "\"Creation Date\"", date, sizeof(date));
-    head_of(strbuf_text(&text), "\"Machine\"", origin, sizeof(origin));
+    head_of(strbuf_text(text), "\"Creation Date\"", date, sizeof(date));
+    head_of(strbuf_text(text), "\"Machine\"", origin, sizeof(origin));
     sorted.writer = trc_writer_create(TRC_FILE, date, origin);
-    struct trc_reader *reader = trc_reader_create(collect, NULL);
-    if (!sorted.writer || !reader)
+    struct trc_reader *reader = sorted.writer ? trc_reader_create(collect, NULL) : NULL;
+    if (!reader)
         return fail(path, "no memory");
     strbuf_addf(&sorted.head, "%s", trc_writer_take(sorted.writer, &length));
-    const int bad_line = trc_read_file(reader, strbuf_text(&text), text.length);
+    const int bad_line = trc_read_file(reader, strbuf_text(text), text->length);
+    trc_reader_destroy(reader);
     if (sorted.failed || sorted.head.failed || sorted.printed.failed)
         return fail(path, "no memory");
     if (bad_line) {
@@ -147,6 +143,18 @@ static int sort(const char *path, FILE *file)
     if (fflush(stdout) != 0 || ferror(stdout))
         return fail("standard output", strerror(errno));
     return bad_line ? EXIT_FAILURE : EXIT_SUCCESS;
+}
+
+static int sort(const char *path, FILE *file)
+{
+    struct strbuf text;
+    strbuf_init(&text);
+    read_all(file, &text);
+    const int status = text.failed    ? fail(path, "no memory")
+                       : ferror(file) ? fail(path, strerror(errno))
+                                      : sort_text(path, &text);
+    strbuf_fini(&text);
+    return status;
 }
 
 static bool is_same_file(FILE *file, const char *path)
