@@ -156,6 +156,8 @@ static void conn_up_turn(struct sim_world *world, struct sim_event *event)
     struct sim_conn *conn = CONTAINER_OF(event, struct sim_conn, up_turn);
     struct sim_host *host = conn->host;
     const uint64_t number = conn->number;
+    if (!host)
+        return; /* the task wrote after its daemon had closed */
     for (int i = 0; i < FRAMES_PER_TURN; i++) {
         /* The step may have closed the connection. */
         if (!sim_host_is_running(host) || map_get(&host->conns, number) != conn || conn->paused)

@@ -25,7 +25,8 @@ case $kind in
 asan)
     setup -Db_sanitize=address,undefined -Db_lundef=false
     # A small quarantine: the system tests hold the daemons to bounds of memory.
-    export ASAN_OPTIONS=detect_leaks=1:abort_on_error=1:quarantine_size_mb=1:verify_asan_link_order=0
+    export ASAN_OPTIONS=detect_leaks=1:abort_on_error=1:quarantine_size_mb=1
+    ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 # tests preload libraries of their own
     export UBSAN_OPTIONS=halt_on_error=1
     export LSAN_OPTIONS=print_suppressions=0:suppressions=$PWD/tests/leaks.supp
     # shellcheck disable=SC2086
