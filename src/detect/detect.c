@@ -88,6 +88,7 @@ static void time_goes(struct detect *detect, uint64_t now_ns)
     if (due_ns != UINT64_MAX && detect->now_ns > due_ns &&
         detect->now_ns - due_ns > share(detect, TIME_LATE)) {
         detect->lost_ns += detect->now_ns - due_ns;
+        lease_note_gap(detect, detect->now_ns - due_ns);
         health_change(detect, HEALTH_OF_LATE);
         watch_postpone(detect);
         verdict_postpone(detect);

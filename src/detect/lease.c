@@ -161,10 +161,19 @@ static uint64_t lease_start(const struct detect *detect)
     return best;
 }
 
+/* Links call seldom after a minute, and need new keys after hours. That takes seconds, however
+ * short dead_after is. */
+void lease_note_gap(struct detect *detect, uint64_t gap_ns)
+{
+    const uint64_t second_ns = 1000000000;
+    if (gap_ns >= 60 * second_ns)
+        detect->relinked_ns = detect->now_ns + 5 * second_ns;
+}
+
 bool lease_is_stale(const struct detect *detect)
 {
     const uint64_t left_ns = share(detect, TIME_LEASE) - share(detect, TIME_IN_TOUCH);
-    return detect->is_over ||
+    return detect->is_over || detect->now_ns < detect->relinked_ns ||
            (detect->is_confirmed && detect->lease_until_ns < detect->now_ns + left_ns);
 }
 
@@ -190,6 +199,8 @@ static void silence_forgive(struct detect *detect, uint64_t gap_ns)
 
 static void lease_confirm(struct detect *detect, uint64_t until_ns)
 {
+    if (detect->is_over)
+        lease_note_gap(detect, detect->now_ns - detect->lease_until_ns);
     if (lease_is_stale(detect) && until_ns > detect->lease_until_ns)
         silence_forgive(detect, detect->is_over ? UINT64_MAX : until_ns - detect->lease_until_ns);
     detect->has_lease = detect->is_confirmed = true;

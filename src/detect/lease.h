@@ -71,7 +71,10 @@ void lease_expire(struct detect *detect);
 /* Members, voters or what they confirmed changed: begins or renews the lease, and says since when
  * it counts (detect->lease_start_ns). */
 void lease_update(struct detect *detect);
-/* No majority has confirmed this member for TIME_IN_TOUCH: it is no witness of silence. */
+/* This member did not run, or had no lease, for |gap_ns| until now. */
+void lease_note_gap(struct detect *detect, uint64_t gap_ns);
+/* No majority has confirmed this member for TIME_IN_TOUCH, or a long gap has just ended: it is no
+ * witness of silence. */
 bool lease_is_stale(const struct detect *detect);
 
 #endif

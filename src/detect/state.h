@@ -143,6 +143,7 @@ struct detect {
     bool is_over;         /* the last lease ended, and no other has begun */
     uint64_t lease_start_ns; /* the last departure that a majority confirmed; 0 = none */
     uint64_t lease_until_ns;
+    uint64_t relinked_ns; /* after a long outage: links have new keys by then */
     uint32_t round;       /* of the last departure */
     struct departure departures[DEPARTURES_KEPT];
     uint64_t departed_ns; /* the last one; 0 = none */

@@ -80,7 +80,7 @@ static void of_two(void)
 }
 
 /* Nobody hears anybody for |outage|; the last member comes back later than the others. */
-static bool survives_outage(unsigned outage)
+static bool survives_outage(unsigned outage, unsigned late)
 {
     bool is_whole = true;
     few_start(&few, 5, 5);
@@ -91,7 +91,7 @@ static bool survives_outage(unsigned outage)
     for (size_t i = 1; i <= 5; i++)
         few_cut_off(&few, i, false);
     few_cut_off(&few, 5, true);
-    few_run(&few, 400);
+    few_run(&few, late);
     few_cut_off(&few, 5, false);
     few_run(&few, 400);
     for (size_t i = 1; i <= 5; i++)
@@ -102,8 +102,9 @@ static bool survives_outage(unsigned outage)
 
 static void all_cut_off(void)
 {
-    OK(survives_outage(700), "an outage shorter than a lease is nobody's silence");
-    OK(survives_outage(20000), "nor is a longer one");
+    OK(survives_outage(700, 400), "an outage shorter than a lease is nobody's silence");
+    OK(survives_outage(20000, 400), "nor is a longer one");
+    OK(survives_outage(70000, 1200), "after a minute, links get time to stand again");
 }
 
 /* The answer was under way while the daemon was frozen: its time is over first. */
