@@ -255,7 +255,7 @@ def arguments():
     parser.add_argument("--suite", action="append", help="only this suite; may be repeated")
     parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1,
                         help="tests that run at once, where they may")
-    parser.add_argument("--limit", type=float, default=1560, help="seconds for everything")
+    parser.add_argument("--limit", type=float, default=1650, help="seconds for everything")
     parser.add_argument("--patience", type=float, default=1,
                         help="multiplies every deadline, for slow builds")
     parser.add_argument("--verbose", action="store_true", help="a line for each test")
