@@ -127,8 +127,6 @@ int hall_control(const struct message *message, struct xport *xport)
     const bool is_good = invitation->seats > 0 && invitation->seats < SHM_HALL_PARTIES_MAX;
     if (hall && is_good && enter(hall, invitation, fds) == 0) {
         list_push_back(&halls, &hall->link);
-        /* With a pair the daemon tells of its socket by memory: a barrier needs no system call. */
-        pairs_routes().wanted(NULL, client_identity(pairs.client)->daemon_tid);
         return 1;
     }
     has_failed = true;
