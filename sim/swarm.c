@@ -186,7 +186,8 @@ static struct sim_task *any_staying_task(struct swarm *swarm)
     struct sim_task *task = swarm_any_task(swarm);
     for (int i = 0; i < DRAWS_MAX && task; i++) {
         const struct sim_host *host = task->proc->host;
-        if (!node_is_halting(host->node) && !node_is_suspended(host->node) && !host->removed)
+        if (!node_is_halting(host->node) && !node_is_suspended(host->node) && !host->removed &&
+            !host->leaving)
             break;
         task = swarm_any_task(swarm);
     }
