@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What old programs do, with default routing and encoding: a master and four workers poll in loops,
- * the workers flood the master, and the master spawns tasks that it never hears of again. The same
- * source for the original and for this project. Prints lines "name value".
+ * This benchmark uses default routing and encoding, because old programs do. A master and four
+ * workers poll in loops, the workers flood the master, and the master spawns tasks that it never
+ * hears of again. It builds for the original and for this project, and prints lines "name value".
  *
  *   old_ways JOBS MESSAGES TASKS
  */

@@ -132,7 +132,7 @@ static inline bool sim_host_has_power(const struct sim_host *host)
 bool sim_host_is_marooned(const struct sim_host *host);
 /* |event| of a host that runs may happen now. */
 bool sim_host_may(const struct sim_host *host, const struct sim_event *event);
-/* What had to wait happens now, as far as it may. */
+/* The host runs the events that it held back, as far as its state now allows. */
 void sim_host_release(struct sim_host *host);
 
 static inline uint64_t sim_host_now(const struct sim_host *host)

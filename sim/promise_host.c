@@ -88,7 +88,7 @@ static void check_leader(struct sim_world *world, struct sim_host *host)
     }
 }
 
-/* What an effect costs a real daemon on a busy machine. */
+/* An effect takes virtual time, because a real daemon on a busy machine needs time for it. */
 static uint64_t cost_ns(const struct effect *effect)
 {
     switch (effect->kind) {

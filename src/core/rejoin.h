@@ -20,7 +20,7 @@ struct rejoin_host {
     bool is_asked; /* it voted, or leads: the others may only tell us something */
 };
 
-/* What the daemon of a removed host knows of the virtual machine it was in. */
+/* The daemon of a removed host remembers its virtual machine, so that it can join again. */
 struct rejoin {
     uint64_t old_epoch;
     struct rejoin_host *hosts; /* in node->keep */

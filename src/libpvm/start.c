@@ -265,7 +265,7 @@ static int try_program(char **argv)
                    launch.is_late ? "did not get ready in time" : "ended without a word");
 }
 
-/* What the user named is not passed over for another. */
+/* The library tries no other daemon, because the user named this one. */
 static int start_named(char **argv, const char *named)
 {
     str_copy(argv[0], PATH_MAX, named);

@@ -22,7 +22,7 @@ char **starter_ssh_argv(const struct starter_target *target, const char *rsh);
 /* argv that prints ssh's settings for |name|, without connecting. NULL when |rsh| is another
  * program than ssh, or without memory. */
 char **starter_ssh_settings_argv(const char *name, const char *rsh);
-/* What to do about the last words of a start that failed: " (...)", or "". */
+/* Returns advice for the last words of a failed start, so the user can act: " (...)", or "". */
 const char *starter_advice(const char *last_words);
 /* The command for the remote shell alone: what a person would type (so=ms). */
 void starter_remote_command(struct strbuf *text, const struct starter_target *target);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the processes of one random program share: its steps, their answers, and whose turn it is.
- * It lies in a mapped file, so the schedule does not depend on the library under test.
+ * The processes of one random program share its steps, their answers and the turn in a mapped
+ * file, so the schedule does not depend on the library under test.
  */
 #ifndef RANDOM_STAGE_H
 #define RANDOM_STAGE_H
