@@ -58,7 +58,7 @@ static void tell_tasks(struct node *node)
         suspend_tell_task(node, TASK_OF(pos));
 }
 
-/* Some host that did not vote may do so now, and know that this host was removed. What is said does
+/* Some host that did not vote may do so now, and know that this host was removed. The message does
  * not matter: a voter tells it to any removed host that speaks as if it were one. */
 static void knock(struct node *node)
 {

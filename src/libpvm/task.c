@@ -3,8 +3,8 @@
 #include "libpvm/task.h"
 
 #include "base/mem.h"
-#include "client/timeout.h"
 #include "base/str.h"
+#include "client/timeout.h"
 #include "libpvm/direct.h"
 #include "libpvm/error.h"
 #include "libpvm/find.h"
