@@ -68,7 +68,11 @@ static int tell_members(struct node *node)
 /* A voter hears of elections, the others of who came out of them. */
 static uint64_t leader_here(const struct node *node)
 {
-    return log_is_voter(node->log, node->config.epoch) ? log_leader(node->log) : node->master;
+    /* A master that gave up its vote is named in the table until another is elected. If it claimed
+     * to lead meanwhile, the voters would keep it and refuse every candidate. */
+    if (log_is_voter(node->log, node->config.epoch) || node->master == node->config.epoch)
+        return log_leader(node->log);
+    return node->master;
 }
 
 static void tell_log(struct node *node)
@@ -78,6 +82,7 @@ static void tell_log(struct node *node)
     detect_set_applied(node->detect, log_applied_index(node->log));
     if (leader == node->alive.leader && term == node->alive.term)
         return;
+    CHECK(leader != node->config.epoch || log_is_leader(node->log));
     node->alive.leader = leader;
     node->alive.term = term;
     detect_set_leader(node->detect, leader, term, node->now_ns);

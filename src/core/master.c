@@ -159,12 +159,17 @@ static bool stays(const void *context, uint64_t epoch)
            (!(peer && peer->is_doomed) && !leave_wants(node, epoch));
 }
 
+static bool answers(const void *context, uint64_t epoch)
+{
+    const struct peer *peer = peer_find(context, epoch);
+    return !peer || !peer->is_silent;
+}
+
 static bool a_voter_is_silent(const struct node *node)
 {
     const struct log_voters *voters = log_voters(node->log);
     for (size_t i = 0; i < voters->count; i++) {
-        const struct peer *peer = peer_find(node, voters->ids[i]);
-        if (peer && peer->is_silent)
+        if (!answers(node, voters->ids[i]))
             return true;
     }
     return false;
@@ -188,7 +193,7 @@ static bool is_caught_up(const void *context, uint64_t epoch)
 static void choose_voters(struct node *node)
 {
     const struct log_voters *now = log_voters(node->log);
-    struct voters_judge judge = {stays, is_caught_up, node};
+    struct voters_judge judge = {stays, is_caught_up, answers, node};
     if (!log_voters_settled(node->log))
         return;
     struct voters_wish wish = voters_choose(&node->hosts, now, node->config.epoch, &judge);

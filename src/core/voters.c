@@ -2,6 +2,8 @@
 /* Who should vote: see the header. */
 #include "core/voters.h"
 
+#include <string.h>
+
 static bool has(const uint64_t *ids, size_t count, uint64_t id)
 {
     for (size_t i = 0; i < count; i++) {
@@ -26,6 +28,21 @@ static void choose_tie(struct voters_wish *wish, uint64_t now, uint64_t leader)
         wish->tie = wish->ids[0];
 }
 
+static uint64_t is_answering(const void *context, uint64_t epoch)
+{
+    const struct voters_judge *judge = context;
+    return judge->answers(judge->context, epoch);
+}
+
+/* A change needs a majority of the new voters and cannot be taken back. If that majority depended
+ * on a silent host, the change would block the log, and with it the removal of that host. */
+static bool could_decide(const struct voters_wish *wish, const struct voters_judge *judge)
+{
+    struct log_voters voters = {.count = wish->count, .tie = wish->tie};
+    memcpy(voters.ids, wish->ids, sizeof(voters.ids));
+    return log_is_quorum(&voters, is_answering, judge);
+}
+
 struct voters_wish voters_choose(const struct host_table *table, const struct log_voters *now,
                                  uint64_t leader, const struct voters_judge *judge)
 {
@@ -47,6 +64,8 @@ struct voters_wish voters_choose(const struct host_table *table, const struct lo
             behind++;
     }
     choose_tie(&wish, now->tie, leader);
+    if (!could_decide(&wish, judge))
+        wish.count = 0;
     return wish;
 }
 

@@ -22,6 +22,7 @@ struct voters_wish {
 struct voters_judge {
     bool (*stays)(const void *context, uint64_t epoch);        /* nobody wants it to leave */
     bool (*is_caught_up)(const void *context, uint64_t epoch); /* it may be made a voter */
+    bool (*answers)(const void *context, uint64_t epoch);      /* it is not silent */
     const void *context;
 };
 

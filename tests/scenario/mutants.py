@@ -128,6 +128,10 @@ MUTANTS = [
            "    joining->held_bytes += bytes.length;\n",
            "    slice_drop(&held->bytes);\n    mem_free(held);\n",
            seed=318),
+    Mutant("a master without a vote claims to lead", "src/core/alive.c",
+           " || node->master == node->config.epoch)\n        return log_leader",
+           ")\n        return log_leader", "crashes",
+           rare=True),
     # ---- messages ----
     Mutant("what goes to a host that is yet to come is dropped", "src/core/early.c",
            "    if (!early_may_come(node, frame->destination) ||",

@@ -6,6 +6,7 @@
 
 struct world {
     uint64_t leaving;
+    uint64_t silent;
     uint64_t behind; /* hosts from this epoch on have not caught up; 0 = all have */
     size_t *asked;   /* how often that was asked; NULL = nobody counts */
 };
@@ -23,6 +24,11 @@ static bool is_caught_up(const void *context, uint64_t epoch)
     return !world->behind || epoch < world->behind;
 }
 
+static bool answers(const void *context, uint64_t epoch)
+{
+    return epoch != ((const struct world *)context)->silent;
+}
+
 static void add(struct host_table *table, uint32_t number)
 {
     char name[16];
@@ -38,7 +44,7 @@ static void add(struct host_table *table, uint32_t number)
 static struct voters_wish choose(uint32_t hosts, const struct log_voters *now,
                                  const struct world *world)
 {
-    struct voters_judge judge = {stays, is_caught_up, world};
+    struct voters_judge judge = {stays, is_caught_up, answers, world};
     struct host_table table;
     host_table_init(&table);
     for (uint32_t number = 1; number <= hosts; number++)
@@ -104,11 +110,22 @@ static void test_who_is_behind(void)
     OK(!voters_differ(&founder, &wish), "then nothing changes");
 }
 
+static void test_silent_voter(void)
+{
+    struct world world = {.leaving = 102, .silent = 103};
+    struct log_voters now = {.ids = {101, 102, 103}, .count = 3, .tie = 103};
+    struct voters_wish wish = choose(3, &now, &world);
+    OK(!voters_differ(&now, &wish), "a host keeps its vote while the rest needs a silent host");
+    now.tie = 101;
+    EQUAL(choose(3, &now, &world).count, 2, "it goes when the rest can decide alone");
+}
+
 int main(void)
 {
     TEST(test_all_vote_up_to_seven);
     TEST(test_who_votes_goes_on);
     TEST(test_who_goes);
     TEST(test_who_is_behind);
+    TEST(test_silent_voter);
     return tap_done();
 }
