@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# The front door; the build itself is meson.build. `make help` lists the targets.
+# The entry point; the build itself is meson.build. `make help` lists the targets.
 #
 #   make demo                a virtual machine of four hosts draws a picture and survives a loss
 #   make check               builds and runs every test

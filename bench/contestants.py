@@ -419,12 +419,12 @@ class Ours(Pvm):
         return sorted(found, key=lambda p: p.parent != own) if len(found) == hosts else None
 
     def play_nodes(self, measure, scale):
-        """Tasks on nodes as far ones are reached; relays are the CM-5's way."""
+        """Tasks on nodes as far ones are reached; proxies are the CM-5's way."""
         if measure.words == "native" and not (self.build.lib / "libpvm3fabric.so").exists():
             raise Lacking("built without libfabric")
         program = self.program("patterns", "world_pvm.c")
         settings = {"native": {"fabric": FABRIC}, "daemon": {"fabric": "off"},
-                    "relay": {"fabric": "off", "policy": "partition", "partition_min": 2}}
+                    "proxy": {"fabric": "off", "policy": "partition", "partition_min": 2}}
         more = mppbed.environment("far", **{"policy": "default", "size": 2,
                                             **settings[measure.words]})
         found = {}

@@ -135,7 +135,7 @@ MEASURES = (
     direct("direct8m", "direct route, 8 MiB, psend / precv", 8 * MIB, MICROSECONDS),
     nodes("native", "libfabric by TCP", ("ours", "Open MPI", "fi_pingpong")),
     nodes("daemon", "through the daemon"),
-    nodes("relay", "through relay and daemon"),
+    nodes("proxy", "through proxy and daemon"),
     together("meet2", "barrier of 2", "meet n=2"),
     together("sum2", "reduction of 2", "sum n=2"),
     together("meet64", "barrier of 64", "meet n={members}"),

@@ -21,7 +21,7 @@ struct sim_event {
     struct list held; /* in the queue of a stopped host */
     struct sim_host *host; /* whose daemon this is done by; NULL = the world's */
     bool by_machine; /* not by the daemon but by another process: goes on while that is stopped */
-    bool by_child;   /* by a child of the daemon: not while the guardian has stopped these */
+    bool by_child;   /* by a child of the daemon: not while the watchdog has stopped these */
     void (*run)(struct sim_world *world, struct sim_event *event);
     void (*cancel)(struct sim_event *event); /* may be NULL: embedded in something that lives on */
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The guardian: see the header. */
+/* The watchdog: see the header. */
 #include "sim/guard.h"
 
 #include "base/mem.h"
@@ -20,7 +20,7 @@ static void death_turn(struct sim_world *world, struct sim_event *event)
     struct sim_guard *guard = CONTAINER_OF(event, struct sim_guard, death_turn);
     struct sim_host *host = host_of_guard(guard);
     sim_procs_orphan(host);
-    SIM_TELL(world, SIM_TRACE_HOST, host->name, "its guardian sends %zu tombstones", guard->count);
+    SIM_TELL(world, SIM_TRACE_HOST, host->name, "its watchdog sends %zu tombstones", guard->count);
     for (size_t i = 0; i < guard->count; i++) {
         const struct sim_tombstone *tombstone = &guard->tombstones[i];
         sim_net_send(world, host, &tombstone->to, tombstone->bytes, tombstone->length);
@@ -49,7 +49,7 @@ static void lease_turn(struct sim_world *world, struct sim_event *event)
         sim_at(world, event, lease_end_ns(host));
         return;
     }
-    SIM_TELL(world, SIM_TRACE_HOST, host->name, "its guardian stops its tasks: the lease is over");
+    SIM_TELL(world, SIM_TRACE_HOST, host->name, "its watchdog stops its tasks: the lease is over");
     host->guard.has_stopped_tasks = true;
 }
 
@@ -57,7 +57,7 @@ static void tasks_go_on(struct sim_host *host)
 {
     host->guard.has_stopped_tasks = false;
     if (host->node && node_is_member(host->node)) /* else they were ended */
-        SIM_TELL(host->world, SIM_TRACE_HOST, host->name, "its guardian lets its tasks go on");
+        SIM_TELL(host->world, SIM_TRACE_HOST, host->name, "its watchdog lets its tasks go on");
     sim_host_release(host);
     sim_children_go_on(host);
 }

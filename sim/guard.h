@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The simulated guardian of a daemon: the small process beside it that outlives it
+ * The simulated watchdog of a daemon: the small process beside it that outlives it
  * (docs/faults.md).
  *
  * It holds the tombstones that the daemon prepared, and the lease it was told last. When the daemon
@@ -50,7 +50,7 @@ void sim_guard_set_lease(struct sim_host *host, uint64_t until_ns);
 void sim_guard_drop_lease(struct sim_host *host);
 /* The daemon was killed: in a moment tasks end and tombstones go. */
 void sim_guard_daemon_died(struct sim_host *host);
-/* The machine goes on after a stop: the guardian comes first, before any task does. */
+/* The machine goes on after a stop: the watchdog comes first, before any task does. */
 void sim_guard_woke(struct sim_host *host);
 /* Nothing more happens; frees. */
 void sim_guard_fini(struct sim_host *host);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One simulated host: a real node (core) and a real mesh (link), the machine's clock, its guardian
+ * One simulated host: a real node (core) and a real mesh (link), the machine's clock, its watchdog
  * (guard.h), its processes (proc.h). This file is its life; how events become effects: shell.h.
  *
  * A host is never freed before the world is: one that stopped or crashed stays as a name for its
@@ -147,7 +147,7 @@ void sim_host_set_epoch(struct sim_host *host, uint64_t epoch);
 
 /* Power off: no word to anybody. */
 void sim_host_crash(struct sim_host *host);
-/* kill -9 of the daemon: the guardian acts. */
+/* kill -9 of the daemon: the watchdog acts. */
 void sim_host_kill(struct sim_host *host);
 /* One more reason why nothing happens there; one less. */
 void sim_host_halt(struct sim_host *host, enum sim_standstill why);

@@ -591,7 +591,7 @@ void sim_child_start(struct sim_host *host, uint64_t ticket, const struct child_
     birth->ticket = ticket;
     birth->life = host->life;
     birth->cookie = read_cookie(child->environment);
-    birth->program = sim_program_find(child->is_relay ? "sit" : child->file);
+    birth->program = sim_program_find(child->is_proxy ? "sit" : child->file);
     birth->fails = sim_fault_of_spawn(world, host->name);
     host->under_way++;
     sim_event_init(&birth->event, host, birth_run, birth_cancel);

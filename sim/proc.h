@@ -88,7 +88,7 @@ void sim_conn_close(struct sim_conn *conn);
 void sim_proc_pause_output(struct sim_proc *proc, bool pause);
 /* A signal other than SIGTERM and SIGKILL is only told. */
 void sim_proc_signal(struct sim_proc *proc, int32_t signal);
-/* The guardian lets them: those with something to write do. */
+/* The watchdog lets them: those with something to write do. */
 void sim_children_go_on(struct sim_host *host);
 /* All children get |signal|. */
 void sim_children_end(struct sim_host *host, int32_t signal);

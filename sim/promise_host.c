@@ -170,7 +170,7 @@ static bool has_trouble(const struct sim_world *world, const struct sim_host *ho
     return !is_connected(world, host, by);
 }
 
-/* Children alone: what a user started by hand is not the guardian's to end; it acts through its
+/* Children alone: what a user started by hand is not the watchdog's to end; it acts through its
  * daemon or not at all. */
 static size_t tasks_that_run(const struct sim_host *host)
 {

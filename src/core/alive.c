@@ -137,7 +137,7 @@ void alive_dead(struct node *node, uint64_t epoch, const char *why)
 
 void alive_tombstone(struct node *node, const struct event *event)
 {
-    alive_dead(node, event->peer, "its guardian says that it is dead");
+    alive_dead(node, event->peer, "its watchdog says that it is dead");
 }
 
 /* ---- what it finds ---- */
@@ -232,7 +232,7 @@ static size_t add_tombstone(const struct node *node, uint64_t *peers, size_t cou
     return count;
 }
 
-/* Who is to be told by the guardian: the master and the voters, who can act on it, and those who
+/* Who is to be told by the watchdog: the master and the voters, who can act on it, and those who
  * would find out. The shell makes tombstones for those with whom a session stands; that the last do
  * is what counts, for they pass it on (docs/faults.md). */
 static void tell_tombstones(struct node *node)

@@ -3,7 +3,7 @@
  * The failure detector (detect/detect.h) as a part of the node: what comes from other daemons is
  * told to it, what it wants said goes out as notes, and what it finds is carried to whom it
  * concerns: the log, the master's list of hosts to remove, and, when this host's own lease is over,
- * everything here (core/rejoin.h). The guardian is told the lease, and whom to tell when this
+ * everything here (core/rejoin.h). The watchdog is told the lease, and whom to tell when this
  * daemon dies.
  */
 #ifndef CORE_ALIVE_H

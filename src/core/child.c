@@ -41,18 +41,18 @@ static void send_signal(struct node *node, uint32_t pid, int32_t signal)
 }
 
 /* The last one has no more use for it. */
-static void leave_relay(struct node *node, const struct child *child)
+static void leave_proxy(struct node *node, const struct child *child)
 {
-    struct child *relay = child->relay ? map_get(&node->children, child->relay) : NULL;
-    if (relay && --relay->relayed == 0 && node->effects && relay->pid)
-        send_signal(node, relay->pid, SIGNAL_TERM);
+    struct child *proxy = child->proxy ? map_get(&node->children, child->proxy) : NULL;
+    if (proxy && --proxy->proxied == 0 && node->effects && proxy->pid)
+        send_signal(node, proxy->pid, SIGNAL_TERM);
 }
 
-void children_end_relayed(struct node *node, const struct child *child)
+void children_end_proxied(struct node *node, const struct child *child)
 {
-    for (size_t i = 0; child->relayed && i < node->children.count; i++) {
+    for (size_t i = 0; child->proxied && i < node->children.count; i++) {
         const struct child *other = node->children.entries[i].value;
-        if (other->relay == child->ticket && other->pid)
+        if (other->proxy == child->ticket && other->pid)
             send_signal(node, other->pid, SIGNAL_KILL);
     }
 }
@@ -64,7 +64,7 @@ void child_destroy(struct node *node, struct child *child)
     node->taskers.child_count -= child->tasker != 0;
     if (child->is_on_node)
         mpp_leave(node, child->place);
-    leave_relay(node, child);
+    leave_proxy(node, child);
     if (child->task)
         child->task->child = NULL;
     mem_free(child->line);
@@ -143,7 +143,7 @@ void child_exited(struct node *node, const struct event *event)
     if (!child->is_at_eof)
         output_eof(node, child, &event->wait_status);
     ended_note(node, child, event);
-    children_end_relayed(node, child);
+    children_end_proxied(node, child);
     if (child->task) {
         child->task->wait_status = event->wait_status;
         child->task->user_us = event->usage.user_us;

@@ -38,8 +38,8 @@ struct child {
     bool is_on_node;        /* a compute node, at |place|: core/mpp.h */
     struct pool_place place;
     bool is_far;            /* its process is on another machine */
-    uint64_t relay;         /* ticket of the child that carries what it says; 0 = none does */
-    uint32_t relayed;       /* so many are carried by this one */
+    uint64_t proxy;         /* ticket of the child that carries what it says; 0 = none does */
+    uint32_t proxied;       /* so many are carried by this one */
     uint32_t wait;          /* WAIT_START under way, 0 = none */
     uint32_t part;          /* which part of that */
     char *line;             /* output of an unfinished line, for the log */
@@ -58,8 +58,8 @@ void children_update_pause(struct node *node, uint32_t sink);
 void output_tell(struct node *node, const struct wire_sink *sink, uint32_t tid, int32_t operation,
                  int32_t parent);
 
-/* The relay |child|, which carried the words of others, is no more: nor are they. */
-void children_end_relayed(struct node *node, const struct child *child);
+/* The proxy |child|, which carried the words of others, is no more: nor are they. */
+void children_end_proxied(struct node *node, const struct child *child);
 
 /* Events. */
 void child_started(struct node *node, const struct event *event);

@@ -52,8 +52,8 @@ struct conn {
     struct map downloads;   /* by wait number: core/download.h */
     /* core/share.h */
     uint32_t share_index;   /* 0 = it cannot share memory */
-    bool has_fds;           /* its descriptors are with the shell, or at |shelf| */
-    char *shelf;            /* where others of its node find them; NULL */
+    bool has_fds;           /* its descriptors are with the shell, or at |broker| */
+    char *broker;            /* where others of its node find them; NULL */
     bool asked_daemon;      /* to share with us */
     struct map sharing;     /* id of another conn -> enum share_side */
 };

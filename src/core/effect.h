@@ -50,9 +50,9 @@ enum effect_kind {
     EFFECT_CONFIGURE,      /* text = search path, text2 = directory, text3 = debugger ("" = the
                               default): how children are started here; the shell expands variables
                               (HF-5) */
-    EFFECT_TOMBSTONES,     /* peers, peer_count: who is to be told by the guardian when this daemon
+    EFFECT_TOMBSTONES,     /* peers, peer_count: who is to be told by the watchdog when this daemon
                               is dead; replaces the list before */
-    EFFECT_LEASE,          /* until_ns: the guardian stops the tasks when this passes, and lets them
+    EFFECT_LEASE,          /* until_ns: the watchdog stops the tasks when this passes, and lets them
                               go on when a later one is told; UINT64_MAX = never */
     EFFECT_REJOIN,         /* this daemon is no host any more: end all children, drop all
                               connections and links, then node_rejoin() (D12) */
@@ -91,8 +91,8 @@ struct child_start {
     const char *const *environment; /* NAME=value, NULL-terminated: added to the daemon's own */
     const char *compute_node;       /* where it is loaded; NULL = on this machine */
     uint64_t allocation;            /* that the compute node came with */
-    uint64_t relay;                 /* ticket of the relay it connects to; 0 = to the daemon */
-    bool is_relay;                  /* it is one: the shell knows its program */
+    uint64_t proxy;                 /* ticket of the proxy it connects to; 0 = to the daemon */
+    bool is_proxy;                  /* it is one: the shell knows its program */
 };
 
 /* A daemon to start elsewhere (D13). */

@@ -90,7 +90,7 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
     }
     if (conn->pid == 0)
         conn->pid = enrol->pid;
-    if (task->child && task->child->relay) { /* not its own process has connected */
+    if (task->child && task->child->proxy) { /* not its own process has connected */
         conn->pid = task->child->pid;
         conn->is_far = task->child->is_far;
     }

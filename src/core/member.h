@@ -17,7 +17,7 @@ enum peer_role {
     PEER_WELCOMER, /* we want to join: it may welcome us, or feed us */
     PEER_PARTING,  /* was deleted: its link waits for its goodbye */
     PEER_TOKEN,    /* whoever has the token for a host: may say DM_ARRIVED, once */
-    PEER_LOST      /* failed, and may knock again: core/lost.h */
+    PEER_LOST      /* failed, and may ask to rejoin: core/lost.h */
 };
 
 struct peer {
@@ -27,7 +27,7 @@ struct peer {
     bool is_down;           /* the mesh gave it up */
     bool was_up;            /* its link has stood before */
     bool is_silent;         /* as the detector finds */
-    bool is_dead;           /* its guardian said so */
+    bool is_dead;           /* its watchdog said so */
     bool is_doomed;         /* the master is to remove it: core/master.h */
     uint64_t removal_term;  /* in which that was proposed */
     uint64_t direct_until_ns; /* multicasts go to it directly: core/mcast.h */

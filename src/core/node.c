@@ -66,7 +66,7 @@ static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_UNREAD] = unread_request,
     [TM_REACH] = reach_request,       [TM_LEND] = lend_request,
     [TM_HOSTFILE] = addfile_request,
-    [TM_SHELF] = shelf_request,
+    [TM_BROKER] = broker_request,
     [TM_PUTPIECE] = putpiece_request, [TM_MORE] = more_request,
 };
 

@@ -150,7 +150,7 @@ static const struct replica_part parts[] = {
 
 /* ---- commands ---- */
 
-/* Of each host that left: its requests, what its tasks had, and by what it may knock again. */
+/* Of each host that left: its requests, what its tasks had, and by what it may ask to rejoin. */
 static void forget_removed(struct node *node, const struct hosts_change *change)
 {
     LIST_EACH(pos, following, &change->removed) {

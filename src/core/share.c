@@ -73,7 +73,8 @@ static void refuse(struct node *node, struct conn *conn, uint32_t tid, int32_t s
     say(node, conn, &peer, 0);
 }
 
-/* |index|: of |tid| in the inbox of the one it is said to. |fds_of| 0: they are on a shelf. */
+/* |index|: of |tid| in the inbox of the one it is said to. |fds_of| 0: they are with a descriptor
+ * broker. */
 static void say_peer(struct node *node, struct conn *conn, uint32_t tid, uint32_t index,
                      const struct share_offer *offer, uint64_t fds_of)
 {
@@ -107,11 +108,11 @@ static bool are_together(const struct conn *conn, const struct conn *other)
            (!conn->is_far || (child && second && child->place.node == second->place.node));
 }
 
-static void say_shelf(struct node *node, struct conn *other, const struct conn *conn)
+static void say_broker(struct node *node, struct conn *other, const struct conn *conn)
 {
-    struct message shelf = {.type = TM_SHELF,
-                            .tm_shelf = {.tid = conn->task->tid, .path = conn->shelf}};
-    say(node, other, &shelf, 0);
+    struct message broker = {.type = TM_BROKER,
+                            .tm_broker = {.tid = conn->task->tid, .path = conn->broker}};
+    say(node, other, &broker, 0);
 }
 
 /* Passes |conn|'s side to |other|. */
@@ -125,8 +126,8 @@ static void pass_on(struct node *node, struct conn *conn, struct conn *other,
         refuse(node, conn, other->task->tid, STATUS_NO_MEM);
         return;
     }
-    if (conn->shelf)
-        say_shelf(node, other, conn);
+    if (conn->broker)
+        say_broker(node, other, conn);
     say_peer(node, other, conn->task->tid, conn->share_index, offer, conn->is_far ? 0 : conn->id);
 }
 
@@ -249,18 +250,18 @@ static void decline(struct node *node, struct conn *conn, uint32_t tid)
     refuse(node, other, conn->task->tid, STATUS_SYS_ERR);
 }
 
-void shelf_request(struct node *node, struct conn *conn, const struct message *message)
+void broker_request(struct node *node, struct conn *conn, const struct message *message)
 {
-    const struct wire_tm_shelf *shelf = &message->tm_shelf;
-    if (!*shelf->path) {
-        decline(node, conn, shelf->tid);
+    const struct wire_tm_broker *broker = &message->tm_broker;
+    if (!*broker->path) {
+        decline(node, conn, broker->tid);
         return;
     }
-    if (!conn->is_far || conn->shelf) {
+    if (!conn->is_far || conn->broker) {
         conn_close(node, conn, "a place for its descriptors that cannot be");
         return;
     }
-    conn->shelf = mem_strdup(shelf->path); /* without memory it is refused later */
+    conn->broker = mem_strdup(broker->path); /* without memory it is refused later */
 }
 
 void attach_request(struct node *node, struct conn *conn, const struct message *message)
@@ -273,7 +274,7 @@ void attach_request(struct node *node, struct conn *conn, const struct message *
         conn_close(node, conn, "descriptors of shared memory that cannot be");
         return;
     }
-    conn->has_fds = conn->has_fds || node->fds_came == SHARE_FDS_COUNT || conn->shelf;
+    conn->has_fds = conn->has_fds || node->fds_came == SHARE_FDS_COUNT || conn->broker;
     if (!conn->share_index)
         refuse(node, conn, attach->tid, STATUS_NOT_IMPL);
     else if (!conn->has_fds)
@@ -334,6 +335,6 @@ void share_forget(struct node *node, struct conn *conn)
         index_give_back(node, conn->share_index);
     conn->share_index = 0;
     conn->has_fds = conn->asked_daemon = false;
-    mem_free(conn->shelf);
-    conn->shelf = NULL;
+    mem_free(conn->broker);
+    conn->broker = NULL;
 }

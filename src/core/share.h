@@ -10,7 +10,7 @@
  * its end; then the index is free. A request for a task that has not enrolled yet waits for it.
  *
  * Tasks on one compute node elsewhere share memory with each other alone. Their descriptors stay on
- * that node (TM_SHELF).
+ * that node (TM_BROKER).
  */
 #ifndef CORE_SHARE_H
 #define CORE_SHARE_H
@@ -40,10 +40,10 @@ static inline bool share_is_here(const struct conn *conn)
     return conn->share_index && !conn->is_far;
 }
 
-/* TM_ATTACH, TM_WAKE, TM_SHELF. */
+/* TM_ATTACH, TM_WAKE, TM_BROKER. */
 void attach_request(struct node *node, struct conn *conn, const struct message *message);
 void wake_request(struct node *node, struct conn *conn, const struct message *message);
-void shelf_request(struct node *node, struct conn *conn, const struct message *message);
+void broker_request(struct node *node, struct conn *conn, const struct message *message);
 /* EVENT_SHARE_ATTACHED. */
 void share_attached(struct node *node, const struct event *event);
 

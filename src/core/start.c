@@ -101,7 +101,7 @@ struct child_start start_of(struct node *node, const struct task *task,
         .compute_node = child->is_on_node ? node_text(node, mpp_node_name(node, child->place))
                                           : NULL,
         .allocation = child->is_on_node ? mpp_allocation(node, child->place) : 0,
-        .relay = child->relay,
+        .proxy = child->proxy,
         .file = node_text(node, spawn->file),
         .directory = node_text(node, spawn->directory),
         .debug = spawn->flags & SPAWN_DEBUG,
@@ -126,7 +126,7 @@ bool start_is_for_service(const struct node *node, uint32_t number)
 /* On a compute node. */
 struct seat {
     struct pool_place place;
-    struct child *relay; /* NULL = none */
+    struct child *proxy; /* NULL = none */
 };
 
 /* |seat| NULL: on this machine. */
@@ -137,9 +137,9 @@ static struct child *make_child(struct node *node, struct task *task, const stru
         return child;
     child->is_on_node = true;
     child->place = seat->place;
-    if (seat->relay) {
-        child->relay = seat->relay->ticket;
-        seat->relay->relayed++;
+    if (seat->proxy) {
+        child->proxy = seat->proxy->ticket;
+        seat->proxy->proxied++;
     }
     return child;
 }
@@ -213,7 +213,7 @@ static void begin(struct node *node, struct wait *wait, const struct wire_dm_spa
 }
 
 /* The group's own process on this machine: a task that starts before them. NULL: it cannot be. */
-static struct child *start_relay(struct node *node, const struct wire_dm_spawn *spawn)
+static struct child *start_proxy(struct node *node, const struct wire_dm_spawn *spawn)
 {
     int32_t status;
     const char *name = arena_format(&node->scratch, "%s.host", spawn->file);
@@ -231,7 +231,7 @@ static struct child *start_relay(struct node *node, const struct wire_dm_spawn *
     struct effect *effect = node_effect(node, EFFECT_CHILD_START);
     effect->ticket = child->ticket;
     effect->child = start_of(node, task, spawn);
-    effect->child.is_relay = true;
+    effect->child.is_proxy = true;
     return child;
 }
 
@@ -239,14 +239,14 @@ void start_on_nodes(struct node *node, struct wait *wait, const struct pool_plac
                     uint32_t placed)
 {
     const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
-    const bool has_relay = placed && node->config.mpp.policy->has_relay;
-    struct seat seat = {.relay = has_relay ? start_relay(node, spawn) : NULL};
+    const bool has_proxy = placed && node->config.mpp.policy->has_proxy;
+    struct seat seat = {.proxy = has_proxy ? start_proxy(node, spawn) : NULL};
     for (uint32_t i = 0; i < spawn->count; i++) {
         wait->tids[i] = STATUS_OUT_OF_RES;
         if (i >= placed)
             continue;
         seat.place = places[i];
-        if (!has_relay || seat.relay)
+        if (!has_proxy || seat.proxy)
             wait->tids[i] = start_one(node, wait, i, spawn, &seat);
         if (wait->tids[i] < 0)
             mpp_leave(node, places[i]);

@@ -125,7 +125,7 @@ struct node {
     uint64_t chain;             /* hash over all commands applied */
     uint64_t master;            /* by the last CMD_NOOP applied; 0 = none yet */
     uint64_t master_term;
-    struct lost lost;           /* failed hosts that may knock again */
+    struct lost lost;           /* failed hosts that may ask to rejoin */
     char *hostfile_name;        /* of the founder, with its text: every master's defaults */
     struct slice hostfile_text;
     uint64_t applying;          /* index of the entry that is being applied */

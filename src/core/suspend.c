@@ -6,7 +6,7 @@
 #include "core/member.h"
 #include "core/rejoin.h"
 
-enum { KNOCKS_MAX = 64 /* in a time of dead_after */ };
+enum { PROBES_MAX = 64 /* in a time of dead_after */ };
 
 void suspension_init(struct suspension *suspension)
 {
@@ -60,13 +60,13 @@ static void tell_tasks(struct node *node)
 
 /* Some host that did not vote may do so now, and know that this host was removed. The message does
  * not matter: a voter tells it to any removed host that speaks as if it were one. */
-static void knock(struct node *node)
+static void probe_hosts(struct node *node)
 {
     struct suspension *suspension = &node->suspension;
     size_t at = 0;
     HOSTS_EACH(pos, following, &node->hosts) {
         const uint64_t epoch = HOST_OF(pos)->info.epoch;
-        const bool is_turn = at >= suspension->knocked && at < suspension->knocked + KNOCKS_MAX;
+        const bool is_turn = at >= suspension->probed && at < suspension->probed + PROBES_MAX;
         at++;
         if (!is_turn || !peer_find(node, epoch))
             continue;
@@ -75,7 +75,7 @@ static void knock(struct node *node)
             .type = DM_PROBE, .dm_probe = {.about = epoch, .origin = node->config.epoch}};
         alive_send_note(node, epoch, &probe);
     }
-    suspension->knocked = suspension->knocked + KNOCKS_MAX < at ? suspension->knocked + KNOCKS_MAX
+    suspension->probed = suspension->probed + PROBES_MAX < at ? suspension->probed + PROBES_MAX
                                                                 : 0;
 }
 
@@ -84,7 +84,7 @@ static void look_again_later(struct node *node)
     struct suspension *suspension = &node->suspension;
     const uint64_t wait_ns = MIN_OF(node->config.dead_after_ns, suspension->left_ns);
     suspension->left_ns -= wait_ns;
-    knock(node);
+    probe_hosts(node);
     if (timer_set(node, &suspension->timer, node->now_ns + wait_ns) < 0)
         node_fatal(node, "no memory for a deadline");
 }
@@ -101,7 +101,7 @@ void suspend_begin(struct node *node)
         return;
     suspension->is_on = true;
     suspension->since_ns = node->now_ns;
-    suspension->knocked = 0;
+    suspension->probed = 0;
     suspension->left_ns = node->config.majority_wait_ns;
     node_log(node, LOG_LEVEL_WARN,
              "no majority of the hosts that decide can be reached: the tasks here stand still "

@@ -3,12 +3,12 @@
  * Suspension: a host that has reached no majority of the voters for the time of a lease stands
  * still, loses nothing, and goes on when it has learned that it is still a host (decision D12).
  *
- * The guardian stops the tasks when the lease ends (EFFECT_LEASE); the daemon starts none, and
+ * The watchdog stops the tasks when the lease ends (EFFECT_LEASE); the daemon starts none, and
  * keeps tables, log, vote and messages. It goes on asking the voters. When a majority confirms it
  * again it says CMD_RETURN through the log, once for each suspension, and acts again when that
  * command comes by in its own log. A host that was removed meanwhile hears so from any voter
  * (DM_REMOVED), or reads it in the log: its tasks end, and it joins as a new host (core/rejoin.h).
- * Others may vote by then than it knows, so it knocks at all hosts of its table, some at a time.
+ * Others may vote by then than it knows, so it probes all hosts of its table, some at a time.
  *
  * Why no task of a removed host runs after its removal was told. Suppose X acts again by the
  * CMD_RETURN at index i, said at t, under leases without a gap since t, and X is removed for
@@ -45,7 +45,7 @@ struct suspension {
     bool has_asked;       /* CMD_RETURN is on its way */
     bool was_removed;     /* others said so: core/rejoin.h follows at the end of the step */
     uint64_t removed_by;  /* the voter that said so; 0 = the log did */
-    size_t knocked;       /* hosts of the table asked until now, in their order */
+    size_t probed;       /* hosts of the table asked until now, in their order */
     uint32_t number;      /* of suspensions until now: an answer to an earlier one is void */
     uint64_t since_ns;
     uint64_t left_ns;     /* until it gives up */

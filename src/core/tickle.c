@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The debugging door: see the header. */
+/* The debugging interface: see the header. */
 #include "core/tickle.h"
 
 #include "core/mbox_state.h"

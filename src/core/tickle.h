@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * pvm_tickle(): a door for people who debug the daemon (CON-30): tables to the log, a debug mask,
- * counts.
+ * pvm_tickle(): an interface for people who debug the daemon (CON-30): tables to the log, a debug
+ * mask, counts.
  */
 #ifndef CORE_TICKLE_H
 #define CORE_TICKLE_H

@@ -63,7 +63,7 @@ void detect_set_applied(struct detect *detect, uint64_t index);
 
 /* Anything genuine came from |id|. */
 void detect_heard(struct detect *detect, uint64_t id, uint64_t now_ns);
-/* |id| is dead for certain (its guardian said so): a verdict follows, here and at the leader. */
+/* |id| is dead for certain (its watchdog said so): a verdict follows, here and at the leader. */
 void detect_dead(struct detect *detect, uint64_t id, uint64_t now_ns);
 /* One detector message (DM_TRAIN, DM_PROBE and their kin, 96 to 102 of msgs.def). 0; -1: none of
  * these, or nonsense. */
@@ -93,7 +93,7 @@ enum detect_news_kind {
     DETECT_VOTER_HEARD, /* leader: a round trip of voter |id| began at |at_ns|: log_voter_heard() */
     DETECT_BEHIND,      /* others have applied more of the log for a while, or the voters do not
                            confirm or answer: others may vote by now. |id| may know */
-    DETECT_DEAD,        /* |id| is dead for certain, somebody's guardian said: log_dead() */
+    DETECT_DEAD,        /* |id| is dead for certain, somebody's watchdog said: log_dead() */
     DETECT_LEASE_LOST   /* the lease is over: whatever acts here must stop (D12). The detector goes
                            on asking, and detect_may_act() says when it has another lease */
 };
@@ -106,7 +106,7 @@ struct detect_news {
 bool detect_next(struct detect *detect, struct detect_news *news);
 
 /* Until when this member may act, in the past when its lease is over; UINT64_MAX before it is in a
- * machine (no members) and while it is a majority alone. The guardian holds the daemon to it. */
+ * machine (no members) and while it is a majority alone. The watchdog holds the daemon to it. */
 uint64_t detect_lease_until(const struct detect *detect);
 /* A majority has confirmed this member, so there is a lease. False between its addition and that,
  * some milliseconds later: perhaps it was removed again before it came to read that it was added. A

@@ -31,7 +31,7 @@ void watch_heard(struct detect *detect, struct member *member);
 void watch_leader_changed(struct detect *detect);
 /* |member| goes. */
 void watch_forget(struct detect *detect, struct member *member);
-/* Its guardian said that |member| is dead. */
+/* Its watchdog said that |member| is dead. */
 void watch_dead(struct detect *detect, struct member *member);
 /* This daemon did not run: what was asked before gets another moment. */
 void watch_postpone(struct detect *detect);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Records and knocks of a direct route: see the header. */
+/* Records and preambles of a direct route: see the header. */
 #include "direct/record.h"
 
 #include "base/check.h"
@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-enum { KNOCK_CLEAR_BYTES = KNOCK_BYTES - SEAL_TAG_BYTES };
+enum { PREAMBLE_CLEAR_BYTES = PREAMBLE_BYTES - SEAL_TAG_BYTES };
 
 static const char *const labels[] = {
     [DIRECT_CALLER] = "pvm direct caller", [DIRECT_CALLED] = "pvm direct called"};
@@ -125,7 +125,7 @@ int record_open(struct record_seal *seal, const uint8_t *record, size_t length, 
     return status;
 }
 
-/* ---- knocking ---- */
+/* ---- the preamble ---- */
 
 /* The proof is a tag over the clear part; without sealing it is the secret itself, as everything
  * else is there to be read too. */
@@ -138,38 +138,38 @@ static void prove(const struct direct_secret *secret, const uint8_t *clear, uint
     uint8_t key[SEAL_KEY_BYTES];
     derive(secret->crypto, secret->key, "pvm direct knock", key);
     uint8_t mac[SEAL_HASH_BYTES];
-    secret->crypto->hmac(secret->crypto->context, key, clear, KNOCK_CLEAR_BYTES, NULL, 0, mac);
+    secret->crypto->hmac(secret->crypto->context, key, clear, PREAMBLE_CLEAR_BYTES, NULL, 0, mac);
     memcpy(proof, mac, SEAL_TAG_BYTES);
 }
 
-void knock_write(const struct direct_secret *secret, enum direct_side direction,
-                 uint8_t knock[KNOCK_BYTES])
+void preamble_write(const struct direct_secret *secret, enum direct_side direction,
+                    uint8_t preamble[PREAMBLE_BYTES])
 {
     struct wr wr;
-    wr_init_fixed(&wr, knock, KNOCK_CLEAR_BYTES);
+    wr_init_fixed(&wr, preamble, PREAMBLE_CLEAR_BYTES);
     wr_u64(&wr, secret->id);
     wr_u64(&wr, direction);
-    prove(secret, knock, knock + KNOCK_CLEAR_BYTES);
+    prove(secret, preamble, preamble + PREAMBLE_CLEAR_BYTES);
 }
 
-uint64_t knock_id(const uint8_t knock[KNOCK_BYTES])
+uint64_t preamble_id(const uint8_t preamble[PREAMBLE_BYTES])
 {
-    struct rd rd = rd_init(knock, KNOCK_CLEAR_BYTES);
+    struct rd rd = rd_init(preamble, PREAMBLE_CLEAR_BYTES);
     return rd_u64(&rd);
 }
 
-int knock_check(const struct direct_secret *secret, const uint8_t knock[KNOCK_BYTES],
-                enum direct_side *direction)
+int preamble_check(const struct direct_secret *secret, const uint8_t preamble[PREAMBLE_BYTES],
+                   enum direct_side *direction)
 {
-    struct rd rd = rd_init(knock, KNOCK_CLEAR_BYTES);
+    struct rd rd = rd_init(preamble, PREAMBLE_CLEAR_BYTES);
     const uint64_t id = rd_u64(&rd), side = rd_u64(&rd);
     uint8_t proof[SEAL_TAG_BYTES], difference = 0;
     if (id != secret->id || side > DIRECT_CALLED)
         return -1;
-    prove(secret, knock, proof);
+    prove(secret, preamble, proof);
     /* All bytes are looked at: how long it takes says nothing about where they differ. */
     for (size_t i = 0; i < sizeof(proof); i++)
-        difference |= proof[i] ^ knock[KNOCK_CLEAR_BYTES + i];
+        difference |= proof[i] ^ preamble[PREAMBLE_CLEAR_BYTES + i];
     *direction = (enum direct_side)side;
     return difference ? -1 : 0;
 }

@@ -37,7 +37,7 @@ enum {
     RECORD_BYTES_MAX = RECORD_PAYLOAD_MAX + RECORD_OVERHEAD,
     /* Far below what AES-GCM allows (RFC 9001 appendix B.1.1); then the next key is made. */
     RECORDS_PER_KEY = 1 << 16,
-    KNOCK_BYTES = 32,
+    PREAMBLE_BYTES = 32,
     DIRECT_PIECE_BYTES = 1024 * 1024 /* all pieces of a body are as long, but the last */
 };
 
@@ -87,12 +87,12 @@ int record_open(struct record_seal *seal, const uint8_t *record, size_t length, 
 
 /* The first bytes of a connection, by which the one who calls proves that it was invited.
  * |direction|: who will send records on it. */
-void knock_write(const struct direct_secret *secret, enum direct_side direction,
-                 uint8_t knock[KNOCK_BYTES]);
+void preamble_write(const struct direct_secret *secret, enum direct_side direction,
+                    uint8_t preamble[PREAMBLE_BYTES]);
 /* Whose invitation it speaks of, before anything is believed. */
-uint64_t knock_id(const uint8_t knock[KNOCK_BYTES]);
+uint64_t preamble_id(const uint8_t preamble[PREAMBLE_BYTES]);
 /* 0 and the direction; -1: it does not know the secret. */
-int knock_check(const struct direct_secret *secret, const uint8_t knock[KNOCK_BYTES],
-                enum direct_side *direction);
+int preamble_check(const struct direct_secret *secret, const uint8_t preamble[PREAMBLE_BYTES],
+                   enum direct_side *direction);
 
 #endif

@@ -8,7 +8,7 @@
  */
 #include "libpvm/error.h"
 #include "libpvm/pairs_state.h"
-#include "libpvm/shelf.h"
+#include "libpvm/fd_broker.h"
 
 #include "pvm3.h"
 
@@ -29,10 +29,10 @@ static void fds_close(int *fds)
 static int leave_fds(void)
 {
     const uint32_t tid = (uint32_t)client_identity(pairs.client)->tid;
-    struct message shelf = {.type = TM_SHELF, .tm_shelf = {.tid = tid, .path = shelf_path()}};
-    if (pairs.fds_sent || pairs_glance.hears_socket || shelf_put(tid, pairs.own.fds) < 0)
+    struct message broker = {.type = TM_BROKER, .tm_broker = {.tid = tid, .path = broker_path()}};
+    if (pairs.fds_sent || pairs_glance.hears_socket || broker_put(tid, pairs.own.fds) < 0)
         return 0;
-    const int status = client_request(pairs.client, &shelf);
+    const int status = client_request(pairs.client, &broker);
     pairs.fds_sent = status == 0;
     return status;
 }
@@ -169,7 +169,7 @@ static void peer_came(const struct wire_tm_peer *peer, int *fds)
 /* The peer waits for this task to join: nothing comes of it. */
 static void decline(uint32_t tid)
 {
-    struct message message = {.type = TM_SHELF, .tm_shelf = {.tid = tid, .path = ""}};
+    struct message message = {.type = TM_BROKER, .tm_broker = {.tid = tid, .path = ""}};
     client_request(pairs.client, &message);
 }
 
@@ -177,7 +177,7 @@ static void peer_answer(const struct wire_tm_peer *peer, struct xport *xport)
 {
     int fds[SHARE_FDS];
     const bool is_offer = peer->status >= 0, is_far = is_offer && !peer->fds;
-    const bool has_fds = is_far ? shelf_get(peer->tid, fds) == 0
+    const bool has_fds = is_far ? broker_get(peer->tid, fds) == 0
                                 : peer->fds == SHARE_FDS &&
                                       xport->ops->take(xport, fds, SHARE_FDS) == 0;
     if (is_offer && has_fds)
@@ -209,12 +209,12 @@ static int peer_gone(int tid)
 
 int pairs_control(const struct message *message, struct xport *xport)
 {
-    if (message->type != TM_PEER && message->type != TM_GONE && message->type != TM_SHELF)
+    if (message->type != TM_PEER && message->type != TM_GONE && message->type != TM_BROKER)
         return 0;
     if (!pairs.index)
         return 1;
-    if (message->type == TM_SHELF) {
-        shelf_heard(message->tm_shelf.path);
+    if (message->type == TM_BROKER) {
+        broker_heard(message->tm_broker.path);
         return 1;
     }
     if (message->type == TM_PEER) {

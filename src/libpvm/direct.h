@@ -5,7 +5,7 @@
  * network ("Between nodes").
  *
  *   direct.c   the books: by tid, the callbacks of the client layer, invitations, what life.h says
- *   meet.c     listening, calling, knocking: until both connections stand
+ *   meet.c     listening, calling, authenticating: until both connections stand
  *   stream.c   messages over them
  *   stall.c    connections that stand still: their messages go by the daemons
  *   sockets.c  slots and TCP

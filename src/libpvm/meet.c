@@ -2,9 +2,9 @@
 /*
  * How the two connections of a direct route come about (docs/protocol.md, "Direct routes").
  *
- * Who was invited calls all addresses at once, each with a knock; who listens takes the first that
- * proves to know the secret, and says WELCOME on it. So an address that leads to a stranger, as
- * private ones do, costs nothing. The second connection goes where the first one went.
+ * Who was invited calls all addresses at once, each with a preamble; who listens takes the first
+ * that proves to know the secret, and says WELCOME on it. So an address that leads to a stranger,
+ * as private ones do, costs nothing. The second connection goes where the first one went.
  *
  * A caller that proves nothing has a place among a few until it is needed by another.
  */
@@ -23,7 +23,7 @@ enum { GUESTS_MAX = 64 };
 struct guest {
     struct list link;
     struct socket socket;
-    uint8_t knock[KNOCK_BYTES];
+    uint8_t preamble[PREAMBLE_BYTES];
     size_t length;
 };
 
@@ -74,18 +74,18 @@ static int let_in(struct direct *route, enum direct_side direction, int fd)
 static void guest_ready(struct socket *socket)
 {
     struct guest *guest = CONTAINER_OF(socket, struct guest, socket);
-    const ssize_t got = tcp_read(socket->fd, guest->knock + guest->length,
-                                 KNOCK_BYTES - guest->length);
+    const ssize_t got = tcp_read(socket->fd, guest->preamble + guest->length,
+                                 PREAMBLE_BYTES - guest->length);
     if (got < 0) {
         guest_drop(guest);
         return;
     }
     guest->length += (size_t)got;
-    if (guest->length < KNOCK_BYTES)
+    if (guest->length < PREAMBLE_BYTES)
         return;
-    struct direct *route = direct_inviting(knock_id(guest->knock));
+    struct direct *route = direct_inviting(preamble_id(guest->preamble));
     enum direct_side direction;
-    const bool is_known = route && knock_check(&route->secret, guest->knock, &direction) == 0;
+    const bool is_known = route && preamble_check(&route->secret, guest->preamble, &direction) == 0;
     const int fd = is_known ? socket_release(socket) : -1;
     guest_drop(guest);
     if (!is_known)
@@ -263,18 +263,18 @@ static void welcomed(struct trial *trial)
         direct_happens(route, LIFE_IN_LOST, NULL);
 }
 
-/* Knocks, when the call is through. */
-static void knock(struct trial *trial)
+/* Sends the preamble when the call is through. */
+static void send_preamble(struct trial *trial)
 {
-    uint8_t knock[KNOCK_BYTES];
-    knock_write(&trial->route->secret, trial->direction, knock);
+    uint8_t preamble[PREAMBLE_BYTES];
+    preamble_write(&trial->route->secret, trial->direction, preamble);
     const ssize_t sent = tcp_is_connected(trial->socket.fd)
-                             ? tcp_write(trial->socket.fd, knock, sizeof(knock))
+                             ? tcp_write(trial->socket.fd, preamble, sizeof(preamble))
                              : -1;
     if (sent == 0)
         return; /* it is not */
     socket_want_write(&trial->socket, false);
-    if (sent != sizeof(knock) ||
+    if (sent != sizeof(preamble) ||
         direct_in_init(&trial->in, &trial->route->secret, DIRECT_CALLED, direct_room) < 0)
         trial_failed(trial);
     else if (trial->direction == DIRECT_CALLER)
@@ -285,7 +285,7 @@ static void trial_ready(struct socket *socket)
 {
     struct trial *trial = CONTAINER_OF(socket, struct trial, socket);
     if (!trial->in.bytes) {
-        knock(trial);
+        send_preamble(trial);
         return;
     }
     size_t room;

@@ -9,7 +9,7 @@ libpvm_deps = [client_dep]
 if have_share
   libpvm_sources += files('attach.c', 'direct.c', 'hall.c', 'meet.c', 'module.c', 'mover.c',
                           'native.c', 'news.c', 'pairs.c',
-                          'scm.c', 'sealing.c', 'shelf.c', 'sockets.c', 'spin.c', 'stall.c',
+                          'scm.c', 'sealing.c', 'fd_broker.c', 'sockets.c', 'spin.c', 'stall.c',
                           'stream.c', 'wait.c')
   libpvm_deps += [share_dep, direct_dep, fabric_dep]
 else

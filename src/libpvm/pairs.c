@@ -6,7 +6,7 @@
 #include "libpvm/direct.h"
 #include "libpvm/error.h"
 #include "libpvm/pairs_state.h"
-#include "libpvm/shelf.h"
+#include "libpvm/fd_broker.h"
 #include "libpvm/wait.h"
 
 #include "pvm3.h"
@@ -54,7 +54,7 @@ int own_open(void)
     shm_ears_init(&pairs.ears, pairs.own.inbox, pairs.own.header);
     pairs_glance.bell = pairs.own.fds[2];
     pairs_glance.is_open = true;
-    pairs_glance.hears_socket = !shelf_is_used();
+    pairs_glance.hears_socket = !broker_is_used();
     wait_changed();
     if (wait_is_shown())
         shm_ears_sleep(&pairs.ears);
@@ -160,7 +160,7 @@ void pairs_enrolled(struct client *client, uint32_t index)
 
 void pairs_leave(void)
 {
-    shelf_clear();
+    broker_clear();
     pairs_glance = (struct pairs_glance){.bell = -1};
     pairs.index = 0;
     pairs.must_leave = pairs.watchers > 0;
@@ -178,7 +178,7 @@ void pairs_leave(void)
 
 void pairs_forked(void)
 {
-    shelf_clear();
+    broker_clear();
     for (size_t i = 0; i < pairs.by_tid.count; i++) {
         const struct pair *pair = pairs.by_tid.entries[i].value;
         if (pair->peer.bell >= 0)

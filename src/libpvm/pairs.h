@@ -5,7 +5,7 @@
  *
  *   pairs.c   the books: by tid, by index, the callbacks of the client layer, opening and closing
  *   attach.c  TM_ATTACH, TM_PEER, TM_GONE
- *   shelf.c   descriptors by way of the keeper, on a node far from the daemon
+ *   fd_broker.c   descriptors by way of the node agent, on a node far from the daemon
  *   news.c    finding what came, feeding it to the client layer, giving back what was lent
  *
  * Where memory is not shared absent_share.c stands in for all of them: nothing is ever found.

@@ -46,7 +46,7 @@ struct pairs {
     int *wants;     /* tids the client would like to have a route to */
     size_t want_count;
     size_t want_capacity;
-    bool fds_sent;  /* with the first TM_ATTACH, or left on the shelf */
+    bool fds_sent;  /* with the first TM_ATTACH, or left on the descriptor broker */
     bool is_refused; /* no segment could be made */
     uint64_t trimmed_at; /* populated bytes when trimming found nothing more */
     unsigned watchers;    /* waits that look at all this: nothing is freed, nothing moves */

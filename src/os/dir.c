@@ -18,7 +18,7 @@
 
 enum {
     LOCK_TRIES = 200,           /* races with a daemon that removes its directory */
-    LOCK_WAIT_NS = 20 * 1000000, /* between them: a guardian cleans up for at most some seconds */
+    LOCK_WAIT_NS = 20 * 1000000, /* between them: a watchdog cleans up for at most some seconds */
     VM_LOCK_TRIES = 500,
     VM_LOCK_WAIT_NS = 1000000
 };
@@ -208,7 +208,7 @@ static enum dir_result lock_take(struct host_dir *dir, char *error)
                            owner, dir->sock_path);
                 return DIR_TAKEN;
             }
-            short_wait(); /* its guardian still cleans up */
+            short_wait(); /* its watchdog still cleans up */
             break;
         }
     }

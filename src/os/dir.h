@@ -6,7 +6,7 @@
  *   ${PVM_TMP:-/tmp}/pvm-<uid>/<vmid>/here     link to the <host> that other programs connect to
  *
  * Every level is 0700, ours, and no symbolic link, or it is refused. The lock is held by flock() as
- * long as the daemon or its guardian lives; who gets it removes what a dead daemon left. A daemon
+ * long as the daemon or its watchdog lives; who gets it removes what a dead daemon left. A daemon
  * that programs can connect to has both a lock that is held and a sock; changes of `here` are made
  * under a lock on <vmid> itself, so that daemons that come and go together leave it right.
  *

@@ -4,8 +4,8 @@
  * make them again. One watch per process.
  *
  * Linux reports removals by SIGIO (F_NOTIFY, fcntl(2)). inotify is not used because a user has only
- * 128 instances, and a computer may run more daemons and keepers than that. A timer finds what is
- * not reported, such as a renamed parent: every minute, or every 5 s where there are no reports.
+ * 128 instances, and a computer may run more daemons and node agents than that. A timer finds what
+ * is not reported, such as a renamed parent: every minute, or every 5 s where there are no reports.
  */
 #ifndef OS_DIRWATCH_H
 #define OS_DIRWATCH_H

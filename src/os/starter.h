@@ -28,7 +28,7 @@ struct starter_handler {
     bool (*line)(void *context, uint64_t ticket, const char *line);
     /* It ended or could not be started, without an answer: the ticket is done. */
     void (*failed)(void *context, uint64_t ticket, const char *words);
-    /* A process runs / runs no longer: for the guardian. */
+    /* A process runs / runs no longer: for the watchdog. */
     void (*process)(void *context, pid_t pid, bool runs);
 };
 

@@ -63,7 +63,7 @@ struct pool_policy {
     const char *name;
     bool takes_at_start;      /* all its nodes, and keeps them */
     enum pool_return returns; /* an allocation without tasks */
-    bool has_relay;           /* a process of the service node carries what each group says */
+    bool has_proxy;           /* a process of the service node carries what each group says */
     /* Chooses places for |count| tasks and counts them at *placed; takes none. */
     enum pool_answer (*place)(const struct pool *pool, uint32_t count, bool may_ask,
                               struct pool_place *places, uint32_t *placed, struct pool_want *want);

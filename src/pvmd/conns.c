@@ -62,7 +62,7 @@ static bool must_wait(const struct conn *conn, const struct frame *frame)
            (conn->held_turns < HELD_TURNS_MAX && !share_is_paused(conn));
 }
 
-static void feed(struct conn *conn, const struct frame *frame)
+static void deliver_frame(struct conn *conn, const struct frame *frame)
 {
     struct event event = {.kind = EVENT_CONN_FRAME, .conn = conn->number, .frame = *frame};
     if (is_message(frame, TM_ATTACH))
@@ -93,12 +93,12 @@ static void got_frame(void *context, struct slice raw)
         pause_as_needed(conn);
         conn_make_ready(conn);
     } else {
-        feed(conn, &frame);
+        deliver_frame(conn, &frame);
     }
     frame_drop(&frame);
 }
 
-static void feed_held(struct conn *conn)
+static void deliver_held(struct conn *conn)
 {
     struct frame frame;
     conn->held_turns++;
@@ -110,7 +110,7 @@ static void feed_held(struct conn *conn)
         slice_drop(&conn->held);
         conn->held_turns = 0;
         pause_as_needed(conn);
-        feed(conn, &frame);
+        deliver_frame(conn, &frame);
     }
     frame_drop(&frame);
 }
@@ -270,7 +270,7 @@ static bool conn_turn(struct conn *conn)
 {
     bool more = share_turn(conn);
     if (conn->held.buf)
-        feed_held(conn);
+        deliver_held(conn);
     more = stream_turn(conn->stream) || more;
     if (conn->has_ended && !conn->dead && !conn->held.buf && share_is_read(conn))
         tell_end(conn);

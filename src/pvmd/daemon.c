@@ -124,7 +124,7 @@ static void step(struct daemon *daemon, const struct event *happened)
     struct event event = *happened;
     event.now_ns = clock_now_ns();
     event.wall_clock_us = clock_wall_us();
-    if (fate_lease_is_over(daemon, event.now_ns)) {
+    if (supervise_lease_is_over(daemon, event.now_ns)) {
         /* Stopped until now: the node must not act on what came meanwhile as if it had a lease. */
         struct event deadline = {.kind = EVENT_DEADLINE};
         deadline.now_ns = event.now_ns;
@@ -219,7 +219,7 @@ static void set_timer(struct daemon *daemon)
     const uint64_t trim_ns = plan_trim(daemon);
     uint64_t at_ns = MIN_OF(mesh_ns, node_ns);
     at_ns = MIN_OF(at_ns, trim_ns);
-    at_ns = MIN_OF(at_ns, fate_deadline(daemon));
+    at_ns = MIN_OF(at_ns, rejoin_step_deadline(daemon));
     loop_timer_set(daemon->timer, MIN_OF(at_ns, shares_deadline(daemon)));
 }
 
@@ -255,7 +255,10 @@ static bool turn(void *context)
         more = more || !list_is_empty(&daemon->ready_conns);
     }
     log_tid(daemon);
-    more = fate_turn(daemon) || more;
+    if (rejoin_step(daemon))
+        more = true;
+    else
+        supervise_step(daemon);
     if (is_done(daemon)) {
         peers_say_goodbye(daemon);
         loop_stop(daemon->loop);
@@ -332,9 +335,8 @@ static int daemon_start(struct daemon *daemon, const struct daemon_parts *parts)
                  "cannot start: no memory, or a setting that cannot be");
         return -1;
     }
-    if (fate_start(daemon) < 0 || tasks_start(daemon) < 0 || hosts_start(daemon) < 0 ||
-        peers_start(daemon) < 0 ||
-        conns_start(daemon) < 0 || names_start(daemon) < 0) {
+    if (supervise_start(daemon) < 0 || tasks_start(daemon) < 0 || hosts_start(daemon) < 0 ||
+        peers_start(daemon) < 0 || conns_start(daemon) < 0 || names_start(daemon) < 0) {
         log_line(daemon->log, LOG_LEVEL_ERROR, "cannot start: no memory or no descriptors");
         return -1;
     }
@@ -351,7 +353,7 @@ static void daemon_fini(struct daemon *daemon)
     tasks_destroy(daemon);
     looks_end(daemon);
     hosts_destroy(daemon);
-    fate_destroy(daemon);
+    supervise_destroy(daemon);
     daemon_forget_posted(daemon);
     node_destroy(daemon->node);
     effects_fini(&daemon->effects);
@@ -375,7 +377,7 @@ int daemon_run(const struct daemon_parts *parts, struct daemon_end *end)
         .dir = parts->dir,
         .logfile = parts->logfile,
         .log = &parts->logfile->sink,
-        .guardian = parts->guardian,
+        .watchdog = parts->watchdog,
         .mesh = parts->mesh,
         .udp = parts->udp,
         .listener = parts->listener,

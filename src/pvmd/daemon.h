@@ -6,7 +6,7 @@
  * This header is for the files of this folder: daemon.c (events, effects, the turn of the loop),
  * peers.c (other daemons), conns.c (tasks' connections), share*.c (memory shared with tasks),
  * tasks.c (processes), pool.c (compute nodes), look.c (what people ask), hosts.c (names, new
- * daemons), fate.c (guardian, lease, beginning anew).
+ * daemons), supervise.c (watchdog, lease, beginning anew).
  */
 #ifndef PVMD_DAEMON_H
 #define PVMD_DAEMON_H
@@ -23,7 +23,7 @@
 #include "os/starter_manual.h"
 #include "os/udp.h"
 #include "pvmd/config.h"
-#include "pvmd/guardian.h"
+#include "pvmd/watchdog.h"
 #include "pvmd/names.h"
 
 #include <stdbool.h>
@@ -65,9 +65,9 @@ struct daemon {
     struct names names;
     struct logfile *logfile;
     const struct log_sink *log;
-    struct guardian *guardian;
-    struct pid_watch *guardian_watch;
-    struct loop_timer *guardian_retry; /* without processes: another guardian later */
+    struct watchdog *watchdog;
+    struct pid_watch *watchdog_watch;
+    struct loop_timer *watchdog_retry; /* without processes: another watchdog later */
     uint64_t *mourners;                /* who is to be told when this daemon dies */
     size_t mourner_count;
     bool tombstones_are_old;           /* to be made anew before the loop sleeps */
@@ -106,7 +106,7 @@ struct daemon {
     struct task_settings tasks;
     struct list batches; /* hosts that wait in a queue: batch.h */
     struct pool_jobs pool;
-    struct door *door; /* for calls from compute nodes; NULL = nobody calls */
+    struct node_listener *node_listener; /* for calls from compute nodes; NULL = nobody calls */
     struct aliases *aliases; /* pvmd/lookup.h */
     struct starters *starters;
     struct manual *manual;
@@ -199,21 +199,25 @@ void perform_resolve(struct daemon *daemon, struct effect *effect);
 void perform_host_start(struct daemon *daemon, struct effect *effect);
 void perform_host_cancel(struct daemon *daemon, struct effect *effect);
 
-/* ---- fate.c ---- */
-int fate_start(struct daemon *daemon);
-void fate_destroy(struct daemon *daemon);
-/* Before each sleep; true = something was done, look again. */
-bool fate_turn(struct daemon *daemon);
-/* When fate_turn() has to be called at the latest. */
-uint64_t fate_deadline(const struct daemon *daemon);
-/* |pid| belongs to us / was reaped: for the guardian. */
-void fate_tell_process(struct daemon *daemon, pid_t pid, bool runs);
+/* ---- supervise.c ---- */
+int supervise_start(struct daemon *daemon);
+void supervise_destroy(struct daemon *daemon);
+/* Called before each sleep. */
+void supervise_step(struct daemon *daemon);
+/* |pid| belongs to us / was reaped: for the watchdog. */
+void supervise_process(struct daemon *daemon, pid_t pid, bool runs);
 /* The link to |peer| stands anew. */
-void fate_session_changed(struct daemon *daemon, uint64_t peer);
+void supervise_session_changed(struct daemon *daemon, uint64_t peer);
 /* True once after each end of the lease: the node must know before anything else happens. */
-bool fate_lease_is_over(struct daemon *daemon, uint64_t now_ns);
+bool supervise_lease_is_over(struct daemon *daemon, uint64_t now_ns);
 void perform_tombstones(struct daemon *daemon, struct effect *effect);
 void perform_lease(struct daemon *daemon, struct effect *effect);
+
+/* ---- rejoin.c ---- */
+/* Called before each sleep. Returns true if it did something: the caller must not sleep yet. */
+bool rejoin_step(struct daemon *daemon);
+/* The latest time for the next rejoin_step(). */
+uint64_t rejoin_step_deadline(const struct daemon *daemon);
 void perform_rejoin(struct daemon *daemon, struct effect *effect);
 
 /* ---- daemon.c ---- */
@@ -225,11 +229,11 @@ struct daemon_parts {
     const char *own_path;
     struct host_dir *dir;
     struct logfile *logfile;
-    struct guardian *guardian;
+    struct watchdog *watchdog;
     struct mesh *mesh;
     struct udp *udp;
     int listener;   /* the daemon closes it */
-    int starter_fd; /* pvmd/starting.h; -1 = nobody holds it. The daemon closes it */
+    int starter_fd; /* pvmd/daemonize.h; -1 = nobody holds it. The daemon closes it */
     uint64_t epoch;
     const struct node_config *node_config;
 };

@@ -52,7 +52,7 @@ static void got_typed_line(void *context, uint64_t ticket, const char *line)
 
 static void got_process(void *context, pid_t pid, bool runs)
 {
-    fate_tell_process(context, pid, runs);
+    supervise_process(context, pid, runs);
 }
 
 int hosts_start(struct daemon *daemon)

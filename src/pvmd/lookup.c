@@ -114,7 +114,7 @@ static void ssh_ended(void *context, uint64_t ticket, const char *words)
 
 static void ssh_process(void *context, pid_t pid, bool runs)
 {
-    fate_tell_process(context, pid, runs);
+    supervise_process(context, pid, runs);
 }
 
 void perform_resolve(struct daemon *daemon, struct effect *effect)

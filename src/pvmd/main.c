@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * pvmd: a master (DMN-1, DMN-3) or a new host started by one (DMN-2, DMN-4). Here everything is
- * made that must exist before the loop: directory, sockets, keys, guardian. What happens then:
+ * made that must exist before the loop: directory, sockets, keys, watchdog. What happens then:
  * pvmd/daemon.h.
  */
 #include "base/mem.h"
@@ -17,13 +17,13 @@
 #include "os/unixsock.h"
 #include "pvmd/address.h"
 #include "pvmd/arch.h"
-#include "pvmd/arrive.h"
-#include "pvmd/keeper.h"
+#include "pvmd/token_join.h"
+#include "pvmd/node_agent.h"
 #include "pvmd/profile.h"
-#include "pvmd/relay.h"
+#include "pvmd/proxy.h"
 #include "pvmd/daemon.h"
 #include "pvmd/share.h"
-#include "pvmd/starting.h"
+#include "pvmd/daemonize.h"
 #include "pvmd/succession.h"
 #include "share/machine.h"
 
@@ -57,9 +57,9 @@ struct parts {
     struct wire_address wire_addresses[ANSWER_ADDRESSES_MAX];
     size_t address_count;
     struct mesh *mesh;
-    struct guardian guardian;
+    struct watchdog watchdog;
     uint64_t epoch;
-    int starter_fd; /* to the process that the starter sees: pvmd/starting.h; -1 = none */
+    int starter_fd; /* to the process that the starter sees: pvmd/daemonize.h; -1 = none */
     struct daemon_end end;
 };
 
@@ -288,7 +288,8 @@ static int set_environment(const struct parts *parts)
 static int bring(const struct parts *parts, const struct host_answer *answer)
 {
     char error[CONFIG_ERROR_BYTES];
-    return arrive(&parts->config, answer, &parts->logfile.sink, error) < 0 ? complain(error) : 0;
+    return token_join(&parts->config, answer, &parts->logfile.sink, error) < 0 ? complain(error)
+                                                                               : 0;
 }
 
 /* To whoever started us, or with a token to the master itself. */
@@ -321,7 +322,7 @@ static void background_done(struct parts *parts)
         dup2(null_fd, fd);
     if (null_fd > 2)
         close(null_fd);
-    starting_say(parts->starter_fd, STARTING_STANDS);
+    daemonize_report(parts->starter_fd, DAEMONIZE_READY);
     if (!parts->config.is_held) {
         close(parts->starter_fd);
         parts->starter_fd = -1;
@@ -400,7 +401,7 @@ static int run(struct parts *parts)
         .own_path = parts->own_path,
         .dir = &parts->dir,
         .logfile = &parts->logfile,
-        .guardian = &parts->guardian,
+        .watchdog = &parts->watchdog,
         .mesh = parts->mesh,
         .udp = parts->udp,
         .listener = parts->listener,
@@ -414,9 +415,9 @@ static int run(struct parts *parts)
 static void guard(struct parts *parts)
 {
     bool keep_log = parts->config.debug_mask != 0;
-    if (guardian_start(&parts->guardian, &parts->dir, keep_log) < 0)
+    if (watchdog_start(&parts->watchdog, &parts->dir, keep_log) < 0)
         log_line(&parts->logfile.sink, LOG_LEVEL_WARN,
-                 "no guardian process (%s): if this pvmd is killed, its tasks stay",
+                 "no watchdog process (%s): if this pvmd is killed, its tasks stay",
                  strerror(errno));
 }
 
@@ -425,7 +426,7 @@ static int prepare(struct parts *parts)
     const struct config *config = &parts->config;
     logfile_init(&parts->logfile, config_log_level(config), config->log_bytes_max, true);
     if (config->is_new_host && !config->stay) {
-        parts->starter_fd = starting_fork(config->is_held);
+        parts->starter_fd = daemonize(config->is_held);
         if (parts->starter_fd < 0)
             return complain("cannot go to the background: no processes or no descriptors");
     }
@@ -463,8 +464,8 @@ static int leave(struct parts *parts, int status)
     if (parts->dir.lock_fd >= 0) {
         if (parts->end.has_failed)
             succession_leave_failure(&parts->dir, &parts->logfile, parts->name);
-        /* Under the lock: the guardian would take the tasks of a successor for ours. */
-        guardian_finish(&parts->guardian, parts->end.has_failed);
+        /* Under the lock: the watchdog would take the tasks of a successor for ours. */
+        watchdog_finish(&parts->watchdog, parts->end.has_failed);
         dir_remove(&parts->dir, parts->config.debug_mask != 0 || parts->end.has_failed);
         dir_close(&parts->dir);
     }
@@ -480,7 +481,7 @@ int main(int argc, char **argv)
 {
     static struct parts parts = {.dir = {.lock_fd = -1},
                                  .listener = -1,
-                                 .guardian = {.fd = -1},
+                                 .watchdog = {.fd = -1},
                                  .logfile = {.fd = -1},
                                  .end = {.halter_fd = -1},
                                  .starter_fd = -1};
@@ -491,9 +492,9 @@ int main(int argc, char **argv)
     signal_ignore(SIGHUP);
     signals_hold();
     if (argc > 1 && str_equal(argv[1], "-node"))
-        return keeper_main(argc - 2, argv + 2);
+        return agent_main(argc - 2, argv + 2);
     if (argc == 2 && str_equal(argv[1], "-relay"))
-        return relay_main();
+        return proxy_main();
     const char *answer = version_or_help(argc, argv, "pvmd " PVM_VERSION_WORDS "\n", config_help);
     if (answer)
         return fputs(answer, stdout) < 0;

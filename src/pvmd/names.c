@@ -18,9 +18,9 @@ static int restore_directory(struct daemon *daemon, char error[DIR_ERROR_BYTES])
     if (result <= 0)
         return result;
     presence_declare(daemon->dir);
-    /* The guardian must share the new lock. fate.c starts another, which inherits it. */
-    if (daemon->guardian_watch)
-        kill(daemon->guardian->pid, SIGKILL);
+    /* The watchdog must share the new lock. supervise.c starts another, which inherits it. */
+    if (daemon->watchdog_watch)
+        kill(daemon->watchdog->pid, SIGKILL);
     return 1;
 }
 

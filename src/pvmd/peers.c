@@ -79,7 +79,7 @@ void peers_events(struct daemon *daemon)
         if (happened.kind == MESH_DOWN && daemon->stopping)
             map_remove(&daemon->peers, happened.peer);
         if (happened.kind == MESH_SESSION)
-            fate_session_changed(daemon, happened.peer);
+            supervise_session_changed(daemon, happened.peer);
         if (happened.kind == MESH_FLOW_FRAME) {
             frame_event(daemon, &happened);
         } else {
@@ -181,7 +181,7 @@ void perform_peer_remove(struct daemon *daemon, struct effect *effect)
 {
     mesh_peer_remove(daemon->mesh, effect->peer, effect->flag, clock_now_ns());
     map_remove(&daemon->peers, effect->peer);
-    /* It may have been one of this machine, without a guardian to give on what it had. */
+    /* It may have been one of this machine, without a watchdog to give on what it had. */
     if (!daemon->stopping && !node_is_halting(daemon->node))
         (void)dir_claim_here(daemon->dir, false);
 }

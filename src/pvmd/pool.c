@@ -8,7 +8,7 @@
 #include "os/clock.h"
 #include "os/command.h"
 #include "os/spawn.h"
-#include "pvmd/door.h"
+#include "pvmd/node_listener.h"
 #include "pvmd/scheduler.h"
 
 #include <errno.h>
@@ -109,7 +109,7 @@ static char **environment_of(const struct daemon *daemon, const struct scheduler
     }
     added[count] = NULL;
     const char *const *const lists[] = {added};
-    /* By this the guardian knows what is to end with this daemon: nodes are given back after it. */
+    /* By this the watchdog knows what is to end with this daemon: nodes are given back after it. */
     static const char *const without[] = {"PVMSOCK", NULL};
     return spawn_environment(environ, lists, 1, without);
 }
@@ -320,7 +320,7 @@ void perform_pool_open(struct daemon *daemon, struct effect *effect)
         daemon->pool.timer = loop_timer_open(daemon->loop, timer_ready, daemon);
         daemon->pool.check_at_ns = clock_now_ns() + scheduler->check_every_ns;
     }
-    if (scheduler && (!daemon->pool.timer || door_open(daemon) < 0)) {
+    if (scheduler && (!daemon->pool.timer || node_listener_open(daemon) < 0)) {
         event.status = STATUS_OUT_OF_RES;
         event.text = "nodes could not call this daemon";
     } else if (scheduler && scheduler->list) {
@@ -407,7 +407,7 @@ void pool_destroy(struct daemon *daemon)
     loop_timer_close(daemon->pool.timer);
     daemon->pool.timer = NULL;
     daemon->pool.is_checking = false;
-    door_close(daemon);
+    node_listener_close(daemon);
 }
 
 /* ---- loading ---- */
@@ -424,7 +424,7 @@ enum child_result pool_load(struct daemon *daemon, const struct effect *effect, 
 {
     const struct child_start *child = &effect->child;
     const char *load_command = scheduler_of(daemon)->load;
-    char variables[DOOR_VARIABLES][DOOR_VARIABLE_BYTES], script[2048];
+    char variables[LISTENER_VARIABLES][LISTENER_VARIABLE_BYTES], script[2048];
     size_t count = 0, variable_count = 0;
     while (child->argv[count])
         count++;
@@ -434,9 +434,9 @@ enum child_result pool_load(struct daemon *daemon, const struct effect *effect, 
     str_format(script, sizeof(script), "%s \"$@\"", load_command ? load_command : "false");
     const char **argv = mem_calloc(count + 10, sizeof(*argv));
     const char **environment =
-        mem_calloc(variable_count + DOOR_VARIABLES + 2, sizeof(*environment));
+        mem_calloc(variable_count + LISTENER_VARIABLES + 2, sizeof(*environment));
     struct load *load = argv && environment
-                            ? door_expect(daemon, effect->ticket, child, variables)
+                            ? node_listener_expect(daemon, effect->ticket, child, variables)
                             : NULL;
     enum child_result result = CHILD_NO_RESOURCES;
     str_copy(error, CHILD_ERROR_BYTES, "no memory to load a task on a compute node");
@@ -451,19 +451,19 @@ enum child_result pool_load(struct daemon *daemon, const struct effect *effect, 
         argv[at++] = path;
         memcpy(argv + at, child->argv, count * sizeof(*argv));
         memcpy(environment, child->environment, variable_count * sizeof(*environment));
-        for (size_t i = 0; i < DOOR_VARIABLES; i++)
+        for (size_t i = 0; i < LISTENER_VARIABLES; i++)
             environment[variable_count + i] = variables[i];
-        /* Not ours: the keeper has another socket, and time to put it away when we are gone. */
-        environment[variable_count + DOOR_VARIABLES] = "PVMSOCK=";
+        /* Not ours: the node agent has another socket, and time to put it away when we are gone. */
+        environment[variable_count + LISTENER_VARIABLES] = "PVMSOCK=";
         const struct child_request request = {.file = "/bin/sh",
                                               .directory = child->directory,
                                               .argv = argv,
                                               .environment = environment};
         result = child_start(daemon->children, effect->ticket, &request, pid, error);
         if (result == CHILD_STARTED)
-            door_started(load, *pid);
+            node_listener_started(load, *pid);
         else
-            door_ended(daemon, effect->ticket, &(struct event){0});
+            node_listener_ended(daemon, effect->ticket, &(struct event){0});
     }
     mem_free(argv);
     mem_free(environment);

@@ -11,7 +11,7 @@
  *     watch     tells of nodes that die and of allocations that the machine takes back
  *
  * `local` does all of it with processes of this machine. The others are commands of a scheduler,
- * run under our own time limits; programs that are loaded far away come in by door.h.
+ * run under our own time limits; programs that are loaded far away come in by node_listener.h.
  */
 #ifndef PVMD_POOL_H
 #define PVMD_POOL_H

@@ -134,7 +134,7 @@ void share_close_pair(struct share *share, const char *why)
         log_line(daemon->log, LOG_LEVEL_WARN, "process %u: %s; it has the socket", share->conn->pid,
                  why);
     share->pair = NULL;
-    feed_drop(share);
+    inbound_drop(share);
     gathers_to_socket(share);
     daemon->sharing->by_index[share->index] = NULL;
     list_remove(&share->lender);

@@ -13,9 +13,9 @@
 
 #define RETRY_NS UINT64_C(10000000)
 
-void feed_drop(struct share *share)
+void inbound_drop(struct share *share)
 {
-    share->feed = (struct feed){0};
+    share->inbound = (struct inbound){0};
 }
 
 /* ---- one frame ---- */
@@ -23,7 +23,7 @@ void feed_drop(struct share *share)
 static void give(struct share *share, struct slice body, uint8_t flags, bool is_lent)
 {
     struct conn *conn = share->conn;
-    const struct parcel *parcel = &share->feed.parcel;
+    const struct parcel *parcel = &share->inbound.parcel;
     struct event event = {.kind = EVENT_CONN_FRAME, .conn = conn->number};
     event.frame = (struct frame){
         .kind = parcel->is_mcast ? FRAME_MCAST : FRAME_DATA,
@@ -42,23 +42,23 @@ static void give(struct share *share, struct slice body, uint8_t flags, bool is_
     frame_drop(&event.frame);
 }
 
-static void advance(struct feed *feed, size_t bytes)
+static void advance(struct inbound *inbound, size_t bytes)
 {
-    feed->left -= bytes;
-    feed->offset += bytes;
-    if (feed->offset == feed->parcel.pieces[feed->piece].length) {
-        feed->piece++;
-        feed->offset = 0;
+    inbound->left -= bytes;
+    inbound->offset += bytes;
+    if (inbound->offset == inbound->parcel.pieces[inbound->piece].length) {
+        inbound->piece++;
+        inbound->offset = 0;
     }
 }
 
 /* How much of the body may be copied in one go: up to where a large piece begins. */
-static size_t small_length(const struct feed *feed)
+static size_t small_length(const struct inbound *inbound)
 {
-    const struct parcel *parcel = &feed->parcel;
+    const struct parcel *parcel = &inbound->parcel;
     size_t total = 0;
-    size_t offset = feed->offset;
-    for (size_t i = feed->piece; i < parcel->piece_count && total < FRAME_BODY_BYTES_MAX; i++) {
+    size_t offset = inbound->offset;
+    for (size_t i = inbound->piece; i < parcel->piece_count && total < FRAME_BODY_BYTES_MAX; i++) {
         const size_t rest = parcel->pieces[i].length - offset;
         if (rest > SHARE_COPY_BYTES_MAX)
             break;
@@ -68,32 +68,32 @@ static size_t small_length(const struct feed *feed)
     return MIN_OF(total, (size_t)FRAME_BODY_BYTES_MAX);
 }
 
-static void copy_pieces(struct feed *feed, struct wr *wr, size_t length)
+static void copy_pieces(struct inbound *inbound, struct wr *wr, size_t length)
 {
     while (length > 0) {
-        const struct slice *piece = &feed->parcel.pieces[feed->piece];
-        const size_t part = MIN_OF(piece->length - feed->offset, length);
-        wr_bytes(wr, piece->data + feed->offset, part);
+        const struct slice *piece = &inbound->parcel.pieces[inbound->piece];
+        const size_t part = MIN_OF(piece->length - inbound->offset, length);
+        wr_bytes(wr, piece->data + inbound->offset, part);
         length -= part;
-        advance(feed, part);
+        advance(inbound, part);
     }
 }
 
 /* Head, the list of a multicast before it, and the body if that is small. 0, -1 without memory. */
 static int give_first(struct share *share)
 {
-    struct feed *feed = &share->feed;
-    const struct parcel *parcel = &feed->parcel;
+    struct inbound *inbound = &share->inbound;
+    const struct parcel *parcel = &inbound->parcel;
     const struct slice *list = parcel->is_mcast ? &parcel->pieces[0] : NULL;
     const size_t before = (list ? list->length : 0) + MESSAGE_HEAD_BYTES;
     const bool is_small =
-        feed->left <= SHARE_COPY_BYTES_MAX && before + feed->left <= FRAME_BODY_BYTES_MAX;
+        inbound->left <= SHARE_COPY_BYTES_MAX && before + inbound->left <= FRAME_BODY_BYTES_MAX;
     const struct message_head head = {.encoding = parcel->encoding,
                                       .tag = parcel->tag,
                                       .context = parcel->context,
                                       .wait_id = parcel->wait_id,
-                                      .length = feed->left};
-    struct buf *buf = buf_create(before + (is_small ? feed->left : 0));
+                                      .length = inbound->left};
+    struct buf *buf = buf_create(before + (is_small ? inbound->left : 0));
     if (!buf)
         return -1;
     struct wr wr;
@@ -102,25 +102,25 @@ static int give_first(struct share *share)
         wr_bytes(&wr, list->data, list->length);
     message_head_write(&wr, &head);
     if (parcel->bytes) {
-        wr_bytes(&wr, parcel->bytes, feed->left);
-        feed->left = 0;
+        wr_bytes(&wr, parcel->bytes, inbound->left);
+        inbound->left = 0;
     } else if (is_small) {
-        copy_pieces(feed, &wr, feed->left);
+        copy_pieces(inbound, &wr, inbound->left);
     }
     CHECK(!wr.bad && wr.length == buf->capacity);
     const struct slice body = slice_of(buf, 0, buf->capacity);
     buf_drop(buf);
-    feed->is_begun = true;
-    give(share, body, FRAME_FIRST | (feed->left ? 0 : FRAME_LAST), false);
+    inbound->is_begun = true;
+    give(share, body, FRAME_FIRST | (inbound->left ? 0 : FRAME_LAST), false);
     return 0;
 }
 
 /* A part of a large piece as it lies there, or what is small copied. 0, -1 without memory. */
 static int give_next(struct share *share)
 {
-    struct feed *feed = &share->feed;
-    const struct slice *piece = &feed->parcel.pieces[feed->piece];
-    const size_t small = small_length(feed);
+    struct inbound *inbound = &share->inbound;
+    const struct slice *piece = &inbound->parcel.pieces[inbound->piece];
+    const size_t small = small_length(inbound);
     struct slice body;
     if (small) {
         struct buf *buf = buf_create(small);
@@ -128,15 +128,15 @@ static int give_next(struct share *share)
             return -1;
         struct wr wr;
         wr_init_fixed(&wr, buf->data, small);
-        copy_pieces(feed, &wr, small);
+        copy_pieces(inbound, &wr, small);
         body = slice_of(buf, 0, small);
         buf_drop(buf);
     } else {
-        const size_t part = MIN_OF(piece->length - feed->offset, (size_t)FRAME_BODY_BYTES_MAX);
-        body = slice_part(*piece, feed->offset, part);
-        advance(feed, part);
+        const size_t part = MIN_OF(piece->length - inbound->offset, (size_t)FRAME_BODY_BYTES_MAX);
+        body = slice_part(*piece, inbound->offset, part);
+        advance(inbound, part);
     }
-    give(share, body, feed->left ? 0 : FRAME_LAST, !small);
+    give(share, body, inbound->left ? 0 : FRAME_LAST, !small);
     return 0;
 }
 
@@ -157,19 +157,19 @@ static const char *fault(const struct parcel *parcel)
 
 static bool begin(struct share *share)
 {
-    struct feed *feed = &share->feed;
-    const char *why = fault(&feed->parcel);
+    struct inbound *inbound = &share->inbound;
+    const char *why = fault(&inbound->parcel);
     share->quiet = 0;
     if (why) {
         share_close_pair(share, why);
         return false;
     }
-    const bool is_mcast = feed->parcel.is_mcast;
-    feed->is_active = true;
-    feed->is_begun = false;
-    feed->piece = is_mcast ? 1 : 0;
-    feed->offset = 0;
-    feed->left = feed->parcel.length - (is_mcast ? feed->parcel.pieces[0].length : 0);
+    const bool is_mcast = inbound->parcel.is_mcast;
+    inbound->is_active = true;
+    inbound->is_begun = false;
+    inbound->piece = is_mcast ? 1 : 0;
+    inbound->offset = 0;
+    inbound->left = inbound->parcel.length - (is_mcast ? inbound->parcel.pieces[0].length : 0);
     return true;
 }
 
@@ -185,9 +185,9 @@ enum step { STEP_FRAME, STEP_EMPTY, STEP_STALLED };
 
 static enum step step(struct share *share)
 {
-    struct feed *feed = &share->feed;
-    if (!feed->is_active) {
-        switch (shm_pair_receive(share->pair, &feed->parcel)) {
+    struct inbound *inbound = &share->inbound;
+    if (!inbound->is_active) {
+        switch (shm_pair_receive(share->pair, &inbound->parcel)) {
         case SHM_OK:
             break;
         case SHM_NONE:
@@ -201,10 +201,10 @@ static enum step step(struct share *share)
         if (!begin(share))
             return STEP_EMPTY;
     }
-    if ((feed->is_begun ? give_next(share) : give_first(share)) < 0)
+    if ((inbound->is_begun ? give_next(share) : give_first(share)) < 0)
         return STEP_STALLED;
-    if (share->pair && feed->is_active && feed->left == 0) {
-        feed->is_active = false;
+    if (share->pair && inbound->is_active && inbound->left == 0) {
+        inbound->is_active = false;
         shm_pair_taken(share->pair);
     }
     return STEP_FRAME;
@@ -230,7 +230,7 @@ bool share_turn(struct conn *conn)
             return false;
         }
     }
-    return may_read(share) && (share->feed.is_active || shm_pair_has_news(share->pair));
+    return may_read(share) && (share->inbound.is_active || shm_pair_has_news(share->pair));
 }
 
 bool share_is_read(const struct conn *conn)
@@ -238,7 +238,7 @@ bool share_is_read(const struct conn *conn)
     const struct share *share = conn->share;
     if (!share || !share->pair || conn->is_cut || conn->daemon->stopping)
         return true;
-    return !share->feed.is_active && !shm_pair_has_news(share->pair);
+    return !share->inbound.is_active && !shm_pair_has_news(share->pair);
 }
 
 bool share_is_paused(const struct conn *conn)

@@ -18,7 +18,7 @@ enum {
 };
 
 /* A message of a task on its way to the core, frame by frame. */
-struct feed {
+struct inbound {
     bool is_active;
     bool is_begun;        /* the first frame is out */
     struct parcel parcel; /* its slot is taken when all is out */
@@ -53,7 +53,7 @@ struct share {
     uint64_t seen_untaken;   /* slots it had not taken when we slept last */
     bool owes_ring;          /* something came back to it while it slept */
     struct list lender;      /* in sharing->lenders from its first lent body on */
-    struct feed feed;
+    struct inbound inbound;
     struct list gathers;
     size_t gathering_bytes;
     uint32_t *waiting;       /* costs of the messages it has not taken: a ring */
@@ -83,7 +83,7 @@ void share_ring(const struct share *share);
 void share_close_pair(struct share *share, const char *why);
 
 /* ---- share_in.c ---- */
-void feed_drop(struct share *share);
+void inbound_drop(struct share *share);
 
 /* ---- share_out.c ---- */
 /* What was gathered goes by the socket: the pair is no more. */

@@ -8,9 +8,9 @@
 #include "core/status.h"
 #include "os/expand.h"
 #include "pvmd/arch.h"
-#include "pvmd/door.h"
+#include "pvmd/node_listener.h"
 #include "pvmd/pool.h"
-#include "pvmd/relay.h"
+#include "pvmd/proxy.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -30,15 +30,15 @@ static void got_output(void *context, uint64_t ticket, struct slice bytes)
 static void got_exited(void *context, uint64_t ticket, const struct child_end *end)
 {
     struct daemon *daemon = context;
-    fate_tell_process(daemon, (pid_t)end->pid, false);
+    supervise_process(daemon, (pid_t)end->pid, false);
     struct event event = {
         .kind = EVENT_CHILD_EXITED, .ticket = ticket, .wait_status = end->wait_status};
     event.pid = end->pid;
     event.usage = (struct usage){end->usage.user_us, end->usage.system_us, end->usage.memory_kib};
-    door_ended(daemon, ticket, &event);
+    node_listener_ended(daemon, ticket, &event);
     if (event.wait_status != 0)
         pool_check_soon(daemon);
-    if (daemon->config->pool.provider && daemon->config->pool.policy->has_relay)
+    if (daemon->config->pool.provider && daemon->config->pool.policy->has_proxy)
         dir_remove_token(daemon->dir, ticket);
     daemon_event(daemon, &event);
 }
@@ -174,15 +174,15 @@ static const char *debugger_of(const struct daemon *daemon, const struct child_s
 }
 
 /* This program again, with the socket that its group will connect to. */
-static enum child_result start_relay(struct daemon *daemon, const struct effect *effect,
+static enum child_result start_proxy(struct daemon *daemon, const struct effect *effect,
                                      uint32_t *pid, char error[CHILD_ERROR_BYTES])
 {
     static const char *const argv[] = {"-relay", NULL};
     const struct child_request request = {.file = daemon->own_path,
                                           .argv = argv,
                                           .environment = effect->child.environment,
-                                          .input = relay_listen(daemon->dir, effect->ticket)};
-    str_copy(error, CHILD_ERROR_BYTES, "no socket for the relay of a group");
+                                          .input = proxy_listen(daemon->dir, effect->ticket)};
+    str_copy(error, CHILD_ERROR_BYTES, "no socket for the proxy of a group");
     if (request.input < 0)
         return CHILD_NO_RESOURCES;
     const enum child_result result =
@@ -191,8 +191,8 @@ static enum child_result start_relay(struct daemon *daemon, const struct effect 
     return result;
 }
 
-/* The environment with the relay's socket in place of ours; freed by mem_free(). */
-static const char **with_relay(const struct daemon *daemon, const struct child_start *child,
+/* The environment with the proxy's socket in place of ours; freed by mem_free(). */
+static const char **with_proxy(const struct daemon *daemon, const struct child_start *child,
                                char *variable, size_t size_bytes)
 {
     char path[DIR_PATH_BYTES_MAX];
@@ -202,7 +202,7 @@ static const char **with_relay(const struct daemon *daemon, const struct child_s
     const char **environment = mem_calloc(count + 2, sizeof(*environment));
     if (!environment)
         return NULL;
-    relay_path(daemon->dir, child->relay, path);
+    proxy_path(daemon->dir, child->proxy, path);
     str_format(variable, size_bytes, "PVMSOCK=%s", path);
     memcpy(environment, child->environment, count * sizeof(*environment));
     environment[count] = variable;
@@ -240,12 +240,12 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
     char variable[DIR_PATH_BYTES_MAX + 16];
     const char **environment = NULL;
     event.is_far = child->compute_node && pool_is_far(daemon);
-    if (child->relay && !event.is_far)
-        environment = with_relay(daemon, child, variable, sizeof(variable));
+    if (child->proxy && !event.is_far)
+        environment = with_proxy(daemon, child, variable, sizeof(variable));
     if (environment)
         request.environment = environment;
     enum child_result result =
-        child->is_relay ? start_relay(daemon, effect, &event.pid, error)
+        child->is_proxy ? start_proxy(daemon, effect, &event.pid, error)
         : event.is_far  ? load(daemon, effect, &request, &event.pid, error)
                         : child_start(daemon->children, effect->ticket, &request, &event.pid,
                                       error);
@@ -253,7 +253,7 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
     event.status = codes[result];
     if (result == CHILD_STARTED) {
         if (!event.is_far) /* what is far away ends with its call, and puts its things away */
-            fate_tell_process(daemon, (pid_t)event.pid, true);
+            supervise_process(daemon, (pid_t)event.pid, true);
     } else {
         event.text = error;
         log_line(daemon->log, LOG_LEVEL_INFO, "%s", error);
@@ -277,7 +277,7 @@ void perform_child_find(struct daemon *daemon, struct effect *effect)
 
 void perform_child_signal(struct daemon *daemon, struct effect *effect)
 {
-    if (door_signal(daemon, effect->pid, effect->signal))
+    if (node_listener_signal(daemon, effect->pid, effect->signal))
         return;
     if (effect->pid <= 1 || child_signal(daemon->children, effect->pid, effect->signal))
         return;

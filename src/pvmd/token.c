@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Join tokens, the file: see the header. Bringing the answer with one: arrive.h. */
+/* Join tokens, the file: see the header. Bringing the answer with one: token_join.h. */
 #include "pvmd/token.h"
 
 #include "base/str.h"

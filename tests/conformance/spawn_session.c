@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-31
- * far: each task has a keeper there, and a session of its own
+ * far: each task has a node agent there, and a session of its own
  * The child is in the daemon's session  and no signal is blocked.
  */
 #include "conf.h"

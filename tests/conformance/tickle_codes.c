@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-23
- * The debugging door: counts out of range, reading the debug mask, unknown functions.
+ * The debugging interface: counts out of range, reading the debug mask, unknown functions.
  */
 #include "conf.h"
 

@@ -3,10 +3,9 @@
 node that a test leads (tests/system/node.c).
 
 Two ways to have nodes need nothing but this machine: `local`, and `far`, where a little scheduler
-of three scripts loads each task behind the door that strangers stand at, as on nodes far away.
-What the scheduler is asked is in its trace. Points are named "row N: ..." after the table in
-docs/mpp.md.
-"""
+of three scripts loads each task behind the node listener that strangers stand at, as on nodes far
+away. What the scheduler is asked is in its trace. Points are named "row N: ..." after the table in
+docs/mpp.md. """
 import pvmtest
 
 ALLOC = ('f() { echo "allocate $*" >> "$PVM_TMP/trace"; [ ! -e "$PVM_TMP/busy" ] || '

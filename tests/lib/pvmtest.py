@@ -279,20 +279,20 @@ class Machine:
             time.sleep(0.02)
 
     def daemons(self):
-        """{host name: pid} of the daemons, guardians left out."""
+        """{host name: pid} of the daemons, watchdogs left out."""
         found = {}
         pids = [p for p in self.processes() if
                 pathlib.Path((words_of(p) or [""])[0]).name == "pvmd"]
         for pid in pids:
             names = [w[2:] for w in words_of(pid)[1:] if w.startswith("-n") and len(w) > 2]
             name = names[0] if names else self.name
-            # A guardian is a child of its daemon with the same words.
+            # A watchdog is a child of its daemon with the same words.
             if parent_of(pid) in pids and words_of(parent_of(pid)) == words_of(pid):
                 continue
             found[name] = pid
         return found
 
-    def guardians(self):
+    def watchdogs(self):
         daemons = set(self.daemons().values())
         return [p for p in self.processes() if parent_of(p) in daemons and
                 words_of(p)[:1] and pathlib.Path(words_of(p)[0]).name == "pvmd"]

@@ -25,7 +25,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import attack_lib  # noqa: E402
-import nemesis  # noqa: E402
+import injection  # noqa: E402
 import pvmtest  # noqa: E402
 
 HOSTS = 3
@@ -35,7 +35,7 @@ NOBODY = 65534
 
 
 class Target:
-    """A machine at work (nemesis.c looks from inside), with the attacker in the middle."""
+    """A machine at work (injection.c looks from inside), with the attacker in the middle."""
 
     def __init__(self, build, middle=None):
         self.machine = pvmtest.Machine(build, middle.environment() if middle else None)
@@ -45,10 +45,10 @@ class Target:
         try:
             machine.start()
             machine.add("local:%d" % (HOSTS - 1))
-            self.before = nemesis.table(machine)
+            self.before = injection.table(machine)
             if len(self.before) != HOSTS:
                 raise pvmtest.Failure("%d hosts came" % len(self.before))
-            self.job = nemesis.Job(machine, 2)
+            self.job = injection.Job(machine, 2)
             self.job.wait_until_steady(HOSTS, 0, 30)
             self.pids = dict(machine.daemons())
             self.memory = {pid: pvmtest.own_bytes(pid) for pid in self.pids.values()}
@@ -63,7 +63,7 @@ class Target:
     def expect_unmoved(self):
         """Same hosts, same daemons, the job goes on, no memory was taken."""
         self.job.wait_until_steady(HOSTS, self.job.status()[0], 30)
-        after = nemesis.table(self.machine)
+        after = injection.table(self.machine)
         if after != self.before or self.machine.daemons() != self.pids:
             raise pvmtest.Failure("hosts %s, then %s" % (self.before, after))
         for pid, before in self.memory.items():
@@ -178,15 +178,15 @@ def tombstones(middle, target):
     with middle.lock:
         middle.kept.clear()
     pvmtest.end_pid(target.pids[victim])
-    pvmtest.wait_until(lambda: len(nemesis.table(machine)) == HOSTS - 1, "it is out", 20, 0.1)
+    pvmtest.wait_until(lambda: len(injection.table(machine)) == HOSTS - 1, "it is out", 20, 0.1)
     last_words = [packet[2] for packet in middle.packets(sender=face)] + \
         [data for _, data in middle.strangers]
     if not middle.strangers:
-        raise pvmtest.Failure("the guardian said nothing")
+        raise pvmtest.Failure("the watchdog said nothing")
     outcome = machine.add("local")
     if "1 successful" not in outcome.out:
         raise pvmtest.Failure("no new host: %s" % outcome)
-    target.before = nemesis.table(machine)
+    target.before = injection.table(machine)
     target.pids = dict(machine.daemons())
     target.memory = {pid: pvmtest.own_bytes(pid) for pid in target.pids.values()}
     for _ in range(20):
@@ -641,7 +641,7 @@ def as_nobody(code, *arguments):
 def other_user(tap, build, chance):
     names = ("a name taken by another user is refused in words",
              "a race for the name of the directory is never won by another user",
-             "with every door open the socket still knows its user")
+             "with all file modes open the socket still knows its user")
     reason = None
     if os.geteuid() != 0 or not shutil.which("setpriv"):
         reason = "needs root to become another user"
@@ -657,7 +657,7 @@ def other_user(tap, build, chance):
     with tap.story(names[1]):
         race(build)
     with tap.story(names[2]):
-        open_doors(build)
+        open_modes(build)
 
 
 def open_folder(machine):
@@ -716,7 +716,7 @@ def race(build):
         raise pvmtest.Failure("somebody called the attacker's socket: " + words)
 
 
-def open_doors(build):
+def open_modes(build):
     """As if the user had opened the directories by mistake."""
     with pvmtest.Machine(build) as machine:
         machine.start()
@@ -750,11 +750,11 @@ def main():
     options = parser.parse_args()
     build = pvmtest.require_build()
     tap = pvmtest.Tap()
-    seed, chance = nemesis.seeded(options.seed)
+    seed, chance = injection.seeded(options.seed)
     print("# seed %d" % seed)
     for name in options.stories:
-        if name == "network" and nemesis.Net.reason_not(build):
-            tap.skip("attacks from the middle of the network", nemesis.Net.reason_not(build))
+        if name == "network" and injection.Net.reason_not(build):
+            tap.skip("attacks from the middle of the network", injection.Net.reason_not(build))
             continue
         with tap.story(name.replace("_", " ") + ": the machine for it"):
             STORIES[name](tap, build, chance)

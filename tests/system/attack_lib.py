@@ -33,7 +33,7 @@ class Middle(threading.Thread):
         self.kept = []     # (from, to, bytes) of what passed
         self.ended = False
         self.lock = threading.Lock()
-        # Guardians send from ports of their own: what they say goes on from here.
+        # Watchdogs send from ports of their own: what they say goes on from here.
         self.stranger = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.strangers = []  # (to, bytes) of what they said
         self.hold = None   # hold(from, to, bytes) -> True: it does not pass

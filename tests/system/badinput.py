@@ -79,7 +79,7 @@ def stale_directory(tap, build):
         for pid in machine.processes():
             pvmtest.end_pid(pid)
         machine.wait_for_master()
-        with tap.story("a directory left by a killed daemon and guardian is in nobody's way"):
+        with tap.story("a directory left by a killed daemon and watchdog is in nobody's way"):
             machine.start()
             assert machine.host_names() == [machine.name]
 

@@ -94,7 +94,7 @@ def halt(machine):
 
 
 def killed_new_host(build):
-    """kill -9 of a local host: its own guardian cleans up, the master goes on."""
+    """kill -9 of a local host: its own watchdog cleans up, the master goes on."""
     with Machine(build) as machine:
         pids = machine.tmp / "pids"
         script(machine, "tree", TASK % {"pids": pids, "extra": ""})
@@ -112,10 +112,10 @@ def killed_new_host(build):
         machine.expect_nothing_left()
 
 
-def guardian_killed(build):
+def watchdog_killed(build):
     with Machine(build) as machine:
         machine.start()
-        for pid in machine.guardians():
+        for pid in machine.watchdogs():
             os.kill(pid, signal.SIGKILL)
         machine.halt()
         machine.expect_nothing_left(2)
@@ -175,7 +175,7 @@ def main():
             ("a host is deleted and added under the same name at once",
              lambda: same_name_again(build)),
             ("a task deletes its own host", lambda: deletes_own_host(build)),
-            ("without its guardian a daemon still ends in order", lambda: guardian_killed(build))):
+            ("without its watchdog a daemon still ends in order", lambda: watchdog_killed(build))):
         with tap.story(name):
             story()
     return tap.done()

@@ -126,7 +126,7 @@ def no_second_machine(build):
         assert int((machine.host_folder("h0") / "lock").read_text()) == machine.master.pid
 
 
-def keepers(build):
+def agents(build):
     with Multiprocessor(build, "far", size=1) as machine:
         leader = machine.leader
         first = leader.who(leader.spawn(1)[0])["tid"]
@@ -227,7 +227,7 @@ def main():
             ("in the foreground Ctrl-C ends it, and a hang-up does not", in_foreground),
             ("removed names come back", removed_by_hand),
             ("a console right after the removal finds the same machine", no_second_machine),
-            ("the names of keepers come back", keepers),
+            ("the names of node agents come back", agents),
             ("systemd-tmpfiles leaves the names alone", aged),
             ("nothing is left when halt returns, and the next start works", restarts),
             ("a start during a halt waits for it", start_during_halt),

@@ -37,7 +37,7 @@ def files_it_makes(build):
             expect(mode == 0o600, "%s has mode %o" % (name, mode))
         expect(os.readlink(folder.parent / "here") == "h0", "`here` points to it")
         expect({p.name for p in folder.iterdir()} == {"sock", "log", "lock"}, "nothing else")
-        expect(len(machine.guardians()) == 1, "one guardian stands beside it")
+        expect(len(machine.watchdogs()) == 1, "one watchdog stands beside it")
         line = wait_until(lambda: machine.log(), "a line in the log").splitlines()[0]
         expect(line.startswith("[") and "h0 (port " in line, "the log begins with it: " + line)
 
@@ -56,10 +56,10 @@ def second_one_is_refused(build):
 def survives_a_dead_predecessor(build):
     with Machine(build) as machine:
         machine.start()
-        for pid in machine.guardians() + [machine.master.pid]:
+        for pid in machine.watchdogs() + [machine.master.pid]:
             os.kill(pid, 9)
         machine.master.wait()
-        expect(pathlib.Path(machine.socket).exists(), "daemon and guardian killed leave files")
+        expect(pathlib.Path(machine.socket).exists(), "daemon and watchdog killed leave files")
         old = machine.log()
         machine.start()
         expect(pathlib.Path(machine.socket).exists(), "the next one starts in their place")

@@ -16,7 +16,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import nemesis  # noqa: E402
+import injection  # noqa: E402
 import pvmtest  # noqa: E402
 
 LOST_DAEMON = 3  # the client's word for: run me again
@@ -126,7 +126,7 @@ class Killer:
         self.next = max(time.monotonic(), self.next) + self.period * (0.5 + self.chance.random())
 
     def missing_from_table(self):
-        return len(nemesis.table(self.machine)) < self.options.hosts
+        return len(injection.table(self.machine)) < self.options.hosts
 
 
 def run_disturbed(machine, options, chance, undisturbed):
@@ -167,7 +167,7 @@ def main():
     options = arguments()
     build = pvmtest.require_build()
     tap = pvmtest.Tap()
-    seed, chance = nemesis.seeded(options.seed)
+    seed, chance = injection.seeded(options.seed)
     print("# seed %d" % seed)
     ratio = 0
     with pvmtest.Machine(build) as machine:
@@ -180,7 +180,7 @@ def main():
             try:
                 took, farm, kills = run_disturbed(machine, options, chance, undisturbed)
             except pvmtest.Failure:
-                nemesis.print_logs(machine, 25)
+                injection.print_logs(machine, 25)
                 raise
             ratio = took / undisturbed
             print("# undisturbed %.1f s, with %d kills %.1f s: %.2f times; %d clients; %s" % (

@@ -56,12 +56,12 @@ def survivor(build):
         end(machine)
 
 
-def without_guardian(build):
-    """The daemon and its guardian at once: nobody of them gives anything on."""
+def without_watchdog(build):
+    """The daemon and its watchdog at once: nobody of them gives anything on."""
     with machine_of(build, 3) as machine:
         others = {name: pid for name, pid in machine.daemons().items() if name != "h0"}
-        guardians = [p for p in machine.guardians() if parent_of(p) == machine.master.pid]
-        for pid in guardians + [machine.master.pid]:
+        watchdogs = [p for p in machine.watchdogs() if parent_of(p) == machine.master.pid]
+        for pid in watchdogs + [machine.master.pid]:
             os.kill(pid, signal.SIGKILL)
         wait_until(lambda: sorted(machine.host_names()) == sorted(others),
                    "the console sees the others", 15, 0.2)
@@ -150,7 +150,7 @@ def main():
     tap = Tap()
     for name, story in (
             ("after the master's death the others are found", lambda: survivor(build)),
-            ("also when its guardian died with it", lambda: without_guardian(build)),
+            ("also when its watchdog died with it", lambda: without_watchdog(build)),
             ("consoles that begin as daemons die find the others", lambda: at_that_moment(build)),
             ("a second master is told of the first machine", lambda: second_master(build)),
             ("a master that leaves gives on its name", lambda: leaving(build)),

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Waiting costs nothing: wake-ups of tasks, guardians and daemons are counted, and what a task that
+"""Waiting costs nothing: wake-ups of tasks, watchdogs and daemons are counted, and what a task that
 waits holds in memory.
 
 The full measure: PVM_TEST_IDLE_HOSTS=8 PVM_TEST_IDLE_TASKS=200 PVM_TEST_IDLE_S=30. A thousand tasks
@@ -20,7 +20,7 @@ from pvmtest import (Failure, Machine, Tap, end_on_signals, read_proc, require_b
 HOSTS = int(os.environ.get("PVM_TEST_IDLE_HOSTS", "3"))
 TASKS = int(os.environ.get("PVM_TEST_IDLE_TASKS", "20"))
 WATCH_S = float(os.environ.get("PVM_TEST_IDLE_S", "5"))
-DAEMON_WAKES_PER_S_MAX, GUARDIAN_WAKES_PER_S_MAX, CORE_SHARE_MAX = 5, 0.3, 0.01
+DAEMON_WAKES_PER_S_MAX, WATCHDOG_WAKES_PER_S_MAX, CORE_SHARE_MAX = 5, 0.3, 0.01
 TASK_BYTES_MAX = 1 << 20
 START_LIMIT_S, QUIET_LIMIT_S = 60, 30
 
@@ -80,7 +80,7 @@ class Bed:
         expect(said == "waiting", "the spawner: %s" % said)
         wait_until(lambda: not machine.tasks("pvm"), "the console is gone")
         self.daemons = machine.daemons()
-        self.guardians = machine.guardians()
+        self.watchdogs = machine.watchdogs()
         self.tasks = [p for p in machine.tasks("idle") if p != self.program.pid]
         expect(len(self.tasks) == TASKS, "%d tasks wait" % len(self.tasks))
 
@@ -98,9 +98,9 @@ class Bed:
 
 
 def count_wakes(bed, tap):
-    everybody = list(bed.daemons.values()) + bed.guardians + bed.tasks
+    everybody = list(bed.daemons.values()) + bed.watchdogs + bed.tasks
     groups = dict({name: [pid] for name, pid in bed.daemons.items()},
-                  tasks=bed.tasks, guardians=bed.guardians)
+                  tasks=bed.tasks, watchdogs=bed.watchdogs)
     bed.settle()
     began, before, cpu_before = time.monotonic(), {n: wakes(p) for n, p in groups.items()}, \
         cpu_s(everybody)
@@ -111,9 +111,9 @@ def count_wakes(bed, tap):
     print("# %d hosts, %d tasks, %.0f s: %s; %.2f %% of a core" % (
         HOSTS, TASKS, passed_s, ", ".join("%s %d" % item for item in counts.items()), share * 100))
     tap.ok(counts["tasks"] == 0, "a task that waits does not wake", counts)
-    # A guardian sleeps until the lease ends that it saw last, which is nearly as long as that.
-    tap.ok(counts["guardians"] <= GUARDIAN_WAKES_PER_S_MAX * passed_s * HOSTS + HOSTS,
-           "a guardian wakes once in a lease", counts)
+    # A watchdog sleeps until the lease ends that it saw last, which is nearly as long as that.
+    tap.ok(counts["watchdogs"] <= WATCHDOG_WAKES_PER_S_MAX * passed_s * HOSTS + HOSTS,
+           "a watchdog wakes once in a lease", counts)
     busiest = max(counts[name] for name in bed.daemons)
     tap.ok(busiest <= DAEMON_WAKES_PER_S_MAX * passed_s,
            "a daemon wakes at most %d times a second" % DAEMON_WAKES_PER_S_MAX, counts)

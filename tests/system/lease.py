@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Nothing of a host acts any more when the others give it up: daemons are stopped, guardians
-killed, hosts cut off, by a network that the test can cut (nemesis.py)."""
+"""Nothing of a host acts any more when the others give it up: daemons are stopped, watchdogs
+killed, hosts cut off, by a network that the test can cut (injection.py)."""
 import contextlib
 import os
 import pathlib
@@ -13,7 +13,7 @@ import threading
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import nemesis  # noqa: E402
+import injection  # noqa: E402
 from pvmtest import (Failure, Machine, Tap, end_on_signals, is_alive, parent_of,  # noqa: E402
                      is_stopped, require_build, wait_until)
 
@@ -54,15 +54,15 @@ class Bed:
         self.machine.__exit__()
 
     def table(self):
-        return nemesis.table(self.machine)
+        return injection.table(self.machine)
 
     def task_of(self, name):
         daemon = self.machine.daemons()[name]
         return [p for p in self.machine.tasks("sleep") if parent_of(p) == daemon][0]
 
-    def guardian_of(self, name):
+    def watchdog_of(self, name):
         daemon = self.machine.daemons()[name]
-        return [p for p in self.machine.guardians() if parent_of(p) == daemon][0]
+        return [p for p in self.machine.watchdogs() if parent_of(p) == daemon][0]
 
     def when_out(self, name, limit_s):
         """Seconds on the clock when the others have given the host up."""
@@ -97,7 +97,7 @@ class Watch:
 @contextlib.contextmanager
 def network(build):
     folder = tempfile.mkdtemp(prefix="pvmt-")
-    net = nemesis.Net(build, folder, 1)
+    net = injection.Net(build, folder, 1)
     try:
         yield net
     finally:
@@ -106,7 +106,7 @@ def network(build):
 
 
 def frozen_daemon(build):
-    """SIGSTOP for longer than the lease: the guardian stops the task before the others give up."""
+    """SIGSTOP for longer than the lease: the watchdog stops the task before the others give up."""
     with Bed(build, 2) as bed:
         daemon, task = bed.machine.daemons()["h0-2"], bed.task_of("h0-2")
         watch = Watch(task)
@@ -143,13 +143,13 @@ def short_stop(build):
 def frozen_host(build):
     """All of a host stops, as in a machine that sleeps: what wakes up is ended."""
     with Bed(build, 1) as bed:
-        daemon, task, guardian = (bed.machine.daemons()["h0-2"], bed.task_of("h0-2"),
-                                  bed.guardian_of("h0-2"))
-        for pid in (daemon, guardian, task):
+        daemon, task, watchdog = (bed.machine.daemons()["h0-2"], bed.task_of("h0-2"),
+                                  bed.watchdog_of("h0-2"))
+        for pid in (daemon, watchdog, task):
             os.kill(pid, signal.SIGSTOP)
         bed.when_out("h0-2", 20)
         expect(is_alive(task), "the task is there, stopped")
-        for pid in (daemon, guardian, task):
+        for pid in (daemon, watchdog, task):
             with contextlib.suppress(ProcessLookupError):  # who woke first has ended it
                 os.kill(pid, signal.SIGCONT)
         wait_until(lambda: is_stopped(task) or not is_alive(task), "the task stops", 3, 0.002)
@@ -160,15 +160,15 @@ def frozen_host(build):
         bed.end()
 
 
-def guardian_killed(build):
+def watchdog_killed(build):
     """There is another one at once, and it does its work."""
     with Bed(build, 2) as bed:
-        task, daemon, guardian = (bed.task_of("h0-2"), bed.machine.daemons()["h0-2"],
-                                  bed.guardian_of("h0-2"))
-        os.kill(guardian, signal.SIGTERM)
-        os.kill(guardian, signal.SIGKILL)
-        wait_until(lambda: [p for p in bed.machine.guardians()
-                            if parent_of(p) == daemon and p != guardian], "another guardian", 5)
+        task, daemon, watchdog = (bed.task_of("h0-2"), bed.machine.daemons()["h0-2"],
+                                  bed.watchdog_of("h0-2"))
+        os.kill(watchdog, signal.SIGTERM)
+        os.kill(watchdog, signal.SIGKILL)
+        wait_until(lambda: [p for p in bed.machine.watchdogs()
+                            if parent_of(p) == daemon and p != watchdog], "another watchdog", 5)
         began_s = time.monotonic()
         os.kill(daemon, signal.SIGKILL)
         wait_until(lambda: not is_alive(task), "the task ends", 2, 0.002)
@@ -217,12 +217,12 @@ def main():
             ("a stop of 3 s changes nothing", lambda: short_stop(build)),
             ("a host that was stopped as a whole ends its tasks when it wakes",
              lambda: frozen_host(build)),
-            ("a guardian that is killed is followed by another", lambda: guardian_killed(build))):
+            ("a watchdog that is killed is followed by another", lambda: watchdog_killed(build))):
         with tap.story(name):
             story()
     name = "a host that was cut off comes back as another one"
-    if nemesis.Net.reason_not(build):
-        tap.skip(name, nemesis.Net.reason_not(build))
+    if injection.Net.reason_not(build):
+        tap.skip(name, injection.Net.reason_not(build))
     else:
         with tap.story(name):
             cut_off(build)

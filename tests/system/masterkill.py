@@ -15,7 +15,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import nemesis  # noqa: E402
+import injection  # noqa: E402
 import pvmtest  # noqa: E402
 
 HOSTS = 5
@@ -48,7 +48,7 @@ class Repetition:
             raise pvmtest.Failure("the hosts do not come: %s" % outcome)
         self.home = sorted(n for n in machine.daemons() if n != machine.name)[0]
         machine.env["PVMSOCK"] = str(machine.host_folder(self.home) / "sock")
-        self.job = nemesis.Job(machine, PER_HOST)
+        self.job = injection.Job(machine, PER_HOST)
         self.job.wait_until_steady(HOSTS, 0, STEADY_LIMIT_S)
         self.again = machine.popen([machine.build.helpers / "again", HOSTS], stdin=-1)
         read_line(self.again.stdout, 10, "the second program enrols")
@@ -115,7 +115,7 @@ def one(build, variant, chance):
             repetition.look()
             repetition.end()
         except pvmtest.Failure:
-            nemesis.print_logs(machine, 25)
+            injection.print_logs(machine, 25)
             raise
         return took
 
@@ -126,7 +126,7 @@ def many(tap, build, variant, seed, repetitions):
             "adding": "the master killed while it adds hosts"}[variant]
     with tap.story("%s, %d times: all goes on" % (name, repetitions)):
         for number in range(repetitions):
-            _, chance = nemesis.seeded(seed + number)
+            _, chance = injection.seeded(seed + number)
             try:
                 times.append(one(build, variant, chance))
             except pvmtest.Failure as problem:
@@ -150,7 +150,7 @@ def main():
     options = parser.parse_args()
     build = pvmtest.require_build()
     tap = pvmtest.Tap()
-    seed, _ = nemesis.seeded(options.seed)
+    seed, _ = injection.seeded(options.seed)
     if options.seed is not None and "--repetitions" not in " ".join(sys.argv):
         options.repetitions = 1
     print("# seed %d" % seed)

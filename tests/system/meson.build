@@ -3,7 +3,7 @@
 system_limits_s = {'across': 300, 'attack': 300, 'chaos': 500, 'crash': 300, 'direct': 400,
                    'farm': 240, 'groups': 400, 'here': 200, 'lease': 200, 'lent': 300,
                    'local_route': 400, 'masterkill': 300, 'mixed': 900, 'native': 600,
-                   'nemesis': 300, 'nemesis_limits': 240, 'nemesis_links': 240,
+                   'injection': 300, 'injection_limits': 240, 'injection_links': 240,
                    'nodes': 400, 'nodes_slurm': 600, 'ssh': 180, 'wordsize': 600}
 system_limits_s += {'manual': 400, 'readme': 900}
 system_programs = []
@@ -27,7 +27,7 @@ if is_variable('pvm3_dep')
                                   dependencies: [link_dep, wire_dep, base_dep, crypto_dep])
   endif
   foreach name : ['across', 'again', 'chaos', 'big', 'direct', 'idle', 'lent', 'local_route',
-                  'mixed', 'nemesis', 'own_host', 'patient',
+                  'mixed', 'injection', 'own_host', 'patient',
                   'scale', 'soak', 'spawn_many', 'traced',
                   'wordsize', 'echoes', 'mailbox_size']
     system_programs += executable(name, name + '.c', dependencies: pvm3_dep,

@@ -169,25 +169,25 @@ def nx_size(tap, build):
         expect(machine.leader.spawn(1), [OUT_OF_RES], "the third")
 
 
-def relays(tap, build, kind):
+def proxies(tap, build, kind):
     with Multiprocessor(build, kind, policy="partition", size=4, partition_min=4) as machine:
         leader = machine.leader
         tids = leader.spawn(3)
         others = leader.spawn(2)
-        with tap.story("row 38: %s: each group has a relay, a task of the front end" % kind):
+        with tap.story("row 38: %s: each group has a proxy, a task of the front end" % kind):
             shown = [line.split() for line in machine.console("ps -a").out.splitlines()
                      if line.rstrip().endswith("node.host")]
-            expect([is_on_node("t" + words[1]) for words in shown], [False, False], "relays")
+            expect([is_on_node("t" + words[1]) for words in shown], [False, False], "proxies")
             expect(leader.ask("mcast", 300000, *tids, *others), "5", "messages through them")
-        with tap.story("row 37: %s: a group ends with its relay, and no other does" % kind):
+        with tap.story("row 37: %s: a group ends with its proxy, and no other does" % kind):
             for tid in tids:
                 leader.ask("watch", tid)
             leader.ask("kill", "t" + shown[0][1])
             expect(sorted(leader.ask("ended") for _ in tids), tids, "notices")
             expect(leader.who(others[0])["tid"], others[0], "the other group")
-        with tap.story("row 37: %s: a relay ends with its group" % kind):
+        with tap.story("row 37: %s: a proxy ends with its group" % kind):
             leader.end(others)
-            wait_until(lambda: "node.host" not in machine.console("ps -a").out, "no relay is left")
+            wait_until(lambda: "node.host" not in machine.console("ps -a").out, "no proxy is left")
             leader.process.stdin.close()
             machine.halt()
             machine.expect_nothing_left()
@@ -301,10 +301,10 @@ def memory_far_away(tap, build):
             leader.lines.next(60)
             print("# one way between tasks of a far node %.1f us" % way_us)
         with tap.story("many come and go there, and leave no descriptor with who stays"):
-            keepers = [parent_of(pid) for pid in workers]
+            agents = [parent_of(pid) for pid in workers]
 
             def descriptors():
-                return [len(os.listdir("/proc/%d/fd" % pid)) for pid in workers + keepers]
+                return [len(os.listdir("/proc/%d/fd" % pid)) for pid in workers + agents]
             before = descriptors()
             for _ in range(10):
                 guests = leader.spawn(3)
@@ -318,8 +318,8 @@ def memory_far_away(tap, build):
         leader = machine.leader
         first, second = leader.spawn(2)
         expect([leader.who(tid)["tid"] for tid in (first, second)], [first, second], "there")
-        for shelf in machine.tmp.rglob("shelf"):
-            shelf.unlink()
+        for broker in machine.tmp.rglob("shelf"):
+            broker.unlink()
         expect(leader.ask("flood", first, second, "bb8", limit_s=60), "2", "in order")
         if build.lib.joinpath("libpvm3fabric.so").exists():
             expect([uses_network(pid) for pid in workers_of(machine)], [True, True], "loaded")
@@ -354,8 +354,8 @@ def strangers(tap, build):
         tids = machine.leader.spawn(1)
         machine.leader.who(tids[0])  # it is there
         pid = workers_of(machine)[0]
-        keepers = [p for p in machine.processes() if b"\0-node\0" in read_proc(p, "cmdline")]
-        wanted = dict(w.split(b"=", 1) for w in read_proc(keepers[0], "environ").split(b"\0")
+        agents = [p for p in machine.processes() if b"\0-node\0" in read_proc(p, "cmdline")]
+        wanted = dict(w.split(b"=", 1) for w in read_proc(agents[0], "environ").split(b"\0")
                       if w.startswith(b"PVM_NODE_"))
         token = {name.decode(): value.decode() for name, value in wanted.items()}
         token["PVM_TMP"] = str(machine.tmp / "elsewhere")
@@ -403,7 +403,7 @@ def latencies(tap, build):
         expect(min(times.values()) > 0, True, "times")
 
 
-def relay_latency(tap, build):
+def proxy_latency(tap, build):
     """One hop more, measured."""
     times = {}
     for policy in ("default", "partition"):
@@ -411,8 +411,8 @@ def relay_latency(tap, build):
             first, second = machine.leader.spawn(2)
             times[policy] = sorted(float(machine.leader.ask("pong", first, second, "64", "8"))
                                    for _ in range(3))[1]
-    with tap.story("row 39: a relay can be measured"):
-        print("# one way through the daemon: %.0f us, with relays %.0f us"
+    with tap.story("row 39: a proxy can be measured"):
+        print("# one way through the daemon: %.0f us, with proxies %.0f us"
               % (times["default"], times["partition"]))
         expect(min(times.values()) > 0, True, "times")
 
@@ -437,11 +437,11 @@ def main():
     tap = Tap()
     start = time.monotonic()
     for kind in (sys.argv[1:] or ["local", "far"]):
-        for story in (front_and_nodes, console_story, shown, master_killed, relays, sending):
+        for story in (front_and_nodes, console_story, shown, master_killed, proxies, sending):
             story(tap, build, kind)
     for story in (cube, ten_cubes, default, by_console, nx_size, partition, on_demand,
                   eight_on_a_node, without_the_daemon, memory_far_away, strangers, latencies,
-                  relay_latency, architectures):
+                  proxy_latency, architectures):
         story(tap, build)
     print("# %.0f s" % (time.monotonic() - start))
     return tap.done()

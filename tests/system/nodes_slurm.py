@@ -141,7 +141,7 @@ def natively(tap, build, bed):
     with Service(build, bed, size=2, fabric="tcp;ofi_rxm") as machine:
         leader = machine.leader
         first, second = leader.spawn(2)
-        with tap.story("row 34: a task that a keeper has started is told of the fabric"):
+        with tap.story("row 34: a task that a node agent has started is told of the fabric"):
             expect([leader.who(tid)["fabric"] for tid in (first, second)], ["tcp;ofi_rxm"] * 2,
                    "PVM_FABRIC")
         with tap.story("row 18: nodes exchange messages over their network while the daemon is "

@@ -17,7 +17,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import mppbed  # noqa: E402
-import nemesis  # noqa: E402
+import injection  # noqa: E402
 import pvmtest  # noqa: E402
 from echoes_lib import stopped  # noqa: E402
 from lease import network  # noqa: E402
@@ -36,8 +36,8 @@ def machine_of(build, hosts, **environment):
 @contextlib.contextmanager
 def nothing_lost(machine):
     """Runs a job that checks its messages and mailboxes, and one with timeouts, over the block."""
-    table = nemesis.table(machine)
-    job = nemesis.Job(machine, 1)
+    table = injection.table(machine)
+    job = injection.Job(machine, 1)
     job.wait_until_steady(len(table), 0, 60)
     patient = machine.popen([machine.build.helpers / "patient", int(OPTIONS.dead_after) + 1,
                              "h0-1"])
@@ -47,7 +47,7 @@ def nothing_lost(machine):
     job.wait_until_steady(len(table), job.status()[0], 60)
     print("# the job goes on after %.1f s" % (time.monotonic() - began_s))
     assert job.status()[4] == 0, "tasks of the job ended"
-    assert nemesis.table(machine) == table, machine.log()
+    assert injection.table(machine) == table, machine.log()
     job.stop()
     (machine.tmp / "done").touch()
     assert patient.wait(20) == 0, "a receive timed out"
@@ -86,8 +86,8 @@ def family(build):
             os.kill(others[0], signal.SIGCONT)
             wait_until(lambda: is_stopped(others[0]), "one that was woken is stopped again")
             first = machine.daemons()["h0"]
-            pvmtest.end_pid(*[p for p in machine.guardians() if pvmtest.parent_of(p) == first])
-        wait_until(lambda: not any(map(is_stopped, others)), "the next guardian lets them go on")
+            pvmtest.end_pid(*[p for p in machine.watchdogs() if pvmtest.parent_of(p) == first])
+        wait_until(lambda: not any(map(is_stopped, others)), "the next watchdog lets them go on")
         assert all(map(is_alive, others)) and is_stopped(users)
 
 
@@ -140,10 +140,10 @@ def gives_up(build):
 def busy(build):
     """a large spawn costs no host its place"""
     with machine_of(build, 2) as machine:
-        table = nemesis.table(machine)
+        table = injection.table(machine)
         outcome = machine.console("spawn -%d /bin/sleep 600" % OPTIONS.tasks, 120)
         assert "%d successful" % OPTIONS.tasks in outcome.out, str(outcome)[:500]
-        assert nemesis.table(machine) == table, machine.log()
+        assert injection.table(machine) == table, machine.log()
 
 
 def crowded(build):
@@ -162,7 +162,7 @@ def main():
     build = pvmtest.require_build()
     pvmtest.end_on_signals()
     tap = pvmtest.Tap()
-    lacking = {unplugged: nemesis.Net.reason_not(build),
+    lacking = {unplugged: injection.Net.reason_not(build),
                debugged: not shutil.which("gdb") and "gdb is not installed"}
     for story in (paused, unplugged, family, debugged, far_nodes, left_alone, gives_up, busy,
                   crowded):

@@ -66,7 +66,7 @@ struct face {
     int fd;                  /* of the face; -1 = never opened */
     int registered;          /* connection to the daemon, -1 = it ended, or there is none */
     int pid;
-    uint64_t free_ns;        /* it ended: its guardian may still have something to say until then */
+    uint64_t free_ns;        /* it ended: its watchdog may still have something to say until then */
     struct sockaddr_in peer; /* where the daemon really is */
     int is_known;
     uint64_t passed;         /* packets to it */
@@ -176,7 +176,7 @@ static void registration(void)
     dprintf(fd, "%u\n", own_port);
 }
 
-/* Who sent this to the face |at|? -1 = nobody we know: a guardian, which sends from a port of its
+/* Who sent this to the face |at|? -1 = nobody we know: a watchdog, which sends from a port of its
  * own. */
 static int sender(int at, const struct sockaddr_in *from)
 {

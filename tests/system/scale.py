@@ -87,7 +87,7 @@ class Bed:
     def __init__(self, machine, build, table):
         self.machine, self.build, self.table = machine, build, table
         self.program = self.lines = None
-        self.daemons, self.guardians = {}, []
+        self.daemons, self.watchdogs = {}, []
 
     def add_hosts(self, tap):
         began = time.monotonic()
@@ -100,9 +100,9 @@ class Bed:
         tap.ok(self.build.is_sanitized() or took_s <= ADD_LIMIT_S, "hosts are added in time",
                took_s)
         self.daemons = self.machine.daemons()
-        self.guardians = self.machine.guardians()
-        expect(len(self.daemons) == HOSTS and len(self.guardians) == HOSTS,
-               "%d daemons, %d guardians" % (len(self.daemons), len(self.guardians)))
+        self.watchdogs = self.machine.watchdogs()
+        expect(len(self.daemons) == HOSTS and len(self.watchdogs) == HOSTS,
+               "%d daemons, %d watchdogs" % (len(self.daemons), len(self.watchdogs)))
 
     def spawn(self):
         if not TASKS:
@@ -116,40 +116,40 @@ class Bed:
         self.table.add("%d tasks started" % TASKS, "%.2f s" % (time.monotonic() - began))
 
     def everybody(self):
-        return list(self.daemons.values()) + self.guardians
+        return list(self.daemons.values()) + self.watchdogs
 
     def memory(self, tap):
         daemons = sum(pss(pid) for pid in self.daemons.values())
-        guardians = sum(pss(pid) for pid in self.guardians)
-        each = (daemons + guardians) / HOSTS
+        watchdogs = sum(pss(pid) for pid in self.watchdogs)
+        each = (daemons + watchdogs) / HOSTS
         most = max(pss(pid) for pid in self.daemons.values())
-        self.table.add("PSS of a daemon and its guardian",
+        self.table.add("PSS of a daemon and its watchdog",
                        "%.2f MB" % (each / (1 << 20)), "<= %d" % (DAEMON_BYTES_MAX >> 20))
-        self.table.add("  of it the guardian", "%.2f MB" % (guardians / HOSTS / (1 << 20)))
+        self.table.add("  of it the watchdog", "%.2f MB" % (watchdogs / HOSTS / (1 << 20)))
         self.table.add("  the largest daemon", "%.2f MB" % (most / (1 << 20)))
         self.table.add("descriptors of the busiest daemon",
                        max(fds(pid) for pid in self.daemons.values()),
                        "of %d" % resource.getrlimit(resource.RLIMIT_NOFILE)[1])
         if self.build.is_sanitized():
-            tap.skip("a daemon and its guardian are small", "the sanitizer's books are larger")
+            tap.skip("a daemon and its watchdog are small", "the sanitizer's books are larger")
         else:
-            tap.ok(each <= DAEMON_BYTES_MAX, "a daemon and its guardian are small", each)
+            tap.ok(each <= DAEMON_BYTES_MAX, "a daemon and its watchdog are small", each)
 
     def idle(self, tap):
         wait_until(lambda: not self.machine.tasks("pvm"), "the console is gone")
         self.settle()
         pids = self.everybody()
         before_s, woke, began = runtime_s(pids), wakes(pids), time.monotonic()
-        guards = wakes(self.guardians)
+        guards = wakes(self.watchdogs)
         time.sleep(WATCH_S)
         passed_s = time.monotonic() - began
         share = (runtime_s(pids) - before_s) / passed_s
         self.table.add("time of all while idle", "%.2f %%" % (share * 100),
                        "<= %.0f of a core" % (CPU_SHARE_MAX * 100))
-        self.table.add("wake-ups of a daemon with its guardian",
+        self.table.add("wake-ups of a daemon with its watchdog",
                        "%.2f /s" % ((wakes(pids) - woke) / passed_s / HOSTS))
-        self.table.add("  of it the guardian",
-                       "%.2f /s" % ((wakes(self.guardians) - guards) / passed_s / HOSTS))
+        self.table.add("  of it the watchdog",
+                       "%.2f /s" % ((wakes(self.watchdogs) - guards) / passed_s / HOSTS))
         tap.ok(self.build.is_sanitized() or share <= CPU_SHARE_MAX, "idling costs little", share)
 
     def settle(self):
@@ -190,7 +190,7 @@ class Bed:
         pids = self.everybody()
         wait_until(lambda: not any(os.path.exists("/proc/%d" % p) and
                                    read_proc(p, "cmdline") for p in pids),
-                   "daemons and guardians are gone", 60, 0.01)
+                   "daemons and watchdogs are gone", 60, 0.01)
         took_s = time.monotonic() - began
         self.table.add("halt", "%.2f s" % took_s, "<= %d" % HALT_LIMIT_S)
         tap.ok(self.build.is_sanitized() or took_s <= HALT_LIMIT_S, "halt takes not long", took_s)

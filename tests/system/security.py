@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Promise 6: what an outsider sends, repeats or changes has no effect, and another user of the
-machine finds no door: nothing to connect to, nothing to read."""
+machine finds no way in: nothing to connect to, nothing to read."""
 import os
 import pathlib
 import random
@@ -128,7 +128,7 @@ def strangers(tap, build):
 
 # ---- other users of the machine ----
 
-def doors(tap, machine):
+def ways_in(tap, machine):
     pids = list(machine.processes())
     listening = [words for kind in ("tcp", "tcp6") for words in sockets(kind, pids)
                  if words[3] == "0A"]
@@ -185,7 +185,7 @@ def neighbours(tap, build):
     with pvmtest.Machine(build) as machine:
         machine.start()
         machine.add("local:2")
-        doors(tap, machine)
+        ways_in(tap, machine)
         other_user(tap, machine)
 
 

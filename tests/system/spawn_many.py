@@ -44,14 +44,14 @@ def children_of(pid):
 
 
 class Look:
-    """What a daemon and its guardian hold; zombies count as children."""
+    """What a daemon and its watchdog hold; zombies count as children."""
 
     def __init__(self, machine):
         daemon = machine.daemons()[machine.name]
-        guardian = machine.guardians()[0]
-        wait_until(lambda: children_of(daemon) == [guardian], "the daemon's tasks are reaped")
-        self.bytes = {"pvmd": resident_bytes(daemon), "guardian": resident_bytes(guardian)}
-        self.files = {"pvmd": descriptors(daemon), "guardian": descriptors(guardian)}
+        watchdog = machine.watchdogs()[0]
+        wait_until(lambda: children_of(daemon) == [watchdog], "the daemon's tasks are reaped")
+        self.bytes = {"pvmd": resident_bytes(daemon), "watchdog": resident_bytes(watchdog)}
+        self.files = {"pvmd": descriptors(daemon), "watchdog": descriptors(watchdog)}
 
 
 def next_checkpoint(program, limit_s):
@@ -90,7 +90,7 @@ def main():
         print("# %d tasks in %.1f s" % (COUNT, time.monotonic() - began))
         if len(looks) == CHECKPOINTS:
             # The first looks are of a machine that still grows to its size.
-            for who in ("pvmd", "guardian"):
+            for who in ("pvmd", "watchdog"):
                 grown = looks[-1].bytes[who] - looks[1].bytes[who]
                 print("# %s: %d KiB, then %+d KiB" % (who, looks[1].bytes[who] // 1024,
                                                       grown // 1024))

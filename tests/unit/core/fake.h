@@ -222,7 +222,7 @@ void fake_letter(struct fake *fake, struct fake_task *task, uint32_t tid, int32_
 struct fake_task *fake_machine(struct fake *fake, int hosts);
 /* All nodes that live have the same table. */
 bool fake_tables_agree(const struct fake *fake);
-/* The node dies; its guardian says so to those who were named. */
+/* The node dies; its watchdog says so to those who were named. */
 void fake_crash(struct fake *fake, int node);
 /* The index of the node that acts as master; -1 = none, or more than one. */
 int fake_master(const struct fake *fake);

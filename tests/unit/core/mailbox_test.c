@@ -129,7 +129,7 @@ static void test_waiting_outlives_the_master(void)
     fake_destroy(fake);
 }
 
-/* Nobody leads when it is asked; the master falls silent without a word of its guardian. */
+/* Nobody leads when it is asked; the master falls silent without a word of its watchdog. */
 static void test_asked_between_masters(void)
 {
     struct fake *fake = fake_create("");

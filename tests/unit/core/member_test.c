@@ -15,7 +15,7 @@ static void test_host_fails(void)
     EQUAL(node_host_count(fake->nodes[0].node), 2, "the master removes it");
     EQUAL(node_host_count(fake->nodes[2].node), 2, "the others hear of it");
     OK(fake_tables_agree(fake), "the tables agree");
-    EQUAL(fake->nodes[0].known_count, 2, "of it a link is left that it could knock at");
+    EQUAL(fake->nodes[0].known_count, 2, "of it a link is left that it could probe");
     OK(fake_logged(fake, "host \"alpha-1\": failed"), "the log says so");
     fake_destroy(fake);
 }
@@ -50,7 +50,7 @@ static void test_master_fails(void)
     fake_destroy(fake);
 }
 
-/* Without a word of anybody's guardian, and while it adds hosts. */
+/* Without a word of anybody's watchdog, and while it adds hosts. */
 static void test_master_falls_silent(void)
 {
     static const char *const name = "b";

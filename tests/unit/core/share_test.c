@@ -243,17 +243,17 @@ static void test_far_nodes(void)
         tasks[i] = fake_task(fake, 0, 0, 0);
         move_away(fake, tasks[i], &children[i], i == 2);
     }
-    struct message shelf = {.type = TM_SHELF, .tm_shelf = {.tid = 1, .path = "/there"}};
-    fake_ask(fake, tasks[0], &shelf);
+    struct message broker = {.type = TM_BROKER, .tm_broker = {.tid = 1, .path = "/there"}};
+    fake_ask(fake, tasks[0], &broker);
     fake_attach(fake, tasks[0], tasks[1]->tid, 4096, 0);
     struct message said = next(fake, tasks[1]);
-    EQUAL(said.type, TM_SHELF, "another of that node hears where the descriptors are");
-    EQUAL(said.tm_shelf.tid, tasks[0]->tid, "whose");
-    SAME_TEXT(said.tm_shelf.path, "/there", "and where");
+    EQUAL(said.type, TM_BROKER, "another of that node hears where the descriptors are");
+    EQUAL(said.tm_broker.tid, tasks[0]->tid, "whose");
+    SAME_TEXT(said.tm_broker.path, "/there", "and where");
     said = next(fake, tasks[1]);
     OK(said.type == TM_PEER && said.tm_peer.status == 0 && said.tm_peer.fds == 0,
        "then that it shares");
-    struct message cannot = {.type = TM_SHELF, .tm_shelf = {.tid = tasks[0]->tid, .path = ""}};
+    struct message cannot = {.type = TM_BROKER, .tm_broker = {.tid = tasks[0]->tid, .path = ""}};
     fake_ask(fake, tasks[1], &cannot);
     said = next(fake, tasks[0]);
     OK(said.tm_peer.tid == tasks[1]->tid && said.tm_peer.status == STATUS_SYS_ERR,

@@ -100,25 +100,25 @@ static void next_key(void)
     ends_close(&ends);
 }
 
-static void knocks(void)
+static void preambles(void)
 {
     struct ends ends;
-    uint8_t knock[KNOCK_BYTES];
+    uint8_t preamble[PREAMBLE_BYTES];
     enum direct_side side = DIRECT_CALLER;
     ends_open(&ends, SEAL_ENCRYPT);
-    knock_write(&ends.secret, DIRECT_CALLED, knock);
-    EQUAL(knock_id(knock), 99, "a knock says which invitation it has");
-    OK(knock_check(&ends.secret, knock, &side) == 0 && side == DIRECT_CALLED,
+    preamble_write(&ends.secret, DIRECT_CALLED, preamble);
+    EQUAL(preamble_id(preamble), 99, "a preamble says which invitation it has");
+    OK(preamble_check(&ends.secret, preamble, &side) == 0 && side == DIRECT_CALLED,
        "and which direction it is for");
     int refused = 1;
-    for (size_t i = 0; i < sizeof(knock); i++) {
-        knock[i] ^= 1;
-        refused &= knock_check(&ends.secret, knock, &side) < 0;
-        knock[i] ^= 1;
+    for (size_t i = 0; i < sizeof(preamble); i++) {
+        preamble[i] ^= 1;
+        refused &= preamble_check(&ends.secret, preamble, &side) < 0;
+        preamble[i] ^= 1;
     }
     OK(refused, "changed anywhere it is refused");
     ends.secret.key[0] ^= 1;
-    EQUAL(knock_check(&ends.secret, knock, &side), -1, "and by another invitation");
+    EQUAL(preamble_check(&ends.secret, preamble, &side), -1, "and by another invitation");
     ends_close(&ends);
 }
 
@@ -128,6 +128,6 @@ int main(void)
     TEST(repeated);
     TEST(keys);
     TEST(next_key);
-    TEST(knocks);
+    TEST(preambles);
     return tap_done();
 }

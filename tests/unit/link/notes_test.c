@@ -266,7 +266,7 @@ static void new_keys(void)
     net_fini(&net);
 }
 
-/* The daemon dies with new keys just agreed, before its guardian has the new tombstone. */
+/* The daemon dies with new keys just agreed, before its watchdog has the new tombstone. */
 static void death_at_rekey(void)
 {
     start_pair(14);

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Daemons at the end of what they have while a job runs (nemesis.c looks from inside): a full disk,
-no descriptors, little memory. What cannot be done is refused in words; nothing is lost, nobody
-crashes, and when there is room again everything works."""
+"""Daemons at the end of what they have while a job runs (injection.c looks from inside): a full
+disk, no descriptors, little memory. What cannot be done is refused in words; nothing is lost,
+nobody crashes, and when there is room again everything works."""
 import os
 import pathlib
 import re
@@ -15,7 +15,7 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import nemesis  # noqa: E402
+import injection  # noqa: E402
 import pvmtest  # noqa: E402
 
 INSIDE = "PVM_TEST_FULL_DISK"
@@ -27,7 +27,7 @@ class Work:
     """A machine at work; |prepare| is called with it before the first daemon."""
 
     def __init__(self, build, prepare=None, home=None):
-        self.machine = pvmtest.Machine(build, nemesis.SETTINGS)
+        self.machine = pvmtest.Machine(build, injection.SETTINGS)
         self.prepare = prepare
         self.home = home  # the job and the consoles are there, not at the master
         self.ended = 0  # tasks that ended because they were to
@@ -43,7 +43,7 @@ class Work:
             if self.home:
                 machine.env["PVMSOCK"] = str(machine.host_folder(self.home) / "sock")
             self.folder = pathlib.Path(tempfile.mkdtemp(prefix="pvmt-job-"))
-            self.job = nemesis.Job(machine, 2, self.folder)
+            self.job = injection.Job(machine, 2, self.folder)
             self.job.wait_until_steady(HOSTS, 0, STEADY_LIMIT_S)
             self.daemons = machine.daemons()
         except Exception:
@@ -53,7 +53,7 @@ class Work:
 
     def __exit__(self, kind, *unused):
         if kind:
-            nemesis.print_logs(self.machine, 8)
+            injection.print_logs(self.machine, 8)
         self.machine.__exit__()
         shutil.rmtree(self.folder, ignore_errors=True)
 

@@ -6,23 +6,23 @@
  *
  * Its standard input is the socket that the group connects to.
  */
-#ifndef PVMD_RELAY_H
-#define PVMD_RELAY_H
+#ifndef PVMD_PROXY_H
+#define PVMD_PROXY_H
 
 #include "os/dir.h"
 
 #include <stdint.h>
 
 /* The exit status of the process. */
-int relay_main(void);
+int proxy_main(void);
 
 /* ---- for the daemon ---- */
 
-/* The socket of the relay that is the child |ticket|; it goes with the daemon's directory. */
-void relay_path(const struct host_dir *dir, uint64_t ticket, char path[DIR_PATH_BYTES_MAX]);
+/* The socket of the proxy that is the child |ticket|; it goes with the daemon's directory. */
+void proxy_path(const struct host_dir *dir, uint64_t ticket, char path[DIR_PATH_BYTES_MAX]);
 /* Makes it; its descriptor, above 2, or -1. */
-int relay_listen(const struct host_dir *dir, uint64_t ticket);
+int proxy_listen(const struct host_dir *dir, uint64_t ticket);
 /* A connection there, or -1. */
-int relay_connect(const struct host_dir *dir, uint64_t ticket);
+int proxy_connect(const struct host_dir *dir, uint64_t ticket);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The guardian: what it ends and says when a daemon dies or is frozen, what it leaves alone. */
-#include "pvmd/guardian.h"
+/* The watchdog: what it ends and says when a daemon dies or is frozen, what it leaves alone. */
+#include "pvmd/watchdog.h"
 
 #include "os/clock.h"
 #include "os/proctable.h"
@@ -26,13 +26,13 @@ static char tmp[] = "/tmp/pvm-unit-XXXXXX";
 static int ear = -1; /* where tombstones go */
 static uint16_t ear_port;
 
-/* What a stand-in for a daemon does once it has a guardian and a task. */
+/* What a stand-in for a daemon does once it has a watchdog and a task. */
 enum behaviour {
     DAEMON_RUNS,
     DAEMON_ENDS_IN_ORDER,
     DAEMON_RENEWS,    /* its lease, again and again */
     DAEMON_RESIGNS,   /* learns after the end of its lease that it was removed */
-    DAEMON_MAKES_ANOTHER_GUARDIAN
+    DAEMON_MAKES_ANOTHER_WATCHDOG
 };
 
 struct story {
@@ -41,7 +41,7 @@ struct story {
     uint64_t lease_ms;    /* 0 = no lease */
     pid_t daemon;
     pid_t task;
-    pid_t guardian;
+    pid_t watchdog;
 };
 
 static void nap(unsigned ms)
@@ -67,73 +67,73 @@ static bool directory_goes(void)
 
 /* ---- the daemon's side ---- */
 
-static void tell_all(struct guardian *guardian, pid_t task)
+static void tell_all(struct watchdog *watchdog, pid_t task)
 {
-    struct guardian_tombstone tombstones[2] = {{.length = 5, .bytes = "gone!"},
+    struct watchdog_tombstone tombstones[2] = {{.length = 5, .bytes = "gone!"},
                                                {.length = 5, .bytes = "GONE!"}};
     for (size_t i = 0; i < 2; i++) {
         static const uint8_t loopback[16] = {[10] = 255, [11] = 255, [12] = 127, [15] = 1};
         memcpy(tombstones[i].to.ip, loopback, sizeof(loopback));
         tombstones[i].to.port = ear_port;
     }
-    guardian_set_tombstones(guardian, tombstones, 2);
-    guardian_tell(guardian, task, true);
+    watchdog_set_tombstones(watchdog, tombstones, 2);
+    watchdog_tell(watchdog, task, true);
 }
 
-static void end_in_order(struct guardian *guardian, const struct host_dir *dir, pid_t task)
+static void end_in_order(struct watchdog *watchdog, const struct host_dir *dir, pid_t task)
 {
-    guardian_tell(guardian, task, false);
+    watchdog_tell(watchdog, task, false);
     kill(task, SIGKILL);
     waitpid(task, NULL, 0);
     dir_remove(dir, false);
-    guardian_finish(guardian, false);
+    watchdog_finish(watchdog, false);
     _exit(0);
 }
 
-static void behave(const struct story *story, struct guardian *guardian, const struct host_dir *dir,
+static void behave(const struct story *story, struct watchdog *watchdog, const struct host_dir *dir,
                    pid_t task, uint64_t end_ns)
 {
     uint64_t lease_ns = story->lease_ms * MS;
     if (story->behaviour == DAEMON_ENDS_IN_ORDER)
-        end_in_order(guardian, dir, task);
-    if (story->behaviour == DAEMON_MAKES_ANOTHER_GUARDIAN) {
-        kill(guardian->pid, SIGKILL);
-        waitpid(guardian->pid, NULL, 0);
-        if (guardian_restart(guardian) < 0)
+        end_in_order(watchdog, dir, task);
+    if (story->behaviour == DAEMON_MAKES_ANOTHER_WATCHDOG) {
+        kill(watchdog->pid, SIGKILL);
+        waitpid(watchdog->pid, NULL, 0);
+        if (watchdog_restart(watchdog) < 0)
             _exit(1);
     }
     for (;;) {
         nap(20);
         if (story->behaviour == DAEMON_RENEWS)
-            guardian_set_lease(guardian, clock_now_ns() + lease_ns);
+            watchdog_set_lease(watchdog, clock_now_ns() + lease_ns);
         if (story->behaviour == DAEMON_RESIGNS && clock_now_ns() >= end_ns + 500 * MS)
-            guardian_drop_lease(guardian);
+            watchdog_drop_lease(watchdog);
     }
 }
 
 static void daemon_life(const struct story *story, int said)
 {
     static struct host_dir dir;
-    struct guardian guardian;
+    struct watchdog watchdog;
     char error[DIR_ERROR_BYTES];
     if (dir_open(&dir, tmp, "vm", "n", error) != DIR_OK || dir_claim_here(&dir, false) < 0 ||
-        guardian_start(&guardian, &dir, false) < 0)
+        watchdog_start(&watchdog, &dir, false) < 0)
         _exit(1);
     setenv("PVMSOCK", dir.sock_path, 1);
     setenv("PVMEPID", "1", 1);
-    pid_t pids[2] = {guardian.pid, fork()};
+    pid_t pids[2] = {watchdog.pid, fork()};
     if (pids[1] == 0) {
         setsid();
         execl("/bin/sh", "sh", "-c", story->script, (char *)NULL);
         _exit(127);
     }
-    tell_all(&guardian, pids[1]);
+    tell_all(&watchdog, pids[1]);
     uint64_t end_ns = clock_now_ns() + story->lease_ms * MS;
     if (story->lease_ms)
-        guardian_set_lease(&guardian, end_ns);
+        watchdog_set_lease(&watchdog, end_ns);
     if (write(said, pids, sizeof(pids)) != (ssize_t)sizeof(pids))
         _exit(1);
-    behave(story, &guardian, &dir, pids[1], end_ns);
+    behave(story, &watchdog, &dir, pids[1], end_ns);
 }
 
 static void begin(struct story *story)
@@ -146,7 +146,7 @@ static void begin(struct story *story)
     if (story->daemon == 0)
         daemon_life(story, ends[1]);
     OK(read(ends[0], pids, sizeof(pids)) == (ssize_t)sizeof(pids), "a daemon with a task");
-    story->guardian = pids[0];
+    story->watchdog = pids[0];
     story->task = pids[1];
     close(ends[0]);
     close(ends[1]);
@@ -210,9 +210,9 @@ static void crash(const char *script, const char *what)
 {
     struct story story = {.behaviour = DAEMON_RUNS, .script = script};
     begin(&story);
-    kill(story.guardian, SIGTERM);
-    kill(story.guardian, SIGINT);
-    kill(story.guardian, SIGHUP);
+    kill(story.watchdog, SIGTERM);
+    kill(story.watchdog, SIGINT);
+    kill(story.watchdog, SIGHUP);
     kill_daemon(&story);
     OK(ends(story.task), what);
     OK(directory_goes(), "and its directory goes");
@@ -233,7 +233,7 @@ static void test_order(void)
     int status = 1;
     begin(&story);
     waitpid(story.daemon, &status, 0);
-    EQUAL(status, 0, "one that ends in order waits for its guardian");
+    EQUAL(status, 0, "one that ends in order waits for its watchdog");
     EQUAL(dir_open(&dir, tmp, "vm", "n", error), DIR_OK, "and another can start at once");
     dir_remove(&dir, false);
     dir_close(&dir);
@@ -297,9 +297,9 @@ static void test_resigned(void)
 
 static void test_another(void)
 {
-    struct story story = {.behaviour = DAEMON_MAKES_ANOTHER_GUARDIAN, .script = "sleep 60"};
+    struct story story = {.behaviour = DAEMON_MAKES_ANOTHER_WATCHDOG, .script = "sleep 60"};
     begin(&story);
-    OK(ends(story.guardian), "the first guardian is killed");
+    OK(ends(story.watchdog), "the first watchdog is killed");
     nap(200);
     kill_daemon(&story);
     OK(ends(story.task), "the second one knows the task");
@@ -318,23 +318,23 @@ static void test_many_processes(void)
     pid_t daemon = fork();
     if (daemon == 0) {
         static struct host_dir dir;
-        struct guardian guardian;
+        struct watchdog watchdog;
         char error[DIR_ERROR_BYTES];
         if (dir_open(&dir, tmp, "vm", "n", error) != DIR_OK ||
-            guardian_start(&guardian, &dir, false) < 0)
+            watchdog_start(&watchdog, &dir, false) < 0)
             _exit(1);
         for (int i = 0; i < COUNT; i++) {
             tasks[i] = fork();
             if (tasks[i] == 0) {
-                close(guardian.fd); /* as one that executes a program does */
+                close(watchdog.fd); /* as one that executes a program does */
                 for (;;)
                     pause();
             }
-            guardian_tell(&guardian, tasks[i], true);
+            watchdog_tell(&watchdog, tasks[i], true);
         }
         for (int i = 0; i < COUNT; i += 3) {
-            guardian_tell(&guardian, tasks[i], false);
-            guardian_tell(&guardian, tasks[i], false);
+            watchdog_tell(&watchdog, tasks[i], false);
+            watchdog_tell(&watchdog, tasks[i], false);
         }
         (void)!write(pipe_fds[1], tasks, sizeof(tasks));
         for (;;)

@@ -8,19 +8,19 @@
  * nobody will make a host of this daemon, and it has to end and free its name. So the daemon sees
  * the end of the process in front of it, by whatever, and knows.
  */
-#ifndef PVMD_STARTING_H
-#define PVMD_STARTING_H
+#ifndef PVMD_DAEMONIZE_H
+#define PVMD_DAEMONIZE_H
 
 #include <stdbool.h>
 
-enum starting_word {
-    STARTING_STANDS = 's', /* all was printed: the end of one that is not held */
-    STARTING_IS_HOST = 'h'
+enum daemonize_stage {
+    DAEMONIZE_READY = 's', /* all was printed: the end of one that is not held */
+    DAEMONIZE_IS_HOST = 'h'
 };
 
 /* Forks; the child returns, in a session of its own, with a socket to the parent, which never
  * returns: its exit status is 0 when the last word that it waited for came. -1: it could not. */
-int starting_fork(bool is_held);
-void starting_say(int fd, enum starting_word word);
+int daemonize(bool is_held);
+void daemonize_report(int fd, enum daemonize_stage word);
 
 #endif

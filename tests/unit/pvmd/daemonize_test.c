@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The process in front of a new host: when it ends, and that the daemon sees its end. */
-#include "pvmd/starting.h"
+#include "pvmd/daemonize.h"
 
 #include "tap.h"
 
@@ -31,13 +31,13 @@ static pid_t start(bool is_held, const char *words)
     close(out[0]);
     close(out[1]);
     close(told[0]);
-    int fd = starting_fork(is_held);
+    int fd = daemonize(is_held);
     if (fd < 0)
         _exit(9);
     close(STDOUT_FILENO);
     (void)!write(told[1], "b", 1);
     for (; *words; words++)
-        starting_say(fd, (enum starting_word)*words);
+        daemonize_report(fd, (enum daemonize_stage)*words);
     if (read(fd, &byte, 1) <= 0) /* also with an error: what was said was not read */
         (void)!write(told[1], "e", 1);
     _exit(0);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Descriptors of tasks for others of their node: see the header. */
-#include "pvmd/shelf.h"
+#include "pvmd/fd_broker.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -16,14 +16,14 @@
 enum { TID_BYTES = 4, VISITORS_MAX = 64 /* a program may fork, and its children be tasks too */ };
 
 struct visitor {
-    struct shelf *shelf;
+    struct broker *broker;
     int fd;
     struct loop_watch *watch; /* NULL: nobody */
     uint32_t tid;
     struct fds *left; /* NULL: none */
 };
 
-struct shelf {
+struct broker {
     struct loop *loop;
     int listener;
     struct loop_watch *watch;
@@ -41,14 +41,14 @@ static void see_off(struct visitor *visitor)
     *visitor = (struct visitor){0};
 }
 
-static void hand_out(const struct shelf *shelf, uint32_t tid, int to)
+static void hand_out(const struct broker *broker, uint32_t tid, int to)
 {
     uint8_t byte = 0;
     struct iovec vector = {&byte, 1};
     struct msghdr message = {.msg_iov = &vector, .msg_iovlen = 1};
     for (size_t i = 0; i < VISITORS_MAX; i++) {
-        if (shelf->visitors[i].left && shelf->visitors[i].tid == tid) {
-            fds_send(to, &message, shelf->visitors[i].left);
+        if (broker->visitors[i].left && broker->visitors[i].tid == tid) {
+            fds_send(to, &message, broker->visitors[i].left);
             return;
         }
     }
@@ -72,83 +72,83 @@ static void visitor_ready(void *context, int events)
         return;
     }
     if (rd_ok(&rd) && count == 0)
-        hand_out(visitor->shelf, tid, visitor->fd);
+        hand_out(visitor->broker, tid, visitor->fd);
     fds_close(items, count);
     see_off(visitor);
 }
 
-static void let_in(struct shelf *shelf, int fd)
+static void let_in(struct broker *broker, int fd)
 {
-    struct visitor *visitor = shelf->visitors;
-    while (visitor < shelf->visitors + VISITORS_MAX && visitor->watch)
+    struct visitor *visitor = broker->visitors;
+    while (visitor < broker->visitors + VISITORS_MAX && visitor->watch)
         visitor++;
     struct loop_watch *watch = NULL;
-    if (visitor < shelf->visitors + VISITORS_MAX)
-        watch = loop_watch_open(shelf->loop, fd, visitor_ready, visitor);
+    if (visitor < broker->visitors + VISITORS_MAX)
+        watch = loop_watch_open(broker->loop, fd, visitor_ready, visitor);
     if (!watch) {
         close(fd);
         return;
     }
-    *visitor = (struct visitor){.shelf = shelf, .fd = fd, .watch = watch};
+    *visitor = (struct visitor){.broker = broker, .fd = fd, .watch = watch};
     loop_watch_set(watch, LOOP_READABLE);
 }
 
 static void listener_ready(void *context, int events)
 {
-    struct shelf *shelf = context;
+    struct broker *broker = context;
     int fd;
     uint32_t pid, uid;
     (void)events;
-    while (unixsock_accept(shelf->listener, &fd, &pid, &uid) == UNIXSOCK_ACCEPTED)
-        let_in(shelf, fd);
+    while (unixsock_accept(broker->listener, &fd, &pid, &uid) == UNIXSOCK_ACCEPTED)
+        let_in(broker, fd);
 }
 
-static void stop_listening(struct shelf *shelf)
+static void stop_listening(struct broker *broker)
 {
-    loop_watch_close(shelf->watch);
-    if (shelf->listener >= 0) {
-        close(shelf->listener);
-        unlink(shelf->path);
+    loop_watch_close(broker->watch);
+    if (broker->listener >= 0) {
+        close(broker->listener);
+        unlink(broker->path);
     }
-    shelf->watch = NULL;
-    shelf->listener = -1;
+    broker->watch = NULL;
+    broker->listener = -1;
 }
 
-int shelf_listen(struct shelf *shelf, const char *directory)
+int broker_listen(struct broker *broker, const char *directory)
 {
     char error[DIR_ERROR_BYTES];
-    stop_listening(shelf);
-    shelf->listener = unixsock_listen(directory, "shelf", error, sizeof(error));
-    if (shelf->listener >= 0)
-        shelf->watch = loop_watch_open(shelf->loop, shelf->listener, listener_ready, shelf);
-    if (!shelf->watch) {
-        stop_listening(shelf);
+    stop_listening(broker);
+    broker->listener = unixsock_listen(directory, "shelf", error, sizeof(error));
+    if (broker->listener >= 0)
+        broker->watch = loop_watch_open(broker->loop, broker->listener, listener_ready, broker);
+    if (!broker->watch) {
+        stop_listening(broker);
         return -1;
     }
-    loop_watch_set(shelf->watch, LOOP_READABLE);
+    loop_watch_set(broker->watch, LOOP_READABLE);
     return 0;
 }
 
-struct shelf *shelf_open(struct loop *loop, const char *directory)
+struct broker *broker_open(struct loop *loop, const char *directory)
 {
-    struct shelf *shelf = mem_calloc(1, sizeof(*shelf));
-    if (!shelf)
+    struct broker *broker = mem_calloc(1, sizeof(*broker));
+    if (!broker)
         return NULL;
-    shelf->loop = loop;
-    shelf->listener = -1;
-    str_format(shelf->path, sizeof(shelf->path), "%s/shelf", directory);
-    if (shelf_listen(shelf, directory) == 0)
-        return shelf;
-    mem_free(shelf);
+    broker->loop = loop;
+    broker->listener = -1;
+    str_format(broker->path, sizeof(broker->path), "%s/shelf", directory);
+    if (broker_listen(broker, directory) == 0)
+        return broker;
+    mem_free(broker);
     return NULL;
 }
 
-void shelf_close(struct shelf *shelf)
+void broker_close(struct broker *broker)
 {
-    if (!shelf)
+    if (!broker)
         return;
     for (size_t i = 0; i < VISITORS_MAX; i++)
-        see_off(&shelf->visitors[i]);
-    stop_listening(shelf);
-    mem_free(shelf);
+        see_off(&broker->visitors[i]);
+    stop_listening(broker);
+    mem_free(broker);
 }

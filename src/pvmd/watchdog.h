@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The guardian: a small process beside each daemon that outlives it by a moment (decisions D11 and
+ * The watchdog: a small process beside each daemon that outlives it by a moment (decisions D11 and
  * D12, docs/faults.md).
  *
  * What it needs to know stands in memory that it shares with the daemon: which processes belong to
@@ -16,10 +16,10 @@
  * - The daemon ended in order: what still runs gets SIGTERM and SIGKILL a second later.
  *
  * It shares the lock of the directory, so that nobody moves in before it is done. The inside of the
- * process: pvmd/ward.c.
+ * process: pvmd/watchdog_process.c.
  */
-#ifndef PVMD_GUARDIAN_H
-#define PVMD_GUARDIAN_H
+#ifndef PVMD_WATCHDOG_H
+#define PVMD_WATCHDOG_H
 
 #include "base/map.h"
 #include "os/dir.h"
@@ -31,46 +31,46 @@
 #include <sys/types.h>
 
 enum {
-    GUARDIAN_TOMBSTONES_MAX = 32,
-    GUARDIAN_TOMBSTONE_BYTES_MAX = 64,
-    GUARDIAN_PIDS_MAX = 65536 /* those beyond are found by their environment alone */
+    WATCHDOG_TOMBSTONES_MAX = 32,
+    WATCHDOG_TOMBSTONE_BYTES_MAX = 64,
+    WATCHDOG_PIDS_MAX = 65536 /* those beyond are found by their environment alone */
 };
 
 /* A sealed datagram that says that this daemon is dead. */
-struct guardian_tombstone {
+struct watchdog_tombstone {
     struct net_address to;
     uint32_t length;
-    uint8_t bytes[GUARDIAN_TOMBSTONE_BYTES_MAX];
+    uint8_t bytes[WATCHDOG_TOMBSTONE_BYTES_MAX];
 };
 
-struct guardian_shared;
+struct watchdog_shared;
 
-struct guardian {
+struct watchdog {
     pid_t pid;
-    int fd; /* its end is the daemon's end; -1 = there is no guardian */
+    int fd; /* its end is the daemon's end; -1 = there is no watchdog */
     const struct host_dir *dir;
     bool keep_log;
-    struct guardian_shared *shared;
+    struct watchdog_shared *shared;
     struct map slots; /* pid -> its place in |shared| */
 };
 
 /* Forks it. To be called before there are threads and before the loop exists. 0, or -1 with errno:
  * then there is none, and all other calls do nothing. |dir| must stay. */
-int guardian_start(struct guardian *guardian, const struct host_dir *dir, bool keep_log);
+int watchdog_start(struct watchdog *watchdog, const struct host_dir *dir, bool keep_log);
 /* It was killed and reaped: forks another one, which knows what the first knew. 0, or -1 with errno
  * (it may be tried again). */
-int guardian_restart(struct guardian *guardian);
+int watchdog_restart(struct watchdog *watchdog);
 /* |pid| belongs to the daemon / was reaped. -1 without memory. */
-int guardian_tell(struct guardian *guardian, pid_t pid, bool runs);
+int watchdog_tell(struct watchdog *watchdog, pid_t pid, bool runs);
 /* Replaces all tombstones; those above the limit are left out. */
-void guardian_set_tombstones(struct guardian *guardian, const struct guardian_tombstone *tombstones,
+void watchdog_set_tombstones(struct watchdog *watchdog, const struct watchdog_tombstone *tombstones,
                              size_t count);
 /* The tasks may run until |until_ns| (os/clock.h); UINT64_MAX = for ever. */
-void guardian_set_lease(struct guardian *guardian, uint64_t until_ns);
+void watchdog_set_lease(struct watchdog *watchdog, uint64_t until_ns);
 /* The host was removed: processes that were stopped are killed, and no lease holds any more. */
-void guardian_drop_lease(struct guardian *guardian);
-/* The daemon ends in order: the guardian ends what still runs and removes the files, also if the
+void watchdog_drop_lease(struct watchdog *watchdog);
+/* The daemon ends in order: the watchdog ends what still runs and removes the files, also if the
  * daemon is killed meanwhile. Waits for it, for a few seconds at most. */
-void guardian_finish(struct guardian *guardian, bool keep_log);
+void watchdog_finish(struct watchdog *watchdog, bool keep_log);
 
 #endif

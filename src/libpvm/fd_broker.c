@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Descriptors by way of the keeper: see the header. */
-#include "libpvm/shelf.h"
+/* Descriptors by way of the node agent: see the header. */
+#include "libpvm/fd_broker.h"
 
 #include "base/str.h"
 #include "libpvm/scm.h"
@@ -15,13 +15,13 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-enum { TID_BYTES = 4, PATIENCE_S = 1 /* with a keeper that is stopped */ };
+enum { TID_BYTES = 4, PATIENCE_S = 1 /* with a node agent that is stopped */ };
 
 static char own_path[4096], peer_path[4096];
 static int visit = -1; /* lasts as long as what was left */
 
 /* Beside the socket that is this task's way to its daemon, or nowhere. */
-const char *shelf_path(void)
+const char *broker_path(void)
 {
     const char *socket_path = getenv("PVMSOCK");
     const char *slash = socket_path ? strrchr(socket_path, '/') : NULL;
@@ -31,9 +31,9 @@ const char *shelf_path(void)
     return own_path;
 }
 
-bool shelf_is_used(void)
+bool broker_is_used(void)
 {
-    return *shelf_path() && access(own_path, W_OK) == 0;
+    return *broker_path() && access(own_path, W_OK) == 0;
 }
 
 /* A visit that begins with |tid| and |count| descriptors; -1. */
@@ -56,26 +56,26 @@ static int go(const char *path, uint32_t tid, const int *fds, size_t count)
     return -1;
 }
 
-int shelf_put(uint32_t tid, const int fds[SHARE_FDS])
+int broker_put(uint32_t tid, const int fds[SHARE_FDS])
 {
-    shelf_clear();
-    visit = go(shelf_path(), tid, fds, SHARE_FDS);
+    broker_clear();
+    visit = go(broker_path(), tid, fds, SHARE_FDS);
     return visit < 0 ? -1 : 0;
 }
 
-void shelf_clear(void)
+void broker_clear(void)
 {
     if (visit >= 0)
         close(visit);
     visit = -1;
 }
 
-void shelf_heard(const char *path)
+void broker_heard(const char *path)
 {
     str_copy(peer_path, sizeof(peer_path), path);
 }
 
-int shelf_get(uint32_t tid, int fds[SHARE_FDS])
+int broker_get(uint32_t tid, int fds[SHARE_FDS])
 {
     uint8_t byte;
     struct iovec vector = {&byte, sizeof(byte)};

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A keeper's shelf, in a process of its own, and those who leave and fetch descriptors there. */
-#include "pvmd/shelf.h"
+/* A node agent's descriptor broker, in a process of its own, and those who leave and fetch
+ * descriptors there. */
+#include "pvmd/fd_broker.h"
 
 #include "base/check.h"
 #include "base/rng.h"
-#include "libpvm/shelf.h"
+#include "libpvm/fd_broker.h"
 #include "libpvm/xport.h"
 #include "os/clock.h"
 #include "os/fds.h"
@@ -21,23 +22,23 @@
 
 #define LIMIT_NS UINT64_C(10000000000)
 
-static char folder[] = "/tmp/pvm-shelf-XXXXXX";
-static pid_t keeper;
+static char folder[] = "/tmp/pvm-broker-XXXXXX";
+static pid_t agent;
 
 static void keep(int ready_fd)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     struct loop *loop = loop_create();
-    if (loop && shelf_open(loop, folder) && write(ready_fd, "", 1) == 1)
+    if (loop && broker_open(loop, folder) && write(ready_fd, "", 1) == 1)
         loop_run(loop);
     _exit(1);
 }
 
-static int fds_of_keeper(void)
+static int fds_of_agent(void)
 {
     char path[64];
     int count = 0;
-    snprintf(path, sizeof(path), "/proc/%d/fd", keeper);
+    snprintf(path, sizeof(path), "/proc/%d/fd", agent);
     DIR *listing = opendir(path);
     while (listing && readdir(listing))
         count++;
@@ -50,7 +51,7 @@ static bool has(uint32_t tid, const int fds[SHARE_FDS])
 {
     int got[SHARE_FDS];
     struct stat wanted, found;
-    if (shelf_get(tid, got) < 0)
+    if (broker_get(tid, got) < 0)
         return false;
     const bool is_same = fstat(fds[0], &wanted) == 0 && fstat(got[0], &found) == 0 &&
                          wanted.st_ino == found.st_ino;
@@ -61,21 +62,21 @@ static bool has(uint32_t tid, const int fds[SHARE_FDS])
 static bool comes_back_to(int count)
 {
     const uint64_t limit_ns = clock_now_ns() + LIMIT_NS;
-    while (fds_of_keeper() != count && clock_now_ns() < limit_ns)
+    while (fds_of_agent() != count && clock_now_ns() < limit_ns)
         usleep(1000);
-    return fds_of_keeper() == count;
+    return fds_of_agent() == count;
 }
 
 static void test_leave_and_fetch(const int fds[SHARE_FDS])
 {
-    const int before = fds_of_keeper();
+    const int before = fds_of_agent();
     for (uint32_t tid = 1; tid <= 100; tid++) {
-        if (shelf_put(tid, fds) < 0 || !has(tid, fds))
+        if (broker_put(tid, fds) < 0 || !has(tid, fds))
             OK(false, "what a task left is there");
     }
     OK(has(100, fds), "one task after the other leaves and fetches descriptors");
     OK(!has(101, fds), "nobody gets what was not left");
-    shelf_clear();
+    broker_clear();
     OK(comes_back_to(before), "nothing is kept of those who went");
     OK(!has(100, fds), "nor handed out");
 }
@@ -84,7 +85,7 @@ static void test_leave_and_fetch(const int fds[SHARE_FDS])
 static void test_garbage(const int fds[SHARE_FDS])
 {
     enum { CALLS = 3000, SILENT = 200, BYTES_MAX = 10 };
-    const int before = fds_of_keeper();
+    const int before = fds_of_agent();
     int silent[SILENT];
     struct rng rng;
     rng_seed(&rng, 1);
@@ -96,27 +97,27 @@ static void test_garbage(const int fds[SHARE_FDS])
         struct msghdr message = {.msg_iov = &vector, .msg_iovlen = 1};
         struct fds some = {.count = rng_next(&rng) % (FDS_MAX + 1)};
         memcpy(some.items, fds, sizeof(some.items));
-        const int fd = unix_connect(shelf_path());
+        const int fd = unix_connect(broker_path());
         fds_send(fd, &message, &some);
         close(fd);
     }
     OK(!has(7, fds) && comes_back_to(before), "garbage leaves nothing behind");
     for (int i = 0; i < SILENT; i++)
-        silent[i] = unix_connect(shelf_path());
+        silent[i] = unix_connect(broker_path());
     char byte;
     EQUAL(read(silent[SILENT - 1], &byte, 1), 0, "there is an end to those who are let in");
     fds_close(silent, SILENT);
     OK(comes_back_to(before), "until they go");
-    OK(shelf_put(7, fds) == 0 && has(7, fds), "then it serves as before");
+    OK(broker_put(7, fds) == 0 && has(7, fds), "then it serves as before");
 }
 
 static void test_stopped(const int fds[SHARE_FDS])
 {
-    kill(keeper, SIGSTOP);
+    kill(agent, SIGSTOP);
     const uint64_t before_ns = clock_now_ns();
-    OK(!has(7, fds), "who asks a keeper that is stopped gives up");
+    OK(!has(7, fds), "who asks a node agent that is stopped gives up");
     OK(clock_now_ns() - before_ns < LIMIT_NS / 2, "soon");
-    kill(keeper, SIGCONT);
+    kill(agent, SIGCONT);
     OK(has(7, fds), "and gets it when it goes on");
 }
 
@@ -129,22 +130,22 @@ int main(void)
         return 1;
     snprintf(socket_path, sizeof(socket_path), "%s/sock", folder);
     setenv("PVMSOCK", socket_path, 1);
-    OK(!shelf_is_used(), "beside most sockets there is no shelf");
-    OK(shelf_put(1, fds) < 0, "and nothing can be left");
-    keeper = fork();
-    if (keeper == 0)
+    OK(!broker_is_used(), "beside most sockets there is no descriptor broker");
+    OK(broker_put(1, fds) < 0, "and nothing can be left");
+    agent = fork();
+    if (agent == 0)
         keep(fds[1]);
     char ready;
-    OK(read(fds[0], &ready, 1) == 1 && shelf_is_used(), "a keeper has one");
-    OK(stat(shelf_path(), &status) == 0 && (status.st_mode & 0777) == 0600, "for this user only");
-    shelf_heard(shelf_path());
+    OK(read(fds[0], &ready, 1) == 1 && broker_is_used(), "a node agent has one");
+    OK(stat(broker_path(), &status) == 0 && (status.st_mode & 0777) == 0600, "for this user only");
+    broker_heard(broker_path());
     test_leave_and_fetch(fds);
     test_garbage(fds);
     test_stopped(fds);
-    kill(keeper, SIGKILL);
-    waitpid(keeper, NULL, 0);
-    OK(!has(7, fds), "nor is a keeper that is gone waited for");
-    unlink(shelf_path());
+    kill(agent, SIGKILL);
+    waitpid(agent, NULL, 0);
+    OK(!has(7, fds), "nor is a node agent that is gone waited for");
+    unlink(broker_path());
     rmdir(folder);
     return tap_done();
 }

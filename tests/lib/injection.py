@@ -3,7 +3,7 @@
 delays, copies, spoils and cuts, each drawn from a seed.
 
 Net is the relay between any number of daemons of one machine (tests/system/relay.c), with which
-each of them registers at its start through falseport.c; no privileges are needed. Nemesis draws
+each of them registers at its start through falseport.c; no privileges are needed. Injector draws
 faults and applies them, and knows which of them may cost a host its place and which must not.
 """
 import pathlib
@@ -81,7 +81,7 @@ class Net:
 
 
 def family(machine, pid):
-    """The daemon |pid|, its guardian, its tasks and what those started."""
+    """The daemon |pid|, its watchdog, its tasks and what those started."""
     parents = {p: pvmtest.parent_of(p) for p in machine.processes()}
     found = {pid}
     while True:
@@ -92,13 +92,14 @@ def family(machine, pid):
 
 
 class Job:
-    """The program tests/system/nemesis.c, which looks from inside, and what it says of itself."""
+    """The program tests/system/injection.c, which looks from inside, and what it says of itself."""
 
     def __init__(self, machine, per_host, folder=None):
         self.per_host = per_host
         self.file = (folder or machine.tmp) / "status"
         self.stop_file = (folder or machine.tmp) / "stop"
-        self.process = machine.popen([machine.build.helpers / "nemesis", self.file, self.stop_file,
+        program = machine.build.helpers / "injection"
+        self.process = machine.popen([program, self.file, self.stop_file,
                                       per_host])
 
     def status(self):
@@ -169,7 +170,7 @@ class Fault:
         self.run = run
 
 
-class Nemesis:
+class Injector:
     """Draws faults. |machine| is running; |home| is the host that is never harmed."""
 
     def __init__(self, machine, home, chance, net=None):
@@ -186,7 +187,7 @@ class Nemesis:
     # ---- daemons ----
 
     def kill(self, count=1):
-        """kill -9 of daemons; the guardians are left to do their work."""
+        """kill -9 of daemons; the watchdogs are left to do their work."""
         names = self.victims(count)
 
         def run():
@@ -196,7 +197,7 @@ class Nemesis:
         return Fault("kill -9 of " + " and ".join(names), set(names), run)
 
     def kill_host(self):
-        """The whole host at once: daemon, guardian and tasks; nobody is left to say so."""
+        """The whole host at once: daemon, watchdog and tasks; nobody is left to say so."""
         names = self.victims()
 
         def run():
@@ -220,7 +221,7 @@ class Nemesis:
                      {name} if seconds > HARMLESS_S else set(), run)
 
     def freeze(self, seconds):
-        """SIGSTOP of a whole host: daemon, guardian and tasks."""
+        """SIGSTOP of a whole host: daemon, watchdog and tasks."""
         name = self.victims()[0]
 
         def run():

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Five hosts in network namespaces with real cables, which are pulled, one end of them or both,
-while a job (nemesis.c) looks from inside. After each the machine must be whole again, and nobody
+while a job (injection.c) looks from inside. After each the machine must be whole again, and nobody
 may be gone but those that were away for longer than they may.
 
-    nemesis_links.py [--seed N] [--seconds S] [--count N]
+    injection_links.py [--seed N] [--seconds S] [--count N]
 """
 import argparse
 import os
@@ -16,7 +16,7 @@ os.environ.setdefault("PVM_TEST_NAMESPACE_COUNT", "5")
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import namespaces  # noqa: E402
-import nemesis  # noqa: E402
+import injection  # noqa: E402
 import pvmtest  # noqa: E402
 
 HOME = "h1"
@@ -69,20 +69,20 @@ class Cables:
             ("%s does not reach %s, one way" % (one, other), set(),
              lambda: self.deafen(one, other))]
         words, costs, begin = self.chance.choice(kinds)
-        return words, costs if seconds > nemesis.HARMLESS_S else set(), begin, seconds
+        return words, costs if seconds > injection.HARMLESS_S else set(), begin, seconds
 
 
-def torment(machine, network, options, chance):
-    job = nemesis.Job(machine, 2)
+def inject_faults(machine, network, options, chance):
+    job = injection.Job(machine, 2)
     hosts = len(namespaces.HOSTS)
     job.wait_until_steady(hosts, 0, 30)
     cables, number = Cables(network, chance), 0
     end = time.monotonic() + options.seconds
     while number < options.count if options.count else time.monotonic() < end:
         number += 1
-        before = nemesis.table(machine)
+        before = injection.table(machine)
         words, costs, begin, seconds = cables.draw()
-        print("# fault %d: %s for %d s    (nemesis_links.py --seed %d --count %d)" % (
+        print("# fault %d: %s for %d s    (injection_links.py --seed %d --count %d)" % (
             number, words, seconds, options.seed, number), flush=True)
         try:
             begin()
@@ -90,7 +90,7 @@ def torment(machine, network, options, chance):
         finally:
             cables.heal()
         job.wait_until_steady(hosts, job.status()[0], RECOVERY_LIMIT_S)
-        after = nemesis.table(machine)
+        after = injection.table(machine)
         lost = {name for name, tid in before.items() if after.get(name) != tid}
         if lost - costs:
             raise pvmtest.Failure("%s lost its place: %s for %d s" % (
@@ -102,14 +102,14 @@ def torment(machine, network, options, chance):
 def inside(options):
     build = pvmtest.require_build()
     tap = pvmtest.Tap()
-    options.seed, chance = nemesis.seeded(options.seed)
+    options.seed, chance = injection.seeded(options.seed)
     print("# seed %d" % options.seed)
     try:
         network = namespaces.Network().__enter__()
     except (pvmtest.Failure, OSError) as problem:
         pvmtest.skip_all("no network of our own: %s" % problem)
     try:
-        with pvmtest.Machine(build, nemesis.SETTINGS, wrap=network.enter("h0")) as machine, \
+        with pvmtest.Machine(build, injection.SETTINGS, wrap=network.enter("h0")) as machine, \
                 tap.story("five hosts whose cables are pulled: every promise holds"):
             machine.env.update({
                 "PVM_RSH": str(pathlib.Path(namespaces.__file__).resolve()),
@@ -122,7 +122,7 @@ def inside(options):
                 raise pvmtest.Failure(str(outcome))
             machine.env["PVMSOCK"] = str(machine.tmp / HOME / ("pvm-%d" % os.getuid()) /
                                          machine.vmid / HOME / "sock")
-            torment(machine, network, options, chance)
+            inject_faults(machine, network, options, chance)
             machine.console("halt")
             machine.expect_nothing_left(15)
     finally:

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Between a group of tasks and their daemon: see the header. */
-#include "pvmd/relay.h"
+#include "pvmd/proxy.h"
 
 #include "base/mem.h"
 #include "base/str.h"
@@ -37,7 +37,7 @@ struct passage {
     struct lane lanes[2];
 };
 
-struct relay {
+struct proxy {
     struct loop *loop;
     int own; /* our connection as a task */
 };
@@ -121,7 +121,7 @@ static void passage_ready(void *context, int events)
         passage_listen(passage);
 }
 
-static void passage_create(struct relay *relay, int task, int daemon)
+static void passage_create(struct proxy *proxy, int task, int daemon)
 {
     struct passage *passage = mem_calloc(1, sizeof(*passage));
     if (!passage) {
@@ -135,7 +135,7 @@ static void passage_create(struct relay *relay, int task, int daemon)
     for (int i = 0; i < 2; i++) {
         passage->lanes[i].bytes = mem_alloc(LANE_BYTES);
         passage->watches[i] =
-            loop_watch_open(relay->loop, passage->ends[i], passage_ready, passage);
+            loop_watch_open(proxy->loop, passage->ends[i], passage_ready, passage);
         failed = failed || !passage->lanes[i].bytes || !passage->watches[i];
     }
     if (failed)
@@ -174,58 +174,58 @@ static int connect_to(const char *path)
 }
 
 /* Called as tokens are: then it goes when they do. */
-static void relay_name(uint64_t ticket, char *name, size_t size_bytes)
+static void proxy_name(uint64_t ticket, char *name, size_t size_bytes)
 {
-    str_format(name, size_bytes, "join-%llu-relay", (unsigned long long)ticket);
+    str_format(name, size_bytes, "join-%llu-proxy", (unsigned long long)ticket);
 }
 
-void relay_path(const struct host_dir *dir, uint64_t ticket, char path[DIR_PATH_BYTES_MAX])
+void proxy_path(const struct host_dir *dir, uint64_t ticket, char path[DIR_PATH_BYTES_MAX])
 {
     char name[64];
-    relay_name(ticket, name, sizeof(name));
+    proxy_name(ticket, name, sizeof(name));
     str_format(path, DIR_PATH_BYTES_MAX, "%s/%s", dir->path, name);
 }
 
-int relay_listen(const struct host_dir *dir, uint64_t ticket)
+int proxy_listen(const struct host_dir *dir, uint64_t ticket)
 {
     char name[64], error[DIR_ERROR_BYTES];
-    relay_name(ticket, name, sizeof(name));
+    proxy_name(ticket, name, sizeof(name));
     return unixsock_listen(dir->path, name, error, sizeof(error));
 }
 
-int relay_connect(const struct host_dir *dir, uint64_t ticket)
+int proxy_connect(const struct host_dir *dir, uint64_t ticket)
 {
     char path[DIR_PATH_BYTES_MAX];
-    relay_path(dir, ticket, path);
+    proxy_path(dir, ticket, path);
     return connect_to(path);
 }
 
 static void listener_ready(void *context, int events)
 {
-    struct relay *relay = context;
+    struct proxy *proxy = context;
     int task;
     uint32_t pid, uid;
     (void)events;
     while (unixsock_accept(STDIN_FILENO, &task, &pid, &uid) == UNIXSOCK_ACCEPTED) {
         const int daemon = connect_to(getenv("PVMSOCK"));
         if (daemon >= 0)
-            passage_create(relay, task, daemon);
+            passage_create(proxy, task, daemon);
         else
             close(task);
     }
 }
 
-/* Nobody writes to a relay but by mistake. Without a daemon there is nothing to carry. */
+/* Nobody writes to a proxy but by mistake. Without a daemon there is nothing to carry. */
 static void own_ready(void *context, int events)
 {
-    struct relay *relay = context;
+    struct proxy *proxy = context;
     char bytes[4096];
     (void)events;
     ssize_t got;
-    while ((got = recv(relay->own, bytes, sizeof(bytes), 0)) > 0)
+    while ((got = recv(proxy->own, bytes, sizeof(bytes), 0)) > 0)
         continue;
     if (!is_later(got))
-        loop_stop(relay->loop);
+        loop_stop(proxy->loop);
 }
 
 static int enrol(int fd)
@@ -235,7 +235,7 @@ static int enrol(int fd)
     message.tm_enrol = (struct wire_tm_enrol){.version = PROTOCOL_TASK_VERSION,
                                               .cookie = strtoull(cookie ? cookie : "", NULL, 10),
                                               .pid = (uint32_t)getpid(),
-                                              .name = "relay"};
+                                              .name = "proxy"};
     uint8_t header[FRAME_HEADER_BYTES];
     struct frame frame = {.kind = FRAME_CONTROL};
     struct wr wr;
@@ -250,20 +250,20 @@ static int enrol(int fd)
     return sent ? 0 : -1;
 }
 
-int relay_main(void)
+int proxy_main(void)
 {
-    struct relay relay = {.loop = loop_create(), .own = connect_to(getenv("PVMSOCK"))};
-    if (!relay.loop || relay.own < 0 || enrol(relay.own) < 0) {
+    struct proxy proxy = {.loop = loop_create(), .own = connect_to(getenv("PVMSOCK"))};
+    if (!proxy.loop || proxy.own < 0 || enrol(proxy.own) < 0) {
         fprintf(stderr, "pvmd: -relay is for a pvmd that starts a group on compute nodes\n");
         return 1;
     }
-    struct loop_watch *own = loop_watch_open(relay.loop, relay.own, own_ready, &relay);
-    struct loop_watch *listener = loop_watch_open(relay.loop, STDIN_FILENO, listener_ready, &relay);
+    struct loop_watch *own = loop_watch_open(proxy.loop, proxy.own, own_ready, &proxy);
+    struct loop_watch *listener = loop_watch_open(proxy.loop, STDIN_FILENO, listener_ready, &proxy);
     if (!own || !listener)
         return 1;
     loop_watch_set(own, LOOP_READABLE);
     loop_watch_set(listener, LOOP_READABLE);
     signals_release();
-    loop_run(relay.loop);
+    loop_run(proxy.loop);
     return 0;
 }

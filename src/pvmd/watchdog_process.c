@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The guardian's process: it sleeps until the daemon is gone or the lease over, then ends or stops
- * the tasks (pvmd/guardian.h). It takes nothing from the system after its start that it could not
+ * The watchdog's process: it sleeps until the daemon is gone or the lease over, then ends or stops
+ * the tasks (pvmd/watchdog.h). It takes nothing from the system after its start that it could not
  * do without: memory is static, descriptors are open, and what cannot be had then costs only what
  * it was for.
  */
-#include "pvmd/ward.h"
+#include "pvmd/watchdog_process.h"
 
 #include "base/check.h"
 #include "base/str.h"
@@ -44,7 +44,7 @@ enum {
 
 /* Nobody is told when something here fails: the daemon is the one who speaks. */
 static struct {
-    struct ward ward;
+    struct watchdog_setup setup;
     int fd;       /* the daemon's other end */
     int timer_fd; /* -1 = by the time-out of poll() alone */
     int socket_fd;
@@ -78,10 +78,10 @@ static void open_socket(void)
 
 static void send_tombstones(void)
 {
-    const struct guardian_shared *shared = guard.ward.shared;
+    const struct watchdog_shared *shared = guard.setup.shared;
     const struct tombstone_set *set = &shared->sets[atomic_load(&shared->set_in_use) & 1];
-    for (uint32_t i = 0; i < MIN_OF(set->count, (uint32_t)GUARDIAN_TOMBSTONES_MAX); i++) {
-        const struct guardian_tombstone *tombstone = &set->items[i];
+    for (uint32_t i = 0; i < MIN_OF(set->count, (uint32_t)WATCHDOG_TOMBSTONES_MAX); i++) {
+        const struct watchdog_tombstone *tombstone = &set->items[i];
         struct sockaddr_storage to;
         size_t length = net_address_to_socket(&tombstone->to, guard.socket_family, &to);
         if (length == 0)
@@ -90,7 +90,7 @@ static void send_tombstones(void)
          * */
         for (int tries = 0; tries < 2; tries++)
             if (sendto(guard.socket_fd, tombstone->bytes,
-                       MIN_OF(tombstone->length, (uint32_t)GUARDIAN_TOMBSTONE_BYTES_MAX),
+                       MIN_OF(tombstone->length, (uint32_t)WATCHDOG_TOMBSTONE_BYTES_MAX),
                        MSG_DONTWAIT, (const struct sockaddr *)&to, (socklen_t)length) >= 0)
                 break;
     }
@@ -100,8 +100,8 @@ static void send_tombstones(void)
 
 static size_t signal_known(int number)
 {
-    const struct guardian_shared *shared = guard.ward.shared;
-    uint32_t count = MIN_OF(atomic_load(&shared->pid_count), (uint32_t)GUARDIAN_PIDS_MAX);
+    const struct watchdog_shared *shared = guard.setup.shared;
+    uint32_t count = MIN_OF(atomic_load(&shared->pid_count), (uint32_t)WATCHDOG_PIDS_MAX);
     size_t running = 0;
     for (uint32_t i = 0; i < count; i++) {
         int32_t pid = atomic_load(&shared->pids[i]);
@@ -164,7 +164,7 @@ static void end_after_crash(void)
 {
     signal_known(SIGKILL);
     send_tombstones();
-    dir_abandon(guard.ward.dir);
+    dir_abandon(guard.setup.dir);
     signal_found(SIGKILL);
     send_tombstones();
     wait_ms(SEND_AGAIN_MS);
@@ -208,7 +208,7 @@ static bool sleep_once(uint64_t until_ns)
 /* Holds the tasks to the lease until the daemon is gone. */
 static void watch(void)
 {
-    struct guardian_shared *shared = guard.ward.shared;
+    struct watchdog_shared *shared = guard.setup.shared;
     uint64_t until_ns, sweep_ms = SWEEP_FIRST_MS;
     do {
         until_ns = atomic_load(&shared->lease_until_ns);
@@ -262,7 +262,7 @@ static void detach(void)
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     setsid();
-    close_all_but(guard.fd, guard.ward.dir->lock_fd);
+    close_all_but(guard.fd, guard.setup.dir->lock_fd);
     for (int fd = open("/dev/null", O_RDWR); fd >= 0 && fd < 2;)
         fd = dup(fd);
     (void)!chdir("/"); /* no file system is kept busy */
@@ -271,12 +271,12 @@ static void detach(void)
 #endif
 }
 
-_Noreturn void ward_run(const struct ward *ward, int fd)
+_Noreturn void watchdog_process_run(const struct watchdog_setup *setup, int fd)
 {
-    guard.ward = *ward;
+    guard.setup = *setup;
     guard.fd = fd;
     guard.timer_fd = -1;
-    str_format(guard.sock_mark, sizeof(guard.sock_mark), "PVMSOCK=%s", ward->dir->sock_path);
+    str_format(guard.sock_mark, sizeof(guard.sock_mark), "PVMSOCK=%s", setup->dir->sock_path);
     detach();
     open_socket();
 #ifdef PLATFORM_LINUX
@@ -284,10 +284,10 @@ _Noreturn void ward_run(const struct ward *ward, int fd)
 #endif
     fcntl(fd, F_SETFL, O_NONBLOCK);
     watch();
-    if (atomic_load(&guard.ward.shared->in_order))
+    if (atomic_load(&guard.setup.shared->in_order))
         end_in_order();
     else
         end_after_crash();
-    dir_remove(ward->dir, ward->keep_log || atomic_load(&ward->shared->keeps_log));
+    dir_remove(setup->dir, setup->keep_log || atomic_load(&setup->shared->keeps_log));
     _exit(0);
 }

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Real daemons under torment: killed, stopped, frozen, cut off, in bad weather, by a seed, while a
-job (nemesis.c) looks from inside whether every promise holds. After each fault the machine must be
-whole again within a bound, and no host may be gone but those that the fault may cost.
+"""Real daemons under fault injection: killed, stopped, frozen, cut off, in bad weather, by a seed,
+while a job (injection.c) looks from inside whether every promise holds. After each fault the
+machine must be whole again within a bound, and no host may be gone but those that the fault may
+cost.
 
-    nemesis.py [--seed N] [--seconds S] [--hosts N] [--faults KIND,KIND...] [--count N]
+    injection.py [--seed N] [--seconds S] [--hosts N] [--faults KIND,KIND...] [--count N]
 
 Each fault is printed with the command that repeats everything up to it.
 """
@@ -16,7 +17,7 @@ import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-import nemesis  # noqa: E402
+import injection  # noqa: E402
 import pvmtest  # noqa: E402
 
 PER_HOST = 2
@@ -46,7 +47,7 @@ def replace_lost(machine, hosts):
     """Adds hosts for those whose daemons are gone, when the table has room; others come back by
     themselves."""
     missing = hosts - len(machine.daemons())
-    if missing > 0 and len(nemesis.table(machine)) + missing <= hosts:
+    if missing > 0 and len(injection.table(machine)) + missing <= hosts:
         machine.console("add " + " ".join(["local"] * missing), 60)
 
 
@@ -68,19 +69,19 @@ class Run:
             raise pvmtest.Failure("the hosts do not come: %s" % outcome)
         home = self.options.home or sorted(n for n in machine.daemons() if n != machine.name)[0]
         machine.env["PVMSOCK"] = str(machine.host_folder(home) / "sock")
-        self.nemesis = nemesis.Nemesis(machine, home, self.chance, self.net)
-        self.job = nemesis.Job(machine, PER_HOST)
+        self.injector = injection.Injector(machine, home, self.chance, self.net)
+        self.job = injection.Job(machine, PER_HOST)
         self.job.wait_until_steady(hosts, 0, RECOVERY_LIMIT_S)
 
     def draw(self):
         kinds = [k for k in self.options.faults if self.net or not KINDS[k][1]]
         kind = self.chance.choices(kinds, [KINDS[k][0] or 1 for k in kinds])[0]
-        return KINDS[kind][2](self.nemesis)
+        return KINDS[kind][2](self.injector)
 
     def one_fault(self):
         self.number += 1
         time.sleep(self.chance.random() * BEFORE_FAULT_S)
-        before = nemesis.table(self.machine)
+        before = injection.table(self.machine)
         fault = self.draw()
         print("# fault %d: %s    (%s --seed %d --hosts %d --count %d)" % (
             self.number, fault.words, pathlib.Path(__file__).name, self.options.seed,
@@ -98,10 +99,10 @@ class Run:
             self.job.expect_good()
             raise pvmtest.Failure("not whole within %d s after %s: hosts %s, daemons %s, the job "
                                   "says %s" % (RECOVERY_LIMIT_S, fault.words,
-                                               sorted(nemesis.table(self.machine)),
+                                               sorted(injection.table(self.machine)),
                                                sorted(self.machine.daemons()),
                                                self.job.status())) from problem
-        after = nemesis.table(self.machine)
+        after = injection.table(self.machine)
         lost = {name for name, tid in before.items() if after.get(name) != tid}
         if lost - fault.costs:
             raise pvmtest.Failure("%s lost its place by %s" % (" ".join(sorted(lost - fault.costs)),
@@ -127,24 +128,24 @@ class Run:
 
 def run(tap, build, options):
     folder = pathlib.Path(tempfile.mkdtemp(prefix="pvmt-net-"))
-    seed, chance = nemesis.seeded(options.seed)
+    seed, chance = injection.seeded(options.seed)
     options.seed = seed
     print("# seed %d, %d hosts" % (seed, options.hosts))
-    reason = nemesis.Net.reason_not(build)
+    reason = injection.Net.reason_not(build)
     if reason:
         print("# without faults of the network: " + reason)
-    net = None if reason else nemesis.Net(build, folder, seed)
+    net = None if reason else injection.Net(build, folder, seed)
     try:
-        environment = nemesis.SETTINGS | (net.environment() if net else {})
+        environment = injection.SETTINGS | (net.environment() if net else {})
         with pvmtest.Machine(build, environment) as machine:
             run_one = Run(options, machine, net, chance)
-            with tap.story("%d hosts: every promise holds under torment" % options.hosts):
+            with tap.story("%d hosts: every promise holds under fault injection" % options.hosts):
                 try:
                     run_one.start()
                     run_one.all_faults()
                     run_one.end()
                 except pvmtest.Failure:
-                    nemesis.print_logs(machine, options.lines)
+                    injection.print_logs(machine, options.lines)
                     raise
             with tap.story("%d hosts: nothing is left after halt" % options.hosts):
                 machine.console("halt")

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The process in front of a new host: see the header. */
-#include "pvmd/starting.h"
+#include "pvmd/daemonize.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 /* True when |wanted| came; false at the end of the daemon, or when nobody reads our stdout. */
-static bool wait_for(int fd, enum starting_word wanted, bool is_held)
+static bool wait_for(int fd, enum daemonize_stage wanted, bool is_held)
 {
     for (;;) {
         /* Without events asked for, errors and hang-ups are reported all the same, poll(2). */
@@ -33,7 +33,7 @@ static bool wait_for(int fd, enum starting_word wanted, bool is_held)
     }
 }
 
-int starting_fork(bool is_held)
+int daemonize(bool is_held)
 {
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0)
@@ -51,10 +51,10 @@ int starting_fork(bool is_held)
         return ends[1];
     }
     close(ends[1]);
-    _exit(wait_for(ends[0], is_held ? STARTING_IS_HOST : STARTING_STANDS, is_held) ? 0 : 1);
+    _exit(wait_for(ends[0], is_held ? DAEMONIZE_IS_HOST : DAEMONIZE_READY, is_held) ? 0 : 1);
 }
 
-void starting_say(int fd, enum starting_word word)
+void daemonize_report(int fd, enum daemonize_stage word)
 {
     char byte = (char)word;
     (void)!send(fd, &byte, 1, MSG_NOSIGNAL); /* a parent that is gone is seen by its end */

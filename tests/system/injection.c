@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A job that looks from inside whether the virtual machine keeps its promises while it is
- * tormented.
+ * under fault injection.
  *
- *   nemesis STATUS-FILE STOP-FILE PER-HOST
+ *   injection STATUS-FILE STOP-FILE PER-HOST
  *
  * The judge, started by hand, keeps PER-HOST members on every host. Members send each other
  * numbered messages of many sizes and check what comes: in order, nothing lost, nothing twice,
@@ -100,7 +100,7 @@ static int has_mailboxes = 1;
 
 static void mailbox_name(char *name, const char *kind, int tid)
 {
-    snprintf(name, NAME_BYTES, "nemesis.%s.%x", kind, (unsigned)tid);
+    snprintf(name, NAME_BYTES, "injection.%s.%x", kind, (unsigned)tid);
 }
 
 static int mailbox_put(const char *kind, int value, int flags)
@@ -254,7 +254,7 @@ static void tick(void)
     if (status >= 0)
         written = next;
     else if (status == PvmSysErr)
-        exit(1); /* our daemon is dead, and its guardian about to end us */
+        exit(1); /* our daemon is dead, and its watchdog about to end us */
     else if (status != PvmNotImpl)
         wrong("writing %d to the mailbox: code %d", next, status);
 }
@@ -366,9 +366,9 @@ static int start_members(int host)
     int tids[ROSTER_MAX], missing = judge.per_host;
     for (int i = 0; i < peer_count; i++)
         missing -= peers[i].is_member && peers[i].host == judge.hosts[host];
-    int count = missing < 1 ? 0
-                            : pvm_spawn("nemesis", NULL, PvmTaskHost, judge.names[host], missing,
-                                        tids);
+    int count = missing < 1
+                    ? 0
+                    : pvm_spawn("injection", NULL, PvmTaskHost, judge.names[host], missing, tids);
     for (int i = 0; i < count; i++) {
         int before = peer_count;
         struct peer *peer = peer_of(tids[i]);

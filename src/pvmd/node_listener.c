@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Calls from compute nodes: see the header. */
-#include "pvmd/door.h"
+#include "pvmd/node_listener.h"
 
 #include "base/mem.h"
 #include "base/str.h"
@@ -9,8 +9,8 @@
 #include "os/fds.h"
 #include "os/netif.h"
 #include "os/rand.h"
-#include "pvmd/keeper.h"
-#include "pvmd/relay.h"
+#include "pvmd/node_agent.h"
+#include "pvmd/proxy.h"
 #include "pvmd/tunnel.h"
 
 #include <errno.h>
@@ -31,35 +31,35 @@ enum {
 
 /* One process on a node. */
 struct load {
-    struct door *door;
+    struct node_listener *listener;
     struct direct_secret secret;
     uint64_t ticket;
     uint64_t allocation;
-    uint64_t relay;    /* ticket of the child that its tasks speak through; 0 = none */
+    uint64_t proxy;    /* ticket of the child that its tasks speak through; 0 = none */
     char *node;
     uint32_t pid;      /* of what stands for it here; 0 = not yet */
     uint32_t next;     /* call; those before it that did not come are in |missing| */
     uint64_t missing;  /* a bit for each of the 64 before |next| */
-    int control;       /* our end of the keeper's own tunnel; -1 = it has not called, or is gone */
+    int control; /* our end of the node agent's own tunnel; -1 = it has not called, or is gone */
     struct loop_watch *control_watch;
-    uint8_t report[KEEPER_REPORT_BYTES]; /* how the program ended */
+    uint8_t report[AGENT_REPORT_BYTES]; /* how the program ended */
     size_t report_length;
 };
 
 /* Somebody who has to prove himself. */
 struct caller {
     struct list link;
-    struct door *door;
+    struct node_listener *listener;
     int fd;
     struct loop_watch *watch;
     uint64_t until_ns;
-    uint8_t knock[KNOCK_BYTES];
+    uint8_t preamble[PREAMBLE_BYTES];
     size_t length;
 };
 
-struct door {
+struct node_listener {
     struct daemon *daemon;
-    int listener;
+    int fd;
     uint16_t port;
     struct loop_watch *watch;
     struct loop_timer *timer;
@@ -82,117 +82,118 @@ static void close_control(struct load *load)
 
 static void load_destroy(struct load *load)
 {
-    map_remove(&load->door->loads, load->secret.id / CALLS_PER_LOAD_MAX);
+    map_remove(&load->listener->loads, load->secret.id / CALLS_PER_LOAD_MAX);
     close_control(load);
     mem_free(load->node);
     mem_free(load);
 }
 
-static struct load *find_load(const struct door *door, uint64_t ticket, uint32_t pid)
+static struct load *find_load(const struct node_listener *listener, uint64_t ticket, uint32_t pid)
 {
-    for (size_t i = 0; door && i < door->loads.count; i++) {
-        struct load *load = door->loads.entries[i].value;
+    for (size_t i = 0; listener && i < listener->loads.count; i++) {
+        struct load *load = listener->loads.entries[i].value;
         if (pid ? load->pid == pid : load->ticket == ticket)
             return load;
     }
     return NULL;
 }
 
-static void list_doors(const struct door *door, char *text)
+static void list_addresses(const struct node_listener *listener, char *text)
 {
     struct net_address addresses[ADDRESSES_MAX];
     const size_t count = netif_list(addresses, ADDRESSES_MAX);
-    size_t used = str_format(text, DOOR_VARIABLE_BYTES, KEEPER_DOORS "=%u", door->port);
+    size_t used = str_format(text, LISTENER_VARIABLE_BYTES, AGENT_LISTENER "=%u", listener->port);
     for (size_t i = 0; i < count; i++) {
         char words[64];
         net_address_text(&addresses[i], words, sizeof(words));
-        if (used + strlen(words) + 2 < DOOR_VARIABLE_BYTES)
-            used += str_format(text + used, DOOR_VARIABLE_BYTES - used, " %s", words);
+        if (used + strlen(words) + 2 < LISTENER_VARIABLE_BYTES)
+            used += str_format(text + used, LISTENER_VARIABLE_BYTES - used, " %s", words);
     }
 }
 
-struct load *door_expect(struct daemon *daemon, uint64_t ticket, const struct child_start *child,
-                         char variables[DOOR_VARIABLES][DOOR_VARIABLE_BYTES])
+struct load *node_listener_expect(struct daemon *daemon, uint64_t ticket,
+                                  const struct child_start *child,
+                                  char variables[LISTENER_VARIABLES][LISTENER_VARIABLE_BYTES])
 {
     struct load *load = mem_calloc(1, sizeof(*load));
     char key[2 * SEAL_KEY_BYTES + 1];
     if (!load)
         return NULL;
-    load->door = daemon->door;
+    load->listener = daemon->node_listener;
     load->control = -1;
     load->ticket = ticket;
     load->allocation = child->allocation;
-    load->relay = child->relay;
+    load->proxy = child->proxy;
     load->node = mem_strdup(child->compute_node);
     load->secret = (struct direct_secret){.crypto = crypto_openssl(), .mode = daemon->config->seal};
     load->secret.id = rand_u64() / CALLS_PER_LOAD_MAX * CALLS_PER_LOAD_MAX;
     rand_bytes(NULL, load->secret.key, sizeof(load->secret.key));
     if (!load->node ||
-        map_put(&load->door->loads, load->secret.id / CALLS_PER_LOAD_MAX, load) < 0) {
+        map_put(&load->listener->loads, load->secret.id / CALLS_PER_LOAD_MAX, load) < 0) {
         mem_free(load->node);
         mem_free(load);
         return NULL;
     }
     str_to_hex(key, load->secret.key, sizeof(load->secret.key));
-    list_doors(load->door, variables[0]);
-    str_format(variables[1], DOOR_VARIABLE_BYTES, KEEPER_KEY "=%llx %s",
+    list_addresses(load->listener, variables[0]);
+    str_format(variables[1], LISTENER_VARIABLE_BYTES, AGENT_KEY "=%llx %s",
                (unsigned long long)load->secret.id, key);
-    str_format(variables[2], DOOR_VARIABLE_BYTES, KEEPER_SEAL "=%d %llu", (int)load->secret.mode,
+    str_format(variables[2], LISTENER_VARIABLE_BYTES, AGENT_SEAL "=%d %llu", (int)load->secret.mode,
                (unsigned long long)daemon->config->dead_after_ns);
     return load;
 }
 
-void door_started(struct load *load, uint32_t pid)
+void node_listener_started(struct load *load, uint32_t pid)
 {
     load->pid = pid;
 }
 
-void door_ended(struct daemon *daemon, uint64_t ticket, struct event *end)
+void node_listener_ended(struct daemon *daemon, uint64_t ticket, struct event *end)
 {
-    struct load *load = find_load(daemon->door, ticket, 0);
+    struct load *load = find_load(daemon->node_listener, ticket, 0);
     if (!load)
         return;
     if (load->report_length == sizeof(load->report))
-        keeper_report_read(load->report, end);
+        agent_report_read(load->report, end);
     load_destroy(load);
 }
 
-bool door_signal(struct daemon *daemon, uint32_t pid, int signal)
+bool node_listener_signal(struct daemon *daemon, uint32_t pid, int signal)
 {
-    const struct load *load = find_load(daemon->door, 0, pid);
+    const struct load *load = find_load(daemon->node_listener, 0, pid);
     const uint8_t byte = (uint8_t)signal;
-    if (load && (signal < 0 || signal >= KEEPER_LEASE))
+    if (load && (signal < 0 || signal >= AGENT_LEASE))
         return true; /* there is no such signal */
     return load && load->control >= 0 && send(load->control, &byte, 1, MSG_NOSIGNAL) == 1;
 }
 
 static void tell_lease(const struct load *load)
 {
-    const uint64_t until_ns = load->door->daemon->lease_until_ns, now_ns = clock_now_ns();
-    uint8_t word[KEEPER_LEASE_BYTES];
+    const uint64_t until_ns = load->listener->daemon->lease_until_ns, now_ns = clock_now_ns();
+    uint8_t word[AGENT_LEASE_BYTES];
     struct wr wr;
     wr_init_fixed(&wr, word, sizeof(word));
-    wr_u8(&wr, KEEPER_LEASE);
+    wr_u8(&wr, AGENT_LEASE);
     wr_u64(&wr, until_ns == UINT64_MAX ? UINT64_MAX : MAX_OF(until_ns, now_ns) - now_ns);
     if (load->control >= 0)
         (void)!send(load->control, word, sizeof(word), MSG_NOSIGNAL);
 }
 
-void door_tell_lease(struct daemon *daemon)
+void node_listener_send_lease(struct daemon *daemon)
 {
-    for (size_t i = 0; daemon->door && i < daemon->door->loads.count; i++)
-        tell_lease(daemon->door->loads.entries[i].value);
+    for (size_t i = 0; daemon->node_listener && i < daemon->node_listener->loads.count; i++)
+        tell_lease(daemon->node_listener->loads.entries[i].value);
 }
 
-/* ---- the keeper's own call ---- */
+/* ---- the node agent's own call ---- */
 
-/* A keeper that is gone without a word took its program with it, or its node is dead: nobody need
- * wait for the scheduler to notice. */
-static void keeper_gone(struct load *load)
+/* A node agent that is gone without a word took its program with it, or its node is dead: nobody
+ * need wait for the scheduler to notice. */
+static void agent_gone(struct load *load)
 {
     close_control(load);
     if (load->report_length < sizeof(load->report) && load->pid)
-        child_signal(load->door->daemon->children, load->pid, SIGKILL);
+        child_signal(load->listener->daemon->children, load->pid, SIGKILL);
 }
 
 static void control_ready(void *context, int events)
@@ -205,7 +206,7 @@ static void control_ready(void *context, int events)
         if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
             return;
         if (got <= 0) {
-            keeper_gone(load);
+            agent_gone(load);
             return;
         }
         if (load->report_length < sizeof(load->report))
@@ -215,11 +216,11 @@ static void control_ready(void *context, int events)
 
 static void take_control(struct load *load, int fd)
 {
-    const uint8_t go = KEEPER_GO;
+    const uint8_t go = AGENT_GO;
     load->control = fd;
-    load->control_watch = loop_watch_open(load->door->daemon->loop, fd, control_ready, load);
+    load->control_watch = loop_watch_open(load->listener->daemon->loop, fd, control_ready, load);
     if (!load->control_watch || send(fd, &go, 1, MSG_NOSIGNAL) != 1) {
-        keeper_gone(load);
+        agent_gone(load);
         return;
     }
     tell_lease(load);
@@ -230,17 +231,17 @@ static void take_control(struct load *load, int fd)
 
 static void tunnel_ended(void *context, struct tunnel *tunnel, int error)
 {
-    struct door *door = context;
-    struct load *load = map_remove(&door->tunnels, (uintptr_t)tunnel);
+    struct node_listener *listener = context;
+    struct load *load = map_remove(&listener->tunnels, (uintptr_t)tunnel);
     if (error != ETIMEDOUT && error != EHOSTUNREACH && error != ENETUNREACH)
         return;
     /* The load may have gone before its tunnel: it is looked up anew. */
-    for (size_t i = 0; i < door->loads.count; i++) {
-        if (door->loads.entries[i].value != load)
+    for (size_t i = 0; i < listener->loads.count; i++) {
+        if (listener->loads.entries[i].value != load)
             continue;
         struct event event = {
             .kind = EVENT_POOL_LOST, .ticket = load->allocation, .text = load->node};
-        daemon_event(door->daemon, &event);
+        daemon_event(listener->daemon, &event);
         return;
     }
 }
@@ -263,54 +264,54 @@ static bool use_call(struct load *load, uint32_t index)
     return true;
 }
 
-/* Where what comes through the tunnel goes: our end is at ends[1], -1 when the relay has it. */
-static int make_ends(const struct load *load, bool is_keeper, int ends[2])
+/* Where what comes through the tunnel goes: our end is at ends[1], -1 when the proxy has it. */
+static int make_ends(const struct load *load, bool is_agent, int ends[2])
 {
-    if (is_keeper || !load->relay)
+    if (is_agent || !load->proxy)
         return socketpair(AF_UNIX, SOCK_STREAM, 0, ends);
-    ends[0] = relay_connect(load->door->daemon->dir, load->relay);
+    ends[0] = proxy_connect(load->listener->daemon->dir, load->proxy);
     ends[1] = -1;
     return ends[0] < 0 ? -1 : 0;
 }
 
-static void let_in(struct load *load, int fd, const struct direct_secret *secret, bool is_keeper)
+static void let_in(struct load *load, int fd, const struct direct_secret *secret, bool is_agent)
 {
-    struct door *door = load->door;
-    const struct tunnel_handler handler = {.context = door, .ended = tunnel_ended};
+    struct node_listener *listener = load->listener;
+    const struct tunnel_handler handler = {.context = listener, .ended = tunnel_ended};
     int ends[2];
-    if (make_ends(load, is_keeper, ends) < 0) {
-        log_line(door->daemon->log, LOG_LEVEL_WARN, "compute node %s: no descriptors for it",
+    if (make_ends(load, is_agent, ends) < 0) {
+        log_line(listener->daemon->log, LOG_LEVEL_WARN, "compute node %s: no descriptors for it",
                  load->node);
         close(fd);
         return;
     }
     for (int i = 0; i < 2 && ends[i] >= 0; i++)
         fd_prepare(ends[i]);
-    tunnel_prepare(fd, door->daemon->config->dead_after_ns);
+    tunnel_prepare(fd, listener->daemon->config->dead_after_ns);
     struct tunnel *tunnel =
-        tunnel_create(door->daemon->loop, ends[0], fd, secret, DIRECT_CALLED, &handler);
-    if (!tunnel || map_put(&door->tunnels, (uintptr_t)tunnel, load) < 0) {
+        tunnel_create(listener->daemon->loop, ends[0], fd, secret, DIRECT_CALLED, &handler);
+    if (!tunnel || map_put(&listener->tunnels, (uintptr_t)tunnel, load) < 0) {
         tunnel_destroy(tunnel);
         if (ends[1] >= 0)
             close(ends[1]);
-    } else if (is_keeper) {
+    } else if (is_agent) {
         take_control(load, ends[1]);
     } else if (ends[1] >= 0) {
-        conns_take(door->daemon, ends[1], load->pid);
+        conns_take(listener->daemon, ends[1], load->pid);
     }
 }
 
 /* 0; -1: it proves nothing. */
-static int judge(struct door *door, int fd, const uint8_t knock[KNOCK_BYTES])
+static int judge(struct node_listener *listener, int fd, const uint8_t preamble[PREAMBLE_BYTES])
 {
-    const uint64_t id = knock_id(knock);
+    const uint64_t id = preamble_id(preamble);
     const uint32_t index = (uint32_t)(id % CALLS_PER_LOAD_MAX);
     enum direct_side side;
-    struct load *load = map_get(&door->loads, id / CALLS_PER_LOAD_MAX);
+    struct load *load = map_get(&listener->loads, id / CALLS_PER_LOAD_MAX);
     if (!load)
         return -1;
     const struct direct_secret secret = tunnel_secret(&load->secret, index);
-    if (knock_check(&secret, knock, &side) < 0 || !use_call(load, index))
+    if (preamble_check(&secret, preamble, &side) < 0 || !use_call(load, index))
         return -1;
     let_in(load, fd, &secret, index == 0);
     return 0;
@@ -320,7 +321,7 @@ static void caller_destroy(struct caller *caller)
 {
     loop_watch_close(caller->watch);
     list_remove(&caller->link);
-    caller->door->caller_count--;
+    caller->listener->caller_count--;
     if (caller->fd >= 0)
         close(caller->fd);
     mem_free(caller);
@@ -330,30 +331,30 @@ static void caller_ready(void *context, int events)
 {
     struct caller *caller = context;
     (void)events;
-    const ssize_t got = recv(caller->fd, caller->knock + caller->length,
-                             sizeof(caller->knock) - caller->length, 0);
+    const ssize_t got = recv(caller->fd, caller->preamble + caller->length,
+                             sizeof(caller->preamble) - caller->length, 0);
     if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
         return;
     caller->length += got > 0 ? (size_t)got : 0;
-    if (got > 0 && caller->length < sizeof(caller->knock))
+    if (got > 0 && caller->length < sizeof(caller->preamble))
         return;
     const int fd = caller->fd;
     loop_watch_close(caller->watch);
     caller->watch = NULL;
-    if (got > 0 && judge(caller->door, fd, caller->knock) == 0)
+    if (got > 0 && judge(caller->listener, fd, caller->preamble) == 0)
         caller->fd = -1;
     else
-        log_line(caller->door->daemon->log, LOG_LEVEL_WARN,
+        log_line(caller->listener->daemon->log, LOG_LEVEL_WARN,
                  "a call from a compute node: refused, no task was started with such a token");
     caller_destroy(caller);
 }
 
-static void caller_create(struct door *door, int fd)
+static void caller_create(struct node_listener *listener, int fd)
 {
     struct caller *caller = mem_calloc(1, sizeof(*caller));
     struct loop_watch *watch =
-        caller ? loop_watch_open(door->daemon->loop, fd, caller_ready, caller) : NULL;
-    if (!watch || door->caller_count >= CALLERS_MAX) {
+        caller ? loop_watch_open(listener->daemon->loop, fd, caller_ready, caller) : NULL;
+    if (!watch || listener->caller_count >= CALLERS_MAX) {
         loop_watch_close(watch);
         mem_free(caller);
         close(fd);
@@ -361,42 +362,42 @@ static void caller_create(struct door *door, int fd)
     }
     fd_prepare(fd);
     *caller = (struct caller){
-        .door = door, .fd = fd, .watch = watch, .until_ns = clock_now_ns() + CALL_NS};
-    list_push_back(&door->callers, &caller->link);
-    door->caller_count++;
+        .listener = listener, .fd = fd, .watch = watch, .until_ns = clock_now_ns() + CALL_NS};
+    list_push_back(&listener->callers, &caller->link);
+    listener->caller_count++;
     loop_watch_set(watch, LOOP_READABLE);
-    loop_timer_set(door->timer, clock_now_ns() + CALL_NS);
+    loop_timer_set(listener->timer, clock_now_ns() + CALL_NS);
 }
 
 /* Ends those who are late, and looks at the port again if it was left alone. */
 static void callers_late(void *context)
 {
-    struct door *door = context;
+    struct node_listener *listener = context;
     const uint64_t now_ns = clock_now_ns();
-    loop_watch_set(door->watch, LOOP_READABLE);
-    LIST_EACH(pos, following, &door->callers) {
+    loop_watch_set(listener->watch, LOOP_READABLE);
+    LIST_EACH(pos, following, &listener->callers) {
         struct caller *caller = LIST_ENTRY(pos, struct caller, link);
         if (caller->until_ns > now_ns) {
-            loop_timer_set(door->timer, caller->until_ns);
+            loop_timer_set(listener->timer, caller->until_ns);
             return;
         }
         caller_destroy(caller);
     }
 }
 
-static void door_ready(void *context, int events)
+static void node_listener_ready(void *context, int events)
 {
-    struct door *door = context;
+    struct node_listener *listener = context;
     int fd;
     (void)events;
-    while ((fd = accept(door->listener, NULL, NULL)) >= 0)
-        caller_create(door, fd);
+    while ((fd = accept(listener->fd, NULL, NULL)) >= 0)
+        caller_create(listener, fd);
     if (!fd_is_wanting(errno))
         return;
-    log_line(door->daemon->log, LOG_LEVEL_WARN,
+    log_line(listener->daemon->log, LOG_LEVEL_WARN,
              "cannot take a call from a compute node: %s; trying again", strerror(errno));
-    loop_watch_set(door->watch, 0);
-    loop_timer_set(door->timer, clock_now_ns() + ACCEPT_RETRY_NS);
+    loop_watch_set(listener->watch, 0);
+    loop_timer_set(listener->timer, clock_now_ns() + ACCEPT_RETRY_NS);
 }
 
 /* ---- life ---- */
@@ -442,60 +443,61 @@ static int listen_within(struct ports ports, uint16_t *port)
     return fd;
 }
 
-int door_open(struct daemon *daemon)
+int node_listener_open(struct daemon *daemon)
 {
     if (!crypto_openssl()) {
         log_line(daemon->log, LOG_LEVEL_ERROR, "no compute nodes: %s", crypto_openssl_refusal());
         return -1;
     }
-    struct door *door = daemon->door ? NULL : mem_calloc(1, sizeof(*door));
-    if (daemon->door)
+    struct node_listener *listener = daemon->node_listener ? NULL
+                                                           : mem_calloc(1, sizeof(*listener));
+    if (daemon->node_listener)
         return 0;
-    if (!door) {
+    if (!listener) {
         log_line(daemon->log, LOG_LEVEL_ERROR, "no memory for calls from compute nodes");
         return -1;
     }
-    door->daemon = daemon;
-    list_init(&door->callers);
-    map_init(&door->loads);
-    map_init(&door->tunnels);
-    daemon->door = door;
-    door->listener = listen_within(daemon->config->ports, &door->port);
-    door->timer = loop_timer_open(daemon->loop, callers_late, door);
-    door->watch = door->listener < 0
+    listener->daemon = daemon;
+    list_init(&listener->callers);
+    map_init(&listener->loads);
+    map_init(&listener->tunnels);
+    daemon->node_listener = listener;
+    listener->fd = listen_within(daemon->config->ports, &listener->port);
+    listener->timer = loop_timer_open(daemon->loop, callers_late, listener);
+    listener->watch = listener->fd < 0
                       ? NULL
-                      : loop_watch_open(daemon->loop, door->listener, door_ready, door);
-    if (!door->timer || !door->watch) {
+                      : loop_watch_open(daemon->loop, listener->fd, node_listener_ready, listener);
+    if (!listener->timer || !listener->watch) {
         log_line(daemon->log, LOG_LEVEL_ERROR, "cannot listen for compute nodes: %s",
                  strerror(errno));
-        door_close(daemon);
+        node_listener_close(daemon);
         return -1;
     }
-    loop_watch_set(door->watch, LOOP_READABLE);
+    loop_watch_set(listener->watch, LOOP_READABLE);
     return 0;
 }
 
-void door_close(struct daemon *daemon)
+void node_listener_close(struct daemon *daemon)
 {
-    struct door *door = daemon->door;
-    if (!door)
+    struct node_listener *listener = daemon->node_listener;
+    if (!listener)
         return;
-    while (door->loads.count)
-        load_destroy(door->loads.entries[door->loads.count - 1].value);
-    while (door->tunnels.count) {
+    while (listener->loads.count)
+        load_destroy(listener->loads.entries[listener->loads.count - 1].value);
+    while (listener->tunnels.count) {
         struct tunnel *tunnel =
-            (struct tunnel *)(uintptr_t)door->tunnels.entries[door->tunnels.count - 1].key;
-        map_remove(&door->tunnels, (uintptr_t)tunnel);
+            (struct tunnel *)(uintptr_t)listener->tunnels.entries[listener->tunnels.count - 1].key;
+        map_remove(&listener->tunnels, (uintptr_t)tunnel);
         tunnel_destroy(tunnel);
     }
-    LIST_EACH(pos, following, &door->callers)
+    LIST_EACH(pos, following, &listener->callers)
         caller_destroy(LIST_ENTRY(pos, struct caller, link));
-    map_fini(&door->loads);
-    map_fini(&door->tunnels);
-    loop_watch_close(door->watch);
-    loop_timer_close(door->timer);
-    if (door->listener >= 0)
-        close(door->listener);
-    mem_free(door);
-    daemon->door = NULL;
+    map_fini(&listener->loads);
+    map_fini(&listener->tunnels);
+    loop_watch_close(listener->watch);
+    loop_timer_close(listener->timer);
+    if (listener->fd >= 0)
+        close(listener->fd);
+    mem_free(listener);
+    daemon->node_listener = NULL;
 }

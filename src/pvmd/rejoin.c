@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Resets a daemon whose host was removed: kills its tasks, drops its connections and starts a new
+ * node, which asks to join again (docs/faults.md). */
+#include "pvmd/daemon.h"
+
+#include "base/str.h"
+#include "os/clock.h"
+#include "os/proctable.h"
+#include "pvmd/look.h"
+
+#include <signal.h>
+
+enum { KILL_ROUNDS = 10 /* tasks that fork while they are looked for */ };
+/* A process that SIGKILL does not end is left behind. */
+#define REJOIN_LIMIT_NS UINT64_C(2000000000)
+
+static void kill_one(void *context, pid_t pid)
+{
+    (void)context;
+    kill(pid, SIGKILL);
+}
+
+/* What tasks started themselves. Reading the table of processes takes its time, but nothing else
+ * may go on here before this is done. */
+static void kill_descendants(const struct daemon *daemon)
+{
+    char mark[DIR_PATH_BYTES_MAX + 16];
+    const char *const marks[2] = {mark, "PVMEPID="};
+    str_format(mark, sizeof(mark), "PVMSOCK=%s", daemon->dir->sock_path);
+    for (int round = 0; round < KILL_ROUNDS; round++)
+        if (proctable_find(marks, kill_one, NULL) == 0)
+            return;
+}
+
+void perform_rejoin(struct daemon *daemon, struct effect *effect)
+{
+    (void)effect;
+    if (daemon->rejoin != REJOIN_NONE)
+        return;
+    children_signal_all(daemon->children, SIGKILL);
+    kill_descendants(daemon);
+    daemon->rejoin = REJOIN_DUE;
+    daemon->rejoin_at_ns = clock_now_ns() + REJOIN_LIMIT_NS;
+    daemon->lease_until_ns = UINT64_MAX;
+    watchdog_drop_lease(daemon->watchdog);
+}
+
+/* From the turn of the loop, where nobody else walks through any of this. */
+static int drop_everything(struct daemon *daemon)
+{
+    daemon_forget_posted(daemon);
+    daemon->mourner_count = 0;
+    daemon->tombstones_are_old = false;
+    watchdog_set_tombstones(daemon->watchdog, NULL, 0);
+    conns_drop(daemon);
+    pool_destroy(daemon);
+    looks_end(daemon);
+    hosts_destroy(daemon);
+    peers_drop(daemon);
+    return hosts_start(daemon);
+}
+
+static void begin_anew(struct daemon *daemon)
+{
+    daemon->rejoin = REJOIN_NONE;
+    daemon->tid_logged = false;
+    daemon_rejoin(daemon);
+}
+
+bool rejoin_step(struct daemon *daemon)
+{
+    if (daemon->rejoin == REJOIN_NONE || daemon->stopping)
+        return false;
+    int result = 0;
+    if (daemon->rejoin == REJOIN_DUE) {
+        daemon->rejoin = REJOIN_WAITING;
+        result = drop_everything(daemon);
+    } else if (children_signal_all(daemon->children, SIGKILL) == 0 ||
+               clock_now_ns() >= daemon->rejoin_at_ns) {
+        result = tasks_restart(daemon);
+        if (result == 0)
+            begin_anew(daemon);
+    } else {
+        return false;
+    }
+    if (result < 0)
+        daemon_give_up(daemon, "no memory to begin anew");
+    return true;
+}
+
+uint64_t rejoin_step_deadline(const struct daemon *daemon)
+{
+    return daemon->rejoin == REJOIN_NONE ? UINT64_MAX : daemon->rejoin_at_ns;
+}

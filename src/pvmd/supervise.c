@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What becomes of this host when something dies: the daemon keeps its watchdog informed and alive,
+ * is held to its lease, begins anew as another host when it was removed, and ends when its starter
+ * is gone before it is a host (docs/faults.md). The watchdog itself: pvmd/watchdog.h.
+ */
+#include "pvmd/daemon.h"
+
+#include "base/mem.h"
+#include "os/clock.h"
+#include "pvmd/address.h"
+#include "pvmd/node_listener.h"
+#include "pvmd/daemonize.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#define WATCHDOG_RETRY_NS UINT64_C(1000000000)
+
+/* ---- the watchdog ---- */
+
+static void watchdog_ended(void *context, int wait_status);
+
+static void watchdog_watch(struct daemon *daemon)
+{
+    if (daemon->watchdog->fd >= 0)
+        daemon->watchdog_watch = pid_watch_open(daemon->pids, daemon->watchdog->pid, watchdog_ended,
+                                                daemon);
+}
+
+static void watchdog_again(void *context)
+{
+    struct daemon *daemon = context;
+    if (daemon->watchdog_watch)
+        return;
+    if (watchdog_restart(daemon->watchdog) == 0) {
+        log_line(daemon->log, LOG_LEVEL_WARN, "another watchdog process runs now");
+        watchdog_watch(daemon);
+        return;
+    }
+    log_line(daemon->log, LOG_LEVEL_WARN,
+             "no new watchdog process (%s): trying again; if this pvmd is killed, its tasks stay",
+             strerror(errno));
+    loop_timer_set(daemon->watchdog_retry, clock_now_ns() + WATCHDOG_RETRY_NS);
+}
+
+static void watchdog_ended(void *context, int wait_status)
+{
+    struct daemon *daemon = context;
+    (void)wait_status;
+    pid_watch_close(daemon->watchdog_watch);
+    daemon->watchdog_watch = NULL;
+    log_line(daemon->log, LOG_LEVEL_WARN, "the watchdog process was ended");
+    watchdog_again(daemon);
+}
+
+/* ---- the starter ---- */
+
+static void starter_let_go(struct daemon *daemon)
+{
+    if (daemon->starter_fd < 0)
+        return;
+    loop_watch_close(daemon->starter_watch);
+    daemon->starter_watch = NULL;
+    close(daemon->starter_fd);
+    daemon->starter_fd = -1;
+}
+
+/* It says nothing: this is its end. Without it nobody will make us a host. */
+static void starter_gone(void *context, int events)
+{
+    struct daemon *daemon = context;
+    (void)events;
+    starter_let_go(daemon);
+    if (!node_is_member(daemon->node))
+        daemon_give_up(daemon, "whoever started this host is gone before it was one");
+}
+
+static int starter_watch(struct daemon *daemon)
+{
+    if (daemon->starter_fd < 0)
+        return 0;
+    daemon->starter_watch = loop_watch_open(daemon->loop, daemon->starter_fd, starter_gone, daemon);
+    if (!daemon->starter_watch)
+        return -1;
+    loop_watch_set(daemon->starter_watch, LOOP_READABLE);
+    return 0;
+}
+
+static void starter_tell(struct daemon *daemon)
+{
+    if (daemon->starter_fd < 0 || !node_is_member(daemon->node))
+        return;
+    daemonize_report(daemon->starter_fd, DAEMONIZE_IS_HOST);
+    starter_let_go(daemon);
+}
+
+int supervise_start(struct daemon *daemon)
+{
+    daemon->lease_until_ns = UINT64_MAX;
+    daemon->watchdog_retry = loop_timer_open(daemon->loop, watchdog_again, daemon);
+    if (!daemon->watchdog_retry || starter_watch(daemon) < 0)
+        return -1;
+    watchdog_watch(daemon);
+    return 0;
+}
+
+void supervise_destroy(struct daemon *daemon)
+{
+    starter_let_go(daemon);
+    pid_watch_close(daemon->watchdog_watch);
+    daemon->watchdog_watch = NULL;
+    loop_timer_close(daemon->watchdog_retry);
+    daemon->watchdog_retry = NULL;
+    mem_free(daemon->mourners);
+    daemon->mourners = NULL;
+    daemon->mourner_count = 0;
+}
+
+void supervise_process(struct daemon *daemon, pid_t pid, bool runs)
+{
+    if (watchdog_tell(daemon->watchdog, pid, runs) < 0)
+        log_line(daemon->log, LOG_LEVEL_WARN,
+                 "the watchdog can remember no more processes: if this pvmd is killed, some may "
+                 "stay");
+}
+
+/* ---- tombstones ---- */
+
+void perform_tombstones(struct daemon *daemon, struct effect *effect)
+{
+    uint64_t *peers = mem_dup(effect->peers, effect->peer_count * sizeof(*peers));
+    if (!peers) {
+        log_line(daemon->log, LOG_LEVEL_WARN, "no memory for who is to be told of our death");
+        return;
+    }
+    mem_free(daemon->mourners);
+    daemon->mourners = peers;
+    daemon->mourner_count = effect->peer_count;
+    daemon->tombstones_are_old = true;
+}
+
+void supervise_session_changed(struct daemon *daemon, uint64_t peer)
+{
+    for (size_t i = 0; i < daemon->mourner_count; i++)
+        daemon->tombstones_are_old |= daemon->mourners[i] == peer;
+}
+
+static void write_tombstones(struct daemon *daemon)
+{
+    struct watchdog_tombstone tombstones[WATCHDOG_TOMBSTONES_MAX];
+    size_t count = 0;
+    _Static_assert((int)WATCHDOG_TOMBSTONE_BYTES_MAX >= (int)MESH_TOMBSTONE_BYTES_MAX,
+                   "a tombstone has room");
+    for (size_t i = 0; i < daemon->mourner_count && count < WATCHDOG_TOMBSTONES_MAX; i++) {
+        struct mesh_address to;
+        struct watchdog_tombstone *tombstone = &tombstones[count];
+        size_t length = mesh_tombstone(daemon->mesh, daemon->mourners[i], &to, tombstone->bytes);
+        if (length == 0)
+            continue; /* no session: MESH_SESSION will come if there is ever one */
+        tombstone->to = address_from_mesh(&to);
+        tombstone->length = (uint32_t)length;
+        count++;
+    }
+    watchdog_set_tombstones(daemon->watchdog, tombstones, count);
+}
+
+/* ---- the lease ---- */
+
+void perform_lease(struct daemon *daemon, struct effect *effect)
+{
+    daemon->lease_until_ns = effect->until_ns;
+    daemon->lease_end_is_told = false;
+    watchdog_set_lease(daemon->watchdog, effect->until_ns);
+    node_listener_send_lease(daemon);
+}
+
+bool supervise_lease_is_over(struct daemon *daemon, uint64_t now_ns)
+{
+    if (now_ns < daemon->lease_until_ns || daemon->lease_end_is_told)
+        return false;
+    daemon->lease_end_is_told = true;
+    return true;
+}
+
+void supervise_step(struct daemon *daemon)
+{
+    starter_tell(daemon);
+    if (daemon->tombstones_are_old) {
+        daemon->tombstones_are_old = false;
+        write_tombstones(daemon);
+    }
+}
