@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What a bare pair (shm/pair.h) costs beside the bare hand-over of a cache line: two threads, each
- * on a processor of its own, over ordinary memory; no bells, no library, nothing but send, receive
- * and taken. One way latency by ping-pong, messages a second one way, and what each call costs
- * alone (ring filled without a reader, then emptied). In turns, medians of the rounds.
+ * on a processor of its own, over ordinary memory; no doorbells, no library, nothing but send,
+ * receive and taken. One way latency by ping-pong, messages a second one way, and what each call
+ * costs alone (ring filled without a reader, then emptied). In turns, medians of the rounds.
  *
  *   ring [ROUNDS] [SIZE]
  */
@@ -61,14 +61,15 @@ static void say(struct shm_pair *pair, uint64_t i)
 {
     static _Thread_local _Alignas(64) uint8_t bytes[1024];
     memcpy(bytes, &i, sizeof(i));
-    const struct parcel out = {.tag = 1, .sequence = i, .time = i, .bytes = bytes, .length = size};
+    const struct msg_desc out = {
+        .tag = 1, .sequence = i, .time = i, .bytes = bytes, .length = size};
     if (shm_pair_send(pair, &out) != SHM_OK)
         abort();
 }
 
 static void hear(struct shm_pair *pair, uint64_t i)
 {
-    struct parcel in;
+    struct msg_desc in;
     while (shm_pair_receive(pair, &in) != SHM_OK)
         ;
     if (in.sequence != i)
@@ -92,7 +93,7 @@ static void stream_play(int side)
 {
     if (side == 0) {
         uint8_t bytes[1024] = {0};
-        struct parcel out = {.tag = 1, .bytes = bytes, .length = size};
+        struct msg_desc out = {.tag = 1, .bytes = bytes, .length = size};
         for (uint64_t i = 0; i < STREAM; i++) {
             out.sequence = i;
             if (shm_pair_send(both.a.pair, &out) != SHM_OK)
@@ -104,7 +105,7 @@ static void stream_play(int side)
     }
     uint64_t seen = 0;
     while (seen < STREAM) {
-        struct parcel in;
+        struct msg_desc in;
         if (shm_pair_receive(both.b.pair, &in) != SHM_OK)
             continue;
         if (in.sequence != seen)

@@ -362,7 +362,7 @@ void sim_task_readable(struct sim_task *task)
         return;
     while (sim_proc_read(task->proc, &frame)) {
         const int result =
-            sim_task_takes_share(task, &frame) ? 0 : client_feed(task->client, &frame);
+            sim_task_takes_share(task, &frame) ? 0 : client_input(task->client, &frame);
         frame_drop(&frame);
         if (result < 0)
             sim_promise_broken(world_of(task), "%s: feeding a frame gives %d", task->proc->name,

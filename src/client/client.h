@@ -4,7 +4,7 @@
  * requests. libpvm puts a blocking interface and a transport round it; the simulator makes whole
  * tasks of it.
  *
- * Nothing here blocks. Frames from the daemon go in by client_feed(); frames for the daemon are
+ * Nothing here blocks. Frames from the daemon go in by client_input(); frames for the daemon are
  * pulled out by client_pull() (whole frames) or client_out_pieces() (bytes for a vectored write).
  * "Now" does not exist: time-outs are the caller's.
  *
@@ -22,7 +22,7 @@
 #include "client/tids.h"
 #include "wire/frame.h"
 #include "wire/msgs.h"
-#include "wire/parcel.h"
+#include "wire/msg_desc.h"
 
 #include <stdarg.h>
 #include <stdbool.h>
@@ -43,7 +43,7 @@ struct client;
 
 /* Takes the whole message: 1; 0 = this one cannot go by |route|; PvmNoMem. 0 is fine at any time:
  * the message then goes another way, and order is kept (decision D4). */
-typedef int (*client_send_f)(void *context, void *route, const struct parcel *parcel);
+typedef int (*client_send_f)(void *context, void *route, const struct msg_desc *desc);
 
 /* What a shell with routes beside the frames offers (docs/datapath.md); all NULL = frames only. */
 struct client_routes {
@@ -137,13 +137,13 @@ void client_leave(struct client *client);
 
 /* One frame from the daemon. 0 = taken; a frame that makes no sense is dropped and counted.
  * CLIENT_PvmNoMem = nothing changed: feed the same frame again later. */
-int client_feed(struct client *client, const struct frame *frame);
+int client_input(struct client *client, const struct frame *frame);
 /* The next frame for the daemon, with references of its own, its body in one piece: 1; 0 = none;
  * CLIENT_PvmNoMem. Not while client_out_sent() has left a frame half sent. */
 int client_pull(struct client *client, struct frame *frame);
 
-/* One whole message of |source| that came by a route. As client_feed(). */
-int client_feed_parcel(struct client *client, int source, const struct parcel *parcel);
+/* One whole message of |source| that came by a route. As client_input(). */
+int client_input_desc(struct client *client, int source, const struct msg_desc *desc);
 /* From now on messages for |tid| (the daemon's: for everybody who has no route of his own) go by
  * |route|; NULL = as frames again. 0 or PvmNoMem. */
 int client_set_route(struct client *client, int tid, void *route);
@@ -165,7 +165,7 @@ void client_heard(struct client *client, int tid, bool is_torn);
 bool client_is_lacking(const struct client *client);
 bool client_skip_missing(struct client *client, uint64_t now_ns);
 /* By the daemon: a message that a route had taken and did not bring over. 0 or PvmNoMem. */
-int client_send_again(struct client *client, int tid, const struct parcel *parcel);
+int client_send_again(struct client *client, int tid, const struct msg_desc *desc);
 /* Gives out PvmRouteAdd, or PvmRouteDelete with |descriptor| -1. */
 void client_route_changed(struct client *client, int tid, int descriptor);
 
@@ -287,9 +287,9 @@ size_t client_items_bytes(int count, int type);
  * may be NULL; *length is of the whole body. The active buffers stay as they are. */
 int client_precv(struct client *client, int tid, int tag, void *items, int count, int type,
                  int *source, int *found_tag, int *length);
-/* The next client_precv() of |tid| and |tag| will find |parcel| of that task and nothing else,
+/* The next client_precv() of |tid| and |tag| will find |desc| of that task and nothing else,
  * when it is fed: its body may lie there already. */
-bool client_is_next(struct client *client, int tid, int tag, const struct parcel *parcel);
+bool client_is_next(struct client *client, int tid, int tag, const struct msg_desc *desc);
 /* What client_send_near() sent, whatever the matcher: its length; 0 = nothing is there; PvmBadMsg =
  * the first match is longer than |room|, or in another format, and stays. */
 int client_take_near(struct client *client, int tid, int tag, int context, void *bytes,
@@ -399,7 +399,7 @@ int client_notify(struct client *client, int what, int tag, int count, const int
 /* ---- groups ---- */
 
 /* Keeps what the daemon said of a group of which this task is a member. Of a frozen one it is good
- * until the task leaves; of an open one the caller knows how long (libpvm/hall.h). */
+ * until the task leaves; of an open one the caller knows how long (libpvm/barrier.h). */
 void client_keep_group(struct client *client, const struct wire_group_info *info);
 /* What was kept, or NULL. */
 const struct wire_group_info *client_kept_group(const struct client *client, const char *name);

@@ -282,13 +282,13 @@ int client_precv(struct client *client, int tid, int tag, void *items, int count
     return 1;
 }
 
-bool client_is_next(struct client *client, int tid, int tag, const struct parcel *parcel)
+bool client_is_next(struct client *client, int tid, int tag, const struct msg_desc *desc)
 {
     const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
     const int context = client->thread->context;
-    return peer && parcel->sequence == peer->next && list_is_empty(&peer->pending) &&
-           (int)parcel->context == context && (parcel->tag == tag || tag == -1) &&
-           parcel->tag >= 0 && !client->matcher && handlers_are_idle(&client->handlers) &&
+    return peer && desc->sequence == peer->next && list_is_empty(&peer->pending) &&
+           (int)desc->context == context && (desc->tag == tag || tag == -1) &&
+           desc->tag >= 0 && !client->matcher && handlers_are_idle(&client->handlers) &&
            !queue_find(&client->queue, tid, tag, context);
 }
 

@@ -125,15 +125,15 @@ static int frames_send(struct client *client, const struct msg *msg, uint64_t se
 
 enum { PIECES_ON_STACK = 16 };
 
-/* Gives |parcel| the body of |msg| and hands it over by |send|; its result. */
-static int parcel_send(struct client *client, client_send_f send, void *route,
-                       struct parcel *parcel, const struct msg *msg)
+/* Gives |desc| the body of |msg| and hands it over by |send|; its result. */
+static int desc_send(struct client *client, client_send_f send, void *route, struct msg_desc *desc,
+                     const struct msg *msg)
 {
     void *context = client->config.routes.context;
-    parcel->length = msg->length;
+    desc->length = msg->length;
     if (msg->fragment_count <= 1 && !msg->first.slice.buf) {
-        parcel->bytes = msg->fragment_count ? msg->first.slice.data : msg->small;
-        return send(context, route, parcel);
+        desc->bytes = msg->fragment_count ? msg->first.slice.data : msg->small;
+        return send(context, route, desc);
     }
     struct slice some[PIECES_ON_STACK], *pieces = some;
     if (msg->fragment_count > PIECES_ON_STACK &&
@@ -141,21 +141,21 @@ static int parcel_send(struct client *client, client_send_f send, void *route,
         return CLIENT_PvmNoMem;
     for (size_t i = 0; i < msg->fragment_count; i++)
         pieces[i] = msg->fragments[i].slice;
-    parcel->pieces = pieces;
-    parcel->piece_count = msg->fragment_count;
-    const int status = send(context, route, parcel);
+    desc->pieces = pieces;
+    desc->piece_count = msg->fragment_count;
+    const int status = send(context, route, desc);
     if (pieces != some)
         mem_free(pieces);
     return status;
 }
 
-static struct parcel parcel_of(const struct message_head *head, int party, uint64_t sequence)
+static struct msg_desc desc_of(const struct message_head *head, int other_tid, uint64_t sequence)
 {
-    return (struct parcel){.tag = head->tag,
+    return (struct msg_desc){.tag = head->tag,
                            .context = head->context,
                            .encoding = head->encoding,
                            .wait_id = head->wait_id,
-                           .party = (uint32_t)party,
+                           .other_tid = (uint32_t)other_tid,
                            .sequence = sequence};
 }
 
@@ -216,8 +216,8 @@ static int send_directly(struct client *client, struct peer *peer, const struct 
         direct_said(client, peer, tid, msg->length);
         return 0;
     }
-    struct parcel parcel = parcel_of(head, 0, peer->sent + 1);
-    return parcel_send(client, client->config.routes.send_direct, peer->direct, &parcel, msg);
+    struct msg_desc desc = desc_of(head, 0, peer->sent + 1);
+    return desc_send(client, client->config.routes.send_direct, peer->direct, &desc, msg);
 }
 
 /* The next message of the pair, by the best way there is. */
@@ -230,8 +230,8 @@ static int send_to(struct client *client, struct peer *peer, const struct msg *m
     if (status == 0 && !peer->route)
         want_route(client, peer, tid, msg->length);
     if (status == 0 && route) {
-        struct parcel parcel = parcel_of(head, peer->route ? 0 : tid, peer->sent + 1);
-        status = parcel_send(client, client->config.routes.send, route, &parcel, msg);
+        struct msg_desc desc = desc_of(head, peer->route ? 0 : tid, peer->sent + 1);
+        status = desc_send(client, client->config.routes.send, route, &desc, msg);
     }
     if (status == 0)
         status = frames_send(client, msg, peer->sent + 1, tid, head);
@@ -241,29 +241,29 @@ static int send_to(struct client *client, struct peer *peer, const struct msg *m
     return 0;
 }
 
-int client_send_again(struct client *client, int tid, const struct parcel *parcel)
+int client_send_again(struct client *client, int tid, const struct msg_desc *desc)
 {
     const struct client_routes *routes = &client->config.routes;
-    struct parcel again = *parcel;
-    again.party = (uint32_t)tid;
+    struct msg_desc again = *desc;
+    again.other_tid = (uint32_t)tid;
     int status = 0;
     if (client->daemon_route)
         status = routes->send(routes->context, client->daemon_route, &again);
     if (status != 0)
         return MIN_OF(status, 0);
-    struct msg *msg = msg_create(NULL, parcel->encoding);
+    struct msg *msg = msg_create(NULL, desc->encoding);
     status = msg ? 0 : CLIENT_PvmNoMem;
-    if (status == 0 && parcel->bytes)
-        status = msg_append(msg, parcel->bytes, parcel->length);
-    for (size_t i = 0; i < parcel->piece_count && status == 0; i++)
-        status = msg_append_slice(msg, parcel->pieces[i]);
-    const struct message_head head = {.encoding = parcel->encoding,
-                                      .tag = parcel->tag,
-                                      .context = parcel->context,
-                                      .wait_id = parcel->wait_id,
-                                      .length = parcel->length};
+    if (status == 0 && desc->bytes)
+        status = msg_append(msg, desc->bytes, desc->length);
+    for (size_t i = 0; i < desc->piece_count && status == 0; i++)
+        status = msg_append_slice(msg, desc->pieces[i]);
+    const struct message_head head = {.encoding = desc->encoding,
+                                      .tag = desc->tag,
+                                      .context = desc->context,
+                                      .wait_id = desc->wait_id,
+                                      .length = desc->length};
     if (status == 0)
-        status = frames_send(client, msg, parcel->sequence, tid, &head);
+        status = frames_send(client, msg, desc->sequence, tid, &head);
     msg_destroy(msg);
     return status < 0 ? CLIENT_PvmNoMem : 0;
 }
@@ -366,19 +366,19 @@ static int mcast_prepare(struct client *client, const uint32_t *set, size_t coun
     return 0;
 }
 
-/* The batch as one parcel to the daemon, the list its first piece. As client_routes.send. */
-static int mcast_parcel(struct client *client, const struct msg *msg, struct slice list,
-                        const struct message_head *head)
+/* The batch as one message descriptor to the daemon, the list its first piece. As
+ * client_routes.send. */
+static int mcast_desc(struct client *client, const struct msg *msg, struct slice list,
+                      const struct message_head *head)
 {
     if (!client->daemon_route)
         return 0;
     struct msg *whole = msg_create(NULL, msg->encoding);
     int status = CLIENT_PvmNoMem;
     if (whole && msg_append_slice(whole, list) == 0 && msg_append_body(whole, msg, 0, true) == 0) {
-        struct parcel parcel = parcel_of(head, 0, client->multicasts + 1);
-        parcel.is_mcast = true;
-        status = parcel_send(client, client->config.routes.send, client->daemon_route, &parcel,
-                             whole);
+        struct msg_desc desc = desc_of(head, 0, client->multicasts + 1);
+        desc.is_mcast = true;
+        status = desc_send(client, client->config.routes.send, client->daemon_route, &desc, whole);
     }
     msg_destroy(whole);
     return status;
@@ -404,7 +404,7 @@ static int mcast_batch(struct client *client, const struct msg *msg, const uint3
     int status = mcast_prepare(client, set, count, &list);
     if (status < 0)
         return status;
-    status = mcast_parcel(client, msg, list, head);
+    status = mcast_desc(client, msg, list, head);
     if (status == 0)
         status = mcast_frames(client, msg, &list, head);
     slice_drop(&list);
@@ -428,8 +428,8 @@ static size_t mcast_routed(struct client *client, const struct msg *msg, uint32_
         if (peer && !peer->route)
             want_route(client, peer, (int)set[i], msg->length);
         if (peer && peer->route) {
-            struct parcel parcel = parcel_of(head, 0, peer->sent + 1);
-            status = parcel_send(client, client->config.routes.send, peer->route, &parcel, msg);
+            struct msg_desc desc = desc_of(head, 0, peer->sent + 1);
+            status = desc_send(client, client->config.routes.send, peer->route, &desc, msg);
         } else if (peer && tids_are_nodes((int)set[i], client->identity.tid)) {
             status = send_directly(client, peer, msg, (int)set[i], head);
         }
@@ -499,14 +499,14 @@ int client_mcast(struct client *client, const int *tids, int count, int tag)
 static inline int send_near(struct client *client, struct peer *peer, int tag, int context,
                             const void *items, size_t length)
 {
-    const struct parcel parcel = {.tag = tag,
+    const struct msg_desc desc = {.tag = tag,
                                   .context = (uint32_t)context,
                                   .encoding = client->config.signature,
                                   .sequence = peer->sent + 1,
                                   .bytes = items ? items : (const uint8_t *)"",
                                   .length = length};
     const struct client_routes *routes = &client->config.routes;
-    const int status = routes->send(routes->context, peer->route, &parcel);
+    const int status = routes->send(routes->context, peer->route, &desc);
     if (status == 1)
         peer_sent(peer);
     return status;

@@ -335,7 +335,7 @@ static struct peer *peer_heard(struct client *client, int tid, uint64_t sequence
     return peer;
 }
 
-static int feed_data(struct client *client, const struct frame *frame)
+static int input_data(struct client *client, const struct frame *frame)
 {
     struct peer *peer = peer_heard(client, (int)frame->source, frame->sequence);
     if (!peer)
@@ -350,55 +350,55 @@ static int feed_data(struct client *client, const struct frame *frame)
 
 /* ---- whole messages ---- */
 
-static struct msg *msg_from_parcel(struct client *client, int source, const struct parcel *parcel)
+static struct msg *msg_from_desc(struct client *client, int source, const struct msg_desc *desc)
 {
     /* A message in place would be read as memory of our own. */
-    const uint32_t encoding = parcel->encoding == ENCODING_IN_PLACE ? client->config.signature
-                                                                    : parcel->encoding;
+    const uint32_t encoding = desc->encoding == ENCODING_IN_PLACE ? client->config.signature
+                                                                    : desc->encoding;
     struct msg *msg = msg_create(&client->pool, encoding);
     if (!msg)
         return NULL;
-    msg->tag = parcel->tag;
-    msg->context = (int)parcel->context;
-    msg->wait_id = (int)parcel->wait_id;
+    msg->tag = desc->tag;
+    msg->context = (int)desc->context;
+    msg->wait_id = (int)desc->wait_id;
     msg->source = source;
     msg->destination = client->identity.tid;
-    msg->sequence = parcel->sequence;
-    msg->time = parcel->time;
+    msg->sequence = desc->sequence;
+    msg->time = desc->time;
     msg->is_complete = true;
     int status = 0;
-    if (parcel->bytes)
-        status = msg_append(msg, parcel->bytes, parcel->length);
-    for (size_t i = 0; i < parcel->piece_count && status == 0; i++)
-        if (parcel->pieces[i].length > 0)
-            status = msg_append_slice(msg, parcel->pieces[i]);
+    if (desc->bytes)
+        status = msg_append(msg, desc->bytes, desc->length);
+    for (size_t i = 0; i < desc->piece_count && status == 0; i++)
+        if (desc->pieces[i].length > 0)
+            status = msg_append_slice(msg, desc->pieces[i]);
     if (status == 0)
         return msg;
     msg_destroy(msg);
     return NULL;
 }
 
-int client_feed_parcel(struct client *client, int source, const struct parcel *parcel)
+int client_input_desc(struct client *client, int source, const struct msg_desc *desc)
 {
-    struct peer *peer = peer_heard(client, source, parcel->sequence);
+    struct peer *peer = peer_heard(client, source, desc->sequence);
     if (!peer)
         return CLIENT_PvmNoMem;
-    if (parcel->length > MSG_BODY_BYTES_MAX)
+    if (desc->length > MSG_BODY_BYTES_MAX)
         return frame_bad(client);
     /* What is whole takes the place of what is still coming another way, and may be called off. */
-    struct msg *other = parcel->sequence ? pending_find(peer, parcel->sequence) : NULL;
-    if (parcel->sequence != 0 && (parcel->sequence < peer->next || (other && other->is_complete))) {
+    struct msg *other = desc->sequence ? pending_find(peer, desc->sequence) : NULL;
+    if (desc->sequence != 0 && (desc->sequence < peer->next || (other && other->is_complete))) {
         client->stats.duplicates++;
         return 0;
     }
-    struct msg *msg = msg_from_parcel(client, source, parcel);
+    struct msg *msg = msg_from_desc(client, source, desc);
     if (!msg)
         return CLIENT_PvmNoMem;
     if (other) {
         list_remove(&other->link);
         msg_destroy(other);
     }
-    if (parcel->sequence == peer->next && list_is_empty(&peer->pending) &&
+    if (desc->sequence == peer->next && list_is_empty(&peer->pending) &&
         list_is_empty(&peer->notices)) {
         peer->next++;
         match_deliver(client, msg);
@@ -446,7 +446,7 @@ static void host_end(struct client *client, uint32_t host)
     }
 }
 
-static int feed_abort(struct client *client, const struct frame *frame)
+static int input_abort(struct client *client, const struct frame *frame)
 {
     if (!(frame->source & (TID_LOCAL | TID_GROUP)) && frame->sequence == 0) {
         host_end(client, frame->source & TID_HOST);
@@ -475,7 +475,7 @@ static int feed_abort(struct client *client, const struct frame *frame)
     return 0;
 }
 
-static int feed_notice(struct client *client, const struct frame *frame)
+static int input_notice(struct client *client, const struct frame *frame)
 {
     struct rd rd = rd_init(frame->body.data, frame->body.length);
     const int subject = (int)rd_u32(&rd);
@@ -523,17 +523,17 @@ void client_heard(struct client *client, int tid, bool is_torn)
     peer_advance(client, peer);
 }
 
-int client_feed(struct client *client, const struct frame *frame)
+int client_input(struct client *client, const struct frame *frame)
 {
     switch (frame->kind) {
     case FRAME_CONTROL:
         return request_answered(client, &frame->body);
     case FRAME_DATA:
-        return feed_data(client, frame);
+        return input_data(client, frame);
     case FRAME_NOTICE:
-        return feed_notice(client, frame);
+        return input_notice(client, frame);
     case FRAME_ABORT:
-        return feed_abort(client, frame);
+        return input_abort(client, frame);
     case FRAME_MCAST:
         break; /* daemons deal it out as DATA */
     }

@@ -14,56 +14,56 @@
 #include "core/hostspec.h"
 
 enum effect_kind {
-    EFFECT_PEER_ADD,       /* peer, self, addresses, public_key, psk, psk_epoch: a link may be
+    EFFECT_PEER_ADD,     /* peer, self, addresses, public_key, psk, psk_epoch: a link may be
                               needed */
-    EFFECT_PEER_PSK,       /* peer, psk, psk_epoch */
-    EFFECT_PEER_BARE,      /* peer; flag = take a link to it without the key of the virtual machine,
+    EFFECT_PEER_PSK,     /* peer, psk, psk_epoch */
+    EFFECT_PEER_BARE,    /* peer; flag = take a link to it without the key of the virtual machine,
                               too: it may have removed us (core/suspend.h) */
-    EFFECT_PEER_REMOVE,    /* peer; flag = say goodbye */
-    EFFECT_PEER_SEND,      /* peer, bytes: one control message */
-    EFFECT_PEER_NOTE,      /* peer, bytes: sent once, may be lost */
-    EFFECT_PEER_FRAME,     /* peer, frame: over flow (frame.source, frame.destination) */
-    EFFECT_PEER_CONSUME,   /* origin, count: credit back to the sender */
-    EFFECT_PEER_RESET,     /* origin: nobody here will take more of this flow */
-    EFFECT_CONN_SEND,      /* conn, frame, origin, ticket: write it; EVENT_CONN_TAKEN when written.
+    EFFECT_PEER_REMOVE,  /* peer; flag = say goodbye */
+    EFFECT_PEER_SEND,    /* peer, bytes: one control message */
+    EFFECT_PEER_NOTE,    /* peer, bytes: sent once, may be lost */
+    EFFECT_PEER_FRAME,   /* peer, frame: over flow (frame.source, frame.destination) */
+    EFFECT_PEER_CONSUME, /* origin, count: credit back to the sender */
+    EFFECT_PEER_RESET,   /* origin: nobody here will take more of this flow */
+    EFFECT_CONN_SEND,    /* conn, frame, origin, ticket: write it; EVENT_CONN_TAKEN when written.
                               fds_of: and the descriptors of that connection with it */
-    EFFECT_CONN_PAUSE,     /* conn; flag true = stop reading from the task, false = read again */
-    EFFECT_CONN_CLOSE,     /* conn: after what was sent before has been written */
-    EFFECT_SHARE_ATTACH,   /* conn, offer, count = its index: make the daemon's side of a pair
+    EFFECT_CONN_PAUSE,   /* conn; flag true = stop reading from the task, false = read again */
+    EFFECT_CONN_CLOSE,   /* conn: after what was sent before has been written */
+    EFFECT_SHARE_ATTACH, /* conn, offer, count = its index: make the daemon's side of a pair
                               with it; EVENT_SHARE_ATTACHED */
-    EFFECT_SHARE_PAUSE,    /* conn; flag true = take nothing more from the pair with it */
-    EFFECT_SHARE_WAKE,     /* conn: ring its bell */
-    EFFECT_SHARE_END,      /* conn: it left; its pair is done with */
-    EFFECT_HALL_MAKE,      /* ticket, count = seats: a place in memory where members of a group meet
-                              (shm/hall.h); what cannot be is not there to be passed on */
-    EFFECT_HALL_LEND,      /* ticket, text = another host of this machine, bytes = a message: says
-                              that to its daemon, with the descriptors of the hall */
-    EFFECT_HALL_TAKE,      /* conn, ticket: the one whose descriptors came from there */
-    EFFECT_HALL_OPEN,      /* ticket, count = turn: those on other hosts have come for it */
-    EFFECT_HALL_CLOSE,     /* ticket: nobody meets there any more; tells those who wait */
-    EFFECT_CHILD_START,    /* ticket, child */
-    EFFECT_CHILD_SIGNAL,   /* pid, signal: to a process of this host, child or not */
-    EFFECT_CHILD_PAUSE,    /* ticket; flag true = stop reading its output, false = read again */
-    EFFECT_RESOLVE,        /* ticket, text = name */
-    EFFECT_HOST_START,     /* ticket, start */
-    EFFECT_HOST_CANCEL,    /* ticket: nobody waits any more */
-    EFFECT_CONFIGURE,      /* text = search path, text2 = directory, text3 = debugger ("" = the
+    EFFECT_SHARE_PAUSE,  /* conn; flag true = take nothing more from the pair with it */
+    EFFECT_SHARE_WAKE,   /* conn: ring its doorbell */
+    EFFECT_SHARE_END,    /* conn: it left; its pair is done with */
+    EFFECT_SHM_BARRIER_MAKE, /* ticket, count = seats: memory for the members of a group
+                              (shm/barrier.h); what cannot be is not there to be passed on */
+    EFFECT_SHM_BARRIER_LEND, /* ticket, text = another host of this machine, bytes = a message: says
+                              that to its daemon, with the descriptors */
+    EFFECT_SHM_BARRIER_TAKE, /* conn, ticket: the one whose descriptors came from there */
+    EFFECT_SHM_BARRIER_OPEN, /* ticket, count = generation: those on other hosts have come for it */
+    EFFECT_SHM_BARRIER_CLOSE, /* ticket: nobody meets there any more; tells those who wait */
+    EFFECT_CHILD_START,       /* ticket, child */
+    EFFECT_CHILD_SIGNAL,      /* pid, signal: to a process of this host, child or not */
+    EFFECT_CHILD_PAUSE,       /* ticket; flag true = stop reading its output, false = read again */
+    EFFECT_RESOLVE,           /* ticket, text = name */
+    EFFECT_HOST_START,        /* ticket, start */
+    EFFECT_HOST_CANCEL,       /* ticket: nobody waits any more */
+    EFFECT_CONFIGURE,         /* text = search path, text2 = directory, text3 = debugger ("" = the
                               default): how children are started here; the shell expands variables
                               (HF-5) */
-    EFFECT_TOMBSTONES,     /* peers, peer_count: who is to be told by the watchdog when this daemon
+    EFFECT_TOMBSTONES,    /* peers, peer_count: who is to be told by the watchdog when this daemon
                               is dead; replaces the list before */
-    EFFECT_LEASE,          /* until_ns: the watchdog stops the tasks when this passes, and lets them
+    EFFECT_LEASE,         /* until_ns: the watchdog stops the tasks when this passes, and lets them
                               go on when a later one is told; UINT64_MAX = never */
-    EFFECT_REJOIN,         /* this daemon is no host any more: end all children, drop all
+    EFFECT_REJOIN,        /* this daemon is no host any more: end all children, drop all
                               connections and links, then node_rejoin() (D12) */
-    EFFECT_STOP,           /* status: flush, end children that are left, remove files, leave with
+    EFFECT_STOP,          /* status: flush, end children that are left, remove files, leave with
                               it */
-    EFFECT_CHILD_FIND,     /* ticket, child.file: where is it? EVENT_CHILD_FOUND */
-    EFFECT_POOL_OPEN,      /* which compute nodes are there? EVENT_POOL_OPENED */
-    EFFECT_POOL_ALLOCATE,  /* ticket, count, text = names of those that are meant, "" = any;
+    EFFECT_CHILD_FIND,    /* ticket, child.file: where is it? EVENT_CHILD_FOUND */
+    EFFECT_POOL_OPEN,     /* which compute nodes are there? EVENT_POOL_OPENED */
+    EFFECT_POOL_ALLOCATE, /* ticket, count, text = names of those that are meant, "" = any;
                               flag = fewer will do; EVENT_POOL_ALLOCATED */
-    EFFECT_POOL_FREE,      /* ticket: of the allocation */
-    EFFECT_LOOK,           /* ticket, text = topic, count = limit, pid: for people, what only the
+    EFFECT_POOL_FREE,     /* ticket: of the allocation */
+    EFFECT_LOOK,          /* ticket, text = topic, count = limit, pid: for people, what only the
                               shell can see (core/inquiry.h); EVENT_LOOKED */
     EFFECT_KINDS
 };
@@ -74,13 +74,13 @@ enum {
 };
 
 enum {
-    HALL_FDS_COUNT = 2,    /* descriptors of a TM_HALL */
-    HALL_SEATS_MAX = 4096
+    SHM_BARRIER_FDS_COUNT = 2,    /* descriptors of a TM_SHM_BARRIER */
+    SHM_BARRIER_SEATS_MAX = 4096
 };
 
-/* fds_of: the daemon's own; or, with a ticket, of a hall. */
+/* fds_of: the daemon's own; or, with a ticket, of a shared-memory barrier. */
 #define EFFECT_FDS_DAEMON UINT64_MAX
-#define EFFECT_FDS_HALL (UINT64_C(1) << 63)
+#define EFFECT_FDS_SHM_BARRIER (UINT64_C(1) << 63)
 
 /* A process to start (API-30, API-31). */
 struct child_start {

@@ -16,8 +16,8 @@ struct call {
     uint32_t count;
     uint32_t grace_ms;
     struct wire_group_call name; /* .number 0: another thread of the task called before */
-    bool could_meet;       /* in memory: core/hall.h */
-    uint32_t turn;         /* for which the caller waits there; 0: he waits for an answer */
+    bool could_meet;       /* in memory: core/shm_barrier.h */
+    uint32_t generation;         /* for which the caller waits there; 0: he waits for an answer */
     int32_t status;        /* when let through there */
     bool is_sent;          /* to the master of now */
 };
@@ -28,7 +28,8 @@ struct gathering {
     bool is_stirred;
     bool is_impatient;     /* waits for nobody else of this host */
     struct list calls;
-    struct list passed;    /* calls from the hall: opened for them, unless it was closed before */
+    /* calls from the shared-memory barrier: opened for them, unless it was closed before */
+    struct list passed;
 };
 
 #define CALL_OF(pos) LIST_ENTRY(pos, struct call, link)
@@ -146,24 +147,25 @@ static int keep(struct node *node, struct conn *conn, const struct group *group,
     call->count = gate->count == -1 ? (uint32_t)group->size : (uint32_t)gate->count;
     call->grace_ms = gate->grace_ms;
     call->could_meet = gate->could_meet != 0;
-    call->turn = gate->turn;
+    call->generation = gate->generation;
     call->name.seat = (uint32_t)group_instance(group, call->tid);
     list_push_back(&gathering->calls, &call->link);
     stir(node, gathering);
     return 0;
 }
 
-/* The call of the same task from a hall. */
+/* The call of the same task from a shared-memory barrier. */
 static struct call *find_call(const struct list *calls, const struct conn *conn)
 {
     LIST_EACH(pos, following, calls) {
-        if (CALL_OF(pos)->conn == conn && CALL_OF(pos)->turn)
+        if (CALL_OF(pos)->conn == conn && CALL_OF(pos)->generation)
             return CALL_OF(pos);
     }
     return NULL;
 }
 
-/* True: the hall in which the caller waited was closed, but everybody in there had been counted. */
+/* True: the shared-memory barrier in which the caller waited was closed, but everybody in there had
+ * been counted. */
 static bool has_called(struct node *node, const struct conn *conn, uint64_t group,
                        const struct wire_tm_gate *gate)
 {
@@ -171,13 +173,13 @@ static bool has_called(struct node *node, const struct conn *conn, uint64_t grou
     struct call *open = gathering ? find_call(&gathering->calls, conn) : NULL;
     struct call *passed = gathering ? find_call(&gathering->passed, conn) : NULL;
     bool is_answered = false;
-    if (open && open->turn == gate->turn) {
+    if (open && open->generation == gate->generation) {
         open->wait = gate->wait;
-        open->turn = 0;
+        open->generation = 0;
         return true;
     }
     if (passed) {
-        is_answered = passed->turn == gate->turn;
+        is_answered = passed->generation == gate->generation;
         if (is_answered)
             node_answer_done(node, passed->conn, gate->wait, passed->status);
         call_destroy(passed);
@@ -192,11 +194,11 @@ void gate_request(struct node *node, struct conn *conn, const struct message *me
     struct wire_tm_gate gate = message->tm_gate;
     const struct group *group = group_find(&node->groups, gate.name);
     if (group && group_instance(group, conn->task->tid) >= 0) {
-        hall_close(node, group->id);
+        shm_barrier_withdraw(node, group->id);
         if (has_called(node, conn, group->id, &gate))
             return;
     }
-    gate.turn = 0;
+    gate.generation = 0;
     int32_t status = gate.kind < GATE_KINDS ? refusal(group, conn->task->tid, &gate)
                                             : STATUS_BAD_PARAM;
     if (status == 0 && keep(node, conn, group, &gate) < 0)
@@ -209,13 +211,14 @@ void all_here_request(struct node *node, struct conn *conn, const struct message
 {
     const struct wire_tm_all_here *all = &message->tm_all_here;
     const struct group *group = group_find(&node->groups, all->name);
-    struct hall *hall = group ? hall_find(node, group->id) : NULL;
-    struct gathering *gathering = hall ? gathering_of(node, group->id) : NULL;
+    struct shm_barrier_record *shm_barrier = group ? shm_barrier_find(node, group->id) : NULL;
+    struct gathering *gathering = shm_barrier ? gathering_of(node, group->id) : NULL;
     const struct wire_tm_gate gate = {
-        .count = -1, .grace_ms = all->grace_ms, .could_meet = 1, .turn = all->turn};
-    if (!gathering || all->turn != hall->turn + 1 || group_instance(group, conn->task->tid) < 0)
+        .count = -1, .grace_ms = all->grace_ms, .could_meet = 1, .generation = all->generation};
+    if (!gathering || all->generation != shm_barrier->generation + 1 ||
+        group_instance(group, conn->task->tid) < 0)
         return; /* two may have been the last; or it was closed */
-    hall->turn = all->turn;
+    shm_barrier->generation = all->generation;
     forget(&gathering->passed, NULL); /* they did, or would not be here */
     for (size_t i = 0; i < group->seat_count; i++) {
         const uint32_t tid = group->seats[i].tid;
@@ -285,32 +288,32 @@ static void answer(struct node *node, const struct call *call, const struct grou
 }
 
 /* They pass together or come for their answers. */
-static void answer_hall(struct node *node, const struct gathering *gathering)
+static void answer_shm_barrier(struct node *node, const struct gathering *gathering)
 {
-    const struct hall *hall = hall_find(node, gathering->group);
-    if (!hall)
+    const struct shm_barrier_record *shm_barrier = shm_barrier_find(node, gathering->group);
+    if (!shm_barrier)
         return;
     bool all_pass = true;
     LIST_EACH(pos, following, &gathering->calls)
-        all_pass &= CALL_OF(pos)->turn == 0;
+        all_pass &= CALL_OF(pos)->generation == 0;
     LIST_EACH(pos, following, &gathering->passed)
         all_pass &= CALL_OF(pos)->status == 0;
     if (all_pass)
-        hall_open(node, hall);
+        shm_barrier_open(node, shm_barrier);
     else
-        hall_close(node, gathering->group);
+        shm_barrier_withdraw(node, gathering->group);
 }
 
 static void answer_calls(struct node *node, struct gathering *gathering, const struct group *group)
 {
-    bool is_of_hall = false;
+    bool is_of_shm_barrier = false;
     LIST_EACH(pos, following, &gathering->calls) {
         struct call *call = CALL_OF(pos);
         if (!is_answered(call, group, &call->status)) {
             if (!call->name.number)
                 number(gathering, call, group);
-        } else if (call->turn) {
-            is_of_hall = true;
+        } else if (call->generation) {
+            is_of_shm_barrier = true;
             list_remove(&call->link);
             list_push_back(&gathering->passed, &call->link);
         } else {
@@ -318,8 +321,8 @@ static void answer_calls(struct node *node, struct gathering *gathering, const s
             call_destroy(call);
         }
     }
-    if (is_of_hall)
-        answer_hall(node, gathering);
+    if (is_of_shm_barrier)
+        answer_shm_barrier(node, gathering);
 }
 
 /* Others of this host are to come before it can be full. */
@@ -420,7 +423,7 @@ struct passing {
     const struct group *group;
 };
 
-/* Whoever is at the barrier and is let through now: a hall_member_f. */
+/* Whoever is at the barrier and is let through now: a shm_barrier_member_f. */
 static struct conn *who_passes(void *context, uint32_t tid)
 {
     const struct passing *passing = context;
@@ -428,7 +431,7 @@ static struct conn *who_passes(void *context, uint32_t tid)
         const struct call *call = CALL_OF(pos);
         int32_t status;
         if (call->tid == tid && call->name.number && call->kind == GATE_BARRIER)
-            return call->could_meet && !call->turn &&
+            return call->could_meet && !call->generation &&
                            is_answered(call, passing->group, &status) && status == 0
                        ? call->conn
                        : NULL;
@@ -445,7 +448,7 @@ void group_calls_passed(struct node *node, const struct wire_cmd_group_pass *pas
         if (gathering->group != pass->group)
             continue;
         if (group)
-            hall_offer(node, group, pass->hall, who_passes, &passing);
+            shm_barrier_offer(node, group, pass->shm_barrier, who_passes, &passing);
         answer_calls(node, gathering, group);
         gathering_destroy_if_empty(gathering);
     }
@@ -454,7 +457,7 @@ void group_calls_passed(struct node *node, const struct wire_cmd_group_pass *pas
 
 void group_calls_changed(struct node *node)
 {
-    halls_review(node);
+    shm_barriers_review(node);
     LIST_EACH(pos, following, &node->group_calls.gatherings)
         stir(node, GATHERING_OF(pos));
     node->group_calls.gates_stirred = true;
@@ -503,7 +506,8 @@ static void say(struct node *node, struct gate *gate)
         .group = gate->group,
         .status = gate->status,
         .freezes = gate->kind == GATE_FREEZE && gate->status > 0,
-        .hall = group ? lend_hall(node, group, is_whole_group(gate, group)) : HALL_NONE,
+        .shm_barrier = group ? lend_shm_barrier(node, group, is_whole_group(gate, group))
+                             : SHM_BARRIER_NONE,
         .calls = {gate->call_count, gate->calls}};
     if (member_propose(node, &command))
         gate->state = GATE_IS_SAID;

@@ -11,8 +11,9 @@
  * When the gate takes the whole group a host waits a moment for its other members: so a barrier
  * costs one message for each host, not for each task.
  *
- * Those who wait in a hall (core/hall.h) have calls too, and no answers: the hall is opened. If it
- * was closed they come and say so, and find the call they had, answered or not.
+ * Those who wait in a shared-memory barrier (core/shm_barrier.h) have calls too, and no answers:
+ * the shared-memory barrier is opened. If it was closed they come and say so, and find the call
+ * they had, answered or not.
  */
 #ifndef CORE_GROUP_CALL_H
 #define CORE_GROUP_CALL_H
@@ -40,7 +41,7 @@ void group_calls_fini(struct node *node);
 
 /* TM_GATE. */
 void gate_request(struct node *node, struct conn *conn, const struct message *message);
-/* TM_ALL_HERE: a call of everybody in the hall. */
+/* TM_ALL_HERE: a call of everybody in the shared-memory barrier. */
 void all_here_request(struct node *node, struct conn *conn, const struct message *message);
 /* DM_GATE. */
 void gate_message(struct node *node, uint64_t peer, const struct message *message);

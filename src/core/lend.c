@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One hall for several hosts of a machine: see the header. */
+/* One shared-memory barrier for several hosts of a machine: see the header. */
 #include "core/lend.h"
 
 #include <string.h>
@@ -53,62 +53,66 @@ static bool are_neighbours(const struct node *node, const struct group *group)
 
 /* ---- the master ---- */
 
-static void lend_to(struct node *node, const struct host *host, struct hall *hall)
+static void lend_to(struct node *node, const struct host *host,
+                    struct shm_barrier_record *shm_barrier)
 {
-    const struct message message = {
-        .type = TM_LEND,
-        .tm_lend = {.group = hall->group, .ticket = hall->ticket, .fds = HALL_FDS_COUNT}};
+    const struct message message = {.type = TM_LEND,
+                                    .tm_lend = {.group = shm_barrier->group,
+                                                .ticket = shm_barrier->ticket,
+                                                .fds = SHM_BARRIER_FDS_COUNT}};
     struct slice bytes = node_encode(&message);
     if (!bytes.buf) {
         node_fatal(node, "no memory");
         return;
     }
-    struct effect *effect = node_effect(node, EFFECT_HALL_LEND);
-    effect->ticket = hall->ticket;
+    struct effect *effect = node_effect(node, EFFECT_SHM_BARRIER_LEND);
+    effect->ticket = shm_barrier->ticket;
     effect->text = node_text(node, host->info.name);
     effect->bytes = bytes;
-    hall->missing++;
+    shm_barrier->missing++;
 }
 
 static void lend(struct node *node, const struct group *group)
 {
-    struct hall *hall = hall_add(node, group, (node_random(node) | HALL_TICKET_BIT) >> 1);
-    if (!hall)
+    struct shm_barrier_record *shm_barrier = shm_barrier_add(
+        node, group, (node_random(node) | SHM_BARRIER_TICKET_BIT) >> 1);
+    if (!shm_barrier)
         return;
-    struct effect *effect = node_effect(node, EFFECT_HALL_MAKE);
-    effect->ticket = hall->ticket;
+    struct effect *effect = node_effect(node, EFFECT_SHM_BARRIER_MAKE);
+    effect->ticket = shm_barrier->ticket;
     effect->count = group->size;
     HOSTS_EACH(pos, following, &node->hosts) {
         if (HOST_OF(pos)->info.number != node->config.number && has_members(group, HOST_OF(pos)))
-            lend_to(node, HOST_OF(pos), hall);
+            lend_to(node, HOST_OF(pos), shm_barrier);
     }
 }
 
-uint64_t lend_hall(struct node *node, const struct group *group, bool could_meet)
+uint64_t lend_shm_barrier(struct node *node, const struct group *group, bool could_meet)
 {
-    if (!node->config.shares_memory || group->size > HALL_SEATS_MAX || !are_neighbours(node, group))
-        return HALL_OF_HOST;
-    struct hall *hall = hall_waiting(node, group->id);
-    if (hall && hall->missing) {
-        const bool is_late = node->now_ns - hall->since_ns > LEND_PATIENCE_NS;
-        return is_late ? HALL_OF_HOST : HALL_NONE;
+    if (!node->config.shares_memory || group->size > SHM_BARRIER_SEATS_MAX ||
+        !are_neighbours(node, group))
+        return SHM_BARRIER_OF_HOST;
+    struct shm_barrier_record *shm_barrier = shm_barrier_waiting(node, group->id);
+    if (shm_barrier && shm_barrier->missing) {
+        const bool is_late = node->now_ns - shm_barrier->since_ns > LEND_PATIENCE_NS;
+        return is_late ? SHM_BARRIER_OF_HOST : SHM_BARRIER_NONE;
     }
     if (!could_meet)
-        return HALL_NONE;
-    if (!hall) {
+        return SHM_BARRIER_NONE;
+    if (!shm_barrier) {
         lend(node, group);
-        return HALL_NONE;
+        return SHM_BARRIER_NONE;
     }
-    hall->is_waiting = false; /* whatever becomes of it, the next one is another */
-    return hall->ticket;
+    shm_barrier->is_waiting = false; /* whatever becomes of it, the next one is another */
+    return shm_barrier->ticket;
 }
 
 void lent_message(struct node *node, uint64_t peer, const struct message *message)
 {
-    struct hall *hall = hall_by_ticket(node, message->dm_lent.ticket);
+    struct shm_barrier_record *shm_barrier = shm_barrier_by_ticket(node, message->dm_lent.ticket);
     (void)peer;
-    if (hall && hall->missing)
-        hall->missing--;
+    if (shm_barrier && shm_barrier->missing)
+        shm_barrier->missing--;
 }
 
 /* ---- the others ---- */
@@ -117,13 +121,14 @@ void lend_request(struct node *node, struct conn *conn, const struct message *me
 {
     const struct wire_tm_lend *lent = &message->tm_lend;
     const struct group *group = group_by_id(&node->groups, lent->group);
-    if (conn->task || node->fds_came != HALL_FDS_COUNT || hall_by_ticket(node, lent->ticket)) {
+    if (conn->task || node->fds_came != SHM_BARRIER_FDS_COUNT ||
+        shm_barrier_by_ticket(node, lent->ticket)) {
         conn_close(node, conn, "a place to meet that cannot be");
         return;
     }
-    if (!group || !node_master(node) || !hall_add(node, group, lent->ticket))
+    if (!group || !node_master(node) || !shm_barrier_add(node, group, lent->ticket))
         return; /* the members of each host meet by themselves */
-    struct effect *effect = node_effect(node, EFFECT_HALL_TAKE);
+    struct effect *effect = node_effect(node, EFFECT_SHM_BARRIER_TAKE);
     effect->conn = conn->id;
     effect->ticket = lent->ticket;
     const struct message answer = {.type = DM_LENT, .dm_lent = {.ticket = lent->ticket}};

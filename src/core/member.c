@@ -270,7 +270,7 @@ static int restore(struct node *node, const struct message *state, const struct 
     if (!failed) {
         table_changed(node, &change);
         commands_restored(node);
-        halls_close_all(node);
+        shm_barriers_close_all(node);
         group_calls_changed(node);
     }
     hosts_change_fini(&change);

@@ -437,7 +437,7 @@ struct node *node_create(const struct node_config *config)
     mboxes_init(&node->mboxes);
     groups_init(&node->groups);
     group_calls_init(&node->group_calls);
-    list_init(&node->halls);
+    list_init(&node->shm_barriers);
     contexts_init(&node->contexts);
     list_init(&node->watches.all);
     host_table_init(&node->hosts);
@@ -477,7 +477,7 @@ void node_destroy(struct node *node)
     commands_fini(node);
     mboxes_fini(&node->mboxes);
     group_calls_fini(node);
-    halls_close_all(node);
+    shm_barriers_close_all(node);
     groups_fini(&node->groups);
     contexts_fini(&node->contexts);
     alive_fini(node);

@@ -17,7 +17,7 @@
 #include "core/context.h"
 #include "core/ended.h"
 #include "core/group_call.h"
-#include "core/hall.h"
+#include "core/shm_barrier.h"
 #include "core/halt.h"
 #include "core/host.h"
 #include "core/hostfile.h"
@@ -141,7 +141,7 @@ struct node {
     struct mboxes mboxes;       /* replicated */
     struct groups groups;       /* replicated */
     struct group_calls group_calls;
-    struct list halls;          /* struct hall: of groups on this host alone */
+    struct list shm_barriers;          /* struct shm_barrier_record: of groups on this host alone */
     struct contexts contexts;   /* of this host */
     struct services services;   /* core/service.h */
     struct taskers taskers;     /* core/tasker.h */

@@ -72,7 +72,7 @@ static int grow(struct direct_in *in)
 
 uint8_t *direct_in_room(struct direct_in *in, size_t *length)
 {
-    CHECK(!in->has_parcel);
+    CHECK(!in->has_desc);
     if (in->is_open && grow(in) < 0)
         return NULL;
     if (in->start > 0) {
@@ -103,34 +103,34 @@ static enum direct_in_result take_count(struct direct_in *in, struct rd *rd,
 static enum direct_in_result take_head(struct direct_in *in, const uint8_t *payload, size_t length)
 {
     struct rd rd = rd_init(payload, length);
-    struct parcel *parcel = &in->parcel;
+    struct msg_desc *desc = &in->desc;
     in->told = rd_u64(&rd);
-    *parcel = (struct parcel){.sequence = rd_u64(&rd)};
-    parcel->tag = (int32_t)rd_u32(&rd);
-    parcel->context = rd_u32(&rd);
-    parcel->encoding = rd_u32(&rd);
-    parcel->wait_id = rd_u32(&rd);
+    *desc = (struct msg_desc){.sequence = rd_u64(&rd)};
+    desc->tag = (int32_t)rd_u32(&rd);
+    desc->context = rd_u32(&rd);
+    desc->encoding = rd_u32(&rd);
+    desc->wait_id = rd_u32(&rd);
     const uint64_t body_bytes = rd_u64(&rd);
     const bool is_short = body_bytes <= DIRECT_SHORT_BYTES;
-    if (!rd_ok(&rd) || parcel->sequence == 0 || body_bytes > BODY_BYTES_MAX ||
+    if (!rd_ok(&rd) || desc->sequence == 0 || body_bytes > BODY_BYTES_MAX ||
         rd_left(&rd) != (is_short ? body_bytes : 0))
         return DIRECT_IN_BAD;
-    parcel->length = (size_t)body_bytes;
+    desc->length = (size_t)body_bytes;
     in->is_open = !is_short;
-    in->has_parcel = is_short;
-    parcel->bytes = is_short ? rd.at : NULL;
+    in->has_desc = is_short;
+    desc->bytes = is_short ? rd.at : NULL;
     return is_short ? DIRECT_IN_MESSAGE : DIRECT_IN_TOLD;
 }
 
 /* Memory for the next bytes is there before they are opened, and not before they have come. */
 static int body_ready(struct direct_in *in)
 {
-    const size_t count = (in->parcel.length + DIRECT_PIECE_BYTES - 1) / DIRECT_PIECE_BYTES;
+    const size_t count = (in->desc.length + DIRECT_PIECE_BYTES - 1) / DIRECT_PIECE_BYTES;
     if (!in->body && !(in->body = mem_calloc(count, sizeof(*in->body))))
         return -1;
     if (in->body_filled < in->body_count * DIRECT_PIECE_BYTES)
         return 0;
-    const size_t length = MIN_OF(in->parcel.length - in->body_filled, (size_t)DIRECT_PIECE_BYTES);
+    const size_t length = MIN_OF(in->desc.length - in->body_filled, (size_t)DIRECT_PIECE_BYTES);
     struct buf *buf = in->room(length);
     if (!buf)
         return -1;
@@ -150,9 +150,9 @@ static uint8_t *body_place(struct direct_in *in)
 
 static void body_whole(struct direct_in *in)
 {
-    in->landed = (struct slice){.data = in->target, .length = in->parcel.length};
-    in->parcel.pieces = in->target ? &in->landed : in->body;
-    in->parcel.piece_count = in->target ? 1 : in->body_count;
+    in->landed = (struct slice){.data = in->target, .length = in->desc.length};
+    in->desc.pieces = in->target ? &in->landed : in->body;
+    in->desc.piece_count = in->target ? 1 : in->body_count;
 }
 
 bool direct_in_begins(const struct direct_in *in)
@@ -179,7 +179,7 @@ int direct_in_reclaim(struct direct_in *in)
         memcpy(place, landed + in->body_filled, part);
         in->body_filled += part;
     }
-    if (in->has_parcel && landed)
+    if (in->has_desc && landed)
         body_whole(in);
     return 0;
 }
@@ -187,8 +187,8 @@ int direct_in_reclaim(struct direct_in *in)
 static enum direct_in_result take_more(struct direct_in *in, const uint8_t *record, size_t length,
                                        size_t payload_length)
 {
-    const size_t left = in->parcel.length - in->body_filled;
-    if (payload_length != record_share(in->parcel.length, in->body_filled))
+    const size_t left = in->desc.length - in->body_filled;
+    if (payload_length != record_share(in->desc.length, in->body_filled))
         return DIRECT_IN_BAD;
     uint8_t *place = body_place(in);
     if (!place)
@@ -201,7 +201,7 @@ static enum direct_in_result take_more(struct direct_in *in, const uint8_t *reco
         return DIRECT_IN_TOLD;
     body_whole(in);
     in->is_open = false;
-    in->has_parcel = true;
+    in->has_desc = true;
     return DIRECT_IN_MESSAGE;
 }
 
@@ -247,7 +247,7 @@ static enum direct_in_result take_record(struct direct_in *in, enum record_kind 
 
 enum direct_in_result direct_in_next(struct direct_in *in)
 {
-    if (in->has_parcel)
+    if (in->has_desc)
         return DIRECT_IN_MESSAGE;
     const size_t here = in->end - in->start;
     uint8_t *record = in->bytes + in->start;
@@ -265,8 +265,8 @@ enum direct_in_result direct_in_next(struct direct_in *in)
 
 void direct_in_took(struct direct_in *in)
 {
-    CHECK(in->has_parcel);
-    in->has_parcel = false;
+    CHECK(in->has_desc);
+    in->has_desc = false;
     in->taken++;
     body_drop(in);
 }

@@ -7,13 +7,13 @@
 #define DIRECT_IN_H
 
 #include "direct/record.h"
-#include "wire/parcel.h"
+#include "wire/msg_desc.h"
 
 #include <stdbool.h>
 
 enum direct_in_result {
     DIRECT_IN_NONE = 0,      /* more bytes are needed */
-    DIRECT_IN_MESSAGE = 1,   /* |parcel|: valid until direct_in_next(), which comes after it was
+    DIRECT_IN_MESSAGE = 1,   /* |desc|: valid until direct_in_next(), which comes after it was
                                 taken or will give it again */
     DIRECT_IN_WELCOME = 5,   /* this is the right place */
     DIRECT_IN_READY = 2,     /* the other side listens */
@@ -27,8 +27,8 @@ struct direct_in {
     struct record_seal seal;
     uint64_t id;
     direct_room_f room;
-    struct parcel parcel;
-    bool has_parcel;
+    struct msg_desc desc;
+    bool has_desc;
     struct slice *body; /* of a long message: pieces of DIRECT_PIECE_BYTES, the last shorter */
     size_t body_count;  /* those that are there */
     size_t body_filled; /* bytes */

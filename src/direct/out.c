@@ -16,7 +16,7 @@ int direct_out_init(struct direct_out *out, const struct direct_secret *secret,
                     enum direct_side side, direct_room_f room)
 {
     *out = (struct direct_out){.id = secret->id, .room = room};
-    list_init(&out->kept);
+    list_init(&out->unacked);
     out->bytes = mem_alloc(DIRECT_OUT_SMALL_BYTES);
     out->capacity = DIRECT_OUT_SMALL_BYTES;
     if (out->bytes && record_seal_init(&out->seal, secret, side) == 0)
@@ -28,24 +28,24 @@ int direct_out_init(struct direct_out *out, const struct direct_secret *secret,
 
 /* ---- keeping ---- */
 
-static void kept_drop(struct direct_out *out, struct kept *kept)
+static void unacked_drop(struct direct_out *out, struct unacked *unacked)
 {
-    if (out->current == kept)
+    if (out->current == unacked)
         out->current = NULL;
-    if (out->lent == kept)
-        out->lent = NULL;
-    out->kept_bytes -= kept->parcel.length;
-    kept_empty(kept);
-    list_remove(&kept->link);
-    mem_free(kept);
+    if (out->zero_copy == unacked)
+        out->zero_copy = NULL;
+    out->unacked_bytes -= unacked->desc.length;
+    unacked_empty(unacked);
+    list_remove(&unacked->link);
+    mem_free(unacked);
 }
 
 void direct_out_fini(struct direct_out *out)
 {
     if (!out->bytes)
         return;
-    LIST_EACH(pos, following, &out->kept)
-    kept_drop(out, LIST_ENTRY(pos, struct kept, link));
+    LIST_EACH(pos, following, &out->unacked)
+    unacked_drop(out, LIST_ENTRY(pos, struct unacked, link));
     record_seal_fini(&out->seal);
     mem_free(out->bytes);
     out->bytes = NULL;
@@ -67,16 +67,16 @@ static int grow(struct direct_out *out)
     return 0;
 }
 
-int direct_out_put(struct direct_out *out, const struct parcel *parcel)
+int direct_out_put(struct direct_out *out, const struct msg_desc *desc)
 {
-    const bool is_short = parcel->length <= DIRECT_SHORT_BYTES;
+    const bool is_short = desc->length <= DIRECT_SHORT_BYTES;
     if (!is_short && grow(out) < 0)
         return -1;
-    struct kept *kept = kept_create(parcel, out->room);
-    if (!kept)
+    struct unacked *unacked = unacked_create(desc, out->room);
+    if (!unacked)
         return -1;
-    list_push_back(&out->kept, &kept->link);
-    out->kept_bytes += parcel->length;
+    list_push_back(&out->unacked, &unacked->link);
+    out->unacked_bytes += desc->length;
     return 0;
 }
 
@@ -118,42 +118,42 @@ static bool seal_due(struct direct_out *out, enum record_kind first, enum record
 }
 
 /* The head, and the body if it is short: made where it will lie. */
-static void seal_head(struct direct_out *out, struct kept *kept)
+static void seal_head(struct direct_out *out, struct unacked *unacked)
 {
-    const struct parcel *parcel = &kept->parcel;
+    const struct msg_desc *desc = &unacked->desc;
     uint8_t *payload = out->bytes + out->end + RECORD_HEADER_BYTES;
     struct wr wr;
     wr_init_fixed(&wr, payload, MESSAGE_HEAD_RECORD_BYTES + DIRECT_SHORT_BYTES);
     write_count(out, &wr);
-    wr_u64(&wr, parcel->sequence);
-    wr_u32(&wr, (uint32_t)parcel->tag);
-    wr_u32(&wr, parcel->context);
-    wr_u32(&wr, parcel->encoding);
-    wr_u32(&wr, parcel->wait_id);
-    wr_u64(&wr, parcel->length);
-    if (parcel->bytes)
-        wr_bytes(&wr, parcel->bytes, parcel->length);
-    kept->has_begun = true;
+    wr_u64(&wr, desc->sequence);
+    wr_u32(&wr, (uint32_t)desc->tag);
+    wr_u32(&wr, desc->context);
+    wr_u32(&wr, desc->encoding);
+    wr_u32(&wr, desc->wait_id);
+    wr_u64(&wr, desc->length);
+    if (desc->bytes)
+        wr_bytes(&wr, desc->bytes, desc->length);
+    unacked->has_begun = true;
     out->begun++;
     out->piece = out->offset = out->done = 0;
     seal_record(out, RECORD_MESSAGE, payload, wr.length);
-    if (parcel->bytes)
-        kept->end = out->sealed_bytes;
+    if (desc->bytes)
+        unacked->end = out->sealed_bytes;
     else
-        out->current = kept;
+        out->current = unacked;
 }
 
 /* Up to |room| bytes of |current| in one piece: where they are, or copied together at |place|. */
 static size_t next_bytes(struct direct_out *out, size_t room, uint8_t *place, const uint8_t **bytes)
 {
-    const struct parcel *parcel = &out->current->parcel;
+    const struct msg_desc *desc = &out->current->desc;
     size_t length = 0;
     *bytes = place;
-    while (length < room && out->piece < parcel->piece_count) {
-        const struct slice *piece = &parcel->pieces[out->piece];
+    while (length < room && out->piece < desc->piece_count) {
+        const struct slice *piece = &desc->pieces[out->piece];
         const size_t take = MIN_OF(piece->length - out->offset, room - length);
         const uint8_t *from = piece->data + out->offset;
-        const bool is_last = out->piece + 1 == parcel->piece_count;
+        const bool is_last = out->piece + 1 == desc->piece_count;
         out->offset += take;
         if (out->offset == piece->length) {
             out->piece++;
@@ -171,11 +171,11 @@ static size_t next_bytes(struct direct_out *out, size_t room, uint8_t *place, co
 }
 
 /* |next|, or nothing, is the one whose body is still the program's. */
-static void settle(struct direct_out *out, struct kept *next)
+static void settle(struct direct_out *out, struct unacked *next)
 {
-    if (out->lent)
-        kept_copy(out->lent);
-    out->lent = next;
+    if (out->zero_copy)
+        unacked_copy(out->zero_copy);
+    out->zero_copy = next;
 }
 
 /* The next record of |current|. False: the buffer has no room for it. */
@@ -184,28 +184,28 @@ static bool seal_more(struct direct_out *out)
     if (out->capacity - out->end < RECORD_BYTES_MAX)
         return false;
     const uint8_t *bytes;
-    struct kept *kept = out->current;
-    const size_t length = next_bytes(out, record_share(kept->parcel.length, out->done),
+    struct unacked *unacked = out->current;
+    const size_t length = next_bytes(out, record_share(unacked->desc.length, out->done),
                                      out->bytes + out->end + RECORD_HEADER_BYTES, &bytes);
     seal_record(out, RECORD_MORE, bytes, length);
     out->done += length;
-    if (out->done == kept->parcel.length) {
-        kept->end = out->sealed_bytes;
-        settle(out, kept);
+    if (out->done == unacked->desc.length) {
+        unacked->end = out->sealed_bytes;
+        settle(out, unacked);
         out->current = NULL;
     }
     return !out->is_broken;
 }
 
 /* The first that has not begun; they are at the end of the list. */
-static struct kept *next_message(const struct direct_out *out)
+static struct unacked *next_message(const struct direct_out *out)
 {
-    struct kept *next = NULL;
-    for (struct list *pos = out->kept.prev; pos != &out->kept; pos = pos->prev) {
-        struct kept *kept = LIST_ENTRY(pos, struct kept, link);
-        if (kept->has_begun)
+    struct unacked *next = NULL;
+    for (struct list *pos = out->unacked.prev; pos != &out->unacked; pos = pos->prev) {
+        struct unacked *unacked = LIST_ENTRY(pos, struct unacked, link);
+        if (unacked->has_begun)
             break;
-        next = kept;
+        next = unacked;
     }
     return next;
 }
@@ -221,7 +221,7 @@ static bool seal_next(struct direct_out *out)
         return true;
     if (out->current)
         return seal_more(out);
-    struct kept *next = next_message(out);
+    struct unacked *next = next_message(out);
     if (next) {
         seal_head(out, next);
         return !out->is_broken;
@@ -240,16 +240,16 @@ size_t direct_out_bytes(struct direct_out *out, const uint8_t **bytes)
     return out->end - out->start;
 }
 
-static bool is_sent(const struct direct_out *out, const struct kept *kept)
+static bool is_sent(const struct direct_out *out, const struct unacked *unacked)
 {
-    return kept->end > 0 && kept->end <= out->sealed_bytes - (out->end - out->start);
+    return unacked->end > 0 && unacked->end <= out->sealed_bytes - (out->end - out->start);
 }
 
 void direct_out_sent(struct direct_out *out, size_t length)
 {
     CHECK(length <= out->end - out->start);
     out->start += length;
-    if (out->lent && is_sent(out, out->lent))
+    if (out->zero_copy && is_sent(out, out->zero_copy))
         settle(out, NULL);
 }
 
@@ -260,9 +260,9 @@ bool direct_out_is_stuck(const struct direct_out *out)
 
 bool direct_out_is_idle(const struct direct_out *out)
 {
-    const struct list *last = out->kept.prev;
-    return last == &out->kept || is_sent(out, LIST_ENTRY(last, struct kept, link)) ||
-           LIST_ENTRY(last, struct kept, link)->was_given;
+    const struct list *last = out->unacked.prev;
+    return last == &out->unacked || is_sent(out, LIST_ENTRY(last, struct unacked, link)) ||
+           LIST_ENTRY(last, struct unacked, link)->was_given;
 }
 
 /* ---- the other side ---- */
@@ -272,7 +272,7 @@ int direct_out_taken(struct direct_out *out, uint64_t count)
     if (count < out->taken || count > out->begun)
         return -1;
     for (; out->taken < count; out->taken++)
-        kept_drop(out, LIST_ENTRY(list_first(&out->kept), struct kept, link));
+        unacked_drop(out, LIST_ENTRY(list_first(&out->unacked), struct unacked, link));
     return 0;
 }
 
@@ -291,32 +291,32 @@ void direct_out_say(struct direct_out *out, enum record_kind kind)
 /* ---- another way ---- */
 
 /* Its rest is called off; the place in the count stays, without a body. */
-static void call_off(struct direct_out *out, struct kept *kept)
+static void call_off(struct direct_out *out, struct unacked *unacked)
 {
-    if (out->current == kept) {
+    if (out->current == unacked) {
         out->current = NULL;
         out->due |= bit_of(RECORD_CANCEL);
     }
-    kept->was_given = true;
-    kept_empty(kept);
-    out->kept_bytes -= kept->parcel.length;
-    kept->parcel.length = 0;
-    if (!kept->has_begun)
-        kept_drop(out, kept);
+    unacked->was_given = true;
+    unacked_empty(unacked);
+    out->unacked_bytes -= unacked->desc.length;
+    unacked->desc.length = 0;
+    if (!unacked->has_begun)
+        unacked_drop(out, unacked);
 }
 
 int direct_out_give(struct direct_out *out, bool all, direct_give_f give, void *context)
 {
-    LIST_EACH(pos, following, &out->kept)
+    LIST_EACH(pos, following, &out->unacked)
     {
-        struct kept *kept = LIST_ENTRY(pos, struct kept, link);
-        if (kept->was_given || (!all && is_sent(out, kept)))
+        struct unacked *unacked = LIST_ENTRY(pos, struct unacked, link);
+        if (unacked->was_given || (!all && is_sent(out, unacked)))
             continue;
-        kept_copy(kept);
-        const int status = give(context, &kept->parcel);
+        unacked_copy(unacked);
+        const int status = give(context, &unacked->desc);
         if (status < 0)
             return status;
-        call_off(out, kept);
+        call_off(out, unacked);
     }
     return 0;
 }

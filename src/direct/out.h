@@ -10,7 +10,7 @@
 #ifndef DIRECT_OUT_H
 #define DIRECT_OUT_H
 
-#include "direct/kept.h"
+#include "direct/unacked.h"
 
 #include <stdbool.h>
 
@@ -25,12 +25,13 @@ enum {
 struct direct_out {
     struct record_seal seal;
     direct_room_f room;
-    struct list kept;      /* struct kept, oldest first; those that have begun come before others */
-    size_t kept_bytes;     /* of their bodies */
-    struct kept *current;  /* has begun and is not all sealed */
+    /* struct unacked, oldest first; those that have begun come before others */
+    struct list unacked;
+    size_t unacked_bytes;     /* of their bodies */
+    struct unacked *current;  /* has begun and is not all sealed */
     size_t piece, offset;  /* of |current|: what comes next */
     size_t done;           /* bytes of it */
-    struct kept *lent;     /* is sealed, and may lie in the program's memory until it is sent */
+    struct unacked *zero_copy; /* is sealed, and may lie in the program's memory until it is sent */
     uint64_t begun, taken; /* messages, since the connection began */
 
     uint8_t *bytes; /* sealed, and not yet sent: [start, end) */
@@ -50,7 +51,7 @@ void direct_out_fini(struct direct_out *out);
 
 /* Takes the message; 0 or -1 without memory. Not while the connection is stuck. What lies in memory
  * of the program's own stays unchanged until all is sent, or given away. */
-int direct_out_put(struct direct_out *out, const struct parcel *parcel);
+int direct_out_put(struct direct_out *out, const struct msg_desc *desc);
 /* The bytes to send next; 0 = none. Valid until the next call. */
 size_t direct_out_bytes(struct direct_out *out, const uint8_t **bytes);
 void direct_out_sent(struct direct_out *out, size_t length);

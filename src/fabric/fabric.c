@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The port of one task: what is posted, what is over, and who it concerns: see the header. */
+/* The endpoint of one task: what is posted, what is over, and who it concerns: see the header. */
 #include "fabric/fabric.h"
 
 #include "base/mem.h"
@@ -10,7 +10,7 @@
 /* Posted again, with another buffer if somebody keeps the one it had; or later. */
 static void landing_post(struct fabric *fabric, struct landing *landing)
 {
-    struct port *port = fabric->config.port;
+    struct endpoint *endpoint = fabric->config.endpoint;
     list_remove(&landing->errand.link);
     if (landing->buf && landing->buf->references > 1) {
         buf_drop(landing->buf);
@@ -19,9 +19,9 @@ static void landing_post(struct fabric *fabric, struct landing *landing)
     if (!landing->buf)
         landing->buf = buf_create(LANDING_BYTES);
     const bool is_posted = landing->buf &&
-                           port->ops->receive(port, heads_tag(fabric, fabric->config.tag),
-                                              landing->buf->data, LANDING_BYTES,
-                                              &landing->errand.op) == PORT_OK;
+                           endpoint->ops->receive(endpoint, heads_tag(fabric, fabric->config.tag),
+                                                  landing->buf->data, LANDING_BYTES,
+                                                  &landing->errand.op) == ENDPOINT_OK;
     list_push_back(is_posted ? &fabric->posted : &fabric->unposted, &landing->errand.link);
     fabric->must_tend |= !is_posted;
 }
@@ -55,7 +55,7 @@ struct fabric *fabric_create(const struct fabric_config *config)
 {
     struct fabric *fabric = mem_calloc(1, sizeof(*fabric));
     if (!fabric) {
-        config->port->ops->close(config->port);
+        config->endpoint->ops->close(config->endpoint);
         return NULL;
     }
     fabric->config = *config;
@@ -75,7 +75,7 @@ void fabric_destroy(struct fabric *fabric)
     while (fabric->peers.count > 0)
         fabric_close(fabric->peers.entries[fabric->peers.count - 1].value);
     /* After this nobody else reads or writes what is freed below. */
-    fabric->config.port->ops->close(fabric->config.port);
+    fabric->config.endpoint->ops->close(fabric->config.endpoint);
     LIST_EACH(pos, following, &fabric->sendings)
     out_over(LIST_ENTRY(pos, struct sending, errand.link), true);
     LIST_EACH(pos, following, &fabric->left)
@@ -96,15 +96,15 @@ struct fabric_stats fabric_stats(const struct fabric *fabric)
 struct fabric_peer *fabric_open(struct fabric *fabric, uint32_t tid, uint64_t id, uint64_t tag,
                                 const uint8_t *name, size_t name_length, void *owner)
 {
-    struct port *port = fabric->config.port;
+    struct endpoint *endpoint = fabric->config.endpoint;
     struct fabric_peer *peer = mem_calloc(1, sizeof(*peer));
     if (!peer)
         return NULL;
     *peer = (struct fabric_peer){
         .fabric = fabric, .owner = owner, .tid = tid, .id = id, .tag = tag};
-    list_init(&peer->kept);
+    list_init(&peer->unacked);
     list_init(&peer->coming);
-    if (port->ops->insert(port, name, name_length, &peer->address) == PORT_OK &&
+    if (endpoint->ops->insert(endpoint, name, name_length, &peer->address) == ENDPOINT_OK &&
         map_put(&fabric->peers, tid, peer) == 0)
         return peer;
     mem_free(peer);
@@ -142,7 +142,7 @@ void peer_lost(struct fabric_peer *peer)
 
 /* ---- what is over ---- */
 
-static void event_take(struct fabric *fabric, const struct port_event *event)
+static void event_take(struct fabric *fabric, const struct endpoint_event *event)
 {
     struct errand *errand = CONTAINER_OF(event->op, struct errand, op);
     fabric->stats.events++;
@@ -168,7 +168,7 @@ static void event_take(struct fabric *fabric, const struct port_event *event)
     }
 }
 
-/* What the port had no handle for, or there was no memory. */
+/* What the endpoint had no handle for, or there was no memory. */
 static void tend(struct fabric *fabric)
 {
     if (!fabric->must_tend)
@@ -185,16 +185,16 @@ static void tend(struct fabric *fabric)
     }
 }
 
-/* Asks the port, unless something is left of what it said before. */
+/* Asks the endpoint, unless something is left of what it said before. */
 static bool has_event(struct fabric *fabric)
 {
-    struct port *port = fabric->config.port;
+    struct endpoint *endpoint = fabric->config.endpoint;
     if (fabric->event_next < fabric->event_count)
         return true;
     if (fabric->is_broken)
         return false;
     fabric->event_next = 0;
-    fabric->event_count = port->ops->poll(port, fabric->events, EVENTS_MAX);
+    fabric->event_count = endpoint->ops->poll(endpoint, fabric->events, EVENTS_MAX);
     fabric->is_broken = fabric->event_count < 0;
     return fabric->event_count > 0;
 }
@@ -207,7 +207,7 @@ bool fabric_has_news(struct fabric *fabric)
 
 bool fabric_is_awaited(const struct fabric *fabric)
 {
-    return fabric->lent > 0 || fabric->fetched > 0;
+    return fabric->zero_copy > 0 || fabric->fetched > 0;
 }
 
 bool fabric_has_target(const struct fabric *fabric)
@@ -253,7 +253,7 @@ static enum fabric_kind next_lost(struct fabric *fabric, struct fabric_news *new
 static enum fabric_kind next_long(struct fabric *fabric, struct fabric_news *news)
 {
     fabric->given = LIST_ENTRY(list_first(&fabric->ready), struct coming, ready);
-    *news = (struct fabric_news){.peer = fabric->given->peer, .parcel = fabric->given->parcel};
+    *news = (struct fabric_news){.peer = fabric->given->peer, .desc = fabric->given->desc};
     return FABRIC_MESSAGE;
 }
 
@@ -268,7 +268,7 @@ static enum fabric_kind next_landed(struct fabric *fabric, struct fabric_news *n
         fabric->read = landing;
         fabric->is_message = kind == FABRIC_MESSAGE;
         fabric->reader = news->peer;
-        fabric->read_bytes = news->parcel.length;
+        fabric->read_bytes = news->desc.length;
         fabric->read_number = news->number;
     }
     return kind;
@@ -314,9 +314,9 @@ enum fabric_kind fabric_next(struct fabric *fabric, struct fabric_news *news)
 void fabric_took(struct fabric *fabric)
 {
     struct fabric_peer *peer = fabric->given ? fabric->given->peer : fabric->reader;
-    const size_t length = fabric->given ? fabric->given->parcel.length : fabric->read_bytes;
+    const size_t length = fabric->given ? fabric->given->desc.length : fabric->read_bytes;
     const uint64_t number = fabric->given ? fabric->given->number : fabric->read_number;
-    const bool is_awaited = fabric->given && fabric->given->is_lent;
+    const bool is_awaited = fabric->given && fabric->given->is_zero_copy;
     slice_drop(&fabric->piece);
     fabric->stats.placed += fabric->given && fabric->given->target;
     if (fabric->given)

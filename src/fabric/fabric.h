@@ -13,15 +13,15 @@
  * costs its sender a moment, then messages go another way. As on other direct routes a message is
  * kept until the other side has taken it.
  *
- * A large body that the program lends is not copied: its sender waits until it was taken. That is
- * short, as the receiver has made places for it and stays until they are full.
+ * A large body that the program wants_zero_copy is not copied: its sender waits until it was taken.
+ * That is short, as the receiver has made places for it and stays until they are full.
  */
 #ifndef FABRIC_FABRIC_H
 #define FABRIC_FABRIC_H
 
-#include "direct/kept.h"
-#include "fabric/port.h"
-#include "wire/parcel.h"
+#include "direct/unacked.h"
+#include "fabric/endpoint.h"
+#include "wire/msg_desc.h"
 
 enum {
     FABRIC_SENDS = 64,   /* under way to one peer, unless it is said otherwise */
@@ -29,15 +29,15 @@ enum {
 };
 
 struct fabric_config {
-    struct port *port; /* closed by fabric_destroy() */
+    struct endpoint *endpoint; /* closed by fabric_destroy() */
     uint32_t tid;      /* own */
     uint64_t tag;      /* at random: who knows it was told */
     unsigned sends_max;
     unsigned receives; /* at least 1 */
     direct_room_f room;
     /* Memory in which the program waits for exactly this long message of the peer's |owner|, or
-     * NULL. It is the port's until fabric_took(), or fabric_reclaim(). May be NULL. */
-    uint8_t *(*target)(void *owner, const struct parcel *parcel);
+     * NULL. It is the endpoint's until fabric_took(), or fabric_reclaim(). May be NULL. */
+    uint8_t *(*target)(void *owner, const struct msg_desc *desc);
 };
 
 struct fabric_stats {
@@ -47,18 +47,18 @@ struct fabric_stats {
     uint64_t refused; /* sends for which the network had no handle */
     uint64_t taken;   /* messages of others */
     uint64_t placed;  /* of these, landed in memory of the program */
-    uint64_t events;  /* of the port */
+    uint64_t events;  /* of the endpoint */
 };
 
 enum fabric_kind {
     FABRIC_NOTHING = 0,
     FABRIC_CALL,          /* somebody who was invited tells his name: |tid|, |id|, |tag|, |name| */
     FABRIC_READY,         /* |peer| listens */
-    FABRIC_MESSAGE,       /* |parcel| of |peer|: valid until fabric_took() */
+    FABRIC_MESSAGE,       /* |desc| of |peer|: valid until fabric_took() */
     FABRIC_BYE,           /* |peer| sends nothing any more, and asks what was taken */
     FABRIC_RETURNED,      /* memory that the program had lent is its own again */
     FABRIC_LOST,          /* |peer| cannot be reached */
-    FABRIC_BROKEN = -1,   /* the port is: nobody can be reached */
+    FABRIC_BROKEN = -1,   /* the endpoint is: nobody can be reached */
     FABRIC_NO_MEMORY = -2 /* call again later */
 };
 
@@ -68,7 +68,7 @@ struct fabric_peer;
 struct fabric_news {
     enum fabric_kind kind;
     struct fabric_peer *peer;
-    struct parcel parcel;
+    struct msg_desc desc;
     uint32_t tid;
     uint64_t id, tag;
     uint64_t number; /* of the message, among those of this route */
@@ -76,7 +76,7 @@ struct fabric_news {
     size_t name_length;
 };
 
-/* NULL without memory: the port is closed then, too. */
+/* NULL without memory: the endpoint is closed then, too. */
 struct fabric *fabric_create(const struct fabric_config *config);
 /* What was not taken is lost: fabric_give() comes before. */
 void fabric_destroy(struct fabric *fabric);
@@ -88,7 +88,7 @@ void fabric_took(struct fabric *fabric);
 /* Something is there for fabric_next(), which did not say so yet. */
 bool fabric_has_news(struct fabric *fabric);
 
-/* Nothing is left of what the port said when it was asked last. */
+/* Nothing is left of what the endpoint said when it was asked last. */
 bool fabric_is_drained(const struct fabric *fabric);
 /* Messages are on their way, or wait for a handle: fabric_next() is to be called again soon,
  * as many networks move nothing by themselves. */
@@ -98,8 +98,8 @@ bool fabric_is_moving(const struct fabric *fabric);
  * waiting. */
 bool fabric_is_awaited(const struct fabric *fabric);
 
-/* The program wants its target back: what has landed there whole is copied out. False: the port may
- * still write to it, which ends when the message is whole or the port is closed. */
+/* The program wants its target back: what has landed there whole is copied out. False: the endpoint
+ * may still write to it, which ends when the message is whole or the endpoint is closed. */
 bool fabric_reclaim(struct fabric *fabric);
 /* A message is landing, or has landed and is not taken, in memory of the program. */
 bool fabric_has_target(const struct fabric *fabric);
@@ -111,7 +111,7 @@ struct fabric_peer *fabric_open(struct fabric *fabric, uint32_t tid, uint64_t id
 void fabric_close(struct fabric_peer *peer);
 void *fabric_owner(const struct fabric_peer *peer);
 
-/* Tells a peer who has just been opened how this port is reached. */
+/* Tells a peer who has just been opened how this endpoint is reached. */
 void fabric_call(struct fabric_peer *peer);
 /* READY or BYE is to be sent. */
 void fabric_say(struct fabric_peer *peer, enum fabric_kind kind);
@@ -120,11 +120,11 @@ bool fabric_tell(struct fabric_peer *peer);
 bool fabric_has_untold(const struct fabric_peer *peer);
 
 /* Takes the message: 1; 0 = it is to go another way; -1 without memory. */
-int fabric_put(struct fabric_peer *peer, const struct parcel *parcel);
+int fabric_put(struct fabric_peer *peer, const struct msg_desc *desc);
 /* A message waits to be sent, and was not given away; or the program's memory is still read. */
 bool fabric_is_unsent(const struct fabric_peer *peer);
 /* Something was not taken yet. */
-bool fabric_is_kept(const struct fabric_peer *peer);
+bool fabric_has_unacked(const struct fabric_peer *peer);
 /* A long message has begun to come and is not whole. */
 bool fabric_is_torn(const struct fabric_peer *peer);
 /* Gives messages away, oldest first: with |all| whatever was not taken, else what was not sent. A

@@ -31,10 +31,10 @@ void in_took(struct fabric_peer *peer, uint64_t number, size_t length)
 
 void in_drop(struct coming *coming)
 {
-    coming->fabric->lent -= coming->is_lent;
+    coming->fabric->zero_copy -= coming->is_zero_copy;
     if (coming->fabric->targeted == coming)
         coming->fabric->targeted = NULL;
-    for (size_t i = 0; i < coming->parcel.piece_count; i++)
+    for (size_t i = 0; i < coming->desc.piece_count; i++)
         slice_drop(&coming->pieces[i]);
     list_remove(&coming->link);
     list_remove(&coming->ready);
@@ -45,7 +45,7 @@ void in_drop(struct coming *coming)
 /* False: later, for want of memory or of a handle. */
 static bool post_fragment(struct fabric *fabric, struct coming *coming)
 {
-    struct port *port = fabric->config.port;
+    struct endpoint *endpoint = fabric->config.endpoint;
     struct slice *piece = &coming->pieces[coming->posted];
     struct fragment_in *in = &coming->ins[coming->posted];
     struct buf *buf = coming->target ? NULL : fabric->config.room(piece->length);
@@ -53,11 +53,11 @@ static bool post_fragment(struct fabric *fabric, struct coming *coming)
         return false;
     uint8_t *place = buf ? buf->data : coming->target + coming->posted_bytes;
     *in = (struct fragment_in){.errand = {.kind = ERRAND_FRAGMENT}, .coming = coming};
-    const enum port_result result = port->ops->receive(port, fragments_tag(fabric, coming->peer),
-                                                       place, piece->length, &in->errand.op);
-    if (result != PORT_OK) {
+    const enum endpoint_result result = endpoint->ops->receive(
+        endpoint, fragments_tag(fabric, coming->peer), place, piece->length, &in->errand.op);
+    if (result != ENDPOINT_OK) {
         buf_drop(buf);
-        if (result == PORT_LOST)
+        if (result == ENDPOINT_LOST)
             peer_lost(coming->peer);
         return false;
     }
@@ -78,10 +78,10 @@ void in_push(struct fabric_peer *peer)
     LIST_EACH(pos, following, &peer->coming)
     {
         struct coming *coming = LIST_ENTRY(pos, struct coming, link);
-        while (coming->posted < coming->parcel.piece_count && !peer->is_lost &&
+        while (coming->posted < coming->desc.piece_count && !peer->is_lost &&
                post_fragment(peer->fabric, coming))
             continue;
-        if (coming->posted < coming->parcel.piece_count) {
+        if (coming->posted < coming->desc.piece_count) {
             peer->fabric->must_tend |= !peer->is_lost;
             break;
         }
@@ -106,12 +106,12 @@ void in_over(struct fragment_in *in, bool has_failed)
         list_push_back(&coming->peer->fabric->ready, &coming->ready);
 }
 
-/* What the port may still write to stays until it says that it will not. */
+/* What the endpoint may still write to stays until it says that it will not. */
 static void leave(struct fabric *fabric, struct coming *coming)
 {
-    struct port *port = fabric->config.port;
-    fabric->lent -= coming->is_lent;
-    coming->is_lent = false;
+    struct endpoint *endpoint = fabric->config.endpoint;
+    fabric->zero_copy -= coming->is_zero_copy;
+    coming->is_zero_copy = false;
     coming->peer = NULL;
     if (coming->under_way == 0) {
         in_drop(coming);
@@ -120,7 +120,7 @@ static void leave(struct fabric *fabric, struct coming *coming)
     list_remove(&coming->link);
     list_push_back(&fabric->left, &coming->link);
     for (size_t i = 0; i < coming->posted; i++)
-        port->ops->cancel(port, &coming->ins[i].errand.op);
+        endpoint->ops->cancel(endpoint, &coming->ins[i].errand.op);
 }
 
 void in_close(struct fabric_peer *peer)
@@ -136,7 +136,7 @@ static int called_off(struct fabric_peer *peer, uint64_t number)
     struct coming *last = LIST_ENTRY(peer->coming.prev, struct coming, link);
     if (list_is_empty(&peer->coming) || last->number != number || last->under_way != last->posted)
         return -1;
-    peer->placed += last->parcel.piece_count - last->posted;
+    peer->placed += last->desc.piece_count - last->posted;
     leave(peer->fabric, last);
     had(peer, number);
     return 0;
@@ -148,7 +148,7 @@ static void aim(struct fabric *fabric, struct coming *coming)
 {
     if (fabric->targeted || !fabric->config.target)
         return;
-    coming->target = fabric->config.target(coming->peer->owner, &coming->parcel);
+    coming->target = fabric->config.target(coming->peer->owner, &coming->desc);
     fabric->targeted = coming->target ? coming : NULL;
 }
 
@@ -171,7 +171,7 @@ int in_copy_out(struct coming *coming)
 
 /* Its fragments get their places. 0; -1: no memory; 1: it cannot be so. */
 static int begin_long(struct fabric_peer *peer, const struct fabric_news *news, struct rd *rd,
-                      size_t fragments, bool is_lent)
+                      size_t fragments, bool is_zero_copy)
 {
     struct coming *coming = mem_alloc(sizeof(*coming) + fragments * sizeof(coming->pieces[0]));
     struct fragment_in *ins = mem_calloc(fragments, sizeof(*ins));
@@ -182,10 +182,10 @@ static int begin_long(struct fabric_peer *peer, const struct fabric_news *news, 
         return -1;
     }
     *coming = (struct coming){
-        .fabric = peer->fabric, .peer = peer, .parcel = news->parcel, .ins = ins};
+        .fabric = peer->fabric, .peer = peer, .desc = news->desc, .ins = ins};
     list_init(&coming->ready);
     list_init(&coming->link);
-    coming->parcel.pieces = coming->pieces;
+    coming->desc.pieces = coming->pieces;
     for (size_t i = 0; i < fragments; i++) {
         const uint32_t length = rd_u32(rd);
         coming->pieces[i] = (struct slice){.length = length};
@@ -193,14 +193,14 @@ static int begin_long(struct fabric_peer *peer, const struct fabric_news *news, 
         if (length == 0 || length > DIRECT_PIECE_BYTES)
             rd->bad = true;
     }
-    if (!rd_done(rd) || total != news->parcel.length) {
+    if (!rd_done(rd) || total != news->desc.length) {
         in_drop(coming);
         return 1;
     }
-    coming->parcel.piece_count = fragments;
+    coming->desc.piece_count = fragments;
     coming->number = news->number;
-    coming->is_lent = is_lent;
-    peer->fabric->lent += is_lent;
+    coming->is_zero_copy = is_zero_copy;
+    peer->fabric->zero_copy += is_zero_copy;
     aim(peer->fabric, coming);
     list_push_back(&peer->coming, &coming->link);
     in_push(peer);
@@ -211,39 +211,39 @@ static int begin_long(struct fabric_peer *peer, const struct fabric_news *news, 
 static void body_inline(const struct landing *landing, const struct rd *rd,
                         struct fabric_news *news, struct slice *piece)
 {
-    if (news->parcel.length <= DIRECT_SHORT_BYTES) {
-        news->parcel.bytes = rd->at;
+    if (news->desc.length <= DIRECT_SHORT_BYTES) {
+        news->desc.bytes = rd->at;
         return;
     }
-    const size_t length = news->parcel.length;
+    const size_t length = news->desc.length;
     *piece = length < LANDING_BYTES / 4 ? slice_copy(rd->at, length) : (struct slice){0};
     if (!piece->buf)
         *piece = slice_of(landing->buf, (size_t)(rd->at - landing->buf->data), length);
-    news->parcel.pieces = piece;
-    news->parcel.piece_count = 1;
+    news->desc.pieces = piece;
+    news->desc.piece_count = 1;
 }
 
 static enum fabric_kind read_message(struct fabric_peer *peer, const struct landing *landing,
                                      struct rd *rd, struct fabric_news *news)
 {
-    struct parcel *parcel = &news->parcel;
+    struct msg_desc *desc = &news->desc;
     news->number = rd_u64(rd);
-    *parcel = (struct parcel){.sequence = rd_u64(rd)};
-    parcel->tag = (int32_t)rd_u32(rd);
-    parcel->context = rd_u32(rd);
-    parcel->encoding = rd_u32(rd);
-    parcel->wait_id = rd_u32(rd);
-    parcel->length = rd_u32(rd);
+    *desc = (struct msg_desc){.sequence = rd_u64(rd)};
+    desc->tag = (int32_t)rd_u32(rd);
+    desc->context = rd_u32(rd);
+    desc->encoding = rd_u32(rd);
+    desc->wait_id = rd_u32(rd);
+    desc->length = rd_u32(rd);
     const uint32_t count = rd_u32(rd);
-    const size_t fragments = count & ~IS_LENT;
-    const bool is_possible = rd_ok(rd) && parcel->sequence > 0 && news->number > peer->had &&
-                             parcel->length <= BODY_BYTES_MAX;
-    if (is_possible && fragments == 0 && rd_left(rd) == parcel->length) {
+    const size_t fragments = count & ~IS_ZERO_COPY;
+    const bool is_possible = rd_ok(rd) && desc->sequence > 0 && news->number > peer->had &&
+                             desc->length <= BODY_BYTES_MAX;
+    if (is_possible && fragments == 0 && rd_left(rd) == desc->length) {
         body_inline(landing, rd, news, &peer->fabric->piece);
         return FABRIC_MESSAGE;
     }
     const int status = is_possible && fragments > 0 && rd_left(rd) == 4 * fragments
-                           ? begin_long(peer, news, rd, fragments, count & IS_LENT)
+                           ? begin_long(peer, news, rd, fragments, count & IS_ZERO_COPY)
                            : 1;
     if (status > 0)
         peer_lost(peer);
@@ -255,7 +255,7 @@ static enum fabric_kind read_call(struct rd *rd, struct fabric_news *news)
     news->tag = rd_u64(rd);
     news->name_length = rd_left(rd);
     news->name = rd->at;
-    return rd_ok(rd) && news->name_length <= PORT_NAME_BYTES_MAX ? FABRIC_CALL : FABRIC_NOTHING;
+    return rd_ok(rd) && news->name_length <= ENDPOINT_NAME_BYTES_MAX ? FABRIC_CALL : FABRIC_NOTHING;
 }
 
 enum fabric_kind in_read(struct fabric *fabric, const struct landing *landing,

@@ -13,10 +13,10 @@ static uint32_t bit_of(enum word word)
 
 /* ---- keeping ---- */
 
-static void kept_free(struct kept *kept)
+static void unacked_free(struct unacked *unacked)
 {
-    kept_empty(kept);
-    mem_free(kept);
+    unacked_empty(unacked);
+    mem_free(unacked);
 }
 
 /* The other side has places for all of what is lent, and stays until they are full. */
@@ -26,31 +26,33 @@ static void fetched(struct fabric_peer *peer, bool is_fetched)
     peer->is_fetched = is_fetched;
 }
 
-/* The program has the memory of |kept| back, if it had lent it, and need not wait any more. */
-static void returned(struct fabric_peer *peer, const struct kept *kept)
+/* The program has the memory of |unacked| back, if it had lent it, and need not wait any more. */
+static void returned(struct fabric_peer *peer, const struct unacked *unacked)
 {
-    if (peer->lent != kept)
+    if (peer->zero_copy != unacked)
         return;
-    peer->lent = NULL;
+    peer->zero_copy = NULL;
     peer->fabric->has_returned = true;
     fetched(peer, false);
 }
 
-/* The port may still read it. */
-static void kept_drop(struct fabric_peer *peer, struct kept *kept)
+/* The endpoint may still read it. */
+static void unacked_drop(struct fabric_peer *peer, struct unacked *unacked)
 {
-    peer->kept_bytes -= kept->parcel.length;
-    list_remove(&kept->link);
-    kept->is_orphan = kept->under_way > 0;
-    if (kept->is_orphan)
+    peer->unacked_bytes -= unacked->desc.length;
+    list_remove(&unacked->link);
+    unacked->is_orphan = unacked->under_way > 0;
+    if (unacked->is_orphan)
         return;
-    returned(peer, kept);
-    kept_free(kept);
+    returned(peer, unacked);
+    unacked_free(unacked);
 }
 
-static struct kept *kept_after(const struct fabric_peer *peer, const struct kept *kept)
+static struct unacked *unacked_after(const struct fabric_peer *peer, const struct unacked *unacked)
 {
-    return kept->link.next == &peer->kept ? NULL : LIST_ENTRY(kept->link.next, struct kept, link);
+    return unacked->link.next == &peer->unacked
+               ? NULL
+               : LIST_ENTRY(unacked->link.next, struct unacked, link);
 }
 
 /* ---- datagrams ---- */
@@ -82,18 +84,18 @@ static void told(struct fabric_peer *peer)
 }
 
 /* True: it is under way. */
-static bool post(struct sending *sending, uint64_t tag, const struct port_piece *pieces,
+static bool post(struct sending *sending, uint64_t tag, const struct endpoint_piece *pieces,
                  size_t count)
 {
     struct fabric_peer *peer = sending->peer;
     struct fabric *fabric = peer->fabric;
-    struct port *port = fabric->config.port;
-    const enum port_result result = port->ops->send(port, peer->address, tag, pieces, count,
-                                                    &sending->errand.op);
-    if (result != PORT_OK) {
+    struct endpoint *endpoint = fabric->config.endpoint;
+    const enum endpoint_result result = endpoint->ops->send(endpoint, peer->address, tag, pieces,
+                                                            count, &sending->errand.op);
+    if (result != ENDPOINT_OK) {
         mem_free(sending);
-        fabric->stats.refused += result == PORT_AGAIN;
-        if (result == PORT_LOST)
+        fabric->stats.refused += result == ENDPOINT_AGAIN;
+        if (result == ENDPOINT_LOST)
             peer_lost(peer);
         return false;
     }
@@ -102,16 +104,16 @@ static bool post(struct sending *sending, uint64_t tag, const struct port_piece 
     return true;
 }
 
-/* WORD_CALL says how this port is reached, too, and WORD_CANCEL which message. */
+/* WORD_CALL says how this endpoint is reached, too, and WORD_CANCEL which message. */
 static bool post_word(struct fabric_peer *peer)
 {
     const struct fabric *fabric = peer->fabric;
-    struct port *port = fabric->config.port;
+    struct endpoint *endpoint = fabric->config.endpoint;
     enum word word = WORD_CALL;
     while (!(peer->due & bit_of(word)))
         word++;
-    uint8_t name[PORT_NAME_BYTES_MAX];
-    const size_t name_length = word == WORD_CALL ? port->ops->name(port, name) : 0;
+    uint8_t name[ENDPOINT_NAME_BYTES_MAX];
+    const size_t name_length = word == WORD_CALL ? endpoint->ops->name(endpoint, name) : 0;
     const bool has_number = word == WORD_CALL || word == WORD_CANCEL;
     struct sending *sending = sending_create(peer, WORD_BYTES + (has_number ? 8 : 0) + name_length);
     if (!sending)
@@ -122,7 +124,7 @@ static bool post_word(struct fabric_peer *peer)
     if (has_number)
         wr_u64(&wr, word == WORD_CALL ? fabric->config.tag : peer->begun);
     wr_bytes(&wr, name, name_length);
-    const struct port_piece piece = {sending->bytes, sending->length};
+    const struct endpoint_piece piece = {sending->bytes, sending->length};
     if (!post(sending, heads_tag(fabric, peer->tag), &piece, 1))
         return false;
     peer->due &= ~bit_of(word);
@@ -132,33 +134,34 @@ static bool post_word(struct fabric_peer *peer)
 
 /* ---- messages ---- */
 
-static bool is_inline(const struct fabric_peer *peer, const struct parcel *parcel)
+static bool is_inline(const struct fabric_peer *peer, const struct msg_desc *desc)
 {
-    const struct port *port = peer->fabric->config.port;
-    const size_t most = MIN_OF(port->pieces_max, (size_t)BODY_PIECES_MAX) - 1;
-    return parcel->bytes ||
-           (parcel->length <= INLINE_BYTES_MAX && parcel->length + HEAD_BYTES <= port->at_once &&
-            parcel->piece_count <= most);
+    const struct endpoint *endpoint = peer->fabric->config.endpoint;
+    const size_t most = MIN_OF(endpoint->pieces_max, (size_t)BODY_PIECES_MAX) - 1;
+    return desc->bytes ||
+           (desc->length <= INLINE_BYTES_MAX && desc->length + HEAD_BYTES <= endpoint->at_once &&
+            desc->piece_count <= most);
 }
 
-static void write_head(struct wr *wr, const struct parcel *parcel, size_t fragments, bool is_lent)
+static void write_head(struct wr *wr, const struct msg_desc *desc, size_t fragments,
+                       bool is_zero_copy)
 {
-    wr_u64(wr, parcel->sequence);
-    wr_u32(wr, (uint32_t)parcel->tag);
-    wr_u32(wr, parcel->context);
-    wr_u32(wr, parcel->encoding);
-    wr_u32(wr, parcel->wait_id);
-    wr_u32(wr, (uint32_t)parcel->length);
-    wr_u32(wr, (uint32_t)fragments | (is_lent ? IS_LENT : 0));
+    wr_u64(wr, desc->sequence);
+    wr_u32(wr, (uint32_t)desc->tag);
+    wr_u32(wr, desc->context);
+    wr_u32(wr, desc->encoding);
+    wr_u32(wr, desc->wait_id);
+    wr_u32(wr, (uint32_t)desc->length);
+    wr_u32(wr, (uint32_t)fragments | (is_zero_copy ? IS_ZERO_COPY : 0));
     for (size_t i = 0; i < fragments; i++)
-        wr_u32(wr, (uint32_t)parcel->pieces[i].length);
+        wr_u32(wr, (uint32_t)desc->pieces[i].length);
 }
 
 /* The head, with the body behind it or the lengths of its fragments. */
-static bool post_head(struct fabric_peer *peer, struct kept *kept)
+static bool post_head(struct fabric_peer *peer, struct unacked *unacked)
 {
-    const struct parcel *parcel = &kept->parcel;
-    const size_t fragments = is_inline(peer, parcel) ? 0 : parcel->piece_count;
+    const struct msg_desc *desc = &unacked->desc;
+    const size_t fragments = is_inline(peer, desc) ? 0 : desc->piece_count;
     struct sending *sending = sending_create(peer, HEAD_BYTES + 4 * fragments);
     if (!sending)
         return false;
@@ -166,52 +169,52 @@ static bool post_head(struct fabric_peer *peer, struct kept *kept)
     wr_init_fixed(&wr, sending->bytes, sending->length);
     write_word(peer, &wr, WORD_MESSAGE);
     wr_u64(&wr, peer->begun + 1);
-    write_head(&wr, parcel, fragments, kept == peer->lent);
-    sending->kept = kept;
-    struct port_piece pieces[BODY_PIECES_MAX] = {{sending->bytes, sending->length}};
+    write_head(&wr, desc, fragments, unacked == peer->zero_copy);
+    sending->unacked = unacked;
+    struct endpoint_piece pieces[BODY_PIECES_MAX] = {{sending->bytes, sending->length}};
     size_t count = 1;
-    if (parcel->bytes && parcel->length > 0)
-        pieces[count++] = (struct port_piece){parcel->bytes, parcel->length};
-    for (size_t i = 0; fragments == 0 && i < parcel->piece_count; i++)
-        pieces[count++] = (struct port_piece){parcel->pieces[i].data, parcel->pieces[i].length};
+    if (desc->bytes && desc->length > 0)
+        pieces[count++] = (struct endpoint_piece){desc->bytes, desc->length};
+    for (size_t i = 0; fragments == 0 && i < desc->piece_count; i++)
+        pieces[count++] = (struct endpoint_piece){desc->pieces[i].data, desc->pieces[i].length};
     if (!post(sending, heads_tag(peer->fabric, peer->tag), pieces, count))
         return false;
     told(peer);
     return true;
 }
 
-static bool post_fragment(struct fabric_peer *peer, struct kept *kept, size_t number)
+static bool post_fragment(struct fabric_peer *peer, struct unacked *unacked, size_t number)
 {
     struct sending *sending = sending_create(peer, 0);
     if (!sending)
         return false;
-    const struct slice *piece = &kept->parcel.pieces[number];
-    sending->kept = kept;
+    const struct slice *piece = &unacked->desc.pieces[number];
+    sending->unacked = unacked;
     return post(sending, fragments_tag(peer->fabric, peer),
-                &(struct port_piece){piece->data, piece->length}, 1);
+                &(struct endpoint_piece){piece->data, piece->length}, 1);
 }
 
 static void sent_whole(struct fabric_peer *peer)
 {
-    fetched(peer, peer->next == peer->lent);
+    fetched(peer, peer->next == peer->zero_copy);
     peer->fragment = 0;
     peer->begun++;
-    peer->next = kept_after(peer, peer->next);
+    peer->next = unacked_after(peer, peer->next);
 }
 
 /* The next datagram of the messages that wait. */
 static bool post_next(struct fabric_peer *peer)
 {
-    struct kept *kept = peer->next;
-    const bool is_posted = peer->fragment == 0 ? post_head(peer, kept)
-                                               : post_fragment(peer, kept, peer->fragment - 1);
+    struct unacked *unacked = peer->next;
+    const bool is_posted = peer->fragment == 0 ? post_head(peer, unacked)
+                                               : post_fragment(peer, unacked, peer->fragment - 1);
     if (!is_posted)
         return false;
-    kept->under_way++;
-    kept->has_begun = true;
+    unacked->under_way++;
+    unacked->has_begun = true;
     peer->under_way++;
     peer->fragments += peer->fragment > 0;
-    const size_t fragments = is_inline(peer, &kept->parcel) ? 0 : kept->parcel.piece_count;
+    const size_t fragments = is_inline(peer, &unacked->desc) ? 0 : unacked->desc.piece_count;
     if (peer->fragment++ == fragments)
         sent_whole(peer);
     return true;
@@ -237,17 +240,17 @@ void out_push(struct fabric_peer *peer)
 void out_over(struct sending *sending, bool has_failed)
 {
     struct fabric_peer *peer = sending->peer;
-    struct kept *kept = sending->kept;
+    struct unacked *unacked = sending->unacked;
     list_remove(&sending->errand.link);
     mem_free(sending);
-    if (kept && --kept->under_way == 0 && kept->is_orphan) {
+    if (unacked && --unacked->under_way == 0 && unacked->is_orphan) {
         if (peer)
-            returned(peer, kept);
-        kept_free(kept);
+            returned(peer, unacked);
+        unacked_free(unacked);
     }
     if (!peer)
         return;
-    peer->under_way -= kept != NULL;
+    peer->under_way -= unacked != NULL;
     if (has_failed)
         peer_lost(peer);
     out_push(peer);
@@ -255,12 +258,12 @@ void out_over(struct sending *sending, bool has_failed)
 
 int out_told(struct fabric_peer *peer, uint64_t taken, uint64_t places)
 {
-    const size_t waiting = peer->fragment > 0 ? peer->next->parcel.piece_count + 1 - peer->fragment
+    const size_t waiting = peer->fragment > 0 ? peer->next->desc.piece_count + 1 - peer->fragment
                                               : 0;
     if (taken > peer->begun || places > peer->fragments + waiting)
         return -1;
     for (; peer->taken < taken; peer->taken++)
-        kept_drop(peer, LIST_ENTRY(list_first(&peer->kept), struct kept, link));
+        unacked_drop(peer, LIST_ENTRY(list_first(&peer->unacked), struct unacked, link));
     if (places > peer->places) {
         peer->places = places;
         out_push(peer);
@@ -277,8 +280,8 @@ void out_close(struct fabric_peer *peer)
         if (sending->peer == peer)
             sending->peer = NULL;
     }
-    LIST_EACH(pos, following, &peer->kept)
-    kept_drop(peer, LIST_ENTRY(pos, struct kept, link));
+    LIST_EACH(pos, following, &peer->unacked)
+    unacked_drop(peer, LIST_ENTRY(pos, struct unacked, link));
     peer->next = NULL;
 }
 
@@ -313,38 +316,39 @@ bool fabric_tell(struct fabric_peer *peer)
     return has_untold;
 }
 
-static bool lends(const struct parcel *parcel)
+static bool wants_zero_copy(const struct msg_desc *desc)
 {
-    bool is_lent = parcel->bytes;
-    for (size_t i = 0; i < parcel->piece_count; i++)
-        is_lent |= !parcel->pieces[i].buf;
-    return is_lent && parcel->length >= LENT_BYTES_MIN;
+    bool is_zero_copy = desc->bytes;
+    for (size_t i = 0; i < desc->piece_count; i++)
+        is_zero_copy |= !desc->pieces[i].buf;
+    return is_zero_copy && desc->length >= ZERO_COPY_BYTES_MIN;
 }
 
 /* Room for a fragment is at most a piece, and a head lists so many. */
-static bool can_carry(const struct parcel *parcel)
+static bool can_carry(const struct msg_desc *desc)
 {
     size_t longest = 0;
-    for (size_t i = 0; i < parcel->piece_count; i++)
-        longest = MAX_OF(longest, parcel->pieces[i].buf ? parcel->pieces[i].length : 0);
+    for (size_t i = 0; i < desc->piece_count; i++)
+        longest = MAX_OF(longest, desc->pieces[i].buf ? desc->pieces[i].length : 0);
     return longest <= DIRECT_PIECE_BYTES &&
-           parcel->piece_count + parcel->length / DIRECT_PIECE_BYTES < FRAGMENTS_MAX;
+           desc->piece_count + desc->length / DIRECT_PIECE_BYTES < FRAGMENTS_MAX;
 }
 
-int fabric_put(struct fabric_peer *peer, const struct parcel *parcel)
+int fabric_put(struct fabric_peer *peer, const struct msg_desc *desc)
 {
-    if (peer->is_lost || peer->next || peer->lent || peer->held_at == peer->fabric->stats.over ||
-        peer->kept_bytes > KEPT_BYTES_MAX || !can_carry(parcel))
+    if (peer->is_lost || peer->next || peer->zero_copy ||
+        peer->held_at == peer->fabric->stats.over || peer->unacked_bytes > UNACKED_BYTES_MAX ||
+        !can_carry(desc))
         return 0;
-    const bool is_lent = lends(parcel);
-    struct kept *kept = kept_create(parcel, is_lent ? NULL : peer->fabric->config.room);
-    if (!kept)
+    const bool is_zero_copy = wants_zero_copy(desc);
+    struct unacked *unacked = unacked_create(desc, is_zero_copy ? NULL : peer->fabric->config.room);
+    if (!unacked)
         return -1;
-    kept_copy(kept);
-    peer->lent = is_lent ? kept : NULL;
-    list_push_back(&peer->kept, &kept->link);
-    peer->kept_bytes += parcel->length;
-    peer->next = kept;
+    unacked_copy(unacked);
+    peer->zero_copy = is_zero_copy ? unacked : NULL;
+    list_push_back(&peer->unacked, &unacked->link);
+    peer->unacked_bytes += desc->length;
+    peer->next = unacked;
     out_push(peer);
     peer->fabric->stats.forced += peer->next && !lacks_place(peer);
     return 1;
@@ -352,46 +356,46 @@ int fabric_put(struct fabric_peer *peer, const struct parcel *parcel)
 
 bool fabric_is_unsent(const struct fabric_peer *peer)
 {
-    return peer->lent || (peer->next && !peer->next->was_given);
+    return peer->zero_copy || (peer->next && !peer->next->was_given);
 }
 
-bool fabric_is_kept(const struct fabric_peer *peer)
+bool fabric_has_unacked(const struct fabric_peer *peer)
 {
-    return !list_is_empty(&peer->kept);
+    return !list_is_empty(&peer->unacked);
 }
 
 /* Nobody has asked for its fragments: they need not come. Its place in the count stays. */
-static void call_off(struct fabric_peer *peer, struct kept *kept)
+static void call_off(struct fabric_peer *peer, struct unacked *unacked)
 {
-    peer->fragments += kept->parcel.piece_count;
+    peer->fragments += unacked->desc.piece_count;
     peer->places = MAX_OF(peer->places, peer->fragments);
     sent_whole(peer);
-    peer->kept_bytes -= kept->parcel.length;
-    kept->parcel.length = 0;
-    kept_empty(kept);
-    returned(peer, kept);
+    peer->unacked_bytes -= unacked->desc.length;
+    unacked->desc.length = 0;
+    unacked_empty(unacked);
+    returned(peer, unacked);
     out_say(peer, WORD_CANCEL);
 }
 
 int fabric_give(struct fabric_peer *peer, bool all, direct_give_f give, void *context)
 {
-    struct list *first = all ? peer->kept.next : peer->next ? &peer->next->link : &peer->kept;
-    for (struct list *pos = first, *following; pos != &peer->kept; pos = following) {
-        struct kept *kept = LIST_ENTRY(pos, struct kept, link);
+    struct list *first = all ? peer->unacked.next : peer->next ? &peer->next->link : &peer->unacked;
+    for (struct list *pos = first, *following; pos != &peer->unacked; pos = following) {
+        struct unacked *unacked = LIST_ENTRY(pos, struct unacked, link);
         following = pos->next;
-        if (kept == peer->lent && peer->fragment > 1 && !all)
+        if (unacked == peer->zero_copy && peer->fragment > 1 && !all)
             continue; /* it is on its way, and cannot be taken back */
-        const int status = kept->was_given ? 0 : give(context, &kept->parcel);
+        const int status = unacked->was_given ? 0 : give(context, &unacked->desc);
         if (status < 0)
             return status;
-        kept->was_given = true;
-        if (peer->next == kept && peer->fragment == 1 && !peer->is_lost)
-            call_off(peer, kept);
-        if (kept->has_begun)
+        unacked->was_given = true;
+        if (peer->next == unacked && peer->fragment == 1 && !peer->is_lost)
+            call_off(peer, unacked);
+        if (unacked->has_begun)
             continue; /* the rest follows as it can: what comes twice is dropped there */
-        if (peer->next == kept)
-            peer->next = kept_after(peer, kept);
-        kept_drop(peer, kept);
+        if (peer->next == unacked)
+            peer->next = unacked_after(peer, unacked);
+        unacked_drop(peer, unacked);
     }
     peer->held_at = peer->fabric->stats.over;
     return 0;

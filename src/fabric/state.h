@@ -2,7 +2,7 @@
 /*
  * The insides of fabric/fabric.h, for its files only.
  *
- *   fabric.c  the port: what is posted, what is over, who it concerns
+ *   fabric.c  the endpoint: what is posted, what is over, who it concerns
  *   out.c     one peer's messages to datagrams
  *   in.c      datagrams to one peer's messages
  */
@@ -19,25 +19,26 @@ enum {
     /* And of a message: its number of this route, sequence, tag, context, encoding, wait id,
      * length, fragments; their lengths or the body follow. */
     HEAD_BYTES = WORD_BYTES + 8 + 8 + 6 * 4,
-    INLINE_BYTES_MAX = 64 * 1024, /* a body that travels with its head, if the port has it so */
+    INLINE_BYTES_MAX = 64 * 1024, /* a body that travels with its head, if the endpoint has it so */
     LANDING_BYTES = HEAD_BYTES + INLINE_BYTES_MAX,
     FRAGMENTS_MAX = 15 * 1024 / 4,      /* a head with their lengths goes at once everywhere */
-    KEPT_BYTES_MAX = 256 * 1024 * 1024, /* not taken yet; beyond, messages go another way */
+    UNACKED_BYTES_MAX = 256 * 1024 * 1024, /* not taken yet; beyond, messages go another way */
     TELL_MESSAGES = 64, /* taken: the other side is told, so that it can forget them */
     TELL_BYTES = 256 * 1024,
-    /* From here on a copy costs more than to wait until the receiver has what the program lends. */
-    LENT_BYTES_MIN = 256 * 1024
+    /* From here on a copy costs more than to wait until the receiver has what the program
+     * wants_zero_copy. */
+    ZERO_COPY_BYTES_MIN = 256 * 1024
 };
 
 /* WORD_CANCEL: the fragments of a message do not come, it takes another way. */
 /* Of the count of fragments in a head: the sender waits until they were taken. */
-#define IS_LENT 0x80000000u
+#define IS_ZERO_COPY 0x80000000u
 
 enum word { WORD_CALL = 1, WORD_READY, WORD_CANCEL, WORD_TAKEN, WORD_BYE, WORD_MESSAGE };
 
-/* An operation of the port, and what it is for. */
+/* An operation of the endpoint, and what it is for. */
 struct errand {
-    struct port_op op; /* first: events name it */
+    struct endpoint_op op; /* first: events name it */
     enum { ERRAND_SEND, ERRAND_LANDING, ERRAND_FRAGMENT } kind;
     struct list link; /* among its like */
 };
@@ -46,7 +47,7 @@ struct errand {
 struct sending {
     struct errand errand;
     struct fabric_peer *peer; /* NULL: closed meanwhile */
-    struct kept *kept;        /* what it reads from; NULL: a word */
+    struct unacked *unacked;        /* what it reads from; NULL: a word */
     size_t length;
     uint8_t bytes[]; /* the head */
 };
@@ -70,11 +71,11 @@ struct coming {
     struct list ready; /* whole, and not taken */
     struct fabric *fabric;
     struct fabric_peer *peer; /* NULL: closed meanwhile */
-    struct parcel parcel;
+    struct msg_desc desc;
     uint64_t number;          /* of this peer's messages */
     size_t posted, under_way; /* fragments */
     size_t posted_bytes;
-    bool is_lent;    /* its sender waits */
+    bool is_zero_copy;    /* its sender waits */
     uint8_t *target; /* memory of the program in which they land; NULL: buffers */
     struct fragment_in *ins;
     struct slice pieces[]; /* those that are posted have a buffer */
@@ -85,15 +86,16 @@ struct fabric_peer {
     void *owner;
     uint32_t tid;
     uint64_t id;
-    uint64_t address, tag; /* of its port, for heads */
+    uint64_t address, tag; /* of its endpoint, for heads */
     bool is_lost, was_told_lost;
 
     /* out.c */
-    struct list kept;
-    size_t kept_bytes;
-    struct kept *next; /* the first that is not sent whole */
+    struct list unacked;
+    size_t unacked_bytes;
+    struct unacked *next; /* the first that is not sent whole */
     size_t fragment;   /* of |next|: what goes next; 0 = the head */
-    struct kept *lent; /* lies in the program's memory: whoever sends it waits for its end */
+    /* lies in the program's memory: whoever sends it waits for its end */
+    struct unacked *zero_copy;
     bool is_fetched;   /* that is under way whole */
     uint64_t begun, taken;
     uint64_t fragments, places; /* sent, and those that may be */
@@ -121,8 +123,8 @@ struct fabric {
     struct list sendings;
     struct list posted;   /* landings that wait for a head */
     struct list landed;   /* that have one, oldest first */
-    struct list unposted; /* for which the port had no handle, or there was no memory */
-    struct list left;     /* struct coming of closed peers, whose buffers the port still has */
+    struct list unposted; /* for which the endpoint had no handle, or there was no memory */
+    struct list left;     /* struct coming of closed peers, whose buffers the endpoint still has */
     struct list ready;    /* struct coming, whole */
     /* What fabric_next() said last, which is looked at until the next call. */
     struct coming *given;       /* a long message, or */
@@ -132,25 +134,25 @@ struct fabric {
     uint64_t read_number;       /* of this number */
     size_t read_bytes;          /* and so many bytes */
     struct slice piece;         /* that lies here, if it is not short */
-    bool must_tend;             /* the port had no handle for something, or there was no memory */
+    bool must_tend; /* the endpoint had no handle for something, or there was no memory */
     bool has_lost;              /* a peer, which is to be said */
     bool has_returned;          /* memory that the program had lent, which is to be said */
     bool is_broken;
     struct coming *targeted; /* has a target: one at a time */
-    unsigned lent;           /* messages whose senders wait until they are here */
+    unsigned zero_copy;           /* messages whose senders wait until they are here */
     unsigned fetched;  /* and those of this task that are on their way to who waits for them */
     unsigned expected; /* fragments that have places */
-    struct port_event events[EVENTS_MAX];
+    struct endpoint_event events[EVENTS_MAX];
     int event_count, event_next;
 };
 
 static inline uint64_t fragments_tag(const struct fabric *fabric, const struct fabric_peer *peer)
 {
-    return (peer->id | 1) & fabric->config.port->tag_mask;
+    return (peer->id | 1) & fabric->config.endpoint->tag_mask;
 }
 static inline uint64_t heads_tag(const struct fabric *fabric, uint64_t tag)
 {
-    return tag & fabric->config.port->tag_mask & ~UINT64_C(1);
+    return tag & fabric->config.endpoint->tag_mask & ~UINT64_C(1);
 }
 
 /* ---- out.c ---- */
@@ -174,7 +176,7 @@ void in_took(struct fabric_peer *peer, uint64_t number, size_t length);
 void in_drop(struct coming *coming);
 static inline bool in_is_whole(const struct coming *coming)
 {
-    return coming->under_way == 0 && coming->posted == coming->parcel.piece_count;
+    return coming->under_way == 0 && coming->posted == coming->desc.piece_count;
 }
 /* Out of the memory of the program, in which it has landed whole. 0 or -1 without memory. */
 int in_copy_out(struct coming *coming);

@@ -116,7 +116,7 @@ static void leave(const struct surroundings *around)
 }
 
 /* What passes between two members in one operation. */
-struct parcel {
+struct transfer {
     int group;
     int tag;
     int count;
@@ -125,41 +125,41 @@ struct parcel {
     struct surroundings *around;
 };
 
-static int begin(const struct parcel *parcel, int status)
+static int begin(const struct transfer *transfer, int status)
 {
-    int head[2] = {parcel->group, status};
+    int head[2] = {transfer->group, status};
     const int mid = pvm_initsend(PvmDataDefault);
     return mid < 0 ? mid : pvm_pkint(head, 2, 1);
 }
 
 /* The |items| go along when |status| says that they are good. 0, or an error of the sending. */
-static int give_message(const struct parcel *parcel, int tid, int status, void *items)
+static int give_message(const struct transfer *transfer, int tid, int status, void *items)
 {
-    enter(parcel->around);
-    int failed = begin(parcel, status);
+    enter(transfer->around);
+    int failed = begin(transfer, status);
     if (failed == 0 && status == 0)
-        failed = pack(items, parcel->count, parcel->type);
+        failed = pack(items, transfer->count, transfer->type);
     if (failed < 0) /* they cannot be sent, as a long that does not fit: that can */
-        begin(parcel, failed);
-    const int sent = pvm_send(tid, parcel->tag);
+        begin(transfer, failed);
+    const int sent = pvm_send(tid, transfer->tag);
     return failed < 0 ? failed : sent;
 }
 
 /* Waits for what |tid| gives; |items| may be NULL. 0 or an error, his or ours. */
-static int take_message(const struct parcel *parcel, int tid, void *items)
+static int take_message(const struct transfer *transfer, int tid, void *items)
 {
     int head[2];
-    enter(parcel->around);
+    enter(transfer->around);
     do {
-        const int mid = pvm_recv(tid, parcel->tag);
+        const int mid = pvm_recv(tid, transfer->tag);
         if (mid < 0)
             return mid;
         if (pvm_upkint(head, 2, 1) < 0)
             return PvmBadMsg;
-    } while (head[0] != parcel->group);
+    } while (head[0] != transfer->group);
     if (head[1] < 0)
         return head[1];
-    return items ? unpack(items, parcel->count, parcel->type) : PvmNoMem;
+    return items ? unpack(items, transfer->count, transfer->type) : PvmNoMem;
 }
 
 /* ---- few items ---- */
@@ -170,51 +170,51 @@ struct few {
     char items[FEW_BYTES];
 };
 
-static bool are_few(const struct parcel *parcel)
+static bool are_few(const struct transfer *transfer)
 {
-    return parcel->bytes <= FEW_BYTES && parcel->tag >= 0;
+    return transfer->bytes <= FEW_BYTES && transfer->tag >= 0;
 }
 
 /* A long that no message could hold is an error here, too. */
-static bool do_fit(const struct parcel *parcel, const void *items)
+static bool do_fit(const struct transfer *transfer, const void *items)
 {
     const long *longs = items;
-    for (int i = 0; i < parcel->count && parcel->type == PVM_LONG; i++) {
+    for (int i = 0; i < transfer->count && transfer->type == PVM_LONG; i++) {
         if (longs[i] != (int)longs[i])
             return false;
     }
     return true;
 }
 
-static int give(const struct parcel *parcel, int tid, int status, void *items)
+static int give(const struct transfer *transfer, int tid, int status, void *items)
 {
-    if (status == 0 && are_few(parcel) && do_fit(parcel, items)) {
+    if (status == 0 && are_few(transfer) && do_fit(transfer, items)) {
         struct few few;
-        few.head[0] = parcel->group;
+        few.head[0] = transfer->group;
         few.head[1] = status;
-        memcpy(few.items, items, parcel->bytes);
+        memcpy(few.items, items, transfer->bytes);
         const int given =
-            pvmi_group_give(tid, parcel->tag, &few, sizeof(few.head) + parcel->bytes);
+            pvmi_group_give(tid, transfer->tag, &few, sizeof(few.head) + transfer->bytes);
         if (given != 0)
             return given < 0 ? given : 0;
     }
-    return give_message(parcel, tid, status, items);
+    return give_message(transfer, tid, status, items);
 }
 
-static int take(const struct parcel *parcel, int tid, void *items)
+static int take(const struct transfer *transfer, int tid, void *items)
 {
     struct few few;
     int length;
     do {
-        length = are_few(parcel) ? pvmi_group_take(tid, parcel->tag, &few, sizeof(few)) : 0;
+        length = are_few(transfer) ? pvmi_group_take(tid, transfer->tag, &few, sizeof(few)) : 0;
         if (length == 0)
-            return take_message(parcel, tid, items);
+            return take_message(transfer, tid, items);
         if (length < (int)sizeof(few.head))
             return length < 0 ? length : PvmBadMsg;
-    } while (few.head[0] != parcel->group);
-    if (length - sizeof(few.head) < parcel->bytes)
+    } while (few.head[0] != transfer->group);
+    if (length - sizeof(few.head) < transfer->bytes)
         return PvmNoData;
-    memcpy(items, few.items, parcel->bytes);
+    memcpy(items, few.items, transfer->bytes);
     return 0;
 }
 
@@ -350,12 +350,12 @@ static int find_branch(struct branch *branch, const struct meeting *meeting)
 
 /* All children are heard, whatever is wrong with one: nothing of them may be left for the next
  * call. */
-static int combine(const struct parcel *parcel, const struct branch *branch, operator_f operator,
-                   void *data, void *other)
+static int combine(const struct transfer *transfer, const struct branch *branch,
+                   operator_f operator, void * data, void *other)
 {
-    int status = 0, type = parcel->type, count = parcel->count;
+    int status = 0, type = transfer->type, count = transfer->count;
     for (int i = 0; i < branch->child_count; i++) {
-        int info = take(parcel, branch->children[i], other);
+        int info = take(transfer, branch->children[i], other);
         if (info == 0 && status == 0 && operator)
             operator(&type, data, other, &count, &info);
         if (status == 0 && info < 0)
@@ -364,18 +364,19 @@ static int combine(const struct parcel *parcel, const struct branch *branch, ope
     return status;
 }
 
-static int reduce(const struct parcel *parcel, const struct meeting *meeting, operator_f operator,
-                  void *data)
+static int reduce(const struct transfer *transfer, const struct meeting *meeting,
+                  operator_f operator, void * data)
 {
     struct branch branch;
     double few[FEW];
     int status = find_branch(&branch, meeting);
     if (status < 0)
         return status;
-    void *other = parcel->bytes > sizeof(few) && branch.child_count ? malloc(parcel->bytes) : few;
-    status = combine(parcel, &branch, operator, data, other);
+    void *other = transfer->bytes > sizeof(few) && branch.child_count ? malloc(transfer->bytes)
+                                                                      : few;
+    status = combine(transfer, &branch, operator, data, other);
     if (branch.parent) {
-        const int given = give(parcel, branch.parent, status, data);
+        const int given = give(transfer, branch.parent, status, data);
         status = status < 0 ? status : given;
     }
     if (other != few)
@@ -391,9 +392,9 @@ int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), void *data
     int status = data ? meet(&meeting, group, root, count, type) : PvmBadParam;
     if (status == 0) {
         struct surroundings around = {0};
-        const struct parcel parcel = {
+        const struct transfer transfer = {
             meeting.group.id, tag, count, type, (size_t)count * size_of(type), &around};
-        status = reduce(&parcel, &meeting, function, data);
+        status = reduce(&transfer, &meeting, function, data);
         leave(&around);
     }
     return result("pvm_reduce", status);
@@ -401,53 +402,53 @@ int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), void *data
 
 /* |whole| is the root's: a part for each member, in order; |mine| everybody's own part. The root
  * hears all, whatever is wrong with one. */
-static int exchange(const struct parcel *parcel, const struct meeting *meeting, bool is_scatter,
+static int exchange(const struct transfer *transfer, const struct meeting *meeting, bool is_scatter,
                     char *whole, char *mine)
 {
     int status = 0;
     if (meeting->self != meeting->root)
-        return is_scatter ? take(parcel, meeting->root, mine)
-                          : give(parcel, meeting->root, 0, mine);
-    for (int i = 0; i < meeting->group.count; i++, whole += parcel->bytes) {
+        return is_scatter ? take(transfer, meeting->root, mine)
+                          : give(transfer, meeting->root, 0, mine);
+    for (int i = 0; i < meeting->group.count; i++, whole += transfer->bytes) {
         const int tid = meeting->group.tids[i];
         int done = 0;
         if (tid == meeting->self)
-            memmove(is_scatter ? mine : whole, is_scatter ? whole : mine, parcel->bytes);
+            memmove(is_scatter ? mine : whole, is_scatter ? whole : mine, transfer->bytes);
         else
-            done = is_scatter ? give(parcel, tid, 0, whole) : take(parcel, tid, whole);
+            done = is_scatter ? give(transfer, tid, 0, whole) : take(transfer, tid, whole);
         if (status == 0)
             status = done;
     }
     return status;
 }
 
-static int meet_and_exchange(struct parcel parcel, const char *group, int root, bool is_scatter,
+static int meet_and_exchange(struct transfer transfer, const char *group, int root, bool is_scatter,
                              void *whole, void *mine)
 {
     struct meeting meeting;
-    int status = mine ? meet_in_order(&meeting, group, root, parcel.count, parcel.type)
+    int status = mine ? meet_in_order(&meeting, group, root, transfer.count, transfer.type)
                       : PvmBadParam;
     if (status < 0)
         return status;
     if (meeting.self == meeting.root && !whole)
         return PvmBadParam;
     struct surroundings around = {0};
-    parcel.group = meeting.group.id;
-    parcel.bytes = (size_t)parcel.count * size_of(parcel.type);
-    parcel.around = &around;
-    status = exchange(&parcel, &meeting, is_scatter, whole, mine);
+    transfer.group = meeting.group.id;
+    transfer.bytes = (size_t)transfer.count * size_of(transfer.type);
+    transfer.around = &around;
+    status = exchange(&transfer, &meeting, is_scatter, whole, mine);
     leave(&around);
     return status;
 }
 
 int pvm_gather(void *whole, void *data, int count, int type, int tag, char *group, int root)
 {
-    const struct parcel parcel = {.tag = tag, .count = count, .type = type};
-    return result("pvm_gather", meet_and_exchange(parcel, group, root, false, whole, data));
+    const struct transfer transfer = {.tag = tag, .count = count, .type = type};
+    return result("pvm_gather", meet_and_exchange(transfer, group, root, false, whole, data));
 }
 
 int pvm_scatter(void *data, void *whole, int count, int type, int tag, char *group, int root)
 {
-    const struct parcel parcel = {.tag = tag, .count = count, .type = type};
-    return result("pvm_scatter", meet_and_exchange(parcel, group, root, true, whole, data));
+    const struct transfer transfer = {.tag = tag, .count = count, .type = type};
+    return result("pvm_scatter", meet_and_exchange(transfer, group, root, true, whole, data));
 }

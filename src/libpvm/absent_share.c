@@ -2,10 +2,10 @@
 /*
  * A platform where memory is not shared: no pair ever exists, no descriptor travels beside the
  * bytes, there are no direct routes, and the wait is poll() on the socket. Stands in for pairs.c,
- * attach.c, hall.c, news.c, direct.c and what belongs to it, scm.c, spin.c and wait.c.
+ * attach.c, barrier.c, news.c, direct.c and what belongs to it, scm.c, spin.c and wait.c.
  */
 #include "libpvm/direct.h"
-#include "libpvm/hall.h"
+#include "libpvm/barrier.h"
 #include "libpvm/pairs.h"
 #include "libpvm/scm.h"
 #include "libpvm/task.h"
@@ -17,7 +17,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
-struct pairs_glance pairs_glance = {.bell = -1};
+struct pairs_flags pairs_flags = {.doorbell = -1};
 
 /* ---- pairs.h ---- */
 
@@ -99,52 +99,52 @@ bool news_has_idle_work(void)
     return false;
 }
 
-/* ---- hall.h ---- */
+/* ---- barrier.h ---- */
 
-const struct shm_party *hall_wait;
+const struct shm_participant *barrier_waiter;
 
-void hall_doze(void)
+void barrier_arm(void)
 {
 }
 
-int hall_control(const struct message *message, struct xport *xport)
+int barrier_control(const struct message *message, struct xport *xport)
 {
     (void)message;
     (void)xport;
     return 0;
 }
 
-bool hall_is_open(const char *group)
+bool barrier_is_open(const char *group)
 {
     (void)group;
     return false;
 }
 
-bool hall_is_possible(void)
+bool barrier_is_possible(void)
 {
     return false;
 }
 
-bool hall_barrier(const char *group, int *count, uint32_t *turn, int *status)
+bool barrier_in_memory(const char *group, int *count, uint32_t *generation, int *status)
 {
     (void)group;
     (void)count;
-    (void)turn;
+    (void)generation;
     (void)status;
     return false;
 }
 
-void halls_leave(void)
+void barriers_leave(void)
 {
 }
 
-void halls_forked(void)
+void barriers_forked(void)
 {
 }
 
 /* ---- direct.h ---- */
 
-struct direct_glance direct_glance;
+struct direct_flags direct_flags;
 
 void direct_routes(struct client_routes *routes)
 {
@@ -168,7 +168,7 @@ int direct_pump(bool looks)
     return 0;
 }
 
-bool direct_has_native_news(void)
+bool direct_has_fabric_news(void)
 {
     return false;
 }
@@ -190,7 +190,7 @@ bool direct_may_hear(int tid)
     return false;
 }
 
-void direct_lend(const struct want *want)
+void direct_post_buffer(const struct want *want)
 {
     (void)want;
 }

@@ -2,7 +2,7 @@
 /* Contexts of the virtual machine (API-59); and what libgpvm3 needs of the daemon: see group.h. */
 #include "libpvm/api.h"
 #include "libpvm/group.h"
-#include "libpvm/hall.h"
+#include "libpvm/barrier.h"
 
 #include "pvm3.h"
 #include "libpvm/data.h"
@@ -100,16 +100,16 @@ static int frozen(const struct wire_tm_groupinfo *answer)
     return size;
 }
 
-/* As hall_barrier(). Programs send, meet and then poll once, so the barrier must not overtake a
- * message that is still in the daemon. */
-static bool pass_in_hall(const char *name, int *count, uint32_t *turn, int *status)
+/* As barrier_in_memory(). Programs send, meet and then poll once, so the barrier must not overtake
+ * a message that is still in the daemon. */
+static bool pass_in_barrier(const char *name, int *count, uint32_t *generation, int *status)
 {
     /* A request without effect. The daemon may write its first answer before that message. */
     if (client_take_relayed(task_client()) && context_request(TID_CONTEXT_CONTROL) != PvmSysErr)
         context_request(TID_CONTEXT_CONTROL);
-    if (!hall_barrier(name, count, turn, status))
+    if (!barrier_in_memory(name, count, generation, status))
         return false;
-    task_glance(); /* the next call reports a lost link */
+    task_pump_before_wait(); /* the next call reports a lost link */
     client_see_all(task_client());
     task_show();
     return true;
@@ -118,17 +118,17 @@ static bool pass_in_hall(const char *name, int *count, uint32_t *turn, int *stat
 static int pass(const char *name, enum pvmi_gate gate, int count)
 {
     struct message answer;
-    uint32_t turn = 0;
+    uint32_t generation = 0;
     int status;
-    if (gate == PVMI_BARRIER && pass_in_hall(name, &count, &turn, &status))
+    if (gate == PVMI_BARRIER && pass_in_barrier(name, &count, &generation, &status))
         return status;
     struct message request = {.type = TM_GATE};
     request.tm_gate = (struct wire_tm_gate){.name = name,
                                             .kind = (uint8_t)gate,
                                             .count = count,
                                             .grace_ms = task_grace_ms(),
-                                            .could_meet = hall_is_possible(),
-                                            .turn = turn};
+                                            .could_meet = barrier_is_possible(),
+                                            .generation = generation};
     status = task_answer(client_request(task_client(), &request), &answer);
     if (status < 0)
         return status;
@@ -183,7 +183,7 @@ static int describe_whole(const struct wire_group_info *info, struct arena *memo
 static const struct wire_group_info *kept_group(const char *name)
 {
     const struct wire_group_info *info = client_kept_group(task_client(), name);
-    if (!info || client_group_is_frozen(info) || hall_is_open(name))
+    if (!info || client_group_is_frozen(info) || barrier_is_open(name))
         return info;
     client_forget_group(task_client(), name);
     return NULL;
@@ -194,7 +194,7 @@ static int members(const char *name, struct pvmi_group *group)
     struct message answer;
     const struct wire_group_info *info = kept_group(name);
     if (!info) {
-        const bool is_steady = hall_is_open(name);
+        const bool is_steady = barrier_is_open(name);
         const int status = ask(name, &answer);
         if (status < 0)
             return status;

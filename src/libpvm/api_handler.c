@@ -55,7 +55,7 @@ int handler_poll(int status)
 {
     struct client *client = status < 0 ? NULL : task_client();
     if (client && client_has_handlers(client))
-        task_pump(); /* a link that was lost is told by the next call */
+        task_pump(); /* a connection that was lost is told by the next call */
     return status;
 }
 

@@ -160,8 +160,8 @@ int pvm_delhosts(char **names, int count, int *results)
     return api_leave_parts("pvm_delhosts", delhosts(names, count, results));
 }
 
-/* There is no answer: the daemon ends its tasks, us among them, and closes the link. Who does
- * not die of it returns when the link is gone. */
+/* There is no answer: the daemon ends its tasks, us among them, and closes the connection. Who does
+ * not die of it returns when the connection is gone. */
 static int halt(void)
 {
     int status = task_enrol();

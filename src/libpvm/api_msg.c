@@ -142,7 +142,7 @@ static int receive_within(int tid, int tag, int64_t timeout_ns)
         if (program_matcher)
             status = wait_for_new(client, end_ns);
         else if (!is_pumped)
-            status = timeout_ns == TASK_FOREVER ? task_glance() : task_pump();
+            status = timeout_ns == TASK_FOREVER ? task_pump_before_wait() : task_pump();
         else if (timeout_ns == TASK_FOREVER)
             status = wait_for(client, &want);
         else if ((status = client_end(client, tid, true)) == 0)
@@ -240,7 +240,7 @@ static int precv_until(const struct want *want, void *items, int count, int type
         if (program_matcher)
             status = wait_for_new(client, TASK_FOREVER);
         else
-            status = is_pumped ? wait_for(client, want) : task_glance();
+            status = is_pumped ? wait_for(client, want) : task_pump_before_wait();
     }
 }
 
@@ -248,11 +248,11 @@ static int precv(int tid, int tag, void *items, int count, int type, int *source
                  int *length)
 {
     struct want want = {.tid = tid, .tag = tag};
-    const bool may_land = direct_glance.is_open;
+    const bool may_land = direct_flags.is_open;
     if (may_land) {
         want.memory = items;
         want.memory_bytes = client_items_bytes(count, type);
-        direct_lend(&want);
+        direct_post_buffer(&want);
     }
     const int status = precv_until(&want, items, count, type, source, found_tag, length);
     if (may_land)
@@ -301,7 +301,7 @@ static int take(int tid, int tag, void *bytes, size_t room)
         status = client_take_near(client, tid, tag, PVMI_CONTEXT, bytes, room);
         if (status != 0)
             return status == PvmBadMsg ? 0 : status;
-        status = is_pumped ? wait_for(client, &want) : task_glance();
+        status = is_pumped ? wait_for(client, &want) : task_pump_before_wait();
     }
     return status;
 }

@@ -15,7 +15,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-enum { BELLS_DIVISOR = 4 }; /* part of the descriptor limit that peers' bells may take */
+enum { DOORBELLS_DIVISOR = 4 }; /* part of the descriptor limit that peers' doorbells may take */
 
 static void fds_close(int *fds)
 {
@@ -30,7 +30,7 @@ static int leave_fds(void)
 {
     const uint32_t tid = (uint32_t)client_identity(pairs.client)->tid;
     struct message broker = {.type = TM_BROKER, .tm_broker = {.tid = tid, .path = broker_path()}};
-    if (pairs.fds_sent || pairs_glance.hears_socket || broker_put(tid, pairs.own.fds) < 0)
+    if (pairs.fds_sent || pairs_flags.hears_socket || broker_put(tid, pairs.own.fds) < 0)
         return 0;
     const int status = client_request(pairs.client, &broker);
     pairs.fds_sent = status == 0;
@@ -41,7 +41,7 @@ static int leave_fds(void)
 static int attach(struct pair *pair, struct xport *xport)
 {
     const struct shm_offer offer = shm_pair_offer(pair->shm);
-    const bool sends_fds = !pairs.fds_sent && pairs_glance.hears_socket;
+    const bool sends_fds = !pairs.fds_sent && pairs_flags.hears_socket;
     struct message message = {.type = TM_ATTACH,
                               .tm_attach = {.tid = (uint32_t)pair->tid,
                                             .ring_offset = offer.ring_offset,
@@ -100,26 +100,27 @@ void pairs_work(struct xport *xport)
         if (pair->must_wake)
             is_left |= wake(pair);
     }
-    pairs_glance.has_work = is_left;
+    pairs_flags.has_work = is_left;
 }
 
 /* ---- in ---- */
 
-static bool may_keep_bell(void)
+static bool may_keep_doorbell(void)
 {
     struct rlimit limit;
-    return getrlimit(RLIMIT_NOFILE, &limit) < 0 || pairs.bells < limit.rlim_cur / BELLS_DIVISOR;
+    return getrlimit(RLIMIT_NOFILE, &limit) < 0 ||
+           pairs.doorbells < limit.rlim_cur / DOORBELLS_DIVISOR;
 }
 
 /* Maps the peer and joins it. |pair| is not joined; on failure it is as before. A daemon that is
  * far could not ring for this task. */
 static int join(struct pair *pair, const struct wire_tm_peer *peer, int *fds)
 {
-    if (!pairs_glance.hears_socket && !may_keep_bell()) {
+    if (!pairs_flags.hears_socket && !may_keep_doorbell()) {
         fds_close(fds);
         return -1;
     }
-    if (share_peer_open(&pair->peer, fds, may_keep_bell()) < 0)
+    if (share_peer_open(&pair->peer, fds, may_keep_doorbell()) < 0)
         return -1;
     const struct shm_offer offer = {peer->ring_offset, peer->ring_slots, peer->back_offset};
     /* The place in the books first: what is joined is unmapped by closing only. */
@@ -158,11 +159,11 @@ static void peer_came(const struct wire_tm_peer *peer, int *fds)
         return;
     }
     pair->must_attach |= is_ours;
-    pairs_glance.has_work |= pair->must_attach;
-    shm_bell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
+    pairs_flags.has_work |= pair->must_attach;
+    shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
     if (is_daemon) {
         pair_use(pair); /* without memory for it: when news_look() comes by */
-        shm_ears_warm(&pairs.ears, peer->index);
+        shm_ready_add(&pairs.ready, peer->index);
     }
 }
 

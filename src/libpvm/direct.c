@@ -17,9 +17,9 @@
 #include <string.h>
 #include <sys/random.h>
 
-struct direct_glance direct_glance;
+struct direct_flags direct_flags;
 struct direct_books books = {.dead = {&books.dead, &books.dead},
-                             .letters = {&books.letters, &books.letters}};
+                             .invitations = {&books.invitations, &books.invitations}};
 
 _Atomic int direct_heard_tid;
 
@@ -73,7 +73,7 @@ struct direct *direct_inviting(uint64_t id)
     return NULL;
 }
 
-/* ---- letters ---- */
+/* ---- invitations ---- */
 
 static int pack_bytes(struct client *client, void *argument)
 {
@@ -84,7 +84,7 @@ static int pack_bytes(struct client *client, void *argument)
 }
 
 /* By the daemons. One that cannot be sent for want of memory is as good as unread. */
-static void letter_send(int tid, const struct message *message)
+static void invitation_send(int tid, const struct message *message)
 {
     struct wr wr;
     wr_init(&wr);
@@ -98,32 +98,33 @@ static void letter_send(int tid, const struct message *message)
 static void decline(int tid, uint64_t id, bool again)
 {
     const struct message message = {.type = TM_DECLINE, .tm_decline = {.id = id, .again = again}};
-    letter_send(tid, &message);
+    invitation_send(tid, &message);
 }
 
 /* The fields of an invitation, as far as they are sound. */
-static void read_invitation(struct letter *letter, const struct wire_tm_invite *invite)
+static void read_offer(struct invitation *invitation, const struct wire_tm_invite *invite)
 {
-    letter->is_invitation = true;
-    letter->id = invite->id;
-    letter->seen = invite->seen;
-    letter->is_back = invite->is_back;
-    letter->seal = invite->seal <= SEAL_OFF ? (enum seal_mode)invite->seal : SEAL_ENCRYPT;
-    memcpy(letter->key, invite->key.bytes, sizeof(letter->key));
-    str_copy(letter->cipher, sizeof(letter->cipher), invite->cipher);
-    for (size_t i = 0; i < invite->addresses.count && letter->address_count < ADDRESSES_MAX; i++) {
+    invitation->is_offer = true;
+    invitation->id = invite->id;
+    invitation->seen = invite->seen;
+    invitation->is_back = invite->is_back;
+    invitation->seal = invite->seal <= SEAL_OFF ? (enum seal_mode)invite->seal : SEAL_ENCRYPT;
+    memcpy(invitation->key, invite->key.bytes, sizeof(invitation->key));
+    str_copy(invitation->cipher, sizeof(invitation->cipher), invite->cipher);
+    for (size_t i = 0; i < invite->addresses.count && invitation->address_count < ADDRESSES_MAX;
+         i++) {
         const struct wire_address *address = &invite->addresses.items[i];
-        if (address->ip.length != sizeof(letter->ips[0]))
+        if (address->ip.length != sizeof(invitation->ips[0]))
             continue;
-        uint8_t *ip = letter->ips[letter->address_count];
+        uint8_t *ip = invitation->ips[invitation->address_count];
         memcpy(ip, address->ip.data, address->ip.length);
-        letter->addresses[letter->address_count] = *address;
-        letter->addresses[letter->address_count++].ip.data = ip;
+        invitation->addresses[invitation->address_count] = *address;
+        invitation->addresses[invitation->address_count++].ip.data = ip;
     }
-    str_copy(letter->network, sizeof(letter->network), invite->network);
-    if (invite->name.length > 0 && invite->name.length <= sizeof(letter->name)) {
-        memcpy(letter->name, invite->name.data, invite->name.length);
-        letter->name_length = invite->name.length;
+    str_copy(invitation->network, sizeof(invitation->network), invite->network);
+    if (invite->name.length > 0 && invite->name.length <= sizeof(invitation->name)) {
+        memcpy(invitation->name, invite->name.data, invite->name.length);
+        invitation->name_length = invite->name.length;
     }
 }
 
@@ -137,24 +138,24 @@ void direct_message(struct client *client, int source)
         client_unpack(client, CLIENT_INT, &length, 1, 1) < 0 || length < 1 || length > bytes)
         return;
     uint8_t *body = mem_alloc((size_t)length);
-    struct letter *letter = mem_calloc(1, sizeof(*letter));
+    struct invitation *invitation = mem_calloc(1, sizeof(*invitation));
     arena_init(&arena);
-    if (body && letter && client_unpack(client, CLIENT_BYTE, body, length, 1) >= 0 &&
+    if (body && invitation && client_unpack(client, CLIENT_BYTE, body, length, 1) >= 0 &&
         message_decode(body, (size_t)length, &arena, &message) == 0 &&
         (message.type == TM_INVITE || message.type == TM_DECLINE)) {
-        letter->tid = source;
+        invitation->tid = source;
         if (message.type == TM_INVITE) {
-            read_invitation(letter, &message.tm_invite);
+            read_offer(invitation, &message.tm_invite);
         } else {
-            letter->id = message.tm_decline.id;
-            letter->again = message.tm_decline.again;
+            invitation->id = message.tm_decline.id;
+            invitation->again = message.tm_decline.again;
         }
-        list_push_back(&books.letters, &letter->link);
-        direct_glance.has_work = true;
-        letter = NULL;
+        list_push_back(&books.invitations, &invitation->link);
+        direct_flags.has_work = true;
+        invitation = NULL;
     }
     arena_fini(&arena);
-    mem_free(letter);
+    mem_free(invitation);
     mem_free(body);
 }
 
@@ -189,8 +190,8 @@ static bool is_home_known(void)
                                               .cipher = "",
                                               .addresses = answer.tm_reached.addresses,
                                               .network = ""};
-        books.home = (struct letter){0};
-        read_invitation(&books.home, &invite);
+        books.home = (struct invitation){0};
+        read_offer(&books.home, &invite);
         books.ports = read_ports(&invite.addresses);
         books.is_reach_known = true;
     }
@@ -246,17 +247,17 @@ static int invite(struct direct *route, bool is_back)
     }
     route->side = DIRECT_CALLED;
     message.tm_invite.id = secret->id;
-    letter_send(route->tid, &message);
+    invitation_send(route->tid, &message);
     client_watch(books.client, route->tid);
     return 0;
 }
 
-static void call(struct direct *route, const struct letter *letter)
+static void call(struct direct *route, const struct invitation *invitation)
 {
-    route->secret = (struct direct_secret){.id = letter->id};
+    route->secret = (struct direct_secret){.id = invitation->id};
     route->side = DIRECT_CALLER;
-    route->is_back = letter->is_back;
-    route->carrier->call(route, letter);
+    route->is_back = invitation->is_back;
+    route->carrier->call(route, invitation);
 }
 
 static void use(struct direct *route)
@@ -266,7 +267,8 @@ static void use(struct direct *route)
         client_route_changed(books.client, route->tid, route->reading.fd);
 }
 
-void direct_happens(struct direct *route, enum life_event event, const struct letter *letter)
+void direct_happens(struct direct *route, enum life_event event,
+                    const struct invitation *invitation)
 {
     const enum life_state before = route->state;
     /* The other side may not have noticed; one that has left does not read it. */
@@ -294,61 +296,61 @@ void direct_happens(struct direct *route, enum life_event event, const struct le
         break;
     case ACT_CALL:
         shut(route, false);
-        call(route, letter);
+        call(route, invitation);
         break;
     case ACT_DECLINE:
         shut(route, false);
-        decline(route->tid, letter ? letter->id : id, false);
+        decline(route->tid, invitation ? invitation->id : id, false);
         break;
     case ACT_CLOSE:
-        if (!route->is_used && (!letter || letter->again))
+        if (!route->is_used && (!invitation || invitation->again))
             client_set_direct(books.client, route->tid, NULL); /* another may be wanted */
         shut(route, tells);
         if (tells)
             decline(route->tid, id, true);
         break;
     }
-    meet_tend();
+    connect_tend();
 }
 
 /* ---- work ---- */
 
 /* An invitation that was sent before ours was read there. Both at once: that of the higher tid
  * stands. Where something came of ours already, the other is only late. */
-static bool is_crossed(const struct direct *route, const struct letter *letter)
+static bool is_crossed(const struct direct *route, const struct invitation *invitation)
 {
     const bool has_invited = route->side == DIRECT_CALLED && route->state != LIFE_NONE;
-    const bool is_higher = client_identity(books.client)->tid > letter->tid;
-    return has_invited && !letter->is_back && letter->seen != route->secret.id &&
+    const bool is_higher = client_identity(books.client)->tid > invitation->tid;
+    return has_invited && !invitation->is_back && invitation->seen != route->secret.id &&
            (is_higher || route->state != LIFE_INVITING);
 }
 
-static void read_letter(const struct letter *letter)
+static void handle_invitation(const struct invitation *invitation)
 {
-    struct direct *route = route_of(letter->tid);
-    if (!letter->is_invitation) {
-        if (route && route->secret.id == letter->id)
-            direct_happens(route, LIFE_DECLINED, letter);
+    struct direct *route = route_of(invitation->tid);
+    if (!invitation->is_offer) {
+        if (route && route->secret.id == invitation->id)
+            direct_happens(route, LIFE_DECLINED, invitation);
         return;
     }
-    if (!route && !(route = route_create(letter->tid)))
+    if (!route && !(route = route_create(invitation->tid)))
         return;
-    route->seen = letter->id;
+    route->seen = invitation->id;
     direct_happens(route,
-                   !route->carrier->can_answer(letter) ? LIFE_REFUSES
-                   : is_crossed(route, letter)         ? LIFE_CROSSED
+                   !route->carrier->can_answer(invitation) ? LIFE_REFUSES
+                   : is_crossed(route, invitation)         ? LIFE_CROSSED
                                                        : LIFE_INVITED,
-                   letter);
+                   invitation);
 }
 
-static void read_letters(void)
+static void handle_invitations(void)
 {
-    LIST_EACH(pos, following, &books.letters)
+    LIST_EACH(pos, following, &books.invitations)
     {
-        struct letter *letter = LIST_ENTRY(pos, struct letter, link);
+        struct invitation *invitation = LIST_ENTRY(pos, struct invitation, link);
         list_remove(pos);
-        read_letter(letter);
-        mem_free(letter);
+        handle_invitation(invitation);
+        mem_free(invitation);
     }
 }
 
@@ -397,23 +399,23 @@ static void take_quiet(void)
         if (route->heard_bye || task_now_ns() >= route->quiet_at_ns)
             direct_happens(route, LIFE_IN_LOST, NULL);
         else
-            direct_glance.has_work = true;
+            direct_flags.has_work = true;
     }
 }
 
 void direct_work(struct client *client)
 {
     books.client = client;
-    direct_glance.has_work = false;
+    direct_flags.has_work = false;
     take_lost();
     take_quiet();
     take_ended();
-    const bool has_more = books.want_count > 0 || !list_is_empty(&books.letters);
+    const bool has_more = books.want_count > 0 || !list_is_empty(&books.invitations);
     if (has_more && is_home_known()) {
-        read_letters();
+        handle_invitations();
         take_wants();
     } else if (has_more) {
-        direct_glance.has_work = true; /* again when the daemon has answered */
+        direct_flags.has_work = true; /* again when the daemon has answered */
     }
     free_dead();
 }
@@ -424,8 +426,8 @@ int direct_pump(bool looks)
     if (looks && !sockets_have_news())
         wait_look();
     sockets_serve();
-    if (direct_glance.is_native)
-        native_pump();
+    if (direct_flags.has_fabric)
+        network_pump();
     free_dead();
     return books.taken ? 1 : books.status;
 }
@@ -439,7 +441,7 @@ bool direct_may_hear(int tid)
 bool direct_hears(int tid)
 {
     struct direct *route = route_of(tid);
-    return route && route->reading.fd >= 0 && stream_glance(route);
+    return route && route->reading.fd >= 0 && stream_try_read(route);
 }
 
 uint64_t direct_sent_bytes(void)
@@ -450,27 +452,27 @@ uint64_t direct_sent_bytes(void)
 /* ---- memory of the program ---- */
 
 /* What has begun to land was for a call that the program has jumped out of. */
-void direct_lend(const struct want *want)
+void direct_post_buffer(const struct want *want)
 {
-    native_lend();
-    stream_lend();
-    direct_glance.aim = LOCK_ALONE ? want : NULL;
+    network_drop_target();
+    stream_drop_target();
+    direct_flags.aim = LOCK_ALONE ? want : NULL;
 }
 
 void direct_reclaim(void)
 {
-    direct_glance.aim = NULL;
-    native_reclaim();
+    direct_flags.aim = NULL;
+    network_reclaim();
     stream_reclaim();
 }
 
 /* With one thread, who waits takes the message before anybody else can. */
-uint8_t *direct_target(void *route, const struct parcel *parcel)
+uint8_t *direct_target(void *route, const struct msg_desc *desc)
 {
-    const struct want *want = direct_glance.aim;
+    const struct want *want = direct_flags.aim;
     const bool fits = want && want->tid == ((const struct direct *)route)->tid &&
-                      parcel->length <= want->memory_bytes &&
-                      client_is_next(books.client, want->tid, want->tag, parcel);
+                      desc->length <= want->memory_bytes &&
+                      client_is_next(books.client, want->tid, want->tag, desc);
     return fits ? want->memory : NULL;
 }
 
@@ -481,7 +483,7 @@ static void note_tid(int **tids, size_t *count, size_t *capacity, int tid)
     if (mem_grow((void **)tids, capacity, *count + 1, sizeof(int)) < 0)
         return;
     (*tids)[(*count)++] = tid;
-    direct_glance.has_work = true;
+    direct_flags.has_work = true;
 }
 
 static void want(void *context, int tid)
@@ -503,25 +505,25 @@ static void is_ending(void *context, int tid)
     if (!route || route->carrier != &by_network || route->quiet_at_ns)
         return;
     route->quiet_at_ns = task_now_ns() + QUIET_NS;
-    direct_glance.has_work = true;
+    direct_flags.has_work = true;
 }
 
-static int send_by(void *context, void *opaque, const struct parcel *parcel)
+static int send_by(void *context, void *opaque, const struct msg_desc *desc)
 {
     struct direct *route = opaque;
     (void)context;
-    return route->carrier->send(route, parcel);
+    return route->carrier->send(route, desc);
 }
 
-int direct_send_again(void *context, const struct parcel *parcel)
+int direct_send_again(void *context, const struct msg_desc *desc)
 {
-    return client_send_again(books.client, ((const struct direct *)context)->tid, parcel);
+    return client_send_again(books.client, ((const struct direct *)context)->tid, desc);
 }
 
 void direct_count_unsent(struct direct *route, bool is_unsent)
 {
     if (is_unsent != route->is_unsent)
-        direct_glance.unsent += is_unsent ? 1u : -1u;
+        direct_flags.unsent += is_unsent ? 1u : -1u;
     route->is_unsent = is_unsent;
 }
 
@@ -546,7 +548,7 @@ void direct_host_gone(int host)
         route->state = LIFE_NONE;
         route_bury(route);
     }
-    meet_tend();
+    connect_tend();
 }
 
 /* The other side holds back the notice of this task's end until the route has ended. The end of the
@@ -570,26 +572,26 @@ void direct_leave(bool must_rescue)
         route_bury(route);
     }
     free_dead();
-    meet_leave();
-    native_leave();
-    LIST_EACH(pos, following, &books.letters)
-    mem_free(LIST_ENTRY(pos, struct letter, link));
+    connect_leave();
+    network_leave();
+    LIST_EACH(pos, following, &books.invitations)
+    mem_free(LIST_ENTRY(pos, struct invitation, link));
     map_fini(&books.by_tid);
     mem_free(books.wants);
     mem_free(books.ended);
     books = (struct direct_books){.dead = {&books.dead, &books.dead},
-                                  .letters = {&books.letters, &books.letters}};
-    direct_glance = (struct direct_glance){0};
+                                  .invitations = {&books.invitations, &books.invitations}};
+    direct_flags = (struct direct_flags){0};
 }
 
 void direct_forked(void)
 {
     sockets_forked();
-    meet_forked();
-    native_forked();
+    connect_forked();
+    network_forked();
     books = (struct direct_books){.dead = {&books.dead, &books.dead},
-                                  .letters = {&books.letters, &books.letters}};
-    direct_glance = (struct direct_glance){0};
+                                  .invitations = {&books.invitations, &books.invitations}};
+    direct_flags = (struct direct_flags){0};
 }
 
 int direct_descriptors(int *fds, int max)

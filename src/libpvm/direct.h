@@ -5,12 +5,12 @@
  * network ("Between nodes").
  *
  *   direct.c   the books: by tid, the callbacks of the client layer, invitations, what life.h says
- *   meet.c     listening, calling, authenticating: until both connections stand
+ *   connect.c     listening, calling, authenticating: until both connections stand
  *   stream.c   messages over them
  *   stall.c    connections that stand still: their messages go by the daemons
  *   sockets.c  slots and TCP
- *   native.c   the network of the nodes: how it is opened, messages over it
- *   mover.c    a thread for it, if that is wanted
+ *   fabric.c   the network of the nodes: how it is opened, messages over it
+ *   progress.c    a thread for it, if that is wanted
  *   module.c   modules, loaded when they are first needed; sealing.c: the one with the cryptography
  *
  * All calls with the lock held (libpvm/lock.h).
@@ -26,14 +26,14 @@
 #pragma GCC visibility push(hidden)
 
 /* What others need at a glance. */
-struct direct_glance {
+struct direct_flags {
     bool is_open;           /* there is a socket: news may come by it */
     bool has_work;          /* direct_work() has something to do */
     unsigned unsent;        /* routes that have not sent all they were given */
-    bool is_native;         /* the network of the nodes is open */
+    bool has_fabric;         /* the network of the nodes is open */
     const struct want *aim; /* of who looks now, when a message may land where he waits */
 };
-extern struct direct_glance direct_glance;
+extern struct direct_flags direct_flags;
 
 /* Adds its callbacks to those of client_create(). */
 void direct_routes(struct client_routes *routes);
@@ -46,7 +46,7 @@ void direct_work(struct client *client);
  * error. */
 int direct_pump(bool looks);
 /* Something came over the network of the nodes: a few looks, no call of the system. */
-bool direct_has_native_news(void);
+bool direct_has_fabric_news(void);
 /* Something lands from there for a call that is not the one which looks: to be pumped before the
  * network is asked for news. */
 bool direct_has_stray(void);
@@ -57,13 +57,13 @@ bool direct_may_sleep(bool *must_look);
 bool direct_may_hear(int tid);
 /* A call waits for |want|: a long message may land in memory of the program, until
  * direct_reclaim(). */
-void direct_lend(const struct want *want);
+void direct_post_buffer(const struct want *want);
 void direct_reclaim(void);
 /* Who looks from now on is that call, or, with NULL, others. Returns the one before. */
 static inline const struct want *direct_aim(const struct want *want)
 {
-    const struct want *before = direct_glance.aim;
-    direct_glance.aim = want;
+    const struct want *before = direct_flags.aim;
+    direct_flags.aim = want;
     return before;
 }
 /* Whether something has come from |tid|, and from nobody else: one call of the system, not two. */

@@ -17,10 +17,10 @@
 enum { ADDRESSES_MAX = 8, CIPHER_NAME_BYTES = 16, NETWORK_NAME_BYTES = 64 };
 
 /* What came from another task about a route, or lies here to be sent. */
-struct letter {
+struct invitation {
     struct list link;
     int tid;
-    bool is_invitation; /* else it declines */
+    bool is_offer; /* else it declines */
     bool is_back;
     bool again;
     uint64_t id, seen;
@@ -33,21 +33,21 @@ struct letter {
     /* Between nodes: */
     char network[NETWORK_NAME_BYTES];
     size_t name_length;
-    uint8_t name[PORT_NAME_BYTES_MAX];
+    uint8_t name[ENDPOINT_NAME_BYTES_MAX];
 };
 
 struct direct;
 
 /* What a route is made of: two connections (stream.c), or the network of a multiprocessor
- * (native.c). */
+ * (fabric.c). */
 struct carrier {
     /* Says in |invite| how this task is reached. 0; -1: it cannot be. */
     int (*invite)(struct direct *route, struct wire_tm_invite *invite);
-    bool (*can_answer)(const struct letter *letter);
-    void (*call)(struct direct *route, const struct letter *letter);
+    bool (*can_answer)(const struct invitation *invitation);
+    void (*call)(struct direct *route, const struct invitation *invitation);
     /* It stands: the other side is told that this one listens. */
     void (*greet)(struct direct *route);
-    int (*send)(struct direct *route, const struct parcel *parcel);
+    int (*send)(struct direct *route, const struct msg_desc *desc);
     /* What was not taken, or with |all| false not sent, goes by the daemon. 0 or an error. */
     int (*rescue)(struct direct *route, bool all);
     /* Takes in all that is there. */
@@ -64,7 +64,7 @@ struct carrier {
 extern const struct carrier by_stream, by_network;
 
 /* How far the connection that is written to has come: stall.c. */
-struct progress {
+struct write_progress {
     bool is_open;
     bool is_stalled;
     uint64_t written_bytes;
@@ -81,16 +81,16 @@ struct direct {
     uint64_t seen;            /* id of its last invitation */
     enum direct_side side;    /* of this task */
     bool is_back;             /* the invitation came because ours led nowhere */
-    struct list trials;       /* meet.c: calls under way */
-    struct fabric_peer *peer; /* native.c */
+    struct list trials;       /* connect.c: calls under way */
+    struct fabric_peer *peer; /* fabric.c */
     int64_t quiet_at_ns;      /* has ended, and is heard until then; 0 = lives */
 
     struct socket reading, writing;
     struct direct_in in;
     struct direct_out out;
-    struct progress progress;
+    struct write_progress progress;
     bool is_used;     /* the client layer sends by it */
-    bool is_unsent;   /* counted in direct_glance.unsent */
+    bool is_unsent;   /* counted in direct_flags.unsent */
     bool is_out_lost; /* found where nothing could be done about it */
     bool said_bye, heard_bye;
     bool was_read;       /* by a glance, and not taken in yet */
@@ -101,7 +101,7 @@ extern struct direct_books {
     struct client *client;
     struct map by_tid;
     struct list dead;    /* struct direct: freed when nobody looks at them any more */
-    struct list letters; /* came and not read */
+    struct list invitations; /* came and not read */
     int *wants;          /* tids the client layer would like to have a route to */
     size_t want_count, want_capacity;
     int *ended; /* tids that have ended */
@@ -110,7 +110,7 @@ extern struct direct_books {
     /* How others reach this task. */
     int reach_wait; /* TM_REACH is under way */
     bool is_reach_known;
-    struct letter home; /* mode, cipher, addresses */
+    struct invitation home; /* mode, cipher, addresses */
     struct ports ports; /* to listen on */
 
     struct socket stall_timer; /* open while it has users */
@@ -129,28 +129,29 @@ extern _Atomic int direct_heard_tid;
 
 /* ---- direct.c ---- */
 
-/* |letter| is the invitation where there is one. */
-void direct_happens(struct direct *route, enum life_event event, const struct letter *letter);
+/* |invitation| is the invitation where there is one. */
+void direct_happens(struct direct *route, enum life_event event,
+                    const struct invitation *invitation);
 /* The route whose invitation |id| waits for a call, or NULL. */
 struct direct *direct_inviting(uint64_t id);
-int direct_send_again(void *context, const struct parcel *parcel);
+int direct_send_again(void *context, const struct msg_desc *desc);
 void direct_count_unsent(struct direct *route, bool is_unsent);
 
 /* Where the program waits for just this message of |route|, or NULL. */
-uint8_t *direct_target(void *route, const struct parcel *parcel);
+uint8_t *direct_target(void *route, const struct msg_desc *desc);
 
-/* ---- meet.c ---- */
+/* ---- connect.c ---- */
 
 /* Nobody listens when no route is INVITING. */
-void meet_tend(void);
+void connect_tend(void);
 /* Calls all addresses at once. */
-void meet_call(struct direct *route, const struct letter *letter);
-int meet_invite(struct direct *route, struct wire_tm_invite *invite);
-bool meet_can_answer(const struct letter *letter);
-void meet_stop(struct direct *route);
-void meet_leave(void);
+void connect_call(struct direct *route, const struct invitation *invitation);
+int connect_invite(struct direct *route, struct wire_tm_invite *invite);
+bool connect_can_answer(const struct invitation *invitation);
+void connect_stop(struct direct *route);
+void connect_leave(void);
 /* In the child of a fork. */
-void meet_forked(void);
+void connect_forked(void);
 
 /* ---- stream.c ---- */
 
@@ -162,11 +163,11 @@ int stream_open_in(struct direct *route, int fd);
 int stream_adopt_in(struct direct *route, int fd, struct direct_in *in);
 int stream_open_out(struct direct *route, int fd);
 /* Reads once what has come from there. True: there is something to be taken in. */
-bool stream_glance(struct direct *route);
+bool stream_try_read(struct direct *route);
 /* Sends what goes without waiting. */
 void stream_push(struct direct *route);
-/* As direct_lend() and direct_reclaim(). */
-void stream_lend(void);
+/* As direct_post_buffer() and direct_reclaim(). */
+void stream_drop_target(void);
 void stream_reclaim(void);
 
 /* ---- stall.c ---- */
@@ -179,23 +180,23 @@ void stall_watch(struct direct *route);
 /* The connection has stalled and has not caught up yet. */
 bool stall_lasts(struct direct *route);
 
-/* ---- native.c ---- */
+/* ---- fabric.c ---- */
 
 /* Takes in what came over the network of the nodes. */
-void native_pump(void);
+void network_pump(void);
 /* Since the network was opened; zeros when it is not. */
-struct fabric_stats native_stats(void);
-void native_leave(void);
-void native_lend(void);
-void native_reclaim(void);
-void native_forked(void);
+struct fabric_stats network_stats(void);
+void network_leave(void);
+void network_drop_target(void);
+void network_reclaim(void);
+void network_forked(void);
 
-/* ---- mover.c ---- */
+/* ---- progress.c ---- */
 
 /* A thread of its own moves messages, if that is wanted; |network| is what it sleeps on. */
-void mover_start(int network);
-void mover_end(void);
-void mover_forked(void);
+void progress_start(int network);
+void progress_end(void);
+void progress_forked(void);
 
 /* ---- module.c ---- */
 

@@ -107,8 +107,8 @@ void lock_wait_done(struct lock_wait *wait);
 bool lock_is_wanted(void);
 /* Another thread polls, so what makes its poll end must stay armed. */
 bool lock_is_polled(void);
-/* Something was taken in, or what is to be polled has changed, or the link was lost: all who wait
- * look again. */
+/* Something was taken in, or what is to be polled has changed, or the connection was lost: all who
+ * wait look again. */
 static inline void lock_news(void)
 {
     if (lock_inside.is_shared)

@@ -3,12 +3,13 @@
 libpvm_sources = files('api_buf.c', 'api_group.c', 'api_handler.c', 'api_host.c', 'api_info.c',
                        'api_mbox.c', 'api_msg.c', 'api_opt.c', 'api_proc.c', 'api_service.c',
                        'catchout.c', 'data.c', 'error.c', 'find.c', 'helpers.c', 'latch.c',
-                       'link.c', 'lock.c', 'siblings.c', 'start.c', 'task.c', 'trace.c', 'traced.c',
+                       'conn.c', 'lock.c', 'siblings.c', 'start.c', 'task.c', 'trace.c', 'traced.c',
                        'unix.c', 'want.c')
 libpvm_deps = [client_dep]
 if have_share
-  libpvm_sources += files('attach.c', 'direct.c', 'hall.c', 'meet.c', 'module.c', 'mover.c',
-                          'native.c', 'news.c', 'pairs.c',
+  libpvm_sources += files('attach.c', 'direct.c', 'barrier.c', 'connect.c', 'module.c',
+                          'progress.c',
+                          'fabric.c', 'news.c', 'pairs.c',
                           'scm.c', 'sealing.c', 'fd_broker.c', 'sockets.c', 'spin.c', 'stall.c',
                           'stream.c', 'wait.c')
   libpvm_deps += [share_dep, direct_dep, fabric_dep]

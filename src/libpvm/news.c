@@ -19,12 +19,12 @@ enum {
 
 static int feed(struct pair *pair)
 {
-    const int source = pair == pairs.daemon ? (int)pair->parcel.party : pair->tid;
-    const int status = client_feed_parcel(pairs.client, source, &pair->parcel);
+    const int source = pair == pairs.daemon ? (int)pair->desc.other_tid : pair->tid;
+    const int status = client_input_desc(pairs.client, source, &pair->desc);
     if (status < 0)
         return status;
-    pair->owes |= !pair->parcel.bytes;
-    pair->has_parcel = false;
+    pair->owes |= !pair->desc.bytes;
+    pair->has_desc = false;
     shm_pair_taken(pair->shm);
     return 0;
 }
@@ -33,8 +33,8 @@ int pair_take(struct pair *pair, int most)
 {
     int taken = 0;
     while (taken < most && !pair->is_bad) {
-        if (!pair->has_parcel) {
-            const enum shm_result result = shm_pair_receive(pair->shm, &pair->parcel);
+        if (!pair->has_desc) {
+            const enum shm_result result = shm_pair_receive(pair->shm, &pair->desc);
             if (result == SHM_NONE)
                 break;
             if (result == SHM_NO_MEMORY)
@@ -43,7 +43,7 @@ int pair_take(struct pair *pair, int most)
                 pair_spoil(pair);
                 break;
             }
-            pair->has_parcel = true;
+            pair->has_desc = true;
         }
         const int status = feed(pair);
         if (status < 0)
@@ -55,7 +55,7 @@ int pair_take(struct pair *pair, int most)
 
 static inline bool has_news(const struct pair *pair)
 {
-    return shm_pair_has_news(pair->shm) || pair->has_parcel;
+    return shm_pair_has_news(pair->shm) || pair->has_desc;
 }
 
 /* ---- all of them ---- */
@@ -65,7 +65,7 @@ static inline bool has_news(const struct pair *pair)
 static void stranger(int index)
 {
     if (!pairs.asked)
-        shm_ears_cool(&pairs.ears, (uint32_t)index);
+        shm_ready_remove(&pairs.ready, (uint32_t)index);
 }
 
 /* It had nothing. Left alone for good it is not: whoever publishes next sets its bit again. */
@@ -74,17 +74,17 @@ static void quiet(struct pair *pair)
     if (++pair->quiet < (pairs.joined > FEW ? QUIET_MANY : QUIET_FEW) || !pair->has_route)
         return;
     pair->quiet = 0;
-    shm_ears_cool(&pairs.ears, pair->index);
+    shm_ready_remove(&pairs.ready, pair->index);
     if (has_news(pair))
-        shm_ears_warm(&pairs.ears, pair->index);
+        shm_ready_add(&pairs.ready, pair->index);
 }
 
 int news_look(int most)
 {
     int taken = 0;
-    if (!shm_ears_listen(&pairs.ears))
+    if (!shm_ready_collect(&pairs.ready))
         return 0;
-    for (int i = shm_ears_next(&pairs.ears, 0); i >= 0; i = shm_ears_next(&pairs.ears, i + 1)) {
+    for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
         struct pair *pair = pair_of_index(i);
         if (!pair) {
             stranger(i);
@@ -115,9 +115,9 @@ int news_look_at(int tid, int most)
 
 static bool exists_anywhere(void)
 {
-    if (!shm_ears_listen(&pairs.ears))
+    if (!shm_ready_collect(&pairs.ready))
         return false;
-    for (int i = shm_ears_next(&pairs.ears, 0); i >= 0; i = shm_ears_next(&pairs.ears, i + 1)) {
+    for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
         const struct pair *pair = pair_of_index(i);
         if (pair && !pair->is_bad && (has_news(pair) || !pair->has_route))
             return true;
@@ -139,7 +139,7 @@ bool news_exist(int tid)
 bool news_of_socket(void)
 {
     /* The daemon cannot say so before it has this task's memory. */
-    return shm_ears_socket(&pairs.ears) || !pairs.fds_sent;
+    return shm_ready_socket(&pairs.ready) || !pairs.fds_sent;
 }
 
 int news_drain_daemon(void)
@@ -157,20 +157,20 @@ int news_drain_daemon(void)
 static void release(struct pair *pair)
 {
     if (pair->is_joined && !pair->is_bad && shm_pair_release(pair->shm) == SHM_OK)
-        shm_bell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
+        shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
 }
 
 void news_sleep(void)
 {
     for (size_t i = 0; i < pairs.by_tid.count; i++)
         release(pairs.by_tid.entries[i].value);
-    shm_ears_sleep(&pairs.ears);
+    shm_ready_sleep(&pairs.ready);
 }
 
 void news_awake(void)
 {
     if (!wait_is_shown())
-        shm_ears_awake(&pairs.ears);
+        shm_ready_awake(&pairs.ready);
 }
 
 /* Free blocks beyond what is kept, that were not yet found to be all that trimming leaves. */
@@ -200,8 +200,9 @@ bool news_idle(void)
         /* A peer that sleeps on gigabytes wakes once, to find that it may let them go. */
         pair->owes = false;
         shm_pair_release(pair->shm);
-        if (shm_bell_ring(pair->peer.inbox, pair->peer.header, pairs.index) && pair->peer.bell >= 0)
-            share_bell(pair->peer.bell);
+        if (shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index) &&
+            pair->peer.doorbell >= 0)
+            share_doorbell(pair->peer.doorbell);
     }
     if (!has_trimmable())
         return false;

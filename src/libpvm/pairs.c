@@ -23,7 +23,7 @@ enum {
 };
 
 struct pairs pairs = {.own = {.fds = {-1, -1, -1}}};
-struct pairs_glance pairs_glance = {.bell = -1};
+struct pairs_flags pairs_flags = {.doorbell = -1};
 
 /* ---- books ---- */
 
@@ -51,13 +51,13 @@ int own_open(void)
         pairs.is_refused = true;
         return -1;
     }
-    shm_ears_init(&pairs.ears, pairs.own.inbox, pairs.own.header);
-    pairs_glance.bell = pairs.own.fds[2];
-    pairs_glance.is_open = true;
-    pairs_glance.hears_socket = !broker_is_used();
+    shm_ready_init(&pairs.ready, pairs.own.inbox, pairs.own.header);
+    pairs_flags.doorbell = pairs.own.fds[2];
+    pairs_flags.is_open = true;
+    pairs_flags.hears_socket = !broker_is_used();
     wait_changed();
     if (wait_is_shown())
-        shm_ears_sleep(&pairs.ears);
+        shm_ready_sleep(&pairs.ready);
     return 0;
 }
 
@@ -67,7 +67,7 @@ struct pair *pair_create(int tid)
     if (!pair)
         return NULL;
     pair->tid = tid;
-    pair->peer.bell = -1;
+    pair->peer.doorbell = -1;
     pair->pace_every = PACE_EVERY_MIN;
     pair->shm = shm_pair_create(pairs.own.heap, pair);
     if (pair->shm && map_put(&pairs.by_tid, (uint32_t)tid, pair) == 0) {
@@ -94,7 +94,7 @@ int pair_enter(struct pair *pair, uint32_t index)
     pair->is_joined = true;
     pairs.asked--;
     pairs.joined++;
-    pairs.bells += pair->peer.bell >= 0;
+    pairs.doorbells += pair->peer.doorbell >= 0;
     if (index == SHM_INDEX_DAEMON)
         pairs.daemon = pair;
     return 0;
@@ -117,10 +117,10 @@ void pair_close(struct pair *pair)
     if (pairs.recent == pair)
         pairs.recent = NULL;
     if (pair->is_joined) {
-        shm_ears_cool(&pairs.ears, pair->index);
+        shm_ready_remove(&pairs.ready, pair->index);
         pairs.by_index[pair->index] = NULL;
         pairs.joined--;
-        pairs.bells -= pair->peer.bell >= 0;
+        pairs.doorbells -= pair->peer.doorbell >= 0;
         if (pairs.daemon == pair)
             pairs.daemon = NULL;
     } else {
@@ -146,7 +146,7 @@ int pair_use(struct pair *pair)
 void pair_spoil(struct pair *pair)
 {
     pair->is_bad = true;
-    pairs_glance.has_work = true;
+    pairs_flags.has_work = true;
 }
 
 /* ---- life ---- */
@@ -161,7 +161,7 @@ void pairs_enrolled(struct client *client, uint32_t index)
 void pairs_leave(void)
 {
     broker_clear();
-    pairs_glance = (struct pairs_glance){.bell = -1};
+    pairs_flags = (struct pairs_flags){.doorbell = -1};
     pairs.index = 0;
     pairs.must_leave = pairs.watchers > 0;
     if (pairs.must_leave)
@@ -181,13 +181,13 @@ void pairs_forked(void)
     broker_clear();
     for (size_t i = 0; i < pairs.by_tid.count; i++) {
         const struct pair *pair = pairs.by_tid.entries[i].value;
-        if (pair->peer.bell >= 0)
-            close(pair->peer.bell);
+        if (pair->peer.doorbell >= 0)
+            close(pair->peer.doorbell);
     }
     if (pairs.own.heap)
         share_own_forget(&pairs.own);
     pairs = (struct pairs){.own = {.fds = {-1, -1, -1}}};
-    pairs_glance = (struct pairs_glance){.bell = -1};
+    pairs_flags = (struct pairs_flags){.doorbell = -1};
 }
 
 void pairs_watch_begin(void)
@@ -243,7 +243,7 @@ static struct buf *route_room(void *context, size_t wanted)
 {
     (void)context;
     struct buf *buf = pairs_room(wanted);
-    return buf || !direct_glance.is_native ? buf : buf_create(wanted);
+    return buf || !direct_flags.has_fabric ? buf : buf_create(wanted);
 }
 
 static void route_wanted(void *context, int tid)
@@ -255,19 +255,19 @@ static void route_wanted(void *context, int tid)
         0)
         return;
     pairs.wants[pairs.want_count++] = tid;
-    pairs_glance.has_work = true;
+    pairs_flags.has_work = true;
 }
 
 static void wake(struct pair *pair)
 {
-    if (!shm_bell_must_signal(pair->peer.header, &pair->signalled))
+    if (!shm_doorbell_must_signal(pair->peer.header, &pair->signalled))
         return;
-    if (pair->peer.bell >= 0) {
-        share_bell(pair->peer.bell);
+    if (pair->peer.doorbell >= 0) {
+        share_doorbell(pair->peer.doorbell);
         return;
     }
     pair->must_wake = true;
-    pairs_glance.has_work = true;
+    pairs_flags.has_work = true;
 }
 
 static bool is_behind(const struct pair *pair)
@@ -301,18 +301,18 @@ static void pace(struct pair *pair)
 }
 
 /* The limit: what the peers are done with comes back first. */
-static int send_short_of_memory(struct pair *pair, const struct parcel *parcel)
+static int send_short_of_memory(struct pair *pair, const struct msg_desc *desc)
 {
     collect_all();
-    const enum shm_result result = shm_pair_send(pair->shm, parcel);
+    const enum shm_result result = shm_pair_send(pair->shm, desc);
     return result == SHM_OK ? 1 : result == SHM_NO_MEMORY ? PvmNoMem : 0;
 }
 
-static int route_send(void *context, void *route, const struct parcel *parcel)
+static int route_send(void *context, void *route, const struct msg_desc *desc)
 {
     (void)context;
     struct pair *pair = route;
-    struct parcel stamped = *parcel;
+    struct msg_desc stamped = *desc;
     stamped.time = share_ticks();
     int status = 1;
     const enum shm_result result = shm_pair_send(pair->shm, &stamped);
@@ -323,13 +323,13 @@ static int route_send(void *context, void *route, const struct parcel *parcel)
         if (status <= 0)
             return status;
     }
-    if (shm_bell_ring(pair->peer.inbox, pair->peer.header, pairs.index))
+    if (shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index))
         wake(pair);
-    if (++pair->unpaced >= pair->pace_every || parcel->length > SHM_INLINE_BYTES_MAX)
+    if (++pair->unpaced >= pair->pace_every || desc->length > SHM_INLINE_BYTES_MAX)
         pace(pair);
     /* By the daemon, while a shorter way is being made: task_flush() is to look whether it is. */
     if (pair == pairs.daemon && pairs.routed < pairs.by_tid.count)
-        pairs_glance.has_work = true;
+        pairs_flags.has_work = true;
     return status;
 }
 

@@ -24,13 +24,13 @@
 #pragma GCC visibility push(hidden)
 
 /* What inline functions and waiting need at a glance. */
-struct pairs_glance {
+struct pairs_flags {
     bool is_open;      /* there is a segment: news may come by memory */
     bool has_work;     /* pairs_work() has something to do */
     bool hears_socket; /* memory tells when the daemon has written to the socket */
-    int bell;          /* eventfd of the own segment; -1 without */
+    int doorbell;          /* eventfd of the own segment; -1 without */
 };
-extern struct pairs_glance pairs_glance;
+extern struct pairs_flags pairs_flags;
 
 /* ---- pairs.c ---- */
 
@@ -43,7 +43,7 @@ bool pairs_may_share(int tid);
 struct buf *pairs_room(size_t wanted);
 /* The daemon gave this task |index|; 0 = it cannot share. */
 void pairs_enrolled(struct client *client, uint32_t index);
-/* The link is gone: everything is closed. What is queued and kept stays readable. */
+/* The connection is gone: everything is closed. What is queued and kept stays readable. */
 void pairs_leave(void);
 /* In the child of a fork: descriptors are closed, everything else is forgotten. */
 void pairs_forked(void);

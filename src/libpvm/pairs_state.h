@@ -18,10 +18,10 @@ struct pair {
     bool has_route;  /* the peer is known to have joined too: messages go this way */
     bool is_bad;     /* the peer broke the rules: nothing goes this way any more */
     bool must_attach; /* the daemon is to be told */
-    bool must_wake;  /* the peer sleeps, and we have not its bell */
+    bool must_wake;  /* the peer sleeps, and we have not its doorbell */
     bool owes;       /* large bodies came, whose memory the peer may miss */
-    bool has_parcel; /* |parcel| came and there was no memory to take it in */
-    struct parcel parcel;
+    bool has_desc; /* |desc| came and there was no memory to take it in */
+    struct msg_desc desc;
     uint32_t signalled; /* the peer's sleep for which it was signalled last */
     unsigned quiet;   /* looks in vain since it had something */
     unsigned unpaced; /* sends since its room was looked at, which is done */
@@ -33,7 +33,7 @@ struct pairs {
     struct client *client;
     uint32_t index; /* own; 0 = no sharing */
     struct share_own own;
-    struct shm_ears ears;
+    struct shm_ready_set ready;
     struct map by_tid;
     struct pair **by_index;
     size_t index_capacity;
@@ -42,7 +42,7 @@ struct pairs {
     unsigned joined;
     unsigned asked;  /* not joined yet */
     unsigned routed; /* joined by both */
-    unsigned bells; /* descriptors of peers kept */
+    unsigned doorbells; /* descriptors of peers kept */
     int *wants;     /* tids the client would like to have a route to */
     size_t want_count;
     size_t want_capacity;

@@ -44,7 +44,7 @@ int socket_add(struct socket *socket)
         socket->wants_write = false;
         sockets.at[slot] = socket;
         sockets.count++;
-        direct_glance.is_open = true;
+        direct_flags.is_open = true;
         return 0;
     }
     close(socket->fd);
@@ -58,7 +58,7 @@ int socket_release(struct socket *socket)
     wait_drop(fd);
     sockets.at[socket->slot] = NULL;
     sockets.count--;
-    direct_glance.is_open = sockets.count > 0;
+    direct_flags.is_open = sockets.count > 0;
     socket->fd = -1;
     return fd;
 }

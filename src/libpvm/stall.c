@@ -26,7 +26,7 @@ static void timer_set(bool runs)
 
 static void check(struct direct *route, int64_t now_ns)
 {
-    struct progress *progress = &route->progress;
+    struct write_progress *progress = &route->progress;
     const uint64_t acked_bytes = progress->written_bytes - tcp_unacked_bytes(route->writing.fd);
     if (acked_bytes != progress->acked_bytes)
         progress->since_ns = now_ns;
@@ -35,7 +35,7 @@ static void check(struct direct *route, int64_t now_ns)
         progress->since_ns = 0;
     } else if (now_ns - progress->since_ns >= STALL_NS) {
         progress->is_stalled = true;
-        direct_glance.has_work = true; /* frames for the daemon */
+        direct_flags.has_work = true; /* frames for the daemon */
         if (route->carrier->rescue(route, true) == 0)
             progress->since_ns = 0;
     }
@@ -73,7 +73,7 @@ void stall_close(struct direct *route)
 {
     if (route->progress.is_open && --books.stall_users == 0)
         socket_close(&books.stall_timer);
-    route->progress = (struct progress){0};
+    route->progress = (struct write_progress){0};
 }
 
 void stall_watch(struct direct *route)
@@ -84,7 +84,7 @@ void stall_watch(struct direct *route)
     if (!books.stall_check_ns)
         timer_set(true);
     else if (now_ns >= books.stall_check_ns)
-        direct_glance.has_work = true; /* a task that only sends would not see the timer */
+        direct_flags.has_work = true; /* a task that only sends would not see the timer */
 }
 
 bool stall_lasts(struct direct *route)

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 enum {
-    KEPT_BYTES_MAX = 256 * 1024 * 1024, /* not taken yet; beyond, messages go by the daemons */
-    KEPT_LOOK_BYTES = 1024 * 1024,      /* not known to be taken: time to look whether they were */
+    UNACKED_BYTES_MAX = 256 * 1024 * 1024, /* not taken yet; beyond, messages go by the daemons */
+    UNACKED_LOOK_BYTES = 1024 * 1024, /* not known to be taken: time to look whether they were */
     TELL_MESSAGES = 64, /* taken: the other side is told, so that it can forget them */
     TELL_BYTES = 256 * 1024,
     READ_BYTES_MAX = 8 * 1024 * 1024 /* of one route before the next has its turn */
@@ -31,7 +31,7 @@ struct buf *direct_room(size_t wanted)
 static void out_lost(struct direct *route)
 {
     route->is_out_lost = true;
-    direct_glance.has_work = true;
+    direct_flags.has_work = true;
 }
 
 void stream_push(struct direct *route)
@@ -71,20 +71,20 @@ static void tell(struct direct *route, bool at_once)
         stream_push(route);
 }
 
-static int stream_send(struct direct *route, const struct parcel *parcel)
+static int stream_send(struct direct *route, const struct msg_desc *desc)
 {
     if (route->is_out_lost || direct_out_is_stuck(&route->out) ||
-        route->out.kept_bytes > KEPT_BYTES_MAX || stall_lasts(route)) {
+        route->out.unacked_bytes > UNACKED_BYTES_MAX || stall_lasts(route)) {
         if (route->progress.since_ns)
             stall_watch(route);
         return 0;
     }
     tell(route, false);
-    if (direct_out_put(&route->out, parcel) < 0)
+    if (direct_out_put(&route->out, desc) < 0)
         return PvmNoMem;
     stream_push(route);
     stall_watch(route);
-    direct_glance.has_work |= route->out.kept_bytes > KEPT_LOOK_BYTES;
+    direct_flags.has_work |= route->out.unacked_bytes > UNACKED_LOOK_BYTES;
     return 1;
 }
 
@@ -123,12 +123,12 @@ static void stream_close_out(struct direct *route)
 /* 0 or PvmNoMem. */
 static int take_message(struct direct *route)
 {
-    const int status = client_feed_parcel(books.client, route->tid, &route->in.parcel);
+    const int status = client_input_desc(books.client, route->tid, &route->in.desc);
     if (status < 0)
         return status;
     books.taken++;
     direct_heard_tid = route->tid;
-    route->untold_bytes += route->in.parcel.length;
+    route->untold_bytes += route->in.desc.length;
     direct_in_took(&route->in);
     if (route->out.bytes &&
         (route->in.taken - route->out.came >= TELL_MESSAGES || route->untold_bytes >= TELL_BYTES))
@@ -138,7 +138,7 @@ static int take_message(struct direct *route)
 
 static void aim(struct direct *route)
 {
-    uint8_t *memory = direct_target(route, &route->in.parcel);
+    uint8_t *memory = direct_target(route, &route->in.desc);
     direct_in_aim(&route->in, memory);
     if (memory)
         books.landing = route;
@@ -161,7 +161,7 @@ static int take(struct direct *route, enum direct_in_result result)
             tell(route, true);
         break;
     case DIRECT_IN_TOLD:
-        if (direct_glance.aim && direct_in_begins(&route->in))
+        if (direct_flags.aim && direct_in_begins(&route->in))
             aim(route);
         break;
     case DIRECT_IN_NO_MEMORY:
@@ -186,10 +186,10 @@ static int take_all(struct direct *route)
     return status;
 }
 
-bool stream_glance(struct direct *route)
+bool stream_try_read(struct direct *route)
 {
     size_t room;
-    uint8_t *bytes = route->in.has_parcel ? NULL : direct_in_room(&route->in, &room);
+    uint8_t *bytes = route->in.has_desc ? NULL : direct_in_room(&route->in, &room);
     const ssize_t got = bytes ? tcp_read(route->reading.fd, bytes, room) : -1;
     if (got == 0)
         return false;
@@ -208,7 +208,7 @@ static bool is_landing(void)
 }
 
 /* Who may have changed what has landed is not asked: the daemon brings it again. */
-void stream_lend(void)
+void stream_drop_target(void)
 {
     if (is_landing())
         direct_happens(books.landing, LIFE_IN_LOST, NULL);
@@ -227,8 +227,8 @@ void stream_reclaim(void)
 /* With |was_read| what has come is here, and what comes now the set says again. */
 static void stream_read(struct direct *route, bool was_read)
 {
-    if (route->in.target && !direct_glance.aim) {
-        stream_lend();
+    if (route->in.target && !direct_flags.aim) {
+        stream_drop_target();
         return;
     }
     size_t total = 0;
@@ -314,7 +314,7 @@ static bool is_heard(const struct direct *route, bool *is_torn)
 
 static void stream_close(struct direct *route)
 {
-    meet_stop(route);
+    connect_stop(route);
     stream_close_out(route);
     socket_close(&route->reading);
     direct_in_fini(&route->in);
@@ -334,7 +334,7 @@ static void tell_at_once(struct direct *route)
 
 static bool farewell(struct direct *route)
 {
-    if (list_is_empty(&route->out.kept))
+    if (list_is_empty(&route->out.unacked))
         return false;
     if (!route->said_bye) {
         direct_out_say(&route->out, RECORD_BYE);
@@ -344,9 +344,9 @@ static bool farewell(struct direct *route)
     return true;
 }
 
-const struct carrier by_stream = {.invite = meet_invite,
-                                  .can_answer = meet_can_answer,
-                                  .call = meet_call,
+const struct carrier by_stream = {.invite = connect_invite,
+                                  .can_answer = connect_can_answer,
+                                  .call = connect_call,
                                   .greet = greet,
                                   .send = stream_send,
                                   .rescue = stream_rescue,

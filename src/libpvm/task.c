@@ -8,10 +8,10 @@
 #include "libpvm/direct.h"
 #include "libpvm/error.h"
 #include "libpvm/find.h"
-#include "libpvm/hall.h"
+#include "libpvm/barrier.h"
 #include "libpvm/handler.h"
 #include "libpvm/internal.h"
-#include "libpvm/link.h"
+#include "libpvm/conn.h"
 #include "libpvm/lock.h"
 #include "libpvm/pairs.h"
 #include "libpvm/trace.h"
@@ -113,10 +113,10 @@ int task_tid(void)
 
 int task_descriptor(void)
 {
-    const int shown = task_link.xport ? wait_show() : -1;
+    const int shown = task_conn.xport ? wait_show() : -1;
     if (shown < 0)
-        return link_descriptor();
-    if (pairs_glance.is_open)
+        return conn_descriptor();
+    if (pairs_flags.is_open)
         news_sleep();
     task_show();
     return shown;
@@ -124,7 +124,7 @@ int task_descriptor(void)
 
 int task_set_name(const char *name)
 {
-    if (task_link.xport)
+    if (task_conn.xport)
         return PvmExists;
     char *copy = mem_strdup(name);
     if (!copy)
@@ -134,15 +134,15 @@ int task_set_name(const char *name)
     return 0;
 }
 
-/* The link is closed and everything that hung on it forgotten. Other threads may be asleep on its
- * descriptors: those go last. */
+/* The connection is closed and everything that hung on it forgotten. Other threads may be asleep on
+ * its descriptors: those go last. */
 static void disconnect(void)
 {
-    struct xport *xport = task_link.xport;
-    task_link.xport = NULL;
+    struct xport *xport = task_conn.xport;
+    task_conn.xport = NULL;
     direct_leave(false);
     const struct wait_fds fds = wait_end();
-    halls_leave();
+    barriers_leave();
     pairs_leave();
     if (task.client)
         client_leave(task.client);
@@ -150,7 +150,7 @@ static void disconnect(void)
     data_refresh();
     lock_wait_out();
     wait_fds_close(fds);
-    link_close(xport);
+    conn_close(xport);
 }
 
 /* ---- taking in, sending ---- */
@@ -185,38 +185,39 @@ static int pump_pairs(void)
  * looks are made for nothing. */
 static bool is_socket_due(void)
 {
-    const bool is_said = pairs_glance.is_open && news_of_socket();
-    return wait_socket_came() || is_said || !pairs_glance.hears_socket || wait_is_shown() ||
+    const bool is_said = pairs_flags.is_open && news_of_socket();
+    return wait_socket_came() || is_said || !pairs_flags.hears_socket || wait_is_shown() ||
            ++task.looks % LOOKS_PER_PUMP == 0;
 }
 
-/* What the books of direct routes put off; a link that is lost is found by the next who looks. */
+/* What the books of direct routes put off; a connection that is lost is found by the next who
+ * looks. */
 static void work_directly(void)
 {
-    if (!direct_glance.has_work || !task_link.xport || task_tid() == 0)
+    if (!direct_flags.has_work || !task_conn.xport || task_tid() == 0)
         return;
     direct_work(task.client);
-    link_push(task.client);
+    conn_push(task.client);
 }
 
 /* With |is_waiting| the caller sleeps next if nothing is found: the system is then asked once. */
 static int pump(bool is_waiting)
 {
-    if (!task_link.xport)
+    if (!task_conn.xport)
         return PvmSysErr;
-    int came = pairs_glance.is_open ? pump_pairs() : 0;
+    int came = pairs_flags.is_open ? pump_pairs() : 0;
     if (came < 0)
         return came;
     if (is_socket_due()) {
-        const int status = link_pump(task.client);
+        const int status = conn_pump(task.client);
         if (status < 0)
             return status == PvmSysErr ? lost() : status;
         came |= status;
         /* A task that only polls must answer an offer of shared memory too. */
-        if (pairs_glance.has_work)
-            link_push(task.client);
+        if (pairs_flags.has_work)
+            conn_push(task.client);
     }
-    if (direct_glance.is_open) {
+    if (direct_flags.is_open) {
         const int status = direct_pump(!is_waiting);
         if (status < 0 && !came)
             return status;
@@ -236,14 +237,14 @@ int task_pump(void)
     return pump(false);
 }
 
-int task_glance(void)
+int task_pump_before_wait(void)
 {
     return pump(true);
 }
 
 int task_look(int tid)
 {
-    if (!pairs_glance.hears_socket || wait_is_shown() || ++task.looks % LOOKS_PER_PUMP == 0)
+    if (!pairs_flags.hears_socket || wait_is_shown() || ++task.looks % LOOKS_PER_PUMP == 0)
         return MIN_OF(task_pump(), 0);
     int taken = tid > 0 ? news_look_at(tid, 1) : -1;
     if (taken < 0 && client_stats(task.client).messages_queued < LOOK_QUEUED_MAX) {
@@ -261,7 +262,7 @@ int task_look(int tid)
 /* After an answer of the daemon, polls can find every message that has come. No handler runs. */
 static void catch_up(void)
 {
-    if (pairs_glance.is_open && pump_pairs() > 0)
+    if (pairs_flags.is_open && pump_pairs() > 0)
         lock_news();
     client_see_all(task.client);
 }
@@ -269,9 +270,9 @@ static void catch_up(void)
 /* Sends what goes without waiting. 0 or an error. */
 static int push(void)
 {
-    if (!task_link.xport)
+    if (!task_conn.xport)
         return PvmSysErr;
-    const int status = link_push(task.client);
+    const int status = conn_push(task.client);
     if (status == 0)
         return 0;
     /* The daemon may have said more before it closed; then it is gone. */
@@ -286,7 +287,7 @@ static int flush_directly(void)
     int64_t deadline_ns = task_now_ns() + PATIENCE_NS;
     uint64_t sent_bytes = direct_sent_bytes();
     work_directly();
-    while (status >= 0 && task_link.xport && direct_glance.unsent > 0) {
+    while (status >= 0 && task_conn.xport && direct_flags.unsent > 0) {
         status = task_wait(deadline_ns);
         const bool is_late = task_now_ns() >= deadline_ns && direct_sent_bytes() == sent_bytes;
         if (status >= 0 && is_late)
@@ -301,29 +302,29 @@ static int flush_directly(void)
 /* Nodes that still send by the daemon: what makes their own way comes by it, or by the network. */
 static bool is_network_due(void)
 {
-    return direct_glance.is_native &&
-           (++task.looks % LOOKS_AT_DAEMON == 0 || direct_has_stray() || direct_has_native_news());
+    return direct_flags.has_fabric &&
+           (++task.looks % LOOKS_AT_DAEMON == 0 || direct_has_stray() || direct_has_fabric_news());
 }
 
 int task_flush(void)
 {
-    if (client_out_is_empty(task.client) && !pairs_glance.has_work && !direct_glance.has_work &&
-        direct_glance.unsent == 0 && task_link.xport)
+    if (client_out_is_empty(task.client) && !pairs_flags.has_work && !direct_flags.has_work &&
+        direct_flags.unsent == 0 && task_conn.xport)
         return 0;
-    const bool has_waited = direct_glance.unsent > 0;
+    const bool has_waited = direct_flags.unsent > 0;
     int status = has_waited ? flush_directly() : 0;
-    if (status >= 0 && direct_glance.has_work)
+    if (status >= 0 && direct_flags.has_work)
         status = task_pump();
     if (status >= 0)
         status = push();
-    while (status >= 0 && task_link.xport && !client_out_is_empty(task.client))
+    while (status >= 0 && task_conn.xport && !client_out_is_empty(task.client))
         status = task_wait(TASK_FOREVER);
     /* Who only sends would never learn that there is a better way. */
     if (status >= 0 &&
-        ((pairs_glance.is_open && news_exist(-1)) || (!has_waited && is_network_due())))
+        ((pairs_flags.is_open && news_exist(-1)) || (!has_waited && is_network_due())))
         status = task_pump();
     task_show();
-    return status < 0 ? status : task_link.xport ? 0 : PvmSysErr;
+    return status < 0 ? status : task_conn.xport ? 0 : PvmSysErr;
 }
 
 void task_show(void)
@@ -331,7 +332,7 @@ void task_show(void)
     while (wait_is_shown()) {
         const bool is_waiting = client_stats(task.client).messages_queued > 0;
         wait_show_waiting(is_waiting);
-        if (is_waiting || !pairs_glance.is_open)
+        if (is_waiting || !pairs_flags.is_open)
             return;
         /* A ring that was forgotten just now may have been for something not seen yet. */
         news_sleep();
@@ -345,7 +346,7 @@ void task_show(void)
 /* What other threads sleep on stays armed: senders ring as long as anybody sleeps. */
 static void awake(void)
 {
-    if (pairs_glance.is_open && !lock_is_polled())
+    if (pairs_flags.is_open && !lock_is_polled())
         news_awake();
 }
 
@@ -356,13 +357,13 @@ static bool may_sleep(bool *must_look)
     if (wait_is_shown())
         wait_show_waiting(false);
     *must_look = false;
-    if (direct_glance.is_native && !direct_may_sleep(must_look))
+    if (direct_flags.has_fabric && !direct_may_sleep(must_look))
         return false;
-    if (!pairs_glance.is_open)
+    if (!pairs_flags.is_open)
         return true;
     news_sleep();
-    hall_doze();
-    if (!news_exist(-1) && !hall_is_over())
+    barrier_arm();
+    if (!news_exist(-1) && !barrier_is_over())
         return true;
     awake();
     return false;
@@ -379,16 +380,16 @@ static int sleep_as(const struct wait_for *wait, int64_t deadline_ns)
 
 static bool is_same(unsigned enrolment)
 {
-    return task_link.xport && task.enrolments == enrolment;
+    return task_conn.xport && task.enrolments == enrolment;
 }
 
 /* What a sleep was followed by: 1 = something may have come, 0, or an error. */
 static int after_sleep(int ready, uint64_t began)
 {
     awake();
-    if (ready < 0 && pairs_glance.is_open)
+    if (ready < 0 && pairs_flags.is_open)
         news_idle();
-    if (ready < 0 && direct_glance.is_open)
+    if (ready < 0 && direct_flags.is_open)
         direct_idle();
     if (ready > 0)
         wait_learn(began);
@@ -399,12 +400,12 @@ static int after_sleep(int ready, uint64_t began)
 /* Spinning found something: most often the message that is waited for, and nothing else. */
 static int after_spin(int tid)
 {
-    if (hall_is_over())
+    if (barrier_is_over())
         return 1;
     int taken = 0; /* by memory or the network of nodes; a connection is the pump's */
-    if (pairs_glance.is_open)
+    if (pairs_flags.is_open)
         taken = tid > 0 ? news_look_at(tid, 1) : news_look(1);
-    if (taken <= 0 && direct_glance.is_native)
+    if (taken <= 0 && direct_flags.has_fabric)
         taken = direct_pump(false);
     if (taken <= 0) {
         const int status = task_pump();
@@ -425,15 +426,15 @@ static int tell_want(const struct want *want, int64_t deadline_ns)
 
 int task_wait_for(const struct want *want, int64_t deadline_ns)
 {
-    if (!task_link.xport)
+    if (!task_conn.xport)
         return PvmSysErr;
-    if (want_glance.is_asked && tell_want(want, deadline_ns) < 0)
+    if (want_flags.is_asked && tell_want(want, deadline_ns) < 0)
         return PvmSysErr;
     const bool wants_write = !client_out_is_empty(task.client);
     const uint64_t began = wait_moment();
     /* Meanwhile the handler of a signal may look: nothing lands in memory of this call. */
     const struct want *aim = direct_aim(NULL);
-    const bool has_spun = !wants_write && (pairs_glance.is_open || direct_glance.is_open) &&
+    const bool has_spun = !wants_write && (pairs_flags.is_open || direct_flags.is_open) &&
                           wait_spin(want->tid);
     direct_aim(aim);
     if (has_spun)
@@ -444,8 +445,8 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
         return status < 0 ? status : 1;
     }
     want_note(want, deadline_ns);
-    const bool may_idle = (pairs_glance.is_open && news_has_idle_work()) ||
-                          (direct_glance.is_open && direct_has_idle_work()) ||
+    const bool may_idle = (pairs_flags.is_open && news_has_idle_work()) ||
+                          (direct_flags.is_open && direct_has_idle_work()) ||
                           client_is_lacking(task.client);
     const int64_t idle_ns = may_idle ? task_now_ns() + IDLE_NS : INT64_MAX;
     const unsigned enrolment = task.enrolments;
@@ -524,16 +525,16 @@ int task_done(int wait)
 
 /* ---- enrolment ---- */
 
-/* A child of fork() is not enrolled: the link belongs to its parent (decision D14). Only this
+/* A child of fork() is not enrolled: the connection belongs to its parent (decision D14). Only this
  * process' copies of the descriptors are closed; its memory may be half changed and is not
  * touched. */
 static void forked(void)
 {
-    if (task_link.xport)
-        close(link_descriptor());
-    task_link = (struct link){0};
+    if (task_conn.xport)
+        close(conn_descriptor());
+    task_conn = (struct daemon_conn){0};
     wait_fds_close(wait_end());
-    halls_forked();
+    barriers_forked();
     pairs_forked();
     direct_forked();
     task.client = NULL;
@@ -596,9 +597,9 @@ static int connect_daemon(void)
             xport->ops->close(xport);
             continue;
         }
-        task_link.xport = xport;
+        task_conn.xport = xport;
         task.enrolments++;
-        wait_begin(link_descriptor());
+        wait_begin(conn_descriptor());
         return 0;
     }
     return PvmSysErr;
@@ -632,14 +633,14 @@ static int introduce(void)
 static int enrolled_by_other(void)
 {
     int status = 0;
-    while (status >= 0 && task_link.xport && task_tid() == 0)
+    while (status >= 0 && task_conn.xport && task_tid() == 0)
         status = task_wait(TASK_FOREVER);
     return task_tid() != 0 ? 0 : PvmSysErr;
 }
 
 int task_enrol(void)
 {
-    if (task_link.xport)
+    if (task_conn.xport)
         return task_tid() != 0 ? 0 : enrolled_by_other();
     struct client *client = task_client();
     if (!client)
@@ -668,18 +669,18 @@ int task_enrol(void)
 static void leave_directly(void)
 {
     const int64_t deadline_ns = task_now_ns() + FAREWELL_NS;
-    while (direct_glance.is_open && direct_farewell() && task_wait(deadline_ns) > 0)
+    while (direct_flags.is_open && direct_farewell() && task_wait(deadline_ns) > 0)
         continue;
-    if (direct_glance.is_open)
+    if (direct_flags.is_open)
         direct_leave(true);
 }
 
-/* A handler that interrupted a call in its middle can only hang up; the call finds the link
+/* A handler that interrupted a call in its middle can only hang up; the call finds the connection
  * lost. */
 void task_part(void)
 {
     lock_enter();
-    if (task_link.xport && task_tid() != 0 && !lock_is_nested()) {
+    if (task_conn.xport && task_tid() != 0 && !lock_is_nested()) {
         leave_directly();
         task_flush();
     }
@@ -688,10 +689,10 @@ void task_part(void)
 
 void task_leave(void)
 {
-    if (!task_link.xport)
+    if (!task_conn.xport)
         return;
     if (lock_is_nested()) {
-        shutdown(link_descriptor(), SHUT_RDWR);
+        shutdown(conn_descriptor(), SHUT_RDWR);
         return;
     }
     leave_directly();

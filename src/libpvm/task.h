@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * This process as a task: the client library, its link to the daemon, and the waiting. Every public
- * call goes through here, with the lock held (libpvm/lock.h). The parts: link.h the socket, pairs.h
- * shared memory, wait.h spinning and sleeping.
+ * This process as a task: the client library, its connection to the daemon, and the waiting. Every
+ * public call goes through here, with the lock held (libpvm/lock.h). The parts: conn.h the socket,
+ * pairs.h shared memory, wait.h spinning and sleeping.
  *
  * A call that needs the daemon begins with task_enrol() and ends with result(). While a call waits,
  * in either direction, whatever comes in is read and queued (CONV-9).
@@ -25,7 +25,7 @@ int task_enrol(void);
 /* Takes in what has come; does not wait. 1 = something did, 0, or an error. */
 int task_pump(void);
 /* The same for a caller who waits next: what a wait finds as fast is not looked for. */
-int task_glance(void);
+int task_pump_before_wait(void);
 /* For a receive from |tid| (-1: anybody) that may find its message at once: takes in what is next
  * of those who could have sent it. 0 or an error; who finds no message then pumps. */
 int task_look(int tid);

@@ -137,7 +137,7 @@ static void flush_kept(void)
 }
 
 /* Another reader has to be told the names of fields again. */
-static void meet_sink(void)
+static void connect_sink(void)
 {
     const struct wire_sink *now = sink();
     if (told.tid == now->tid && told.context == now->context && told.tag == now->tag)
@@ -165,7 +165,7 @@ static void write_record(struct wr *wr, uint32_t event, int64_t time_us,
 static void tell(uint32_t event, int64_t time_us, const struct trace_field *fields)
 {
     const int buffer = option(PvmSelfTraceBuffer);
-    meet_sink();
+    connect_sink();
     if (buffer <= 0)
         flush_kept(); /* of before, when there was one */
     else if (kept.length == 0)
@@ -216,7 +216,7 @@ static void tell_counts(void)
     const struct trace_field profile[] = {times[0], times[1], times[4], {0}};
     if (calls == 0)
         return;
-    meet_sink();
+    connect_sink();
     write_record(&kept, has_times ? TRACE_timing : TRACE_profiling, now_us(),
                  has_times ? times : profile);
     send_kept();

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "libpvm/direct.h"
-#include "libpvm/hall.h"
+#include "libpvm/barrier.h"
 #include "libpvm/lock.h"
 #include "libpvm/pairs.h"
 #include "libpvm/sockets.h"
@@ -35,15 +35,15 @@ enum {
 };
 
 /* Which descriptor an event of the set is of. */
-enum { SET_SOCKET, SET_BELL, SET_SHOWN, SET_SLOTS };
+enum { SET_SOCKET, SET_DOORBELL, SET_SHOWN, SET_SLOTS };
 
 static struct {
     _Atomic int socket; /* also read without the lock */
     int set;            /* epoll; -1 until needed */
-    int look;           /* the same of direct routes alone: to look there takes no ring of the bell,
+    int look; /* the same of direct routes alone: to look there takes no ring of the doorbell,
                            which another thread may be asleep on; -1 until needed */
     int shown;          /* eventfd of the program's; -1 */
-    int bell;           /* in the set; the segment's */
+    int doorbell;           /* in the set; the segment's */
     bool is_ringing;
     _Atomic bool socket_came; /* also written without the lock */
 
@@ -59,7 +59,7 @@ static struct {
     unsigned quota;
     uint64_t affinity_at; /* share_ticks() when it was read */
     uint64_t quota_at;
-} waiting = {.socket = -1, .set = -1, .look = -1, .shown = -1, .bell = -1};
+} waiting = {.socket = -1, .set = -1, .look = -1, .shown = -1, .doorbell = -1};
 
 /* ---- the set ---- */
 
@@ -67,7 +67,7 @@ static void set_add(int fd, uint32_t events, uint32_t which)
 {
     struct epoll_event event = {.events = events, .data = {.u32 = which}};
     if (fd >= 0 && epoll_ctl(waiting.set, EPOLL_CTL_ADD, fd, &event) < 0) {
-        close(waiting.set); /* no memory: poll() then, of the socket and the bell */
+        close(waiting.set); /* no memory: poll() then, of the socket and the doorbell */
         waiting.set = -1;
     }
 }
@@ -79,11 +79,11 @@ static void set_open(void)
         if (waiting.set < 0)
             return;
         set_add(waiting.socket, EPOLLIN, SET_SOCKET);
-        waiting.bell = -1;
+        waiting.doorbell = -1;
     }
-    if (waiting.set >= 0 && waiting.bell != pairs_glance.bell) {
-        waiting.bell = pairs_glance.bell;
-        set_add(waiting.bell, EPOLLIN | EPOLLET, SET_BELL);
+    if (waiting.set >= 0 && waiting.doorbell != pairs_flags.doorbell) {
+        waiting.doorbell = pairs_flags.doorbell;
+        set_add(waiting.doorbell, EPOLLIN | EPOLLET, SET_DOORBELL);
     }
 }
 
@@ -93,17 +93,18 @@ void wait_changed(void)
     lock_news();
 }
 
-int wait_hear(int bell)
+int wait_hear(int doorbell)
 {
-    struct epoll_event event = {.events = EPOLLIN | EPOLLET, .data = {.u32 = SET_BELL}};
-    return waiting.set >= 0 && epoll_ctl(waiting.set, EPOLL_CTL_ADD, bell, &event) == 0 ? 0 : -1;
+    struct epoll_event event = {.events = EPOLLIN | EPOLLET, .data = {.u32 = SET_DOORBELL}};
+    return waiting.set >= 0 && epoll_ctl(waiting.set, EPOLL_CTL_ADD, doorbell, &event) == 0 ? 0
+                                                                                            : -1;
 }
 
 /* Others have the same open file: closing it alone would not take it out. */
-void wait_hear_no_more(int bell)
+void wait_hear_no_more(int doorbell)
 {
     if (waiting.set >= 0)
-        epoll_ctl(waiting.set, EPOLL_CTL_DEL, bell, NULL);
+        epoll_ctl(waiting.set, EPOLL_CTL_DEL, doorbell, NULL);
 }
 
 void wait_begin(int socket)
@@ -129,7 +130,7 @@ struct wait_fds wait_end(void)
     waiting.set = -1; /* one by one: what is atomic is no value to an assignment round it */
     waiting.shown = -1;
     waiting.socket = -1;
-    waiting.bell = -1;
+    waiting.doorbell = -1;
     waiting.is_ringing = false;
     waiting.socket_came = false;
     return fds;
@@ -218,19 +219,19 @@ uint64_t wait_moment_ticks(unsigned count)
 /* False also when a signal handler left the machine. */
 static bool is_open(void)
 {
-    return pairs_glance.is_open || direct_glance.is_open;
+    return pairs_flags.is_open || direct_flags.is_open;
 }
 
 static bool news_by_memory(int tid)
 {
-    return pairs_glance.is_open && (news_exist(tid) || hall_is_over());
+    return pairs_flags.is_open && (news_exist(tid) || barrier_is_over());
 }
 
 /* Who looks counts as inside: the handler of a signal may not come between. */
 static bool news_by_network(void)
 {
     lock_enter();
-    const bool came = direct_has_native_news();
+    const bool came = direct_has_fabric_news();
     lock_leave();
     return came;
 }
@@ -246,9 +247,9 @@ static bool news_of(int tid)
 /* A call of the system, and so only where something could come that way. */
 static bool news_by_socket(int tid)
 {
-    if (direct_glance.is_native && news_by_network())
+    if (direct_flags.has_fabric && news_by_network())
         return true;
-    if (!direct_glance.is_open || !direct_may_hear(tid))
+    if (!direct_flags.is_open || !direct_may_hear(tid))
         return false;
     if (tid > 0)
         return sockets_have_news() || news_of(tid);

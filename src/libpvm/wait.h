@@ -4,8 +4,8 @@
  * a core is to spare, then one sleep on everything that can bring news. And fds[0] of pvm_getfds().
  *
  * With a segment, or once pvm_getfds() was called, the sleep is in one epoll descriptor that holds
- * the socket, the bell (edge-triggered: it is never read) and for the program a second bell that
- * rings exactly while messages wait. Until then it is poll() on the socket.
+ * the socket, the doorbell (edge-triggered: it is never read) and for the program a second doorbell
+ * that rings exactly while messages wait. Until then it is poll() on the socket.
  */
 #ifndef LIBPVM_WAIT_H
 #define LIBPVM_WAIT_H
@@ -15,7 +15,7 @@
 
 #pragma GCC visibility push(hidden)
 
-/* The link stands, on |socket|: what is to be learnt about this machine is learnt. */
+/* The connection stands, on |socket|: what is to be learnt about this machine is learnt. */
 void wait_begin(int socket);
 /* It is gone: what waits on is taken out of the task, so that nobody begins to; close it when
  * nobody waits on it any more. */
@@ -29,9 +29,9 @@ void wait_fds_close(struct wait_fds fds);
 /* The segment has come; other threads that sleep are woken, to sleep on it too. */
 void wait_changed(void);
 
-/* |bell| ends sleeps too, edge-triggered; 0, or -1: it cannot. And no more. */
-int wait_hear(int bell);
-void wait_hear_no_more(int bell);
+/* |doorbell| ends sleeps too, edge-triggered; 0, or -1: it cannot. And no more. */
+int wait_hear(int doorbell);
+void wait_hear_no_more(int doorbell);
 
 /* For this wait, in share_ticks(); 0 = sleep at once. */
 uint64_t wait_spin_ticks(void);

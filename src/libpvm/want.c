@@ -12,7 +12,7 @@ enum {
     QUESTIONS_MAX = 8   /* more at a time find no answer */
 };
 
-struct want_glance want_glance;
+struct want_flags want_flags;
 
 static struct {
     struct noted {
@@ -34,7 +34,7 @@ void want_ask(uint32_t question)
 {
     if (wants.question_count < QUESTIONS_MAX)
         wants.questions[wants.question_count++] = question;
-    want_glance.is_asked = true;
+    want_flags.is_asked = true;
 }
 
 void want_note(const struct want *want, int64_t deadline_ns)
@@ -44,15 +44,15 @@ void want_note(const struct want *want, int64_t deadline_ns)
         return;
     *noted = (struct noted){.since_ns = task_now_ns(), .deadline_ns = deadline_ns, .want = *want};
     noted->context = want->context ? want->context : client_getcontext(task_client());
-    want_glance.is_noted = true;
+    want_flags.is_noted = true;
 }
 
 void want_forget(void)
 {
     mine()->since_ns = 0;
-    want_glance.is_noted = false;
+    want_flags.is_noted = false;
     for (size_t i = 0; i < THREADS_SHOWN; i++)
-        want_glance.is_noted |= wants.threads[i].since_ns != 0;
+        want_flags.is_noted |= wants.threads[i].since_ns != 0;
 }
 
 /* 0 = no limit; at least 1 else. */
@@ -96,5 +96,5 @@ void want_answer(struct client *client)
         (void)client_request(client, &answer); /* without memory it seems to run */
     }
     wants.question_count = 0;
-    want_glance.is_asked = false;
+    want_flags.is_asked = false;
 }

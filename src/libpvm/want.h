@@ -31,10 +31,10 @@ struct want {
 
 struct client;
 
-extern struct want_glance {
+extern struct want_flags {
     bool is_noted; /* somebody has slept in a call that is not over */
     bool is_asked; /* there is a question to answer */
-} want_glance;
+} want_flags;
 
 /* The daemon asks. */
 void want_ask(uint32_t question);
@@ -47,7 +47,7 @@ void want_forget(void);
 /* The call in which the thread may have slept is over. */
 static inline void want_end(void)
 {
-    if (want_glance.is_noted)
+    if (want_flags.is_noted)
         want_forget();
 }
 

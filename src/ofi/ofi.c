@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The port of fabric/port.h by libfabric: a module of its own, which libpvm3 loads when a message
- * for another node is first to be sent.
+ * The endpoint of fabric/endpoint.h by libfabric: a module of its own, which libpvm3 loads when a
+ * message for another node is first to be sent.
  *
  * Providers are asked for what is needed and never for who they are, but for those of |unfit|.
  * Nobody moves data of most of them but their user: poll() does.
  */
-#include "fabric/port.h"
+#include "fabric/endpoint.h"
 
 #include "base/check.h"
 
@@ -22,7 +22,7 @@
 enum { EVENTS_MAX = 16, PIECES_MAX = 8, USUAL_LIMIT = 16 * 1024 };
 
 struct ofi {
-    struct port port;
+    struct endpoint endpoint;
     struct fi_info *info;
     struct fid_fabric *fabric;
     struct fid_domain *domain;
@@ -32,7 +32,7 @@ struct ofi {
     bool can_wait;
 };
 
-_Static_assert(sizeof(struct fi_context2) <= sizeof(struct port_op), "room for a context");
+_Static_assert(sizeof(struct fi_context2) <= sizeof(struct endpoint_op), "room for a context");
 
 /* Chosen only by name: one computer alone; milliseconds for a message; a thousand messages and then
  * silence when the receiver slept; a long message now and then that never ends (1.17). */
@@ -40,36 +40,37 @@ static const char *const unfit[] = {"shm", "sockets", "udp;ofi_rxd", "UDP;ofi_rx
 
 /* ---- operations ---- */
 
-static size_t ofi_name(struct port *port, uint8_t name[PORT_NAME_BYTES_MAX])
+static size_t ofi_name(struct endpoint *endpoint, uint8_t name[ENDPOINT_NAME_BYTES_MAX])
 {
-    size_t length = PORT_NAME_BYTES_MAX;
-    return fi_getname(&((struct ofi *)port)->ep->fid, name, &length) == 0 ? length : 0;
+    size_t length = ENDPOINT_NAME_BYTES_MAX;
+    return fi_getname(&((struct ofi *)endpoint)->ep->fid, name, &length) == 0 ? length : 0;
 }
 
-static enum port_result ofi_insert(struct port *port, const uint8_t *name, size_t length,
-                                   uint64_t *address)
+static enum endpoint_result ofi_insert(struct endpoint *endpoint, const uint8_t *name,
+                                       size_t length, uint64_t *address)
 {
-    struct ofi *ofi = (struct ofi *)port;
-    uint8_t own[PORT_NAME_BYTES_MAX];
+    struct ofi *ofi = (struct ofi *)endpoint;
+    uint8_t own[ENDPOINT_NAME_BYTES_MAX];
     fi_addr_t inserted;
-    if (length == 0 || length != ofi_name(port, own) ||
+    if (length == 0 || length != ofi_name(endpoint, own) ||
         fi_av_insert(ofi->av, name, 1, &inserted, 0, NULL) != 1)
-        return PORT_LOST;
+        return ENDPOINT_LOST;
     *address = inserted;
-    return PORT_OK;
+    return ENDPOINT_OK;
 }
 
-static enum port_result result_of(ssize_t status)
+static enum endpoint_result result_of(ssize_t status)
 {
-    return status == 0 ? PORT_OK : status == -FI_EAGAIN ? PORT_AGAIN : PORT_LOST;
+    return status == 0 ? ENDPOINT_OK : status == -FI_EAGAIN ? ENDPOINT_AGAIN : ENDPOINT_LOST;
 }
 
-static enum port_result ofi_send(struct port *port, uint64_t address, uint64_t tag,
-                                 const struct port_piece *pieces, size_t count, struct port_op *op)
+static enum endpoint_result ofi_send(struct endpoint *endpoint, uint64_t address, uint64_t tag,
+                                     const struct endpoint_piece *pieces, size_t count,
+                                     struct endpoint_op *op)
 {
-    struct ofi *ofi = (struct ofi *)port;
+    struct ofi *ofi = (struct ofi *)endpoint;
     struct iovec vectors[PIECES_MAX];
-    CHECK(count <= port->pieces_max);
+    CHECK(count <= endpoint->pieces_max);
     if (count == 1)
         return result_of(fi_tsend(ofi->ep, pieces->data, pieces->length, NULL, address, tag, op));
     for (size_t i = 0; i < count; i++)
@@ -78,31 +79,31 @@ static enum port_result ofi_send(struct port *port, uint64_t address, uint64_t t
     return result_of(fi_tsendv(ofi->ep, vectors, NULL, count, address, tag, op));
 }
 
-static enum port_result ofi_receive(struct port *port, uint64_t tag, void *place, size_t length,
-                                    struct port_op *op)
+static enum endpoint_result ofi_receive(struct endpoint *endpoint, uint64_t tag, void *place,
+                                        size_t length, struct endpoint_op *op)
 {
-    struct ofi *ofi = (struct ofi *)port;
+    struct ofi *ofi = (struct ofi *)endpoint;
     return result_of(fi_trecv(ofi->ep, place, length, NULL, FI_ADDR_UNSPEC, tag, 0, op));
 }
 
-static void ofi_cancel(struct port *port, struct port_op *op)
+static void ofi_cancel(struct endpoint *endpoint, struct endpoint_op *op)
 {
-    fi_cancel(&((struct ofi *)port)->ep->fid, op);
+    fi_cancel(&((struct ofi *)endpoint)->ep->fid, op);
 }
 
 /* What has failed comes by a way of its own, and may concern no operation. */
-static int poll_failed(struct ofi *ofi, struct port_event *event)
+static int poll_failed(struct ofi *ofi, struct endpoint_event *event)
 {
     struct fi_cq_err_entry entry = {0};
     if (fi_cq_readerr(ofi->cq, &entry, 0) != 1 || !entry.op_context)
         return 0;
-    *event = (struct port_event){.op = entry.op_context, .has_failed = true};
+    *event = (struct endpoint_event){.op = entry.op_context, .has_failed = true};
     return 1;
 }
 
-static int ofi_poll(struct port *port, struct port_event *events, int max)
+static int ofi_poll(struct endpoint *endpoint, struct endpoint_event *events, int max)
 {
-    struct ofi *ofi = (struct ofi *)port;
+    struct ofi *ofi = (struct ofi *)endpoint;
     struct fi_cq_msg_entry entries[EVENTS_MAX];
     const ssize_t count = fi_cq_read(ofi->cq, entries, (size_t)MIN_OF(max, (int)EVENTS_MAX));
     if (count == -FI_EAVAIL)
@@ -110,20 +111,20 @@ static int ofi_poll(struct port *port, struct port_event *events, int max)
     if (count < 0)
         return count == -FI_EAGAIN ? 0 : -1;
     for (ssize_t i = 0; i < count; i++)
-        events[i] = (struct port_event){.op = entries[i].op_context, .length = entries[i].len};
+        events[i] = (struct endpoint_event){.op = entries[i].op_context, .length = entries[i].len};
     return (int)count;
 }
 
-static int ofi_descriptor(struct port *port)
+static int ofi_descriptor(struct endpoint *endpoint)
 {
-    struct ofi *ofi = (struct ofi *)port;
+    struct ofi *ofi = (struct ofi *)endpoint;
     int fd;
     return ofi->can_wait && fi_control(&ofi->cq->fid, FI_GETWAIT, &fd) == 0 ? fd : -1;
 }
 
-static bool ofi_may_sleep(struct port *port)
+static bool ofi_may_sleep(struct endpoint *endpoint)
 {
-    struct ofi *ofi = (struct ofi *)port;
+    struct ofi *ofi = (struct ofi *)endpoint;
     struct fid *fids[] = {&ofi->cq->fid};
     return !ofi->can_wait || fi_trywait(ofi->fabric, fids, 1) == 0;
 }
@@ -136,9 +137,9 @@ static void close_one(struct fid *fid)
 
 #define CLOSE(object) close_one((object) ? &(object)->fid : NULL)
 
-static void ofi_close(struct port *port)
+static void ofi_close(struct endpoint *endpoint)
 {
-    struct ofi *ofi = (struct ofi *)port;
+    struct ofi *ofi = (struct ofi *)endpoint;
     CLOSE(ofi->ep);
     CLOSE(ofi->cq);
     CLOSE(ofi->av);
@@ -245,12 +246,12 @@ static size_t at_once(const char *provider)
     return given ? given : USUAL_LIMIT;
 }
 
-struct port *pvm_port_open(const char *provider, const char **why);
+struct endpoint *pvm_port_open(const char *provider, const char **why);
 
-__attribute__((visibility("default"))) struct port *pvm_port_open(const char *provider,
-                                                                  const char **why)
+__attribute__((visibility("default"))) struct endpoint *pvm_port_open(const char *provider,
+                                                                      const char **why)
 {
-    static const struct port_ops ops = {.name = ofi_name,
+    static const struct endpoint_ops ops = {.name = ofi_name,
                                         .insert = ofi_insert,
                                         .send = ofi_send,
                                         .receive = ofi_receive,
@@ -268,14 +269,14 @@ __attribute__((visibility("default"))) struct port *pvm_port_open(const char *pr
     const int status = ofi->info ? open_all(ofi) : -FI_ENODATA;
     if (status != 0) {
         *why = ofi->info ? fi_strerror(-status) : "libfabric has no such provider here";
-        ofi_close(&ofi->port);
+        ofi_close(&ofi->endpoint);
         return NULL;
     }
-    ofi->port = (struct port){
+    ofi->endpoint = (struct endpoint){
         .ops = &ops,
         .provider = ofi->info->fabric_attr->prov_name,
         .tag_mask = mask_of(ofi->info->ep_attr->mem_tag_format),
         .pieces_max = MIN_OF(ofi->info->tx_attr->iov_limit, (size_t)PIECES_MAX),
         .at_once = at_once(ofi->info->fabric_attr->prov_name)};
-    return &ofi->port;
+    return &ofi->endpoint;
 }

@@ -6,7 +6,7 @@
 #include "base/str.h"
 #include "os/clock.h"
 #include "os/unixsock.h"
-#include "pvmd/hall.h"
+#include "pvmd/barrier.h"
 #include "pvmd/share.h"
 
 #include <errno.h>
@@ -32,7 +32,7 @@ static void conn_destroy(struct conn *conn)
     map_remove(&conn->daemon->conns, conn->number);
     list_remove(&conn->ready);
     share_free(conn);
-    hall_refuse(conn);
+    barrier_refuse(conn);
     slice_drop(&conn->held);
     stream_destroy(conn->stream);
     mem_free(conn);
@@ -68,7 +68,7 @@ static void deliver_frame(struct conn *conn, const struct frame *frame)
     if (is_message(frame, TM_ATTACH))
         event.fds = share_accept(conn);
     else if (is_message(frame, TM_LEND))
-        event.fds = hall_accept(conn);
+        event.fds = barrier_accept(conn);
     else if (is_message(frame, TM_HALT))
         conn->asked_halt = true;
     daemon_event(conn->daemon, &event);
@@ -329,7 +329,7 @@ void conns_drop(struct daemon *daemon)
 {
     while (daemon->conns.count > 0)
         conn_destroy(daemon->conns.entries[daemon->conns.count - 1].value);
-    halls_destroy(daemon);
+    barriers_destroy(daemon);
 }
 
 void conns_destroy(struct daemon *daemon)

@@ -7,7 +7,7 @@
 #include "os/limits.h"
 #include "os/signals.h"
 #include "os/spawn.h"
-#include "pvmd/hall.h"
+#include "pvmd/barrier.h"
 #include "pvmd/look.h"
 #include "pvmd/share.h"
 
@@ -58,11 +58,11 @@ static const perform_f performers[EFFECT_KINDS] = {
     [EFFECT_SHARE_PAUSE] = perform_share_pause,
     [EFFECT_SHARE_WAKE] = perform_share_wake,
     [EFFECT_SHARE_END] = perform_share_end,
-    [EFFECT_HALL_MAKE] = perform_hall_make,
-    [EFFECT_HALL_LEND] = perform_hall_lend,
-    [EFFECT_HALL_TAKE] = perform_hall_take,
-    [EFFECT_HALL_OPEN] = perform_hall_open,
-    [EFFECT_HALL_CLOSE] = perform_hall_close,
+    [EFFECT_SHM_BARRIER_MAKE] = perform_shm_barrier_make,
+    [EFFECT_SHM_BARRIER_LEND] = perform_shm_barrier_lend,
+    [EFFECT_SHM_BARRIER_TAKE] = perform_shm_barrier_take,
+    [EFFECT_SHM_BARRIER_OPEN] = perform_shm_barrier_open,
+    [EFFECT_SHM_BARRIER_CLOSE] = perform_shm_barrier_close,
     [EFFECT_CHILD_START] = perform_child_start,
     [EFFECT_CHILD_SIGNAL] = perform_child_signal,
     [EFFECT_CHILD_PAUSE] = perform_child_pause,
@@ -395,7 +395,7 @@ int daemon_run(const struct daemon_parts *parts, struct daemon_end *end)
     list_init(&daemon.ready_conns);
     map_init(&daemon.peers);
     map_init(&daemon.conns);
-    map_init(&daemon.halls);
+    map_init(&daemon.barriers);
     if (daemon_start(&daemon, parts) == 0) {
         struct event event = {.kind = EVENT_START};
         daemon_event(&daemon, &event);

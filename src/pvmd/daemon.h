@@ -99,7 +99,7 @@ struct daemon {
     struct map conns;                  /* number -> struct conn */
     struct list ready_conns;           /* those that need a turn */
     uint64_t next_conn;
-    struct map halls;        /* ticket -> where a group meets: hall.c */
+    struct map barriers;        /* ticket -> where a group meets: barrier.c */
     struct sharing *sharing; /* memory shared with tasks; NULL before anybody asked: share.h */
 
     struct children *children;

@@ -9,7 +9,7 @@ if have_pvmd
   pvmd_deps = [base_dep, wire_dep, link_dep, log_dep, core_dep, crypto_dep, os_dep,
                direct_dep]
   if have_share
-    pvmd_sources += files('hall.c', 'share.c', 'share_in.c', 'share_out.c')
+    pvmd_sources += files('barrier.c', 'share.c', 'share_in.c', 'share_out.c')
     pvmd_deps += [share_dep]
   else
     pvmd_sources += files('noshare.c')

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Where tasks share no memory: no connection has a share, and the core asks for none. See
  * pvmd/share.h. */
-#include "pvmd/hall.h"
+#include "pvmd/barrier.h"
 #include "pvmd/share.h"
 
 bool share_is_possible(void)
@@ -114,48 +114,48 @@ void perform_share_end(struct daemon *daemon, struct effect *effect)
     cannot_be(daemon);
 }
 
-void perform_hall_make(struct daemon *daemon, struct effect *effect)
+void perform_shm_barrier_make(struct daemon *daemon, struct effect *effect)
 {
     (void)effect;
     cannot_be(daemon);
 }
 
-void perform_hall_lend(struct daemon *daemon, struct effect *effect)
+void perform_shm_barrier_lend(struct daemon *daemon, struct effect *effect)
 {
     (void)effect;
     cannot_be(daemon);
 }
 
-void perform_hall_take(struct daemon *daemon, struct effect *effect)
+void perform_shm_barrier_take(struct daemon *daemon, struct effect *effect)
 {
     (void)effect;
     cannot_be(daemon);
 }
 
-uint32_t hall_accept(struct conn *conn)
+uint32_t barrier_accept(struct conn *conn)
 {
     (void)conn;
     return 0;
 }
 
-void hall_refuse(struct conn *conn)
+void barrier_refuse(struct conn *conn)
 {
     (void)conn;
 }
 
-void perform_hall_open(struct daemon *daemon, struct effect *effect)
+void perform_shm_barrier_open(struct daemon *daemon, struct effect *effect)
 {
     (void)effect;
     cannot_be(daemon);
 }
 
-void perform_hall_close(struct daemon *daemon, struct effect *effect)
+void perform_shm_barrier_close(struct daemon *daemon, struct effect *effect)
 {
     (void)effect;
     cannot_be(daemon);
 }
 
-void halls_destroy(struct daemon *daemon)
+void barriers_destroy(struct daemon *daemon)
 {
     (void)daemon;
 }

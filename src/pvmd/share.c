@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "core/status.h"
 #include "os/clock.h"
-#include "pvmd/hall.h"
+#include "pvmd/barrier.h"
 #include "pvmd/share_state.h"
 
 #include <errno.h>
@@ -33,7 +33,7 @@ static struct share *share_create(struct conn *conn)
     if (!share)
         return NULL;
     share->conn = conn;
-    share->peer.bell = -1;
+    share->peer.doorbell = -1;
     list_init(&share->lender);
     list_init(&share->gathers);
     return share;
@@ -100,28 +100,28 @@ struct fds *share_fds(struct daemon *daemon, uint64_t fds_of)
 {
     if (fds_of == EFFECT_FDS_DAEMON)
         return daemon->sharing ? daemon->sharing->own_fds : NULL;
-    if (fds_of & EFFECT_FDS_HALL)
-        return hall_fds(daemon, fds_of & ~EFFECT_FDS_HALL);
+    if (fds_of & EFFECT_FDS_SHM_BARRIER)
+        return barrier_fds(daemon, fds_of & ~EFFECT_FDS_SHM_BARRIER);
     const struct conn *conn = fds_of ? map_get(&daemon->conns, fds_of) : NULL;
     return conn && conn->share ? conn->share->fds : NULL;
 }
 
 /* ---- pairs ---- */
 
-/* The task has the same open file and may have changed it: a full bell must not hold us. */
-static void ring_bell(const struct share *share)
+/* The task has the same open file and may have changed it: a full doorbell must not hold us. */
+static void ring_doorbell(const struct share *share)
 {
     if (!share->fds)
         return;
-    const int bell = share->fds->items[2];
-    fcntl(bell, F_SETFL, O_RDWR | O_NONBLOCK);
-    share_bell(bell);
+    const int doorbell = share->fds->items[2];
+    fcntl(doorbell, F_SETFL, O_RDWR | O_NONBLOCK);
+    share_doorbell(doorbell);
 }
 
 void share_ring(const struct share *share)
 {
-    if (shm_bell_ring(share->peer.inbox, share->peer.header, SHM_INDEX_DAEMON))
-        ring_bell(share);
+    if (shm_doorbell_ring(share->peer.inbox, share->peer.header, SHM_INDEX_DAEMON))
+        ring_doorbell(share);
 }
 
 void share_close_pair(struct share *share, const char *why)
@@ -159,13 +159,13 @@ void share_free(struct conn *conn)
 
 /* ---- what is the daemon's own ---- */
 
-static void bell_rings(void *context, int events)
+static void doorbell_rings(void *context, int events)
 {
     struct daemon *daemon = context;
     uint64_t count;
     (void)events;
     (void)!read(daemon->sharing->own.fds[2], &count, sizeof(count));
-    shm_ears_awake(&daemon->sharing->ears);
+    shm_ready_awake(&daemon->sharing->ready);
 }
 
 static void sharing_free(struct sharing *sharing)
@@ -205,14 +205,14 @@ static int sharing_start(struct daemon *daemon)
         return -1;
     }
     sharing->own_fds = copy_own(&sharing->own);
-    sharing->watch = loop_watch_open(daemon->loop, sharing->own.fds[2], bell_rings, daemon);
+    sharing->watch = loop_watch_open(daemon->loop, sharing->own.fds[2], doorbell_rings, daemon);
     if (!sharing->watch || !sharing->own_fds) {
         log_line(daemon->log, LOG_LEVEL_WARN, "no memory is shared with tasks: no descriptors");
         sharing_free(sharing);
         return -1;
     }
     loop_watch_set(sharing->watch, LOOP_READABLE);
-    shm_ears_init(&sharing->ears, sharing->own.inbox, sharing->own.header);
+    shm_ready_init(&sharing->ready, sharing->own.inbox, sharing->own.header);
     daemon->sharing = sharing;
     return 0;
 }
@@ -225,7 +225,7 @@ static int32_t attach(struct daemon *daemon, struct share *share, uint32_t index
     if (!daemon->sharing && sharing_start(daemon) < 0)
         return STATUS_NO_MEM;
     /* The bit of one who had this index before must not be taken for a word of this one. */
-    shm_ears_cool(&daemon->sharing->ears, index);
+    shm_ready_remove(&daemon->sharing->ready, index);
     struct shm_pair *pair = shm_pair_create(daemon->sharing->own.heap, share);
     if (!pair)
         return STATUS_NO_MEM;
@@ -268,7 +268,7 @@ void perform_share_wake(struct daemon *daemon, struct effect *effect)
 {
     const struct conn *conn = map_get(&daemon->conns, effect->conn);
     if (conn && conn->share)
-        ring_bell(conn->share);
+        ring_doorbell(conn->share);
 }
 
 /* Its inbox stays: answers are still written to its socket. */
@@ -285,7 +285,7 @@ void perform_share_end(struct daemon *daemon, struct effect *effect)
 void share_wrote(const struct conn *conn)
 {
     if (conn->share)
-        shm_bell_socket(conn->share->peer.inbox);
+        shm_doorbell_socket(conn->share->peer.inbox);
 }
 
 /* ---- listening and sleeping ---- */
@@ -295,7 +295,7 @@ static bool look_at(struct sharing *sharing, uint32_t index)
 {
     struct share *share = sharing->by_index[index];
     if (!share) {
-        shm_ears_cool(&sharing->ears, index); /* a bit that means nobody */
+        shm_ready_remove(&sharing->ready, index); /* a bit that means nobody */
         return false;
     }
     share->is_heard = true; /* only who has mapped us sets the bit */
@@ -305,10 +305,10 @@ static bool look_at(struct sharing *sharing, uint32_t index)
         if (++share->quiet < SHARE_QUIET_MAX)
             return false;
         share->quiet = 0;
-        shm_ears_cool(&sharing->ears, index);
+        shm_ready_remove(&sharing->ready, index);
         if (!shm_pair_has_news(share->pair))
             return false;
-        shm_ears_warm(&sharing->ears, index);
+        shm_ready_add(&sharing->ready, index);
     }
     conn_make_ready(share->conn);
     return true;
@@ -317,10 +317,10 @@ static bool look_at(struct sharing *sharing, uint32_t index)
 static bool look_at_hot(struct sharing *sharing)
 {
     bool is_found = false;
-    if (!shm_ears_listen(&sharing->ears))
+    if (!shm_ready_collect(&sharing->ready))
         return false;
-    for (int at = shm_ears_next(&sharing->ears, 0); at >= 0;
-         at = shm_ears_next(&sharing->ears, at + 1))
+    for (int at = shm_ready_next(&sharing->ready, 0); at >= 0;
+         at = shm_ready_next(&sharing->ready, at + 1))
         is_found |= look_at(sharing, (uint32_t)at);
     return is_found;
 }
@@ -351,7 +351,7 @@ void shares_listen(struct daemon *daemon)
     struct sharing *sharing = daemon->sharing;
     if (!sharing)
         return;
-    shm_ears_awake(&sharing->ears);
+    shm_ready_awake(&sharing->ready);
     if (sharing->retry_ns <= clock_now_ns()) {
         sharing->retry_ns = UINT64_MAX;
         retry_all(daemon);
@@ -370,7 +370,7 @@ static void release_all(struct sharing *sharing)
         const bool is_new = untaken != share->seen_untaken;
         share->seen_untaken = untaken;
         const bool sleeps =
-            shm_bell_ring(share->peer.inbox, share->peer.header, SHM_INDEX_DAEMON);
+            shm_doorbell_ring(share->peer.inbox, share->peer.header, SHM_INDEX_DAEMON);
         if (!is_new || untaken == 0 || !sleeps)
             continue;
         share->owes_ring = true;
@@ -387,7 +387,7 @@ static void tidy(struct sharing *sharing)
     LIST_EACH(pos, following, &sharing->lenders) {
         struct share *share = LIST_ENTRY(pos, struct share, lender);
         if (share->owes_ring && shm_pair_waiting_slots(share->pair) > 0)
-            ring_bell(share);
+            ring_doorbell(share);
         share->owes_ring = false;
     }
 }
@@ -412,10 +412,10 @@ bool shares_sleep(struct daemon *daemon)
     release_all(sharing);
     tidy(sharing);
     trim(sharing);
-    shm_ears_sleep(&sharing->ears);
+    shm_ready_sleep(&sharing->ready);
     if (!look_at_hot(sharing))
         return true;
-    shm_ears_awake(&sharing->ears);
+    shm_ready_awake(&sharing->ready);
     return false;
 }
 

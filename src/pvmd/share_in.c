@@ -23,14 +23,14 @@ void inbound_drop(struct share *share)
 static void give(struct share *share, struct slice body, uint8_t flags, bool is_lent)
 {
     struct conn *conn = share->conn;
-    const struct parcel *parcel = &share->inbound.parcel;
+    const struct msg_desc *desc = &share->inbound.desc;
     struct event event = {.kind = EVENT_CONN_FRAME, .conn = conn->number};
     event.frame = (struct frame){
-        .kind = parcel->is_mcast ? FRAME_MCAST : FRAME_DATA,
+        .kind = desc->is_mcast ? FRAME_MCAST : FRAME_DATA,
         .flags = flags,
         .source = node_conn_tid(conn->daemon->node, conn->number),
-        .destination = parcel->is_mcast ? 0 : parcel->party,
-        .sequence = parcel->sequence,
+        .destination = desc->is_mcast ? 0 : desc->other_tid,
+        .sequence = desc->sequence,
         .body = body,
         .by_pair = true,
         .is_lent = is_lent,
@@ -46,7 +46,7 @@ static void advance(struct inbound *inbound, size_t bytes)
 {
     inbound->left -= bytes;
     inbound->offset += bytes;
-    if (inbound->offset == inbound->parcel.pieces[inbound->piece].length) {
+    if (inbound->offset == inbound->desc.pieces[inbound->piece].length) {
         inbound->piece++;
         inbound->offset = 0;
     }
@@ -55,11 +55,11 @@ static void advance(struct inbound *inbound, size_t bytes)
 /* How much of the body may be copied in one go: up to where a large piece begins. */
 static size_t small_length(const struct inbound *inbound)
 {
-    const struct parcel *parcel = &inbound->parcel;
+    const struct msg_desc *desc = &inbound->desc;
     size_t total = 0;
     size_t offset = inbound->offset;
-    for (size_t i = inbound->piece; i < parcel->piece_count && total < FRAME_BODY_BYTES_MAX; i++) {
-        const size_t rest = parcel->pieces[i].length - offset;
+    for (size_t i = inbound->piece; i < desc->piece_count && total < FRAME_BODY_BYTES_MAX; i++) {
+        const size_t rest = desc->pieces[i].length - offset;
         if (rest > SHARE_COPY_BYTES_MAX)
             break;
         total += rest;
@@ -71,7 +71,7 @@ static size_t small_length(const struct inbound *inbound)
 static void copy_pieces(struct inbound *inbound, struct wr *wr, size_t length)
 {
     while (length > 0) {
-        const struct slice *piece = &inbound->parcel.pieces[inbound->piece];
+        const struct slice *piece = &inbound->desc.pieces[inbound->piece];
         const size_t part = MIN_OF(piece->length - inbound->offset, length);
         wr_bytes(wr, piece->data + inbound->offset, part);
         length -= part;
@@ -83,15 +83,15 @@ static void copy_pieces(struct inbound *inbound, struct wr *wr, size_t length)
 static int give_first(struct share *share)
 {
     struct inbound *inbound = &share->inbound;
-    const struct parcel *parcel = &inbound->parcel;
-    const struct slice *list = parcel->is_mcast ? &parcel->pieces[0] : NULL;
+    const struct msg_desc *desc = &inbound->desc;
+    const struct slice *list = desc->is_mcast ? &desc->pieces[0] : NULL;
     const size_t before = (list ? list->length : 0) + MESSAGE_HEAD_BYTES;
     const bool is_small =
         inbound->left <= SHARE_COPY_BYTES_MAX && before + inbound->left <= FRAME_BODY_BYTES_MAX;
-    const struct message_head head = {.encoding = parcel->encoding,
-                                      .tag = parcel->tag,
-                                      .context = parcel->context,
-                                      .wait_id = parcel->wait_id,
+    const struct message_head head = {.encoding = desc->encoding,
+                                      .tag = desc->tag,
+                                      .context = desc->context,
+                                      .wait_id = desc->wait_id,
                                       .length = inbound->left};
     struct buf *buf = buf_create(before + (is_small ? inbound->left : 0));
     if (!buf)
@@ -101,8 +101,8 @@ static int give_first(struct share *share)
     if (list)
         wr_bytes(&wr, list->data, list->length);
     message_head_write(&wr, &head);
-    if (parcel->bytes) {
-        wr_bytes(&wr, parcel->bytes, inbound->left);
+    if (desc->bytes) {
+        wr_bytes(&wr, desc->bytes, inbound->left);
         inbound->left = 0;
     } else if (is_small) {
         copy_pieces(inbound, &wr, inbound->left);
@@ -119,7 +119,7 @@ static int give_first(struct share *share)
 static int give_next(struct share *share)
 {
     struct inbound *inbound = &share->inbound;
-    const struct slice *piece = &inbound->parcel.pieces[inbound->piece];
+    const struct slice *piece = &inbound->desc.pieces[inbound->piece];
     const size_t small = small_length(inbound);
     struct slice body;
     if (small) {
@@ -143,14 +143,13 @@ static int give_next(struct share *share)
 /* ---- messages ---- */
 
 /* What no program of ours would publish. */
-static const char *fault(const struct parcel *parcel)
+static const char *fault(const struct msg_desc *desc)
 {
-    const bool has_list = parcel->is_mcast && !parcel->bytes && parcel->piece_count > 0;
-    const size_t list = has_list ? parcel->pieces[0].length : 0;
-    if (parcel->is_mcast &&
-        (list == 0 || list > FRAME_BODY_BYTES_MAX - MESSAGE_HEAD_BYTES))
+    const bool has_list = desc->is_mcast && !desc->bytes && desc->piece_count > 0;
+    const size_t list = has_list ? desc->pieces[0].length : 0;
+    if (desc->is_mcast && (list == 0 || list > FRAME_BODY_BYTES_MAX - MESSAGE_HEAD_BYTES))
         return "a multicast without a list that can be";
-    if (parcel->length - list > INT32_MAX)
+    if (desc->length - list > INT32_MAX)
         return "a message of 2 GiB or more";
     return NULL;
 }
@@ -158,18 +157,18 @@ static const char *fault(const struct parcel *parcel)
 static bool begin(struct share *share)
 {
     struct inbound *inbound = &share->inbound;
-    const char *why = fault(&inbound->parcel);
+    const char *why = fault(&inbound->desc);
     share->quiet = 0;
     if (why) {
         share_close_pair(share, why);
         return false;
     }
-    const bool is_mcast = inbound->parcel.is_mcast;
+    const bool is_mcast = inbound->desc.is_mcast;
     inbound->is_active = true;
     inbound->is_begun = false;
     inbound->piece = is_mcast ? 1 : 0;
     inbound->offset = 0;
-    inbound->left = inbound->parcel.length - (is_mcast ? inbound->parcel.pieces[0].length : 0);
+    inbound->left = inbound->desc.length - (is_mcast ? inbound->desc.pieces[0].length : 0);
     return true;
 }
 
@@ -187,7 +186,7 @@ static enum step step(struct share *share)
 {
     struct inbound *inbound = &share->inbound;
     if (!inbound->is_active) {
-        switch (shm_pair_receive(share->pair, &inbound->parcel)) {
+        switch (shm_pair_receive(share->pair, &inbound->desc)) {
         case SHM_OK:
             break;
         case SHM_NONE:

@@ -58,21 +58,21 @@ static bool has_room(struct share *share, size_t length)
 static bool publish(struct share *share, const struct message_head *head, uint32_t source,
                     uint64_t sequence, const struct slice *pieces, size_t piece_count)
 {
-    const struct parcel parcel = {.tag = head->tag,
+    const struct msg_desc desc = {.tag = head->tag,
                                   .context = head->context,
                                   .encoding = head->encoding,
                                   .wait_id = head->wait_id,
-                                  .party = source,
+                                  .other_tid = source,
                                   .sequence = sequence,
                                   .pieces = pieces,
                                   .piece_count = piece_count,
                                   .length = (size_t)head->length};
-    const enum shm_result result = shm_pair_send(share->pair, &parcel);
+    const enum shm_result result = shm_pair_send(share->pair, &desc);
     if (result == SHM_BAD)
         share_close_pair(share, "broke the rules of shared memory");
     if (result != SHM_OK)
         return false;
-    const uint32_t cost = (uint32_t)parcel.length + SHARE_SLOT_COST;
+    const uint32_t cost = (uint32_t)desc.length + SHARE_SLOT_COST;
     const size_t last = share->waiting_first + share->waiting_count++;
     share->waiting[last & (share->waiting_capacity - 1)] = cost;
     share->waiting_bytes += cost;

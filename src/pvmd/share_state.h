@@ -21,7 +21,7 @@ enum {
 struct inbound {
     bool is_active;
     bool is_begun;        /* the first frame is out */
-    struct parcel parcel; /* its slot is taken when all is out */
+    struct msg_desc desc; /* its slot is taken when all is out */
     size_t piece;         /* where the rest of the body begins */
     size_t offset;
     size_t left;
@@ -67,7 +67,7 @@ struct share {
 struct sharing {
     struct share_own own;
     struct fds *own_fds;     /* copies to pass on */
-    struct shm_ears ears;
+    struct shm_ready_set ready;
     struct loop_watch *watch;
     struct list lenders;
     struct share *by_index[SHM_INDEX_MAX];
@@ -77,7 +77,7 @@ struct sharing {
     bool wants_trim;
 };
 
-/* The task published something; the bell only if it sleeps. */
+/* The task published something; the doorbell only if it sleeps. */
 void share_ring(const struct share *share);
 /* Nothing more is read from the pair nor written to it; |why| NULL = in order. */
 void share_close_pair(struct share *share, const char *why);

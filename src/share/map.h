@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The parts of which segment.c and hall.c make shared memory. Each fails with errno. */
+/* The parts of which segment.c and barrier.c make shared memory. Each fails with errno. */
 #ifndef SHARE_MAP_H
 #define SHARE_MAP_H
 
@@ -13,6 +13,6 @@ uint8_t *share_map(int fd, uint64_t size_bytes, int protection);
  * when they are read. 0, or -1. */
 int share_file_check(int fd, uint64_t *size_bytes);
 /* An eventfd has no type of file and takes eight bytes; 0 adds nothing to it. 0, or -1. */
-int share_bell_check(int fd);
+int share_doorbell_check(int fd);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Segments, inboxes and bells of this process and of others: see the header. What each call may
+/* Segments, inboxes and doorbells of this process and of others: see the header. What each call may
  * refuse: memfd_create(2), fcntl(2) "File sealing", mmap(2), madvise(2), eventfd(2). */
 #include "share/segment.h"
 
@@ -385,7 +385,7 @@ int share_file_check(int fd, uint64_t *size_bytes)
     return 0;
 }
 
-int share_bell_check(int fd)
+int share_doorbell_check(int fd)
 {
     struct stat status;
     const uint64_t nothing = 0;
@@ -442,18 +442,18 @@ static int inbox_open(struct share_peer *peer, int fd)
     return peer->inbox ? 0 : -1;
 }
 
-int share_peer_open(struct share_peer *peer, const int fds[SHARE_FDS], bool keep_bell)
+int share_peer_open(struct share_peer *peer, const int fds[SHARE_FDS], bool keep_doorbell)
 {
-    *peer = (struct share_peer){.bell = -1};
+    *peer = (struct share_peer){.doorbell = -1};
     int rest[SHARE_FDS] = {fds[0], fds[1], fds[2]};
     int status = segment_open(peer, fds[0]);
     if (status == 0)
         status = inbox_open(peer, fds[1]);
     if (status == 0)
-        status = share_bell_check(fds[2]);
+        status = share_doorbell_check(fds[2]);
     const int error = errno;
-    if (status == 0 && keep_bell) {
-        peer->bell = fds[2];
+    if (status == 0 && keep_doorbell) {
+        peer->doorbell = fds[2];
         rest[2] = -1;
     }
     for (size_t i = 0; i < SHARE_FDS; i++)
@@ -468,18 +468,18 @@ void share_peer_close(struct share_peer *peer, bool view_too)
 {
     if (peer->inbox)
         munmap(peer->inbox, (size_t)page_bytes());
-    fd_close(&peer->bell);
+    fd_close(&peer->doorbell);
     if (view_too && peer->view.gone)
         peer->view.gone(peer->view.context);
-    *peer = (struct share_peer){.bell = -1};
+    *peer = (struct share_peer){.doorbell = -1};
 }
 
-void share_bell(int bell)
+void share_doorbell(int doorbell)
 {
     const uint64_t one = 1;
     ssize_t written;
     /* EAGAIN: it rings already, 2^64 - 2 times. */
     do
-        written = write(bell, &one, sizeof(one));
+        written = write(doorbell, &one, sizeof(one));
     while (written < 0 && errno == EINTR);
 }

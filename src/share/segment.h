@@ -18,7 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Segment (read only), inbox, bell: in this order in TM_ATTACH and TM_PEER. */
+/* Segment (read only), inbox, doorbell: in this order in TM_ATTACH and TM_PEER. */
 enum { SHARE_FDS = 3 };
 
 /* ---- what this process owns ---- */
@@ -50,18 +50,18 @@ struct share_peer {
     struct shm_view view; /* .context and .gone are filled: they unmap */
     const struct shm_header *header;
     struct shm_inbox *inbox;
-    int bell; /* eventfd; -1 = too many descriptors: wake through the daemon */
+    int doorbell; /* eventfd; -1 = too many descriptors: wake through the daemon */
 };
 
 /* Takes over |fds| (also on failure): checks seals, size, magic and version, maps, closes what is
- * not needed. |keep_bell| false: the bell is closed. 0, or -1 and errno (EPROTO: not a segment as
- * it must be). */
-int share_peer_open(struct share_peer *peer, const int fds[SHARE_FDS], bool keep_bell);
-/* Unmaps the inbox and closes the bell; the view is unmapped by its gone(), or here when it was
+ * not needed. |keep_doorbell| false: the doorbell is closed. 0, or -1 and errno (EPROTO: not a
+ * segment as it must be). */
+int share_peer_open(struct share_peer *peer, const int fds[SHARE_FDS], bool keep_doorbell);
+/* Unmaps the inbox and closes the doorbell; the view is unmapped by its gone(), or here when it was
  * never given to a pair. */
 void share_peer_close(struct share_peer *peer, bool view_too);
 /* Wakes the owner. */
-void share_bell(int bell);
+void share_doorbell(int doorbell);
 
 /* A clock that runs alike on all cores, cheap to read, at a rate of the machine's own; never 0. On
  * x86 the time stamp counter, which every machine of the last fifteen years runs at a constant rate

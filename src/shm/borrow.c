@@ -190,7 +190,7 @@ static enum shm_result pieces_open(const struct shm_pair *pair, const uint8_t *r
 }
 
 enum shm_result shm_borrow(struct shm_pair *pair, const struct shm_slot *slot,
-                           struct parcel *parcel)
+                           struct msg_desc *desc)
 {
     const uint8_t *references;
     size_t count;
@@ -214,8 +214,8 @@ enum shm_result shm_borrow(struct shm_pair *pair, const struct shm_slot *slot,
     borrow->bytes = bytes;
     pair->borrowed++;
     pair->in_borrow = borrow;
-    parcel->pieces = pieces;
-    parcel->piece_count = count;
-    parcel->length = (size_t)bytes;
+    desc->pieces = pieces;
+    desc->piece_count = count;
+    desc->length = (size_t)bytes;
     return SHM_OK;
 }

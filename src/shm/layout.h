@@ -59,7 +59,7 @@ enum shm_kind {
 };
 
 enum {
-    SHM_HAS_EXTRA = 1, /* |wait_id| and |party| are set; else both are 0 and not looked at */
+    SHM_HAS_EXTRA = 1, /* |wait_id| and |other_tid| are set; else both are 0 and not looked at */
     SHM_IS_MCAST = 2   /* to a daemon: first piece the list of FRAME_MCAST, the rest the body */
 };
 
@@ -79,7 +79,7 @@ struct shm_slot {
     uint32_t handle; /* PIECES, LIST: names the message when it is released */
     uint8_t payload[SHM_INLINE_BYTES_MAX];
     uint32_t wait_id;
-    uint32_t party; /* to a daemon: destination tid; from a daemon: source tid */
+    uint32_t other_tid; /* to a daemon: destination tid; from a daemon: source tid */
     uint32_t pieces;
     uint32_t unused;
 };

@@ -134,15 +134,15 @@ static enum shm_result body_copy(struct body *body, struct shm_heap *heap,
 
 /* |may_lend| false: all of it is copied, which makes few pieces of many. */
 static enum shm_result body_fill(struct body *body, struct shm_heap *heap,
-                                 const struct parcel *parcel, bool may_lend)
+                                 const struct msg_desc *desc, bool may_lend)
 {
-    const struct slice whole = {.data = parcel->bytes, .length = parcel->length};
-    const struct slice *pieces = parcel->bytes ? &whole : parcel->pieces;
-    const size_t count = parcel->bytes ? 1 : parcel->piece_count;
+    const struct slice whole = {.data = desc->bytes, .length = desc->length};
+    const struct slice *pieces = desc->bytes ? &whole : desc->pieces;
+    const size_t count = desc->bytes ? 1 : desc->piece_count;
     size_t i = 0;
     while (i < count) {
         enum shm_result result = SHM_OK;
-        const bool is_list = i == 0 && parcel->is_mcast;
+        const bool is_list = i == 0 && desc->is_mcast;
         size_t run = 0;
         while (i + run < count && !(is_list && run > 0) &&
                (pieces[i + run].length == 0 || !may_lend || !is_own(heap, &pieces[i + run])))
@@ -273,14 +273,13 @@ void shm_lend_fini(struct shm_pair *pair)
 
 /* ---- sending ---- */
 
-static void lend_publish(struct shm_pair *pair, const struct parcel *parcel, struct body *body,
+static void lend_publish(struct shm_pair *pair, const struct msg_desc *desc, struct body *body,
                          size_t piece_count, uint64_t list)
 {
     struct shm_slot *slot = pair->out_slot;
     const bool is_list = piece_count > SHM_PIECES_DIRECT_MAX;
     SHM_POINT("slot before");
-    shm_slot_fill_head(slot, parcel, is_list ? SHM_LIST : SHM_PIECES,
-                       is_list ? 1 : piece_count);
+    shm_slot_fill_head(slot, desc, is_list ? SHM_LIST : SHM_PIECES, is_list ? 1 : piece_count);
     if (is_list) {
         memcpy(slot->payload, &list, sizeof(list));
         slot->pieces = (uint32_t)piece_count;
@@ -294,21 +293,21 @@ static void lend_publish(struct shm_pair *pair, const struct parcel *parcel, str
 }
 
 static enum shm_result body_make(struct body *body, struct shm_heap *heap,
-                                 const struct parcel *parcel)
+                                 const struct msg_desc *desc)
 {
     body_init(body);
-    enum shm_result result = body_fill(body, heap, parcel, true);
+    enum shm_result result = body_fill(body, heap, desc, true);
     if (body->count > SHM_PIECES_MAX) {
         body_fini(body);
         body_init(body);
-        result = body_fill(body, heap, parcel, false);
+        result = body_fill(body, heap, desc, false);
     }
     return result;
 }
 
-enum shm_result shm_lend(struct shm_pair *pair, const struct parcel *parcel)
+enum shm_result shm_lend(struct shm_pair *pair, const struct msg_desc *desc)
 {
-    CHECK(!parcel->is_mcast || (!parcel->bytes && parcel->piece_count > 0));
+    CHECK(!desc->is_mcast || (!desc->bytes && desc->piece_count > 0));
     if (pair->loan_active > 0)
         shm_pair_collect(pair);
     const enum shm_result room = shm_ring_room(pair);
@@ -316,7 +315,7 @@ enum shm_result shm_lend(struct shm_pair *pair, const struct parcel *parcel)
         return room;
     struct body body;
     uint64_t list = 0;
-    enum shm_result result = body_make(&body, pair->heap, parcel);
+    enum shm_result result = body_make(&body, pair->heap, desc);
     const size_t piece_count = body.count;
     if (result == SHM_OK && piece_count > SHM_PIECES_DIRECT_MAX)
         result = body_list(&body, pair->heap, &list);
@@ -326,7 +325,7 @@ enum shm_result shm_lend(struct shm_pair *pair, const struct parcel *parcel)
         body_fini(&body);
         return result;
     }
-    CHECK(body.bytes == parcel->length);
-    lend_publish(pair, parcel, &body, piece_count, list);
+    CHECK(body.bytes == desc->length);
+    lend_publish(pair, desc, &body, piece_count, list);
     return SHM_OK;
 }

@@ -118,38 +118,38 @@ static inline void copy_small(uint8_t *to, const uint8_t *from, size_t length)
     }
 }
 
-static inline void fill_head(struct shm_slot *slot, const struct parcel *parcel,
-                             enum shm_kind kind, uint8_t flags, size_t count)
+static inline void fill_head(struct shm_slot *slot, const struct msg_desc *desc, enum shm_kind kind,
+                             uint8_t flags, size_t count)
 {
     slot->kind = (uint8_t)kind;
     slot->flags = flags;
     slot->count = (uint16_t)count;
-    slot->tag = parcel->tag;
-    slot->context = parcel->context;
-    slot->sequence = parcel->sequence;
-    slot->time = parcel->time;
-    slot->encoding = parcel->encoding;
+    slot->tag = desc->tag;
+    slot->context = desc->context;
+    slot->sequence = desc->sequence;
+    slot->time = desc->time;
+    slot->encoding = desc->encoding;
 }
 
-void shm_slot_fill_head(struct shm_slot *slot, const struct parcel *parcel, enum shm_kind kind,
+void shm_slot_fill_head(struct shm_slot *slot, const struct msg_desc *desc, enum shm_kind kind,
                         size_t count)
 {
-    const bool has_extra = (parcel->wait_id | parcel->party) != 0;
-    fill_head(slot, parcel, kind,
-              (uint8_t)((has_extra ? SHM_HAS_EXTRA : 0) | (parcel->is_mcast ? SHM_IS_MCAST : 0)),
+    const bool has_extra = (desc->wait_id | desc->other_tid) != 0;
+    fill_head(slot, desc, kind,
+              (uint8_t)((has_extra ? SHM_HAS_EXTRA : 0) | (desc->is_mcast ? SHM_IS_MCAST : 0)),
               count);
     if (has_extra) {
-        slot->wait_id = parcel->wait_id;
-        slot->party = parcel->party;
+        slot->wait_id = desc->wait_id;
+        slot->other_tid = desc->other_tid;
     }
 }
 
-static void gather(uint8_t *to, const struct parcel *parcel)
+static void gather(uint8_t *to, const struct msg_desc *desc)
 {
     size_t done = 0;
-    for (size_t i = 0; i < parcel->piece_count; i++) {
-        const struct slice *piece = &parcel->pieces[i];
-        CHECK(piece->length <= parcel->length - done);
+    for (size_t i = 0; i < desc->piece_count; i++) {
+        const struct slice *piece = &desc->pieces[i];
+        CHECK(piece->length <= desc->length - done);
         if (piece->length > 0)
             memcpy(to + done, piece->data, piece->length);
         done += piece->length;
@@ -164,36 +164,36 @@ static inline void copy_inline(uint8_t *to, const uint8_t *from, size_t length)
         copy_more(to, from, length);
 }
 
-/* What needs room first, has a party, or comes in pieces. */
-static SHM_NOINLINE enum shm_result send_other(struct shm_pair *pair, const struct parcel *parcel)
+/* What needs room first, has a other_tid, or comes in pieces. */
+static SHM_NOINLINE enum shm_result send_other(struct shm_pair *pair, const struct msg_desc *desc)
 {
-    if (parcel->length > SHM_INLINE_BYTES_MAX || parcel->is_mcast)
-        return shm_lend(pair, parcel);
+    if (desc->length > SHM_INLINE_BYTES_MAX || desc->is_mcast)
+        return shm_lend(pair, desc);
     const enum shm_result room = shm_ring_room(pair);
     if (room != SHM_OK)
         return room;
     struct shm_slot *slot = pair->out_slot;
     SHM_POINT("slot before");
-    shm_slot_fill_head(slot, parcel, SHM_BYTES, parcel->length);
-    if (parcel->bytes)
-        copy_inline(slot->payload, parcel->bytes, parcel->length);
+    shm_slot_fill_head(slot, desc, SHM_BYTES, desc->length);
+    if (desc->bytes)
+        copy_inline(slot->payload, desc->bytes, desc->length);
     else
-        gather(slot->payload, parcel);
+        gather(slot->payload, desc);
     shm_ring_publish(pair, slot);
     return SHM_OK;
 }
 
-enum shm_result shm_pair_send(struct shm_pair *pair, const struct parcel *parcel)
+enum shm_result shm_pair_send(struct shm_pair *pair, const struct msg_desc *desc)
 {
-    const size_t length = parcel->length;
-    const uint8_t *bytes = parcel->bytes;
+    const size_t length = desc->length;
+    const uint8_t *bytes = desc->bytes;
     if (SHM_UNLIKELY(length > SHM_INLINE_BYTES_MAX || !bytes ||
-                     (parcel->wait_id | parcel->party | parcel->is_mcast) != 0 ||
+                     (desc->wait_id | desc->other_tid | desc->is_mcast) != 0 ||
                      pair->out_next == pair->out_limit))
-        return send_other(pair, parcel);
+        return send_other(pair, desc);
     struct shm_slot *slot = pair->out_slot;
     SHM_POINT("slot before");
-    fill_head(slot, parcel, SHM_BYTES, 0, length);
+    fill_head(slot, desc, SHM_BYTES, 0, length);
     copy_inline(slot->payload, bytes, length);
     shm_ring_publish(pair, slot);
     return SHM_OK;
@@ -221,14 +221,14 @@ static void copy_slot(const struct shm_pair *pair, struct shm_slot *copy)
     }
 }
 
-static void fill_parcel_head(struct parcel *parcel, const struct shm_slot *slot)
+static void fill_desc_head(struct msg_desc *desc, const struct shm_slot *slot)
 {
     const bool has_extra = slot->flags & SHM_HAS_EXTRA;
-    *parcel = (struct parcel){.tag = slot->tag,
+    *desc = (struct msg_desc){.tag = slot->tag,
                               .context = slot->context,
                               .encoding = slot->encoding,
                               .wait_id = has_extra ? slot->wait_id : 0,
-                              .party = has_extra ? slot->party : 0,
+                              .other_tid = has_extra ? slot->other_tid : 0,
                               .is_mcast = slot->flags & SHM_IS_MCAST,
                               .sequence = slot->sequence,
                               .time = slot->time};
@@ -300,14 +300,14 @@ static inline bool is_plain(struct slot_kind kind)
 }
 
 static inline enum shm_result take_plain(struct shm_pair *pair, struct slot_kind kind,
-                                         struct parcel *parcel)
+                                         struct msg_desc *desc)
 {
     const struct shm_slot *slot = pair->in_slot;
     memcpy(pair->in_bytes, slot->payload, SHM_INLINE_FIRST_LINE);
     if (kind.count > SHM_INLINE_FIRST_LINE)
         memcpy(pair->in_bytes + SHM_INLINE_FIRST_LINE, slot->payload + SHM_INLINE_FIRST_LINE,
                SHM_INLINE_BYTES_MAX - SHM_INLINE_FIRST_LINE);
-    *parcel = (struct parcel){.tag = slot->tag,
+    *desc = (struct msg_desc){.tag = slot->tag,
                               .context = slot->context,
                               .encoding = slot->encoding,
                               .sequence = slot->sequence,
@@ -315,22 +315,22 @@ static inline enum shm_result take_plain(struct shm_pair *pair, struct slot_kind
                               .bytes = pair->in_bytes,
                               .length = kind.count};
     if (SHM_UNLIKELY(kind.flags != 0)) {
-        parcel->wait_id = slot->wait_id;
-        parcel->party = slot->party;
+        desc->wait_id = slot->wait_id;
+        desc->other_tid = slot->other_tid;
     }
     return SHM_OK;
 }
 
 /* A message by reference, an order, or nonsense is published at in_next. */
-static SHM_NOINLINE enum shm_result receive_other(struct shm_pair *pair, struct parcel *parcel)
+static SHM_NOINLINE enum shm_result receive_other(struct shm_pair *pair, struct msg_desc *desc)
 {
     CHECK(!pair->in_borrow); /* the last message was taken */
     for (;;) {
         struct shm_slot slot;
         copy_slot(pair, &slot);
         if (slot.kind == SHM_PIECES || slot.kind == SHM_LIST) {
-            fill_parcel_head(parcel, &slot);
-            const enum shm_result result = shm_borrow(pair, &slot, parcel);
+            fill_desc_head(desc, &slot);
+            const enum shm_result result = shm_borrow(pair, &slot, desc);
             return result == SHM_BAD ? shm_pair_spoil(pair) : result;
         }
         if (take_order(pair, &slot) != SHM_OK)
@@ -339,18 +339,18 @@ static SHM_NOINLINE enum shm_result receive_other(struct shm_pair *pair, struct 
             return pair->in_idle;
         const struct slot_kind kind = read_kind(pair->in_slot);
         if (is_plain(kind))
-            return take_plain(pair, kind, parcel);
+            return take_plain(pair, kind, desc);
     }
 }
 
-enum shm_result shm_pair_receive(struct shm_pair *pair, struct parcel *parcel)
+enum shm_result shm_pair_receive(struct shm_pair *pair, struct msg_desc *desc)
 {
     if (!shm_slot_is_published(pair))
         return pair->in_idle;
     const struct slot_kind kind = read_kind(pair->in_slot);
     if (SHM_UNLIKELY(!is_plain(kind)))
-        return receive_other(pair, parcel);
-    return take_plain(pair, kind, parcel);
+        return receive_other(pair, desc);
+    return take_plain(pair, kind, desc);
 }
 
 static SHM_NOINLINE void drop_borrow(struct shm_pair *pair)

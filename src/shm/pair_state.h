@@ -163,22 +163,22 @@ static inline void shm_ring_consume(struct shm_pair *pair)
 
 /* ---- lend.c ---- */
 
-/* Sends |parcel|, whose body is not small, or has parts, by reference. */
-enum shm_result shm_lend(struct shm_pair *pair, const struct parcel *parcel);
+/* Sends |desc|, whose body is not small, or has parts, by reference. */
+enum shm_result shm_lend(struct shm_pair *pair, const struct msg_desc *desc);
 /* The peer gives |count| handles back. SHM_OK or SHM_BAD (not spoiled yet). */
 enum shm_result shm_lend_back(struct shm_pair *pair, const uint32_t *handles, uint32_t count);
 /* Everything comes back. */
 void shm_lend_fini(struct shm_pair *pair);
 /* Writes what both forms of a message have. The slot has room. */
-void shm_slot_fill_head(struct shm_slot *slot, const struct parcel *parcel, enum shm_kind kind,
+void shm_slot_fill_head(struct shm_slot *slot, const struct msg_desc *desc, enum shm_kind kind,
                         size_t count);
 
 /* ---- borrow.c ---- */
 
-/* |slot| is a copy, of kind PIECES or LIST: fills |parcel|'s body and in_borrow. SHM_OK,
+/* |slot| is a copy, of kind PIECES or LIST: fills |desc|'s body and in_borrow. SHM_OK,
  * SHM_NO_MEMORY, SHM_BAD (not spoiled yet). */
 enum shm_result shm_borrow(struct shm_pair *pair, const struct shm_slot *slot,
-                           struct parcel *parcel);
+                           struct msg_desc *desc);
 /* Publishes what is to be given back. SHM_OK, SHM_NONE, SHM_NO_MEMORY, SHM_BAD. */
 enum shm_result shm_borrow_give_back(struct shm_pair *pair);
 /* The pair is closed: frees what no slice needs, and the pair when none is left. */

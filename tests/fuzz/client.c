@@ -32,7 +32,7 @@ static void frame_feed(struct client *client, const uint8_t *piece, size_t lengt
     frame.body = slice_copy(piece + 1, length - 1);
     if (!frame.body.data && length > 1)
         return;
-    (void)client_feed(client, &frame);
+    (void)client_input(client, &frame);
     slice_drop(&frame.body);
 }
 

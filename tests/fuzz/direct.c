@@ -20,12 +20,12 @@ static struct buf *room(size_t wanted)
 
 static void check_message(struct direct_in *in)
 {
-    const struct parcel *parcel = &in->parcel;
-    size_t length = parcel->bytes ? parcel->length : 0;
-    CHECK(parcel->sequence != 0 && (parcel->bytes || parcel->piece_count > 0));
-    for (size_t i = 0; i < parcel->piece_count; i++)
-        length += parcel->pieces[i].length;
-    CHECK(length == parcel->length);
+    const struct msg_desc *desc = &in->desc;
+    size_t length = desc->bytes ? desc->length : 0;
+    CHECK(desc->sequence != 0 && (desc->bytes || desc->piece_count > 0));
+    for (size_t i = 0; i < desc->piece_count; i++)
+        length += desc->pieces[i].length;
+    CHECK(length == desc->length);
     direct_in_took(in);
 }
 

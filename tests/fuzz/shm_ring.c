@@ -164,38 +164,38 @@ static void drop_oldest(struct world *world)
     memmove(world->held, world->held + 1, --world->held_count * sizeof(world->held[0]));
 }
 
-static void look_at_parcel(struct world *world, const struct parcel *parcel)
+static void look_at_desc(struct world *world, const struct msg_desc *desc)
 {
     volatile uint8_t sum = 0;
     size_t length = 0;
-    CHECK((parcel->bytes != NULL) != (parcel->pieces != NULL));
-    for (size_t i = 0; parcel->bytes && i < parcel->length; i++)
-        sum = (uint8_t)(sum + parcel->bytes[i]);
-    for (size_t i = 0; !parcel->bytes && i < parcel->piece_count; i++) {
-        const struct slice *piece = &parcel->pieces[i];
+    CHECK((desc->bytes != NULL) != (desc->pieces != NULL));
+    for (size_t i = 0; desc->bytes && i < desc->length; i++)
+        sum = (uint8_t)(sum + desc->bytes[i]);
+    for (size_t i = 0; !desc->bytes && i < desc->piece_count; i++) {
+        const struct slice *piece = &desc->pieces[i];
         CHECK(piece->length > 0 && piece->data >= world->peer &&
               piece->data + piece->length <= world->peer + PEER_BYTES);
         sum = (uint8_t)(sum + piece->data[0] + piece->data[piece->length - 1]);
         length += piece->length;
     }
-    CHECK(parcel->bytes || length == parcel->length);
-    CHECK(!parcel->is_mcast || parcel->pieces);
-    if (!parcel->pieces)
+    CHECK(desc->bytes || length == desc->length);
+    CHECK(!desc->is_mcast || desc->pieces);
+    if (!desc->pieces)
         return;
     if (world->held_count == HELD_MAX)
         drop_oldest(world);
-    world->held[world->held_count++] = slice_hold(parcel->pieces[parcel->piece_count - 1]);
+    world->held[world->held_count++] = slice_hold(desc->pieces[desc->piece_count - 1]);
 }
 
 static bool receive_one(struct world *world)
 {
-    struct parcel parcel;
-    const enum shm_result result = shm_pair_receive(world->pair, &parcel);
+    struct msg_desc desc;
+    const enum shm_result result = shm_pair_receive(world->pair, &desc);
     CHECK(result == SHM_OK || result == SHM_NONE || result == SHM_BAD);
     CHECK(!world->pair->is_bad || result == SHM_BAD);
     if (result != SHM_OK)
         return false;
-    look_at_parcel(world, &parcel);
+    look_at_desc(world, &desc);
     shm_pair_taken(world->pair);
     return true;
 }
@@ -203,8 +203,8 @@ static bool receive_one(struct world *world)
 static void send_one(struct world *world, size_t length)
 {
     static const uint8_t bytes[65536];
-    const struct parcel parcel = {.bytes = bytes, .length = length};
-    const enum shm_result result = shm_pair_send(world->pair, &parcel);
+    const struct msg_desc desc = {.bytes = bytes, .length = length};
+    const enum shm_result result = shm_pair_send(world->pair, &desc);
     CHECK(result == SHM_OK || result == SHM_BAD || result == SHM_NO_MEMORY);
     CHECK(!world->pair->is_bad || result == SHM_BAD);
 }

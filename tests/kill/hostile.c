@@ -168,17 +168,17 @@ static void scribble_inbox(struct scribbler *scribbler)
 static void send_honestly(struct scribbler *scribbler)
 {
     static const uint8_t bytes[5000];
-    const struct parcel parcel = {.bytes = bytes,
+    const struct msg_desc desc = {.bytes = bytes,
                                   .length = below(scribbler, 3) ? below(scribbler, 73)
                                                                 : below(scribbler, sizeof(bytes))};
-    shm_pair_send(scribbler->pair, &parcel);
+    shm_pair_send(scribbler->pair, &desc);
 }
 
 static void take_something(struct scribbler *scribbler)
 {
-    struct parcel parcel;
+    struct msg_desc desc;
     for (uint64_t i = below(scribbler, 8); i > 0; i--)
-        if (shm_pair_receive(scribbler->pair, &parcel) == SHM_OK)
+        if (shm_pair_receive(scribbler->pair, &desc) == SHM_OK)
             shm_pair_taken(scribbler->pair);
     shm_pair_release(scribbler->pair);
 }
@@ -219,7 +219,7 @@ static int hostile_main(struct group *group)
             if (below(&scribbler, 100) == 0)
                 atomic_store(&back->consumed, any_number(&scribbler));
             else
-                share_bell(scribbler.peer->share.bell);
+                share_doorbell(scribbler.peer->share.doorbell);
             break;
         case 6:
             take_something(&scribbler);
@@ -265,12 +265,12 @@ static void send_next(struct group *group, int to)
     for (size_t i = 0; i < length; i++)
         buf->data[i] = byte_of(group->self, peer->sent, i);
     const struct slice piece = {.buf = buf, .data = buf->data, .length = length};
-    const struct parcel parcel = {.tag = peer->sent,
+    const struct msg_desc desc = {.tag = peer->sent,
                                   .sequence = (uint64_t)peer->sent,
                                   .pieces = &piece,
                                   .piece_count = 1,
                                   .length = length};
-    const enum shm_result result = shm_pair_send(peer->pair, &parcel);
+    const enum shm_result result = shm_pair_send(peer->pair, &desc);
     buf_drop(buf);
     if (result != SHM_OK && to == HOSTILE)
         return;
@@ -281,45 +281,45 @@ static void send_next(struct group *group, int to)
 }
 
 static void check_honest(const struct group *group, const struct peer *peer, int from,
-                         const struct parcel *parcel)
+                         const struct msg_desc *desc)
 {
-    const struct slice whole = {.data = parcel->bytes, .length = parcel->length};
-    const struct slice *pieces = parcel->pieces ? parcel->pieces : &whole;
-    const size_t count = parcel->pieces ? parcel->piece_count : 1;
+    const struct slice whole = {.data = desc->bytes, .length = desc->length};
+    const struct slice *pieces = desc->pieces ? desc->pieces : &whole;
+    const size_t count = desc->pieces ? desc->piece_count : 1;
     size_t at = 0;
-    if (parcel->tag != peer->taken || parcel->length != length_of(peer->taken))
+    if (desc->tag != peer->taken || desc->length != length_of(peer->taken))
         fail(group, "an honest message lost, doubled or torn");
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < pieces[i].length; k++, at++)
-            if (pieces[i].data[k] != byte_of(from, parcel->tag, at))
+            if (pieces[i].data[k] != byte_of(from, desc->tag, at))
                 fail(group, "an honest body torn");
 }
 
 /* Reads as a program might: everything, once. */
 static void read_hostile(const struct group *group, const struct peer *peer,
-                         const struct parcel *parcel)
+                         const struct msg_desc *desc)
 {
     static volatile uint8_t sum;
     const uint8_t *base = peer->share.view.base;
     size_t length = 0;
-    for (size_t i = 0; parcel->bytes && i < parcel->length; i++)
-        sum = (uint8_t)(sum + parcel->bytes[i]);
-    for (size_t i = 0; parcel->pieces && i < parcel->piece_count; i++) {
-        const struct slice *piece = &parcel->pieces[i];
+    for (size_t i = 0; desc->bytes && i < desc->length; i++)
+        sum = (uint8_t)(sum + desc->bytes[i]);
+    for (size_t i = 0; desc->pieces && i < desc->piece_count; i++) {
+        const struct slice *piece = &desc->pieces[i];
         if (piece->data < base || piece->data + piece->length > base + peer->share.view.size_bytes)
             fail(group, "a piece outside of the segment");
         sum = (uint8_t)(sum + piece->data[0] + piece->data[piece->length - 1]);
         length += piece->length;
     }
-    if (parcel->pieces && length != parcel->length)
+    if (desc->pieces && length != desc->length)
         fail(group, "pieces that are not the length");
 }
 
 static bool take(struct group *group, int from)
 {
     struct peer *peer = &group->peers[from];
-    struct parcel parcel;
-    const enum shm_result result = shm_pair_receive(peer->pair, &parcel);
+    struct msg_desc desc;
+    const enum shm_result result = shm_pair_receive(peer->pair, &desc);
     if (result == SHM_BAD && from == HOSTILE) {
         shared->bad_pairs++;
         slice_drop(&peer->held);
@@ -331,12 +331,12 @@ static bool take(struct group *group, int from)
     if (result != SHM_OK)
         fail(group, "the honest pair is said to be bad");
     if (from == HOSTILE)
-        read_hostile(group, peer, &parcel);
+        read_hostile(group, peer, &desc);
     else
-        check_honest(group, peer, from, &parcel);
-    if (parcel.pieces && peer->taken % 3 == 0) {
+        check_honest(group, peer, from, &desc);
+    if (desc.pieces && peer->taken % 3 == 0) {
         slice_drop(&peer->held);
-        peer->held = slice_hold(parcel.pieces[parcel.piece_count / 2]);
+        peer->held = slice_hold(desc.pieces[desc.piece_count / 2]);
     }
     peer->taken++;
     *(from == HOSTILE ? &shared->hostile_taken : &shared->honest_taken) += 1;
@@ -369,17 +369,17 @@ static void rest(struct group *group)
     for (int i = 0; i < COUNT; i++)
         if (group->peers[i].pair && shm_pair_release(group->peers[i].pair) == SHM_OK)
             group_ring(group, i);
-    shm_ears_sleep(&group->ears);
-    shm_ears_listen(&group->ears);
+    shm_ready_sleep(&group->ready);
+    shm_ready_collect(&group->ready);
     for (int i = 0; i < COUNT; i++)
-        if (shm_ears_next(&group->ears, i) == i && group->peers[i].pair) {
+        if (shm_ready_next(&group->ready, i) == i && group->peers[i].pair) {
             found |= shm_pair_has_news(group->peers[i].pair);
-            shm_ears_cool(&group->ears, (uint32_t)i);
+            shm_ready_remove(&group->ready, (uint32_t)i);
             found |= shm_pair_has_news(group->peers[i].pair);
         }
     if (!found)
         group_sleep(group, SLEEP_MS);
-    shm_ears_awake(&group->ears);
+    shm_ready_awake(&group->ready);
 }
 
 static bool is_done(const struct group *group)

@@ -113,13 +113,13 @@ static void send_next(struct group *group, int to)
     for (size_t i = 0; i < length; i++)
         bytes[i] = byte_of(group->self, peer->sent, i);
     const struct slice piece = {.buf = buf, .data = bytes, .length = length};
-    const struct parcel parcel = {.tag = peer->sent,
+    const struct msg_desc desc = {.tag = peer->sent,
                                   .sequence = (uint64_t)peer->sent,
                                   .pieces = &piece,
                                   .piece_count = 1,
                                   .length = length};
     sends_to = to;
-    if (shm_pair_send(peer->pair, &parcel) != SHM_OK)
+    if (shm_pair_send(peer->pair, &desc) != SHM_OK)
         fail("sending failed", to);
     buf_drop(buf);
     peer->sent++;
@@ -139,24 +139,24 @@ static void check_bytes(int from, int message, const struct slice *pieces, size_
 static bool take(struct group *group, int from)
 {
     struct peer *peer = &group->peers[from];
-    struct parcel parcel;
+    struct msg_desc desc;
     sends_to = from; /* RELEASE */
-    const enum shm_result result = shm_pair_receive(peer->pair, &parcel);
+    const enum shm_result result = shm_pair_receive(peer->pair, &desc);
     if (result != SHM_OK && result != SHM_NONE)
         fail("the pair is said to be bad", from);
     if (result == SHM_NONE)
         return false;
-    if (parcel.tag != peer->taken || parcel.sequence != (uint64_t)peer->taken)
+    if (desc.tag != peer->taken || desc.sequence != (uint64_t)peer->taken)
         fail("a message lost, doubled or torn", from);
-    if (parcel.length != length_of(parcel.tag))
+    if (desc.length != length_of(desc.tag))
         fail("a torn length", from);
-    const struct slice whole = {.data = parcel.bytes, .length = parcel.length};
-    check_bytes(from, parcel.tag, parcel.pieces ? parcel.pieces : &whole,
-                parcel.pieces ? parcel.piece_count : 1);
-    if (parcel.pieces) {
+    const struct slice whole = {.data = desc.bytes, .length = desc.length};
+    check_bytes(from, desc.tag, desc.pieces ? desc.pieces : &whole,
+                desc.pieces ? desc.piece_count : 1);
+    if (desc.pieces) {
         slice_drop(&peer->held);
-        peer->held = slice_hold(parcel.pieces[0]);
-        peer->held_message = parcel.tag;
+        peer->held = slice_hold(desc.pieces[0]);
+        peer->held_message = desc.tag;
     }
     peer->taken++;
     shm_pair_taken(peer->pair);
@@ -195,13 +195,13 @@ static bool look_at_all(struct group *group)
             found = true;
             continue;
         }
-        if (shm_ears_listen(&group->ears) && shm_ears_next(&group->ears, i) == i) {
+        if (shm_ready_collect(&group->ready) && shm_ready_next(&group->ready, i) == i) {
             if (take(group, i))
                 found = true;
             else if (peer->taken % 2) { /* a pair that has been quiet, now and then */
-                shm_ears_cool(&group->ears, (uint32_t)i);
+                shm_ready_remove(&group->ready, (uint32_t)i);
                 if (shm_pair_has_news(peer->pair))
-                    shm_ears_warm(&group->ears, (uint32_t)i);
+                    shm_ready_add(&group->ready, (uint32_t)i);
             }
         }
         if (peer->pair && peer->sent < MESSAGES && peer->sent <= peer->taken + BURST) {
@@ -238,10 +238,10 @@ static void rest(struct group *group)
     }
     if (is_done(group))
         return;
-    shm_ears_sleep(&group->ears);
+    shm_ready_sleep(&group->ready);
     if (!look_at_all(group) && !is_done(group))
         group_sleep(group, -1);
-    shm_ears_awake(&group->ears);
+    shm_ready_awake(&group->ready);
 }
 
 static int process_main(struct group *group)

@@ -199,7 +199,7 @@ bool group_attach(struct group *group)
         printf("# no shared memory: %s\n", step);
         return false;
     }
-    shm_ears_init(&group->ears, group->own.inbox, group->own.header);
+    shm_ready_init(&group->ready, group->own.inbox, group->own.header);
     for (int i = 0; i < group->count; i++)
         if (i != group->self) {
             group->peers[i].pair = shm_pair_create(group->own.heap, NULL);
@@ -237,8 +237,9 @@ void group_sleep(struct group *group, int timeout_ms)
 void group_ring(struct group *group, int peer)
 {
     struct peer *to = &group->peers[peer];
-    if (to->is_attached && shm_bell_ring(to->share.inbox, to->share.header, (uint32_t)group->self))
-        share_bell(to->share.bell);
+    if (to->is_attached &&
+        shm_doorbell_ring(to->share.inbox, to->share.header, (uint32_t)group->self))
+        share_doorbell(to->share.doorbell);
 }
 
 void group_close(struct group *group, int peer)

@@ -29,7 +29,7 @@ struct group {
     int count;
     int self;
     struct share_own own;
-    struct shm_ears ears;
+    struct shm_ready_set ready;
     struct peer peers[PEERS_MAX]; /* [self] is not used */
     int control;                  /* bytes from the parent: who is gone */
 };
@@ -45,8 +45,8 @@ bool group_run(int count, int (*main)(struct group *group), int status[PEERS_MAX
 
 /* Makes its memory and shares it with all others, as far as they live. False: no memory. */
 bool group_attach(struct group *group);
-/* Sleeps on bell and parent until one has something; |timeout_ms| -1: no limit. Everything was
- * looked at after shm_ears_sleep(). */
+/* Sleeps on doorbell and parent until one has something; |timeout_ms| -1: no limit. Everything was
+ * looked at after shm_ready_sleep(). */
 void group_sleep(struct group *group, int timeout_ms);
 /* Sets is_gone of those whom the parent has named. */
 void group_hear(struct group *group);

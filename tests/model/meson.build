@@ -2,7 +2,7 @@
 # real code takes their place; here it is the idea that is proved, and that the proof can fail.
 model_lib = static_library('model', files('explore.c', 'machine.c', 'prove.c'),
                            include_directories: tap_inc, dependencies: base_dep)
-foreach name : ['hall', 'ring', 'waiter']
+foreach name : ['barrier', 'ring', 'waiter']
   model = executable('model_' + name, files(name + '.c'), link_with: model_lib,
                      dependencies: base_dep)
   test('model_' + name, model, suite: 'model', protocol: 'tap', timeout: 300)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The code of src/shm itself in every order (orders.h): two processes as coroutines, each with a
- * segment, an inbox and a bell, and a pair between them. The stories are short, but each crosses
- * one of the places where rings go wrong: the full ring and its MOVE, a body lent and given back, a
- * sleeper that is rung, a pair that cools, a death.
+ * segment, an inbox and a doorbell, and a pair between them. The stories are short, but each
+ * crosses one of the places where rings go wrong: the full ring and its MOVE, a body lent and given
+ * back, a sleeper that is rung, a pair that cools, a death.
  *
  * What is freed is overwritten at once, rings with slots that fit the reader's next position. What
  * must hold: messages in order, once, whole; nothing waits for ever; in the end everything that was
@@ -36,9 +36,9 @@ struct place {
     uint8_t *base;
     struct shm_heap *heap;
     struct shm_inbox inbox;
-    struct shm_ears ears;
+    struct shm_ready_set ready;
     struct shm_pair *pair;
-    int bell;         /* an eventfd: the kernel's */
+    int doorbell;         /* an eventfd: the kernel's */
     bool cools;       /* whenever it finds nothing */
     int sent, taken;  /* messages */
     uint32_t stamped; /* slots that the other can see */
@@ -134,7 +134,7 @@ static void place_init(struct place *place, uint8_t *base)
     *place = (struct place){.base = base};
     memset(base, 0, RESERVED_BYTES);
     place->heap = shm_heap_create(base, SEGMENT_BYTES, RESERVED_BYTES, SEGMENT_BYTES, &ops);
-    shm_ears_init(&place->ears, &place->inbox, (struct shm_header *)(void *)base);
+    shm_ready_init(&place->ready, &place->inbox, (struct shm_header *)(void *)base);
     place->pair = shm_pair_create(place->heap, NULL);
 }
 
@@ -157,13 +157,13 @@ static uint8_t byte_of(int message, size_t at)
     return (uint8_t)(message * 31 + (int)at * 7 + 1);
 }
 
-static void ring_bell(void)
+static void ring_doorbell(void)
 {
     const struct shm_header *header = (const void *)other()->base;
-    if (!shm_bell_ring(&other()->inbox, header, (uint32_t)orders_self()))
+    if (!shm_doorbell_ring(&other()->inbox, header, (uint32_t)orders_self()))
         return;
     orders_point("rings");
-    other()->bell++;
+    other()->doorbell++;
     orders_point("rang");
 }
 
@@ -174,7 +174,7 @@ static void send(size_t length)
     struct slice piece;
     if (!me()->pair)
         return; /* the other was gone already */
-    struct parcel parcel = {.tag = me()->sent, .sequence = (uint64_t)me()->sent, .length = length};
+    struct msg_desc desc = {.tag = me()->sent, .sequence = (uint64_t)me()->sent, .length = length};
     struct buf *buf = NULL;
     uint8_t *to = bytes;
     if (length > SHM_INLINE_BYTES_MAX) {
@@ -183,52 +183,52 @@ static void send(size_t length)
         block_watch(buf);
         to = buf->data;
         piece = (struct slice){.buf = buf, .data = to, .length = length};
-        parcel.pieces = &piece;
-        parcel.piece_count = 1;
+        desc.pieces = &piece;
+        desc.piece_count = 1;
     } else {
-        parcel.bytes = bytes;
+        desc.bytes = bytes;
     }
     for (size_t i = 0; i < length; i++)
         to[i] = byte_of(me()->sent, i);
-    orders_check(shm_pair_send(me()->pair, &parcel) == SHM_OK, "a message cannot be sent");
+    orders_check(shm_pair_send(me()->pair, &desc) == SHM_OK, "a message cannot be sent");
     buf_drop(buf);
     me()->sent++;
-    ring_bell();
+    ring_doorbell();
 }
 
-static bool is_body_whole(const struct parcel *parcel)
+static bool is_body_whole(const struct msg_desc *desc)
 {
     size_t at = 0;
-    for (size_t i = 0; i < parcel->length && !parcel->pieces; i++)
-        if (parcel->bytes[i] != byte_of(parcel->tag, i))
+    for (size_t i = 0; i < desc->length && !desc->pieces; i++)
+        if (desc->bytes[i] != byte_of(desc->tag, i))
             return false;
-    for (size_t i = 0; parcel->pieces && i < parcel->piece_count; i++)
-        for (size_t k = 0; k < parcel->pieces[i].length; k++, at++)
-            if (parcel->pieces[i].data[k] != byte_of(parcel->tag, at))
+    for (size_t i = 0; desc->pieces && i < desc->piece_count; i++)
+        for (size_t k = 0; k < desc->pieces[i].length; k++, at++)
+            if (desc->pieces[i].data[k] != byte_of(desc->tag, at))
                 return false;
-    return !parcel->pieces || at == parcel->length;
+    return !desc->pieces || at == desc->length;
 }
 
 /* One message if there is one; a lent body is held for a while and read again. */
 static bool take(void)
 {
-    struct parcel parcel;
+    struct msg_desc desc;
     struct slice held = {0};
-    const enum shm_result result = shm_pair_receive(me()->pair, &parcel);
+    const enum shm_result result = shm_pair_receive(me()->pair, &desc);
     orders_check(result == SHM_OK || result == SHM_NONE, "the pair is said to be bad");
     if (result != SHM_OK)
         return false;
-    orders_check(parcel.tag == me()->taken, "a message twice, out of order, or none");
-    orders_check(parcel.tag == (int)parcel.sequence, "a torn head");
-    orders_check(is_body_whole(&parcel), "a torn body");
-    if (parcel.pieces)
-        held = slice_hold(parcel.pieces[0]);
+    orders_check(desc.tag == me()->taken, "a message twice, out of order, or none");
+    orders_check(desc.tag == (int)desc.sequence, "a torn head");
+    orders_check(is_body_whole(&desc), "a torn body");
+    if (desc.pieces)
+        held = slice_hold(desc.pieces[0]);
     me()->taken++;
     shm_pair_taken(me()->pair);
     orders_point("holds");
     if (held.buf) {
-        const struct parcel again = {
-            .tag = parcel.tag, .pieces = &held, .piece_count = 1, .length = held.length};
+        const struct msg_desc again = {
+            .tag = desc.tag, .pieces = &held, .piece_count = 1, .length = held.length};
         orders_check(is_body_whole(&again), "a body changed while it was held");
     }
     slice_drop(&held);
@@ -237,12 +237,12 @@ static bool take(void)
 
 static bool is_called_alice(void)
 {
-    return places[ALICE].bell > 0 || (orders_is_dead(BOB) && !places[ALICE].is_told);
+    return places[ALICE].doorbell > 0 || (orders_is_dead(BOB) && !places[ALICE].is_told);
 }
 
 static bool is_called_bob(void)
 {
-    return places[BOB].bell > 0 || (orders_is_dead(ALICE) && !places[BOB].is_told);
+    return places[BOB].doorbell > 0 || (orders_is_dead(ALICE) && !places[BOB].is_told);
 }
 
 /* TM_GONE: everything that the dead one published, then the end. */
@@ -260,20 +260,20 @@ static void bury(void)
 static bool listen(void)
 {
     const uint32_t index = (uint32_t)!orders_self();
-    return shm_ears_listen(&me()->ears) && shm_ears_next(&me()->ears, (int)index) == (int)index &&
-           shm_pair_has_news(me()->pair);
+    return shm_ready_collect(&me()->ready) &&
+           shm_ready_next(&me()->ready, (int)index) == (int)index && shm_pair_has_news(me()->pair);
 }
 
 /* Cools the pair; true: there was something after all. */
 static bool cool(void)
 {
     const uint32_t index = (uint32_t)!orders_self();
-    if (!me()->cools || shm_ears_next(&me()->ears, (int)index) != (int)index)
+    if (!me()->cools || shm_ready_next(&me()->ready, (int)index) != (int)index)
         return false;
-    shm_ears_cool(&me()->ears, index);
+    shm_ready_remove(&me()->ready, index);
     if (!shm_pair_has_news(me()->pair))
         return false;
-    shm_ears_warm(&me()->ears, index);
+    shm_ready_add(&me()->ready, index);
     return true;
 }
 
@@ -281,15 +281,15 @@ static bool cool(void)
 static void rest(void)
 {
     if (shm_pair_release(me()->pair) == SHM_OK)
-        ring_bell();
-    me()->bell = 0;
-    shm_ears_sleep(&me()->ears);
+        ring_doorbell();
+    me()->doorbell = 0;
+    shm_ready_sleep(&me()->ready);
     if (!listen()) {
         orders_point("sleeps");
         orders_wait(orders_self() == ALICE ? is_called_alice : is_called_bob);
         orders_point("wakes");
     }
-    shm_ears_awake(&me()->ears);
+    shm_ready_awake(&me()->ready);
 }
 
 static bool has_all(int messages)
@@ -309,7 +309,7 @@ static void receive(int messages)
             rest();
     }
     if (me()->pair && shm_pair_release(me()->pair) == SHM_OK)
-        ring_bell();
+        ring_doorbell();
 }
 
 /* ---- the end ---- */

@@ -23,7 +23,7 @@
 #include "base/check.h"
 
 enum { OWNER, SENDER, SENDERS = 2 };
-enum { SLOT, WORD = SLOT + SENDERS, SUMMARY = WORD + SENDERS, SLEEPING, BELL, VARS };
+enum { SLOT, WORD = SLOT + SENDERS, SUMMARY = WORD + SENDERS, SLEEPING, DOORBELL, VARS };
 
 #define MUTATIONS(M)                                                                               \
     M(NONE, "the protocol as it is")                                                               \
@@ -32,7 +32,7 @@ enum { SLOT, WORD = SLOT + SENDERS, SUMMARY = WORD + SENDERS, SLEEPING, BELL, VA
     M(BIT_BEFORE_SLOT, "the bit is set before publishing")                                         \
     M(SUMMARY_BEFORE_WORD, "the summary is set before the bit")                                    \
     M(SUMMARY_UNLESS_SET, "the summary is set only when it looks unset")                           \
-    M(NO_BELL, "nobody rings")                                                                     \
+    M(NO_DOORBELL, "nobody rings")                                                                 \
     M(SLEEPING_READ_EARLY, "the sender looks at sleeping before publishing")                       \
     M(NO_FENCE_AFTER_COOLING, "no fence after clearing a bit")                                     \
     M(NO_LOOK_AFTER_COOLING, "a bit is cleared and the ring not looked at again")                  \
@@ -42,7 +42,7 @@ enum { SLOT, WORD = SLOT + SENDERS, SUMMARY = WORD + SENDERS, SLEEPING, BELL, VA
     M(NO_LOOK_BEFORE_SLEEP, "sleeps without a last look")                                          \
     M(HOT_ONLY_BEFORE_SLEEP, "the last look does not listen")                                      \
     M(LISTEN_ONLY_BEFORE_SLEEP, "the last look only listens")                                      \
-    M(BELL_EMPTIED_LATE, "the bell is emptied after the last look")                                \
+    M(DOORBELL_EMPTIED_LATE, "the doorbell is emptied after the last look")                        \
     M(NO_DRAIN, "a dead sender's ring is not looked at again")
 
 #define MUTATION_ENUM(name, words) name,
@@ -91,7 +91,7 @@ static uint8_t summary_of(int sender)
     S(FENCE_AGAIN)                                                                                 \
     S(LOOK_AT_SLEEPING)                                                                            \
     S(RING) S(LISTEN) S(CLEAR_SUMMARY) S(TAKE_WORD) S(LOOK) S(NOTHING) S(COOL) S(COOL_FENCE)       \
-        S(COOL_LOOK) S(WARM) S(DRAIN) S(SAY_SLEEPING) S(SLEEP_FENCE) S(SLEEP) S(EMPTY_BELL)        \
+        S(COOL_LOOK) S(WARM) S(DRAIN) S(SAY_SLEEPING) S(SLEEP_FENCE) S(SLEEP) S(EMPTY_DOORBELL)    \
             S(SAY_AWAKE)
 #define STEP_ENUM(name) name,
 #define STEP_WORDS(name) #name,
@@ -114,7 +114,7 @@ static void sender_next(struct step *step)
 
 static void sender_rings(struct step *step)
 {
-    if (model_local(step)[SAW_SLEEPING] && mutation != NO_BELL)
+    if (model_local(step)[SAW_SLEEPING] && mutation != NO_DOORBELL)
         model_go(step, RING);
     else
         sender_next(step);
@@ -180,7 +180,7 @@ static void sender(struct step *step)
             sender_rings(step);
         break;
     case RING:
-        model_change(step, BELL, 0, 1);
+        model_change(step, DOORBELL, 0, 1);
         local[SAW_SLEEPING] = 0;
         sender_next(step);
         break;
@@ -244,7 +244,9 @@ static void owner_next(struct step *step)
         return;
     }
     local[AT] = 0;
-    model_go(step, !local[SLEEPY] ? NOTHING : mutation == BELL_EMPTIED_LATE ? EMPTY_BELL : SLEEP);
+    model_go(step, !local[SLEEPY]                      ? NOTHING
+                   : mutation == DOORBELL_EMPTIED_LATE ? EMPTY_DOORBELL
+                                                       : SLEEP);
 }
 
 static void owner_listens(struct step *step)
@@ -385,17 +387,18 @@ static void owner_sleeps(struct step *step)
         else
             model_go(step, LISTEN);
         break;
-    case SLEEP: /* epoll on bell and socket, and the read of the eventfd: the kernel orders them */
+    /* epoll on doorbell and socket, and the read of the eventfd: the kernel orders them */
+    case SLEEP:
         pick = model_pick(step, 1 + SENDERS);
         if (pick > 0) {
             step->is_blocked = !owner_is_told(step, pick - 1);
             break;
         }
-        step->is_blocked = model_change(step, BELL, 0, 0) == 0 || step->is_blocked;
+        step->is_blocked = model_change(step, DOORBELL, 0, 0) == 0 || step->is_blocked;
         model_go(step, SAY_AWAKE);
         break;
-    case EMPTY_BELL: /* only by mutation */
-        model_change(step, BELL, 0, 0);
+    case EMPTY_DOORBELL: /* only by mutation */
+        model_change(step, DOORBELL, 0, 0);
         model_go(step, SLEEP);
         break;
     case SAY_AWAKE:

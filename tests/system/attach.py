@@ -50,19 +50,19 @@ class Segment:
 
     def __init__(self, size=AREA, magic=0x53564d50):
         self.segment, self.inbox_fd = memory(size), memory(PAGE)
-        self.bell = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)
+        self.doorbell = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)
         self.bytes = mmap.mmap(self.segment, size)
         self.inbox = mmap.mmap(self.inbox_fd, PAGE)
         self.bytes[0:16] = struct.pack("=IIQ", magic, 1, size)
-        self.fds = [self.segment, self.inbox_fd, self.bell]
+        self.fds = [self.segment, self.inbox_fd, self.doorbell]
         self.position = 0
 
     # struct shm_slot of shm/layout.h
-    def publish(self, kind, count=0, payload=b"", flags=EXTRA, party=0, sequence=1, handle=0,
+    def publish(self, kind, count=0, payload=b"", flags=EXTRA, other_tid=0, sequence=1, handle=0,
                 pieces=0):
         at = RING + self.position % RING_SLOTS * SLOT
         body = struct.pack("=BBHiIQQII", kind, flags, count, 7, 0, sequence, 1, 0, handle)
-        rest = body + payload.ljust(72, b"\0") + struct.pack("=IIII", 0, party, pieces, 0)
+        rest = body + payload.ljust(72, b"\0") + struct.pack("=IIII", 0, other_tid, pieces, 0)
         self.bytes[at + 4:at + SLOT] = rest
         self.bytes[at:at + 4] = struct.pack("=I", self.position & 0xffffffff | 0x80000000)
         self.position += 1
@@ -208,17 +208,17 @@ def right(tap, machine):
         with tasks(machine) as task:
             task.share()
             assert task.peer() == (task.daemon, 0, 0)
-            segment, inbox, bell = task.peers[task.daemon]
+            segment, inbox, doorbell = task.peers[task.daemon]
             assert fcntl.fcntl(segment, fcntl.F_GETFL) & os.O_ACCMODE == os.O_RDONLY
             assert os.fstat(inbox).st_size == PAGE
-            os.write(bell, struct.pack("=Q", 1))
+            os.write(doorbell, struct.pack("=Q", 1))
     with tap.story("what is published goes to its receiver as frames"):
         with tasks(machine, 2) as (task, other):
             task.share().peer()
-            task.segment.publish(BYTES, 5, b"hello", party=other.tid, sequence=1)
+            task.segment.publish(BYTES, 5, b"hello", other_tid=other.tid, sequence=1)
             task.segment.bytes[BODY:BODY + 3000] = b"x" * 3000
             reference = struct.pack("=Q", BODY << 24 | 3000)
-            task.segment.publish(PIECES, 1, reference, party=other.tid, sequence=2)
+            task.segment.publish(PIECES, 1, reference, other_tid=other.tid, sequence=2)
             task.join()
             kind, flags, source, sequence, body = other.receive()
             assert (kind, flags, source, sequence) == (DATA, 3, task.tid, 1)
@@ -232,14 +232,14 @@ def right(tap, machine):
             with tasks(machine) as task:
                 task.share().peer()
                 for sequence in range(1, RING_SLOTS):
-                    task.segment.publish(BYTES, 4, b"last", party=other.tid, sequence=sequence)
+                    task.segment.publish(BYTES, 4, b"last", other_tid=other.tid, sequence=sequence)
             for sequence in range(1, RING_SLOTS):
                 got = other.receive()
                 assert got[3] == sequence, (got, sequence)
     with tap.story("and before TM_EXIT"):
         with tasks(machine, 2) as (task, other):
             task.share().peer()
-            task.segment.publish(BYTES, 4, b"last", party=other.tid)
+            task.segment.publish(BYTES, 4, b"last", other_tid=other.tid)
             task.control(TM_EXIT, struct.pack(">I", 1))
             task.expect(TM_DONE)
             assert other.receive()[4][24:] == b"last"
@@ -253,7 +253,7 @@ def right(tap, machine):
                 assert os.fstat(one.peers[two.tid][0]).st_ino == os.fstat(
                     two.segment.segment).st_ino, "another memory than it showed"
                 two.control(TM_WAKE, struct.pack(">I", one.tid))
-                assert select.select([one.segment.bell], [], [], 20)[0], "the bell is not rung"
+                assert select.select([one.segment.doorbell], [], [], 20)[0], "no wake-up"
             assert struct.unpack(">I", one.expect(TM_GONE))[0] == two.tid
 
 
@@ -283,8 +283,8 @@ def wrong_descriptors(tap, machine):
         ("a device", [device] + segment.fds[1:]), ("another magic number", magic.fds),
         ("a header that lies", short.fds), ("an inbox too large", [segment.fds[0]] * 3),
         ("an inbox without seals", [segment.fds[0], full, segment.fds[2]]),
-        ("a pipe for a bell", segment.fds[:2] + [pipe[1]]),
-        ("a file for a bell", segment.fds[:2] + [small]),
+        ("a pipe for a doorbell", segment.fds[:2] + [pipe[1]]),
+        ("a file for a doorbell", segment.fds[:2] + [small]),
     ]
     before = open_fds(machine)
     for name, fds in bad:
@@ -391,7 +391,7 @@ def wrong_slots(tap, machine):
         with tap.story("a slot says %s: its pair ends, or the task; the daemon lives" % words):
             with tasks(machine, 2) as (task, other):
                 task.share().peer()
-                arguments.setdefault("party", other.tid)
+                arguments.setdefault("other_tid", other.tid)
                 task.segment.publish(**arguments)
                 task.join()
                 with contextlib.suppress(ConnectionError):
@@ -405,21 +405,21 @@ def wrong_slots(tap, machine):
             piece = struct.pack("=Q", BODY << 24 | 1 << 19)
             task.segment.bytes[4096 * 16:4096 * 16 + 8 * 5000] = piece * 5000
             task.segment.publish(LIST, 1, struct.pack("=Q", 4096 * 16 << 24 | 8 * 5000),
-                                 party=other.tid, pieces=5000)
+                                 other_tid=other.tid, pieces=5000)
             task.join()
             assert task.is_served() and other.is_served()
             assert "2 GiB" in machine.log(), machine.log()
 
 
-def full_bell(tap, machine):
-    with tap.story("a bell that is full and would hold the daemon does not"):
+def full_doorbell(tap, machine):
+    with tap.story("a doorbell that is full and would hold the daemon does not"):
         with tasks(machine, 2) as (one, two):
             one.share(two.tid)
             two.peer()
             two.share(one.tid)
             one.peer()
-            os.write(one.segment.bell, struct.pack("=Q", (1 << 64) - 2))
-            fcntl.fcntl(one.segment.bell, fcntl.F_SETFL, os.O_RDWR)
+            os.write(one.segment.doorbell, struct.pack("=Q", (1 << 64) - 2))
+            fcntl.fcntl(one.segment.doorbell, fcntl.F_SETFL, os.O_RDWR)
             two.control(TM_WAKE, struct.pack(">I", one.tid))
             assert two.is_served() and one.is_served()
 
@@ -438,7 +438,7 @@ def main():
         wrong_descriptors(tap, machine)
         wrong_requests(tap, machine)
         wrong_slots(tap, machine)
-        full_bell(tap, machine)
+        full_doorbell(tap, machine)
         tap.ok(machine.master.poll() is None, "the daemon lives", machine.master_end())
         with tap.story("nothing is left after halt"):
             machine.halt()

@@ -6,7 +6,7 @@
 enum { FAR_TID = 0x80001, OTHER_FAR_TID = 0xc0001, HELD_MAX = 8, ROUTE = 1, DONT = 1, DIRECT = 3 };
 
 static struct {
-    struct parcel parcels[HELD_MAX];
+    struct msg_desc descs[HELD_MAX];
     uint8_t bytes[HELD_MAX][64];
     int count;
     int answer;
@@ -14,15 +14,15 @@ static struct {
     int ended_tid;
 } shell;
 
-static int send_direct(void *context, void *route, const struct parcel *parcel)
+static int send_direct(void *context, void *route, const struct msg_desc *desc)
 {
     (void)context;
     (void)route;
     if (shell.answer != 1)
         return shell.answer;
-    shell.parcels[shell.count] = *parcel;
-    memcpy(shell.bytes[shell.count], parcel->bytes, parcel->length);
-    shell.parcels[shell.count].bytes = shell.bytes[shell.count];
+    shell.descs[shell.count] = *desc;
+    memcpy(shell.bytes[shell.count], desc->bytes, desc->length);
+    shell.descs[shell.count].bytes = shell.bytes[shell.count];
     shell.count++;
     return 1;
 }
@@ -79,7 +79,7 @@ static int frames(struct client *client, struct client *to)
     int count = 0;
     for (; client_pull(client, &frame) == 1; count++) {
         if (to)
-            client_feed(to, &frame);
+            client_input(to, &frame);
         frame_drop(&frame);
     }
     return count;
@@ -118,11 +118,11 @@ static void wanted(void)
 
 static int memory;
 
-static int send_by_memory(void *context, void *route, const struct parcel *parcel)
+static int send_by_memory(void *context, void *route, const struct msg_desc *desc)
 {
     (void)context;
     (void)route;
-    (void)parcel;
+    (void)desc;
     return ++memory > 0;
 }
 
@@ -172,18 +172,18 @@ static void routes_change(void)
     shell.answer = 1;
     send_number(a, FAR_TID, 13);
     EQUAL(shell.count, 2, "two by the route");
-    client_feed_parcel(b, ROOM_TID, &shell.parcels[0]);
-    client_feed_parcel(b, ROOM_TID, &shell.parcels[1]);
+    client_input_desc(b, ROOM_TID, &shell.descs[0]);
+    client_input_desc(b, ROOM_TID, &shell.descs[1]);
     EQUAL(take_number(b), -1, "nothing overtakes the first");
     EQUAL(frames(a, b), 2, "two by the daemon");
     for (int i = 10; i < 14; i++)
         EQUAL(take_number(b), i, "in order");
     for (int i = 0; i < 2; i++)
-        EQUAL(client_send_again(a, FAR_TID, &shell.parcels[i]), 0, "sent again by the daemon");
+        EQUAL(client_send_again(a, FAR_TID, &shell.descs[i]), 0, "sent again by the daemon");
     EQUAL(frames(a, b), 2, "as frames");
     EQUAL(take_number(b), -1, "and dropped where it was taken before");
     send_number(a, FAR_TID, 14);
-    client_send_again(a, FAR_TID, &shell.parcels[2]);
+    client_send_again(a, FAR_TID, &shell.descs[2]);
     frames(a, b);
     EQUAL(take_number(b), 14, "what was not comes");
     client_destroy(a);
@@ -193,8 +193,8 @@ static void routes_change(void)
 /* ---- notices ---- */
 
 /* A notice of the daemon's about |subject|: its body is the subject's tid. */
-static void feed_notice_as(struct client *client, uint32_t subject, uint64_t after,
-                           const struct message_head *head)
+static void input_notice_as(struct client *client, uint32_t subject, uint64_t after,
+                            const struct message_head *head)
 {
     struct wr wr;
     wr_init(&wr);
@@ -207,14 +207,14 @@ static void feed_notice_as(struct client *client, uint32_t subject, uint64_t aft
                            .source = TID_DAEMON,
                            .body = slice_copy(wr.bytes, wr.length)};
     wr_fini(&wr);
-    client_feed(client, &notice);
+    client_input(client, &notice);
     frame_drop(&notice);
 }
 
-static void feed_notice(struct client *client, int subject, uint64_t after)
+static void input_notice(struct client *client, int subject, uint64_t after)
 {
     const struct message_head head = {.tag = 77, .length = 4};
-    feed_notice_as(client, (uint32_t)subject, after, &head);
+    input_notice_as(client, (uint32_t)subject, after, &head);
 }
 
 static void notice_waits(void)
@@ -223,9 +223,9 @@ static void notice_waits(void)
     client_set_direct(a, FAR_TID, &shell);
     send_number(a, FAR_TID, 1);
     client_hear(b, ROOM_TID);
-    feed_notice(b, ROOM_TID, 0);
+    input_notice(b, ROOM_TID, 0);
     EQUAL(client_receive(b, -1, 77), 0, "a notice waits while something may still come");
-    client_feed_parcel(b, ROOM_TID, &shell.parcels[0]);
+    client_input_desc(b, ROOM_TID, &shell.descs[0]);
     EQUAL(client_receive(b, -1, 77), 0, "whatever does");
     client_heard(b, ROOM_TID, false);
     EQUAL(take_number(b), 1, "the message");
@@ -249,7 +249,7 @@ static void missing_is_skipped(void)
     EQUAL(take_number(b), 1, "the first");
     client_heard(b, ROOM_TID, true);
     OK(!client_is_lacking(b), "the second may be sent again");
-    feed_notice(b, ROOM_TID, 4);
+    input_notice(b, ROOM_TID, 4);
     OK(client_is_lacking(b), "its sender has ended: perhaps not");
     OK(!client_skip_missing(b, second_ns) && !client_skip_missing(b, 60 * second_ns),
        "it is waited for");
@@ -278,26 +278,26 @@ static void called_off_but_there(void)
     send_number(a, FAR_TID, 1);
     const struct frame torn = {.kind = FRAME_ABORT, .source = ROOM_TID, .sequence = 1};
     client_hear(b, ROOM_TID);
-    client_feed(b, &torn);
-    client_feed_parcel(b, ROOM_TID, &shell.parcels[0]);
+    client_input(b, &torn);
+    client_input_desc(b, ROOM_TID, &shell.descs[0]);
     EQUAL(take_number(b), 1, "called off by the daemon, it still comes by the route");
     client_set_direct(a, FAR_TID, NULL);
     client_setopt(a, ROUTE, DONT, NULL);
     client_psend(a, FAR_TID, 1, much, sizeof(much), 1);
     struct frame first;
     client_pull(a, &first);
-    client_feed(b, &first);
+    client_input(b, &first);
     frame_drop(&first);
-    shell.parcels[0].sequence = 2;
-    client_feed_parcel(b, ROOM_TID, &shell.parcels[0]);
+    shell.descs[0].sequence = 2;
+    client_input_desc(b, ROOM_TID, &shell.descs[0]);
     EQUAL(take_number(b), 1, "what is whole does not wait for what is coming");
     frames(a, b);
     EQUAL(take_number(b), -1, "which is dropped");
     const struct frame lost = {.kind = FRAME_ABORT, .source = ROOM_TID, .sequence = 3};
-    client_feed(b, &lost);
+    client_input(b, &lost);
     client_heard(b, ROOM_TID, false);
-    shell.parcels[0].sequence = 4;
-    client_feed_parcel(b, ROOM_TID, &shell.parcels[0]);
+    shell.descs[0].sequence = 4;
+    client_input_desc(b, ROOM_TID, &shell.descs[0]);
     EQUAL(take_number(b), 1, "what came by neither is not waited for when the route is gone");
     client_destroy(a);
     client_destroy(b);
@@ -352,7 +352,7 @@ static void end_is_told(void)
                                       .context = TID_CONTEXT_CONTROL,
                                       .tag = TAG_CONTROL_TASKEXIT,
                                       .length = 4};
-    feed_notice_as(a, FAR_TID, 0, &head);
+    input_notice_as(a, FAR_TID, 0, &head);
     EQUAL(shell.ended_tid, FAR_TID, "who waits for a call learns that it will not come");
     client_destroy(a);
 }

@@ -55,12 +55,12 @@ static void enrolment(void)
                                                 .parent = 0x40001,
                                                 .host_name = "node",
                                                 .daemon_tid = 0x80040000}};
-    feed_control(task, &yes);
+    input_control(task, &yes);
     EQUAL(client_enrolled(task, NULL), 1, "enrolled");
     OK(identity->tid == 0x40005 && identity->parent == 0x40001 &&
            strcmp(identity->host_name, "node") == 0,
        "and knows who it is");
-    feed_control(task, &yes);
+    input_control(task, &yes);
     EQUAL(client_stats(task).frames_bad, 1, "a second answer is nobody's");
     client_leave(task);
     OK(identity->tid == 0 && identity->parent == PvmNoParent, "who left is nobody");
@@ -76,7 +76,7 @@ static void refused(int status, uint32_t version, uint32_t tid, int wanted)
     const struct message no = {
         .type = TM_ENROLLED,
         .tm_enrolled = {.status = status, .error = "because", .version = version, .tid = tid}};
-    feed_control(task, &no);
+    input_control(task, &no);
     EQUAL(client_enrolled(task, &error), wanted, "refused");
     OK(error && *error, "with words");
     client_destroy(task);
@@ -126,9 +126,9 @@ static void borrowed(void)
     struct buf buf = {1, sizeof(lent), lent, give_back};
     memset(lent, 7, sizeof(lent));
     const struct slice piece = slice_of(&buf, 0, sizeof(lent));
-    const struct parcel parcel = {.sequence = 1, .pieces = &piece, .piece_count = 1,
+    const struct msg_desc desc = {.sequence = 1, .pieces = &piece, .piece_count = 1,
                                   .length = sizeof(lent), .encoding = client_signature_native()};
-    client_feed_parcel(task, 0x40002, &parcel);
+    client_input_desc(task, 0x40002, &desc);
     buf_drop(piece.buf);
     buf_drop(&buf);
     const int mid = client_receive(task, -1, -1);

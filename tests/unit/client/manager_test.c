@@ -20,7 +20,7 @@ static void say_manager(int tid)
 {
     const struct message services = {.type = TM_SERVICES,
                                      .tm_services = {.manager = (uint32_t)tid}};
-    feed_control(task, &services);
+    input_control(task, &services);
 }
 
 /* The next control frame of the task, decoded; those between tasks are carried. */
@@ -32,7 +32,7 @@ static struct message sent_to_daemon(void)
         if (frame.kind == FRAME_CONTROL)
             message_decode(frame.body.data, frame.body.length, &arena, &message);
         else
-            client_feed(manager, &frame);
+            client_input(manager, &frame);
         frame_drop(&frame);
     }
     return message;
@@ -202,7 +202,7 @@ static void say_ended(int tid)
     pack_int(&wr, tid);
     struct frame frame = {.kind = FRAME_NOTICE, .flags = FRAME_FIRST | FRAME_LAST,
                           .source = TID_DAEMON, .body = slice_copy(wr.bytes, wr.length)};
-    client_feed(task, &frame);
+    client_input(task, &frame);
     frame_drop(&frame);
     wr_fini(&wr);
 }
@@ -217,7 +217,7 @@ static void end(void)
     OK(again.type == TM_CONFIG && again.tm_config.wait == (uint32_t)wait,
        "then it is asked itself, by the same number");
     const struct message hosts = {.type = TM_HOSTS, .tm_hosts = {.wait = (uint32_t)wait}};
-    feed_control(task, &hosts);
+    input_control(task, &hosts);
     EQUAL(client_answer(task, wait, &arena, &got), 1, "and answers");
     say_manager(0);
     client_request(task, &request);

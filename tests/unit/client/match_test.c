@@ -131,31 +131,31 @@ static void direct(void)
 }
 
 /* Of those of |from|: how many sequences make it the one that is received next. */
-static int nexts(int from, int tag, const struct parcel *parcel)
+static int nexts(int from, int tag, const struct msg_desc *desc)
 {
     int count = 0;
-    for (struct parcel tried = *parcel; tried.sequence < 1000; tried.sequence++)
+    for (struct msg_desc tried = *desc; tried.sequence < 1000; tried.sequence++)
         count += client_is_next(room.tasks[0], room_tid(from), tag, &tried);
     return count;
 }
 
 static void next_one(void)
 {
-    const struct parcel parcel = {.tag = 4};
-    EQUAL(nexts(1, 4, &parcel), 1, "only one is next");
-    EQUAL(nexts(1, -1, &parcel), 1, "with any tag, too");
-    EQUAL(nexts(1, 5, &parcel), 0, "not with another");
-    const struct parcel elsewhere = {.tag = 4, .context = 9};
+    const struct msg_desc desc = {.tag = 4};
+    EQUAL(nexts(1, 4, &desc), 1, "only one is next");
+    EQUAL(nexts(1, -1, &desc), 1, "with any tag, too");
+    EQUAL(nexts(1, 5, &desc), 0, "not with another");
+    const struct msg_desc elsewhere = {.tag = 4, .context = 9};
     EQUAL(nexts(1, 4, &elsewhere), 0, "nor in another context");
     send_int(1, 0, 4, 7);
-    EQUAL(nexts(1, 4, &parcel), 0, "not when one waits already");
-    EQUAL(nexts(1, 5, &(struct parcel){.tag = 5}), 1, "unless that has another tag");
+    EQUAL(nexts(1, 4, &desc), 0, "not when one waits already");
+    EQUAL(nexts(1, 5, &(struct msg_desc){.tag = 5}), 1, "unless that has another tag");
     EQUAL(take(-1, 4), 7, "it is taken");
     client_freebuf(room.tasks[0], client_getrbuf(room.tasks[0]));
     client_set_matcher(room.tasks[0], by_tag);
-    EQUAL(nexts(1, 4, &parcel), 0, "nobody knows what a function of the program takes");
+    EQUAL(nexts(1, 4, &desc), 0, "nobody knows what a function of the program takes");
     client_set_matcher(room.tasks[0], NULL);
-    EQUAL(nexts(1, 4, &parcel), 1, "next again");
+    EQUAL(nexts(1, 4, &desc), 1, "next again");
 }
 
 static int hook_calls, hook_value;

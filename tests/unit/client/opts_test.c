@@ -87,7 +87,7 @@ static void inherited(void)
                                    .tm_enrolled = {.version = PROTOCOL_TASK_VERSION,
                                                    .tid = ROOM_TID,
                                                    .sinks = {2, from_parent}}};
-    feed_control(child, &answer);
+    input_control(child, &answer);
     int value = 0;
     client_getopt(child, OPT_SELF_OUTPUT_TID, &value);
     EQUAL(value, 0x80005, "a task knows where its output goes");

@@ -22,7 +22,7 @@ static void answer(int wait, int status)
 {
     const struct message message = {.type = TM_DONE,
                                     .tm_done = {.wait = (uint32_t)wait, .status = status}};
-    feed_control(task, &message);
+    input_control(task, &message);
 }
 
 static void waits(void)
@@ -153,7 +153,7 @@ static void watches(void)
                           .source = TID_DAEMON,
                           .body = slice_copy(wr.bytes, wr.length)};
     wr_fini(&wr);
-    client_feed(task, &frame);
+    client_input(task, &frame);
     EQUAL(client_receive(task, -1, -1), 0, "the notice is none of the program's");
     EQUAL(client_end(task, 0x40002, false), CLIENT_PvmNoTask, "its end is known");
     EQUAL(client_end(task, 0x40002, false), 0, "once: the tid may come again");
@@ -161,8 +161,8 @@ static void watches(void)
     const struct frame gone = {.kind = FRAME_ABORT, .source = 0x40000};
     client_watch(task, 0x40002);
     sent();
-    client_feed(task, &gone);
-    client_feed(task, &frame);
+    client_input(task, &gone);
+    client_input(task, &frame);
     EQUAL(client_end(task, 0x40002, false), CLIENT_PvmHostFail, "its host went");
     frame_drop(&frame);
 }
@@ -185,7 +185,7 @@ static void no_memory(void)
     for (uint64_t nth = 1; nth < 20 && status < 0; nth++) {
         struct frame frame = control_frame(&done);
         mem_fail_at(nth, 0);
-        status = client_feed(task, &frame);
+        status = client_input(task, &frame);
         mem_fail_at(0, 0);
         frame_drop(&frame);
         /* A message that cannot be decoded for want of memory looks malformed: it is lost, not

@@ -35,10 +35,10 @@ static inline struct frame control_frame(const struct message *message)
     return frame;
 }
 
-static inline int feed_control(struct client *client, const struct message *message)
+static inline int input_control(struct client *client, const struct message *message)
 {
     struct frame frame = control_frame(message);
-    const int status = client_feed(client, &frame);
+    const int status = client_input(client, &frame);
     frame_drop(&frame);
     return status;
 }
@@ -57,7 +57,7 @@ static inline void enrol(struct client *client, int tid, int parent)
                                                    .host_name = "here",
                                                    .sinks = {2, sinks},
                                                    .daemon_tid = TID_DAEMON | 0x40000}};
-    feed_control(client, &answer);
+    input_control(client, &answer);
 }
 
 static inline struct client *task_new(int tid, uint32_t signature)
@@ -111,7 +111,7 @@ static inline void deal_out(struct room *room, const struct frame *frame)
         copy.sequence = sequences[i];
         copy.body = slice_part(frame->body, (size_t)(rd.at - frame->body.data), rd_left(&rd));
         if (to)
-            client_feed(to, &copy);
+            client_input(to, &copy);
         slice_drop(&copy.body);
     }
 }
@@ -126,7 +126,7 @@ static inline void room_carry(struct room *room, struct client *from)
         } else if (frame.kind == FRAME_DATA) {
             struct client *to = room_find(room, frame.destination);
             if (to)
-                client_feed(to, &frame);
+                client_input(to, &frame);
         }
         frame_drop(&frame);
     }

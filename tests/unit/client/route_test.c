@@ -9,7 +9,7 @@ enum { HELD_MAX = 64, BODY_MAX = 4 * 1024 * 1024 };
 
 /* What a route was given: copies. */
 struct held {
-    struct parcel parcel;
+    struct msg_desc desc;
     uint8_t *bytes;
     void *route;
     size_t pieces;
@@ -31,29 +31,29 @@ static struct buf *room_get(void *context, size_t wanted)
     return buf_create(wanted);
 }
 
-static int route_send(void *context, void *route, const struct parcel *parcel)
+static int route_send(void *context, void *route, const struct msg_desc *desc)
 {
     (void)context;
     if (shell.answer != 1)
         return shell.answer;
     struct held *held = &shell.held[shell.count++];
-    held->parcel = *parcel;
+    held->desc = *desc;
     held->route = route;
-    held->pieces = parcel->piece_count;
-    held->bytes = malloc(parcel->length + 1);
+    held->pieces = desc->piece_count;
+    held->bytes = malloc(desc->length + 1);
     size_t length = 0;
-    if (parcel->bytes) {
-        memcpy(held->bytes, parcel->bytes, parcel->length);
-        length = parcel->length;
+    if (desc->bytes) {
+        memcpy(held->bytes, desc->bytes, desc->length);
+        length = desc->length;
     }
-    for (size_t i = 0; i < parcel->piece_count; i++) {
-        memcpy(held->bytes + length, parcel->pieces[i].data, parcel->pieces[i].length);
-        length += parcel->pieces[i].length;
+    for (size_t i = 0; i < desc->piece_count; i++) {
+        memcpy(held->bytes + length, desc->pieces[i].data, desc->pieces[i].length);
+        length += desc->pieces[i].length;
     }
-    EQUAL(length, parcel->length, "the body is as long as it says");
-    held->parcel.bytes = held->bytes;
-    held->parcel.pieces = NULL;
-    held->parcel.piece_count = 0;
+    EQUAL(length, desc->length, "the body is as long as it says");
+    held->desc.bytes = held->bytes;
+    held->desc.pieces = NULL;
+    held->desc.piece_count = 0;
     return 1;
 }
 
@@ -153,11 +153,11 @@ static void one_body(int length, int piece, int encoding)
         client_pack(a, CLIENT_BYTE, bytes + done, length - done < piece ? length - done : piece, 1);
     EQUAL(client_send(a, room_tid(1), 5), 0, "sent");
     OK(client_out_is_empty(a), "not as a frame");
-    EQUAL(shell.count, 1, "one parcel");
-    const struct parcel *parcel = &shell.held[0].parcel;
-    EQUAL(parcel->sequence, 1, "its sequence");
-    EQUAL(parcel->party, 0, "no party: the pair knows it");
-    EQUAL(client_feed_parcel(b, room_tid(0), parcel), 0, "taken in");
+    EQUAL(shell.count, 1, "one message descriptor");
+    const struct msg_desc *desc = &shell.held[0].desc;
+    EQUAL(desc->sequence, 1, "its sequence");
+    EQUAL(desc->other_tid, 0, "no other_tid: the pair knows it");
+    EQUAL(client_input_desc(b, room_tid(0), desc), 0, "taken in");
     OK(client_receive(b, room_tid(0), 5) > 0, "received");
     for (int done = 0; done < length; done += piece)
         client_unpack(b, CLIENT_BYTE, back + done, length - done < piece ? length - done : piece,
@@ -216,17 +216,17 @@ static void routes_change(void)
     send_number(a, room_tid(1), 1, 14);
     EQUAL(shell.count, 3, "three by routes");
     OK(shell.held[2].route == &frame, "the last by the daemon's");
-    EQUAL(shell.held[2].parcel.party, room_tid(1), "which is told for whom");
+    EQUAL(shell.held[2].desc.other_tid, room_tid(1), "which is told for whom");
     for (int i = 2; i >= 0; i--)
-        client_feed_parcel(b, room_tid(0), &shell.held[i].parcel);
+        client_input_desc(b, room_tid(0), &shell.held[i].desc);
     EQUAL(take_number(b, -1, -1), -1, "nothing before the first");
     while (client_pull(a, &frame) == 1) {
-        client_feed(b, &frame);
+        client_input(b, &frame);
         frame_drop(&frame);
     }
     for (int i = 10; i < 15; i++)
         EQUAL(take_number(b, room_tid(0), 1), i, "in order");
-    client_feed_parcel(b, room_tid(0), &shell.held[1].parcel);
+    client_input_desc(b, room_tid(0), &shell.held[1].desc);
     EQUAL(client_stats(b).duplicates, 1, "the same again is dropped");
     EQUAL(take_number(b, -1, -1), -1, "and not received");
     client_destroy(a);
@@ -256,7 +256,7 @@ static void near(void)
     OK(client_out_is_empty(a), "no frames");
     EQUAL(near_take(b, 5, got), 0, "nothing has come");
     for (int i = 0; i < shell.count; i++)
-        client_feed_parcel(b, room_tid(0), &shell.held[i].parcel);
+        client_input_desc(b, room_tid(0), &shell.held[i].desc);
     EQUAL(near_take(b, 4, got), 0, "nothing with that tag");
     EQUAL(near_take(b, 5, got), 8, "its length");
     EQUAL(memcmp(got, sent, 8), 0, "its bytes");
@@ -285,11 +285,11 @@ static void multicast(void)
     client_set_route(a, daemon_tid, &number);
     EQUAL(client_mcast(a, tids, 3, 9), 0, "again");
     EQUAL(shell.count, 3, "all by routes");
-    EQUAL(shell.held[1].parcel.sequence, 2, "the second to that task");
-    const struct parcel *parcel = &shell.held[2].parcel;
-    OK(parcel->is_mcast, "a list first");
-    EQUAL(parcel->length, 4 + 2 * MCAST_ENTRY_BYTES + 4, "of two, and the body");
-    struct rd rd = rd_init(parcel->bytes, parcel->length);
+    EQUAL(shell.held[1].desc.sequence, 2, "the second to that task");
+    const struct msg_desc *desc = &shell.held[2].desc;
+    OK(desc->is_mcast, "a list first");
+    EQUAL(desc->length, 4 + 2 * MCAST_ENTRY_BYTES + 4, "of two, and the body");
+    struct rd rd = rd_init(desc->bytes, desc->length);
     EQUAL(rd_u32(&rd), 2, "count");
     EQUAL(rd_u32(&rd), room_tid(1), "the first");
     EQUAL(rd_u64(&rd), 2, "its sequence");
@@ -315,10 +315,10 @@ static void notice_after(void)
                            .source = TID_DAEMON,
                            .body = slice_copy(wr.bytes, wr.length)};
     wr_fini(&wr);
-    client_feed_parcel(b, room_tid(0), &shell.held[0].parcel);
-    client_feed(b, &notice);
+    client_input_desc(b, room_tid(0), &shell.held[0].desc);
+    client_input(b, &notice);
     EQUAL(client_receive(b, -1, 77), 0, "a notice waits for the second message");
-    client_feed_parcel(b, room_tid(0), &shell.held[1].parcel);
+    client_input_desc(b, room_tid(0), &shell.held[1].desc);
     OK(client_receive(b, -1, 77) > 0, "then it comes");
     frame_drop(&notice);
     client_destroy(a);
@@ -340,7 +340,7 @@ static void no_memory(void)
         const int sent = client_send(a, room_tid(1), 1);
         int fed = -1;
         if (sent == 0 && shell.count == 1)
-            fed = client_feed_parcel(b, room_tid(0), &shell.held[0].parcel);
+            fed = client_input_desc(b, room_tid(0), &shell.held[0].desc);
         mem_fail_at(0, 0);
         if (sent < 0) {
             failures++;
@@ -348,7 +348,7 @@ static void no_memory(void)
             EQUAL(client_send(a, room_tid(1), 1), 0, "and goes the next time");
         }
         if (fed < 0)
-            client_feed_parcel(b, room_tid(0), &shell.held[0].parcel);
+            client_input_desc(b, room_tid(0), &shell.held[0].desc);
         OK(client_receive(b, -1, 1) > 0, "received once");
         EQUAL(client_receive(b, -1, 1), 0, "only once");
         client_destroy(a);

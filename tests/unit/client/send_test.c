@@ -55,7 +55,7 @@ static void cut(int length)
         last += (frame.flags & FRAME_LAST) != 0;
         wrong += frame.sequence != 1 || frame.source != (uint32_t)room_tid(0) ||
                  frame.body.length > FRAME_BODY_BYTES_MAX;
-        client_feed(b, &frame);
+        client_input(b, &frame);
         frame_drop(&frame);
     }
     OK(wrong == 0 && first == 1 && last == 1,

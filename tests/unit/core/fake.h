@@ -55,7 +55,7 @@ struct fake_task {
     uint64_t fds_of;       /* whose descriptors came last with a frame; */
     int fds_count;         /* so often */
     bool pair_is_paused;
-    int wakes;             /* its bell was rung */
+    int wakes;             /* its doorbell was rung */
     int share_ends;
     int share_attaches;    /* the daemon was to make its side of a pair */
     struct frame *frames;  /* data, notices, aborts it got, oldest first */
@@ -110,8 +110,8 @@ struct fake_node {
     bool drops_notes;      /* notes to it are lost */
     bool is_behind;        /* what others send it waits */
     bool keeps_acks;       /* nothing it sends is acknowledged for now */
-    int halls;             /* made and not closed */
-    int hall_turn;         /* that was opened last */
+    int shm_barriers;             /* made and not closed */
+    int shm_barrier_generation;         /* that was opened last */
     uint64_t consumed;
     uint64_t received;     /* bytes of frames that came to it */
     int resets;

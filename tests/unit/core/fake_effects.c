@@ -138,7 +138,7 @@ static void perform_lend(struct fake *fake, const struct effect *effect)
     fake_push(fake, to, EVENT_CONN_OPENED)->event.conn = conn;
     struct fake_item *said = fake_push(fake, to, EVENT_CONN_FRAME);
     said->event.conn = conn;
-    said->event.fds = HALL_FDS_COUNT;
+    said->event.fds = SHM_BARRIER_FDS_COUNT;
     said->event.frame = (struct frame){.kind = FRAME_CONTROL, .body = slice_hold(effect->bytes)};
     fake_push(fake, to, EVENT_CONN_CLOSED)->event.conn = conn;
 }
@@ -356,19 +356,19 @@ static void perform_one(struct fake *fake, int index, const struct effect *effec
     case EFFECT_SHARE_END:
         perform_share(fake, index, effect);
         break;
-    case EFFECT_HALL_LEND:
+    case EFFECT_SHM_BARRIER_LEND:
         if (!fake->is_apart)
             perform_lend(fake, effect);
         break;
-    case EFFECT_HALL_TAKE:
-    case EFFECT_HALL_MAKE:
-        fake->nodes[index].halls++;
+    case EFFECT_SHM_BARRIER_TAKE:
+    case EFFECT_SHM_BARRIER_MAKE:
+        fake->nodes[index].shm_barriers++;
         break;
-    case EFFECT_HALL_CLOSE:
-        fake->nodes[index].halls--;
+    case EFFECT_SHM_BARRIER_CLOSE:
+        fake->nodes[index].shm_barriers--;
         break;
-    case EFFECT_HALL_OPEN:
-        fake->nodes[index].hall_turn = (int)effect->count;
+    case EFFECT_SHM_BARRIER_OPEN:
+        fake->nodes[index].shm_barrier_generation = (int)effect->count;
         break;
     case EFFECT_CHILD_START:
         perform_child_start(fake, index, effect);

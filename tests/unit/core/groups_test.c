@@ -259,53 +259,54 @@ static void meet(struct fake *fake, struct fake_task **tasks, int count)
     fake_run(fake);
 }
 
-static void test_hall(void)
+static void test_shm_barrier(void)
 {
     struct fake *fake = fake_create_unstarted();
     struct fake_task *tasks[3];
     fake->shares_memory = true;
     fake_start(fake);
-    const int *halls = &fake->nodes[0].halls;
+    const int *shm_barriers = &fake->nodes[0].shm_barriers;
     for (int i = 0; i < 3; i++)
         tasks[i] = fake_task(fake, 0, 0, 0);
     join(fake, tasks[0], "g");
     join(fake, tasks[1], "g");
     meet(fake, tasks, 2);
-    EQUAL(*halls, 1, "who met could meet in memory");
+    EQUAL(*shm_barriers, 1, "who met could meet in memory");
     struct message invitation = fake_answer(fake, tasks[1]);
-    OK(invitation.type == TM_HALL && invitation.tm_hall.seats == 2,
+    OK(invitation.type == TM_SHM_BARRIER && invitation.tm_shm_barrier.seats == 2,
        "they are told so");
-    OK(tasks[1]->fds_of & EFFECT_FDS_HALL, "and get what they need");
+    OK(tasks[1]->fds_of & EFFECT_FDS_SHM_BARRIER, "and get what they need");
     EQUAL(status_of(fake_answer(fake, tasks[1])), 0, "before they pass");
     join(fake, tasks[2], "g");
-    EQUAL(*halls, 0, "another comes: closed");
+    EQUAL(*shm_barriers, 0, "another comes: closed");
     meet(fake, tasks, 3);
-    EQUAL(*halls, 1, "a larger one");
+    EQUAL(*shm_barriers, 1, "a larger one");
     call(fake, tasks[0], GATE_BARRIER, 3);
-    EQUAL(*halls, 0, "one calls the daemon all the same: closed");
+    EQUAL(*shm_barriers, 0, "one calls the daemon all the same: closed");
     call(fake, tasks[1], GATE_BARRIER, 3);
     call(fake, tasks[2], GATE_BARRIER, 3);
-    EQUAL(*halls, 0, "not all who met could do so in memory");
+    EQUAL(*shm_barriers, 0, "not all who met could do so in memory");
     meet(fake, tasks, 3);
     fake_close(fake, tasks[2]);
     fake_run(fake);
-    EQUAL(*halls, 0, "one is lost: closed");
+    EQUAL(*shm_barriers, 0, "one is lost: closed");
     fake_destroy(fake);
 }
 
-static void all_here(struct fake *fake, struct fake_task *task, uint32_t turn)
+static void all_here(struct fake *fake, struct fake_task *task, uint32_t generation)
 {
-    struct message message = {.type = TM_ALL_HERE, .tm_all_here = {.name = "g", .turn = turn}};
+    struct message message = {.type = TM_ALL_HERE,
+                              .tm_all_here = {.name = "g", .generation = generation}};
     fake_ask(fake, task, &message);
     fake_run(fake);
 }
 
-/* Says that it waited for |turn| in a hall that was closed. */
-static int32_t come_from_hall(struct fake *fake, struct fake_task *task, uint32_t turn)
+/* Says that it waited for |generation| in a shared-memory barrier that was closed. */
+static int32_t come_from_shm_barrier(struct fake *fake, struct fake_task *task, uint32_t generation)
 {
     struct message message = {.type = TM_GATE};
     message.tm_gate = (struct wire_tm_gate){
-        .wait = 500, .name = "g", .count = 3, .could_meet = 1, .turn = turn};
+        .wait = 500, .name = "g", .count = 3, .could_meet = 1, .generation = generation};
     fake_ask(fake, task, &message);
     fake_run(fake);
     return answered(fake, task);
@@ -320,7 +321,7 @@ static void forget_answers(struct fake *fake, struct fake_task **tasks)
 }
 
 /* Two of three are on one host. */
-static struct fake *create_hall_of_two(struct fake_task **tasks, bool is_one_machine)
+static struct fake *create_shm_barrier_of_two(struct fake_task **tasks, bool is_one_machine)
 {
     struct fake *fake = fake_create_unstarted();
     fake->shares_memory = true;
@@ -340,42 +341,42 @@ static bool are_invited(struct fake *fake, struct fake_task **tasks, uint32_t se
     bool all = true;
     for (int i = 0; i < 3; i++) {
         const struct message invitation = fake_answer(fake, tasks[i]);
-        all &= invitation.type == TM_HALL && invitation.tm_hall.seats == seats;
+        all &= invitation.type == TM_SHM_BARRIER && invitation.tm_shm_barrier.seats == seats;
     }
     forget_answers(fake, tasks);
     return all;
 }
 
 /* Two hosts of one machine: all three meet in one memory. */
-static void test_hall_of_hosts(void)
+static void test_shm_barrier_of_hosts(void)
 {
     struct fake_task *tasks[3];
-    struct fake *fake = create_hall_of_two(tasks, true);
+    struct fake *fake = create_shm_barrier_of_two(tasks, true);
     const struct fake_node *nodes = fake->nodes;
-    OK(nodes[0].halls == 1 && nodes[1].halls == 1, "both daemons have it");
+    OK(nodes[0].shm_barriers == 1 && nodes[1].shm_barriers == 1, "both daemons have it");
     OK(!are_invited(fake, tasks, 3), "before anybody is invited");
     meet(fake, tasks, 3);
     OK(are_invited(fake, tasks, 3), "all are, together");
     call(fake, tasks[2], GATE_BARRIER, 3);
-    EQUAL(nodes[1].halls, 0, "one calls his daemon all the same: closed");
+    EQUAL(nodes[1].shm_barriers, 0, "one calls his daemon all the same: closed");
     call(fake, tasks[0], GATE_BARRIER, 3);
     call(fake, tasks[1], GATE_BARRIER, 3);
-    EQUAL(nodes[0].halls, 0, "by whoever hears of it");
+    EQUAL(nodes[0].shm_barriers, 0, "by whoever hears of it");
     EQUAL(answered(fake, tasks[2]), 0, "and they pass by the master");
     forget_answers(fake, tasks);
     meet(fake, tasks, 3);
     meet(fake, tasks, 3);
     fake_close(fake, tasks[2]);
     fake_run(fake);
-    OK(nodes[0].halls == 0 && nodes[1].halls == 0, "one is lost: closed by all");
+    OK(nodes[0].shm_barriers == 0 && nodes[1].shm_barriers == 0, "one is lost: closed by all");
     fake_destroy(fake);
 }
 
 /* They have the same address and are two machines. */
-static void test_hall_that_does_not_arrive(void)
+static void test_shm_barrier_that_does_not_arrive(void)
 {
     struct fake_task *tasks[3];
-    struct fake *fake = create_hall_of_two(tasks, true);
+    struct fake *fake = create_shm_barrier_of_two(tasks, true);
     fake->is_apart = true;
     struct fake_task *late = fake_task(fake, 1, 0, 0);
     join(fake, late, "g");
@@ -387,59 +388,62 @@ static void test_hall_that_does_not_arrive(void)
     fake_advance(fake, 2 * second);
     meet(fake, tasks, 3);
     const struct message invitation = fake_answer(fake, tasks[1]);
-    OK(invitation.type == TM_HALL && invitation.tm_hall.seats == 2, "those of one host meet");
+    OK(invitation.type == TM_SHM_BARRIER && invitation.tm_shm_barrier.seats == 2,
+       "those of one host meet");
     fake_destroy(fake);
 }
 
 /* They wait in memory for the third. */
-static void test_hall_of_some(void)
+static void test_shm_barrier_of_some(void)
 {
     struct fake_task *tasks[3];
-    struct fake *fake = create_hall_of_two(tasks, false);
+    struct fake *fake = create_shm_barrier_of_two(tasks, false);
     const struct fake_node *node = &fake->nodes[0];
-    OK(node->halls == 1 && fake->nodes[1].halls == 0, "nobody meets himself");
+    OK(node->shm_barriers == 1 && fake->nodes[1].shm_barriers == 0, "nobody meets himself");
     struct message invitation = fake_answer(fake, tasks[0]);
-    OK(invitation.type == TM_HALL && invitation.tm_hall.seats == 2 && invitation.tm_hall.size == 3,
+    OK(invitation.type == TM_SHM_BARRIER && invitation.tm_shm_barrier.seats == 2 &&
+           invitation.tm_shm_barrier.size == 3,
        "two of three");
     forget_answers(fake, tasks);
     all_here(fake, tasks[1], 1);
     all_here(fake, tasks[0], 1);
-    EQUAL(node->hall_turn, 0, "they wait");
+    EQUAL(node->shm_barrier_generation, 0, "they wait");
     call(fake, tasks[2], GATE_BARRIER, 3);
     EQUAL(answered(fake, tasks[2]), 0, "all are there");
-    OK(node->hall_turn == 1 && tasks[0]->answer_count == 0, "passed, without answers");
+    OK(node->shm_barrier_generation == 1 && tasks[0]->answer_count == 0, "passed, without answers");
     call(fake, tasks[2], GATE_BARRIER, 3);
     all_here(fake, tasks[0], 2);
-    OK(node->hall_turn == 2 && answered(fake, tasks[2]) == 0, "and again");
-    EQUAL(come_from_hall(fake, tasks[0], 2), 0, "who had closed it before gets his answer");
-    EQUAL(node->halls, 0, "it is closed for all");
-    EQUAL(come_from_hall(fake, tasks[1], 2), 0, "they get theirs");
-    EQUAL(come_from_hall(fake, tasks[0], 0), 1000, "once");
+    OK(node->shm_barrier_generation == 2 && answered(fake, tasks[2]) == 0, "and again");
+    EQUAL(come_from_shm_barrier(fake, tasks[0], 2), 0, "who had closed it before gets his answer");
+    EQUAL(node->shm_barriers, 0, "it is closed for all");
+    EQUAL(come_from_shm_barrier(fake, tasks[1], 2), 0, "they get theirs");
+    EQUAL(come_from_shm_barrier(fake, tasks[0], 0), 1000, "once");
     call(fake, tasks[1], GATE_BARRIER, 3);
     call(fake, tasks[2], GATE_BARRIER, 3);
     EQUAL(answered(fake, tasks[0]), 0, "with all others");
     fake_destroy(fake);
 }
 
-/* The hall is closed while its members wait for others. */
-static void test_hall_is_left(void)
+/* The shared-memory barrier is closed while its members wait for others. */
+static void test_shm_barrier_is_left(void)
 {
     struct fake_task *tasks[3];
-    struct fake *fake = create_hall_of_two(tasks, false);
+    struct fake *fake = create_shm_barrier_of_two(tasks, false);
     forget_answers(fake, tasks);
     all_here(fake, tasks[1], 1);
-    EQUAL(come_from_hall(fake, tasks[0], 1), 1000, "one lost patience: it waits all the same");
+    EQUAL(come_from_shm_barrier(fake, tasks[0], 1), 1000,
+          "one lost patience: it waits all the same");
     call(fake, tasks[2], GATE_BARRIER, 3);
     EQUAL(answered(fake, tasks[0]), 0, "it was counted once");
-    EQUAL(come_from_hall(fake, tasks[1], 1), 0, "and so was the other");
+    EQUAL(come_from_shm_barrier(fake, tasks[1], 1), 0, "and so was the other");
     meet(fake, tasks, 3);
     forget_answers(fake, tasks);
     all_here(fake, tasks[1], 1);
     fake_close(fake, tasks[2]);
     fake_run(fake);
-    EQUAL(fake->nodes[0].halls, 0, "the third is lost: closed");
-    EQUAL(come_from_hall(fake, tasks[0], 1), STATUS_NO_TASK, "they are told why");
-    EQUAL(come_from_hall(fake, tasks[1], 1), STATUS_NO_TASK, "both");
+    EQUAL(fake->nodes[0].shm_barriers, 0, "the third is lost: closed");
+    EQUAL(come_from_shm_barrier(fake, tasks[0], 1), STATUS_NO_TASK, "they are told why");
+    EQUAL(come_from_shm_barrier(fake, tasks[1], 1), STATUS_NO_TASK, "both");
     fake_destroy(fake);
 }
 
@@ -550,7 +554,7 @@ static int32_t barrier_count(struct game *game, int task)
 /* All who are idle go to the barrier where the others are, until nobody waits. */
 static void finish(struct game *game)
 {
-    for (int turn = 0; turn < 3 * DRAWN_TASKS; turn++) {
+    for (int generation = 0; generation < 3 * DRAWN_TASKS; generation++) {
         int idle = -1;
         bool waits = false;
         for (int i = 0; i < DRAWN_TASKS; i++) {
@@ -608,11 +612,11 @@ int main(void)
     TEST(test_lost_members);
     TEST(test_master_is_lost);
     TEST(test_snapshot_in_place_of_the_answer);
-    TEST(test_hall);
-    TEST(test_hall_of_some);
-    TEST(test_hall_is_left);
-    TEST(test_hall_of_hosts);
-    TEST(test_hall_that_does_not_arrive);
+    TEST(test_shm_barrier);
+    TEST(test_shm_barrier_of_some);
+    TEST(test_shm_barrier_is_left);
+    TEST(test_shm_barrier_of_hosts);
+    TEST(test_shm_barrier_that_does_not_arrive);
     TEST(test_list);
     TEST(test_contexts);
     TEST(test_random_machines);

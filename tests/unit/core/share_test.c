@@ -405,7 +405,7 @@ static void test_wake(void)
     struct message wake = {.type = TM_WAKE, .tm_wake = {.tid = b->tid}};
     fake_ask(fake, a, &wake);
     fake_run(fake);
-    EQUAL(b->wakes, 1, "a bell is rung for one who shares");
+    EQUAL(b->wakes, 1, "a doorbell is rung for one who shares");
     fake_ask(fake, c, &wake);
     fake_run(fake);
     EQUAL(b->wakes, 1, "for a stranger it is not");

@@ -57,21 +57,21 @@ static inline int put(struct ends *ends, size_t length)
     uint8_t *bytes = memory[sequence % 2];
     for (size_t i = 0; i < length; i++)
         bytes[i] = byte_of(sequence, i);
-    const struct parcel parcel = {.tag = 4,
+    const struct msg_desc desc = {.tag = 4,
                                   .context = 3,
                                   .encoding = 2,
                                   .wait_id = 1,
                                   .sequence = sequence,
                                   .bytes = bytes,
                                   .length = length};
-    return direct_out_put(&ends->out, &parcel);
+    return direct_out_put(&ends->out, &desc);
 }
 
 /* At most |most| bytes go over the wire; how many did. */
 static inline size_t carry(struct ends *ends, size_t most)
 {
     size_t carried = 0;
-    while (carried < most && !ends->in.has_parcel) {
+    while (carried < most && !ends->in.has_desc) {
         const uint8_t *bytes;
         size_t space;
         const size_t there = direct_out_bytes(&ends->out, &bytes);
@@ -90,17 +90,17 @@ static inline size_t carry(struct ends *ends, size_t most)
     return carried;
 }
 
-/* Whether the parcel is message |sequence| with |length| bytes. */
-static inline int is_message(const struct parcel *parcel, uint64_t sequence, size_t length)
+/* Whether the message descriptor is message |sequence| with |length| bytes. */
+static inline int is_message(const struct msg_desc *desc, uint64_t sequence, size_t length)
 {
     size_t at = 0;
-    int same = parcel->sequence == sequence && parcel->length == length && parcel->tag == 4 &&
-               parcel->context == 3 && parcel->encoding == 2 && parcel->wait_id == 1;
-    for (size_t i = 0; parcel->bytes && i < length; i++)
-        same &= parcel->bytes[i] == byte_of(sequence, at++);
-    for (size_t p = 0; p < parcel->piece_count; p++)
-        for (size_t i = 0; i < parcel->pieces[p].length; i++)
-            same &= parcel->pieces[p].data[i] == byte_of(sequence, at++);
+    int same = desc->sequence == sequence && desc->length == length && desc->tag == 4 &&
+               desc->context == 3 && desc->encoding == 2 && desc->wait_id == 1;
+    for (size_t i = 0; desc->bytes && i < length; i++)
+        same &= desc->bytes[i] == byte_of(sequence, at++);
+    for (size_t p = 0; p < desc->piece_count; p++)
+        for (size_t i = 0; i < desc->pieces[p].length; i++)
+            same &= desc->pieces[p].data[i] == byte_of(sequence, at++);
     return same && at == length;
 }
 

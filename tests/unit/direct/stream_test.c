@@ -15,14 +15,14 @@ static void all_sizes_by(enum seal_mode mode, size_t step)
     for (size_t i = 0; i < SIZES; i++) {
         same &= put(&ends, sizes[i]) == 0;
         same &= next(&ends, step) == DIRECT_IN_MESSAGE;
-        same &= is_message(&ends.in.parcel, i + 1, sizes[i]);
+        same &= is_message(&ends.in.desc, i + 1, sizes[i]);
         direct_in_took(&ends.in);
     }
     OK(same, "messages of all sizes arrive unchanged");
     EQUAL(next(&ends, step), DIRECT_IN_NONE, "and nothing else");
     OK(!direct_in_is_torn(&ends.in), "the connection ends between two records");
     EQUAL(direct_out_taken(&ends.out, ends.in.taken), 0, "all are taken");
-    EQUAL(ends.out.kept_bytes, 0, "and forgotten");
+    EQUAL(ends.out.unacked_bytes, 0, "and forgotten");
     ends_close(&ends);
 }
 
@@ -77,12 +77,12 @@ static void lands(void)
     ends_open(&ends, SEAL_ENCRYPT);
     begin_at(&ends, memory);
     EQUAL(next(&ends, 50000), DIRECT_IN_MESSAGE, "a message comes");
-    OK(ends.in.parcel.pieces->data == memory && is_message(&ends.in.parcel, 1, LANDS),
+    OK(ends.in.desc.pieces->data == memory && is_message(&ends.in.desc, 1, LANDS),
        "to where the program waits");
     EQUAL(direct_in_reclaim(&ends.in), 0, "who does not wait any more");
     memset(memory, 0, LANDS);
     EQUAL(direct_in_next(&ends.in), DIRECT_IN_MESSAGE, "has his memory, and the message is there");
-    OK(is_message(&ends.in.parcel, 1, LANDS), "as it was");
+    OK(is_message(&ends.in.desc, 1, LANDS), "as it was");
     direct_in_took(&ends.in);
     begin_at(&ends, memory);
     for (int i = 0; i < 25; i++) {
@@ -90,11 +90,11 @@ static void lands(void)
         while (direct_in_next(&ends.in) == DIRECT_IN_TOLD)
             continue;
     }
-    OK(ends.in.body_filled > DIRECT_PIECE_BYTES && !ends.in.has_parcel, "the half of the next");
+    OK(ends.in.body_filled > DIRECT_PIECE_BYTES && !ends.in.has_desc, "the half of the next");
     EQUAL(direct_in_reclaim(&ends.in), 0, "is copied out, too");
     memset(memory, 0, LANDS);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "the rest comes");
-    OK(is_message(&ends.in.parcel, 2, LANDS), "behind it");
+    OK(is_message(&ends.in.desc, 2, LANDS), "behind it");
     direct_in_took(&ends.in);
     OK(!ends.in.target, "the next one lies elsewhere");
     ends_close(&ends);
@@ -106,12 +106,12 @@ static void lands(void)
 static uint64_t given[10];
 static int given_count, given_status, given_same;
 
-static int take(void *context, const struct parcel *parcel)
+static int take(void *context, const struct msg_desc *desc)
 {
     (void)context;
     if (given_status == 0) {
-        given_same &= is_message(parcel, parcel->sequence, parcel->length);
-        given[given_count++] = parcel->sequence;
+        given_same &= is_message(desc, desc->sequence, desc->length);
+        given[given_count++] = desc->sequence;
     }
     return given_status;
 }
@@ -184,7 +184,7 @@ static void other_does_not_read(void)
     OK(!direct_out_is_stuck(&ends.out), "the place is free");
     put(&ends, 9000);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "and the next comes over");
-    OK(is_message(&ends.in.parcel, 3, 9000), "unchanged");
+    OK(is_message(&ends.in.desc, 3, 9000), "unchanged");
     direct_in_took(&ends.in);
     EQUAL(ends.in.taken, 3, "all three count");
     EQUAL(direct_out_taken(&ends.out, 3), 0, "at both ends");
@@ -203,7 +203,7 @@ static void held(void)
         bytes[i] = byte_of(1, i);
     struct slice pieces[3] = {slice_copy(bytes, 4000), {0}, slice_copy(bytes + 4000, 6000)};
     free(bytes);
-    const struct parcel parcel = {.tag = 4,
+    const struct msg_desc desc = {.tag = 4,
                                   .context = 3,
                                   .encoding = 2,
                                   .wait_id = 1,
@@ -211,12 +211,12 @@ static void held(void)
                                   .pieces = pieces,
                                   .piece_count = 3,
                                   .length = 10000};
-    EQUAL(direct_out_put(&ends.out, &parcel), 0, "taken");
+    EQUAL(direct_out_put(&ends.out, &desc), 0, "taken");
     EQUAL(pieces[0].buf->references, 2, "held where it is");
     slice_drop(&pieces[0]);
     slice_drop(&pieces[2]);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "it comes over");
-    OK(is_message(&ends.in.parcel, 1, 10000), "unchanged");
+    OK(is_message(&ends.in.desc, 1, 10000), "unchanged");
     direct_in_took(&ends.in);
     ends_close(&ends);
 }
@@ -242,7 +242,7 @@ static void no_memory(void)
     EQUAL(direct_in_next(&ends.in), DIRECT_IN_NO_MEMORY, "nor for its body");
     mem_fail_at(0, 0);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "it comes when there is memory again");
-    OK(is_message(&ends.in.parcel, 1, 100000), "unchanged");
+    OK(is_message(&ends.in.desc, 1, 100000), "unchanged");
     direct_in_took(&ends.in);
     ends_close(&ends);
 }

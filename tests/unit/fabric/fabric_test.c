@@ -5,11 +5,11 @@
 #include "tap.h"
 #include "wire.h"
 
-enum { LENT_BYTES = 256 * 1024 }; /* from here on a body stays where it is until it is taken */
+enum { ZERO_COPY_BYTES = 256 * 1024 }; /* from here on a body stays where it is until it is taken */
 enum { TID_A = 0x60000, TID_B = 0x60001, ID = 4711, WINDOW_BYTES = 70 * 1024 * 1024 };
 
 struct side {
-    struct wire_port port;
+    struct wire_endpoint endpoint;
     struct fabric *fabric;
     struct fabric_peer *peer;
     uint64_t sent, next; /* messages; |next|: the sequence that is due */
@@ -28,17 +28,17 @@ static uint8_t *bytes_of_program;
 /* Where b's program waits for a long message, or NULL. */
 static uint8_t *program_waits_at;
 
-static uint8_t *target(void *owner, const struct parcel *parcel)
+static uint8_t *target(void *owner, const struct msg_desc *desc)
 {
-    (void)parcel;
+    (void)desc;
     return owner == &b ? program_waits_at : NULL;
 }
 
 static void side_open(struct side *side, uint32_t tid, const struct setting *setting)
 {
     *side = (struct side){.is_right = 1, .next = 1};
-    wire_port_init(&side->port, setting->handles, setting->buffered);
-    const struct fabric_config config = {.port = &side->port.port,
+    wire_endpoint_init(&side->endpoint, setting->handles, setting->buffered);
+    const struct fabric_config config = {.endpoint = &side->endpoint.endpoint,
                                          .tid = tid,
                                          .tag = tid * UINT64_C(0x100000001),
                                          .sends_max = setting->sends_max,
@@ -50,8 +50,8 @@ static void side_open(struct side *side, uint32_t tid, const struct setting *set
 
 static void meet(struct side *side, struct side *other, uint32_t tid)
 {
-    uint8_t name[PORT_NAME_BYTES_MAX];
-    const size_t length = wire_name(&other->port.port, name);
+    uint8_t name[ENDPOINT_NAME_BYTES_MAX];
+    const size_t length = wire_name(&other->endpoint.endpoint, name);
     side->peer = fabric_open(side->fabric, tid, ID, tid * UINT64_C(0x100000001), name, length,
                              side);
 }
@@ -82,7 +82,7 @@ static int put(struct side *side, size_t length, size_t cut)
 {
     const uint64_t sequence = side->sent + 1;
     struct slice pieces[200];
-    struct parcel parcel = {.tag = 4,
+    struct msg_desc desc = {.tag = 4,
                             .context = 3,
                             .encoding = 2,
                             .wait_id = 1,
@@ -91,30 +91,30 @@ static int put(struct side *side, size_t length, size_t cut)
     for (size_t i = 0; i < length; i++)
         bytes_of_program[i] = byte_of(sequence, i);
     if (cut == 0)
-        parcel.bytes = bytes_of_program;
-    parcel.pieces = pieces;
+        desc.bytes = bytes_of_program;
+    desc.pieces = pieces;
     for (size_t at = 0; cut > 0 && at < length; at += cut)
-        pieces[parcel.piece_count++] = slice_copy(bytes_of_program + at, MIN_OF(cut, length - at));
-    const int status = fabric_put(side->peer, &parcel);
-    for (size_t i = 0; i < parcel.piece_count; i++)
+        pieces[desc.piece_count++] = slice_copy(bytes_of_program + at, MIN_OF(cut, length - at));
+    const int status = fabric_put(side->peer, &desc);
+    for (size_t i = 0; i < desc.piece_count; i++)
         slice_drop(&pieces[i]);
     side->sent += status == 1;
-    if (cut == 0 && length < LENT_BYTES)
+    if (cut == 0 && length < ZERO_COPY_BYTES)
         memset(bytes_of_program, 0, length); /* the program has it again */
     return status;
 }
 
-static int is_message(const struct parcel *parcel)
+static int is_message(const struct msg_desc *desc)
 {
     size_t at = 0;
-    int same = parcel->tag == 4 && parcel->context == 3 && parcel->encoding == 2 &&
-               parcel->wait_id == 1;
-    for (size_t i = 0; parcel->bytes && i < parcel->length; i++)
-        same &= parcel->bytes[i] == byte_of(parcel->sequence, at++);
-    for (size_t p = 0; p < parcel->piece_count; p++)
-        for (size_t i = 0; i < parcel->pieces[p].length; i++)
-            same &= parcel->pieces[p].data[i] == byte_of(parcel->sequence, at++);
-    return same && at == parcel->length;
+    int same = desc->tag == 4 && desc->context == 3 && desc->encoding == 2 &&
+               desc->wait_id == 1;
+    for (size_t i = 0; desc->bytes && i < desc->length; i++)
+        same &= desc->bytes[i] == byte_of(desc->sequence, at++);
+    for (size_t p = 0; p < desc->piece_count; p++)
+        for (size_t i = 0; i < desc->pieces[p].length; i++)
+            same &= desc->pieces[p].data[i] == byte_of(desc->sequence, at++);
+    return same && at == desc->length;
 }
 
 /* Takes in what is there; how many messages. A long one may be overtaken by short ones: the client
@@ -126,7 +126,7 @@ static int take_in(struct side *side)
     for (;;) {
         switch (fabric_next(side->fabric, &news)) {
         case FABRIC_MESSAGE:
-            side->is_right &= is_message(&news.parcel) && news.parcel.sequence == side->next &&
+            side->is_right &= is_message(&news.desc) && news.desc.sequence == side->next &&
                               fabric_owner(news.peer) == side;
             side->next++;
             fabric_took(side->fabric);
@@ -192,7 +192,7 @@ static void all_sizes(void)
         OK(b.is_right, "unchanged, in order");
         fabric_tell(b.peer);
         take_in(&a);
-        OK(!fabric_is_kept(a.peer), "and are forgotten when that is known");
+        OK(!fabric_has_unacked(a.peer), "and are forgotten when that is known");
         end();
     }
 }
@@ -210,7 +210,7 @@ static void larger_than_everything(void)
     }
     EQUAL(b.next, 4, "each comes");
     OK(b.is_right, "whole");
-    EQUAL(b.port.most_places <= 66, 1, "with room for itself alone");
+    EQUAL(b.endpoint.most_places <= 66, 1, "with room for itself alone");
     end();
 }
 
@@ -246,13 +246,13 @@ static void few_handles(void)
 {
     const struct setting few = {3, 0, 64, 16};
     begin(&few);
-    b.port.is_stalled = true;
+    b.endpoint.is_stalled = true;
     for (int i = 0; i < 4; i++)
         put(&a, 10, 0);
     OK(fabric_is_unsent(a.peer), "without a handle a message waits, whatever the own limit is");
     OK(fabric_stats(a.fabric).refused > 0 && fabric_stats(a.fabric).forced == 1, "and is counted");
     EQUAL(put(&a, 10, 0), 0, "who does not wait sends another way");
-    b.port.is_stalled = false;
+    b.endpoint.is_stalled = false;
     settle(&a, &b);
     take_in(&b);
     EQUAL(b.next, 5, "later it goes");
@@ -266,7 +266,7 @@ static int taken_between_calls(unsigned receives)
     begin(&unbuffered);
     for (int i = 0; i < 40; i++)
         put(&a, 10, 0);
-    wire_deliver(&b.port); /* as a network that has a processor of its own */
+    wire_deliver(&b.endpoint); /* as a network that has a processor of its own */
     take_in(&a);
     const int over = (int)fabric_stats(a.fabric).over - 1;
     end();
@@ -287,7 +287,7 @@ static void who_is_not_in_step(void)
     const struct setting wide = {1000, 0, 64, 16};
     begin(&wide);
     put(&a, 350000, 100000);
-    wire_deliver(&b.port);
+    wire_deliver(&b.endpoint);
     take_in(&a);
     EQUAL(fabric_stats(a.fabric).sends, 1,
           "row 28: of a long message only the head goes to who "
@@ -303,7 +303,7 @@ static bool leaves_at_once(size_t length, size_t at_once)
 {
     const struct setting wide = {1000, 0, 64, 16};
     begin(&wide);
-    a.port.port.at_once = at_once;
+    a.endpoint.endpoint.at_once = at_once;
     put(&a, length, 0);
     const bool has_left = !fabric_is_unsent(a.peer);
     for (int i = 0; i < 10 && b.next == 1; i++) {
@@ -330,12 +330,12 @@ static struct {
     int count, status, is_right;
 } given;
 
-static int give(void *context, const struct parcel *parcel)
+static int give(void *context, const struct msg_desc *desc)
 {
     (void)context;
     if (given.status == 0) {
-        given.is_right &= is_message(parcel);
-        given.sequences[given.count++] = parcel->sequence;
+        given.is_right &= is_message(desc);
+        given.sequences[given.count++] = desc->sequence;
     }
     return given.status;
 }
@@ -351,7 +351,7 @@ static void who_does_not_receive(void)
     const struct setting narrow = {1000, 0, 4, 1};
     given_reset();
     begin(&narrow);
-    b.port.is_stalled = true;
+    b.endpoint.is_stalled = true;
     for (int i = 0; i < 5; i++)
         put(&a, 10, 0);
     OK(fabric_is_unsent(a.peer), "the fifth waits");
@@ -363,7 +363,7 @@ static void who_does_not_receive(void)
     OK(!fabric_is_unsent(a.peer), "and is waited for no more");
     a.sent = 5;
     EQUAL(put(&a, 10, 0), 0, "nor does the next wait, as long as nothing moves");
-    b.port.is_stalled = false;
+    b.endpoint.is_stalled = false;
     take_in(&b);
     EQUAL(b.next, 5, "who wakes finds four");
     take_in(&a);
@@ -376,12 +376,12 @@ static void half_sent(void)
     const struct setting narrow = {1000, 0, 4, 1};
     given_reset();
     begin(&narrow);
-    b.port.is_stalled = true;
+    b.endpoint.is_stalled = true;
     put(&a, 1000000, 100000);
     fabric_give(a.peer, false, give, NULL);
     OK(given.count == 1 && given.is_right, "a long message nobody has asked for is given whole");
     OK(!fabric_is_unsent(a.peer), "nobody waits for it");
-    b.port.is_stalled = false;
+    b.endpoint.is_stalled = false;
     take_in(&b);
     take_in(&a);
     OK(b.next == 1 && !fabric_is_torn(b.peer), "it is called off");
@@ -419,7 +419,7 @@ static void who_is_lost(void)
     take_in(&a);
     put(&a, 20, 0);
     put(&a, 30, 0);
-    a.port.is_cut = true;
+    a.endpoint.is_cut = true;
     EQUAL(put(&a, 300000, 100000), 1, "the loss is found by a send");
     take_in(&a);
     EQUAL(a.lost, 1, "and said, once");
@@ -438,24 +438,24 @@ static void who_is_overtaken(void)
     struct fabric_news news;
     given_reset();
     begin(&wide);
-    b.port.overtakes = true;
+    b.endpoint.overtakes = true;
     put(&a, 15000, 0);
     put(&a, 10, 0);
-    OK(fabric_next(b.fabric, &news) == FABRIC_MESSAGE && news.parcel.sequence == 2,
+    OK(fabric_next(b.fabric, &news) == FABRIC_MESSAGE && news.desc.sequence == 2,
        "a short message overtakes");
     fabric_took(b.fabric);
     fabric_say(b.peer, FABRIC_READY);
     take_in(&a);
-    a.port.is_cut = true;
+    a.endpoint.is_cut = true;
     fabric_give(a.peer, true, give, NULL);
     OK(given.count == 2 && given.sequences[0] == 1, "the other one is still kept");
-    b.port.overtakes = false;
+    b.endpoint.overtakes = false;
     EQUAL(fabric_next(b.fabric, &news), FABRIC_MESSAGE, "it comes");
     fabric_took(b.fabric);
-    a.port.is_cut = false;
+    a.endpoint.is_cut = false;
     fabric_tell(b.peer);
     take_in(&a);
-    OK(!fabric_is_kept(a.peer), "now both were taken");
+    OK(!fabric_has_unacked(a.peer), "now both were taken");
     end();
 }
 
@@ -483,8 +483,8 @@ static void words(void)
     fabric_call(a.peer);
     fabric_say(a.peer, FABRIC_READY);
     struct fabric_news news;
-    uint8_t name[PORT_NAME_BYTES_MAX];
-    const size_t length = wire_name(&a.port.port, name);
+    uint8_t name[ENDPOINT_NAME_BYTES_MAX];
+    const size_t length = wire_name(&a.endpoint.endpoint, name);
     EQUAL(fabric_next(b.fabric, &news), FABRIC_CALL, "who was invited calls");
     OK(news.tid == TID_A && news.id == ID && news.name_length == length &&
            memcmp(news.name, name, length) == 0,
@@ -499,12 +499,12 @@ static void words(void)
     fabric_say(a.peer, FABRIC_BYE);
     take_in(&b);
     take_in(&a);
-    OK(b.byes == 1 && !fabric_is_kept(a.peer), "whoever says farewell is told at once");
+    OK(b.byes == 1 && !fabric_has_unacked(a.peer), "whoever says farewell is told at once");
     end();
 }
 
 /* A large body in the program's memory is read where it lies. */
-static void what_is_lent(void)
+static void what_is_zero_copy(void)
 {
     const struct setting wide = {1000, 0, 64, 4};
     given_reset();
@@ -521,15 +521,15 @@ static void what_is_lent(void)
         take_in(&b);
         take_in(&a);
     }
-    OK(!fabric_is_unsent(a.peer) && !fabric_is_kept(a.peer), "who has it says so at once");
+    OK(!fabric_is_unsent(a.peer) && !fabric_has_unacked(a.peer), "who has it says so at once");
     OK(a.returned == 1 && !fabric_is_awaited(a.fabric), "which ends the sender's waiting");
     OK(b.next == 2 && b.is_right && !fabric_is_awaited(b.fabric), "it is whole");
-    b.port.is_stalled = true;
+    b.endpoint.is_stalled = true;
     put(&a, 3000000, 0);
     fabric_give(a.peer, false, give, NULL);
     OK(given.count == 1 && given.is_right, "from who does not receive it is taken back");
     OK(!fabric_is_unsent(a.peer), "and the program has its memory again");
-    b.port.is_stalled = false;
+    b.endpoint.is_stalled = false;
     take_in(&b);
     EQUAL(b.next, 2, "nothing of it comes later");
     end();
@@ -553,12 +553,12 @@ static void where_the_program_waits(void)
     program_waits_at = memory;
     put(&a, LENGTH, 0);
     come(&news);
-    OK(is_message(&news.parcel) && news.parcel.pieces->data == memory, "a message lands there");
+    OK(is_message(&news.desc) && news.desc.pieces->data == memory, "a message lands there");
     OK(fabric_has_target(b.fabric) && fabric_reclaim(b.fabric),
        "the program wants its memory back");
     memset(memory, 0, LENGTH);
     EQUAL(fabric_next(b.fabric, &news), FABRIC_MESSAGE, "the message is still there");
-    OK(is_message(&news.parcel), "in another place");
+    OK(is_message(&news.desc), "in another place");
     fabric_took(b.fabric);
     take_in(&a);
     put(&a, LENGTH, 0);
@@ -581,15 +581,16 @@ static void where_the_program_waits(void)
 
 static void say(const uint32_t *words, size_t count)
 {
-    static struct port_op op;
+    static struct endpoint_op op;
     uint8_t bytes[400];
     for (size_t i = 0; i < count; i++)
         for (int k = 0; k < 4; k++)
             bytes[4 * i + (size_t)k] = (uint8_t)(words[i] >> (24 - 8 * k));
-    const struct port_piece piece = {bytes, 4 * count};
+    const struct endpoint_piece piece = {bytes, 4 * count};
     const uint64_t tag = TID_B * UINT64_C(0x100000001);
-    wire_send(&a.port.port, 7, tag & a.port.port.tag_mask & ~UINT64_C(1), &piece, 1, &op);
-    a.port.event_count = 0;
+    wire_send(&a.endpoint.endpoint, 7, tag & a.endpoint.endpoint.tag_mask & ~UINT64_C(1), &piece, 1,
+              &op);
+    a.endpoint.event_count = 0;
 }
 
 static void liars(void)
@@ -672,7 +673,7 @@ int main(void)
     TEST(who_is_overtaken);
     TEST(closed_in_the_middle);
     TEST(words);
-    TEST(what_is_lent);
+    TEST(what_is_zero_copy);
     TEST(where_the_program_waits);
     TEST(liars);
     TEST(no_memory);

@@ -10,7 +10,7 @@ enum { ONE = 0x80001, TWO = 0x80002, THREE = 0xc0003 };
 static uint64_t sequence;
 
 /* A message of the daemon's to the task, in context TC. */
-static void tell(struct fake_link *link, int tag, const int *ints, int count, const char *text)
+static void tell(struct fake_conn *conn, int tag, const int *ints, int count, const char *text)
 {
     struct wr wr;
     wr_init(&wr);
@@ -27,56 +27,56 @@ static void tell(struct fake_link *link, int tag, const int *ints, int count, co
     struct frame frame = {.kind = FRAME_DATA,
                           .flags = FRAME_FIRST | FRAME_LAST,
                           .source = TID_DAEMON | 0x40000,
-                          .destination = (uint32_t)link->tid,
+                          .destination = (uint32_t)conn->tid,
                           .sequence = ++sequence,
                           .body = slice_copy(wr.bytes, wr.length)};
     wr_fini(&wr);
-    fake_write(link, &frame);
+    fake_write(conn, &frame);
     frame_drop(&frame);
 }
 
-static void tell_text(struct fake_link *link, int tid, const char *text)
+static void tell_text(struct fake_conn *conn, int tid, const char *text)
 {
     const int head[2] = {tid, (int)strlen(text)};
-    tell(link, TAG_CONTROL_OUTPUT, head, 2, text);
+    tell(conn, TAG_CONTROL_OUTPUT, head, 2, text);
 }
 
-static void tell_mark(struct fake_link *link, int tid, int mark)
+static void tell_mark(struct fake_conn *conn, int tid, int mark)
 {
-    const int head[3] = {tid, mark, link->tid};
-    tell(link, TAG_CONTROL_OUTPUT, head, mark == 0 ? 2 : 3, NULL);
+    const int head[3] = {tid, mark, conn->tid};
+    tell(conn, TAG_CONTROL_OUTPUT, head, mark == 0 ? 2 : 3, NULL);
 }
 
 /* Answers everything; the output comes with the first TM_PSTAT, the loss of a host with the
  * second. */
-static void serve_output(struct fake_link *link)
+static void serve_output(struct fake_conn *conn)
 {
     struct message message;
     int asked = 0;
     sequence = 0;
-    fake_hear(link);
-    fake_enrolled(link, PROTOCOL_TASK_VERSION, 0);
-    while ((message = fake_hear(link)).type != MESSAGE_NONE) {
+    fake_hear(conn);
+    fake_enrolled(conn, PROTOCOL_TASK_VERSION, 0);
+    while ((message = fake_hear(conn)).type != MESSAGE_NONE) {
         if (message.type == TM_PSTAT && ++asked == 1) {
-            tell_mark(link, ONE, -2);
-            tell_text(link, ONE, "a line\nhalf a ");
-            tell_mark(link, TWO, -1);
-            tell_mark(link, TWO, -2);
-            tell_text(link, TWO, "two\n\n");
-            tell_text(link, ONE, "line\nrest");
-            tell_mark(link, ONE, 0);
-            tell_mark(link, TWO, 0);
-            tell_mark(link, ONE, -1);
-            tell_mark(link, THREE, -2);
-            tell_mark(link, THREE, -1);
-            tell_text(link, THREE, "cut");
+            tell_mark(conn, ONE, -2);
+            tell_text(conn, ONE, "a line\nhalf a ");
+            tell_mark(conn, TWO, -1);
+            tell_mark(conn, TWO, -2);
+            tell_text(conn, TWO, "two\n\n");
+            tell_text(conn, ONE, "line\nrest");
+            tell_mark(conn, ONE, 0);
+            tell_mark(conn, TWO, 0);
+            tell_mark(conn, ONE, -1);
+            tell_mark(conn, THREE, -2);
+            tell_mark(conn, THREE, -1);
+            tell_text(conn, THREE, "cut");
         } else if (message.type == TM_PSTAT) {
             const struct frame gone = {
-                .kind = FRAME_ABORT, .source = 0xc0000, .destination = (uint32_t)link->tid};
-            fake_write(link, &gone);
+                .kind = FRAME_ABORT, .source = 0xc0000, .destination = (uint32_t)conn->tid};
+            fake_write(conn, &gone);
         }
         if (message.type == TM_EXIT || message.type == TM_PSTAT)
-            fake_done(link, message.tm_done.wait, 0);
+            fake_done(conn, message.tm_done.wait, 0);
     }
 }
 
@@ -114,26 +114,26 @@ static void collected(void)
     lines(0, "a line\ntwo\n\nhalf a line\nrest\ncut\n");
 }
 
-static void serve_siblings(struct fake_link *link)
+static void serve_siblings(struct fake_conn *conn)
 {
     static const struct wire_sink sinks[2];
     const int list[] = {3, 0x40011, 0x40012, 0x40013}, wrong[] = {1000, 1};
     struct message message;
     sequence = 0;
-    fake_hear(link);
+    fake_hear(conn);
     const struct message answer = {.type = TM_ENROLLED,
                                    .tm_enrolled = {.version = PROTOCOL_TASK_VERSION,
-                                                   .tid = (uint32_t)link->tid,
+                                                   .tid = (uint32_t)conn->tid,
                                                    .parent = 0x40001,
                                                    .host_name = "fake",
                                                    .sinks = {2, sinks},
                                                    .daemon_tid = TID_DAEMON | 0x40000}};
-    fake_say(link, &answer);
-    tell(link, TAG_CONTROL_SIBLINGS, wrong, 2, NULL);
-    tell(link, TAG_CONTROL_SIBLINGS, list, 4, NULL);
-    while ((message = fake_hear(link)).type != MESSAGE_NONE)
+    fake_say(conn, &answer);
+    tell(conn, TAG_CONTROL_SIBLINGS, wrong, 2, NULL);
+    tell(conn, TAG_CONTROL_SIBLINGS, list, 4, NULL);
+    while ((message = fake_hear(conn)).type != MESSAGE_NONE)
         if (message.type == TM_EXIT)
-            fake_done(link, message.tm_done.wait, 0);
+            fake_done(conn, message.tm_done.wait, 0);
 }
 
 static void family(void)

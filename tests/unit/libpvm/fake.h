@@ -27,13 +27,13 @@ struct fake {
 };
 
 /* What the daemon has of its one task. */
-struct fake_link {
+struct fake_conn {
     struct xport *xport;
     struct arena arena;
     int tid;
 };
 
-static inline void fake_write(struct fake_link *link, const struct frame *frame)
+static inline void fake_write(struct fake_conn *conn, const struct frame *frame)
 {
     uint8_t header[FRAME_HEADER_BYTES];
     frame_header_encode(frame, header);
@@ -44,17 +44,17 @@ static inline void fake_write(struct fake_link *link, const struct frame *frame)
                 ? (struct client_piece){header + done, sizeof(header) - done}
                 : (struct client_piece){frame->body.data + (done - sizeof(header)), total - done};
         size_t sent;
-        const enum xport_result result = link->xport->ops->send(link->xport, &rest, 1, &sent);
+        const enum xport_result result = conn->xport->ops->send(conn->xport, &rest, 1, &sent);
         if (result == XPORT_LOST)
             return;
         done += sent;
-        struct pollfd poller = {.fd = link->xport->ops->descriptor(link->xport), .events = POLLOUT};
+        struct pollfd poller = {.fd = conn->xport->ops->descriptor(conn->xport), .events = POLLOUT};
         if (!sent)
             poll(&poller, 1, 10000);
     }
 }
 
-static inline void fake_say(struct fake_link *link, const struct message *message)
+static inline void fake_say(struct fake_conn *conn, const struct message *message)
 {
     struct wr wr;
     wr_init(&wr);
@@ -62,40 +62,40 @@ static inline void fake_say(struct fake_link *link, const struct message *messag
     struct frame frame = {
         .kind = FRAME_CONTROL, .source = TID_DAEMON, .body = slice_copy(wr.bytes, wr.length)};
     wr_fini(&wr);
-    fake_write(link, &frame);
+    fake_write(conn, &frame);
     frame_drop(&frame);
 }
 
-static inline void fake_done(struct fake_link *link, uint32_t wait, int status)
+static inline void fake_done(struct fake_conn *conn, uint32_t wait, int status)
 {
     const struct message message = {.type = TM_DONE, .tm_done = {.wait = wait, .status = status}};
-    fake_say(link, &message);
+    fake_say(conn, &message);
 }
 
 /* The next frame; 0 when the task is gone, or silent for 20 s. */
-static inline int fake_read(struct fake_link *link, struct frame *frame)
+static inline int fake_read(struct fake_conn *conn, struct frame *frame)
 {
     for (;;) {
-        const enum xport_result result = link->xport->ops->receive(link->xport, frame);
+        const enum xport_result result = conn->xport->ops->receive(conn->xport, frame);
         if (result == XPORT_OK)
             return 1;
-        struct pollfd poller = {.fd = link->xport->ops->descriptor(link->xport), .events = POLLIN};
+        struct pollfd poller = {.fd = conn->xport->ops->descriptor(conn->xport), .events = POLLIN};
         if (result != XPORT_AGAIN || poll(&poller, 1, 20000) <= 0)
             return 0;
     }
 }
 
 /* The next control message; MESSAGE_NONE as above. Other frames go back to where they came from. */
-static inline struct message fake_hear(struct fake_link *link)
+static inline struct message fake_hear(struct fake_conn *conn)
 {
     struct message message = {.type = MESSAGE_NONE};
     struct frame frame;
-    while (fake_read(link, &frame)) {
+    while (fake_read(conn, &frame)) {
         const int is_control = frame.kind == FRAME_CONTROL;
         if (is_control)
-            message_decode(frame.body.data, frame.body.length, &link->arena, &message);
+            message_decode(frame.body.data, frame.body.length, &conn->arena, &message);
         else
-            fake_write(link, &frame);
+            fake_write(conn, &frame);
         frame_drop(&frame);
         if (is_control)
             return message;
@@ -103,22 +103,22 @@ static inline struct message fake_hear(struct fake_link *link)
     return message;
 }
 
-static inline void fake_enrolled(struct fake_link *link, uint32_t version, int status)
+static inline void fake_enrolled(struct fake_conn *conn, uint32_t version, int status)
 {
     static const struct wire_sink sinks[2];
     const struct message answer = {.type = TM_ENROLLED,
                                    .tm_enrolled = {.status = status,
                                                    .error = "no room",
                                                    .version = version,
-                                                   .tid = (uint32_t)link->tid,
+                                                   .tid = (uint32_t)conn->tid,
                                                    .host_name = "fake",
                                                    .sinks = {2, sinks},
                                                    .daemon_tid = TID_DAEMON | 0x40000}};
-    fake_say(link, &answer);
+    fake_say(conn, &answer);
 }
 
 /* Runs |serve| for each task that connects, until it is stopped. PVMSOCK names it. */
-static inline void fake_start(struct fake *fake, void (*serve)(struct fake_link *link))
+static inline void fake_start(struct fake *fake, void (*serve)(struct fake_conn *conn))
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     snprintf(fake->directory, sizeof(fake->directory), "/tmp/pvm-fake-XXXXXX");
@@ -134,16 +134,16 @@ static inline void fake_start(struct fake *fake, void (*serve)(struct fake_link 
     fflush(stdout);
     fake->pid = fork();
     if (fake->pid == 0) {
-        struct fake_link link = {.tid = FAKE_TID - 1};
-        arena_init(&link.arena);
+        struct fake_conn conn = {.tid = FAKE_TID - 1};
+        arena_init(&conn.arena);
         alarm(120);
         for (;;) {
             const int fd = accept(listener, NULL, NULL);
-            link.xport = fd < 0 ? NULL : xport_unix_create(fd);
-            link.tid++;
-            if (link.xport) {
-                serve(&link);
-                link.xport->ops->close(link.xport);
+            conn.xport = fd < 0 ? NULL : xport_unix_create(fd);
+            conn.tid++;
+            if (conn.xport) {
+                serve(&conn);
+                conn.xport->ops->close(conn.xport);
             }
         }
     }

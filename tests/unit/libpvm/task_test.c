@@ -12,14 +12,14 @@
 static struct capture capture;
 
 /* Enrols, answers TM_EXIT and TM_PSTAT, gives data back. */
-static void serve_well(struct fake_link *link)
+static void serve_well(struct fake_conn *conn)
 {
     struct message message;
-    fake_hear(link);
-    fake_enrolled(link, PROTOCOL_TASK_VERSION, 0);
-    while ((message = fake_hear(link)).type != MESSAGE_NONE)
+    fake_hear(conn);
+    fake_enrolled(conn, PROTOCOL_TASK_VERSION, 0);
+    while ((message = fake_hear(conn)).type != MESSAGE_NONE)
         if (message.type == TM_EXIT || message.type == TM_PSTAT)
-            fake_done(link, message.tm_done.wait, 0);
+            fake_done(conn, message.tm_done.wait, 0);
 }
 
 static void life(void)
@@ -42,7 +42,7 @@ static void life(void)
     EQUAL(pvm_exit(), 0, "twice is fine");
     EQUAL(pvm_mytid(), tid + 1, "and comes back as another");
     int *fds = NULL;
-    OK(pvm_getfds(&fds) == 1 && fds[0] > 2, "the descriptor of the link");
+    OK(pvm_getfds(&fds) == 1 && fds[0] > 2, "the descriptor of the conn");
     pvm_exit();
     fake_stop(&fake);
 }
@@ -70,33 +70,33 @@ static void both_full(void)
     fake_stop(&fake);
 }
 
-static void serve_no_room(struct fake_link *link)
+static void serve_no_room(struct fake_conn *conn)
 {
-    fake_hear(link);
-    fake_enrolled(link, PROTOCOL_TASK_VERSION, PvmOutOfRes);
+    fake_hear(conn);
+    fake_enrolled(conn, PROTOCOL_TASK_VERSION, PvmOutOfRes);
 }
 
-static void serve_other_version(struct fake_link *link)
+static void serve_other_version(struct fake_conn *conn)
 {
-    fake_hear(link);
-    fake_enrolled(link, PROTOCOL_TASK_VERSION + 9, 0);
+    fake_hear(conn);
+    fake_enrolled(conn, PROTOCOL_TASK_VERSION + 9, 0);
 }
 
-static void serve_nothing(struct fake_link *link)
+static void serve_nothing(struct fake_conn *conn)
 {
-    fake_hear(link);
+    fake_hear(conn);
 }
 
-static void serve_nonsense(struct fake_link *link)
+static void serve_nonsense(struct fake_conn *conn)
 {
     static const char garbage[64] =
         "this is no frame at all, nor is it the beginning of one.......";
-    fake_hear(link);
-    if (write(link->xport->ops->descriptor(link->xport), garbage, sizeof(garbage)) < 0)
+    fake_hear(conn);
+    if (write(conn->xport->ops->descriptor(conn->xport), garbage, sizeof(garbage)) < 0)
         return;
 }
 
-static void refusal(void (*serve)(struct fake_link *), int code, const char *words)
+static void refusal(void (*serve)(struct fake_conn *), int code, const char *words)
 {
     struct fake fake;
     fake_start(&fake, serve);
@@ -124,11 +124,11 @@ static void refusals(void)
 }
 
 /* Says goodbye in the middle of a request. */
-static void serve_then_die(struct fake_link *link)
+static void serve_then_die(struct fake_conn *conn)
 {
-    fake_hear(link);
-    fake_enrolled(link, PROTOCOL_TASK_VERSION, 0);
-    fake_hear(link);
+    fake_hear(conn);
+    fake_enrolled(conn, PROTOCOL_TASK_VERSION, 0);
+    fake_hear(conn);
 }
 
 static void lost_daemon(void)
@@ -196,14 +196,14 @@ static void forks(void)
     fflush(stdout);
     const pid_t child = fork();
     if (child == 0) {
-        /* The daemon serves one at a time: the child must not use, or end, its parent's link. */
+        /* The daemon serves one at a time: the child must not use, or end, its parent's conn. */
         pvm_exit();
         _exit(0);
     }
     int status = -1;
     waitpid(child, &status, 0);
     EQUAL(status, 0, "a child of fork is no task");
-    EQUAL(pvm_pstat(tid), 0, "and its parent's link works on");
+    EQUAL(pvm_pstat(tid), 0, "and its parent's conn works on");
     pvm_exit();
     fake_stop(&fake);
 }

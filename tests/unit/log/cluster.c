@@ -142,32 +142,32 @@ static void feed(struct cluster *cluster, int member)
 
 /* ---- the bag ---- */
 
-static void put(struct cluster *cluster, struct parcel parcel)
+static void put(struct cluster *cluster, struct packet packet)
 {
-    if (mem_grow((void **)&cluster->parcels, &cluster->parcel_capacity, cluster->parcel_count + 1,
-                 sizeof(parcel)) < 0) {
-        mem_free(parcel.bytes);
+    if (mem_grow((void **)&cluster->packets, &cluster->packet_capacity, cluster->packet_count + 1,
+                 sizeof(packet)) < 0) {
+        mem_free(packet.bytes);
         return;
     }
-    parcel.sequence = ++cluster->sequence;
-    parcel.due_ns = cluster->now_ns + cluster->delay_min_ns +
+    packet.sequence = ++cluster->sequence;
+    packet.due_ns = cluster->now_ns + cluster->delay_min_ns +
                     rng_below(&cluster->rng, cluster->delay_spread_ns);
-    cluster->parcels[cluster->parcel_count++] = parcel;
+    cluster->packets[cluster->packet_count++] = packet;
 }
 
-static void post(struct cluster *cluster, struct parcel parcel)
+static void post(struct cluster *cluster, struct packet packet)
 {
-    struct parcel copy = parcel;
+    struct packet copy = packet;
     if (rng_chance(&cluster->rng, cluster->loss_ppm)) {
-        mem_free(parcel.bytes);
+        mem_free(packet.bytes);
         return;
     }
-    if (parcel.bytes && rng_chance(&cluster->rng, cluster->repeat_ppm)) {
-        copy.bytes = mem_dup(parcel.bytes, parcel.length);
+    if (packet.bytes && rng_chance(&cluster->rng, cluster->repeat_ppm)) {
+        copy.bytes = mem_dup(packet.bytes, packet.length);
         if (copy.bytes)
             put(cluster, copy);
     }
-    put(cluster, parcel);
+    put(cluster, packet);
 }
 
 static void post_message(struct cluster *cluster, int from, uint64_t to,
@@ -179,7 +179,7 @@ static void post_message(struct cluster *cluster, int from, uint64_t to,
     uint8_t *bytes = wr.bad ? NULL : mem_dup(wr.bytes, wr.length);
     if (bytes)
         post(cluster,
-             (struct parcel){.from = from, .to = (int)to, .bytes = bytes, .length = wr.length});
+             (struct packet){.from = from, .to = (int)to, .bytes = bytes, .length = wr.length});
     wr_fini(&wr);
 }
 
@@ -207,24 +207,24 @@ static void beat(struct cluster *cluster, int member)
     uint64_t leader = log_leader(self->log);
     self->next_beat_ns = cluster->now_ns + BEAT_NS;
     if (leader && leader != (uint64_t)member && log_is_voter(self->log, (uint64_t)member))
-        post(cluster, (struct parcel){.from = member,
+        post(cluster, (struct packet){.from = member,
                                       .to = (int)leader,
                                       .term = self->echo_term,
                                       .at_ns = self->echo_ns});
 }
 
-static void hear_beat(struct cluster *cluster, const struct parcel *parcel)
+static void hear_beat(struct cluster *cluster, const struct packet *packet)
 {
-    struct member *self = &cluster->members[parcel->to];
-    if (parcel->is_answer) {
-        log_leader_heard(self->log, (uint64_t)parcel->from, parcel->term, cluster->now_ns);
-        self->echo_term = parcel->term;
-        self->echo_ns = parcel->at_ns;
+    struct member *self = &cluster->members[packet->to];
+    if (packet->is_answer) {
+        log_leader_heard(self->log, (uint64_t)packet->from, packet->term, cluster->now_ns);
+        self->echo_term = packet->term;
+        self->echo_ns = packet->at_ns;
     } else if (log_is_leader(self->log)) {
-        if (parcel->term == log_term(self->log))
-            log_voter_heard(self->log, (uint64_t)parcel->from, parcel->at_ns);
-        post(cluster, (struct parcel){.from = parcel->to,
-                                      .to = parcel->from,
+        if (packet->term == log_term(self->log))
+            log_voter_heard(self->log, (uint64_t)packet->from, packet->at_ns);
+        post(cluster, (struct packet){.from = packet->to,
+                                      .to = packet->from,
                                       .is_answer = true,
                                       .term = log_term(self->log),
                                       .at_ns = cluster->now_ns});
@@ -233,27 +233,27 @@ static void hear_beat(struct cluster *cluster, const struct parcel *parcel)
 
 /* ---- events ---- */
 
-static void deliver(struct cluster *cluster, const struct parcel *parcel)
+static void deliver(struct cluster *cluster, const struct packet *packet)
 {
-    struct member *self = &cluster->members[parcel->to];
+    struct member *self = &cluster->members[packet->to];
     struct message message;
-    if (!self->log || cluster->is_cut[parcel->from][parcel->to])
+    if (!self->log || cluster->is_cut[packet->from][packet->to])
         return;
-    if (!parcel->bytes) {
-        hear_beat(cluster, parcel);
-    } else if (message_decode(parcel->bytes, parcel->length, &cluster->arena, &message) == 0) {
-        log_receive(self->log, (uint64_t)parcel->from, &message, cluster->now_ns);
+    if (!packet->bytes) {
+        hear_beat(cluster, packet);
+    } else if (message_decode(packet->bytes, packet->length, &cluster->arena, &message) == 0) {
+        log_receive(self->log, (uint64_t)packet->from, &message, cluster->now_ns);
         cluster->messages++;
     }
-    cluster_flush(cluster, parcel->to);
+    cluster_flush(cluster, packet->to);
 }
 
-static size_t next_parcel(const struct cluster *cluster)
+static size_t next_packet(const struct cluster *cluster)
 {
     size_t best = 0;
-    for (size_t i = 1; i < cluster->parcel_count; i++) {
-        const struct parcel *a = &cluster->parcels[i];
-        const struct parcel *b = &cluster->parcels[best];
+    for (size_t i = 1; i < cluster->packet_count; i++) {
+        const struct packet *a = &cluster->packets[i];
+        const struct packet *b = &cluster->packets[best];
         if (a->due_ns < b->due_ns || (a->due_ns == b->due_ns && a->sequence < b->sequence))
             best = i;
     }
@@ -290,21 +290,21 @@ static int next_member(const struct cluster *cluster)
 
 bool cluster_step(struct cluster *cluster, uint64_t until_ns)
 {
-    size_t at = next_parcel(cluster);
+    size_t at = next_packet(cluster);
     int member = next_member(cluster);
-    uint64_t parcel_ns = cluster->parcel_count ? cluster->parcels[at].due_ns : UINT64_MAX;
+    uint64_t packet_ns = cluster->packet_count ? cluster->packets[at].due_ns : UINT64_MAX;
     uint64_t member_ns = member_deadline(cluster, &cluster->members[member]);
-    if (cluster->wrong || MIN_OF(parcel_ns, member_ns) > until_ns)
+    if (cluster->wrong || MIN_OF(packet_ns, member_ns) > until_ns)
         return false;
-    cluster->now_ns = MAX_OF(cluster->now_ns, MIN_OF(parcel_ns, member_ns));
-    if (member_ns < parcel_ns) {
+    cluster->now_ns = MAX_OF(cluster->now_ns, MIN_OF(packet_ns, member_ns));
+    if (member_ns < packet_ns) {
         member_expire(cluster, member);
         return true;
     }
-    struct parcel parcel = cluster->parcels[at];
-    cluster->parcels[at] = cluster->parcels[--cluster->parcel_count];
-    deliver(cluster, &parcel);
-    mem_free(parcel.bytes);
+    struct packet packet = cluster->packets[at];
+    cluster->packets[at] = cluster->packets[--cluster->packet_count];
+    deliver(cluster, &packet);
+    mem_free(packet.bytes);
     return true;
 }
 
@@ -349,9 +349,9 @@ void cluster_fini(struct cluster *cluster)
 {
     for (int i = 1; i <= CLUSTER_MAX; i++)
         log_destroy(cluster->members[i].log);
-    for (size_t i = 0; i < cluster->parcel_count; i++)
-        mem_free(cluster->parcels[i].bytes);
-    mem_free(cluster->parcels);
+    for (size_t i = 0; i < cluster->packet_count; i++)
+        mem_free(cluster->packets[i].bytes);
+    mem_free(cluster->packets);
     arena_fini(&cluster->arena);
 }
 

@@ -21,7 +21,7 @@ enum { CLUSTER_MAX = 24, CLUSTER_TERMS = 4096, CLUSTER_INDEXES = 8192 };
 #define SPREAD_NS (400 * MS)
 #define RESEND_NS (300 * MS)
 
-struct parcel {
+struct packet {
     int from;
     int to;
     uint64_t due_ns;
@@ -54,9 +54,9 @@ struct cluster {
     uint64_t now_ns;
     struct member members[CLUSTER_MAX + 1];
     bool is_cut[CLUSTER_MAX + 1][CLUSTER_MAX + 1];
-    struct parcel *parcels;
-    size_t parcel_count;
-    size_t parcel_capacity;
+    struct packet *packets;
+    size_t packet_count;
+    size_t packet_capacity;
     uint64_t sequence;
     uint32_t loss_ppm;
     uint32_t repeat_ppm;

@@ -10,7 +10,7 @@
 
 static struct loop *loop;
 
-struct ear {
+struct listener {
     size_t count;
     size_t bytes;
     size_t wanted;
@@ -24,35 +24,35 @@ struct ear {
 static void got_datagram(void *context, const struct net_address *from, uint8_t *bytes,
                          size_t length)
 {
-    struct ear *ear = context;
+    struct listener *listener = context;
     for (size_t i = 0; i < length; i++)
         if (bytes[i] != bytes[0])
-            ear->intact = false;
-    ear->count++;
-    ear->bytes += length;
-    ear->from_port = from->port;
+            listener->intact = false;
+    listener->count++;
+    listener->bytes += length;
+    listener->from_port = from->port;
 }
 
 static void got_unreachable(void *context, const struct net_address *to)
 {
     (void)to;
-    ((struct ear *)context)->unreachable++;
+    ((struct listener *)context)->unreachable++;
 }
 
 static void got_turn(void *context)
 {
-    ((struct ear *)context)->turns++;
+    ((struct listener *)context)->turns++;
 }
 
-static struct udp *open_udp(struct ear *ear, uint16_t port)
+static struct udp *open_udp(struct listener *listener, uint16_t port)
 {
     char error[256] = "";
     struct udp_config config = {.ports = {port, port ? UINT16_MAX : 0}};
     struct udp *udp = udp_open(&config, error, sizeof(error));
     OK(udp != NULL, "a socket");
     struct udp_handler handler = {
-        .context = ear, .datagram = got_datagram, .unreachable = got_unreachable};
-    *ear = (struct ear){.intact = true};
+        .context = listener, .datagram = got_datagram, .unreachable = got_unreachable};
+    *listener = (struct listener){.intact = true};
     EQUAL(udp_start(udp, loop, &handler, got_turn), 0, "is watched");
     return udp;
 }
@@ -65,13 +65,13 @@ static struct net_address local(uint16_t port)
 
 static bool heard(void *context)
 {
-    struct ear *ear = context;
-    return ear->count >= ear->wanted;
+    struct listener *listener = context;
+    return listener->count >= listener->wanted;
 }
 
 static bool was_unreachable(void *context)
 {
-    return ((struct ear *)context)->unreachable > 0;
+    return ((struct listener *)context)->unreachable > 0;
 }
 
 static void send_one(struct udp *udp, uint16_t port, size_t length, uint8_t fill)
@@ -84,7 +84,7 @@ static void send_one(struct udp *udp, uint16_t port, size_t length, uint8_t fill
 
 static void test_sizes(void)
 {
-    struct ear a, b;
+    struct listener a, b;
     struct udp *one = open_udp(&a, 0), *two = open_udp(&b, 0);
     static const size_t sizes[] = {1, 1200, 1200, 1200, 700, 1472, 9000, UDP_DATAGRAM_BYTES_MAX, 3};
     size_t count = sizeof(sizes) / sizeof(sizes[0]), total = 0;
@@ -106,7 +106,7 @@ static void test_sizes(void)
 
 static void test_full_batch(void)
 {
-    struct ear a, b;
+    struct listener a, b;
     struct udp *one = open_udp(&a, 0), *two = open_udp(&b, 0);
     for (size_t i = 0; i < UDP_BATCH_MAX; i++)
         send_one(one, udp_port(two), 100, (uint8_t)i);
@@ -121,7 +121,7 @@ static void test_full_batch(void)
 
 static void test_nobody_there(void)
 {
-    struct ear a, b;
+    struct listener a, b;
     struct udp *one = open_udp(&a, 0), *two = open_udp(&b, 0);
     uint16_t closed_port = udp_port(two);
     udp_close(two);
@@ -144,7 +144,7 @@ static void test_nobody_there(void)
 
 static void test_first_port(void)
 {
-    struct ear a, b;
+    struct listener a, b;
     struct udp *one = open_udp(&a, 0);
     uint16_t port = udp_port(one);
     if (port == UINT16_MAX) {
@@ -177,7 +177,7 @@ static bool has_passed(void *context)
 static void test_many_refusals(void)
 {
 #ifdef PLATFORM_LINUX
-    struct ear a, b;
+    struct listener a, b;
     struct udp *one = open_udp(&a, 0), *two = open_udp(&b, 0);
     uint16_t closed_port = udp_port(two);
     udp_close(two);
@@ -225,17 +225,17 @@ int sendmmsg(int fd, struct mmsghdr *messages, unsigned count, int flags)
 }
 
 /* Sends |large| datagrams and then two small ones. True when the small ones arrive. */
-static bool small_arrive(struct udp *from, struct udp *to, struct ear *ear, int large)
+static bool small_arrive(struct udp *from, struct udp *to, struct listener *listener, int large)
 {
     for (int i = 0; i < large + 2; i++)
         send_one(from, udp_port(to), i < large ? 4000 : 1200, 1);
-    ear->wanted += 2;
-    return udp_flush(from) && until(loop, heard, ear);
+    listener->wanted += 2;
+    return udp_flush(from) && until(loop, heard, listener);
 }
 
 static void refused_with(int error)
 {
-    struct ear a, b;
+    struct listener a, b;
     struct udp *one = open_udp(&a, 0), *two = open_udp(&b, 0);
     segmented_calls = 0;
     small_arrive(one, two, &b, 0);

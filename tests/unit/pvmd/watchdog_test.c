@@ -23,8 +23,8 @@
 enum { WAIT_MS = 10000, TOMBSTONES = 3 };
 
 static char tmp[] = "/tmp/pvm-unit-XXXXXX";
-static int ear = -1; /* where tombstones go */
-static uint16_t ear_port;
+static int listener = -1; /* where tombstones go */
+static uint16_t listener_port;
 
 /* What a stand-in for a daemon does once it has a watchdog and a task. */
 enum behaviour {
@@ -74,7 +74,7 @@ static void tell_all(struct watchdog *watchdog, pid_t task)
     for (size_t i = 0; i < 2; i++) {
         static const uint8_t loopback[16] = {[10] = 255, [11] = 255, [12] = 127, [15] = 1};
         memcpy(tombstones[i].to.ip, loopback, sizeof(loopback));
-        tombstones[i].to.port = ear_port;
+        tombstones[i].to.port = listener_port;
     }
     watchdog_set_tombstones(watchdog, tombstones, 2);
     watchdog_tell(watchdog, task, true);
@@ -182,10 +182,10 @@ static bool ends(pid_t pid)
 static void hear(int counts[2])
 {
     char bytes[64];
-    struct pollfd look = {.fd = ear, .events = POLLIN};
+    struct pollfd look = {.fd = listener, .events = POLLIN};
     counts[0] = counts[1] = 0;
     while (poll(&look, 1, 200) > 0) {
-        ssize_t got = recv(ear, bytes, sizeof(bytes), 0);
+        ssize_t got = recv(listener, bytes, sizeof(bytes), 0);
         counts[0] += got == 5 && memcmp(bytes, "gone!", 5) == 0;
         counts[1] += got == 5 && memcmp(bytes, "GONE!", 5) == 0;
     }
@@ -354,23 +354,23 @@ static void test_many_processes(void)
     close(pipe_fds[1]);
 }
 
-static void open_ear(void)
+static void open_listener(void)
 {
     struct sockaddr_in address = {.sin_family = AF_INET};
     socklen_t length = sizeof(address);
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    ear = socket(AF_INET, SOCK_DGRAM, 0);
-    OK(bind(ear, (struct sockaddr *)&address, sizeof(address)) == 0 &&
-           getsockname(ear, (struct sockaddr *)&address, &length) == 0,
+    listener = socket(AF_INET, SOCK_DGRAM, 0);
+    OK(bind(listener, (struct sockaddr *)&address, sizeof(address)) == 0 &&
+           getsockname(listener, (struct sockaddr *)&address, &length) == 0,
        "somebody who is to be told");
-    ear_port = ntohs(address.sin_port);
+    listener_port = ntohs(address.sin_port);
 }
 
 int main(void)
 {
     OK(mkdtemp(tmp) != NULL, "a private directory");
     signal(SIGPIPE, SIG_IGN);
-    open_ear();
+    open_listener();
     TEST(test_crash);
     TEST(test_order);
     TEST(test_frozen);
@@ -378,7 +378,7 @@ int main(void)
     TEST(test_resigned);
     TEST(test_another);
     TEST(test_many_processes);
-    close(ear);
+    close(listener);
     rmdir(tmp);
     return tap_done();
 }

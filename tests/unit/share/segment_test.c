@@ -72,7 +72,7 @@ static void own(void)
     struct share_own one;
     const char *step = "";
     const int before = fds_open();
-    OK(share_own_create(&one, 64 * MIB, &step) == 0, "a segment, an inbox and a bell");
+    OK(share_own_create(&one, 64 * MIB, &step) == 0, "a segment, an inbox and a doorbell");
     OK((fcntl(one.fds[0], F_GET_SEALS) & SEALS) == SEALS, "the segment is sealed");
     OK((fcntl(one.fds[1], F_GET_SEALS) & SEALS) == SEALS, "the inbox is");
     OK(ftruncate(one.fds[1], 0) < 0, "its end cannot be moved");
@@ -225,15 +225,15 @@ static void peers(void)
     atomic_store(&peer.inbox->words[1], 5);
     EQUAL(atomic_load(&one.inbox->words[1]), 5, "the inbox is written by others");
     struct pollfd poller = {.fd = one.fds[2], .events = POLLIN};
-    EQUAL(poll(&poller, 1, 0), 0, "the check of the bell did not ring it");
-    share_bell(peer.bell);
-    EQUAL(poll(&poller, 1, 0), 1, "the bell rings");
+    EQUAL(poll(&poller, 1, 0), 0, "the check of the doorbell did not ring it");
+    share_doorbell(peer.doorbell);
+    EQUAL(poll(&poller, 1, 0), 1, "the doorbell rings");
     const struct shm_view view = peer.view;
     share_peer_close(&peer, false);
     EQUAL(view.base[0], SHM_MAGIC & 0xff, "a view in use outlives the rest");
     view.gone(view.context);
     copy_fds(&one, fds);
-    OK(share_peer_open(&peer, fds, false) == 0 && peer.bell == -1, "without a bell");
+    OK(share_peer_open(&peer, fds, false) == 0 && peer.doorbell == -1, "without a doorbell");
     share_peer_close(&peer, true);
     buf_drop(buf);
     share_own_close(&one);
@@ -336,18 +336,18 @@ static void hostile(void)
     refuse(&good, 1, plain_file(), "a file");
     if (pipe(ends) < 0 || pipe(pipes) < 0)
         abort();
-    refuse(&good, 2, ends[1], "a pipe for a bell");
+    refuse(&good, 2, ends[1], "a pipe for a doorbell");
     refuse(&good, 2, pipes[0], "its other end");
-    refuse(&good, 2, plain_file(), "a file for a bell");
-    refuse(&good, 2, memory_file(MIB, SEALS), "memory for a bell");
+    refuse(&good, 2, plain_file(), "a file for a doorbell");
+    refuse(&good, 2, memory_file(MIB, SEALS), "memory for a doorbell");
     close(ends[0]);
     close(pipes[1]);
     share_own_close(&good);
     EQUAL(maps("pvm-") + maps("hostile"), 0, "nothing of them stays mapped");
 }
 
-/* A bell that was filled up, and is set to block, keeps nobody who rings it. */
-static void full_bell(void)
+/* A doorbell that was filled up, and is set to block, keeps nobody who rings it. */
+static void full_doorbell(void)
 {
     struct share_own good;
     struct share_peer peer;
@@ -359,10 +359,10 @@ static void full_bell(void)
     close(fds[2]);
     fds[2] = eventfd(0, 0);
     const int theirs = dup(fds[2]);
-    OK(share_peer_open(&peer, fds, true) == 0, "a bell that would block");
+    OK(share_peer_open(&peer, fds, true) == 0, "a doorbell that would block");
     OK(write(theirs, &all, sizeof(all)) == sizeof(all), "is filled");
     alarm(10);
-    share_bell(peer.bell);
+    share_doorbell(peer.doorbell);
     alarm(0);
     OK(1, "and does not block who rings it");
     close(theirs);
@@ -392,7 +392,7 @@ int main(void)
     TEST(children);
     TEST(peers);
     TEST(hostile);
-    TEST(full_bell);
+    TEST(full_doorbell);
     TEST(ticks);
     EQUAL(buf_live_count(), 0, "no buffer is left");
     return tap_done();

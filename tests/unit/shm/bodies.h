@@ -64,9 +64,9 @@ static inline void body_drop(struct made_body *body)
     memset(body, 0, sizeof(*body));
 }
 
-static inline struct parcel body_parcel(const struct made_body *body, uint64_t sequence)
+static inline struct msg_desc body_desc(const struct made_body *body, uint64_t sequence)
 {
-    return (struct parcel){.tag = (int32_t)sequence,
+    return (struct msg_desc){.tag = (int32_t)sequence,
                            .sequence = sequence,
                            .time = sequence + 1,
                            .pieces = body->pieces,
@@ -82,26 +82,26 @@ static inline bool bytes_are(const uint8_t *bytes, size_t length, uint64_t seed,
     return true;
 }
 
-static inline bool parcel_is(const struct parcel *parcel, uint64_t seed, size_t length)
+static inline bool desc_is(const struct msg_desc *desc, uint64_t seed, size_t length)
 {
     size_t at = 0;
-    if (parcel->length != length)
+    if (desc->length != length)
         return false;
-    if (parcel->bytes)
-        return bytes_are(parcel->bytes, length, seed, 0);
-    for (size_t i = 0; i < parcel->piece_count; i++) {
-        if (!bytes_are(parcel->pieces[i].data, parcel->pieces[i].length, seed, at))
+    if (desc->bytes)
+        return bytes_are(desc->bytes, length, seed, 0);
+    for (size_t i = 0; i < desc->piece_count; i++) {
+        if (!bytes_are(desc->pieces[i].data, desc->pieces[i].length, seed, at))
             return false;
-        at += parcel->pieces[i].length;
+        at += desc->pieces[i].length;
     }
     return at == length;
 }
 
 /* Drops a reference to each piece, as a holder would. */
-static inline void hold_pieces(const struct parcel *parcel, struct slice *held)
+static inline void hold_pieces(const struct msg_desc *desc, struct slice *held)
 {
-    for (size_t i = 0; i < parcel->piece_count; i++)
-        held[i] = slice_hold(parcel->pieces[i]);
+    for (size_t i = 0; i < desc->piece_count; i++)
+        held[i] = slice_hold(desc->pieces[i]);
 }
 
 #endif

@@ -34,8 +34,8 @@ static void publish(struct shm_slot *slot)
 /* What was published must end the pair. */
 static void refuse(const char *what)
 {
-    struct parcel got;
-    const struct parcel out = {.bytes = (const uint8_t *)"x", .length = 1};
+    struct msg_desc got;
+    const struct msg_desc out = {.bytes = (const uint8_t *)"x", .length = 1};
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_BAD, what);
     OK(shm_pair_receive(both.b.pair, &got) == SHM_BAD &&
            shm_pair_send(both.b.pair, &out) == SHM_BAD,
@@ -138,7 +138,7 @@ static void test_list(void)
 
 static void refuse_move(uint64_t offset, uint32_t slots, const char *what)
 {
-    struct parcel got;
+    struct msg_desc got;
     open_both();
     publish(blank(SHM_BYTES, 0, 1));
     struct shm_slot *slot = blank(SHM_MOVE, 0, 0);
@@ -171,7 +171,7 @@ static void test_move(void)
         memcpy(slot->payload + 8, &slots, 4);
         publish(slot);
     }
-    struct parcel got;
+    struct msg_desc got;
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "a message");
     shm_pair_taken(both.b.pair);
     refuse("rings of nothing but MOVE, which could go on for ever");
@@ -201,9 +201,9 @@ static void test_offers(void)
 /* The reader says it took what was not sent, or takes back what it said. */
 static void test_consumed(void)
 {
-    const struct parcel out = {.bytes = (const uint8_t *)"x", .length = 1};
+    const struct msg_desc out = {.bytes = (const uint8_t *)"x", .length = 1};
     for (int i = 0; i < 2; i++) {
-        struct parcel got;
+        struct msg_desc got;
         pair_pair_open(&both, 8);
         struct shm_back *back =
             (void *)(both.b.ground.base + shm_pair_offer(both.b.pair).back_offset);
@@ -224,11 +224,11 @@ static void test_consumed(void)
 /* Handles of another time: what is lent is given back once. */
 static void test_double_release(void)
 {
-    struct parcel got;
+    struct msg_desc got;
     struct made_body body;
     open_both();
     body_make_pieces(&body, &both.b.ground, BODY_FOREIGN, 1, 500, 1);
-    const struct parcel out = body_parcel(&body, 1);
+    const struct msg_desc out = body_desc(&body, 1);
     shm_pair_send(both.b.pair, &out);
     shm_pair_send(both.b.pair, &out);
     body_drop(&body);
@@ -245,12 +245,12 @@ static void test_double_release(void)
 /* What was read before stays readable. */
 static void test_read_stays(void)
 {
-    struct parcel got;
+    struct msg_desc got;
     struct made_body body;
     struct slice held;
     open_both();
     body_make_pieces(&body, &both.a.ground, BODY_FOREIGN, 1, 5000, 1);
-    const struct parcel out = body_parcel(&body, 1);
+    const struct msg_desc out = body_desc(&body, 1);
     shm_pair_send(both.a.pair, &out);
     body_drop(&body);
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "a good message");
@@ -269,7 +269,7 @@ static void test_read_stays(void)
 /* A stamp out of turn is nothing at all. */
 static void test_stamps(void)
 {
-    struct parcel got;
+    struct msg_desc got;
     open_both();
     const uint32_t stamps[] = {1, 0, UINT32_C(0x80000001), UINT32_MAX, UINT32_C(0x7fffffff)};
     blank(SHM_BYTES, 0, 1);
@@ -293,12 +293,12 @@ static void test_any_bytes(void)
         open_both();
         struct made_body body;
         body_make_pieces(&body, &both.b.ground, BODY_FOREIGN, 1, 300, 1);
-        const struct parcel out = body_parcel(&body, 1);
+        const struct msg_desc out = body_desc(&body, 1);
         for (int i = 0; i < 3; i++)
             shm_pair_send(both.b.pair, &out);
         body_drop(&body);
         for (int step = 0; step < 200; step++) {
-            struct parcel got;
+            struct msg_desc got;
             uint8_t *bytes = (uint8_t *)&ring[position % 8];
             for (size_t i = 4; i < sizeof(*ring); i++)
                 bytes[i] = (uint8_t)(rng_below(&rng, 3) ? rng_below(&rng, 4) : rng_next(&rng));

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Bells, what is hot, and who sleeps. The races of the handshake: stress_test.c and tests/model. */
+/* Doorbells, what is hot, and who sleeps. The races of the handshake: stress_test.c and
+ * tests/model. */
 #include "shm/inbox.h"
 
 #include "pair_pair.h"
@@ -7,96 +8,96 @@
 
 static struct shm_inbox inbox;
 static struct shm_header header;
-static struct shm_ears ears;
+static struct shm_ready_set ready;
 
 static void fresh(void)
 {
     memset(&inbox, 0, sizeof(inbox));
     memset(&header, 0, sizeof(header));
-    shm_ears_init(&ears, &inbox, &header);
+    shm_ready_init(&ready, &inbox, &header);
 }
 
-static void test_bells(void)
+static void test_doorbells(void)
 {
     static const uint32_t indexes[] = {0, 1, 63, 64, 700, 4032, 4095};
     fresh();
-    OK(!shm_ears_listen(&ears), "at first nobody is heard");
-    EQUAL(shm_ears_next(&ears, 0), -1, "nobody is hot");
+    OK(!shm_ready_collect(&ready), "at first nobody is heard");
+    EQUAL(shm_ready_next(&ready, 0), -1, "nobody is hot");
     for (size_t i = 0; i < ARRAY_LEN(indexes); i++)
-        OK(!shm_bell_ring(&inbox, &header, indexes[i]), "the owner is awake");
-    EQUAL(shm_ears_next(&ears, 0), -1, "until one listens");
-    OK(shm_ears_listen(&ears), "they are heard");
+        OK(!shm_doorbell_ring(&inbox, &header, indexes[i]), "the owner is awake");
+    EQUAL(shm_ready_next(&ready, 0), -1, "until one listens");
+    OK(shm_ready_collect(&ready), "they are heard");
     int from = 0;
     for (size_t i = 0; i < ARRAY_LEN(indexes); i++) {
-        EQUAL(shm_ears_next(&ears, from), indexes[i], "each in its place");
+        EQUAL(shm_ready_next(&ready, from), indexes[i], "each in its place");
         from = (int)indexes[i] + 1;
     }
-    EQUAL(shm_ears_next(&ears, from), -1, "and no other");
-    EQUAL(shm_ears_next(&ears, 65), 700, "from the middle on");
-    OK(shm_ears_listen(&ears), "they stay hot");
+    EQUAL(shm_ready_next(&ready, from), -1, "and no other");
+    EQUAL(shm_ready_next(&ready, 65), 700, "from the middle on");
+    OK(shm_ready_collect(&ready), "they stay hot");
 }
 
-static void test_quiet_bell(void)
+static void test_quiet_doorbell(void)
 {
     fresh();
-    shm_bell_ring(&inbox, &header, 5);
-    shm_ears_listen(&ears);
+    shm_doorbell_ring(&inbox, &header, 5);
+    shm_ready_collect(&ready);
     atomic_store(&inbox.summary, 0);
-    shm_bell_ring(&inbox, &header, 5);
+    shm_doorbell_ring(&inbox, &header, 5);
     EQUAL(atomic_load(&inbox.summary), 0, "a bit that is set is not written again");
-    shm_ears_cool(&ears, 5);
-    EQUAL(shm_ears_next(&ears, 0), -1, "cool");
-    OK(!shm_ears_listen(&ears), "and quiet");
-    shm_bell_ring(&inbox, &header, 5);
-    OK(shm_ears_listen(&ears), "it is heard again");
-    EQUAL(shm_ears_next(&ears, 0), 5, "hot");
+    shm_ready_remove(&ready, 5);
+    EQUAL(shm_ready_next(&ready, 0), -1, "cool");
+    OK(!shm_ready_collect(&ready), "and quiet");
+    shm_doorbell_ring(&inbox, &header, 5);
+    OK(shm_ready_collect(&ready), "it is heard again");
+    EQUAL(shm_ready_next(&ready, 0), 5, "hot");
 }
 
 static void test_warm(void)
 {
     fresh();
-    shm_ears_cool(&ears, 9);
-    shm_ears_warm(&ears, 9);
-    EQUAL(shm_ears_next(&ears, 0), 9, "hot without a bell");
-    shm_bell_ring(&inbox, &header, 9);
+    shm_ready_remove(&ready, 9);
+    shm_ready_add(&ready, 9);
+    EQUAL(shm_ready_next(&ready, 0), 9, "hot without a doorbell");
+    shm_doorbell_ring(&inbox, &header, 9);
     EQUAL(atomic_load(&inbox.summary), 0, "whose sender need not ring");
-    shm_ears_warm(&ears, 8);
-    shm_ears_cool(&ears, 9);
-    EQUAL(shm_ears_next(&ears, 0), 8, "one of two");
-    OK(shm_ears_listen(&ears), "is left");
-    shm_ears_cool(&ears, 8);
-    OK(!shm_ears_listen(&ears), "none");
+    shm_ready_add(&ready, 8);
+    shm_ready_remove(&ready, 9);
+    EQUAL(shm_ready_next(&ready, 0), 8, "one of two");
+    OK(shm_ready_collect(&ready), "is left");
+    shm_ready_remove(&ready, 8);
+    OK(!shm_ready_collect(&ready), "none");
 }
 
 static void test_sleep(void)
 {
     fresh();
-    OK(!shm_ears_sleeping(&ears), "awake");
-    shm_ears_sleep(&ears);
-    OK(shm_ears_sleeping(&ears), "asleep");
-    OK(shm_bell_ring(&inbox, &header, 3), "who rings must wake it");
-    OK(shm_bell_ring(&inbox, &header, 3), "each time");
+    OK(!shm_ready_sleeping(&ready), "awake");
+    shm_ready_sleep(&ready);
+    OK(shm_ready_sleeping(&ready), "asleep");
+    OK(shm_doorbell_ring(&inbox, &header, 3), "who rings must wake it");
+    OK(shm_doorbell_ring(&inbox, &header, 3), "each time");
     uint32_t last = 0;
-    OK(shm_bell_must_signal(&header, &last), "once by signal");
-    OK(!shm_bell_must_signal(&header, &last), "not twice");
-    shm_ears_sleep(&ears);
-    OK(shm_bell_must_signal(&header, &last), "but when it sleeps anew");
-    ears.sleeps = UINT32_MAX;
-    shm_ears_sleep(&ears);
-    OK(shm_ears_sleeping(&ears), "asleep after 2^32 times too");
-    shm_ears_awake(&ears);
-    OK(!shm_bell_ring(&inbox, &header, 3), "awake again");
-    OK(!shm_bell_must_signal(&header, &last), "and is left alone");
+    OK(shm_doorbell_must_signal(&header, &last), "once by signal");
+    OK(!shm_doorbell_must_signal(&header, &last), "not twice");
+    shm_ready_sleep(&ready);
+    OK(shm_doorbell_must_signal(&header, &last), "but when it sleeps anew");
+    ready.sleeps = UINT32_MAX;
+    shm_ready_sleep(&ready);
+    OK(shm_ready_sleeping(&ready), "asleep after 2^32 times too");
+    shm_ready_awake(&ready);
+    OK(!shm_doorbell_ring(&inbox, &header, 3), "awake again");
+    OK(!shm_doorbell_must_signal(&header, &last), "and is left alone");
 }
 
 static void test_socket(void)
 {
     fresh();
-    OK(!shm_ears_socket(&ears), "nothing in the socket");
-    shm_bell_socket(&inbox);
-    shm_bell_socket(&inbox);
-    OK(shm_ears_socket(&ears), "something");
-    OK(!shm_ears_socket(&ears), "said once");
+    OK(!shm_ready_socket(&ready), "nothing in the socket");
+    shm_doorbell_socket(&inbox);
+    shm_doorbell_socket(&inbox);
+    OK(shm_ready_socket(&ready), "something");
+    OK(!shm_ready_socket(&ready), "said once");
 }
 
 /* Whatever stands in the inbox, it is only a hint. */
@@ -104,22 +105,22 @@ static void test_hostile(void)
 {
     fresh();
     memset(&inbox, 0xff, sizeof(inbox));
-    OK(shm_ears_listen(&ears), "all ring");
+    OK(shm_ready_collect(&ready), "all ring");
     int count = 0;
-    for (int i = shm_ears_next(&ears, 0); i >= 0; i = shm_ears_next(&ears, i + 1))
+    for (int i = shm_ready_next(&ready, 0); i >= 0; i = shm_ready_next(&ready, i + 1))
         count++;
     EQUAL(count, SHM_INDEX_MAX, "each once");
     for (uint32_t i = 0; i < SHM_INDEX_MAX; i++)
-        shm_ears_cool(&ears, i);
-    EQUAL(shm_ears_next(&ears, 0), -1, "all cool");
-    EQUAL(shm_ears_next(&ears, -1), -1, "below the first");
-    EQUAL(shm_ears_next(&ears, SHM_INDEX_MAX), -1, "above the last");
+        shm_ready_remove(&ready, i);
+    EQUAL(shm_ready_next(&ready, 0), -1, "all cool");
+    EQUAL(shm_ready_next(&ready, -1), -1, "below the first");
+    EQUAL(shm_ready_next(&ready, SHM_INDEX_MAX), -1, "above the last");
 }
 
 int main(void)
 {
-    TEST(test_bells);
-    TEST(test_quiet_bell);
+    TEST(test_doorbells);
+    TEST(test_quiet_doorbell);
     TEST(test_warm);
     TEST(test_sleep);
     TEST(test_socket);

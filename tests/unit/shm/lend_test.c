@@ -7,16 +7,16 @@
 static struct pair_pair both;
 
 /* One message from a to b and back to nothing; how it failed, or NULL. */
-static const char *carry(const struct parcel *out, uint64_t seed)
+static const char *carry(const struct msg_desc *out, uint64_t seed)
 {
-    struct parcel got;
+    struct msg_desc got;
     if (shm_pair_send(both.a.pair, out) != SHM_OK)
         return "not sent";
     if (shm_pair_receive(both.b.pair, &got) != SHM_OK)
         return "not received";
-    if (!parcel_is(&got, seed, out->length) || got.sequence != out->sequence ||
+    if (!desc_is(&got, seed, out->length) || got.sequence != out->sequence ||
         got.time != out->time || got.tag != out->tag || got.is_mcast != out->is_mcast ||
-        got.wait_id != out->wait_id || got.party != out->party)
+        got.wait_id != out->wait_id || got.other_tid != out->other_tid)
         return "not the same";
     shm_pair_taken(both.b.pair);
     shm_pair_release(both.b.pair);
@@ -38,12 +38,12 @@ static void test_bytes(void)
         /* Its own block, so that a checker sees what is read beyond its end. */
         uint8_t *exact = malloc(lengths[i] ? lengths[i] : 1);
         body_write(exact, lengths[i], i, 0);
-        struct parcel out = {.tag = -5, .bytes = exact, .length = lengths[i], .sequence = i};
+        struct msg_desc out = {.tag = -5, .bytes = exact, .length = lengths[i], .sequence = i};
         const char *failed = carry(&out, i);
         out.wait_id = 9;
         if (!failed)
             failed = carry(&out, i);
-        out.party = 0x40005;
+        out.other_tid = 0x40005;
         if (!failed)
             failed = carry(&out, i);
         if (failed)
@@ -72,7 +72,7 @@ static void test_pieces(void)
                 const char *failed = "not made";
                 if (body_make_pieces(&body, &both.a.ground, kind, counts[i], piece_lengths[k],
                                      seed)) {
-                    const struct parcel out = body_parcel(&body, seed);
+                    const struct msg_desc out = body_desc(&body, seed);
                     failed = carry(&out, seed);
                 }
                 body_drop(&body);
@@ -88,10 +88,10 @@ static void test_pieces(void)
 static void test_own_is_not_copied(void)
 {
     struct made_body body;
-    struct parcel got;
+    struct msg_desc got;
     pair_pair_open(&both, 8);
     body_make_pieces(&body, &both.a.ground, BODY_OWN, 2, 3000, 1);
-    const struct parcel out = body_parcel(&body, 1);
+    const struct msg_desc out = body_desc(&body, 1);
     const uint64_t used = shm_heap_stats(both.a.ground.heap).used_bytes;
     EQUAL(shm_pair_send(both.a.pair, &out), SHM_OK, "sent");
     EQUAL(shm_heap_stats(both.a.ground.heap).used_bytes, used, "without a block more");
@@ -111,17 +111,17 @@ static void test_own_is_not_copied(void)
 static void test_merge(void)
 {
     struct slice pieces[40];
-    struct parcel got;
+    struct msg_desc got;
     pair_pair_open(&both, 8);
     struct buf *buf = shm_heap_get(both.a.ground.heap, 4000);
     body_write(buf->data, 4000, 3, 0);
     for (size_t i = 0; i < 40; i++)
         pieces[i] = slice_of(buf, i * 100, 100);
-    const struct parcel out = {.pieces = pieces, .piece_count = 40, .length = 4000};
+    const struct msg_desc out = {.pieces = pieces, .piece_count = 40, .length = 4000};
     EQUAL(shm_pair_send(both.a.pair, &out), SHM_OK, "sent");
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "received");
     EQUAL(got.piece_count, 1, "as one piece");
-    OK(parcel_is(&got, 3, 4000), "whole");
+    OK(desc_is(&got, 3, 4000), "whole");
     for (size_t i = 0; i < 40; i++)
         slice_drop(&pieces[i]);
     buf_drop(buf);
@@ -134,7 +134,7 @@ static void test_merge(void)
 static void test_very_many(void)
 {
     enum { MANY = SHM_PIECES_MAX + 10 };
-    struct parcel got;
+    struct msg_desc got;
     pair_pair_open(&both, 16);
     struct buf *buf = shm_heap_get(both.a.ground.heap, 65536);
     struct slice *pieces = malloc(MANY * sizeof(*pieces));
@@ -142,7 +142,7 @@ static void test_very_many(void)
         buf->data[i % 65536] = (uint8_t)(i % 65536 * 5);
         pieces[i] = (struct slice){.buf = buf, .data = buf->data + i * 7 % 65536, .length = 1};
     }
-    const struct parcel out = {.pieces = pieces, .piece_count = MANY, .length = MANY};
+    const struct msg_desc out = {.pieces = pieces, .piece_count = MANY, .length = MANY};
     EQUAL(shm_pair_send(both.a.pair, &out), SHM_OK, "more pieces than can be listed");
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "received");
     OK(got.piece_count < 10 && got.length == MANY, "in few pieces");
@@ -155,7 +155,7 @@ static void test_very_many(void)
     EQUAL(wrong, 0, "each byte is in its place");
     shm_pair_taken(both.b.pair);
     /* As many as can be listed stay where they are. */
-    const struct parcel listed = {.pieces = pieces, .piece_count = SHM_PIECES_MAX,
+    const struct msg_desc listed = {.pieces = pieces, .piece_count = SHM_PIECES_MAX,
                                   .length = SHM_PIECES_MAX};
     EQUAL(shm_pair_send(both.a.pair, &listed), SHM_OK, "as many as can be listed");
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "received");
@@ -170,18 +170,18 @@ static void test_very_many(void)
 static void test_mcast(void)
 {
     struct made_body body;
-    struct parcel got;
+    struct msg_desc got;
     for (int kind = BODY_OWN; kind <= BODY_MIXED; kind++) {
         pair_pair_open(&both, 16);
         body_make_pieces(&body, &both.a.ground, kind, 3, 12, 2);
-        struct parcel out = body_parcel(&body, 2);
+        struct msg_desc out = body_desc(&body, 2);
         out.is_mcast = true;
-        out.party = 5;
+        out.other_tid = 5;
         EQUAL(shm_pair_send(both.a.pair, &out), SHM_OK, "a multicast is sent");
         EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "received");
-        OK(got.is_mcast && got.party == 5, "as one");
+        OK(got.is_mcast && got.other_tid == 5, "as one");
         OK(got.piece_count >= 2 && got.pieces[0].length == 12, "its list is the first piece");
-        OK(parcel_is(&got, 2, 36), "whole");
+        OK(desc_is(&got, 2, 36), "whole");
         shm_pair_taken(both.b.pair);
         body_drop(&body);
         pair_pair_close(&both);
@@ -192,11 +192,11 @@ static void test_mcast(void)
     struct buf *buf = shm_heap_get(both.a.ground.heap, 256);
     body_write(buf->data, 200, 6, 0);
     struct slice parts[3] = {slice_of(buf, 0, 24), slice_of(buf, 24, 76), slice_of(buf, 100, 100)};
-    const struct parcel touching = {
+    const struct msg_desc touching = {
         .pieces = parts, .piece_count = 3, .is_mcast = true, .length = 200};
     EQUAL(shm_pair_send(both.a.pair, &touching), SHM_OK, "list and body in one block");
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "received");
-    OK(got.piece_count == 2 && got.pieces[0].length == 24 && parcel_is(&got, 6, 200), "two pieces");
+    OK(got.piece_count == 2 && got.pieces[0].length == 24 && desc_is(&got, 6, 200), "two pieces");
     shm_pair_taken(both.b.pair);
     for (size_t i = 0; i < 3; i++)
         slice_drop(&parts[i]);
@@ -206,7 +206,7 @@ static void test_mcast(void)
     uint8_t *list = calloc(1, SHM_BLOCK_BYTES_MAX + 1);
     struct slice pieces[2] = {{.data = list, .length = SHM_BLOCK_BYTES_MAX},
                               {.data = list, .length = 1}};
-    struct parcel out = {.pieces = pieces, .piece_count = 2, .is_mcast = true,
+    struct msg_desc out = {.pieces = pieces, .piece_count = 2, .is_mcast = true,
                          .length = SHM_BLOCK_BYTES_MAX + 1};
     EQUAL(shm_pair_send(both.a.pair, &out), SHM_OK, "the longest list");
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "received");
@@ -224,7 +224,7 @@ static void test_shared_body(void)
 {
     static struct pair_pair others;
     struct made_body body;
-    struct parcel got;
+    struct msg_desc got;
     pair_pair_open(&both, 8);
     pair_pair_open(&others, 8);
     struct shm_pair *second = shm_pair_create(both.a.ground.heap, NULL);
@@ -235,18 +235,18 @@ static void test_shared_body(void)
            shm_pair_join(reader, &views[1], &offers[0]) == SHM_OK,
        "a third process joins");
     body_make_pieces(&body, &both.a.ground, BODY_OWN, 1, 9000, 4);
-    const struct parcel out = body_parcel(&body, 4);
+    const struct msg_desc out = body_desc(&body, 4);
     const uint64_t used = shm_heap_stats(both.a.ground.heap).used_bytes;
     OK(shm_pair_send(both.a.pair, &out) == SHM_OK && shm_pair_send(second, &out) == SHM_OK,
        "one body for two");
     EQUAL(shm_heap_stats(both.a.ground.heap).used_bytes, used, "no copy");
     body_drop(&body);
-    OK(shm_pair_receive(reader, &got) == SHM_OK && parcel_is(&got, 4, 9000), "one reads it");
+    OK(shm_pair_receive(reader, &got) == SHM_OK && desc_is(&got, 4, 9000), "one reads it");
     shm_pair_taken(reader);
     shm_pair_release(reader);
     shm_pair_collect(second);
     EQUAL(shm_heap_stats(both.a.ground.heap).used_bytes, used, "it is kept for the other");
-    OK(shm_pair_receive(both.b.pair, &got) == SHM_OK && parcel_is(&got, 4, 9000), "who reads it");
+    OK(shm_pair_receive(both.b.pair, &got) == SHM_OK && desc_is(&got, 4, 9000), "who reads it");
     shm_pair_taken(both.b.pair);
     shm_pair_release(both.b.pair);
     shm_pair_collect(both.a.pair);
@@ -263,18 +263,18 @@ static void test_any_order(void)
     enum { MESSAGES = 300 };
     static struct slice held[MESSAGES];
     struct made_body body;
-    struct parcel got;
+    struct msg_desc got;
     int failed = 0;
     pair_pair_open(&both, 32);
     for (uint64_t i = 0; i < MESSAGES; i++) {
         body_make_pieces(&body, &both.a.ground, BODY_FOREIGN, 1, 100 + (size_t)i * 13, i);
-        const struct parcel out = body_parcel(&body, i);
+        const struct msg_desc out = body_desc(&body, i);
         failed += shm_pair_send(both.a.pair, &out) != SHM_OK;
         body_drop(&body);
     }
     for (uint64_t i = 0; i < MESSAGES; i++) {
         failed += shm_pair_receive(both.b.pair, &got) != SHM_OK ||
-                  !parcel_is(&got, i, 100 + (size_t)i * 13);
+                  !desc_is(&got, i, 100 + (size_t)i * 13);
         hold_pieces(&got, &held[i]);
         shm_pair_taken(both.b.pair);
     }
@@ -299,12 +299,12 @@ static void test_any_order(void)
 static void test_batches(void)
 {
     struct made_body body;
-    struct parcel got;
+    struct msg_desc got;
     pair_pair_open(&both, 16);
     for (size_t i = 0; i < SHM_RELEASES_MAX; i++) {
         EQUAL(shm_pair_waiting_slots(both.b.pair), 0, "nothing goes back yet");
         body_make_pieces(&body, &both.a.ground, BODY_FOREIGN, 1, 100, i);
-        const struct parcel out = body_parcel(&body, i);
+        const struct msg_desc out = body_desc(&body, i);
         shm_pair_send(both.a.pair, &out);
         body_drop(&body);
         shm_pair_receive(both.b.pair, &got);
@@ -314,7 +314,7 @@ static void test_batches(void)
     shm_pair_collect(both.a.pair);
     EQUAL(shm_pair_waiting_slots(both.b.pair), 0, "it was read");
     body_make_pieces(&body, &both.a.ground, BODY_FOREIGN, 1, SHM_RELEASE_BYTES, 1);
-    const struct parcel out = body_parcel(&body, 1);
+    const struct msg_desc out = body_desc(&body, 1);
     shm_pair_send(both.a.pair, &out);
     shm_pair_receive(both.b.pair, &got);
     shm_pair_taken(both.b.pair);
@@ -330,11 +330,11 @@ static void test_batches(void)
 static void test_collect_behind_message(void)
 {
     struct made_body body;
-    struct parcel got;
+    struct msg_desc got;
     pair_pair_open(&both, 8);
     body_make_pieces(&body, &both.a.ground, BODY_FOREIGN, 1, 1000, 1);
-    const struct parcel out = body_parcel(&body, 1);
-    const struct parcel tiny = {.bytes = (const uint8_t *)"x", .length = 1};
+    const struct msg_desc out = body_desc(&body, 1);
+    const struct msg_desc tiny = {.bytes = (const uint8_t *)"x", .length = 1};
     shm_pair_send(both.a.pair, &out);
     body_drop(&body);
     shm_pair_receive(both.b.pair, &got);
@@ -356,11 +356,11 @@ static void test_close_while_borrowed(void)
 {
     struct made_body body;
     struct slice held[3];
-    struct parcel got;
+    struct msg_desc got;
     pair_pair_open(&both, 8);
     for (uint64_t i = 0; i < 3; i++) {
         body_make_pieces(&body, &both.a.ground, BODY_FOREIGN, 1, 2000, i);
-        const struct parcel out = body_parcel(&body, i);
+        const struct msg_desc out = body_desc(&body, i);
         shm_pair_send(both.a.pair, &out);
         body_drop(&body);
         shm_pair_receive(both.b.pair, &got);

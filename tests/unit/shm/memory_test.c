@@ -33,11 +33,11 @@ static void drop_bodies(void)
 static int carry_all(int refused_max)
 {
     struct slice held[MESSAGES];
-    struct parcel got;
+    struct msg_desc got;
     int refused = 0;
     memset(held, 0, sizeof(held));
     for (size_t i = 0; i < MESSAGES && refused <= refused_max;) {
-        const struct parcel out = body_parcel(&bodies[i], i);
+        const struct msg_desc out = body_desc(&bodies[i], i);
         const enum shm_result result = shm_pair_send(both.a.pair, &out);
         if (result == SHM_OK)
             i++;
@@ -52,7 +52,7 @@ static int carry_all(int refused_max)
             refused++;
             continue;
         }
-        if (result != SHM_OK || !parcel_is(&got, i, bodies[i].length) || got.sequence != i)
+        if (result != SHM_OK || !desc_is(&got, i, bodies[i].length) || got.sequence != i)
             return -1;
         if (got.piece_count > 0)
             held[i] = slice_hold(got.pieces[0]);
@@ -118,20 +118,20 @@ static void test_populate(void)
 /* The reader has no memory for a RELEASE: later it has, and everything goes back. */
 static void test_release_without_memory(void)
 {
-    struct parcel got;
+    struct msg_desc got;
     struct made_body body;
     int failed = 0;
     pair_pair_open(&both, 8);
     both.b.ground.populate_fail_always = true;
-    const struct parcel tiny = {.bytes = (const uint8_t *)"x", .length = 1};
+    const struct msg_desc tiny = {.bytes = (const uint8_t *)"x", .length = 1};
     while (shm_pair_send(both.b.pair, &tiny) == SHM_OK)
         continue;
     for (uint64_t i = 0; i < 100; i++) {
         body_make_pieces(&body, &both.a.ground, BODY_FOREIGN, 1, 2000, i);
-        const struct parcel out = body_parcel(&body, i);
+        const struct msg_desc out = body_desc(&body, i);
         failed += shm_pair_send(both.a.pair, &out) != SHM_OK;
         body_drop(&body);
-        failed += shm_pair_receive(both.b.pair, &got) != SHM_OK || !parcel_is(&got, i, 2000);
+        failed += shm_pair_receive(both.b.pair, &got) != SHM_OK || !desc_is(&got, i, 2000);
         shm_pair_taken(both.b.pair);
     }
     EQUAL(failed, 0, "messages go on");
@@ -149,17 +149,17 @@ static void test_release_without_memory(void)
 static void test_limit(void)
 {
     struct made_body body;
-    struct parcel got;
+    struct msg_desc got;
     uint64_t sent = 0, received = 0;
     pair_pair_open_limited(&both, 10, 2 * SHM_AREA_BYTES);
     body_make_pieces(&body, &both.a.ground, BODY_FOREIGN, 1, 60000, 3);
-    const struct parcel out = body_parcel(&body, 3);
+    const struct msg_desc out = body_desc(&body, 3);
     while (shm_pair_send(both.a.pair, &out) == SHM_OK)
         sent++;
     OK(sent > 20 && sent < 40, "some messages fill a segment of 2 MiB");
     EQUAL(shm_pair_send(both.a.pair, &out), SHM_NO_MEMORY, "then there is no memory");
     for (uint64_t i = 0; i < 10; i++, received++) {
-        OK(shm_pair_receive(both.b.pair, &got) == SHM_OK && parcel_is(&got, 3, 60000), "read");
+        OK(shm_pair_receive(both.b.pair, &got) == SHM_OK && desc_is(&got, 3, 60000), "read");
         shm_pair_taken(both.b.pair);
     }
     shm_pair_release(both.b.pair);

@@ -119,7 +119,7 @@ static inline void ground_close(struct ground *ground)
 struct pair_side {
     struct ground ground;
     struct shm_inbox *inbox;
-    struct shm_ears ears;
+    struct shm_ready_set ready;
     struct shm_pair *pair;
     bool view_is_gone; /* the pair needs the other's segment no more */
 };
@@ -152,7 +152,7 @@ static inline bool side_open(struct pair_side *side, size_t areas, uint64_t limi
     memset(side->inbox, 0, sizeof(*side->inbox));
     if (!ground_open(&side->ground, areas, limit_bytes))
         return false;
-    shm_ears_init(&side->ears, side->inbox, side->ground.header);
+    shm_ready_init(&side->ready, side->inbox, side->ground.header);
     side->pair = shm_pair_create(side->ground.heap, side);
     return side->pair != NULL;
 }

@@ -8,9 +8,9 @@
 
 static struct pair_pair both;
 
-static struct parcel small(const void *bytes, size_t length, uint64_t sequence)
+static struct msg_desc small(const void *bytes, size_t length, uint64_t sequence)
 {
-    return (struct parcel){.tag = 7,
+    return (struct msg_desc){.tag = 7,
                            .context = 3,
                            .encoding = 2,
                            .sequence = sequence,
@@ -22,16 +22,16 @@ static struct parcel small(const void *bytes, size_t length, uint64_t sequence)
 static void test_small(void)
 {
     static const char text[] = "twelve bytes";
-    struct parcel got;
+    struct msg_desc got;
     OK(pair_pair_open(&both, 8), "a pair of pairs");
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_NONE, "nothing yet");
-    const struct parcel out = small(text, 12, 5);
+    const struct msg_desc out = small(text, 12, 5);
     EQUAL(shm_pair_send(both.a.pair, &out), SHM_OK, "sent");
     OK(shm_pair_has_news(both.b.pair), "there is news");
     EQUAL(shm_pair_waiting_slots(both.a.pair), 1, "one slot waits");
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "received");
     OK(got.tag == 7 && got.context == 3 && got.encoding == 2 && got.sequence == 5 &&
-           got.time == 51 && got.wait_id == 0 && got.party == 0 && !got.is_mcast,
+           got.time == 51 && got.wait_id == 0 && got.other_tid == 0 && !got.is_mcast,
        "the head is as it was");
     OK(got.bytes && got.length == 12 && memcmp(got.bytes, text, 12) == 0, "the body too");
     shm_pair_taken(both.b.pair);
@@ -45,11 +45,11 @@ static void test_small(void)
 static void test_without_reader(void)
 {
     enum { MESSAGES = 100000 };
-    struct parcel got;
+    struct msg_desc got;
     int failed = 0;
     OK(pair_pair_open(&both, 32), "a pair of pairs");
     for (uint64_t i = 0; i < MESSAGES; i++) {
-        const struct parcel out = small(&i, sizeof(i), i);
+        const struct msg_desc out = small(&i, sizeof(i), i);
         failed += shm_pair_send(both.a.pair, &out) != SHM_OK;
     }
     EQUAL(failed, 0, "a hundred thousand messages are sent though nobody reads");
@@ -71,12 +71,12 @@ static void test_without_reader(void)
 /* A reader that keeps up: the ring stays small, whatever goes through it. */
 static void test_wrap(void)
 {
-    struct parcel got;
+    struct msg_desc got;
     int failed = 0;
     pair_pair_open(&both, 8);
     const uint64_t used = shm_heap_stats(both.a.ground.heap).used_bytes;
     for (uint64_t i = 0; i < 5000; i++) {
-        const struct parcel out = small(&i, sizeof(i), i);
+        const struct msg_desc out = small(&i, sizeof(i), i);
         failed += shm_pair_send(both.a.pair, &out) != SHM_OK;
         failed += shm_pair_receive(both.b.pair, &got) != SHM_OK || got.sequence != i;
         shm_pair_taken(both.b.pair);
@@ -89,13 +89,13 @@ static void test_wrap(void)
 /* Bursts of |burst| with a reader between them. */
 static void play_bursts(uint64_t burst, uint64_t rounds, uint64_t used_max)
 {
-    struct parcel got;
+    struct msg_desc got;
     int failed = 0;
     uint64_t sent = 0, seen = 0;
     pair_pair_open(&both, 32);
     for (uint64_t round = 0; round < rounds; round++) {
         for (uint64_t i = 0; i < burst; i++, sent++) {
-            const struct parcel out = small(&sent, sizeof(sent), sent);
+            const struct msg_desc out = small(&sent, sizeof(sent), sent);
             failed += shm_pair_send(both.a.pair, &out) != SHM_OK;
         }
         /* Not always to the end, so that reading stands anywhere when it goes on. */
@@ -130,7 +130,7 @@ static void test_growth(void)
 /* Sending begins before the peer has joined, and it joins by the first ring. */
 static void test_before_joining(void)
 {
-    struct parcel got;
+    struct msg_desc got;
     int failed = 0;
     side_open(&both.a, 8, 8 * SHM_AREA_BYTES);
     side_open(&both.b, 8, 8 * SHM_AREA_BYTES);
@@ -140,7 +140,7 @@ static void test_before_joining(void)
     EQUAL(shm_pair_release(both.a.pair), SHM_NONE, "nothing to give back");
     shm_pair_collect(both.a.pair);
     for (uint64_t i = 0; i < 1000; i++) {
-        const struct parcel out = small(&i, sizeof(i), i);
+        const struct msg_desc out = small(&i, sizeof(i), i);
         failed += shm_pair_send(both.a.pair, &out) != SHM_OK;
     }
     EQUAL(side_join(&both.b, &both.a), SHM_OK, "the other side joins");
@@ -157,7 +157,7 @@ static void test_before_joining(void)
 static void test_never_joined(void)
 {
     side_open(&both.a, 8, 8 * SHM_AREA_BYTES);
-    const struct parcel out = {.length = 0};
+    const struct msg_desc out = {.length = 0};
     EQUAL(shm_pair_send(both.a.pair, &out), SHM_OK, "sent to nobody");
     side_close(&both.a);
     OK(both.a.ground.is_gone && !both.a.view_is_gone, "closed without a view");
@@ -183,7 +183,7 @@ static void test_cost(void)
 static void test_stale_stamps(void)
 {
     enum { SECOND_RING = SHM_RING_SLOTS_FIRST * SHM_RING_SLOTS_STEP };
-    struct parcel got;
+    struct msg_desc got;
     pair_pair_open(&both, 8);
     struct buf *buf = shm_heap_get(both.a.ground.heap, SECOND_RING * SHM_SLOT_BYTES);
     struct shm_slot *slots = (void *)buf->data;
@@ -195,7 +195,7 @@ static void test_stale_stamps(void)
     }
     buf_drop(buf);
     for (uint64_t i = 0; i < SHM_RING_SLOTS_FIRST; i++) {
-        const struct parcel out = small("x", 1, i);
+        const struct msg_desc out = small("x", 1, i);
         shm_pair_send(both.a.pair, &out);
     }
     for (uint64_t i = 0; i < SHM_RING_SLOTS_FIRST; i++) {
@@ -209,9 +209,9 @@ static void test_stale_stamps(void)
 /* A message is read again until it is taken. */
 static void test_not_taken(void)
 {
-    struct parcel got;
+    struct msg_desc got;
     pair_pair_open(&both, 8);
-    const struct parcel out = small("x", 1, 4);
+    const struct msg_desc out = small("x", 1, 4);
     shm_pair_send(both.a.pair, &out);
     for (int i = 0; i < 3; i++) {
         EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "there");

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Two threads on the two sides of a pair, as two processes would be: everything in both directions
- * at once, and the handshake of bells and sleeping, in which no message may be missed. Meant for
- * the thread sanitizer too.
+ * at once, and the handshake of doorbells and sleeping, in which no message may be missed. Meant
+ * for the thread sanitizer too.
  */
 #include "base/rng.h"
 #include "bodies.h"
@@ -39,7 +39,7 @@ static void *bytes_of(struct player *player, uint64_t i, size_t length)
 static bool send_one(struct player *player, uint64_t i)
 {
     const size_t length = length_of(player->seed, i);
-    const struct parcel out = {
+    const struct msg_desc out = {
         .sequence = i, .bytes = bytes_of(player, i, length), .length = length};
     const enum shm_result result = shm_pair_send(player->side->pair, &out);
     player->failed += result != SHM_OK && result != SHM_NO_MEMORY;
@@ -47,11 +47,11 @@ static bool send_one(struct player *player, uint64_t i)
 }
 
 /* Keeps a piece of some messages for a while. */
-static void take_one(struct player *player, const struct parcel *got, uint64_t i)
+static void take_one(struct player *player, const struct msg_desc *got, uint64_t i)
 {
     struct slice *slot = &player->held[i % HELD];
     if (got->sequence != i ||
-        !parcel_is(got, player->other_seed + i, length_of(player->other_seed, i)))
+        !desc_is(got, player->other_seed + i, length_of(player->other_seed, i)))
         player->failed++;
     slice_drop(slot);
     if (got->piece_count > 0 && i % 3 == 0)
@@ -67,7 +67,7 @@ static void *play(void *context)
     struct rng rng;
     rng_seed(&rng, player->seed);
     while ((sent < MESSAGES || received < MESSAGES) && player->failed == 0) {
-        struct parcel got;
+        struct msg_desc got;
         const uint64_t burst = rng_below(&rng, rng_below(&rng, 10) ? 20 : 1500);
         for (uint64_t i = 0; i < burst && sent < MESSAGES && send_one(player, sent); i++)
             sent++;
@@ -120,10 +120,10 @@ static void *ring_sometimes(void *context)
     struct rng rng;
     rng_seed(&rng, 3);
     for (uint64_t i = 0; i < NAPS; i++) {
-        const struct parcel out = {.sequence = i, .bytes = (const uint8_t *)"x", .length = 1};
+        const struct msg_desc out = {.sequence = i, .bytes = (const uint8_t *)"x", .length = 1};
         while (shm_pair_send(both.a.pair, &out) != SHM_OK)
             sched_yield();
-        if (shm_bell_ring(both.b.inbox, both.b.ground.header, 70))
+        if (shm_doorbell_ring(both.b.inbox, both.b.ground.header, 70))
             atomic_store(&doorbell, 1);
         for (uint64_t wait = rng_below(&rng, 30); wait > 0; wait--)
             atomic_signal_fence(memory_order_seq_cst);
@@ -135,7 +135,7 @@ static void *ring_sometimes(void *context)
 
 static uint64_t drain(uint64_t seen, int *failed)
 {
-    struct parcel got;
+    struct msg_desc got;
     while (shm_pair_receive(both.b.pair, &got) == SHM_OK) {
         *failed += got.sequence != seen++;
         shm_pair_taken(both.b.pair);
@@ -146,15 +146,15 @@ static uint64_t drain(uint64_t seen, int *failed)
 /* One round of a receiver that sleeps as soon as nothing is there. */
 static uint64_t nap(uint64_t seen, int *failed)
 {
-    struct shm_ears *ears = &both.b.ears;
+    struct shm_ready_set *ready = &both.b.ready;
     atomic_store(&doorbell, 0);
-    shm_ears_sleep(ears);
-    const bool is_heard = shm_ears_listen(ears) && shm_ears_next(ears, 0) == 70;
+    shm_ready_sleep(ready);
+    const bool is_heard = shm_ready_collect(ready) && shm_ready_next(ready, 0) == 70;
     const uint64_t now = is_heard ? drain(seen, failed) : seen;
     if (now == seen && seen < NAPS)
         while (!atomic_load(&doorbell))
-            sched_yield(); /* for ever, if the bell was missed */
-    shm_ears_awake(ears);
+            sched_yield(); /* for ever, if the doorbell was missed */
+    shm_ready_awake(ready);
     return now;
 }
 
@@ -163,15 +163,15 @@ static void test_sleeping(void)
     pthread_t thread;
     int failed = 0;
     uint64_t seen = 0;
-    struct shm_ears *ears = &both.b.ears;
+    struct shm_ready_set *ready = &both.b.ready;
     pair_pair_open(&both, 8);
     pthread_create(&thread, NULL, ring_sometimes, NULL);
     while (seen < NAPS) {
-        if (shm_ears_listen(ears)) {
+        if (shm_ready_collect(ready)) {
             seen = drain(seen, &failed);
-            shm_ears_cool(ears, 70);
+            shm_ready_remove(ready, 70);
             if (shm_pair_has_news(both.b.pair))
-                shm_ears_warm(ears, 70);
+                shm_ready_add(ready, 70);
         }
         seen = nap(seen, &failed);
     }

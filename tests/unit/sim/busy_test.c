@@ -65,7 +65,7 @@ static bool make_large(struct message *message, int number)
     }
     memset(message, 0, sizeof(*message));
     MSG_TABLE(MAKE)
-    return str_has_prefix(message_name(message->type), "TM_") && number != TM_HALL;
+    return str_has_prefix(message_name(message->type), "TM_") && number != TM_SHM_BARRIER;
 }
 
 static void say(struct sim_world *world, int number)

@@ -125,7 +125,7 @@ static bool is_loopback(const uint8_t ip[16])
 }
 
 /* Listens as long as any route is INVITING. 0 and the port, or -1. */
-static int meet_listen(uint16_t *port)
+static int connect_listen(uint16_t *port)
 {
     bool is_local = true;
     for (size_t i = 0; i < books.home.address_count; i++)
@@ -140,7 +140,7 @@ static int meet_listen(uint16_t *port)
     return 0;
 }
 
-int meet_invite(struct direct *route, struct wire_tm_invite *invite)
+int connect_invite(struct direct *route, struct wire_tm_invite *invite)
 {
     static struct wire_address addresses[ADDRESSES_MAX]; /* until the invitation is packed */
     struct direct_secret *secret = &route->secret;
@@ -151,7 +151,7 @@ int meet_invite(struct direct *route, struct wire_tm_invite *invite)
     if (!can_seal || books.home.address_count == 0 ||
         getrandom(secret->key, sizeof(secret->key), 0) != sizeof(secret->key))
         return -1;
-    if (meet_listen(&port) < 0) {
+    if (connect_listen(&port) < 0) {
         client_set_direct(books.client, route->tid, NULL); /* a port may be free later */
         return -1;
     }
@@ -168,28 +168,28 @@ int meet_invite(struct direct *route, struct wire_tm_invite *invite)
     return 0;
 }
 
-void meet_leave(void)
+void connect_leave(void)
 {
     socket_close(&meeting.listener);
     while (meeting.guest_count > 0)
         guest_drop(LIST_ENTRY(list_first(&meeting.guests), struct guest, link));
 }
 
-void meet_forked(void)
+void connect_forked(void)
 {
     meeting.listener.fd = -1;
     meeting.guest_count = 0;
     list_init(&meeting.guests);
 }
 
-void meet_tend(void)
+void connect_tend(void)
 {
     if (meeting.listener.fd < 0)
         return;
     for (size_t i = 0; i < books.by_tid.count; i++)
         if (((const struct direct *)books.by_tid.entries[i].value)->state == LIFE_INVITING)
             return;
-    meet_leave();
+    connect_leave();
 }
 
 /* ---- calling ---- */
@@ -202,7 +202,7 @@ static void trial_drop(struct trial *trial)
     mem_free(trial);
 }
 
-void meet_stop(struct direct *route)
+void connect_stop(struct direct *route)
 {
     LIST_EACH(pos, following, &route->trials)
     trial_drop(LIST_ENTRY(pos, struct trial, link));
@@ -243,7 +243,7 @@ static void second_through(struct trial *trial)
 {
     struct direct *route = trial->route;
     const int fd = socket_release(&trial->socket);
-    meet_stop(route);
+    connect_stop(route);
     direct_happens(route, stream_open_out(route, fd) < 0 ? LIFE_OUT_LOST : LIFE_MET, NULL);
 }
 
@@ -258,7 +258,7 @@ static void welcomed(struct trial *trial)
     address.ip.data = ip;
     const int fd = socket_release(&trial->socket);
     const int status = stream_adopt_in(route, fd, &trial->in);
-    meet_stop(route);
+    connect_stop(route);
     if (status < 0 || trial_begin(route, &address, DIRECT_CALLER) < 0)
         direct_happens(route, LIFE_IN_LOST, NULL);
 }
@@ -299,18 +299,19 @@ static void trial_ready(struct socket *socket)
         trial_failed(trial);
 }
 
-bool meet_can_answer(const struct letter *letter)
+bool connect_can_answer(const struct invitation *invitation)
 {
-    return client_may_direct(books.client) && (letter->seal == SEAL_OFF || sealing(letter->cipher));
+    return client_may_direct(books.client) &&
+           (invitation->seal == SEAL_OFF || sealing(invitation->cipher));
 }
 
-void meet_call(struct direct *route, const struct letter *letter)
+void connect_call(struct direct *route, const struct invitation *invitation)
 {
-    route->secret.crypto = sealing(letter->cipher);
-    route->secret.mode = letter->seal;
-    memcpy(route->secret.key, letter->key, sizeof(letter->key));
-    for (size_t i = 0; i < letter->address_count; i++)
-        trial_begin(route, &letter->addresses[i], DIRECT_CALLED);
+    route->secret.crypto = sealing(invitation->cipher);
+    route->secret.mode = invitation->seal;
+    memcpy(route->secret.key, invitation->key, sizeof(invitation->key));
+    for (size_t i = 0; i < invitation->address_count; i++)
+        trial_begin(route, &invitation->addresses[i], DIRECT_CALLED);
     if (list_is_empty(&route->trials))
         direct_happens(route, route->is_back ? LIFE_UNREACHED_BACK : LIFE_UNREACHED, NULL);
 }

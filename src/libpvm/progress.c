@@ -6,7 +6,7 @@
  */
 #include "libpvm/direct_state.h"
 
-#include "libpvm/link.h"
+#include "libpvm/conn.h"
 #include "libpvm/lock.h"
 
 #include <poll.h>
@@ -20,34 +20,34 @@
 enum { LOOK_MS = 1 };
 
 /* Belongs to the thread, which outlives the network by a moment. */
-struct mover {
+struct progress {
     int network; /* readable when something came; or never */
     int end;     /* readable when the network is closed */
 };
 
 static struct {
-    struct mover *current;
+    struct progress *current;
 } moving;
 
-static void mover_free(struct mover *mover)
+static void progress_free(struct progress *progress)
 {
-    if (mover->network >= 0)
-        close(mover->network);
-    if (mover->end >= 0)
-        close(mover->end);
-    free(mover);
+    if (progress->network >= 0)
+        close(progress->network);
+    if (progress->end >= 0)
+        close(progress->end);
+    free(progress);
 }
 
 /* False: the network that it served is closed. */
-static bool move(const struct mover *mover, bool *is_busy)
+static bool move(const struct progress *progress, bool *is_busy)
 {
     lock_enter();
-    const bool is_open = moving.current == mover;
+    const bool is_open = moving.current == progress;
     const bool came = is_open && direct_pump(false) != 0;
     if (came)
         lock_news();
-    if (is_open && task_link.xport)
-        link_push(books.client);
+    if (is_open && task_conn.xport)
+        conn_push(books.client);
     bool must_look = true;
     /* A descriptor that is readable and brings nothing is not to be asked again at once. */
     *is_busy = is_open && (!direct_may_sleep(&must_look) || must_look || !(came || *is_busy));
@@ -57,20 +57,20 @@ static bool move(const struct mover *mover, bool *is_busy)
 
 static void *run(void *argument)
 {
-    struct mover *mover = argument;
-    struct pollfd fds[] = {{.fd = mover->end, .events = POLLIN},
-                           {.fd = mover->network, .events = POLLIN}};
+    struct progress *progress = argument;
+    struct pollfd fds[] = {{.fd = progress->end, .events = POLLIN},
+                           {.fd = progress->network, .events = POLLIN}};
     bool is_busy = true;
     do
         poll(fds, is_busy ? 1 : 2, is_busy ? LOOK_MS : -1);
-    while (move(mover, &is_busy));
-    mover_free(mover);
+    while (move(progress, &is_busy));
+    progress_free(progress);
     return NULL;
 }
 
 /* The program's signals are for its own threads. A process that had one thread may not get another
  * while it is inside, so it steps out; the new one waits for it. */
-static bool start(struct mover *mover)
+static bool start(struct progress *progress)
 {
     pthread_t thread;
     sigset_t all, own;
@@ -78,7 +78,7 @@ static bool start(struct mover *mover)
     const unsigned depth = was_alone ? lock_drop() : 0;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &own);
-    const bool has_started = pthread_create(&thread, NULL, run, mover) == 0;
+    const bool has_started = pthread_create(&thread, NULL, run, progress) == 0;
     pthread_sigmask(SIG_SETMASK, &own, NULL);
     if (was_alone)
         lock_take(depth);
@@ -87,23 +87,23 @@ static bool start(struct mover *mover)
     return has_started;
 }
 
-void mover_start(int network)
+void progress_start(int network)
 {
     const char *wanted = getenv("PVM_FABRIC_THREAD");
     if (!wanted || strcmp(wanted, "1") != 0)
         return;
-    struct mover *mover = malloc(sizeof(*mover));
-    if (!mover)
+    struct progress *progress = malloc(sizeof(*progress));
+    if (!progress)
         return;
-    *mover = (struct mover){.network = network < 0 ? -1 : dup(network),
+    *progress = (struct progress){.network = network < 0 ? -1 : dup(network),
                             .end = eventfd(0, EFD_CLOEXEC)};
-    if (mover->end >= 0 && start(mover))
-        moving.current = mover;
+    if (progress->end >= 0 && start(progress))
+        moving.current = progress;
     else
-        mover_free(mover);
+        progress_free(progress);
 }
 
-void mover_end(void)
+void progress_end(void)
 {
     const uint64_t one = 1;
     if (moving.current && write(moving.current->end, &one, sizeof(one)) < 0)
@@ -112,9 +112,9 @@ void mover_end(void)
 }
 
 /* It was the parent's. */
-void mover_forked(void)
+void progress_forked(void)
 {
     if (moving.current)
-        mover_free(moving.current);
+        progress_free(moving.current);
     moving.current = NULL;
 }

@@ -4,11 +4,11 @@
  * on the way, and what must not overtake the daemon's own pair waits for it (docs/datapath.md,
  * "Order, ends and deaths").
  */
-#include "libpvm/link.h"
+#include "libpvm/conn.h"
 
 #include "libpvm/direct.h"
 #include "libpvm/error.h"
-#include "libpvm/hall.h"
+#include "libpvm/barrier.h"
 #include "libpvm/pairs.h"
 #include "libpvm/want.h"
 
@@ -16,27 +16,27 @@
 
 enum { SEND_PIECES = 64 };
 
-struct link task_link;
+struct daemon_conn task_conn;
 
-int link_descriptor(void)
+int conn_descriptor(void)
 {
-    return task_link.xport ? task_link.xport->ops->descriptor(task_link.xport) : -1;
+    return task_conn.xport ? task_conn.xport->ops->descriptor(task_conn.xport) : -1;
 }
 
-void link_close(struct xport *xport)
+void conn_close(struct xport *xport)
 {
     if (xport)
         xport->ops->close(xport);
-    if (task_link.has_held)
-        frame_drop(&task_link.held);
-    task_link.has_held = false;
+    if (task_conn.has_held)
+        frame_drop(&task_conn.held);
+    task_conn.has_held = false;
 }
 
 /* ---- in ---- */
 
 /* A control message is for the client layer unless it is about shared memory; the answer to
  * enrolment is for both. */
-static int feed_control(struct client *client, const struct frame *frame)
+static int input_control(struct client *client, const struct frame *frame)
 {
     struct arena arena;
     struct message message;
@@ -49,64 +49,64 @@ static int feed_control(struct client *client, const struct frame *frame)
     else if (message.type == TM_SUSPENDED && *message.tm_suspended.text)
         note("%s", message.tm_suspended.text);
     else
-        status = pairs_control(&message, task_link.xport);
-    if (status == 0 && message.type == TM_HALL)
-        status = hall_control(&message, task_link.xport);
+        status = pairs_control(&message, task_conn.xport);
+    if (status == 0 && message.type == TM_SHM_BARRIER)
+        status = barrier_control(&message, task_conn.xport);
     if (status == 0)
-        status = client_feed(client, frame);
+        status = client_input(client, frame);
     if (status == 0 && message.type == TM_ENROLLED && message.tm_enrolled.status >= 0)
         pairs_enrolled(client, message.tm_enrolled.share_index);
     arena_fini(&arena);
     return status < 0 ? status : 0;
 }
 
-static int feed(struct client *client, const struct frame *frame)
+static int input(struct client *client, const struct frame *frame)
 {
     if (frame->kind == FRAME_CONTROL)
-        return feed_control(client, frame);
-    if ((frame->kind == FRAME_NOTICE || frame->kind == FRAME_ABORT) && pairs_glance.is_open) {
+        return input_control(client, frame);
+    if ((frame->kind == FRAME_NOTICE || frame->kind == FRAME_ABORT) && pairs_flags.is_open) {
         const int status = news_drain_daemon();
         if (status < 0)
             return status;
     }
-    if (frame->kind == FRAME_ABORT && !(frame->source & TID_LOCAL) && direct_glance.is_open)
+    if (frame->kind == FRAME_ABORT && !(frame->source & TID_LOCAL) && direct_flags.is_open)
         direct_host_gone((int)frame->source);
-    return client_feed(client, frame);
+    return client_input(client, frame);
 }
 
-int link_pump(struct client *client)
+int conn_pump(struct client *client)
 {
     /* What came before a loss is looked at before the loss is: an answer, a refusal, a message. */
     for (int came = 0;; came = 1) {
-        struct link *link = &task_link;
-        if (!link->xport)
+        struct daemon_conn *conn = &task_conn;
+        if (!conn->xport)
             return PvmSysErr;
-        if (!link->has_held) {
-            const enum xport_result got = link->xport->ops->receive(link->xport, &link->held);
+        if (!conn->has_held) {
+            const enum xport_result got = conn->xport->ops->receive(conn->xport, &conn->held);
             if (got == XPORT_AGAIN)
                 return came;
             if (got == XPORT_NO_MEMORY)
                 return PvmNoMem;
             if (got != XPORT_OK)
                 return came ? 1 : PvmSysErr;
-            link->has_held = true;
+            conn->has_held = true;
         }
-        const int status = feed(client, &link->held);
+        const int status = input(client, &conn->held);
         if (status < 0)
             return status;
-        frame_drop(&link->held);
-        link->has_held = false;
+        frame_drop(&conn->held);
+        conn->has_held = false;
     }
 }
 
 /* ---- out ---- */
 
-int link_push(struct client *client)
+int conn_push(struct client *client)
 {
-    struct xport *xport = task_link.xport;
+    struct xport *xport = task_conn.xport;
     for (;;) {
         if (client_out_is_empty(client)) {
-            if (!pairs_glance.has_work)
+            if (!pairs_flags.has_work)
                 return 0;
             /* Its frames are the next to go, as their descriptors want. */
             pairs_work(xport);

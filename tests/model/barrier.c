@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How members of a group meet in memory (shm/hall.h), in every possible order on both memories: two
- * who go from barrier to barrier, and the daemon, who may close the hall at any moment, or when one
- * of them has died, and opens the gate when they wait for others elsewhere. The programs below are
- * the protocol: who changes shm/hall.c changes them first. Then each of the mutations must be found
- * to break it.
+ * How members of a group meet in memory (shm/barrier.h), in every possible order on both memories:
+ * two who go from barrier to barrier, and the daemon, who may close the barrier at any moment, or
+ * when one of them has died, and opens the gate when they wait for others elsewhere. The programs
+ * below are the protocol: who changes shm/barrier.c changes them first. Then each of the mutations
+ * must be found to break it.
  *
- * What must hold: nobody passes a turn before the other came for it; a turn is passed by both or by
- * neither; nobody sleeps for ever.
+ * What must hold: nobody passes a generation before the other came for it; a generation is passed
+ * by both or by neither; nobody sleeps for ever.
  */
 #include "prove.h"
 
 #include "base/check.h"
 
 enum { MEMBERS = 2, CLOSER = MEMBERS };
-enum { COUNT, DROWSY, BELL = DROWSY + 2, TOLD, VARS };
-/* The count as in shm/hall.h, in eight bits. */
+enum { COUNT, SLEEPERS, DOORBELL = SLEEPERS + 2, TOLD, VARS };
+/* The count as in shm/barrier.h, in eight bits. */
 enum { LATE_BITS = 3, CLOSED_BIT = 0x80 };
 
 #define MUTATIONS(M)                                                                               \
@@ -23,8 +23,8 @@ enum { LATE_BITS = 3, CLOSED_BIT = 0x80 };
     M(NO_FENCE_AFTER_COMING, "who came last looks for sleepers without a fence")                   \
     M(NO_FENCE_BEFORE_SLEEP, "no fence after saying that one sleeps")                              \
     M(NO_LAST_LOOK, "sleeps without a last look")                                                  \
-    M(NO_BELL, "who comes last does not ring")                                                     \
-    M(ONE_DROWSY, "one word for sleepers of all turns")                                            \
+    M(NO_DOORBELL, "who comes last does not ring")                                                 \
+    M(ONE_SLEEPERS, "one word for sleepers of all generations")                                    \
     M(CLOSER_SILENT, "who closes does not ring")                                                   \
     M(LATE_COUNT, "who comes when it is closed counts like those before")
 
@@ -36,7 +36,7 @@ static const char *const mutation_words[] = {MUTATIONS(MUTATION_WORDS)};
 static struct scenario {
     const char *name;
     enum memory memory;
-    uint8_t turns;
+    uint8_t generations;
     bool closes;     /* at some moment, or when a member is dead */
     unsigned mortal;
     bool is_outside; /* the daemon comes last, when it was told that both are there */
@@ -52,9 +52,9 @@ static const char *const step_names[] = {STEPS(STEP_WORDS)};
 
 /* ---- both ---- */
 
-static int drowsy_of(int turn)
+static int sleepers_of(int generation)
 {
-    return DROWSY + (mutation == ONE_DROWSY ? 0 : turn & 1);
+    return SLEEPERS + (mutation == ONE_SLEEPERS ? 0 : generation & 1);
 }
 
 /* The weak memory wants what several write to be changed by read-modify-writes. */
@@ -69,12 +69,12 @@ static void store_shared(struct step *step, int var, uint8_t value)
 /* ---- the count ---- */
 
 /* What |self| has seen, and whether he has passed what he came for. */
-enum { TURN, PASSED, CAME };
+enum { GENERATION, PASSED, CAME };
 
 static uint8_t goal_of(const struct step *step)
 {
-    const int parties = MEMBERS + scenario.is_outside;
-    return (uint8_t)(step->machine->process[step->self].local[TURN] * parties);
+    const int participants = MEMBERS + scenario.is_outside;
+    return (uint8_t)(step->machine->process[step->self].local[GENERATION] * participants);
 }
 
 static uint8_t passed_by(uint8_t count)
@@ -115,9 +115,9 @@ static bool is_over(struct step *step, uint8_t count)
     uint8_t *local = model_local(step);
     if (passed_by(count) >= goal_of(step)) {
         local[PASSED]++;
-        if (step->machine->process[1 - step->self].local[CAME] < local[TURN])
+        if (step->machine->process[1 - step->self].local[CAME] < local[GENERATION])
             model_wrong(step, "one passes alone");
-        if (local[PASSED] == scenario.turns)
+        if (local[PASSED] == scenario.generations)
             finish(step);
         else
             model_go(step, COME);
@@ -132,17 +132,17 @@ static void arrive(struct step *step)
 {
     uint8_t *local = model_local(step);
     if (step->machine->process[step->self].step == TELL) { /* a message */
-        model_change(step, TOLD, 0, local[TURN]);
+        model_change(step, TOLD, 0, local[GENERATION]);
         model_go(step, LOOK);
         return;
     }
-    local[TURN]++;
+    local[GENERATION]++;
     const uint8_t before = count_one(step), goal = goal_of(step);
     if (before & CLOSED_BIT) {
         finish(step);
         return;
     }
-    local[CAME] = local[TURN];
+    local[CAME] = local[GENERATION];
     if (before + 1 == goal)
         model_go(step, FENCE);
     else
@@ -152,18 +152,19 @@ static void arrive(struct step *step)
 /* Who came last wakes the others; then |next|. */
 static void wake(struct step *step, int next)
 {
-    const uint8_t turn = model_local(step)[TURN];
+    const uint8_t generation = model_local(step)[GENERATION];
     switch (step->machine->process[step->self].step) {
     case FENCE:
         if (mutation != NO_FENCE_AFTER_COMING)
             model_fence(step);
-        model_go(step, mutation == NO_BELL ? next : LOOK_FOR_SLEEPERS);
+        model_go(step, mutation == NO_DOORBELL ? next : LOOK_FOR_SLEEPERS);
         break;
     case LOOK_FOR_SLEEPERS:
-        model_go(step, model_load(step, drowsy_of(turn), RELAXED) == turn ? RING : next);
+        model_go(step,
+                 model_load(step, sleepers_of(generation), RELAXED) == generation ? RING : next);
         break;
     case RING:
-        model_change(step, BELL, 0, (1 << MEMBERS) - 1);
+        model_change(step, DOORBELL, 0, (1 << MEMBERS) - 1);
         model_go(step, next);
         break;
     }
@@ -178,7 +179,8 @@ static void wait(struct step *step)
             model_go(step, DOZE);
         break;
     case DOZE:
-        store_shared(step, drowsy_of(model_local(step)[TURN]), model_local(step)[TURN]);
+        store_shared(step, sleepers_of(model_local(step)[GENERATION]),
+                     model_local(step)[GENERATION]);
         model_go(step, mutation == NO_FENCE_BEFORE_SLEEP ? LAST_LOOK : DOZE_FENCE);
         break;
     case DOZE_FENCE:
@@ -189,8 +191,9 @@ static void wait(struct step *step)
         if (!is_over(step, model_load(step, COUNT, ORDERED)))
             model_go(step, SLEEP);
         break;
-    case SLEEP: /* the bell is one, each member has his own edge of it */
-        step->is_blocked = !(model_change(step, BELL, (uint8_t)~me, 0) & me) || step->is_blocked;
+    case SLEEP: /* the doorbell is one, each member has his own edge of it */
+        step->is_blocked = !(model_change(step, DOORBELL, (uint8_t)~me, 0) & me) ||
+                           step->is_blocked;
         model_go(step, LOOK);
         break;
     }
@@ -208,17 +211,17 @@ static void member(struct step *step)
 
 /* ---- the daemon ---- */
 
-/* Comes last, turn after turn; where it also closes, at any moment. */
+/* Comes last, generation after generation; where it also closes, at any moment. */
 static void outsider(struct step *step)
 {
     uint8_t *local = model_local(step);
     if (scenario.closes && model_pick(step, 2)) {
         model_go(step, CLOSE);
-    } else if (local[TURN] == scenario.turns) {
+    } else if (local[GENERATION] == scenario.generations) {
         model_end(step);
     } else {
-        step->is_blocked = model_change(step, TOLD, 0xff, 0) <= local[TURN];
-        local[TURN]++;
+        step->is_blocked = model_change(step, TOLD, 0xff, 0) <= local[GENERATION];
+        local[GENERATION]++;
         count_one(step);
         model_go(step, FENCE);
     }
@@ -254,7 +257,7 @@ static void closer(struct step *step)
             model_go(step, CLOSE_RING);
         break;
     case CLOSE_RING:
-        model_change(step, BELL, 0, (1 << MEMBERS) - 1);
+        model_change(step, DOORBELL, 0, (1 << MEMBERS) - 1);
         model_end(step);
         break;
     default:

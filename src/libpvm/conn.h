@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The socket to the daemon: frames out of the client layer's outbox, frames into it. */
-#ifndef LIBPVM_LINK_H
-#define LIBPVM_LINK_H
+#ifndef LIBPVM_CONN_H
+#define LIBPVM_CONN_H
 
 #include "libpvm/xport.h"
 
@@ -9,21 +9,21 @@
 
 #pragma GCC visibility push(hidden)
 
-struct link {
+struct daemon_conn {
     struct xport *xport; /* NULL = no daemon */
     struct frame held;   /* came, and there was no memory to take it in */
     bool has_held;
 };
-extern struct link task_link;
+extern struct daemon_conn task_conn;
 
-/* Takes in what has come. 1 = something did, 0, or an error; after PvmSysErr the link is lost and
- * what came before its end was taken in. */
-int link_pump(struct client *client);
+/* Takes in what has come. 1 = something did, 0, or an error; after PvmSysErr the connection is lost
+ * and what came before its end was taken in. */
+int conn_pump(struct client *client);
 /* Sends what goes without waiting. 0 or an error, as above. */
-int link_push(struct client *client);
+int conn_push(struct client *client);
 /* Closes; what was held is dropped. */
-void link_close(struct xport *xport);
-int link_descriptor(void);
+void conn_close(struct xport *xport);
+int conn_descriptor(void);
 
 #pragma GCC visibility pop
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The network between the nodes of a multiprocessor, as the second carrier of direct routes: who
- * invites says what his port is called, who gets that calls it. The port is opened when the first
- * route is made, and is one for all.
+ * invites says what his endpoint is called, who gets that calls it. The endpoint is opened when the
+ * first route is made, and is one for all.
  */
 #include "libpvm/direct_state.h"
 
@@ -33,7 +33,7 @@ enum {
 
 static struct {
     struct fabric *fabric;
-    struct port *port;
+    struct endpoint *endpoint;
     struct socket socket;
     int descriptor; /* to sleep on; -1 */
     uint64_t tag;
@@ -65,31 +65,31 @@ static void all_lost(void)
     }
 }
 
-/* No network takes a send back, but a port that is closed reads nothing more. Another is
+/* No network takes a send back, but an endpoint that is closed reads nothing more. Another is
  * opened when it is wanted. */
 static void give_up(void)
 {
-    note("%s moves nothing: messages go by the daemon for now", network.port->provider);
+    note("%s moves nothing: messages go by the daemon for now", network.endpoint->provider);
     all_lost();
-    native_leave();
+    network_leave();
 }
 
 /* ---- memory of the program ---- */
 
-void native_lend(void)
+void network_drop_target(void)
 {
     if (network.fabric && fabric_has_target(network.fabric))
         give_up();
 }
 
-/* Whoever was to take it jumped out of his call, or a signal handler looks: a port that is closed
- * writes nothing more, and the message comes by the daemon. */
+/* Whoever was to take it jumped out of his call, or a signal handler looks: an endpoint that is
+ * closed writes nothing more, and the message comes by the daemon. */
 bool direct_has_stray(void)
 {
-    return network.fabric && !direct_glance.aim && fabric_has_target(network.fabric);
+    return network.fabric && !direct_flags.aim && fabric_has_target(network.fabric);
 }
 
-void native_reclaim(void)
+void network_reclaim(void)
 {
     if (!network.fabric || !fabric_has_target(network.fabric))
         return;
@@ -102,7 +102,7 @@ void native_reclaim(void)
     }
 }
 
-/* ---- the port ---- */
+/* ---- the endpoint ---- */
 
 /* A number from the environment, at least 1. */
 static unsigned setting(const char *name, unsigned usual)
@@ -114,45 +114,45 @@ static unsigned setting(const char *name, unsigned usual)
 
 static void came(struct socket *socket)
 {
-    (void)socket; /* direct_pump() looks at the port in any case */
+    (void)socket; /* direct_pump() looks at the endpoint in any case */
 }
 
 /* The network's descriptor ends sleeps when it becomes readable; it may stay so for reasons of its
  * own, so it is no news by itself. The slot says that there is something to look at. */
-static int listen_to(struct port *port)
+static int listen_to(struct endpoint *endpoint)
 {
     network.socket = (struct socket){.fd = eventfd(0, EFD_CLOEXEC), .ready = came};
     if (network.socket.fd < 0 || socket_add(&network.socket) < 0)
         return -1;
-    const int fd = port->ops->descriptor(port);
+    const int fd = endpoint->ops->descriptor(endpoint);
     network.descriptor = fd >= 0 && wait_hear(fd) == 0 ? fd : -1;
     return 0;
 }
 
 /* Libraries of some networks take the program's signals when they are loaded: it gets them back. */
-static struct port *port_load(const char *provider, const char **why)
+static struct endpoint *endpoint_load(const char *provider, const char **why)
 {
     struct sigaction own[SIGNALS_MAX];
     for (int number = 1; number < SIGNALS_MAX; number++)
         sigaction(number, NULL, &own[number]);
-    port_open_f function = NULL;
+    endpoint_open_f function = NULL;
     void *symbol = module_symbol("libpvm3fabric.so", "pvm_port_open");
     memcpy(&function, &symbol, sizeof(function)); /* ISO C has no other way */
-    struct port *port = function ? function(provider, why) : NULL;
+    struct endpoint *endpoint = function ? function(provider, why) : NULL;
     for (int number = 1; number < SIGNALS_MAX; number++)
         if (number != SIGKILL && number != SIGSTOP)
             sigaction(number, &own[number], NULL);
-    return port;
+    return endpoint;
 }
 
-static struct port *port_open(const char *provider)
+static struct endpoint *endpoint_open(const char *provider)
 {
     const char *why = "libpvm3fabric.so or libfabric is not there";
-    struct port *port = port_load(provider, &why);
-    if (!port)
+    struct endpoint *endpoint = endpoint_load(provider, &why);
+    if (!endpoint)
         note("no messages over the network of the nodes%s%s (%s): they go by the daemon",
              provider ? " by " : "", provider ? provider : "", why);
-    return port;
+    return endpoint;
 }
 
 /* Tried once. PVM_FABRIC names the provider, or is "off". */
@@ -163,16 +163,16 @@ static bool network_open(void)
     network.was_tried = true;
     const char *given = getenv("PVM_FABRIC");
     const bool is_off = given && strcmp(given, "off") == 0;
-    struct port *port = is_off ? NULL : port_open(given && *given ? given : NULL);
-    if (!port)
+    struct endpoint *endpoint = is_off ? NULL : endpoint_open(given && *given ? given : NULL);
+    if (!endpoint)
         return false;
     if (getrandom(&network.tag, sizeof(network.tag), 0) != sizeof(network.tag) ||
-        listen_to(port) < 0) {
-        port->ops->close(port);
+        listen_to(endpoint) < 0) {
+        endpoint->ops->close(endpoint);
         return false;
     }
     const struct fabric_config config = {
-        .port = port,
+        .endpoint = endpoint,
         .tid = (uint32_t)client_identity(books.client)->tid,
         .tag = network.tag,
         .sends_max = setting("PVM_FABRIC_SENDS", FABRIC_SENDS),
@@ -180,10 +180,10 @@ static bool network_open(void)
         .room = direct_room,
         .target = direct_target};
     network.fabric = fabric_create(&config);
-    network.port = port;
-    direct_glance.is_native = network.fabric != NULL;
+    network.endpoint = endpoint;
+    direct_flags.has_fabric = network.fabric != NULL;
     if (network.fabric)
-        mover_start(network.descriptor);
+        progress_start(network.descriptor);
     else
         socket_close(&network.socket);
     /* What a network has taken over dies with this process; what sockets have does not. */
@@ -192,9 +192,9 @@ static bool network_open(void)
     return network.fabric;
 }
 
-void native_leave(void)
+void network_leave(void)
 {
-    mover_end();
+    progress_end();
     if (network.descriptor >= 0)
         wait_hear_no_more(network.descriptor);
     network.descriptor = -1;
@@ -203,14 +203,14 @@ void native_leave(void)
     socket_close(&network.socket);
     network.fabric = NULL;
     network.was_tried = false;
-    direct_glance.is_native = false;
+    direct_flags.has_fabric = false;
 }
 
-/* The port is the parent's, and so are its descriptors: to close anything would take it from
+/* The endpoint is the parent's, and so are its descriptors: to close anything would take it from
  * him. */
-void native_forked(void)
+void network_forked(void)
 {
-    mover_forked();
+    progress_forked();
     network.fabric = NULL;
     network.descriptor = -1;
     network.socket.fd = -1;
@@ -222,7 +222,7 @@ void native_forked(void)
 static int take_message(const struct fabric_news *news)
 {
     const struct direct *route = fabric_owner(news->peer);
-    const int status = client_feed_parcel(books.client, route->tid, &news->parcel);
+    const int status = client_input_desc(books.client, route->tid, &news->desc);
     if (status < 0)
         return status;
     books.taken++;
@@ -230,7 +230,7 @@ static int take_message(const struct fabric_news *news)
     return 0;
 }
 
-/* Who was invited says what his port is called. */
+/* Who was invited says what his endpoint is called. */
 static void called(const struct fabric_news *news)
 {
     struct direct *route = direct_inviting(news->id);
@@ -277,7 +277,7 @@ static bool take(const struct fabric_news *news)
     return false;
 }
 
-struct fabric_stats native_stats(void)
+struct fabric_stats network_stats(void)
 {
     return network.fabric ? fabric_stats(network.fabric) : (struct fabric_stats){0};
 }
@@ -287,7 +287,7 @@ static void count_unsent(void)
     const uint64_t sends = fabric_stats(network.fabric).sends;
     books.sent_bytes += sends - network.sends;
     network.sends = sends;
-    for (size_t i = 0; direct_glance.unsent > 0 && i < books.by_tid.count; i++) {
+    for (size_t i = 0; direct_flags.unsent > 0 && i < books.by_tid.count; i++) {
         struct direct *route = books.by_tid.entries[i].value;
         if (route->peer)
             direct_count_unsent(route, fabric_is_unsent(route->peer));
@@ -319,7 +319,7 @@ static bool is_lively(void)
 
 /* Who has made places for what another task lends stays until they are full, and that one until he
  * hears of it. Unless nothing comes: then both sleep, in this call and the next. */
-void native_pump(void)
+void network_pump(void)
 {
     if (direct_has_stray()) {
         give_up();
@@ -335,7 +335,7 @@ void native_pump(void)
     count_unsent();
 }
 
-bool direct_has_native_news(void)
+bool direct_has_fabric_news(void)
 {
     return network.fabric && fabric_has_news(network.fabric);
 }
@@ -344,52 +344,52 @@ bool direct_has_native_news(void)
 bool direct_may_sleep(bool *must_look)
 {
     *must_look = network.descriptor < 0 || fabric_is_moving(network.fabric) ||
-                 !network.port->ops->may_sleep(network.port);
+                 !network.endpoint->ops->may_sleep(network.endpoint);
     return !fabric_has_news(network.fabric);
 }
 
 /* ---- the carrier ---- */
 
-static int native_invite(struct direct *route, struct wire_tm_invite *invite)
+static int network_invite(struct direct *route, struct wire_tm_invite *invite)
 {
-    static uint8_t name[PORT_NAME_BYTES_MAX]; /* until the invitation is packed */
+    static uint8_t name[ENDPOINT_NAME_BYTES_MAX]; /* until the invitation is packed */
     (void)route;
     if (!network_open())
         return -1;
     memcpy(invite->key.bytes, &network.tag, sizeof(network.tag));
-    invite->network = network.port->provider;
-    invite->name = (struct wire_bytes){name, network.port->ops->name(network.port, name)};
+    invite->network = network.endpoint->provider;
+    invite->name = (struct wire_bytes){name, network.endpoint->ops->name(network.endpoint, name)};
     return 0;
 }
 
 /* Both use the same network, or none. */
-static bool native_can_answer(const struct letter *letter)
+static bool network_can_answer(const struct invitation *invitation)
 {
-    return letter->name_length > 0 && network_open() &&
-           strcmp(letter->network, network.port->provider) == 0;
+    return invitation->name_length > 0 && network_open() &&
+           strcmp(invitation->network, network.endpoint->provider) == 0;
 }
 
-static void native_call(struct direct *route, const struct letter *letter)
+static void network_call(struct direct *route, const struct invitation *invitation)
 {
     uint64_t tag;
-    memcpy(&tag, letter->key, sizeof(tag));
-    route->peer = fabric_open(network.fabric, (uint32_t)route->tid, letter->id, tag, letter->name,
-                              letter->name_length, route);
+    memcpy(&tag, invitation->key, sizeof(tag));
+    route->peer = fabric_open(network.fabric, (uint32_t)route->tid, invitation->id, tag,
+                              invitation->name, invitation->name_length, route);
     if (route->peer)
         fabric_call(route->peer);
     else
         lost(route);
 }
 
-static void native_greet(struct direct *route)
+static void network_greet(struct direct *route)
 {
     client_watch(books.client, route->tid);
     fabric_say(route->peer, FABRIC_READY);
 }
 
-static int native_send(struct direct *route, const struct parcel *parcel)
+static int network_send(struct direct *route, const struct msg_desc *desc)
 {
-    const int status = fabric_put(route->peer, parcel);
+    const int status = fabric_put(route->peer, desc);
     network.over_since_ns = 0;
     direct_count_unsent(route, fabric_is_unsent(route->peer));
     return status < 0 ? PvmNoMem : status;
@@ -406,7 +406,7 @@ static bool is_stuck(void)
     return now_ns - network.over_since_ns > STUCK_NS;
 }
 
-static int native_rescue(struct direct *route, bool all)
+static int network_rescue(struct direct *route, bool all)
 {
     if (!route->peer)
         return 0;
@@ -417,20 +417,20 @@ static int native_rescue(struct direct *route, bool all)
     return status;
 }
 
-static void native_read(struct direct *route)
+static void network_read(struct direct *route)
 {
     (void)route;
     if (network.fabric)
-        native_pump();
+        network_pump();
 }
 
-static bool native_is_heard(const struct direct *route, bool *is_torn)
+static bool network_is_heard(const struct direct *route, bool *is_torn)
 {
     *is_torn = route->peer && fabric_is_torn(route->peer);
     return route->peer;
 }
 
-static void native_close(struct direct *route)
+static void network_close(struct direct *route)
 {
     if (route->peer)
         fabric_close(route->peer);
@@ -438,40 +438,40 @@ static void native_close(struct direct *route)
     direct_count_unsent(route, false);
 }
 
-static void native_close_out(struct direct *route)
+static void network_close_out(struct direct *route)
 {
     (void)route; /* who cannot be sent to cannot be heard */
 }
 
-static bool native_has_untold(const struct direct *route)
+static bool network_has_untold(const struct direct *route)
 {
     return route->peer && fabric_has_untold(route->peer);
 }
 
-static void native_tell(struct direct *route)
+static void network_tell(struct direct *route)
 {
     fabric_tell(route->peer);
 }
 
 /* Who hears it knows that nothing more is to be waited for. */
-static bool native_farewell(struct direct *route)
+static bool network_farewell(struct direct *route)
 {
     if (!route->said_bye)
         fabric_say(route->peer, FABRIC_BYE);
     route->said_bye = true;
-    return fabric_is_kept(route->peer);
+    return fabric_has_unacked(route->peer);
 }
 
-const struct carrier by_network = {.invite = native_invite,
-                                   .can_answer = native_can_answer,
-                                   .call = native_call,
-                                   .greet = native_greet,
-                                   .send = native_send,
-                                   .rescue = native_rescue,
-                                   .read = native_read,
-                                   .is_heard = native_is_heard,
-                                   .close_out = native_close_out,
-                                   .close = native_close,
-                                   .has_untold = native_has_untold,
-                                   .tell = native_tell,
-                                   .farewell = native_farewell};
+const struct carrier by_network = {.invite = network_invite,
+                                   .can_answer = network_can_answer,
+                                   .call = network_call,
+                                   .greet = network_greet,
+                                   .send = network_send,
+                                   .rescue = network_rescue,
+                                   .read = network_read,
+                                   .is_heard = network_is_heard,
+                                   .close_out = network_close_out,
+                                   .close = network_close,
+                                   .has_untold = network_has_untold,
+                                   .tell = network_tell,
+                                   .farewell = network_farewell};

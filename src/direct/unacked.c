@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What a sender keeps of a message: see the header. */
+#include "direct/unacked.h"
+
+#include "base/mem.h"
+
+#include <string.h>
+
+void unacked_empty(struct unacked *unacked)
+{
+    for (size_t i = 0; i < unacked->desc.piece_count; i++)
+        slice_drop(&unacked->pieces[i]);
+    unacked->desc.piece_count = 0;
+}
+
+static struct unacked *keep_short(const struct msg_desc *desc)
+{
+    struct unacked *unacked = mem_alloc(sizeof(*unacked) + desc->length);
+    if (!unacked)
+        return NULL;
+    uint8_t *bytes = (uint8_t *)unacked->pieces;
+    *unacked = (struct unacked){.desc = *desc};
+    if (desc->bytes && desc->length > 0)
+        memcpy(bytes, desc->bytes, desc->length);
+    for (size_t i = 0, at = 0; i < desc->piece_count; at += desc->pieces[i++].length)
+        if (desc->pieces[i].length > 0)
+            memcpy(bytes + at, desc->pieces[i].data, desc->pieces[i].length);
+    unacked->desc.bytes = bytes;
+    unacked->desc.pieces = NULL;
+    unacked->desc.piece_count = 0;
+    return unacked;
+}
+
+/* The pieces from |first| on, each to the room it has. */
+static void copy_from(struct unacked *unacked, size_t first)
+{
+    for (size_t i = first; i < unacked->desc.piece_count; i++) {
+        struct slice *piece = &unacked->pieces[i];
+        memcpy(piece->buf->data, piece->data, piece->length);
+        piece->data = piece->buf->data;
+    }
+}
+
+void unacked_copy(struct unacked *unacked)
+{
+    if (unacked->is_zero_copy)
+        copy_from(unacked, 0);
+    unacked->is_zero_copy = false;
+}
+
+/* More pieces: the program's |length| at |bytes|, with |room| for a copy of each. 0 or -1. */
+static int add_room(direct_room_f room, struct unacked *unacked, const uint8_t *bytes,
+                    size_t length)
+{
+    for (size_t take; length > 0; length -= take, bytes += take) {
+        take = MIN_OF(length, (size_t)DIRECT_PIECE_BYTES);
+        struct buf *buf = room ? room(take) : NULL;
+        if (room && !buf)
+            return -1;
+        unacked->pieces[unacked->desc.piece_count++] = (struct slice){
+            .buf = buf, .data = bytes, .length = take};
+    }
+    return 0;
+}
+
+/* Several pieces, or one in a buffer: held where they lie, but for those of the program. */
+static int hold_pieces(direct_room_f room, struct unacked *unacked, const struct slice *pieces,
+                       size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (pieces[i].length == 0)
+            continue;
+        if (pieces[i].buf) {
+            unacked->pieces[unacked->desc.piece_count++] = slice_hold(pieces[i]);
+            continue;
+        }
+        const size_t first = unacked->desc.piece_count;
+        if (add_room(room, unacked, pieces[i].data, pieces[i].length) < 0)
+            return -1;
+        if (room)
+            copy_from(unacked, first);
+    }
+    return 0;
+}
+
+static size_t pieces_needed(const struct slice *pieces, size_t count)
+{
+    size_t needed = 0;
+    for (size_t i = 0; i < count; i++)
+        needed += pieces[i].buf ? 1 : pieces[i].length / DIRECT_PIECE_BYTES + 1;
+    return needed;
+}
+
+/* Memory in no buffer is the program's: it may change when all is sent. */
+static struct unacked *keep_long(direct_room_f room, const struct msg_desc *desc)
+{
+    const struct slice whole = {.data = desc->bytes, .length = desc->length};
+    const struct slice *pieces = desc->bytes ? &whole : desc->pieces;
+    const size_t count = desc->bytes ? 1 : desc->piece_count;
+    struct unacked *unacked = mem_alloc(sizeof(*unacked) +
+                                        pieces_needed(pieces, count) * sizeof(*pieces));
+    if (!unacked)
+        return NULL;
+    *unacked = (struct unacked){.desc = *desc};
+    unacked->desc.bytes = NULL;
+    unacked->desc.pieces = unacked->pieces;
+    unacked->desc.piece_count = 0;
+    unacked->is_zero_copy = room && count == 1 && !pieces->buf;
+    if ((unacked->is_zero_copy ? add_room(room, unacked, pieces->data, desc->length)
+                               : hold_pieces(room, unacked, pieces, count)) == 0)
+        return unacked;
+    unacked_empty(unacked);
+    mem_free(unacked);
+    return NULL;
+}
+
+struct unacked *unacked_create(const struct msg_desc *desc, direct_room_f room)
+{
+    return desc->length <= DIRECT_SHORT_BYTES ? keep_short(desc) : keep_long(room, desc);
+}

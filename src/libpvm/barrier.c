@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Meeting in memory: see the header. */
+#include "libpvm/barrier.h"
+
+#include "base/list.h"
+#include "base/mem.h"
+#include "libpvm/lock.h"
+#include "libpvm/pairs_state.h"
+#include "libpvm/spin.h"
+#include "libpvm/task.h"
+#include "libpvm/wait.h"
+#include "libpvm/want.h"
+#include "share/barrier.h"
+
+#include "pvm3.h"
+
+#include <string.h>
+#include <unistd.h>
+
+/* Who waits longer does not mind a call of the daemon, which then knows who waits for whom. */
+#define PATIENCE_NS 1000000000
+
+enum { LOOKS_BETWEEN = 32 }; /* looks between two looks at the clock */
+
+struct barrier {
+    struct list link; /* in barriers */
+    char *group;
+    struct share_barrier shared;
+    struct shm_participant participant;
+    struct spin spin;
+    uint32_t seats; /* of members */
+    uint32_t size;  /* of the group: more when others are on other hosts */
+};
+
+#define BARRIER_OF(pos) LIST_ENTRY(pos, struct barrier, link)
+
+static struct list barriers = {&barriers, &barriers};
+static bool has_failed; /* to map one: then there is no use in more */
+
+const struct shm_participant *barrier_waiter;
+
+void barrier_arm(void)
+{
+    if (barrier_waiter)
+        shm_barrier_arm(barrier_waiter);
+}
+
+static struct barrier *find(const char *group)
+{
+    LIST_EACH(pos, following, &barriers) {
+        if (strcmp(BARRIER_OF(pos)->group, group) == 0)
+            return BARRIER_OF(pos);
+    }
+    return NULL;
+}
+
+static void destroy(struct barrier *barrier)
+{
+    list_remove(&barrier->link);
+    wait_hear_no_more(barrier->shared.doorbell);
+    share_barrier_close(&barrier->shared);
+    mem_free(barrier->group);
+    mem_free(barrier);
+}
+
+static void fds_close(const int fds[SHARE_BARRIER_FDS])
+{
+    for (int i = 0; i < SHARE_BARRIER_FDS; i++)
+        close(fds[i]);
+}
+
+bool barrier_is_open(const char *group)
+{
+    const struct barrier *barrier = find(group);
+    return barrier && !shm_barrier_is_closed(barrier->shared.memory);
+}
+
+bool barrier_is_possible(void)
+{
+    return LOCK_ALONE && pairs.index && !has_failed;
+}
+
+/* Nobody is on another host. */
+static bool is_whole(const struct barrier *barrier)
+{
+    return barrier->seats == barrier->size;
+}
+
+/* ---- invitations ---- */
+
+/* Sleeping needs the set of wait.h, which comes with the segment. */
+static int enter(struct barrier *barrier, const struct wire_tm_shm_barrier *invitation,
+                 const int *fds)
+{
+    barrier->seats = invitation->seats;
+    barrier->size = invitation->size;
+    barrier->group = mem_strdup(invitation->name);
+    if (share_barrier_open(&barrier->shared, fds) < 0)
+        return -1;
+    barrier->participant = (struct shm_participant){
+        .barrier = barrier->shared.memory,
+        .participants = is_whole(barrier) ? barrier->seats : barrier->seats + 1};
+    spin_init(&barrier->spin, is_whole(barrier) ? wait_moment_ticks(barrier->size) : 0, false);
+    if (barrier->group && own_open() == 0 && wait_hear(barrier->shared.doorbell) == 0)
+        return 0;
+    share_barrier_close(&barrier->shared);
+    return -1;
+}
+
+int barrier_control(const struct message *message, struct xport *xport)
+{
+    const struct wire_tm_shm_barrier *invitation = &message->tm_shm_barrier;
+    int fds[SHARE_BARRIER_FDS];
+    if (message->type != TM_SHM_BARRIER)
+        return 0;
+    if (invitation->fds != SHARE_BARRIER_FDS || xport->ops->take(xport, fds, SHARE_BARRIER_FDS) < 0)
+        return 1;
+    const struct wire_group_info *kept = client_kept_group(pairs.client, invitation->name);
+    /* of another barrier: it is not who is in this one */
+    if (kept && !client_group_is_frozen(kept))
+        client_forget_group(pairs.client, invitation->name);
+    struct barrier *old = find(invitation->name);
+    if (old && &old->participant == barrier_waiter) { /* a handler came back to its group */
+        fds_close(fds);
+        return 1;
+    }
+    if (old)
+        destroy(old);
+    struct barrier *barrier = mem_calloc(1, sizeof(*barrier));
+    const bool is_good = invitation->seats > 0 && invitation->seats < SHM_BARRIER_PARTICIPANTS_MAX;
+    if (barrier && is_good && enter(barrier, invitation, fds) == 0) {
+        list_push_back(&barriers, &barrier->link);
+        return 1;
+    }
+    has_failed = true;
+    if (barrier && is_good) {
+        mem_free(barrier->group);
+    } else {
+        fds_close(fds);
+    }
+    mem_free(barrier);
+    return 1;
+}
+
+/* ---- barriers ---- */
+
+/* Nobody passes any more without the daemon: unless all have just come. */
+static enum shm_barrier_state give_up(struct barrier *barrier)
+{
+    shm_barrier_close(barrier->shared.memory);
+    share_doorbell(barrier->shared.doorbell);
+    return shm_barrier_poll(&barrier->participant);
+}
+
+/* While all can run at once nobody is much later than the others, and is there before any other
+ * wait has begun. */
+static enum shm_barrier_state look_eagerly(struct barrier *barrier)
+{
+    const uint64_t ticks = spin_budget(&barrier->spin);
+    if (!ticks)
+        return SHM_BARRIER_WAITS;
+    const uint64_t began = wait_moment();
+    enum shm_barrier_state state = SHM_BARRIER_WAITS;
+    while (state == SHM_BARRIER_WAITS && wait_moment() - began < ticks) {
+        for (int i = 0; i < LOOKS_BETWEEN && state == SHM_BARRIER_WAITS; i++)
+            state = shm_barrier_poll(&barrier->participant);
+    }
+    if (state == SHM_BARRIER_WAITS)
+        spin_failed(&barrier->spin);
+    else
+        spin_paid(&barrier->spin, wait_moment() - began);
+    return state;
+}
+
+/* What became of the generation; *status is an error when this task left the machine meanwhile. */
+static enum shm_barrier_state wait_for_others(struct barrier *barrier, int *status)
+{
+    static const struct want others = {.tid = -1, .tag = -1, .request = TM_GATE};
+    const int64_t deadline_ns = task_now_ns() + PATIENCE_NS;
+    const uint64_t began = wait_moment();
+    enum shm_barrier_state state = SHM_BARRIER_WAITS;
+    int waited = 1;
+    barrier_waiter = &barrier->participant;
+    while (waited > 0 && state == SHM_BARRIER_WAITS) {
+        waited = task_wait_for(&others, deadline_ns);
+        state = shm_barrier_poll(&barrier->participant);
+    }
+    want_end();
+    spin_slept(&barrier->spin, wait_moment() - began);
+    const bool is_left = !barrier_waiter; /* by a signal handler */
+    barrier_waiter = NULL;
+    *status = is_left ? PvmSysErr : MIN_OF(waited, 0);
+    if (is_left)
+        list_push_back(&barriers, &barrier->link); /* to be destroyed as others are */
+    return state == SHM_BARRIER_WAITS ? give_up(barrier) : state;
+}
+
+/* The others are on other hosts: the daemon asks for them. */
+static int say_all_here(const struct barrier *barrier)
+{
+    struct message message = {.type = TM_ALL_HERE};
+    message.tm_all_here = (struct wire_tm_all_here){.name = barrier->group,
+                                                    .generation = barrier->participant.generation,
+                                                    .grace_ms = task_grace_ms()};
+    const int status = client_request(pairs.client, &message);
+    return status < 0 ? status : task_flush();
+}
+
+/* True: passed, or *status is an error. Else *generation is the one for which this task waited; 0 =
+ * the barrier was closed before. */
+static bool pass(struct barrier *barrier, uint32_t *generation, int *status)
+{
+    const struct shm_barrier_arrival arrival = shm_barrier_arrive(&barrier->participant);
+    enum shm_barrier_state state = arrival.state;
+    if (arrival.must_ring)
+        share_doorbell(barrier->shared.doorbell);
+    if (state == SHM_BARRIER_WAITS)
+        state = look_eagerly(barrier);
+    if (state == SHM_BARRIER_PASSED)
+        return true;
+    *generation = arrival.state == SHM_BARRIER_CLOSED ? 0 : barrier->participant.generation;
+    if (state == SHM_BARRIER_WAITS)
+        *status = !is_whole(barrier) && arrival.missing == 1 ? say_all_here(barrier) : 0;
+    if (state == SHM_BARRIER_WAITS && *status == 0)
+        state = wait_for_others(barrier, status);
+    if (state == SHM_BARRIER_CLOSED || *status < 0)
+        destroy(barrier);
+    return state == SHM_BARRIER_PASSED || *status < 0;
+}
+
+bool barrier_in_memory(const char *group, int *count, uint32_t *generation, int *status)
+{
+    /* A message handler may be called in the middle of a wait for another. */
+    struct barrier *barrier = LOCK_ALONE && !barrier_waiter ? find(group) : NULL;
+    *status = 0;
+    *generation = 0;
+    if (!barrier)
+        return false;
+    if (*count != -1 && *count != (int)barrier->size) {
+        /* Who is there already has said how many it takes. */
+        *status = shm_barrier_has_waiter(&barrier->participant) ? PvmMismatch : 0;
+        return *status < 0;
+    }
+    const int size = (int)barrier->size;
+    if (pass(barrier, generation, status))
+        return true;
+    if (*generation)
+        *count = size;
+    return false;
+}
+
+/* ---- leaving ---- */
+
+void barriers_leave(void)
+{
+    LIST_EACH(pos, following, &barriers) {
+        struct barrier *barrier = BARRIER_OF(pos);
+        if (&barrier->participant == barrier_waiter)
+            list_remove(pos); /* it is being looked at, below this call */
+        else
+            destroy(barrier);
+    }
+    barrier_waiter = NULL;
+}
+
+void barriers_forked(void)
+{
+    LIST_EACH(pos, following, &barriers)
+        close(BARRIER_OF(pos)->shared.doorbell);
+    list_init(&barriers);
+    barrier_waiter = NULL;
+}

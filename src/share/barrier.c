@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Barriers as memory and descriptors: see the header. */
+#include "share/barrier.h"
+
+#include "share/map.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/eventfd.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+static uint64_t page_bytes(void)
+{
+    return (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+static void fd_close(int fd)
+{
+    const int error = errno;
+    if (fd >= 0)
+        close(fd);
+    errno = error;
+}
+
+static int barrier_map(struct share_barrier *barrier, int fd)
+{
+    barrier->memory = (struct shm_barrier *)(void *)share_map(fd, barrier->size_bytes,
+                                                              PROT_READ | PROT_WRITE);
+    return barrier->memory ? 0 : -1;
+}
+
+int share_barrier_create(struct share_barrier *barrier, int fds[SHARE_BARRIER_FDS])
+{
+    *barrier = (struct share_barrier){.size_bytes = page_bytes(), .doorbell = -1};
+    fds[0] = share_file_create("pvm-barrier", barrier->size_bytes);
+    fds[1] = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    barrier->doorbell = fds[1] < 0 ? -1 : fcntl(fds[1], F_DUPFD_CLOEXEC, 0);
+    /* Pages that are there cannot lack when they are touched. */
+    if (fds[0] >= 0 && barrier->doorbell >= 0 &&
+        fallocate(fds[0], 0, 0, (off_t)barrier->size_bytes) == 0 &&
+        barrier_map(barrier, fds[0]) == 0)
+        return 0;
+    fd_close(fds[0]);
+    fd_close(fds[1]);
+    fd_close(barrier->doorbell);
+    return -1;
+}
+
+int share_barrier_open(struct share_barrier *barrier, const int fds[SHARE_BARRIER_FDS])
+{
+    uint64_t size_bytes = 0;
+    *barrier = (struct share_barrier){.size_bytes = page_bytes(), .doorbell = fds[1]};
+    int status = share_file_check(fds[0], &size_bytes);
+    if (status == 0 && size_bytes != barrier->size_bytes) {
+        errno = EPROTO;
+        status = -1;
+    }
+    if (status == 0)
+        status = share_doorbell_check(fds[1]);
+    if (status == 0)
+        status = barrier_map(barrier, fds[0]);
+    fd_close(fds[0]);
+    if (status < 0)
+        fd_close(fds[1]);
+    return status;
+}
+
+void share_barrier_close(struct share_barrier *barrier)
+{
+    if (barrier->memory)
+        munmap(barrier->memory, (size_t)barrier->size_bytes);
+    fd_close(barrier->doorbell);
+    *barrier = (struct share_barrier){.doorbell = -1};
+}
