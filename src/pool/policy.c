@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How machines dealt out their nodes, a function each: the CM-5's partition, the iPSC/860's cube,
- * the Paragon's default partition, and what one would want today. docs/mpp.md tells them apart.
- */
+/* The four placement policies: the CM-5's partition, the iPSC/860's cube, the Paragon's default
+ * partition, and `nodes` for today's clusters. docs/mpp.md compares them. */
 #include "pool/pool.h"
 
 #include "base/str.h"
@@ -30,7 +28,7 @@ static void put(struct pool_place *places, uint32_t *placed, uint32_t node, uint
 
 /* ---- partition ---- */
 
-/* The number of a group is its place on every node, so it is in use while one of its tasks is. */
+/* A group's number is its place on every node, so it is in use while any of its tasks runs. */
 static uint32_t free_group(const struct pool *pool)
 {
     uint8_t taken = 0;
@@ -42,8 +40,7 @@ static uint32_t free_group(const struct pool *pool)
     return group;
 }
 
-/* Every group has the whole partition and shares it in time with the others; who is not needed
- * idles. */
+/* All groups time-share the whole partition. Nodes that a group does not need stay idle. */
 static enum pool_answer place_in_partition(const struct pool *pool, uint32_t count, bool may_ask,
                                            struct pool_place *places, uint32_t *placed,
                                            struct pool_want *want)
@@ -76,7 +73,7 @@ static bool is_away(const struct pool *pool, uint32_t first, uint32_t size)
     return true;
 }
 
-/* The free cube around |first| that cannot be made larger. */
+/* Returns the size of the largest free cube that contains |first|. */
 static uint32_t largest_around(const struct pool *pool, uint32_t first, uint32_t size)
 {
     while (is_away(pool, first & ~(2 * size - 1), 2 * size))
@@ -84,7 +81,7 @@ static uint32_t largest_around(const struct pool *pool, uint32_t first, uint32_t
     return size;
 }
 
-/* Buddies: what is taken from the smallest free cube leaves the large ones whole. */
+/* Buddy allocation: splitting the smallest free cube keeps the large ones whole. */
 static uint32_t find_cube(const struct pool *pool, uint32_t size)
 {
     uint32_t best = POOL_ANY, smallest = UINT32_MAX;
@@ -115,7 +112,7 @@ static uint64_t allocation_of(const struct pool *pool, uint32_t number)
     return number < pool->count ? pool->nodes[number].allocation : 0;
 }
 
-/* Cubes go back with their last task: one that is held and empty came for this call. */
+/* A cube is freed with its last task, so an empty one that we hold was granted for this call. */
 static bool is_granted(const struct pool *pool, uint32_t first, uint32_t size)
 {
     const uint64_t allocation = allocation_of(pool, first);
@@ -161,7 +158,7 @@ static enum pool_answer place_in_cube(const struct pool *pool, uint32_t count, b
 
 /* ---- default ---- */
 
-/* The first range of neighbours that is long enough. */
+/* First fit: takes the first long enough range of adjacent free nodes. */
 static enum pool_answer place_in_default(const struct pool *pool, uint32_t count, bool may_ask,
                                          struct pool_place *places, uint32_t *placed,
                                          struct pool_want *want)
@@ -193,7 +190,7 @@ static uint32_t count_tasks(const struct pool_node *node)
     return tasks;
 }
 
-/* Its free place after |skipped| others. */
+/* Returns the node's first free place after skipping |skipped| free ones. */
 static uint32_t free_place(const struct pool_node *node, uint32_t skipped)
 {
     uint32_t place = 0;
@@ -202,7 +199,7 @@ static uint32_t free_place(const struct pool_node *node, uint32_t skipped)
     return place;
 }
 
-/* Nobody shares a node as long as there are others; then all get a second task, and so on. */
+/* Gives every node one task before any gets a second, and so on. */
 static enum pool_answer place_on_nodes(const struct pool *pool, uint32_t count, bool may_ask,
                                        struct pool_place *places, uint32_t *placed,
                                        struct pool_want *want)

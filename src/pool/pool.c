@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Nodes that come, are used and go: see the header. */
+/* Tracks the state of each compute node and the places in use on it. */
 #include "pool/pool.h"
 
 #include "base/mem.h"

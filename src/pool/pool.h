@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The compute nodes of one host, and which tasks go to which: docs/mpp.md.
+/* The compute nodes of one host and the placement of tasks on them (docs/mpp.md).
  *
- * A pool has numbered nodes. A node is away until the machine's scheduler gave it to us, together
- * with others, as one allocation. A task has a place on a node: one of eight, so that node and
- * place fit in its tid. What a policy decides is in policy.c, a row for each: which nodes are asked
- * for, which tasks go where, when nodes are given back. Asking and giving back is done by others;
- * one request to the scheduler is under way at a time.
- */
+ * A pool has numbered nodes. A node is "away" until the scheduler grants it as part of an
+ * allocation. A task occupies one of eight places on a node, so that node and place fit in its tid.
+ * A policy (policy.c) decides which nodes to request, where tasks go and when to return nodes.
+ *
+ * This layer is pure and never blocks. Its caller, the core, has nodes allocated and freed, with
+ * one request to the scheduler at a time. */
 #ifndef POOL_POOL_H
 #define POOL_POOL_H
 
@@ -19,23 +18,23 @@ enum {
     POOL_NODE_BITS = 14,
     POOL_NODES_MAX = 1 << POOL_NODE_BITS,
     POOL_PLACES_MAX = 8,     /* of one node: three bits */
-    POOL_CUBES_MAX = 10,     /* at once, as NX had it */
-    POOL_PARTITION_MIN = 16, /* nodes, as the CM-5 had it */
+    POOL_CUBES_MAX = 10,     /* at a time, as in Intel's NX */
+    POOL_PARTITION_MIN = 16, /* nodes, as on the CM-5 */
     POOL_ERROR_BYTES = 256
 };
 
 #define POOL_ANY UINT32_MAX
 
 enum pool_node_state {
-    POOL_NODE_AWAY, /* not ours */
+    POOL_NODE_AWAY, /* not allocated to us */
     POOL_NODE_HELD,
-    POOL_NODE_LOST  /* ours, and dead */
+    POOL_NODE_LOST  /* allocated, but dead */
 };
 
 struct pool_node {
     enum pool_node_state state;
-    uint64_t allocation; /* that it came with; 0 = away */
-    uint8_t taken;       /* a bit for each place */
+    uint64_t allocation; /* 0 = away */
+    uint8_t taken;       /* a bit for each place in use */
 };
 
 struct pool_place {
@@ -43,7 +42,7 @@ struct pool_place {
     uint32_t place;
 };
 
-/* What is asked of the scheduler: |count| nodes, those from |first| on, or any. */
+/* A request to the scheduler: |count| nodes starting at |first|, which may be POOL_ANY. */
 struct pool_want {
     uint32_t first;
     uint32_t count;
@@ -52,19 +51,19 @@ struct pool_want {
 struct pool;
 
 enum pool_answer {
-    POOL_PLACED, /* |places| has all, or, where the policy shares nodes out, as many as there are */
-    POOL_ASKS,   /* |want| first, then ask again */
-    POOL_FULL    /* no room, or more than there may be at once */
+    POOL_PLACED, /* all tasks are placed; the policy `nodes` may place fewer */
+    POOL_ASKS,   /* request |want| from the scheduler, then call again */
+    POOL_FULL    /* no room, or too many groups or cubes */
 };
 
 enum pool_return { POOL_KEEPS, POOL_RETURNS_IDLE, POOL_RETURNS_AT_ONCE };
 
 struct pool_policy {
     const char *name;
-    bool takes_at_start;      /* all its nodes, and keeps them */
-    enum pool_return returns; /* an allocation without tasks */
-    bool has_proxy;           /* a process of the service node carries what each group says */
-    /* Chooses places for |count| tasks and counts them at *placed; takes none. */
+    bool takes_at_start;      /* allocates all nodes at the start */
+    enum pool_return returns; /* when it frees an allocation without tasks */
+    bool has_proxy;           /* each group talks to the daemon through a proxy */
+    /* Chooses places for |count| tasks and counts them in *placed, without reserving them. */
     enum pool_answer (*place)(const struct pool *pool, uint32_t count, bool may_ask,
                               struct pool_place *places, uint32_t *placed, struct pool_want *want);
 };
@@ -82,36 +81,37 @@ struct pool {
     uint32_t round_shift; /* bits that a node's number needs */
 };
 
-/* partition, cube, default, nodes; NULL = there is none of that name. */
+/* Finds partition, cube, default or nodes. Returns NULL for any other name. */
 const struct pool_policy *pool_policy_find(const char *name);
 
-/* |count| nodes, all away. 0; -1 with words when that cannot be, or without memory. */
+/* Creates |count| nodes, all away. Returns 0, or -1 with a message in |error| if the count is
+ * invalid or memory runs out. */
 int pool_init(struct pool *pool, const struct pool_config *config, uint32_t count,
               char error[POOL_ERROR_BYTES]);
 void pool_fini(struct pool *pool);
 
-/* Finds places for |count| tasks (room for as many at |places|) and takes them. |may_ask| false:
- * with what is held, for the scheduler has just refused. */
+/* Reserves places for |count| tasks and writes them to |places|, which needs room for |count|. Pass
+ * |may_ask| false after a refusal of the scheduler, to use only the nodes already held. */
 enum pool_answer pool_place(struct pool *pool, uint32_t count, bool may_ask,
                             struct pool_place *places, uint32_t *placed, struct pool_want *want);
-/* The task is gone, and its process. */
+/* Frees |place| after the task and its process have ended. */
 void pool_leave(struct pool *pool, struct pool_place place);
 
-/* |allocation| (not 0) came with |count| nodes, as |want| said or fewer; their numbers go to
- * |numbers|. Returns how many the pool could use. */
+/* Records that |allocation| (not 0) granted |count| nodes, at most those in |want|. Writes their
+ * |numbers| and returns how many the pool could use. */
 uint32_t pool_granted(struct pool *pool, const struct pool_want *want, uint64_t allocation,
                       uint32_t count, uint32_t *numbers);
-/* An allocation with no task on it, after |after|: 0 = there is none. */
+/* Returns the lowest allocation above |after| that has no task, or 0. */
 uint64_t pool_idle(const struct pool *pool, uint64_t after);
-/* It was given back, or taken: its nodes are away. Tasks on them have left before. */
+/* Marks the nodes of a freed or revoked allocation as away. Their tasks must have left. */
 void pool_freed(struct pool *pool, uint64_t allocation);
-/* No task goes there any more. */
+/* Marks a node as dead, so that it gets no more tasks. */
 void pool_lost(struct pool *pool, uint32_t number);
 uint32_t pool_held(const struct pool *pool);
 
-/* What of a tid says where its task is: three bits of place, then 14 whose lower ones are the
- * node's number and whose upper ones count how often tids of that place went round, so that none
- * comes again soon. */
+/* Returns the part of a tid that locates its task: three bits of place, then 14 bits. The lower
+ * ones of these hold the node's number. The upper ones hold |round|, which counts reuses of the
+ * place modulo pool_rounds(), so that a tid does not recur soon. */
 uint32_t pool_address(const struct pool *pool, struct pool_place place, uint32_t round);
 uint32_t pool_rounds(const struct pool *pool);
 struct pool_place pool_place_of(const struct pool *pool, uint32_t address);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Daemons as batch jobs: see the header. */
+/* Submits and cancels the batch jobs that start daemons. */
 #include "pvmd/batch.h"
 
 #include "base/mem.h"
@@ -13,7 +13,7 @@ extern char **environ;
 
 #define SUBMIT_LIMIT_NS UINT64_C(30000000000)
 
-/* The token goes within the script: no file of ours need be seen on the node. */
+/* The job script contains the token, so the node need not see the token's file. */
 static const char script[] =
     "{ printf '#!/bin/sh\\nexec \"%s\" -f -J - <<\"END OF TOKEN\"\\n' \"$1\"; cat \"$2\"; "
     "echo 'END OF TOKEN'; } | sbatch -N1 -n1 --exclusive -J \"pvm-$3\" -o /dev/null "
@@ -22,7 +22,7 @@ static const char script[] =
 struct batch {
     struct list link; /* in daemon->batches */
     struct daemon *daemon;
-    struct command *command; /* NULL = it is submitted */
+    struct command *command; /* NULL once sbatch has ended */
     uint64_t ticket;
     bool is_unwanted;
     char id[32];
@@ -81,10 +81,10 @@ static void submitted(void *context, int wait_status, bool timed_out)
     if (timed_out)
         str_copy(batch->why, sizeof(batch->why), "sbatch did not answer in time");
     else if (!batch->why[0])
-        str_copy(batch->why, sizeof(batch->why), "sbatch failed without a word");
+        str_copy(batch->why, sizeof(batch->why), "sbatch failed and printed no reason");
     batch->command = NULL;
     if (timed_out || wait_status != 0) {
-        list_remove(&batch->link); /* the event may come back as batch_cancel() */
+        list_remove(&batch->link); /* handling the event may call batch_cancel() */
         if (!batch->is_unwanted)
             daemon_event(daemon, &event);
         batch_free(batch);

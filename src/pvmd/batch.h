@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * `add slurm:8`: each new host is a batch job of one whole node, whose script starts a daemon there
- * with a join token (token.h). It depends on nothing here: the master may go, and the host stays.
- */
+/* `add slurm:8`: each new host is a batch job of one whole node, whose script starts a daemon with
+ * a join token (token.h). The job does not depend on this daemon, so the host outlives the master
+ * that added it. No function waits for Slurm. */
 #ifndef PVMD_BATCH_H
 #define PVMD_BATCH_H
 
@@ -10,9 +9,9 @@
 
 /* Submits a job for the token at |path|. EVENT_HOST_STARTED comes only when that fails. */
 void batch_submit(struct daemon *daemon, uint64_t ticket, const char *name, const char *path);
-/* Nobody waits for that host any more: if its job still does, it leaves the queue. */
+/* Cancels the job of |ticket| if it is still pending. */
 void batch_cancel(struct daemon *daemon, uint64_t ticket);
-/* Forgets all jobs; those that run go on. */
+/* Frees the records of all jobs. Running jobs continue. */
 void batches_forget(struct daemon *daemon);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Descriptors of tasks for others of their node: see the header. */
+/* Stores the descriptors of a task and passes them to other tasks of its node. */
 #include "pvmd/fd_broker.h"
 
 #include "base/check.h"
@@ -13,14 +13,14 @@
 #include <errno.h>
 #include <unistd.h>
 
-enum { TID_BYTES = 4, VISITORS_MAX = 64 /* a program may fork, and its children be tasks too */ };
+enum { TID_BYTES = 4, CLIENTS_MAX = 64 /* a program may fork, and its children be tasks too */ };
 
-struct visitor {
+struct client {
     struct broker *broker;
     int fd;
-    struct loop_watch *watch; /* NULL: nobody */
+    struct loop_watch *watch; /* NULL = the slot is free */
     uint32_t tid;
-    struct fds *left; /* NULL: none */
+    struct fds *left; /* the deposited descriptors, or NULL */
 };
 
 struct broker {
@@ -28,68 +28,68 @@ struct broker {
     int listener;
     struct loop_watch *watch;
     char path[DIR_PATH_BYTES_MAX];
-    struct visitor visitors[VISITORS_MAX];
+    struct client clients[CLIENTS_MAX];
 };
 
-static void see_off(struct visitor *visitor)
+static void client_close(struct client *client)
 {
-    if (!visitor->watch)
+    if (!client->watch)
         return;
-    loop_watch_close(visitor->watch);
-    close(visitor->fd);
-    fds_drop(visitor->left);
-    *visitor = (struct visitor){0};
+    loop_watch_close(client->watch);
+    close(client->fd);
+    fds_drop(client->left);
+    *client = (struct client){0};
 }
 
-static void hand_out(const struct broker *broker, uint32_t tid, int to)
+static void send_fds(const struct broker *broker, uint32_t tid, int to)
 {
     uint8_t byte = 0;
     struct iovec vector = {&byte, 1};
     struct msghdr message = {.msg_iov = &vector, .msg_iovlen = 1};
-    for (size_t i = 0; i < VISITORS_MAX; i++) {
-        if (broker->visitors[i].left && broker->visitors[i].tid == tid) {
-            fds_send(to, &message, broker->visitors[i].left);
+    for (size_t i = 0; i < CLIENTS_MAX; i++) {
+        if (broker->clients[i].left && broker->clients[i].tid == tid) {
+            fds_send(to, &message, broker->clients[i].left);
             return;
         }
     }
 }
 
-static void visitor_ready(void *context, int events)
+static void client_ready(void *context, int events)
 {
-    struct visitor *visitor = context;
+    struct client *client = context;
     uint8_t bytes[TID_BYTES];
     int items[FDS_MAX];
     size_t count = 0;
     (void)events;
-    const ssize_t got = fds_receive(visitor->fd, bytes, sizeof(bytes), items, &count);
+    const ssize_t got = fds_receive(client->fd, bytes, sizeof(bytes), items, &count);
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     struct rd rd = rd_init(bytes, got > 0 ? (size_t)got : 0);
     const uint32_t tid = rd_u32(&rd);
-    if (rd_ok(&rd) && count == FDS_MAX && !visitor->left) {
-        visitor->tid = tid;
-        visitor->left = fds_create(items, count);
+    if (rd_ok(&rd) && count == FDS_MAX && !client->left) {
+        client->tid = tid;
+        client->left = fds_create(items, count);
         return;
     }
     if (rd_ok(&rd) && count == 0)
-        hand_out(visitor->broker, tid, visitor->fd);
+        send_fds(client->broker, tid, client->fd);
     fds_close(items, count);
-    see_off(visitor);
+    client_close(client);
 }
 
-static void let_in(struct broker *broker, int fd)
+static void client_accept(struct broker *broker, int fd)
 {
-    struct visitor *visitor = broker->visitors;
-    while (visitor < broker->visitors + VISITORS_MAX && visitor->watch)
-        visitor++;
+    struct client *client = broker->clients;
+    while (client < broker->clients + CLIENTS_MAX && client->watch)
+        client++;
     struct loop_watch *watch = NULL;
-    if (visitor < broker->visitors + VISITORS_MAX)
-        watch = loop_watch_open(broker->loop, fd, visitor_ready, visitor);
+    if (client < broker->clients + CLIENTS_MAX)
+        watch = loop_watch_open(broker->loop, fd, client_ready, client);
     if (!watch) {
         close(fd);
         return;
     }
-    *visitor = (struct visitor){.broker = broker, .fd = fd, .watch = watch};
+    *client = (struct client){.broker = broker, .fd = fd, .watch = watch};
     loop_watch_set(watch, LOOP_READABLE);
 }
 
@@ -100,7 +100,7 @@ static void listener_ready(void *context, int events)
     uint32_t pid, uid;
     (void)events;
     while (unixsock_accept(broker->listener, &fd, &pid, &uid) == UNIXSOCK_ACCEPTED)
-        let_in(broker, fd);
+        client_accept(broker, fd);
 }
 
 static void stop_listening(struct broker *broker)
@@ -147,8 +147,8 @@ void broker_close(struct broker *broker)
 {
     if (!broker)
         return;
-    for (size_t i = 0; i < VISITORS_MAX; i++)
-        see_off(&broker->visitors[i]);
+    for (size_t i = 0; i < CLIENTS_MAX; i++)
+        client_close(&broker->clients[i]);
     stop_listening(broker);
     mem_free(broker);
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Where a task on a compute node leaves its descriptors for others of that node, as the daemon is
- * elsewhere: a socket of its node agent, "shelf" in the node agent's directory, for this user only.
- * Who says a tid with three descriptors leaves them for as long as his connection lasts; who says a
- * tid alone gets what was left under it, or the end.
- */
+/* The descriptor broker lets tasks of one compute node exchange the descriptors of their shared
+ * memory, which a remote daemon cannot do for them. The node agent serves it from its event loop,
+ * on the socket "shelf" in its directory, for this user only.
+ *
+ * - A client that sends a tid with three descriptors deposits them until it disconnects.
+ * - A client that sends a tid alone receives the descriptors of that tid, or end of file. */
 #ifndef PVMD_FD_BROKER_H
 #define PVMD_FD_BROKER_H
 
@@ -12,12 +12,11 @@
 
 struct broker;
 
-/* NULL: tasks of this node go by its network. */
+/* Returns NULL on failure; the tasks of this node then use the network. */
 struct broker *broker_open(struct loop *loop, const char *directory);
-/* Makes the socket again after it was removed; the descriptors on the descriptor broker stay. 0 or
- * -1. */
+/* Recreates the socket after it was removed, keeping all deposits. Returns 0 or -1. */
 int broker_listen(struct broker *broker, const char *directory);
-/* Also removes the socket. NULL is fine. */
+/* Also removes the socket. Accepts NULL. */
 void broker_close(struct broker *broker);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A task on a compute node, kept for its daemon: see the header. */
+/* The node agent: runs one task on a compute node and tunnels its connections to the daemon. */
 #include "pvmd/node_agent.h"
 
 #include "base/list.h"
@@ -35,7 +35,7 @@
 extern char **environ;
 
 enum { DIAL_MS = 2000, EXIT_CANNOT = 126 };
-#define LAST_WORDS_NS UINT64_C(5000000000) /* what the program sent may take so long to arrive */
+#define DRAIN_LIMIT_NS UINT64_C(5000000000) /* for data still in the tunnels at the exit */
 
 struct agent {
     struct loop *loop;
@@ -50,20 +50,20 @@ struct agent {
     int listener;
     struct loop_watch *listener_watch;
     struct broker *broker; /* NULL: tasks of this node share no memory */
-    int control;         /* our end of the tunnel to the daemon; -1 = that is over */
+    int control;         /* our end of the control tunnel; -1 = closed */
     struct loop_watch *control_watch;
-    struct loop_timer *last_words;
+    struct loop_timer *drain_timer;
     struct loop_timer *lease_timer;
     struct freezer *freezer;
     uint64_t lease_until_ns;
-    uint8_t lease[AGENT_LEASE_BYTES]; /* as far as it has come */
+    uint8_t lease[AGENT_LEASE_BYTES]; /* a partly received AGENT_LEASE */
     size_t lease_length;
     size_t tunnels;
     char *const *argv;
     pid_t pid; /* of the program; 0 = not started, or reaped */
     struct pid_watch *pid_watch;
     bool has_ended;
-    int status; /* ours */
+    int status; /* the agent's own */
 };
 
 /* ---- the report ---- */
@@ -87,16 +87,16 @@ void agent_report_read(const uint8_t report[AGENT_REPORT_BYTES], struct event *e
     end->usage.memory_kib = rd_u64(&rd);
 }
 
-/* ---- calling ---- */
+/* ---- connecting to the daemon ---- */
 
-static void say(void *context, enum log_level level, const char *line)
+static void log_to_stderr(void *context, enum log_level level, const char *line)
 {
     (void)context;
     (void)level;
     fprintf(stderr, "pvmd: %s\n", line);
 }
 
-/* A connection to |address|, waited for; -1. */
+/* Connects to |address|, blocking for up to DIAL_MS. Returns the socket or -1. */
 static int dial_one(const char *address, uint16_t port)
 {
     struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = htons(port)};
@@ -121,7 +121,7 @@ static int dial_one(const char *address, uint16_t port)
     return -1;
 }
 
-/* Whichever of the daemon's addresses can be reached from here. */
+/* Connects to the first reachable address of the daemon. */
 static int dial(const struct agent *agent)
 {
     char addresses[sizeof(agent->addresses)], *rest = NULL;
@@ -147,8 +147,8 @@ static void tunnel_ended(void *context, struct tunnel *tunnel, int error)
     finish_if_done(agent);
 }
 
-/* Carries |local| to the daemon. 0, or -1: it is closed. */
-static int carry(struct agent *agent, int local)
+/* Tunnels |local| to the daemon. Returns 0, or -1 after closing |local|. */
+static int open_tunnel(struct agent *agent, int local)
 {
     const struct direct_secret secret = tunnel_secret(&agent->secret, agent->calls);
     const struct tunnel_handler handler = {.context = agent, .ended = tunnel_ended};
@@ -205,7 +205,7 @@ static void program_ended(void *context, int wait_status)
     if (agent->control >= 0)
         (void)!send(agent->control, report, sizeof(report), MSG_NOSIGNAL);
     end_control(agent);
-    loop_timer_set(agent->last_words, clock_now_ns() + LAST_WORDS_NS);
+    loop_timer_set(agent->drain_timer, clock_now_ns() + DRAIN_LIMIT_NS);
     finish_if_done(agent);
 }
 
@@ -224,7 +224,7 @@ static void start_program(struct agent *agent)
                                     .stdout_fd = fcntl(1, F_DUPFD_CLOEXEC, 3),
                                     .stderr_fd = fcntl(2, F_DUPFD_CLOEXEC, 3),
                                     .new_session = true,
-                                    .dies_with_us = true, /* the scheduler may end us at once */
+                                    .dies_with_us = true, /* the scheduler may kill the agent */
                                     .exec_failure_is_exit = true};
     const int failure = environment ? spawn_process(&plan, &agent->pid) : ENOMEM;
     mem_free(environment);
@@ -239,9 +239,9 @@ static void start_program(struct agent *agent)
     loop_stop(agent->loop);
 }
 
-/* ---- the daemon's words ---- */
+/* ---- the control connection ---- */
 
-static void hold_to_lease(void *context)
+static void enforce_lease(void *context)
 {
     struct agent *agent = context;
     char mark[DIR_PATH_BYTES_MAX + 16];
@@ -264,10 +264,10 @@ static void read_lease(struct agent *agent, uint8_t byte)
     const uint64_t left_ns = rd_u64(&rd), now_ns = clock_now_ns();
     agent->lease_length = 0;
     agent->lease_until_ns = now_ns + MIN_OF(left_ns, UINT64_MAX - now_ns);
-    hold_to_lease(agent);
+    enforce_lease(agent);
 }
 
-static void obey(struct agent *agent, uint8_t word)
+static void handle_control_byte(struct agent *agent, uint8_t word)
 {
     if (agent->lease_length || word == AGENT_LEASE)
         read_lease(agent, word);
@@ -277,7 +277,7 @@ static void obey(struct agent *agent, uint8_t word)
         kill(agent->pid, word);
 }
 
-/* Nobody is there any more for whom it could run. */
+/* A task must not outlive its daemon. */
 static void daemon_gone(struct agent *agent)
 {
     end_control(agent);
@@ -295,7 +295,7 @@ static void control_ready(void *context, int events)
     while (agent->control >= 0) {
         const ssize_t got = recv(agent->control, &word, 1, 0);
         if (got == 1)
-            obey(agent, word);
+            handle_control_byte(agent, word);
         else if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
             return;
         else
@@ -312,11 +312,11 @@ static void listener_ready(void *context, int events)
     uint32_t pid, uid;
     (void)events;
     while (unixsock_accept(agent->listener, &fd, &pid, &uid) == UNIXSOCK_ACCEPTED)
-        carry(agent, fd);
+        open_tunnel(agent, fd);
 }
 
-/* NULL, or why not. */
-static const char *listen_anew(struct agent *agent, char error[DIR_ERROR_BYTES])
+/* Returns NULL, or the reason for the failure. */
+static const char *reopen_listener(struct agent *agent, char error[DIR_ERROR_BYTES])
 {
     const int listener = unixsock_listen(agent->dir.path, "sock", error, DIR_ERROR_BYTES);
     if (listener < 0)
@@ -339,13 +339,13 @@ static int restore_names(void *context)
     char error[DIR_ERROR_BYTES];
     int result = dir_restore(&agent->dir, error);
     if (result >= 0 && dir_lacks(&agent->dir, "sock"))
-        result = listen_anew(agent, error) ? -1 : 1;
+        result = reopen_listener(agent, error) ? -1 : 1;
     if (result >= 0 && agent->broker && dir_lacks(&agent->dir, "shelf"))
         result = broker_listen(agent->broker, agent->dir.path) < 0 ? -1 : 1;
     return result;
 }
 
-/* The scheduler ends the step: first it asks. */
+/* The scheduler sends SIGTERM before it kills the step. Pass it on. */
 static void got_signal(void *context, int number)
 {
     struct agent *agent = context;
@@ -355,7 +355,7 @@ static void got_signal(void *context, int number)
         loop_stop(agent->loop);
 }
 
-/* ---- life ---- */
+/* ---- start and end ---- */
 
 static const char *read_token(struct agent *agent)
 {
@@ -369,13 +369,13 @@ static const char *read_token(struct agent *agent)
     agent->secret.id = strtoull(key, &rest, 16);
     if (*rest != ' ' || str_from_hex(agent->secret.key, SEAL_KEY_BYTES, rest + 1) < 0 ||
         !agent->secret.crypto)
-        return "the token is damaged, or this machine cannot seal";
+        return "the token is damaged, or this machine cannot encrypt";
     agent->secret.mode = (enum seal_mode)strtol(seal, &rest, 10);
     agent->dead_after_ns = strtoull(rest, NULL, 10);
     return NULL;
 }
 
-/* Apart from daemons: whoever looks for one of these must not find a node agent. */
+/* Uses <vmid>.nodes, so that a program that looks for a daemon does not find a node agent. */
 static const char *make_socket(struct agent *agent, char error[DIR_ERROR_BYTES])
 {
     char name[64], machine[DIR_VMID_BYTES_MAX + 1];
@@ -385,10 +385,10 @@ static const char *make_socket(struct agent *agent, char error[DIR_ERROR_BYTES])
                vmid && *vmid ? vmid : "default");
     if (dir_open(&agent->dir, getenv("PVM_TMP"), machine, name, error) != DIR_OK)
         return error;
-    return listen_anew(agent, error);
+    return reopen_listener(agent, error);
 }
 
-static const char *call_daemon(struct agent *agent)
+static const char *connect_daemon(struct agent *agent)
 {
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0)
@@ -396,16 +396,17 @@ static const char *call_daemon(struct agent *agent)
     fd_prepare(ends[0]);
     fd_prepare(ends[1]);
     agent->control = ends[0];
-    return carry(agent, ends[1]) < 0 ? "the pvmd that started this cannot be reached from here"
-                                      : NULL;
+    return open_tunnel(agent, ends[1]) < 0
+               ? "the pvmd that started this cannot be reached from here"
+               : NULL;
 }
 
 static const char *watch_all(struct agent *agent)
 {
     agent->control_watch = loop_watch_open(agent->loop, agent->control, control_ready, agent);
-    agent->last_words = loop_timer_open(agent->loop, give_up, agent);
-    agent->lease_timer = loop_timer_open(agent->loop, hold_to_lease, agent);
-    if (!agent->control_watch || !agent->last_words || !agent->lease_timer ||
+    agent->drain_timer = loop_timer_open(agent->loop, give_up, agent);
+    agent->lease_timer = loop_timer_open(agent->loop, enforce_lease, agent);
+    if (!agent->control_watch || !agent->drain_timer || !agent->lease_timer ||
         dir_watch_start(&agent->dir_watch, agent->loop, &agent->dir, restore_names, agent) ||
         loop_signal(agent->loop, SIGTERM, got_signal, agent) < 0)
         return "no memory";
@@ -413,7 +414,7 @@ static const char *watch_all(struct agent *agent)
     return NULL;
 }
 
-static const char *keep(struct agent *agent, char error[DIR_ERROR_BYTES])
+static const char *run_agent(struct agent *agent, char error[DIR_ERROR_BYTES])
 {
     const char *why = read_token(agent);
     if (why)
@@ -424,7 +425,7 @@ static const char *keep(struct agent *agent, char error[DIR_ERROR_BYTES])
     if (!agent->pids || !agent->freezer)
         return "no memory";
     why = make_socket(agent, error);
-    why = why ? why : call_daemon(agent);
+    why = why ? why : connect_daemon(agent);
     why = why ? why : watch_all(agent);
     if (why)
         return why;
@@ -436,14 +437,14 @@ static const char *keep(struct agent *agent, char error[DIR_ERROR_BYTES])
 
 int agent_main(int argc, char **argv)
 {
-    static struct agent agent; /* so that what it still has is no leak */
-    agent = (struct agent){.log = {.write = say, .level = LOG_LEVEL_WARN},
+    static struct agent agent; /* static, so that leak checkers see its memory as reachable */
+    agent = (struct agent){.log = {.write = log_to_stderr, .level = LOG_LEVEL_WARN},
                              .dir = {.lock_fd = -1},
                              .listener = -1,
                              .control = -1,
                              .argv = argv};
     char error[DIR_ERROR_BYTES];
-    const char *why = argc < 1 ? "-node: a program is missing" : keep(&agent, error);
+    const char *why = argc < 1 ? "-node: a program is missing" : run_agent(&agent, error);
     if (why)
         fprintf(stderr, "pvmd: %s\n", why);
     if (agent.pid)
@@ -456,5 +457,5 @@ int agent_main(int argc, char **argv)
         dir_remove(&agent.dir, false);
         dir_close(&agent.dir);
     }
-    return why || !agent.has_ended ? EXIT_CANNOT : 0; /* the system takes back all the rest */
+    return why || !agent.has_ended ? EXIT_CANNOT : 0; /* the exit frees everything else */
 }

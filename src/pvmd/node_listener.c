@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Calls from compute nodes: see the header. */
+/* Accepts and authenticates the connections of node agents. */
 #include "pvmd/node_listener.h"
 
 #include "base/mem.h"
@@ -22,11 +22,11 @@
 
 enum {
     CALLS_PER_LOAD_MAX = 1 << 16, /* the low bits of an id */
-    CALLERS_MAX = 256,            /* who have not said yet who they are */
+    CALLERS_MAX = 256,            /* connections not yet authenticated */
     LISTEN_BACKLOG = 1024,
     ADDRESSES_MAX = 16
 };
-#define CALL_NS UINT64_C(10000000000) /* so long a caller may take to say it */
+#define CALL_NS UINT64_C(10000000000) /* time limit for the preamble */
 #define ACCEPT_RETRY_NS UINT64_C(100000000)
 
 /* One process on a node. */
@@ -35,18 +35,18 @@ struct load {
     struct direct_secret secret;
     uint64_t ticket;
     uint64_t allocation;
-    uint64_t proxy;    /* ticket of the child that its tasks speak through; 0 = none */
+    uint64_t proxy;    /* ticket of the proxy that its tasks connect to; 0 = none */
     char *node;
-    uint32_t pid;      /* of what stands for it here; 0 = not yet */
-    uint32_t next;     /* call; those before it that did not come are in |missing| */
-    uint64_t missing;  /* a bit for each of the 64 before |next| */
-    int control; /* our end of the node agent's own tunnel; -1 = it has not called, or is gone */
+    uint32_t pid;      /* of its local launcher; 0 = not started yet */
+    uint32_t next;     /* the next connection index expected */
+    uint64_t missing;  /* a bit for each unused index of the 64 before |next| */
+    int control; /* our end of the control tunnel; -1 = not connected */
     struct loop_watch *control_watch;
     uint8_t report[AGENT_REPORT_BYTES]; /* how the program ended */
     size_t report_length;
 };
 
-/* Somebody who has to prove himself. */
+/* A connection whose preamble is not complete yet. */
 struct caller {
     struct list link;
     struct node_listener *listener;
@@ -63,10 +63,10 @@ struct node_listener {
     uint16_t port;
     struct loop_watch *watch;
     struct loop_timer *timer;
-    struct map loads;    /* id without the number of the call */
+    struct map loads;    /* by id, without the connection index */
     struct list callers; /* oldest first */
     size_t caller_count;
-    struct map tunnels;  /* the tunnels themselves, to end them */
+    struct map tunnels;  /* tunnel -> its load */
 };
 
 /* ---- loads ---- */
@@ -167,7 +167,7 @@ bool node_listener_signal(struct daemon *daemon, uint32_t pid, int signal)
     return load && load->control >= 0 && send(load->control, &byte, 1, MSG_NOSIGNAL) == 1;
 }
 
-static void tell_lease(const struct load *load)
+static void send_lease(const struct load *load)
 {
     const uint64_t until_ns = load->listener->daemon->lease_until_ns, now_ns = clock_now_ns();
     uint8_t word[AGENT_LEASE_BYTES];
@@ -182,13 +182,13 @@ static void tell_lease(const struct load *load)
 void node_listener_send_lease(struct daemon *daemon)
 {
     for (size_t i = 0; daemon->node_listener && i < daemon->node_listener->loads.count; i++)
-        tell_lease(daemon->node_listener->loads.entries[i].value);
+        send_lease(daemon->node_listener->loads.entries[i].value);
 }
 
-/* ---- the node agent's own call ---- */
+/* ---- the control connection ---- */
 
-/* A node agent that is gone without a word took its program with it, or its node is dead: nobody
- * need wait for the scheduler to notice. */
+/* If the agent sent no exit report, its program or its node is dead. Kill the launcher rather than
+ * wait for the scheduler to notice. */
 static void agent_gone(struct load *load)
 {
     close_control(load);
@@ -223,11 +223,11 @@ static void take_control(struct load *load, int fd)
         agent_gone(load);
         return;
     }
-    tell_lease(load);
+    send_lease(load);
     loop_watch_set(load->control_watch, LOOP_READABLE);
 }
 
-/* ---- calls ---- */
+/* ---- new connections ---- */
 
 static void tunnel_ended(void *context, struct tunnel *tunnel, int error)
 {
@@ -235,7 +235,7 @@ static void tunnel_ended(void *context, struct tunnel *tunnel, int error)
     struct load *load = map_remove(&listener->tunnels, (uintptr_t)tunnel);
     if (error != ETIMEDOUT && error != EHOSTUNREACH && error != ENETUNREACH)
         return;
-    /* The load may have gone before its tunnel: it is looked up anew. */
+    /* The load may have been freed before its tunnel, so check that it still exists. */
     for (size_t i = 0; i < listener->loads.count; i++) {
         if (listener->loads.entries[i].value != load)
             continue;
@@ -246,8 +246,8 @@ static void tunnel_ended(void *context, struct tunnel *tunnel, int error)
     }
 }
 
-/* Call |index| was expected and did not come before. */
-static bool use_call(struct load *load, uint32_t index)
+/* Marks |index| as used. Returns false for a replay or an index outside the window. */
+static bool claim_index(struct load *load, uint32_t index)
 {
     if (index >= load->next) {
         const uint32_t skipped = index - load->next;
@@ -264,7 +264,7 @@ static bool use_call(struct load *load, uint32_t index)
     return true;
 }
 
-/* Where what comes through the tunnel goes: our end is at ends[1], -1 when the proxy has it. */
+/* Opens the tunnel's local socket, ends[0]. Its peer is ends[1], or -1 if the proxy has it. */
 static int make_ends(const struct load *load, bool is_agent, int ends[2])
 {
     if (is_agent || !load->proxy)
@@ -274,7 +274,8 @@ static int make_ends(const struct load *load, bool is_agent, int ends[2])
     return ends[0] < 0 ? -1 : 0;
 }
 
-static void let_in(struct load *load, int fd, const struct direct_secret *secret, bool is_agent)
+static void accept_tunnel(struct load *load, int fd, const struct direct_secret *secret,
+                          bool is_agent)
 {
     struct node_listener *listener = load->listener;
     const struct tunnel_handler handler = {.context = listener, .ended = tunnel_ended};
@@ -301,8 +302,9 @@ static void let_in(struct load *load, int fd, const struct direct_secret *secret
     }
 }
 
-/* 0; -1: it proves nothing. */
-static int judge(struct node_listener *listener, int fd, const uint8_t preamble[PREAMBLE_BYTES])
+/* Returns 0 and takes over |fd|, or -1 if the preamble is invalid. */
+static int authenticate(struct node_listener *listener, int fd,
+                        const uint8_t preamble[PREAMBLE_BYTES])
 {
     const uint64_t id = preamble_id(preamble);
     const uint32_t index = (uint32_t)(id % CALLS_PER_LOAD_MAX);
@@ -311,9 +313,9 @@ static int judge(struct node_listener *listener, int fd, const uint8_t preamble[
     if (!load)
         return -1;
     const struct direct_secret secret = tunnel_secret(&load->secret, index);
-    if (preamble_check(&secret, preamble, &side) < 0 || !use_call(load, index))
+    if (preamble_check(&secret, preamble, &side) < 0 || !claim_index(load, index))
         return -1;
-    let_in(load, fd, &secret, index == 0);
+    accept_tunnel(load, fd, &secret, index == 0);
     return 0;
 }
 
@@ -341,11 +343,11 @@ static void caller_ready(void *context, int events)
     const int fd = caller->fd;
     loop_watch_close(caller->watch);
     caller->watch = NULL;
-    if (got > 0 && judge(caller->listener, fd, caller->preamble) == 0)
+    if (got > 0 && authenticate(caller->listener, fd, caller->preamble) == 0)
         caller->fd = -1;
     else
         log_line(caller->listener->daemon->log, LOG_LEVEL_WARN,
-                 "a call from a compute node: refused, no task was started with such a token");
+                 "refused a connection from a compute node: no task was started with such a token");
     caller_destroy(caller);
 }
 
@@ -369,8 +371,8 @@ static void caller_create(struct node_listener *listener, int fd)
     loop_timer_set(listener->timer, clock_now_ns() + CALL_NS);
 }
 
-/* Ends those who are late, and looks at the port again if it was left alone. */
-static void callers_late(void *context)
+/* Closes connections whose preamble is overdue, and resumes accepting after a pause. */
+static void expire_callers(void *context)
 {
     struct node_listener *listener = context;
     const uint64_t now_ns = clock_now_ns();
@@ -395,12 +397,12 @@ static void node_listener_ready(void *context, int events)
     if (!fd_is_wanting(errno))
         return;
     log_line(listener->daemon->log, LOG_LEVEL_WARN,
-             "cannot take a call from a compute node: %s; trying again", strerror(errno));
+             "cannot accept a connection from a compute node: %s; trying again", strerror(errno));
     loop_watch_set(listener->watch, 0);
     loop_timer_set(listener->timer, clock_now_ns() + ACCEPT_RETRY_NS);
 }
 
-/* ---- life ---- */
+/* ---- opening and closing ---- */
 
 static int listen_at(const struct sockaddr *any, socklen_t length)
 {
@@ -418,7 +420,7 @@ static int listen_at(const struct sockaddr *any, socklen_t length)
     return -1;
 }
 
-/* Of both families where there are both. */
+/* Listens on IPv6 and IPv4, or on IPv4 alone if that fails. */
 static int listen_anywhere(uint16_t wanted, uint16_t *port)
 {
     const struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = htons(wanted)};
@@ -454,7 +456,7 @@ int node_listener_open(struct daemon *daemon)
     if (daemon->node_listener)
         return 0;
     if (!listener) {
-        log_line(daemon->log, LOG_LEVEL_ERROR, "no memory for calls from compute nodes");
+        log_line(daemon->log, LOG_LEVEL_ERROR, "no memory to listen for compute nodes");
         return -1;
     }
     listener->daemon = daemon;
@@ -463,7 +465,7 @@ int node_listener_open(struct daemon *daemon)
     map_init(&listener->tunnels);
     daemon->node_listener = listener;
     listener->fd = listen_within(daemon->config->ports, &listener->port);
-    listener->timer = loop_timer_open(daemon->loop, callers_late, listener);
+    listener->timer = loop_timer_open(daemon->loop, expire_callers, listener);
     listener->watch = listener->fd < 0
                       ? NULL
                       : loop_watch_open(daemon->loop, listener->fd, node_listener_ready, listener);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Compute nodes of this host, as the core asks for them: see the header. */
+/* Runs the scheduler's commands for the core and reports their results as events. */
 #include "pvmd/pool.h"
 
 #include "base/mem.h"
@@ -20,10 +20,10 @@
 
 extern char **environ;
 
-enum { LOCAL_NODES = 4 /* when nobody says how many */, ARGUMENTS_MAX = POOL_NODES_MAX / 8 };
+enum { LOCAL_NODES = 4 /* the default size of a local pool */, ARGUMENTS_MAX = POOL_NODES_MAX / 8 };
 #define SCHEDULER_LIMIT_NS UINT64_C(30000000000)
 #define NODES_READY_LIMIT_NS UINT64_C(1800000000000) /* granted nodes boot and run a prolog */
-#define CHECKS_APART_NS UINT64_C(10000000000)        /* however many tasks fail */
+#define CHECKS_APART_NS UINT64_C(10000000000)        /* at least, however many tasks fail */
 
 /* NULL = the nodes are processes of this machine. */
 static const struct scheduler *scheduler_of(const struct daemon *daemon)
@@ -36,13 +36,13 @@ bool pool_is_far(const struct daemon *daemon)
     return scheduler_of(daemon) != NULL;
 }
 
-/* ---- one command under way ---- */
+/* ---- a running command ---- */
 
 enum job_state {
     JOB_QUERY, /* a list of nodes or a check; all others hold an allocation */
     JOB_ASKING,
     JOB_GRANTED,
-    JOB_RELEASED /* the core has forgotten it */
+    JOB_RELEASED /* the core no longer tracks it */
 };
 
 /* Lives until its command ends. No effect frees it: effects also come from inside its callbacks. */
@@ -51,17 +51,17 @@ struct job {
     struct daemon *daemon;
     enum job_state state;
     uint64_t ticket;
-    uint64_t limit_at_ns; /* while it is asking */
+    uint64_t limit_at_ns; /* deadline in JOB_ASKING */
     struct command *command;
-    int hold; /* its stdin */
+    int hold; /* the command's stdin */
     bool is_checked; /* the last check asked about it */
-    char id[128]; /* of the scheduler's */
+    char id[128]; /* the scheduler's id of the allocation */
     struct strbuf names;
     uint32_t count;
     char why[256];
 };
 
-/* The script gives the allocation back, also one that is granted only later. */
+/* Closes the script's input. The script then frees the allocation, even one granted later. */
 static void job_release(struct job *job)
 {
     if (job->hold >= 0)
@@ -98,7 +98,7 @@ static char **environment_of(const struct daemon *daemon, const struct scheduler
                            settings->partition, settings->is_given ? "1" : NULL};
     static const char *const names[] = {"PVM_MIN_NODES", "PVM_ALLOC", "PVM_FREE",
                                         "PVM_PARTITION", "PVM_POOL_GIVEN"};
-    static char words[ARRAY_LEN(names)][2048]; /* used up before the next call */
+    static char words[ARRAY_LEN(names)][2048]; /* valid until the next call */
     const char *added[ARRAY_LEN(names) + 1];
     size_t count = 0;
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
@@ -109,13 +109,13 @@ static char **environment_of(const struct daemon *daemon, const struct scheduler
     }
     added[count] = NULL;
     const char *const *const lists[] = {added};
-    /* By this the watchdog knows what is to end with this daemon: nodes are given back after it. */
+    /* The watchdog kills processes that have PVMSOCK. This one must survive to free the nodes. */
     static const char *const without[] = {"PVMSOCK", NULL};
     return spawn_environment(environ, lists, 1, without);
 }
 
-/* Runs |script| with |arguments|, NULL-terminated: a query if |count_min| is 0, else the holder of
- * at least so many nodes. NULL with words at |why|. */
+/* Runs |script| with the NULL-terminated |arguments|. It is a query if |count_min| is 0, else it
+ * holds at least that many nodes. On failure returns NULL with the reason in |why|. */
 static struct job *job_start(struct daemon *daemon, struct command_handler handler,
                              const char *script, const char *const *arguments, uint64_t count_min,
                              char why[CHILD_ERROR_BYTES])
@@ -165,7 +165,7 @@ static void set_timer(struct daemon *daemon)
 
 /* ---- the list of nodes ---- */
 
-static void list_said(void *context, enum command_stream stream, const char *line)
+static void list_line(void *context, enum command_stream stream, const char *line)
 {
     struct job *job = context;
     if (stream == COMMAND_ERRORS)
@@ -185,7 +185,7 @@ static void list_ended(void *context, int wait_status, bool timed_out)
         str_copy(job->why, sizeof(job->why), "the scheduler did not answer in time");
     if (wait_status != 0 || job->count == 0) {
         event.status = STATUS_OUT_OF_RES;
-        event.text = job->why[0] ? job->why : "the scheduler names none";
+        event.text = job->why[0] ? job->why : "the scheduler lists no nodes";
     }
     daemon_event(job->daemon, &event);
     job_destroy(job);
@@ -214,7 +214,7 @@ static void refuse(struct job *job, const char *why)
     daemon_event(job->daemon, &event);
 }
 
-static void holder_said(void *context, enum command_stream stream, const char *line)
+static void holder_line(void *context, enum command_stream stream, const char *line)
 {
     struct job *job = context;
     if (job->state != JOB_ASKING)
@@ -226,7 +226,7 @@ static void holder_said(void *context, enum command_stream stream, const char *l
     } else if (stream == COMMAND_OUTPUT && str_equal(line, SCHEDULER_GRANTED)) {
         grant(job);
     } else {
-        list_said(job, stream, line);
+        list_line(job, stream, line);
     }
 }
 
@@ -244,7 +244,7 @@ static void holder_ended(void *context, int wait_status, bool timed_out)
 
 /* ---- one check for all allocations ---- */
 
-static void check_said(void *context, enum command_stream stream, const char *line)
+static void check_line(void *context, enum command_stream stream, const char *line)
 {
     static const char lost[] = SCHEDULER_LOST "\n";
     const struct job *check = context;
@@ -259,7 +259,7 @@ static void check_said(void *context, enum command_stream stream, const char *li
 static void check_ended(void *context, int wait_status, bool timed_out)
 {
     struct job *check = context;
-    (void)wait_status; /* a scheduler that does not answer has taken nothing back */
+    (void)wait_status; /* if the scheduler does not answer, assume that no allocation is lost */
     (void)timed_out;
     check->daemon->pool.is_checking = false;
     set_timer(check->daemon);
@@ -268,7 +268,7 @@ static void check_ended(void *context, int wait_status, bool timed_out)
 
 static void check_start(struct daemon *daemon, uint64_t now_ns)
 {
-    static const struct command_handler handler = {.line = check_said, .ended = check_ended};
+    static const struct command_handler handler = {.line = check_line, .ended = check_ended};
     const struct scheduler *scheduler = scheduler_of(daemon);
     const char *ids[ARGUMENTS_MAX + 1] = {NULL};
     char why[CHILD_ERROR_BYTES];
@@ -322,10 +322,10 @@ void perform_pool_open(struct daemon *daemon, struct effect *effect)
     }
     if (scheduler && (!daemon->pool.timer || node_listener_open(daemon) < 0)) {
         event.status = STATUS_OUT_OF_RES;
-        event.text = "nodes could not call this daemon";
+        event.text = "this daemon cannot listen for compute nodes; see its log";
     } else if (scheduler && scheduler->list) {
         static const char *const nothing[] = {NULL};
-        static const struct command_handler handler = {.line = list_said, .ended = list_ended};
+        static const struct command_handler handler = {.line = list_line, .ended = list_ended};
         if (job_start(daemon, handler, scheduler->list, nothing, 0, why))
             return;
         event.status = STATUS_OUT_OF_RES;
@@ -334,7 +334,7 @@ void perform_pool_open(struct daemon *daemon, struct effect *effect)
     daemon_event(daemon, &event);
 }
 
-/* The words of |text|, which is changed, NULL-terminated, behind |first|. */
+/* Returns |first|, the words of |text| and NULL. Modifies |text|; the caller frees the array. */
 static const char **split(const char *first, char *text)
 {
     size_t count = 3, at = 0;
@@ -350,10 +350,11 @@ static const char **split(const char *first, char *text)
     return words;
 }
 
-/* 0, or -1 with words at |why|. */
-static int ask(struct daemon *daemon, const struct effect *effect, char why[CHILD_ERROR_BYTES])
+/* Returns 0, or -1 with the reason in |why|. */
+static int request_allocation(struct daemon *daemon, const struct effect *effect,
+                              char why[CHILD_ERROR_BYTES])
 {
-    static const struct command_handler handler = {.line = holder_said, .ended = holder_ended};
+    static const struct command_handler handler = {.line = holder_line, .ended = holder_ended};
     char count[24];
     char *names = mem_strdup(effect->text);
     str_format(count, sizeof(count), "%llu", (unsigned long long)effect->count);
@@ -379,7 +380,7 @@ void perform_pool_allocate(struct daemon *daemon, struct effect *effect)
     struct event event = {
         .kind = EVENT_POOL_ALLOCATED, .ticket = effect->ticket, .count = effect->count};
     if (pool_is_far(daemon) && !daemon->config->pool.is_given) {
-        if (ask(daemon, effect, why) == 0)
+        if (request_allocation(daemon, effect, why) == 0)
             return;
         event.status = STATUS_OUT_OF_RES;
         event.text = why;
@@ -453,7 +454,7 @@ enum child_result pool_load(struct daemon *daemon, const struct effect *effect, 
         memcpy(environment, child->environment, variable_count * sizeof(*environment));
         for (size_t i = 0; i < LISTENER_VARIABLES; i++)
             environment[variable_count + i] = variables[i];
-        /* Not ours: the node agent has another socket, and time to put it away when we are gone. */
+        /* Hide the node agent from our watchdog: it needs time to remove its own socket. */
         environment[variable_count + LISTENER_VARIABLES] = "PVMSOCK=";
         const struct child_request request = {.file = "/bin/sh",
                                               .directory = child->directory,

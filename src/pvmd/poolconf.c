@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Settings of compute nodes: see the header. */
+/* Reads the pool's settings from options and environment variables. */
 #include "pvmd/poolconf.h"
 
 #include "base/str.h"
@@ -31,7 +31,7 @@ static int set_policy(struct pool_settings *settings, const char *value, char *e
     if (settings->policy)
         return 0;
     str_format(error, CONFIG_ERROR_BYTES,
-               "%s: unknown way to deal out compute nodes (-policy, PVM_POLICY): nodes, default, "
+               "%s: unknown policy for compute nodes (-policy, PVM_POLICY): nodes, default, "
                "partition or cube", value);
     return -1;
 }
@@ -79,12 +79,12 @@ static int set_partition_min(struct pool_settings *settings, const char *value, 
                       error);
 }
 
-/* ---- where they come from ---- */
+/* ---- options and variables ---- */
 
 static const struct {
     const char *option;   /* NULL = none */
-    const char *variable; /* the option goes before it; NULL = none */
-    const char *older;    /* what it was called on the Paragon */
+    const char *variable; /* the option overrides it; NULL = none */
+    const char *older;    /* the variable's name on the Paragon */
     int (*set)(struct pool_settings *settings, const char *value, char *error);
 } settings_table[] = {
     {"-pool", "PVM_POOL", NULL, set_provider},
@@ -125,7 +125,7 @@ static const char *variable(const char *name)
     return value && *value ? value : NULL;
 }
 
-static bool is_said(const struct pool_settings *settings, size_t which)
+static bool is_set(const struct pool_settings *settings, size_t which)
 {
     const bool said[] = {settings->provider, settings->policy, settings->size,
                          settings->partition};
@@ -138,13 +138,13 @@ static int read_variables(struct pool_settings *settings, char *error)
         const char *value = variable(settings_table[i].variable);
         if (!value)
             value = variable(settings_table[i].older);
-        if (value && !is_said(settings, i) && settings_table[i].set(settings, value, error) < 0)
+        if (value && !is_set(settings, i) && settings_table[i].set(settings, value, error) < 0)
             return -1;
     }
     return 0;
 }
 
-/* Several nodes were given to the job that we are in: they are meant for tasks. */
+/* True inside a Slurm job of several nodes, which are then meant for tasks. */
 static bool is_in_job(void)
 {
     const char *nodes = variable("SLURM_JOB_NUM_NODES");
@@ -159,7 +159,7 @@ int poolconf_finish(struct pool_settings *settings, bool is_new_host,
                           settings->partition;
     if (read_variables(settings, error) < 0)
         return -1;
-    /* A daemon on each node of a job is a host of its own: the nodes are not its compute nodes. */
+    /* A host added inside a job runs on one of its nodes and must not claim the others. */
     if (!settings->provider && is_in_job() && !is_new_host)
         settings->provider = "slurm";
     if (!settings->provider && settings->partition)

@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What the command line and the environment say of compute nodes (docs/mpp.md, "How to ask for
- * nodes"). Options are words, as those of NX were: -sz 32, -pn fast, -pool slurm, -policy cube.
- */
+/* The pool's part of the daemon's configuration (docs/mpp.md, "How to ask for nodes"), for
+ * config.c. Options are whole words, as in Intel's NX: -sz 32, -pn fast, -pool slurm, -policy cube.
+ * Functions that return int give 0, or -1 with a message in |error|. */
 #ifndef PVMD_POOLCONF_H
 #define PVMD_POOLCONF_H
 
 #include "pvmd/config.h"
 
-/* |word| is an option about compute nodes; its value is the next word. */
+/* True if |word| is a pool option. Its value is the next argument. */
 bool poolconf_is_option(const char *word);
-/* 0; -1 with words at |error|. |value| NULL = it was missing. */
+/* Applies the pool option |word|. |value| is NULL if missing, and must outlive |settings|. */
 int poolconf_option(struct pool_settings *settings, const char *word, const char *value,
                     char error[CONFIG_ERROR_BYTES]);
-/* What no option said, from the environment; then all must fit. */
+/* Fills the remaining settings from the environment and chooses the provider. */
 int poolconf_finish(struct pool_settings *settings, bool is_new_host,
                     char error[CONFIG_ERROR_BYTES]);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Settings of PVM 3: see the header. */
+/* Runs ~/.pvmprofile in a shell and imports its variables. */
 #include "pvmd/profile.h"
 
 #include "base/str.h"
@@ -40,7 +40,7 @@ static void take_variable(const char *profile, char *name)
         setenv(name, value, 1);
 }
 
-/* Its output, which is empty when it did not start; or NULL. */
+/* Returns the shell's output, which is empty if it did not start, or NULL. */
 static FILE *start_shell(pid_t *pid)
 {
     const char *const argv[] = {"/bin/sh", "-c", script, NULL};
@@ -63,7 +63,7 @@ static FILE *start_shell(pid_t *pid)
     return output;
 }
 
-/* True when the shell came to its end. */
+/* Returns true if the shell ran the whole script. */
 static bool take_variables(const char *profile)
 {
     pid_t pid = 0;
@@ -85,7 +85,7 @@ static bool take_variables(const char *profile)
     return byte == 0;
 }
 
-/* It matters only when programs lie under the old name alone. */
+/* Warns about PVM_ARCH only if programs exist under that name and not under ours. */
 static void check_arch(const char *home)
 {
     char theirs[PATH_MAX], ours[PATH_MAX];

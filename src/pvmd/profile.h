@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Settings that users of PVM 3 have. Its start scripts read ~/.pvmprofile, because many shells read
- * no file when ssh runs a command. Here a shell beside the daemon reads it, and the daemon takes
- * the variables: so a profile that fails or exits does not stop the daemon.
- */
+/* Support for ~/.pvmprofile. The start scripts of PVM 3 read it, because many shells read no file
+ * when ssh runs a command. Here a separate shell reads it and the daemon imports the variables, so
+ * a profile that fails or exits does not stop the daemon. */
 #ifndef PVMD_PROFILE_H
 #define PVMD_PROFILE_H
 
-/* Puts what the profile exports into the environment. Says on stderr which old settings have no
- * effect, and what to change. */
+/* Adds the profile's exported variables to the environment; blocks until the shell ends. Warns on
+ * stderr about old settings that have no effect. */
 void profile_read(void);
 
 #endif

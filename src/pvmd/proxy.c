@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Between a group of tasks and their daemon: see the header. */
+/* The proxy process: copies bytes and descriptors between a group of tasks and their daemon. */
 #include "pvmd/proxy.h"
 
 #include "base/mem.h"
@@ -22,7 +22,7 @@
 
 enum { LANE_BYTES = 256 * 1024 };
 
-/* What goes one way: [start, end) came and was not passed on, with |fds| beside its first byte. */
+/* One direction. The range [start, end) is still to be sent, |fds| with its first byte. */
 struct lane {
     uint8_t *bytes;
     size_t start, end;
@@ -31,7 +31,7 @@ struct lane {
 };
 
 /* A task's connection and ours to the daemon: lane i leads from ends[i] to the other. */
-struct passage {
+struct bridge {
     int ends[2];
     struct loop_watch *watches[2];
     struct lane lanes[2];
@@ -44,30 +44,30 @@ struct proxy {
 
 /* ---- one connection ---- */
 
-static void passage_destroy(struct passage *passage)
+static void bridge_destroy(struct bridge *bridge)
 {
     for (int i = 0; i < 2; i++) {
-        loop_watch_close(passage->watches[i]);
-        close(passage->ends[i]);
-        fds_drop(passage->lanes[i].fds);
-        mem_free(passage->lanes[i].bytes);
+        loop_watch_close(bridge->watches[i]);
+        close(bridge->ends[i]);
+        fds_drop(bridge->lanes[i].fds);
+        mem_free(bridge->lanes[i].bytes);
     }
-    mem_free(passage);
+    mem_free(bridge);
 }
 
-static bool is_later(ssize_t moved)
+static bool would_block(ssize_t moved)
 {
     return moved < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR);
 }
 
-/* 0; -1: one of the two is gone. */
+/* Returns 0, or -1 if the connection is broken. */
 static int pass_on(struct lane *lane, int to)
 {
     struct iovec piece = {lane->bytes + lane->start, lane->end - lane->start};
     struct msghdr message = {.msg_iov = &piece, .msg_iovlen = 1};
     const ssize_t sent = fds_send(to, &message, lane->fds);
     if (sent < 0)
-        return is_later(sent) ? 0 : -1;
+        return would_block(sent) ? 0 : -1;
     lane->start += (size_t)sent;
     fds_drop(lane->fds);
     lane->fds = NULL;
@@ -84,7 +84,7 @@ static int pump(struct lane *lane, int from, int to)
         return 0;
     const ssize_t got = fds_receive(from, lane->bytes, LANE_BYTES, items, &count);
     if (got < 0)
-        return is_later(got) ? 0 : -1;
+        return would_block(got) ? 0 : -1;
     if (got == 0) {
         lane->has_ended = true;
         shutdown(to, SHUT_WR);
@@ -96,57 +96,57 @@ static int pump(struct lane *lane, int from, int to)
     return count && !lane->fds ? -1 : pass_on(lane, to);
 }
 
-static void passage_listen(struct passage *passage)
+static void bridge_update_watches(struct bridge *bridge)
 {
     for (int i = 0; i < 2; i++) {
-        const struct lane *out = &passage->lanes[i], *in = &passage->lanes[!i];
-        loop_watch_set(passage->watches[i],
+        const struct lane *out = &bridge->lanes[i], *in = &bridge->lanes[!i];
+        loop_watch_set(bridge->watches[i],
                        (out->start == out->end && !out->has_ended ? LOOP_READABLE : 0) |
                            (in->start < in->end ? LOOP_WRITABLE : 0));
     }
 }
 
-static void passage_ready(void *context, int events)
+static void bridge_ready(void *context, int events)
 {
-    struct passage *passage = context;
-    struct lane *lanes = passage->lanes;
+    struct bridge *bridge = context;
+    struct lane *lanes = bridge->lanes;
     (void)events;
-    const int failed = pump(&lanes[0], passage->ends[0], passage->ends[1]) < 0 ||
-                       pump(&lanes[1], passage->ends[1], passage->ends[0]) < 0;
+    const int failed = pump(&lanes[0], bridge->ends[0], bridge->ends[1]) < 0 ||
+                       pump(&lanes[1], bridge->ends[1], bridge->ends[0]) < 0;
     const bool is_over = lanes[0].has_ended && lanes[1].has_ended &&
                          lanes[0].start == lanes[0].end && lanes[1].start == lanes[1].end;
     if (failed || is_over)
-        passage_destroy(passage);
+        bridge_destroy(bridge);
     else
-        passage_listen(passage);
+        bridge_update_watches(bridge);
 }
 
-static void passage_create(struct proxy *proxy, int task, int daemon)
+static void bridge_create(struct proxy *proxy, int task, int daemon)
 {
-    struct passage *passage = mem_calloc(1, sizeof(*passage));
-    if (!passage) {
+    struct bridge *bridge = mem_calloc(1, sizeof(*bridge));
+    if (!bridge) {
         close(task);
         close(daemon);
         return;
     }
-    passage->ends[0] = task;
-    passage->ends[1] = daemon;
+    bridge->ends[0] = task;
+    bridge->ends[1] = daemon;
     bool failed = false;
     for (int i = 0; i < 2; i++) {
-        passage->lanes[i].bytes = mem_alloc(LANE_BYTES);
-        passage->watches[i] =
-            loop_watch_open(proxy->loop, passage->ends[i], passage_ready, passage);
-        failed = failed || !passage->lanes[i].bytes || !passage->watches[i];
+        bridge->lanes[i].bytes = mem_alloc(LANE_BYTES);
+        bridge->watches[i] =
+            loop_watch_open(proxy->loop, bridge->ends[i], bridge_ready, bridge);
+        failed = failed || !bridge->lanes[i].bytes || !bridge->watches[i];
     }
     if (failed)
-        passage_destroy(passage);
+        bridge_destroy(bridge);
     else
-        passage_listen(passage);
+        bridge_update_watches(bridge);
 }
 
 /* ---- the daemon ---- */
 
-/* A directory may be too long for the address of a socket: it is entered for this. */
+/* Connects from inside the directory, whose path may be too long for a socket address. */
 static int connect_to(const char *path)
 {
     const char *slash = path ? strrchr(path, '/') : NULL;
@@ -173,7 +173,7 @@ static int connect_to(const char *path)
     return -1;
 }
 
-/* Called as tokens are: then it goes when they do. */
+/* The prefix is that of token files, so the daemon's cleanup removes the socket too. */
 static void proxy_name(uint64_t ticket, char *name, size_t size_bytes)
 {
     str_format(name, size_bytes, "join-%llu-proxy", (unsigned long long)ticket);
@@ -209,13 +209,13 @@ static void listener_ready(void *context, int events)
     while (unixsock_accept(STDIN_FILENO, &task, &pid, &uid) == UNIXSOCK_ACCEPTED) {
         const int daemon = connect_to(getenv("PVMSOCK"));
         if (daemon >= 0)
-            passage_create(proxy, task, daemon);
+            bridge_create(proxy, task, daemon);
         else
             close(task);
     }
 }
 
-/* Nobody writes to a proxy but by mistake. Without a daemon there is nothing to carry. */
+/* Discards messages sent to the proxy itself, and ends the proxy when the daemon is gone. */
 static void own_ready(void *context, int events)
 {
     struct proxy *proxy = context;
@@ -224,7 +224,7 @@ static void own_ready(void *context, int events)
     ssize_t got;
     while ((got = recv(proxy->own, bytes, sizeof(bytes), 0)) > 0)
         continue;
-    if (!is_later(got))
+    if (!would_block(got))
         loop_stop(proxy->loop);
 }
 

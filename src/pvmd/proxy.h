@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * `pvmd -relay`: the host process that the CM-5 wanted for each group of tasks on its nodes. It is
- * a task of the service node, shown by ps as NAME.host, and carries what the group and the daemon
- * say to each other, descriptors too. The group lives as long as it does.
+/* The proxy, `pvmd -relay`: the host process that the CM-5 required for each group of tasks on its
+ * nodes. It is a task of the service node, shown by ps as NAME.host. All traffic between the group
+ * and the daemon passes through it, descriptors included. The group ends when the proxy does.
  *
- * Its standard input is the socket that the group connects to.
- */
+ * Its standard input is the listening socket for the group. */
 #ifndef PVMD_PROXY_H
 #define PVMD_PROXY_H
 
@@ -13,16 +11,16 @@
 
 #include <stdint.h>
 
-/* The exit status of the process. */
+/* Runs until the daemon closes the connection. Returns the exit status. */
 int proxy_main(void);
 
 /* ---- for the daemon ---- */
 
-/* The socket of the proxy that is the child |ticket|; it goes with the daemon's directory. */
+/* Writes the socket path of the proxy with |ticket|, which is in the daemon's directory. */
 void proxy_path(const struct host_dir *dir, uint64_t ticket, char path[DIR_PATH_BYTES_MAX]);
-/* Makes it; its descriptor, above 2, or -1. */
+/* Creates that socket. Returns a descriptor above 2, which the caller closes, or -1. */
 int proxy_listen(const struct host_dir *dir, uint64_t ticket);
-/* A connection there, or -1. */
+/* Connects to that socket. Returns a descriptor, which the caller closes, or -1. */
 int proxy_connect(const struct host_dir *dir, uint64_t ticket);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The commands of schedulers: see the header. */
+/* The shell scripts for the providers `slurm` and `command`. */
 #include "pvmd/scheduler.h"
 
 #include "base/str.h"
@@ -13,7 +13,7 @@ static const struct scheduler by_commands = {
     .check_every_ns = SECONDS_NS(10),
 };
 
-/* No request waits in the queue for long, and the loss of one node ends nothing else. */
+/* --immediate limits the wait in the queue; --no-kill keeps the job when one node fails. */
 static const struct scheduler slurm = {
     .name = "slurm",
     .list = "if [ \"$PVM_POOL_GIVEN\" ]; then scontrol show hostnames \"$SLURM_JOB_NODELIST\"; "

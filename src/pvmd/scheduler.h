@@ -10,10 +10,10 @@
 struct scheduler {
     const char *name;
     /* Whole scripts. */
-    const char *list;  /* prints the names of all nodes; NULL = nobody knows them */
+    const char *list;  /* prints the names of all nodes; NULL = they are unknown */
     const char *check; /* ID...: prints the allocations among them that are gone */
     uint64_t check_every_ns;
-    /* Beginnings of commands, to which arguments are appended; NULL = the user's variable. */
+    /* Command prefixes, to which arguments are appended; NULL = use the variable named below. */
     const char *allocate; /* PVM_ALLOC COUNT [NODE...]: prints an id as soon as there is one, then
                              the nodes: perhaps fewer, but at least PVM_MIN_NODES */
     const char *load;     /* PVM_LOAD ID NODE COMMAND...: runs it there, and waits for it */

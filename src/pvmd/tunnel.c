@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Bytes between a local socket and a sealed connection: see the header. */
+/* Copies bytes both ways between a local socket and a sealed TCP connection. */
 #include "pvmd/tunnel.h"
 
 #include "base/mem.h"
@@ -15,11 +15,11 @@
 
 enum { NS_PER_S = 1000000000, NS_PER_MS = 1000000 };
 
-/* One way: [start, end) of |bytes| waits to be written. */
-struct way {
+/* The range [start, end) of |bytes| is still to be written. */
+struct direction {
     uint8_t bytes[RECORD_BYTES_MAX];
     size_t start, end;
-    bool has_ended; /* nothing more comes, and the other side was told */
+    bool has_ended; /* the end of the input was passed on */
 };
 
 struct tunnel {
@@ -27,15 +27,15 @@ struct tunnel {
     int local, remote;
     struct loop_watch *local_watch, *remote_watch;
     struct record_seal out_seal, in_seal;
-    struct way out;
-    struct way in;
-    uint8_t came[RECORD_BYTES_MAX]; /* sealed, not yet whole */
+    struct direction out;
+    struct direction in;
+    uint8_t came[RECORD_BYTES_MAX]; /* received bytes, still sealed */
     size_t came_length;
 };
 
 /* ---- sockets ---- */
 
-/* Bytes moved; 0 = not now; -1 = the end; else -errno - 1. */
+/* Returns the bytes moved, 0 if the call would block, -1 at end of file, else -errno - 1. */
 static ssize_t result_of(ssize_t moved, bool is_read)
 {
     if (moved > 0 || (moved == 0 && !is_read))
@@ -45,46 +45,47 @@ static ssize_t result_of(ssize_t moved, bool is_read)
     return errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR ? 0 : -(ssize_t)errno - 1;
 }
 
-static ssize_t take(int fd, uint8_t *bytes, size_t length)
+static ssize_t receive(int fd, uint8_t *bytes, size_t length)
 {
     return result_of(recv(fd, bytes, length, 0), true);
 }
 
-/* Writes what waits. 0, or an errno value. */
-static int drain(struct way *way, int fd)
+/* Writes pending bytes. Returns 0 or an errno value. */
+static int drain(struct direction *direction, int fd)
 {
-    const ssize_t sent =
-        result_of(send(fd, way->bytes + way->start, way->end - way->start, MSG_NOSIGNAL), false);
+    const ssize_t sent = result_of(send(fd, direction->bytes + direction->start,
+                                        direction->end - direction->start, MSG_NOSIGNAL),
+                                   false);
     if (sent < 0)
         return (int)(-sent - 1);
-    way->start += (size_t)sent;
+    direction->start += (size_t)sent;
     return 0;
 }
 
-static bool is_empty(const struct way *way)
+static bool is_empty(const struct direction *direction)
 {
-    return way->start == way->end;
+    return direction->start == direction->end;
 }
 
-static void end_way(struct way *way, int to)
+static void end_direction(struct direction *direction, int to)
 {
-    way->has_ended = true;
+    direction->has_ended = true;
     shutdown(to, SHUT_WR);
 }
 
-/* ---- ways ---- */
+/* ---- copying ---- */
 
 static int pump_out(struct tunnel *tunnel)
 {
-    struct way *out = &tunnel->out;
+    struct direction *out = &tunnel->out;
     if (!is_empty(out))
         return drain(out, tunnel->remote);
     if (out->has_ended)
         return 0;
     uint8_t *payload = out->bytes + RECORD_HEADER_BYTES;
-    const ssize_t got = take(tunnel->local, payload, RECORD_PAYLOAD_MAX);
+    const ssize_t got = receive(tunnel->local, payload, RECORD_PAYLOAD_MAX);
     if (got < 0) {
-        end_way(out, tunnel->remote); /* a local process that broke off has ended, too */
+        end_direction(out, tunnel->remote); /* a local error counts as end of file */
         return 0;
     }
     if (got == 0)
@@ -94,7 +95,7 @@ static int pump_out(struct tunnel *tunnel)
     return out->end ? drain(out, tunnel->remote) : ENOMEM;
 }
 
-/* Opens the record that has come whole; false when it has not. */
+/* Unseals the next record. Returns false if it is incomplete, or invalid (sets *error). */
 static bool open_record(struct tunnel *tunnel, int *error)
 {
     enum record_kind kind;
@@ -119,14 +120,14 @@ static bool open_record(struct tunnel *tunnel, int *error)
     return true;
 }
 
-/* Who reads no more has ended: what still comes for him is dropped. */
+/* Drops the data if the local process has closed its socket. */
 static void deliver(struct tunnel *tunnel)
 {
     if (drain(&tunnel->in, tunnel->local))
         tunnel->in.start = tunnel->in.end;
 }
 
-/* Whole records were opened before this is called. */
+/* The caller has already unsealed all complete records. */
 static int pump_in(struct tunnel *tunnel)
 {
     if (!is_empty(&tunnel->in)) {
@@ -135,10 +136,10 @@ static int pump_in(struct tunnel *tunnel)
     }
     if (tunnel->in.has_ended)
         return 0;
-    const ssize_t got = take(tunnel->remote, tunnel->came + tunnel->came_length,
-                             sizeof(tunnel->came) - tunnel->came_length);
+    const ssize_t got = receive(tunnel->remote, tunnel->came + tunnel->came_length,
+                                sizeof(tunnel->came) - tunnel->came_length);
     if (got == -1)
-        end_way(&tunnel->in, tunnel->local);
+        end_direction(&tunnel->in, tunnel->local);
     else if (got < 0)
         return (int)(-got - 1);
     else
@@ -146,7 +147,7 @@ static int pump_in(struct tunnel *tunnel)
     return 0;
 }
 
-/* ---- life ---- */
+/* ---- start and end ---- */
 
 static void tunnel_end(struct tunnel *tunnel, int error)
 {
@@ -156,7 +157,7 @@ static void tunnel_end(struct tunnel *tunnel, int error)
     tunnel_destroy(tunnel);
 }
 
-static void listen_to(struct tunnel *tunnel)
+static void update_watches(struct tunnel *tunnel)
 {
     const bool may_send = !is_empty(&tunnel->out), may_deliver = !is_empty(&tunnel->in);
     loop_watch_set(tunnel->local_watch,
@@ -180,7 +181,7 @@ static void ready(void *context, int events)
     if (error || is_over)
         tunnel_end(tunnel, error);
     else
-        listen_to(tunnel);
+        update_watches(tunnel);
 }
 
 struct tunnel *tunnel_create(struct loop *loop, int local, int remote,
@@ -207,7 +208,7 @@ struct tunnel *tunnel_create(struct loop *loop, int local, int remote,
         tunnel_destroy(tunnel);
         return NULL;
     }
-    listen_to(tunnel);
+    update_watches(tunnel);
     return tunnel;
 }
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A local stream socket carried over a network: what is read from it goes out as sealed records of
- * direct/record.h, what comes opens and is written to it. Either end of either way may close; its
- * end travels too. Nothing is read on one side that the other has not taken.
- */
+/* Carries a local stream socket over TCP as sealed records (direct/record.h), between a node agent
+ * and its daemon. Each direction closes on its own, and the tunnel passes the close on. It reads
+ * from one side only after the other has accepted the previous data. It runs in the event loop and
+ * never blocks. */
 #ifndef PVMD_TUNNEL_H
 #define PVMD_TUNNEL_H
 
@@ -14,22 +13,22 @@ struct tunnel;
 
 struct tunnel_handler {
     void *context;
-    /* Once, last; the tunnel and its descriptors are gone afterwards. |error| 0 = both sides came
-     * to their end; else an errno value, EBADMSG for what was not sealed by the other end. */
+    /* Called once; the tunnel then frees itself and closes its descriptors. |error| is 0 if both
+     * sides closed, EBADMSG for a record that fails authentication, or another errno value. */
     void (*ended)(void *context, struct tunnel *tunnel, int error);
 };
 
-/* Takes over both descriptors, also when it fails: NULL without memory. */
+/* Takes over both descriptors, even on failure. Returns NULL if out of memory. */
 struct tunnel *tunnel_create(struct loop *loop, int local, int remote,
                              const struct direct_secret *secret, enum direct_side side,
                              const struct tunnel_handler *handler);
-/* At once, without a word. NULL is fine. */
+/* Closes the tunnel without calling the handler. Accepts NULL. */
 void tunnel_destroy(struct tunnel *tunnel);
 
-/* A silent network is noticed after |dead_after_ns|: by the system, so that a process that is only
- * stopped is not taken for dead. And no byte waits for others. */
+/* Sets TCP_NODELAY and a keepalive that fails after |dead_after_ns|. The kernel answers keepalives,
+ * so a stopped process does not count as dead. */
 void tunnel_prepare(int remote, uint64_t dead_after_ns);
-/* The secret of connection |index| of those that one key opens. */
+/* Derives the secret of connection number |index| from the agent's secret. */
 struct direct_secret tunnel_secret(const struct direct_secret *common, uint32_t index);
 
 #endif
