@@ -12,7 +12,7 @@ endforeach
 
 pure_archives = []
 foreach layer : ['base', 'wire', 'link', 'log', 'detect', 'pool', 'core', 'client', 'direct',
-                 'fabric', 'trc']
+                 'fabric', 'jobs', 'trc']
   if is_variable(layer + '_lib')
     pure_archives += get_variable(layer + '_lib')
   endif

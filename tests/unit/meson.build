@@ -1,6 +1,7 @@
 # Mirrors src/: tests/unit/<layer>/<file>_test.c.
 foreach layer : ['base', 'wire', 'link', 'log', 'detect', 'pool', 'core', 'client', 'shm', 'direct',
-                 'fabric', 'share', 'crypto', 'os', 'pvmd', 'libpvm', 'trc', 'console', 'sim']
+                 'fabric', 'share', 'crypto', 'os', 'pvmd', 'libpvm', 'jobs', 'trc',
+                 'console', 'sim']
   if fs.exists(layer / 'meson.build')
     subdir(layer)
   endif

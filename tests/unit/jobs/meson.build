@@ -1,0 +1,2 @@
+test('jobs_queue', executable('jobs_queue_test', 'queue_test.c', include_directories: tap_inc,
+     dependencies: [jobs_dep, base_dep]), suite: 'unit', protocol: 'tap')
