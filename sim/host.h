@@ -9,7 +9,7 @@
 #ifndef SIM_HOST_H
 #define SIM_HOST_H
 
-#include "core/answer.h"
+#include "core/hosts/answer.h"
 #include "core/node.h"
 #include "link/mesh.h"
 #include "sim/clock.h"

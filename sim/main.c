@@ -6,10 +6,10 @@
  */
 #define _POSIX_C_SOURCE 200809L
 #include "base/mem.h"
-#include "sim/quiet.h"
 #include "sim/scale.h"
 #include "sim/script.h"
 #include "sim/seeds.h"
+#include "sim/soak.h"
 #include "sim/swarm.h"
 
 #include <stdio.h>

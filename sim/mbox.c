@@ -3,7 +3,7 @@
 #include "sim/mbox.h"
 
 #include "base/mem.h"
-#include "core/mbox.h"
+#include "core/replicated/mbox.h"
 #include "sim/world.h"
 
 #include <string.h>

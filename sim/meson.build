@@ -1,10 +1,10 @@
 # Everything but main.c is a library, so that tests in C tell stories too. Pure layers alone.
 if is_variable('core_dep') and is_variable('link_dep') and is_variable('client_dep')
   sim_lib = static_library('simulator',
-    files('act.c', 'attach.c', 'befall.c', 'context.c', 'fault.c', 'group.c', 'guard.c', 'host.c',
-      'mbox.c', 'net.c', 'outage.c', 'pool.c', 'proc.c', 'program.c', 'promise.c',
-      'promise_host.c', 'quiet.c', 'scale.c', 'script.c', 'shell.c', 'starter.c', 'swarm.c',
-      'task.c', 'trace.c', 'world.c'),
+    files('attach.c', 'context.c', 'fault.c', 'group.c', 'guard.c', 'host.c', 'mbox.c', 'net.c',
+      'outage.c', 'pool.c', 'proc.c', 'program.c', 'promise.c', 'promise_host.c',
+      'random_faults.c', 'scale.c', 'script.c', 'shell.c', 'soak.c', 'starter.c', 'swarm.c',
+      'task.c', 'trace.c', 'workload.c', 'world.c'),
     include_directories: [src_inc, include_directories('..')],
     dependencies: [core_dep, link_dep, client_dep])
   sim_dep = declare_dependency(link_with: sim_lib,

@@ -3,8 +3,8 @@
  * The simulated resolver and the simulated starters of daemons: what ssh, local and by hand do in
  * life.
  *
- * The command line and the answer line go through core/answer.h in both directions, as they do in
- * life.
+ * The command line and the answer line go through core/hosts/answer.h in both directions, as they
+ * do in life.
  */
 #ifndef SIM_STARTER_H
 #define SIM_STARTER_H

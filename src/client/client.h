@@ -21,8 +21,8 @@
 #include "client/reason.h"
 #include "client/tids.h"
 #include "wire/frame.h"
-#include "wire/msgs.h"
 #include "wire/msg_desc.h"
+#include "wire/msgs.h"
 
 #include <stdarg.h>
 #include <stdbool.h>
@@ -388,8 +388,9 @@ int client_spawn(struct client *client, const char *file, char *const *argv, int
 int client_addhosts(struct client *client, char *const *names, int count);
 int client_delhosts(struct client *client, char *const *names, int count);
 int client_mstat(struct client *client, const char *host);
-/* |service| as core/service.h numbers them; |tracer| (its tid is not read) for that one, else NULL.
- * Answered by TM_DONE; for a resource manager TM_HOSTS, status the tid of the one before. */
+/* |service| as core/replicated/service.h numbers them; |tracer| (its tid is not read) for that one,
+ * else NULL. Answered by TM_DONE; for a resource manager TM_HOSTS, status the tid of the one
+ * before. */
 int client_register(struct client *client, int service, const struct client_tracer *tracer);
 int client_pstat(struct client *client, int tid);
 /* No answer comes: 0 or an error. */

@@ -11,14 +11,14 @@
 
 #include "base/arena.h"
 #include "core/event.h"
-#include "core/hostspec.h"
+#include "core/hosts/hostspec.h"
 
 enum effect_kind {
     EFFECT_PEER_ADD,     /* peer, self, addresses, public_key, psk, psk_epoch: a link may be
                               needed */
     EFFECT_PEER_PSK,     /* peer, psk, psk_epoch */
     EFFECT_PEER_BARE,    /* peer; flag = take a link to it without the key of the virtual machine,
-                              too: it may have removed us (core/suspend.h) */
+                              too: it may have removed us (core/hosts/suspend.h) */
     EFFECT_PEER_REMOVE,  /* peer; flag = say goodbye */
     EFFECT_PEER_SEND,    /* peer, bytes: one control message */
     EFFECT_PEER_NOTE,    /* peer, bytes: sent once, may be lost */

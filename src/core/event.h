@@ -82,7 +82,7 @@ struct share_offer {
     uint64_t back_offset;
 };
 
-/* The answer line of a new daemon (`ddpro<...> arch<...> ...`), parsed by core/answer.h. */
+/* The answer line of a new daemon (`ddpro<...> arch<...> ...`), parsed by core/hosts/answer.h. */
 struct host_answer {
     uint32_t protocol;
     char arch[32];

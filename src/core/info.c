@@ -2,8 +2,8 @@
 /* Questions about hosts and tasks: see the header. */
 #include "core/info.h"
 
-#include "core/child.h"
-#include "core/early.h"
+#include "core/messages/unknown_host.h"
+#include "core/tasks/child.h"
 #include "core/wait.h"
 
 enum { MICROSECONDS = 1000000 };

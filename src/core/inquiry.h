@@ -7,7 +7,7 @@
  *     log     the last lines of the daemon's log
  *     wait    what a task waits for: it is asked itself, and who does not wait does not answer
  *     stack   where a task is, by a debugger
- *     nodes   its compute nodes that are ours, and which tasks are there (core/mpp.h)
+ *     nodes   its compute nodes that are ours, and which tasks are there (core/tasks/mpp.h)
  *     gates   the barriers that are not full yet, and who is missing: the master counts
  *
  * All but log and stack are reports (base/report.h). What only the shell can look at it is asked

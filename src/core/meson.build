@@ -1,14 +1,27 @@
-core_lib = static_library('core', files('add.c', 'addfile.c', 'addhosts.c', 'addjob.c', 'alive.c',
-  'answer.c', 'applied.c', 'child.c', 'command.c', 'conn.c', 'context.c', 'delete.c', 'download.c',
-  'early.c',
-  'effect.c', 'ended.c', 'enrol.c', 'everywhere.c', 'feed.c', 'flow.c', 'gate.c', 'group.c',
-  'group_call.c', 'group_request.c', 'shm_barrier.c', 'halt.c', 'host.c', 'hoster.c', 'hostfile.c',
-  'hostline.c', 'hostspec.c', 'info.c', 'inquiry.c', 'join.c', 'launch.c', 'leave.c', 'lend.c',
-  'letter.c', 'life.c', 'lost.c', 'manager.c', 'master.c', 'mbox.c', 'mbox_request.c',
-  'mbox_state.c', 'mcast.c', 'mcast_tree.c', 'member.c', 'mpp.c', 'node.c', 'notify.c', 'place.c',
-  'reason.c', 'rejoin.c', 'replica.c', 'route.c', 'sender.c', 'service.c', 'share.c', 'spawn.c',
-  'speak.c', 'start.c', 'suspend.c', 'task.c', 'tasker.c', 'tickle.c', 'tracing.c', 'voters.c',
-  'wait.c'),
-  include_directories: src_inc)
+# The node, then its four rooms (docs/architecture.md).
+core_sources = files(
+  'download.c', 'effect.c', 'info.c', 'inquiry.c', 'node.c', 'node_io.c', 'reason.c', 'tickle.c',
+  'wait.c',
+
+  'hosts/add.c', 'hosts/addfile.c', 'hosts/addhosts.c', 'hosts/addjob.c', 'hosts/alive.c',
+  'hosts/answer.c', 'hosts/delete.c', 'hosts/halt.c', 'hosts/host.c', 'hosts/hoster.c',
+  'hosts/hostfile.c', 'hosts/hostline.c', 'hosts/hostspec.c', 'hosts/join.c', 'hosts/leave.c',
+  'hosts/lost.c', 'hosts/master.c', 'hosts/member.c', 'hosts/rejoin.c', 'hosts/suspend.c',
+  'hosts/voters.c',
+
+  'replicated/all_applied.c', 'replicated/applied.c', 'replicated/command.c',
+  'replicated/group.c', 'replicated/group_call.c', 'replicated/group_request.c',
+  'replicated/lend.c', 'replicated/mbox.c', 'replicated/mbox_request.c',
+  'replicated/mbox_state.c', 'replicated/pending_barrier.c', 'replicated/replica.c',
+  'replicated/replicate.c', 'replicated/service.c', 'replicated/shm_barrier.c',
+
+  'tasks/child.c', 'tasks/context.c', 'tasks/ended.c', 'tasks/enrol.c', 'tasks/launch.c',
+  'tasks/life.c', 'tasks/manager.c', 'tasks/mpp.c', 'tasks/notify.c', 'tasks/place.c',
+  'tasks/spawn.c', 'tasks/start.c', 'tasks/task.c', 'tasks/tasker.c', 'tasks/tracing.c',
+
+  'messages/conn.c', 'messages/flow.c', 'messages/mcast.c', 'messages/mcast_tree.c',
+  'messages/route.c', 'messages/sender.c', 'messages/service_msg.c', 'messages/share.c',
+  'messages/unknown_host.c')
+core_lib = static_library('core', core_sources, include_directories: src_inc)
 core_dep = declare_dependency(link_with: core_lib, include_directories: src_inc,
                               dependencies: [wire_dep, log_dep, detect_dep, pool_dep])

@@ -21,7 +21,7 @@
 struct node;
 struct log_voters;
 
-/* Compute nodes of this host: core/mpp.h. */
+/* Compute nodes of this host: core/tasks/mpp.h. */
 struct mpp_config {
     const struct pool_policy *policy; /* NULL = an ordinary host */
     uint32_t cubes_max;               /* 0 = as pool/pool.h has it, also the next */
@@ -117,7 +117,7 @@ bool node_is_master(const struct node *node);
 uint64_t node_master(const struct node *node);
 /* Until when this host may act without hearing from the others (D12). */
 uint64_t node_lease_until(const struct node *node);
-/* It reaches no majority, and its tasks stand still: core/suspend.h. */
+/* It reaches no majority, and its tasks stand still: core/hosts/suspend.h. */
 bool node_is_suspended(const struct node *node);
 size_t node_task_count(const struct node *node);
 size_t node_wait_count(const struct node *node);  /* unfinished requests */

@@ -11,30 +11,30 @@
 #define CORE_STATE_H
 
 #include "base/heap.h"
-#include "core/alive.h"
-#include "core/command.h"
-#include "core/conn.h"
-#include "core/context.h"
-#include "core/ended.h"
-#include "core/group_call.h"
-#include "core/shm_barrier.h"
-#include "core/halt.h"
-#include "core/host.h"
-#include "core/hostfile.h"
-#include "core/join.h"
-#include "core/launch.h"
-#include "core/lost.h"
-#include "core/master.h"
-#include "core/mbox.h"
-#include "core/mpp.h"
+#include "core/hosts/alive.h"
+#include "core/hosts/halt.h"
+#include "core/hosts/host.h"
+#include "core/hosts/hostfile.h"
+#include "core/hosts/join.h"
+#include "core/hosts/lost.h"
+#include "core/hosts/master.h"
+#include "core/hosts/suspend.h"
+#include "core/messages/conn.h"
 #include "core/node.h"
-#include "core/service.h"
+#include "core/replicated/command.h"
+#include "core/replicated/group_call.h"
+#include "core/replicated/mbox.h"
+#include "core/replicated/service.h"
+#include "core/replicated/shm_barrier.h"
 #include "core/status.h"
-#include "core/suspend.h"
-#include "core/task.h"
-#include "core/tasker.h"
+#include "core/tasks/context.h"
+#include "core/tasks/ended.h"
+#include "core/tasks/launch.h"
+#include "core/tasks/mpp.h"
+#include "core/tasks/task.h"
+#include "core/tasks/tasker.h"
+#include "core/tasks/tracing.h"
 #include "core/timer.h"
-#include "core/tracing.h"
 #include "detect/detect.h"
 #include "log/log.h"
 
@@ -82,7 +82,7 @@ struct waits {
 };
 
 struct watches {
-    struct map lists; /* (subject, watcher) -> struct list: core/notify.h */
+    struct map lists; /* (subject, watcher) -> struct list: core/tasks/notify.h */
     struct list all;      /* struct watch, oldest first */
     size_t count;
 };
@@ -121,7 +121,7 @@ struct node {
     uint64_t last_ticket;
     struct host_table hosts;
     struct log *log;
-    struct detect *detect;      /* core/alive.h; NULL before this is a host */
+    struct detect *detect;      /* core/hosts/alive.h; NULL before this is a host */
     uint64_t chain;             /* hash over all commands applied */
     uint64_t master;            /* by the last CMD_NOOP applied; 0 = none yet */
     uint64_t master_term;
@@ -129,12 +129,12 @@ struct node {
     char *hostfile_name;        /* of the founder, with its text: every master's defaults */
     struct slice hostfile_text;
     uint64_t applying;          /* index of the entry that is being applied */
-    bool members_changed;       /* table or voters: core/master.h */
+    bool members_changed;       /* table or voters: core/hosts/master.h */
     uint64_t voters_mark;       /* to see that the voters changed */
-    struct map peers;           /* epoch -> struct peer: core/member.h */
+    struct map peers;           /* epoch -> struct peer: core/hosts/member.h */
     struct map conns;           /* id -> struct conn */
     struct task_table tasks;
-    struct map children;        /* ticket -> struct child: core/child.h */
+    struct map children;        /* ticket -> struct child: core/tasks/child.h */
     struct ended_list ended;
     struct waits waits;
     struct commands commands;
@@ -143,24 +143,24 @@ struct node {
     struct group_calls group_calls;
     struct list shm_barriers;          /* struct shm_barrier_record: of groups on this host alone */
     struct contexts contexts;   /* of this host */
-    struct services services;   /* core/service.h */
-    struct taskers taskers;     /* core/tasker.h */
-    struct tracing tracing;     /* core/tracing.h */
-    struct mpp mpp;             /* compute nodes of this host: core/mpp.h */
+    struct services services;   /* core/replicated/service.h */
+    struct taskers taskers;     /* core/tasks/tasker.h */
+    struct tracing tracing;     /* core/tasks/tracing.h */
+    struct mpp mpp;             /* compute nodes of this host: core/tasks/mpp.h */
     struct watches watches;
     struct map senders;         /* tid -> struct sender, of tasks and ghosts */
     struct list ghosts;
     size_t ghost_count;
-    size_t ends_since_sweep;    /* of tasks: core/life.c */
-    struct map flows;           /* (peer, source and destination) -> struct flow: core/flow.h */
+    size_t ends_since_sweep;    /* of tasks: core/tasks/life.c */
+    struct map flows; /* (peer, source and destination) -> struct flow: core/messages/flow.h */
     struct map mcasts_in;       /* (source, number) -> struct mcast under way from another host */
-    struct map mcasts_out;      /* the same for trees that begin here: core/mcast.h */
+    struct map mcasts_out;      /* the same for trees that begin here: core/messages/mcast.h */
     struct timer mcast_timer;
     struct mcast_name mcasts_done[MCASTS_DONE]; /* the last from other hosts that were finished */
     size_t mcasts_done_next;
-    struct list early;          /* frames to hosts yet to come: core/early.h */
+    struct list early;          /* frames to hosts yet to come: core/messages/unknown_host.h */
     uint64_t early_bytes;
-    uint64_t share_used[SHARE_INDEX_MAX / 64]; /* indexes in use: core/share.h */
+    uint64_t share_used[SHARE_INDEX_MAX / 64]; /* indexes in use: core/messages/share.h */
     uint32_t fds_came;          /* with the frame being handled */
     struct sender *own;         /* messages of this daemon itself: output of tasks */
     size_t conns_waiting;       /* for queued_bytes to shrink */
@@ -169,13 +169,13 @@ struct node {
     uint32_t placement_next;    /* host number where the next spawn begins (API-29) */
     uint32_t debug_mask;
 
-    struct master_state lead;   /* core/master.h */
-    struct alive alive;         /* core/alive.h */
-    struct suspension suspension; /* core/suspend.h */
-    struct launches launches;   /* core/launch.h */
-    struct joining joining;     /* core/join.h */
-    struct rejoin *rejoin;      /* core/rejoin.h; NULL: it was a host of no machine before */
-    struct halting halting;     /* core/halt.h */
+    struct master_state lead;   /* core/hosts/master.h */
+    struct alive alive;         /* core/hosts/alive.h */
+    struct suspension suspension; /* core/hosts/suspend.h */
+    struct launches launches;   /* core/tasks/launch.h */
+    struct joining joining;     /* core/hosts/join.h */
+    struct rejoin *rejoin;      /* core/hosts/rejoin.h; NULL: it was a host of no machine before */
+    struct halting halting;     /* core/hosts/halt.h */
     struct timer timer;         /* JOIN, then HALT */
     struct node_counters counters;
 };

@@ -2,8 +2,8 @@
 /* The debugging interface: see the header. */
 #include "core/tickle.h"
 
-#include "core/mbox_state.h"
-#include "core/member.h"
+#include "core/hosts/member.h"
+#include "core/replicated/mbox_state.h"
 #include "core/wait.h"
 
 enum {

@@ -3,7 +3,7 @@
 #include "core/wait.h"
 
 #include "base/mem.h"
-#include "core/manager.h"
+#include "core/tasks/manager.h"
 
 /* What the loss of one who owes means, and how the answer is made. */
 static const struct {

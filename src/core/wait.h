@@ -18,7 +18,7 @@ enum wait_kind {
     WAIT_EVERYWHERE, /* an answer that waits until all hosts have applied its command */
     WAIT_GROUPS,   /* who is in all groups? */
     WAIT_INQUIRY,  /* core/inquiry.h */
-    WAIT_HOSTFILE, /* core/addfile.h */
+    WAIT_HOSTFILE, /* core/hosts/addfile.h */
     WAIT_START,    /* processes of one share of a spawn being started here */
     WAIT_KINDS
 };
@@ -53,7 +53,7 @@ struct wait {
     size_t part_capacity;
     size_t parts_open;
     bool is_started;       /* all parts are known: may end */
-    bool wants_nodes;      /* start: its tasks wait for compute nodes (core/mpp.h) */
+    bool wants_nodes;      /* start: its tasks wait for compute nodes (core/tasks/mpp.h) */
     uint64_t index;        /* everywhere: of the command */
     struct arena arena;    /* what was gathered */
     struct message request; /* decoded into the arena */

@@ -5,8 +5,8 @@
 
 #include "base/mem.h"
 #include "detect/lease.h"
+#include "detect/renewal.h"
 #include "detect/state.h"
-#include "detect/train.h"
 #include "detect/verdict.h"
 #include "detect/watch.h"
 

@@ -5,7 +5,7 @@
  *
  * Every member tells voters with a majority of the weight that it lives, each 0.15 of dead_after,
  * and has them confirm it: by a small train of notes that goes from voter to voter and home again,
- * and that voters on its way use for themselves (detect/train.h). That renews its lease and tells
+ * and that voters on its way use for themselves (detect/renewal.h). That renews its lease and tells
  * the voters who is silent. Besides each member probes three others, as in SWIM (Das, Gupta,
  * Motivala, DSN 2002) with Lifeguard's local health (Dadgar, Phillips, Currey 2018); who does not
  * answer is asked for through others; who still does not is suspected and the leader is told

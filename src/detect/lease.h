@@ -6,8 +6,8 @@
  * while joint) have confirmed departures of s or later, its lease ends at s + LEASE by its clock. A
  * lease that is over is over for good: it is looked at before anything else in every call, and what
  * comes later renews nothing. It can only begin another lease, and a member acts under another one
- * when it has learned from the log that it was not removed in between (core/suspend.h, which has
- * that part of the proof).
+ * when it has learned from the log that it was not removed in between (core/hosts/suspend.h, which
+ * has that part of the proof).
  *
  * Claim. When the leader removes X for silence, the lease of X is over.
  *   The verdict says: at one moment T0 of the leader's clock, each voter w of a majority had last

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* As core/service.h numbers them. */
+/* As core/replicated/service.h numbers them. */
 enum { HOSTER, TASKER, MANAGER, TRACER };
 
 static int register_as(int service, const struct client_tracer *tracer)

@@ -270,7 +270,7 @@ void accept_refuse(struct log *log, uint64_t from);
 /* All up to |index| is committed. */
 void accept_commit(struct log *log, uint64_t index);
 
-/* ---- feed.c: what was applied is told to those who feed this member ---- */
+/* ---- parents.c: what was applied is told to those who feed this member ---- */
 
 void feed_note(struct log *log, uint64_t from, uint64_t matched);
 /* |id| is told nothing any more. */

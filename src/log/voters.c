@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Who votes: sets of members with weights, what a quorum is, and how one set becomes another by way
- * of both (sections 3.3 and 4.3). Which members ought to vote is not decided here (core/voters.c).
+ * of both (sections 3.3 and 4.3). Which members ought to vote is not decided here
+ * (core/hosts/voters.c).
  */
 #include "log/state.h"
 

@@ -236,7 +236,7 @@ static uint64_t mask_of(uint64_t format)
 /*
  * ofi_rxm announces what is longer than its limit, and the receiver fetches it. When the sender
  * ends between the two, the receiver crashes or gets other bytes (1.17). The daemon gives tasks on
- * nodes a higher limit (core/start.c); only over TCP is it heard.
+ * nodes a higher limit (core/tasks/start.c); only over TCP is it heard.
  */
 static size_t at_once(const char *provider)
 {

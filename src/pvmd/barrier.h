@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Barriers of this host as the core wants them (core/shm_barrier.h): memory and a doorbell, made,
- * passed on with TM_SHM_BARRIER, closed. */
+/* Barriers of this host as the core wants them (core/replicated/shm_barrier.h): memory and a
+ * doorbell, made, passed on with TM_SHM_BARRIER, closed. */
 #ifndef PVMD_BARRIER_H
 #define PVMD_BARRIER_H
 

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
-#include "core/hostfile.h"
+#include "core/hosts/hostfile.h"
 #include "os/dir.h"
 #include "os/logfile.h"
 #include "pvmd/poolconf.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a daemon is told: command line (DMN-1, DMN-2, core/answer.h) and environment (ENV-1, ENV-2).
+ * What a daemon is told: command line (DMN-1, DMN-2, core/hosts/answer.h) and environment (ENV-1,
+ * ENV-2).
  *
  *   pvmd [-dMASK] [-nNAME] [-t] [hostfile]                                   a master
  *   pvmd -s|-S [-f] [-w] [-dMASK] -nNAME [-v VMID] [-e MODE] [-a SECONDS] -j ... -m ...
@@ -12,7 +13,7 @@
 
 #include "base/log.h"
 #include "base/ports.h"
-#include "core/answer.h"
+#include "core/hosts/answer.h"
 #include "link/seal.h"
 #include "pool/pool.h"
 #include "pvmd/token.h"

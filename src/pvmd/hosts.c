@@ -105,7 +105,7 @@ static void add_option(struct strbuf *arguments, const char *option, const char 
     shell_quote(arguments, word);
 }
 
-/* The command line of the new daemon: core/answer.h, and what it inherits of ours. */
+/* The command line of the new daemon: core/hosts/answer.h, and what it inherits of ours. */
 static void write_arguments(const struct daemon *daemon, const struct host_start *start,
                             struct strbuf *arguments)
 {

@@ -3,7 +3,7 @@
 #include "pvmd/token.h"
 
 #include "base/str.h"
-#include "core/answer.h"
+#include "core/hosts/answer.h"
 #include "crypto/crypto.h"
 #include "os/clock.h"
 #include "os/rand.h"

@@ -4,8 +4,8 @@
  * batch job that just runs. The master writes a file; whoever gets it starts `pvmd -J FILE` with
  * it, anywhere, once, before it expires.
  *
- * The file holds what a starter would put on the command line (core/answer.h), and a private key
- * made for this one start. By that key the new daemon calls the master and delivers its answer
+ * The file holds what a starter would put on the command line (core/hosts/answer.h), and a private
+ * key made for this one start. By that key the new daemon calls the master and delivers its answer
  * (DM_ARRIVED) with a key pair of its own, which alone is used from then on: then the token opens
  * nothing any more. Lines: "pvmd-join-token 1", options as for a new host, "id HEX", "key HEX",
  * "expires SECONDS" since 1970.

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/ports.h"
-#include "core/answer.h"
+#include "core/hosts/answer.h"
 
 #include <string.h>
 

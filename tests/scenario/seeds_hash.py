@@ -24,7 +24,7 @@ def sources():
     """A line that changes with whatever may change a story."""
     text = hashlib.sha256()
     for layer in LAYERS:
-        for path in sorted((ROOT / layer).glob("*.[chd]*")):
+        for path in sorted((ROOT / layer).rglob("*.[chd]*")):
             text.update(path.read_bytes())
     return "sources " + text.hexdigest()[:16] + "\n"
 

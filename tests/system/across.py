@@ -31,7 +31,7 @@ def growth_allowed(build):
     small messages, for which a sender does not wait."""
     window = constant(build, "link/mesh.h", "MESH_PEER_WINDOW_BYTES")
     flow = constant(build, "link/mesh.h", "MESH_FLOW_WINDOW_BYTES")
-    small = constant(build, "core/flow.h", "FLOW_FRAME_COST")
+    small = constant(build, "core/messages/flow.h", "FLOW_FRAME_COST")
     return 2 * window + 4 * flow + SMALL_COUNT * small
 
 

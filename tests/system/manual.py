@@ -217,10 +217,10 @@ def check_source(tap):
     commands = set(re.findall(r"(?m)^COMMAND\((\w+)", text_of("src/console/cmds.def")))
     same(commands - set(re.findall(r"(?:Ic|,) (\w+)", console)), "every command is in pvm.1")
     # Entries of the form {"speed=", "sp"} are misspellings that the parser only explains.
-    keys = set(re.findall(r'"([a-z_-]+=)"(?!, "\w+"})', text_of("src/core/host[sl]*.c")))
+    keys = set(re.findall(r'"([a-z_-]+=)"(?!, "\w+"})', text_of("src/core/hosts/host[sl]*.c")))
     same(keys - set(re.findall(r"(?:Cm|,) ([a-z_-]+=)", text_of("pvm_hostfile.5", manual))),
          "every option of a host is in pvm_hostfile.5")
-    source = text_of("src/*/*.[ch] classic/aimk")
+    source = text_of("src/**/*.[ch] classic/aimk")
     used = set(re.findall(r'(?:getenv\("|"(?=PVM))([A-Z_]{4,})["=]', source))
     lines = " ".join(re.findall(r"\bEv (.*)", text_of("*.[1-8]", manual)))
     documented = set(re.findall(r"\b[A-Z][A-Z_]{3,}\b", lines))

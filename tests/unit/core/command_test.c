@@ -3,11 +3,11 @@
  * Requests named and counted: which were applied, what is kept of them, and that one which comes
  * twice, to the master or in the log, acts once. Whole machines: mailbox_test.c.
  */
-#include "core/command.h"
+#include "core/replicated/command.h"
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "core/replica.h"
+#include "core/replicated/replica.h"
 #include "fake.h"
 #include "tap.h"
 

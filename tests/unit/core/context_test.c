@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Contexts that are given out: whose they are, how long, how many. */
-#include "core/context.h"
+#include "core/tasks/context.h"
 
 #include "core/status.h"
 #include "tap.h"

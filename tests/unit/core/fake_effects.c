@@ -3,7 +3,7 @@
 #include "fake_inside.h"
 
 #include "base/str.h"
-#include "core/answer.h"
+#include "core/hosts/answer.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "fake.h"
 
 #include "base/str.h"
-#include "core/flow.h"
+#include "core/messages/flow.h"
 #include "tap.h"
 
 enum { WHOLE = FRAME_FIRST | FRAME_LAST };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How the master counts who has called: first counts, repeated words, members that are lost. */
-#include "core/gate.h"
+#include "core/replicated/pending_barrier.h"
 
 #include "core/status.h"
 #include "tap.h"

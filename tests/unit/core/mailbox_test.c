@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Mailboxes of a whole machine: what tasks put, read, take and wait for while hosts, masters among
- * them, are lost at any moment. The requests outlive the master (core/command.h), each acts once
- * and is answered once. Random machines end with a ledger: every value is somewhere, once.
+ * them, are lost at any moment. The requests outlive the master (core/replicated/command.h), each
+ * acts once and is answered once. Random machines end with a ledger: every value is somewhere,
+ * once.
  */
 #include "drawn.h"
 

@@ -3,7 +3,7 @@
  * Mailboxes as a state: the rules one by one, then random commands against a model so simple that
  * it can be read (an unordered table, looked through each time), through snapshots too.
  */
-#include "core/mbox.h"
+#include "core/replicated/mbox.h"
 
 #include "base/mem.h"
 #include "base/rng.h"

@@ -3,7 +3,7 @@
 #include "fake.h"
 
 #include "base/str.h"
-#include "core/mcast.h"
+#include "core/messages/mcast.h"
 #include "tap.h"
 
 static void send(struct fake *fake, struct fake_task *task, uint64_t number, uint8_t flags,

@@ -5,9 +5,9 @@
  */
 #include "fake.h"
 
-#include "core/child.h"
-#include "core/letter.h"
-#include "core/service.h"
+#include "core/messages/service_msg.h"
+#include "core/replicated/service.h"
+#include "core/tasks/child.h"
 #include "tap.h"
 
 enum { WHOLE = FRAME_FIRST | FRAME_LAST };

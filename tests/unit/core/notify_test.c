@@ -2,7 +2,7 @@
 /* pvm_notify(): each watch fires once, after the messages of its subject. */
 #include "fake.h"
 
-#include "core/notify.h"
+#include "core/tasks/notify.h"
 #include "tap.h"
 
 enum { TAG = 11, OTHER_TAG = 12, WHOLE = FRAME_FIRST | FRAME_LAST };

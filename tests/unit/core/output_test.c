@@ -3,7 +3,7 @@
 #include "fake.h"
 
 #include "base/str.h"
-#include "core/child.h"
+#include "core/tasks/child.h"
 #include "tap.h"
 
 static uint32_t spawn(struct fake *fake, struct fake_task *task, const char *where, bool with_sink)

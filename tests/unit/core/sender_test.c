@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* What is known of the messages a task sent. */
-#include "core/sender.h"
+#include "core/messages/sender.h"
 
 #include "tap.h"
 

@@ -6,9 +6,9 @@
  */
 #include "fake.h"
 
-#include "core/letter.h"
-#include "core/place.h"
+#include "core/messages/service_msg.h"
 #include "core/state.h"
+#include "core/tasks/place.h"
 #include "tap.h"
 
 #include <stdlib.h>

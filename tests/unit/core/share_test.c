@@ -2,8 +2,8 @@
 /* Who shares memory with whom: indexes, offers and descriptors passed on, the word of an end. */
 #include "fake.h"
 
-#include "core/child.h"
-#include "core/share.h"
+#include "core/messages/share.h"
+#include "core/tasks/child.h"
 #include "tap.h"
 
 static struct fake *sharing(void)

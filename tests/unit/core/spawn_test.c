@@ -2,9 +2,9 @@
 /* Spawning: placement, environment, errors, lost hosts. */
 #include "fake.h"
 
-#include "core/notify.h"
-#include "core/place.h"
 #include "core/state.h"
+#include "core/tasks/notify.h"
+#include "core/tasks/place.h"
 #include "tap.h"
 
 static int on_host(const struct message *answer, uint32_t number)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The table of tasks: tids, the life of a task, flags. */
-#include "core/task.h"
+#include "core/tasks/task.h"
 
-#include "core/child.h"
 #include "core/status.h"
+#include "core/tasks/child.h"
 #include "tap.h"
 
 static uint32_t taken;

@@ -6,7 +6,7 @@
  */
 #include "fake.h"
 
-#include "core/service.h"
+#include "core/replicated/service.h"
 #include "core/state.h"
 #include "tap.h"
 #include "wire/packed.h"

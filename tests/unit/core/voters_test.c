@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Who should vote: the rule alone. */
-#include "core/voters.h"
+#include "core/hosts/voters.h"
 
 #include "tap.h"
 

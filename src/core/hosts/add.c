@@ -1,0 +1,652 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Adding hosts, the master's side: see the header. The requests: addhosts.c. */
+#include "core/hosts/add.h"
+
+#include "base/mem.h"
+#include "core/hosts/addfile.h"
+#include "core/hosts/addjob.h"
+#include "core/hosts/answer.h"
+#include "core/hosts/hoster.h"
+#include "core/hosts/member.h"
+#include "core/replicated/replicate.h"
+
+#include <string.h>
+
+/* A host of a hostfile that is ready waits so long for the others: while all are prompt, they get
+ * their numbers in the order of the file. */
+#define GATHER_NS (2 * NODE_SECOND)
+/* A daemon that has just answered its starter, and sends no packet for so long, is cut off. */
+#define FIRST_PACKET_NS (8 * NODE_SECOND)
+
+/* What an item is waiting for, by state; a happening that its state does not wait for is late and
+ * ignored. */
+static const char *const state_names[ADD_STATES] = {
+    [ADD_NEW] = "new",           [ADD_RESOLVING] = "resolving", [ADD_STARTING] = "starting",
+    [ADD_WELCOMED] = "welcomed", [ADD_READY] = "ready",         [ADD_PROPOSED] = "proposed",
+    [ADD_DONE] = "done",         [ADD_FAILED] = "failed",
+};
+
+static void move(struct node *node, struct add_item *item, enum add_state state)
+{
+    node_log(node, LOG_LEVEL_DEBUG, "host \"%s\": %s", item->name, state_names[state]);
+    item->state = state;
+}
+
+void add_item_fail(struct node *node, struct add_item *item, int32_t status, const char *why)
+{
+    struct add_job *job = item->job;
+    enum add_state before = item->state;
+    if (add_item_is_over(item))
+        return;
+    node_log(node, LOG_LEVEL_WARN, "host \"%s\": not added, %s", item->name, why);
+    if (job->kind == ADD_HOSTFILE)
+        addfile_host_failed(node, item, why);
+    move(node, item, ADD_FAILED);
+    timer_stop(node, &item->timer);
+    item->status = status;
+    const char *words = arena_strndup(&job->arena, why, strlen(why));
+    item->error = words ? words : "";
+    if (item->ticket && (before == ADD_STARTING || before == ADD_WELCOMED))
+        node_effect(node, EFFECT_HOST_CANCEL)->ticket = item->ticket;
+    if (item->token) {
+        peer_part(node, item->token);
+        item->token = 0;
+    }
+    if (item->is_peer) {
+        item->is_peer = false;
+        peer_remove(node, item->epoch, true);
+    }
+}
+
+/* ---- one host, step by step ---- */
+
+static struct add_item *item_by_ticket(const struct node *node, uint64_t ticket,
+                                       enum add_state state)
+{
+    LIST_EACH(pos, following, &node->lead.jobs) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            if (job->items[i].ticket == ticket && job->items[i].state == state)
+                return &job->items[i];
+        }
+    }
+    return NULL;
+}
+
+static struct add_item *item_by_epoch(const struct node *node, uint64_t epoch)
+{
+    LIST_EACH(pos, following, &node->lead.jobs) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            if (job->items[i].epoch == epoch)
+                return &job->items[i];
+        }
+    }
+    return NULL;
+}
+
+/* Hosts that are there or coming. */
+static size_t hosts_expected(const struct node *node)
+{
+    size_t count = node->hosts.count;
+    LIST_EACH(pos, following, &node->lead.jobs) {
+        const struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++)
+            count += job->items[i].epoch && !add_item_is_over(&job->items[i]);
+    }
+    return count;
+}
+
+void add_item_start(struct node *node, struct add_item *item)
+{
+    const struct node_config *config = &node->config;
+    if (hosts_expected(node) >= HOST_NUMBER_MAX) {
+        add_item_fail(node, item, STATUS_OUT_OF_RES, "all host numbers are in use");
+        return;
+    }
+    item->epoch = node_random(node);
+    item->ticket = node_ticket(node);
+    const uint32_t life_s = host_spec_token_life_s(&item->spec);
+    const bool by_token = life_s > 0;
+    const bool by_hoster = hoster_wants(node, item);
+    const uint64_t limit_ns = by_token    ? life_s * NODE_SECOND
+                              : by_hoster ? HOSTER_ITEM_NS
+                                          : ADD_ITEM_NS;
+    if (by_token)
+        item->token = node_random(node);
+    item->hoster = by_hoster ? service_tid(node, SERVICE_HOSTER) : 0;
+    item->command = NULL;
+    item->letter = 0;
+    /* The job may end in this very step, before the shell looks at the effect. */
+    const struct host_spec *spec = host_spec_keep(&node->effects->arena, &item->spec);
+    if (!spec || timer_set(node, &item->timer, node->now_ns + limit_ns) < 0) {
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+        return;
+    }
+    move(node, item, ADD_STARTING);
+    struct effect *effect = node_effect(node, EFFECT_HOST_START);
+    effect->ticket = item->ticket;
+    effect->start = (struct host_start){
+        .starter = by_hoster ? HOST_STARTER_HOSTER : host_spec_starter(&item->spec),
+        .spec = spec,
+        .addresses = node_addresses(node, item->addresses.items, item->addresses.count),
+        .address_count = item->addresses.count,
+        .number = hosts_free_number(&node->hosts, node->hosts.last_number),
+        .epoch = item->epoch,
+        .token = item->token,
+        .token_life_s = life_s,
+        .master_epoch = config->epoch,
+        .master_addresses = node_addresses(node, config->addresses, config->address_count),
+        .master_address_count = config->address_count,
+    };
+    memcpy(effect->start.master_key, config->public_key, WIRE_KEY_BYTES);
+}
+
+void add_item_begin(struct node *node, struct add_item *item)
+{
+    enum host_starter starter = host_spec_starter(&item->spec);
+    /* Who has a token comes from wherever it is. */
+    if (starter == HOST_STARTER_LOCAL || starter == HOST_STARTER_TOKEN ||
+        starter == HOST_STARTER_SLURM) {
+        add_item_start(node, item);
+        return;
+    }
+    if (item->spec.options && str_equal(item->spec.options, "pw"))
+        node_log(node, LOG_LEVEL_INFO,
+                 "host \"%s\": so=pw is left to ssh, which asks for no password here: use a key",
+                 item->spec.name);
+    item->ticket = node_ticket(node);
+    move(node, item, ADD_RESOLVING);
+    struct effect *effect = node_effect(node, EFFECT_RESOLVE);
+    effect->ticket = item->ticket;
+    effect->text = node_text(node, item->spec.address ? item->spec.address : item->spec.name);
+}
+
+static bool share_an_ip(const struct wire_address *a, size_t a_count, const struct wire_address *b,
+                        size_t b_count)
+{
+    for (size_t i = 0; i < a_count; i++) {
+        for (size_t j = 0; j < b_count; j++) {
+            if (a[i].ip.length == b[j].ip.length &&
+                memcmp(a[i].ip.data, b[j].ip.data, a[i].ip.length) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Another daemon on this address is there, or being added. */
+static bool is_duplicate(const struct node *node, const struct add_item *item,
+                         const struct event *event)
+{
+    HOSTS_EACH(pos, following, &node->hosts) {
+        const struct wire_address_list *known = &HOST_OF(pos)->info.addresses;
+        if (share_an_ip(event->addresses, event->address_count, known->items, known->count))
+            return true;
+    }
+    LIST_EACH(pos, following, &node->lead.jobs) {
+        const struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            const struct add_item *other = &job->items[i];
+            if (!add_item_is_over(other) &&
+                share_an_ip(event->addresses, event->address_count, other->addresses.items,
+                            other->addresses.count))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Of an item with an address of this computer. Hostfiles often list it, by any of its names. */
+static bool names_the_master(const struct add_item *item)
+{
+    const struct host_spec *spec = &item->spec;
+    return item->job->kind == ADD_HOSTFILE && !spec->duplicate_allowed && !spec->port;
+}
+
+/* A host that only ssh can find has no address yet. */
+void add_resolved(struct node *node, const struct event *event)
+{
+    struct add_item *item = item_by_ticket(node, event->ticket, ADD_RESOLVING);
+    if (!item)
+        return;
+    if (event->status < 0)
+        add_item_fail(node, item, STATUS_NO_HOST, event->text ? event->text : "no such host");
+    else if (event->is_own && names_the_master(item))
+        move(node, item, ADD_DONE);
+    else if (!item->spec.duplicate_allowed && (event->is_own || is_duplicate(node, item, event)))
+        add_item_fail(node, item, STATUS_DUP_HOST,
+                      "its address is in the virtual machine already; for a second daemon there, "
+                      "write $ before its name in a hostfile");
+    else if (wire_addresses_copy(&item->job->arena, &item->addresses, event->addresses,
+                                 event->address_count) < 0)
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+    else
+        add_item_start(node, item);
+}
+
+static void welcome(struct node *node, struct add_item *item)
+{
+    struct message message = {.type = DM_WELCOME};
+    struct wire_dm_welcome *text = &message.dm_welcome;
+    *text = (struct wire_dm_welcome){
+        .version = PROTOCOL_DAEMON_VERSION,
+        .majority_wait_ns = node->config.majority_wait_ns,
+        .epoch = item->epoch,
+        .path = item->spec.path,
+        .directory = item->spec.directory,
+        .debugger = item->spec.debugger,
+    };
+    move(node, item, ADD_WELCOMED);
+    node_send(node, item->epoch, &message);
+}
+
+static int keep_answer(struct add_item *item, const struct host_answer *answer)
+{
+    struct arena *arena = &item->job->arena;
+    item->signature = answer->signature;
+    item->arch = arena_strndup(arena, answer->arch, strcspn(answer->arch, " \t"));
+    memcpy(item->public_key.bytes, answer->public_key, WIRE_KEY_BYTES);
+    return !item->arch ? -1
+                       : wire_addresses_copy(arena, &item->addresses, answer->addresses,
+                                             answer->address_count);
+}
+
+static void begin_link(struct node *node, struct add_item *item)
+{
+    struct wire_host info = {
+        .epoch = item->epoch, .public_key = item->public_key, .addresses = item->addresses};
+    if (!peer_add_as(node, PEER_JOINER, &info, 0)) {
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+        return;
+    }
+    item->is_peer = true;
+    welcome(node, item);
+    feed_tell_voters(node, item->epoch);
+}
+
+static void set_limit(struct node *node, struct add_item *item, uint64_t limit_ns)
+{
+    if (!add_item_is_over(item) && timer_set(node, &item->timer, node->now_ns + limit_ns) < 0)
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+}
+
+static void take_answer(struct node *node, struct add_item *item, const struct host_answer *answer)
+{
+    if (answer->protocol != PROTOCOL_DAEMON_VERSION) {
+        char words[LOG_LINE_BYTES_MAX];
+        str_format(words, sizeof(words),
+                   "its daemon speaks version %u of the protocol, this one %u; install the same "
+                   "PVM there, or name its pvmd with dx=",
+                   answer->protocol, PROTOCOL_DAEMON_VERSION);
+        add_item_fail(node, item, STATUS_BAD_VERSION, words);
+    } else if (answer->address_count == 0) {
+        add_item_fail(node, item, STATUS_CANT_START, "its daemon named no address");
+    } else if (keep_answer(item, answer) < 0) {
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+    } else {
+        begin_link(node, item);
+        item->awaits_link = host_spec_starter(&item->spec) != HOST_STARTER_LOCAL;
+        if (item->awaits_link)
+            set_limit(node, item, FIRST_PACKET_NS);
+    }
+}
+
+void add_started(struct node *node, const struct event *event)
+{
+    struct add_item *item = item_by_ticket(node, event->ticket, ADD_STARTING);
+    if (!item)
+        return;
+    if (event->status < 0) {
+        item->ticket = 0; /* there is nothing left to cancel */
+        add_item_fail(node, item, event->status, event->text ? event->text : "it did not start");
+    } else {
+        take_answer(node, item, &event->answer);
+    }
+}
+
+/* ---- by a token: who has it calls us ---- */
+
+void add_token_made(struct node *node, const struct event *event)
+{
+    struct add_item *item = item_by_ticket(node, event->ticket, ADD_STARTING);
+    if (!item || !item->token || peer_find(node, item->token))
+        return;
+    struct wire_host info = {.epoch = item->token};
+    memcpy(info.public_key.bytes, event->answer.public_key, WIRE_KEY_BYTES);
+    if (!peer_add_as(node, PEER_TOKEN, &info, 0))
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+    else
+        node_log(node, LOG_LEVEL_INFO,
+                 "host \"%s\": can be started within %u s with the token in %s", item->name,
+                 host_spec_token_life_s(&item->spec), event->text ? event->text : "?");
+}
+
+static struct add_item *item_by_token(const struct node *node, uint64_t token)
+{
+    LIST_EACH(pos, following, &node->lead.jobs) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            if (job->items[i].token == token)
+                return &job->items[i];
+        }
+    }
+    return NULL;
+}
+
+static int fill_answer(struct host_answer *answer, const struct wire_dm_arrived *arrived)
+{
+    *answer = (struct host_answer){.protocol = arrived->version,
+                                   .signature = arrived->signature,
+                                   .addresses = arrived->addresses.items,
+                                   .address_count = arrived->addresses.count};
+    memcpy(answer->public_key, arrived->public_key.bytes, WIRE_KEY_BYTES);
+    return *arrived->arch ? str_copy(answer->arch, sizeof(answer->arch), arrived->arch) : -1;
+}
+
+/* Good once, whatever comes of it: its file goes, and its key opens nothing any more. */
+void arrived_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    const struct wire_dm_arrived *arrived = &message->dm_arrived;
+    struct message answer = {.type = DM_REJOINED};
+    struct add_item *item = item_by_token(node, peer);
+    struct host_answer host;
+    if (!item || item->state != ADD_STARTING)
+        return;
+    if (arrived->epoch != item->epoch || fill_answer(&host, arrived) < 0) {
+        add_item_fail(node, item, STATUS_CANT_START, "its daemon came with a damaged token");
+    } else {
+        node_effect(node, EFFECT_HOST_CANCEL)->ticket = item->ticket;
+        take_answer(node, item, &host);
+    }
+    answer.dm_rejoined = (struct wire_dm_rejoined){
+        .status = item->status, .error = item->error, .public_key = arrived->public_key};
+    item->token = 0;
+    node_send(node, peer, &answer);
+    peer_part(node, peer);
+}
+
+void ready_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    const struct wire_dm_ready *ready = &message->dm_ready;
+    struct add_item *item = item_by_epoch(node, peer);
+    if (host_by_epoch(&node->hosts, peer))
+        feed_tell_feeders(node, &peer, 1);
+    if (!item || item->state != ADD_WELCOMED)
+        return; /* it says so again and again */
+    if (ready->status < 0 || ready->version != PROTOCOL_DAEMON_VERSION) {
+        bool says_why = ready->status < 0 && *ready->error;
+        add_item_fail(node, item, ready->status < 0 ? ready->status : STATUS_BAD_VERSION,
+                      says_why ? ready->error : "its daemon speaks another version");
+        return;
+    }
+    move(node, item, ADD_READY);
+    timer_stop(node, &item->timer);
+    if (item->job->kind == ADD_HOSTFILE)
+        set_limit(node, item, GATHER_NS);
+}
+
+static bool is_cut_off(const struct node *node, const struct add_item *item)
+{
+    const struct peer *peer = peer_find(node, item->epoch);
+    return item->state == ADD_WELCOMED && item->awaits_link && peer && !peer->was_up;
+}
+
+static void fail_cut_off(struct node *node, struct add_item *item)
+{
+    const struct node_config *config = &node->config;
+    char words[LOG_LINE_BYTES_MAX];
+    struct strbuf there;
+    strbuf_init(&there);
+    address_write(&there, &item->addresses.items[0]);
+    str_format(words, sizeof(words),
+               "its pvmd started at %s, but no UDP packet of it arrives: a firewall may drop them. "
+               "Open UDP port %u there and %u on \"%s\"; to have the same ports every time, set "
+               "PVM_PORTS=FIRST-LAST before the virtual machine starts",
+               strbuf_text(&there), (unsigned)item->addresses.items[0].port,
+               config->address_count ? config->addresses[0].port : 0u, config->name);
+    strbuf_fini(&there);
+    add_item_fail(node, item, STATUS_CANT_START, words);
+}
+
+void add_peer_down(struct node *node, uint64_t peer)
+{
+    struct add_item *item = item_by_epoch(node, peer);
+    if (item && is_cut_off(node, item))
+        fail_cut_off(node, item);
+    else if (item && item->is_peer && item->state != ADD_PROPOSED)
+        add_item_fail(node, item, STATUS_CANT_START, "its daemon went away");
+}
+
+/* ---- all hosts of the request ---- */
+
+static struct wire_host_list ready_hosts(struct node *node, const struct add_job *job)
+{
+    struct wire_host *hosts = arena_calloc(&node->scratch, job->count, sizeof(*hosts));
+    size_t count = 0;
+    for (size_t i = 0; hosts && i < job->count; i++) {
+        const struct add_item *item = &job->items[i];
+        if (item->state == ADD_READY)
+            hosts[count++] = (struct wire_host){
+                .epoch = item->epoch, .name = item->name, .arch = item->arch,
+                .speed = item->spec.speed, .signature = item->signature,
+                .public_key = item->public_key, .addresses = item->addresses};
+    }
+    return (struct wire_host_list){.count = count, .items = hosts};
+}
+
+/* Of a task: the command is its answer too; when no host came, an answer without a command. */
+static uint64_t append(struct node *node, struct add_job *job, struct wire_host_list hosts,
+                       const struct wire_added *results)
+{
+    struct message command = {.type = CMD_HOSTS_ADD};
+    struct message answer = {.type = TM_ADDED};
+    command.cmd_hosts_add.hosts = hosts;
+    if (job->kind != ADD_ASKED)
+        return hosts.count ? member_propose(node, &command) : 0;
+    struct wire_added_list list = {.count = job->asked_count, .items = results};
+    if (hosts.count) {
+        command.cmd_hosts_add.results = list;
+        return command_append(node, &job->id, &command, NULL);
+    }
+    answer.tm_added.hosts = list;
+    return command_append(node, &job->id, NULL, &answer);
+}
+
+/* Without memory, or not the master any more: whoever asked asks again. */
+static void give_up(struct node *node, struct add_job *job);
+
+static void propose(struct node *node, struct add_job *job)
+{
+    struct wire_host_list hosts = ready_hosts(node, job);
+    const struct wire_added *results = addjob_results(job, &node->scratch);
+    for (size_t i = 0; i < job->count; i++) {
+        if (job->items[i].state != ADD_READY)
+            continue;
+        timer_stop(node, &job->items[i].timer);
+        move(node, &job->items[i], ADD_PROPOSED);
+    }
+    job->is_due = false;
+    job->is_proposed = true;
+    job->term = log_term(node->log);
+    job->index = hosts.items && results ? append(node, job, hosts, results) : 0;
+    if (!job->index)
+        give_up(node, job);
+}
+
+static bool is_to_propose(const struct add_job *job)
+{
+    bool has_ready = false, has_coming = false;
+    for (size_t i = 0; i < job->count; i++) {
+        has_ready |= job->items[i].state == ADD_READY;
+        has_coming |= job->items[i].state < ADD_READY;
+    }
+    return job->is_begun && !job->is_proposed && (!has_coming || (job->is_due && has_ready));
+}
+
+void add_begin(struct node *node, struct add_job *job)
+{
+    for (size_t i = 0; i < job->count; i++) {
+        if (job->items[i].state == ADD_NEW)
+            add_item_begin(node, &job->items[i]);
+    }
+    job->is_begun = true;
+    node->lead.is_stirred = true;
+}
+
+/* It is a host now, or will never be. True: it has just become one. */
+static bool settle(struct node *node, struct add_item *item, const char *why)
+{
+    if (!host_by_epoch(&node->hosts, item->epoch))
+        add_item_fail(node, item, STATUS_CANT_START, why);
+    if (add_item_is_over(item))
+        return false;
+    move(node, item, ADD_DONE);
+    item->job->added_count++;
+    return true;
+}
+
+static void finish(struct node *node, struct add_job *job, const char *why)
+{
+    for (size_t i = 0; i < job->count; i++)
+        settle(node, &job->items[i], why);
+    if (job->kind == ADD_HOSTFILE)
+        addfile_answer(node, &job->asker, job->added_count);
+    addjob_destroy(node, job);
+}
+
+/* The new hosts are in the table, of which they have not heard. */
+static void applied(struct node *node, struct add_job *job)
+{
+    uint64_t *epochs = arena_calloc(&node->scratch, job->count, sizeof(*epochs));
+    size_t count = 0;
+    bool has_more = false;
+    for (size_t i = 0; i < job->count; i++) {
+        struct add_item *item = &job->items[i];
+        if (item->state == ADD_PROPOSED &&
+            settle(node, item, "nobody wants it any more, or its name is taken") && epochs)
+            epochs[count++] = item->epoch;
+        has_more |= !add_item_is_over(item);
+    }
+    feed_tell_feeders(node, epochs, count); /* without memory: when they ask */
+    job->is_proposed = false;
+    if (has_more && node_is_master(node))
+        node->lead.is_stirred = true;
+    else
+        give_up(node, job);
+}
+
+static void give_up(struct node *node, struct add_job *job)
+{
+    finish(node, job, "this host is no master any more");
+}
+
+void add_run(struct node *node)
+{
+    LIST_EACH(pos, following, &node->lead.jobs) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        if (is_to_propose(job))
+            propose(node, job);
+        else if (job->is_proposed && log_applied_index(node->log) >= job->index)
+            applied(node, job);
+    }
+    hoster_run(node);
+}
+
+/* What was proposed may yet be decided, by the next master: until its term begins here. */
+void add_master_ended(struct node *node)
+{
+    LIST_EACH(pos, following, &node->lead.jobs) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        if (!job->is_proposed)
+            give_up(node, job);
+    }
+}
+
+void add_term_began(struct node *node)
+{
+    LIST_EACH(pos, following, &node->lead.jobs) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        if (job->is_proposed && job->term < node->master_term)
+            give_up(node, job);
+    }
+}
+
+void add_timer(struct node *node, struct timer *timer)
+{
+    struct add_item *item = CONTAINER_OF(timer, struct add_item, timer);
+    if (item->state == ADD_READY) {
+        item->job->is_due = true;
+    } else if (is_cut_off(node, item)) {
+        fail_cut_off(node, item);
+    } else if (item->awaits_link) {
+        item->awaits_link = false;
+        set_limit(node, item, ADD_ITEM_NS);
+    } else if (item->token) {
+        add_item_fail(node, item, STATUS_CANT_START, "nobody came with its token in time");
+    } else {
+        add_item_fail(node, item, STATUS_CANT_START,
+                      item->hoster ? "the hoster did not start it in time"
+                                   : "it did not come in time");
+    }
+}
+
+void add_cancel(struct node *node)
+{
+    LIST_EACH(pos, following, &node->lead.jobs)
+        finish(node, ADD_JOB_OF(pos), "this host is halting");
+}
+
+/* ---- one that comes back ---- */
+
+static int fill_rejoined(struct node *node, struct add_job *job,
+                         const struct wire_dm_rejoin *request, const struct wire_key *key)
+{
+    struct host_spec spec;
+    const struct host_spec *known = hostfile_own(&node->lead.hostfile, request->name);
+    if (host_spec_copy(&spec, known) < 0)
+        return -1;
+    mem_free(spec.name);
+    spec.name = mem_strdup(request->name);
+    spec.local_count = 0;
+    spec.speed = request->speed;
+    int failed = !spec.name || addjob_add_spec(node, job, &spec) < 0;
+    host_spec_fini(&spec);
+    if (failed)
+        return -1;
+    struct add_item *item = &job->items[0];
+    item->epoch = request->epoch;
+    item->signature = request->signature;
+    item->public_key = *key;
+    item->arch = arena_strndup(&job->arena, request->arch, strlen(request->arch));
+    return item->arch ? wire_addresses_copy(&job->arena, &item->addresses,
+                                            request->addresses.items, request->addresses.count)
+                      : -1;
+}
+
+int32_t add_rejoined(struct node *node, const struct wire_dm_rejoin *request,
+                     const struct wire_key *key, const char **why)
+{
+    if (item_by_epoch(node, request->epoch))
+        return STATUS_OK; /* it asked twice */
+    if (host_by_epoch(&node->hosts, request->epoch) || peer_find(node, request->epoch))
+        return STATUS_BAD_PARAM;
+    if (addjob_name_is_taken(node, request->name)) {
+        *why = "another host has its name now";
+        return STATUS_DUP_HOST;
+    }
+    struct add_job *job = addjob_create(node, ADD_REJOIN, NULL);
+    if (!job || fill_rejoined(node, job, request, key) < 0) {
+        if (job)
+            addjob_destroy(node, job);
+        *why = "the master has no memory";
+        return STATUS_NO_MEM;
+    }
+    struct add_item *item = &job->items[0];
+    if (timer_set(node, &item->timer, node->now_ns + ADD_ITEM_NS) < 0)
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+    else
+        begin_link(node, item);
+    job->is_begun = true;
+    return STATUS_OK;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * One line of a hostfile, or one string given to pvm_addhosts(): names, then options. It takes the
+ * forms of PVM 3 and those of ssh and MPI whose meaning is clear (pvm_hostfile(5)). For the others
+ * the error shows the right spelling.
+ */
+#ifndef CORE_HOSTS_HOSTLINE_H
+#define CORE_HOSTS_HOSTLINE_H
+
+#include "core/hosts/hostspec.h"
+
+#include <stddef.h>
+
+/* The hosts of one line. */
+struct host_line {
+    struct host_spec *specs;
+    size_t count; /* 0: an empty line, or a comment */
+    size_t capacity;
+};
+
+/* A line of a file. 0; or -1 with words at |error|, and then |line| is empty. */
+int host_line_parse(const char *text, struct host_line *line, char *error, size_t error_bytes);
+void host_line_fini(struct host_line *line);
+/* A string of pvm_addhosts(): exactly one name, without * & $. 0, or -1 with words at |error|. */
+int host_spec_parse(const char *text, struct host_spec *spec, char *error, size_t error_bytes);
+
+#endif

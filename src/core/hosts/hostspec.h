@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * One host as a user names it: a line of a hostfile, or a string given to pvm_addhosts() or the
+ * console (items HF-1..HF-8 of the surface). Reading them: core/hosts/hostline.h,
+ * core/hosts/hostfile.h.
+ */
+#ifndef CORE_HOSTS_HOSTSPEC_H
+#define CORE_HOSTS_HOSTSPEC_H
+
+#include "base/arena.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    HOST_LINE_BYTES_MAX = 4096,
+    HOST_WORDS_MAX = 64,
+    HOST_NAME_BYTES_MAX = 255,
+    HOST_LOCAL_MAX = 4094, /* N of local:N */
+    HOST_TOKEN_LIFE_S = 300, /* of so=tk */
+    HOST_SLURM_LIFE_S = 90,  /* a node that is not free by then is not waited for */
+    HOST_TOKEN_LIFE_MAX_S = 86400
+};
+
+/* How a daemon is started on the host (D13). `so=ms` is manual; `so=tk` and
+ * `so=tk:SECONDS` write a token for whoever starts it; the name `local` is another host on
+ * this machine, `slurm` a node that Slurm gives us; everything else goes by ssh or PVM_RSH. To a
+ * registered hoster only the command is said. */
+enum host_starter {
+    HOST_STARTER_SSH,
+    HOST_STARTER_LOCAL,
+    HOST_STARTER_MANUAL,
+    HOST_STARTER_TOKEN,
+    HOST_STARTER_SLURM, /* a token, and a batch job that comes with it */
+    HOST_STARTER_HOSTER
+};
+
+struct host_spec {
+    char *name;      /* as it stands in the host table */
+    char *login;     /* lo=  */
+    char *daemon;    /* dx=  */
+    char *path;      /* ep=  */
+    char *directory; /* wd=  */
+    char *debugger;  /* bx=  */
+    char *options;   /* so=  */
+    char *address;   /* ip=: the name to resolve and to log in to, else NULL */
+    char *vmid;      /* id=  */
+    char *port;      /* port=: of ssh */
+    uint32_t line;   /* in its hostfile, 0 = in none */
+    int32_t speed;   /* sp=, 1000 by default */
+    bool speed_given;
+    uint32_t local_count; /* local:N asks for N more hosts of this machine; 0 = an ordinary host */
+    bool by_slurm;        /* slurm:N for as many nodes: then |local_count| counts these */
+    bool deferred;   /* & : remember, do not start */
+    bool duplicate_allowed; /* $ : a second daemon on an address already in the machine */
+};
+
+/* Strings not given are NULL. */
+void host_spec_init(struct host_spec *spec);
+void host_spec_fini(struct host_spec *spec);
+/* 0, or -1 without memory (then |copy| is empty). */
+int host_spec_copy(struct host_spec *copy, const struct host_spec *spec);
+/* A copy that lives as long as |arena|; NULL without memory. */
+const struct host_spec *host_spec_keep(struct arena *arena, const struct host_spec *spec);
+/* Fills what |spec| does not say from |from|: options only, not the name. 0, or -1 without
+ * memory. */
+int host_spec_inherit(struct host_spec *spec, const struct host_spec *from);
+/* The same name and the same options. */
+bool host_spec_equal(const struct host_spec *a, const struct host_spec *b);
+/* Where the option with which |word| begins, such as "lo=me", is kept; NULL: it is no string. */
+char **host_spec_option(struct host_spec *spec, const char *word);
+enum host_starter host_spec_starter(const struct host_spec *spec);
+/* How long a token of this host is good; 0 = it is started otherwise, or that is no life. */
+uint32_t host_spec_token_life_s(const struct host_spec *spec);
+
+#endif

@@ -1,0 +1,495 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Who is in the virtual machine: see the header. */
+#include "core/hosts/member.h"
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "core/hosts/add.h"
+#include "core/hosts/alive.h"
+#include "core/hosts/delete.h"
+#include "core/hosts/halt.h"
+#include "core/hosts/join.h"
+#include "core/hosts/leave.h"
+#include "core/hosts/master.h"
+#include "core/hosts/suspend.h"
+#include "core/messages/flow.h"
+#include "core/messages/mcast.h"
+#include "core/messages/route.h"
+#include "core/messages/unknown_host.h"
+#include "core/replicated/replica.h"
+#include "core/tasks/manager.h"
+#include "core/tasks/notify.h"
+#include "core/wait.h"
+
+#include <string.h>
+
+/* ---- peers ---- */
+
+struct peer *peer_find(const struct node *node, uint64_t epoch)
+{
+    return map_get(&node->peers, epoch);
+}
+
+static struct peer *peer_create(struct node *node, uint64_t epoch, enum peer_role role)
+{
+    struct peer *peer = mem_calloc(1, sizeof(*peer));
+    if (!peer)
+        return NULL;
+    peer->epoch = epoch;
+    peer->role = role;
+    timer_init(&peer->timer, TIMER_PEER);
+    if (map_put(&node->peers, epoch, peer) == 0)
+        return peer;
+    mem_free(peer);
+    return NULL;
+}
+
+void peer_destroy(struct node *node, struct peer *peer)
+{
+    timer_stop(node, &peer->timer);
+    map_remove(&node->peers, peer->epoch);
+    mem_free(peer);
+}
+
+/* With |psk|, the key |peer->psk_epoch| of the virtual machine, or NULL without one. */
+static void tell_mesh(struct node *node, const struct peer *peer, const struct wire_host *info,
+                      uint64_t self, const uint8_t *psk)
+{
+    struct effect *effect = node_effect(node, EFFECT_PEER_ADD);
+    effect->peer = peer->epoch;
+    effect->self = self ? self : node->config.epoch;
+    effect->psk_epoch = peer->psk_epoch;
+    memcpy(effect->public_key, info->public_key.bytes, WIRE_KEY_BYTES);
+    if (psk)
+        memcpy(effect->psk, psk, WIRE_KEY_BYTES);
+    struct wire_address *copy = node_addresses(node, info->addresses.items, info->addresses.count);
+    effect->addresses = copy;
+    effect->address_count = copy ? info->addresses.count : 0;
+}
+
+struct peer *peer_add_as(struct node *node, enum peer_role role, const struct wire_host *info,
+                         uint64_t self)
+{
+    struct peer *peer = peer_create(node, info->epoch, role);
+    if (peer)
+        tell_mesh(node, peer, info, self, NULL);
+    return peer;
+}
+
+void peer_remove(struct node *node, uint64_t epoch, bool say_goodbye)
+{
+    struct peer *peer = peer_find(node, epoch);
+    if (!peer)
+        return;
+    flows_forget_peer(node, epoch);
+    mcasts_forget_peer(node, epoch);
+    peer_destroy(node, peer);
+    struct effect *effect = node_effect(node, EFFECT_PEER_REMOVE);
+    effect->peer = epoch;
+    effect->flag = say_goodbye;
+}
+
+void peer_part(struct node *node, uint64_t epoch)
+{
+    struct peer *peer = peer_find(node, epoch);
+    if (!peer)
+        return;
+    peer->role = PEER_PARTING;
+    if (timer_set(node, &peer->timer, node->now_ns + PARTING_NS) < 0)
+        peer_remove(node, epoch, true);
+}
+
+static void add_with_key(struct node *node, enum peer_role role, const struct wire_host *host,
+                         const uint8_t *psk, uint32_t psk_epoch)
+{
+    struct peer *peer = peer_create(node, host->epoch, role);
+    if (!peer) {
+        node_fatal(node, "no memory for a host");
+        return;
+    }
+    peer->psk_epoch = psk_epoch;
+    tell_mesh(node, peer, host, 0, psk);
+}
+
+void member_expect(struct node *node, const struct wire_host *host, const uint8_t *psk,
+                   uint32_t psk_epoch)
+{
+    if (host->epoch != node->config.epoch && !peer_find(node, host->epoch))
+        add_with_key(node, PEER_WELCOMER, host, psk, psk_epoch);
+}
+
+/* Every other host of the table is a peer with the key of the virtual machine. */
+static void sync_peer(struct node *node, const struct wire_host *info)
+{
+    struct peer *peer = peer_find(node, info->epoch);
+    if (info->epoch == node->config.epoch)
+        return;
+    if (!peer) {
+        add_with_key(node, PEER_HOST, info, node->hosts.psk, node->hosts.psk_epoch);
+        return;
+    }
+    peer->role = PEER_HOST;
+    timer_stop(node, &peer->timer);
+    if (peer->psk_epoch != node->hosts.psk_epoch) {
+        peer->psk_epoch = node->hosts.psk_epoch;
+        struct effect *effect = node_effect(node, EFFECT_PEER_PSK);
+        effect->peer = info->epoch;
+        effect->psk_epoch = peer->psk_epoch;
+        memcpy(effect->psk, node->hosts.psk, WIRE_KEY_BYTES);
+    }
+}
+
+void member_drop_welcomers(struct node *node)
+{
+    for (size_t i = node->peers.count; i-- > 0;) {
+        struct peer *peer = node->peers.entries[i].value;
+        if (peer->role == PEER_WELCOMER && !host_by_epoch(&node->hosts, peer->epoch) &&
+            timer_set(node, &peer->timer, node->now_ns + PARTING_NS) < 0)
+            peer_remove(node, peer->epoch, true);
+    }
+}
+
+void member_sync_lost(struct node *node)
+{
+    const struct lost *lost = &node->lost;
+    bool is_voter = log_is_voter(node->log, node->config.epoch);
+    for (size_t i = node->peers.count; i-- > 0;) {
+        const struct peer *peer = node->peers.entries[i].value;
+        if (peer->role == PEER_LOST && (!is_voter || !lost_find(lost, peer->epoch)))
+            peer_remove(node, peer->epoch, false);
+    }
+    for (size_t i = 0; is_voter && i < lost->count; i++) {
+        const struct wire_lost *one = &lost->hosts[i];
+        struct wire_host info = {.epoch = one->epoch, .public_key = one->public_key};
+        if (!peer_find(node, one->epoch) && !peer_add_as(node, PEER_LOST, &info, 0))
+            node_fatal(node, "no memory for a lost host");
+    }
+}
+
+/* ---- what a change of the table means ---- */
+
+static const char *removal_words(int32_t reason)
+{
+    return reason == REMOVAL_DELETED  ? "deleted"
+           : reason == REMOVAL_LEFT   ? "left"
+           : reason == REMOVAL_FAILED ? "failed"
+                                      : "removed";
+}
+
+static void forget_host_counts(struct node *node, uint32_t number)
+{
+    sender_forget_host(node->own, number);
+    TASKS_EACH(pos, following, &node->tasks)
+        sender_forget_host(TASK_OF(pos)->sender, number);
+}
+
+/* The voters tell a deleted host to halt, and it has a little time to say goodbye. They say no
+ * goodbye to a host that may not know of its removal: it could not call again
+ * (core/hosts/suspend.h). */
+static void part_from(struct node *node, uint64_t epoch, int32_t reason)
+{
+    struct peer *peer = peer_find(node, epoch);
+    struct message halt = {.type = DM_HALT, .dm_halt = {.order = 1}};
+    if (!peer)
+        return;
+    const bool tells = reason == REMOVAL_DELETED && log_is_voter(node->log, node->config.epoch);
+    if (!tells || peer->is_down || timer_set(node, &peer->timer, node->now_ns + PARTING_NS) < 0) {
+        peer_remove(node, epoch, !tells && reason != REMOVAL_FAILED);
+        return;
+    }
+    peer->role = PEER_PARTING;
+    flows_forget_peer(node, epoch);
+    mcasts_forget_peer(node, epoch);
+    node_send(node, epoch, &halt);
+}
+
+/* The host is out of the table already: what waits for it ends, then its tasks' watchers are
+ * told. */
+static void host_gone(struct node *node, const struct host *host, int32_t reason)
+{
+    uint64_t epoch = host->info.epoch;
+    if (epoch == node->config.epoch && reason == REMOVAL_FAILED) {
+        suspend_removed(node);
+        return;
+    }
+    if (epoch == node->config.epoch) {
+        halt_begin(node, HALT_TOLD, EXIT_STATUS_OK,
+                   "this host was removed from the virtual machine");
+        return;
+    }
+    node_log(node, LOG_LEVEL_INFO, "host \"%s\": %s", host->info.name, removal_words(reason));
+    part_from(node, epoch, reason);
+    waits_host_gone(node, epoch);
+    waits_forget_peer(node, epoch);
+    route_host_gone(node, host->info.number);
+    manager_host_gone(node, host->info.number);
+    notify_host_gone(node, host);
+    notify_forget_peer(node, epoch);
+    forget_host_counts(node, host->info.number);
+    /* Who was deleted is still to learn it, from whoever feeds it. */
+    if (log_is_leader(node->log) || reason == REMOVAL_FAILED)
+        log_follower_remove(node->log, epoch);
+}
+
+static void host_came(struct node *node, const struct wire_host *info)
+{
+    node_log(node, LOG_LEVEL_INFO, "host \"%s\": added, number %u, %s", info->name, info->number,
+             info->arch);
+    if (info->epoch == node->config.epoch)
+        join_done(node, info);
+}
+
+/* After a snapshot both lists have hosts, and what the lost ones owed may be asked of new ones: so
+ * these can be spoken to first. */
+static void table_changed(struct node *node, const struct hosts_change *change)
+{
+    LIST_EACH(pos, following, &change->added)
+        sync_peer(node, &HOST_ADDED(pos)->info);
+    LIST_EACH(pos, following, &change->removed)
+        host_gone(node, HOST_OF(pos), change->reason);
+    LIST_EACH(pos, following, &change->added)
+        host_came(node, &HOST_ADDED(pos)->info);
+    if (!list_is_empty(&change->removed)) { /* the key is another one */
+        HOSTS_EACH(pos, following, &node->hosts)
+            sync_peer(node, &HOST_OF(pos)->info);
+    }
+    early_release(node);
+    if (change->added_count)
+        notify_hosts_added(node, change);
+    notify_early(node);
+    node->members_changed = true;
+}
+
+/* ---- the log ---- */
+
+static int restore(struct node *node, const struct message *state, const struct slices *attachments)
+{
+    struct hosts_change change;
+    hosts_change_init(&change);
+    int failed = state->type != CMD_STATE ||
+                 replica_restore(node, &state->cmd_state, attachments, &change) < 0;
+    if (!failed) {
+        table_changed(node, &change);
+        commands_restored(node);
+        shm_barriers_close_all(node);
+        group_calls_changed(node);
+    }
+    hosts_change_fini(&change);
+    return failed ? -1 : 0;
+}
+
+static int apply_entry(struct node *node, const struct log_entry *entry)
+{
+    struct message command;
+    struct hosts_change change;
+    if (!entry->command) {
+        node->members_changed = true;
+        return 0; /* of the log itself: who votes */
+    }
+    if (message_decode(entry->command, entry->length, &node->scratch, &command) < 0)
+        return -1;
+    if (entry->is_snapshot)
+        return restore(node, &command, entry->attachments);
+    node->chain = hash_bytes(node->chain, entry->command, entry->length);
+    hosts_change_init(&change);
+    int failed = replica_apply(node, &command, &change);
+    if (!failed && (change.added_count || !list_is_empty(&change.removed)))
+        table_changed(node, &change);
+    hosts_change_fini(&change);
+    return failed;
+}
+
+static void apply_committed(struct node *node)
+{
+    struct log_entry entry;
+    while (!node->is_broken && log_next_committed(node->log, &entry)) {
+        node->applying = entry.index;
+        if (apply_entry(node, &entry) < 0)
+            node_fatal(node, "a command of the log could not be applied");
+        else
+            log_applied(node->log);
+    }
+}
+
+int member_compact(struct node *node)
+{
+    struct wr wr;
+    struct slices attachments = {0};
+    int failed = -1;
+    wr_init(&wr);
+    replica_encode(node, &wr, &attachments);
+    if (!wr.bad)
+        failed = log_compact(node->log, wr.bytes, wr.length, &attachments);
+    slices_fini(&attachments);
+    wr_fini(&wr);
+    return failed;
+}
+
+/* Bodies that were deleted from mailboxes stay in memory until the next snapshot. */
+static bool snapshot_holds_garbage(const struct node *node)
+{
+    return !node->is_broken &&
+           log_attached_bytes(node->log) > node->mboxes.body_bytes + LOG_BYTES_MAX;
+}
+
+/* Proposals of a master that is its own majority are applied in the same step. */
+static void settle(struct node *node)
+{
+    struct log_entry entry;
+    do {
+        apply_committed(node);
+        if (!node->is_broken)
+            services_look(node);
+        if (node->voters_mark != log_voters_index(node->log))
+            node->members_changed = true;
+        node->voters_mark = log_voters_index(node->log);
+        if (node->members_changed && !node->is_broken)
+            master_members_changed(node);
+        if (!node->is_broken)
+            master_run(node);
+    } while (!node->is_broken && (commands_run(node) || group_calls_run(node) ||
+                                  node->lead.is_stirred ||
+                                  log_next_committed(node->log, &entry)));
+}
+
+/* The log asks again and again, and a link keeps all it is given: in an outage of hours the
+ * questions would pile up. They are asked anew when the link is up (member_peer_up()). */
+static void send_for_log(struct node *node, uint64_t to, const struct message *message)
+{
+    const struct peer *peer = peer_find(node, to);
+    if (!node->suspension.is_on || !peer || !peer->is_down)
+        node_send(node, to, message);
+}
+
+void member_run_log(struct node *node)
+{
+    uint64_t to;
+    struct message message;
+    if (!node->log || node->state == NODE_LOST || node->state == NODE_STOPPED)
+        return;
+    alive_listen(node);
+    suspend_run(node);
+    if (log_deadline(node->log) <= node->now_ns)
+        log_expire(node->log, node->now_ns);
+    settle(node);
+    if (log_wants_compaction(node->log) || snapshot_holds_garbage(node))
+        member_compact(node); /* without memory: tried again at the next step */
+    while (!node->is_broken && log_pull(node->log, node->now_ns, &node->scratch, &to, &message))
+        send_for_log(node, to, &message);
+    alive_speak(node);
+}
+
+uint64_t member_propose(struct node *node, const struct message *command)
+{
+    struct slice bytes = node_encode(command);
+    uint64_t index = bytes.buf ? log_propose(node->log, bytes.data, bytes.length) : 0;
+    slice_drop(&bytes);
+    return index;
+}
+
+uint64_t member_propose_removal(struct node *node, const uint32_t *numbers, size_t count,
+                                int32_t reason, const struct command_id *id,
+                                const struct message *answer)
+{
+    struct message command = {.type = CMD_HOSTS_REMOVE};
+    struct wire_cmd_hosts_remove *remove = &command.cmd_hosts_remove;
+    remove->numbers = (struct wire_u32s){.count = count, .items = numbers};
+    remove->reason = reason;
+    node->config.random_bytes(node->config.random_context, remove->psk.bytes,
+                              sizeof(remove->psk.bytes));
+    uint64_t index = id ? command_append(node, id, &command, answer)
+                        : member_propose(node, &command);
+    /* Those who leave are not told the new key (D6). */
+    for (size_t i = 0; index && i < count; i++) {
+        const struct host *host = host_by_number(&node->hosts, numbers[i]);
+        if (host)
+            log_follower_remove(node->log, host->info.epoch);
+    }
+    node->lead.removal_index = MAX_OF(node->lead.removal_index, index);
+    return index;
+}
+
+void member_log_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    /* Who asks to come back is still known under its old name to those it asks: what they tell that
+     * one is not for the new one, who remembers no vote and no entry. */
+    const bool is_stranger = node->state == NODE_JOINING && node->joining.welcomer != peer &&
+                             !node->joining.has_members;
+    /* Who goes takes no place over: the leader hears of it by the goodbye. */
+    if (message->type == DM_TAKE_OVER && node->state == NODE_HALTING)
+        return;
+    /* A new host does not give up while a long snapshot is arriving. */
+    if (message->type == DM_SNAPSHOT && node->state == NODE_JOINING && !is_stranger)
+        node->joining.until_ns =
+            MAX_OF(node->joining.until_ns, node->now_ns + node->config.dead_after_ns / 2);
+    if (!node->log || is_stranger || log_receive(node->log, peer, message, node->now_ns) < 0)
+        node->counters.peer_malformed++;
+}
+
+/* ---- links ---- */
+
+void member_peer_up(struct node *node, const struct event *event)
+{
+    struct peer *peer = peer_find(node, event->peer);
+    if (!peer)
+        return;
+    /* What was said before the link stood for the first time is on its way. */
+    const bool lost_something = peer->is_down || peer->was_up;
+    peer->is_down = false;
+    peer->was_up = true;
+    if (!lost_something)
+        return;
+    if (node->log)
+        log_follower_retry(node->log, event->peer);
+    commands_peer_up(node, event->peer);
+}
+
+/* A dead link alone removes no host: that is the detector's business. */
+void member_peer_down(struct node *node, const struct event *event)
+{
+    struct peer *peer = peer_find(node, event->peer);
+    const struct host *host = host_by_epoch(&node->hosts, event->peer);
+    if (!peer)
+        return;
+    if (peer->role == PEER_LOST) { /* it found another, or died: our answer is for nobody */
+        peer_remove(node, event->peer, false);
+        member_sync_lost(node);
+        return;
+    }
+    node_log(node, LOG_LEVEL_INFO, "host \"%s\": link lost, %s", host ? host->info.name : "?",
+             event->text ? event->text : "no reason given");
+    peer->is_down = true;
+    node->members_changed |= peer->role == PEER_PARTING; /* it is among the lost from now on */
+    if (peer->role == PEER_PARTING || halt_is_for_all(node) ||
+        (node->state == NODE_HALTING && node->halting.told == event->peer))
+        peer_remove(node, event->peer, false);
+    else if (node->state == NODE_JOINING)
+        join_peer_down(node, event->peer);
+    else if (peer->role == PEER_JOINER)
+        add_peer_down(node, event->peer);
+}
+
+/* The sender is stopping in order, with its tasks gone. */
+void member_goodbye(struct node *node, uint64_t epoch, const struct message *message)
+{
+    struct peer *peer = peer_find(node, epoch);
+    const struct host *host = host_by_epoch(&node->hosts, epoch);
+    struct command_id nobody = {0};
+    node_log(node, LOG_LEVEL_INFO, "host \"%s\": says goodbye, %s", host ? host->info.name : "?",
+             message->dm_goodbye.text);
+    if (!peer)
+        return;
+    if (peer->role == PEER_PARTING || halt_is_for_all(node))
+        peer_remove(node, epoch, true); /* it waits until its word has arrived */
+    else if (node_is_master(node) && host && !leave_wants(node, epoch) &&
+             leave_begin(node, &nobody, REMOVAL_LEFT, &epoch, 1, NULL, 0) < 0)
+        node_fatal(node, "no memory to remove a host");
+}
+
+void member_peer_timer(struct node *node, struct timer *timer)
+{
+    struct peer *peer = CONTAINER_OF(timer, struct peer, timer);
+    peer_remove(node, peer->epoch, !lost_find(&node->lost, peer->epoch));
+    if (node->log)
+        member_sync_lost(node); /* it said no goodbye: perhaps it comes back, and does not know */
+}

@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A host without a majority: see the header. */
+#include "core/hosts/suspend.h"
+
+#include "core/hosts/halt.h"
+#include "core/hosts/member.h"
+#include "core/hosts/rejoin.h"
+
+enum { PROBES_MAX = 64 /* in a time of dead_after */ };
+
+void suspension_init(struct suspension *suspension)
+{
+    *suspension = (struct suspension){0};
+    timer_init(&suspension->timer, TIMER_SUSPEND);
+}
+
+static double seconds_of(uint64_t ns)
+{
+    return (double)ns / (double)NODE_SECOND;
+}
+
+/* A voter that has removed this host knows it without a key of the virtual machine alone. */
+static void accept_bare_link(struct node *node, uint64_t peer, bool accept)
+{
+    struct effect *effect = node_effect(node, EFFECT_PEER_BARE);
+    effect->peer = peer;
+    effect->flag = accept;
+}
+
+static void accept_bare_links(struct node *node, bool accept)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.entries[i].value;
+        if (!accept || log_is_voter(node->log, peer->epoch))
+            accept_bare_link(node, peer->epoch, accept);
+    }
+}
+
+/* ---- standing still ---- */
+
+void suspend_tell_task(struct node *node, const struct task *task)
+{
+    const bool is_on = node->suspension.is_on;
+    const char *text = is_on ? "this host reaches no majority of the virtual machine: its tasks "
+                               "are stopped, and calls that need other hosts wait; check the "
+                               "network, or end this host with `pvm halt`"
+                             : "this host reaches the virtual machine again and goes on";
+    const struct message message = {
+        .type = TM_SUSPENDED,
+        .tm_suspended = {.is_on = is_on, .text = task->was_forked ? "" : text}};
+    if (task->conn)
+        node_answer(node, task->conn, &message);
+}
+
+static void tell_tasks(struct node *node)
+{
+    TASKS_EACH(pos, following, &node->tasks)
+        suspend_tell_task(node, TASK_OF(pos));
+}
+
+/* Some host that did not vote may do so now, and know that this host was removed. The message does
+ * not matter: a voter tells it to any removed host that speaks as if it were one. */
+static void probe_hosts(struct node *node)
+{
+    struct suspension *suspension = &node->suspension;
+    size_t at = 0;
+    HOSTS_EACH(pos, following, &node->hosts) {
+        const uint64_t epoch = HOST_OF(pos)->info.epoch;
+        const bool is_turn = at >= suspension->probed && at < suspension->probed + PROBES_MAX;
+        at++;
+        if (!is_turn || !peer_find(node, epoch))
+            continue;
+        accept_bare_link(node, epoch, true);
+        const struct message probe = {
+            .type = DM_PROBE, .dm_probe = {.about = epoch, .origin = node->config.epoch}};
+        alive_send_note(node, epoch, &probe);
+    }
+    suspension->probed = suspension->probed + PROBES_MAX < at ? suspension->probed + PROBES_MAX
+                                                                : 0;
+}
+
+static void look_again_later(struct node *node)
+{
+    struct suspension *suspension = &node->suspension;
+    const uint64_t wait_ns = MIN_OF(node->config.dead_after_ns, suspension->left_ns);
+    suspension->left_ns -= wait_ns;
+    probe_hosts(node);
+    if (timer_set(node, &suspension->timer, node->now_ns + wait_ns) < 0)
+        node_fatal(node, "no memory for a deadline");
+}
+
+void suspend_begin(struct node *node)
+{
+    struct suspension *suspension = &node->suspension;
+    if (node->state != NODE_RUNNING && node->state != NODE_HALTING)
+        return;
+    suspension->number++;
+    suspension->has_asked = false;
+    node->alive.may_act = false;
+    if (suspension->is_on)
+        return;
+    suspension->is_on = true;
+    suspension->since_ns = node->now_ns;
+    suspension->probed = 0;
+    suspension->left_ns = node->config.majority_wait_ns;
+    node_log(node, LOG_LEVEL_WARN,
+             "no majority of the hosts that decide can be reached: the tasks here stand still "
+             "until one can");
+    tell_tasks(node);
+    accept_bare_links(node, true);
+    look_again_later(node);
+}
+
+static void go_on(struct node *node)
+{
+    struct suspension *suspension = &node->suspension;
+    node_log(node, LOG_LEVEL_INFO,
+             "a majority of the hosts can be reached again: the tasks here go on after %.1f s",
+             seconds_of(node->now_ns - suspension->since_ns));
+    suspension->is_on = false;
+    timer_stop(node, &suspension->timer);
+    tell_tasks(node);
+    accept_bare_links(node, false);
+    node->alive.is_due = true;
+}
+
+/* ---- returning ---- */
+
+/* |command->wait| is the number of the suspension. */
+static void returned(struct node *node, struct command *command, struct message *answer)
+{
+    const struct suspension *suspension = &node->suspension;
+    (void)answer;
+    if (suspension->is_on && command->wait == suspension->number && detect_may_act(node->detect))
+        go_on(node);
+}
+
+void suspend_run(struct node *node)
+{
+    struct suspension *suspension = &node->suspension;
+    if (!suspension->is_on || suspension->has_asked || !detect_may_act(node->detect))
+        return;
+    const struct command_ask ask = {
+        .wait = suspension->number, .lane = COMMAND_SHORT, .finish = returned};
+    const struct message request = {.type = CMD_RETURN,
+                                    .cmd_return = {.epoch = node->config.epoch}};
+    suspension->has_asked = command_ask(node, &ask, &request) == 0; /* else at another step */
+}
+
+void return_work(struct node *node, const struct command_id *id, const struct message *request)
+{
+    const struct peer *peer = peer_find(node, id->asker);
+    if (!peer || !peer->is_doomed) /* else it is removed first */
+        command_append(node, id, request, NULL);
+}
+
+/* It is a host at this index, so what was found against it in earlier terms is void. */
+void return_apply(struct node *node, const struct message *command)
+{
+    struct peer *peer = peer_find(node, command->cmd_return.epoch);
+    if (peer && !peer->is_dead)
+        peer->is_doomed = false;
+}
+
+/* ---- the end ---- */
+
+static uint64_t is_not_dead(const void *context, uint64_t epoch)
+{
+    const struct node *node = context;
+    const struct peer *peer = peer_find(node, epoch);
+    return epoch == node->config.epoch || (peer && !peer->is_dead);
+}
+
+static bool is_last_host(const struct node *node)
+{
+    HOSTS_EACH(pos, following, &node->hosts) {
+        const uint64_t epoch = HOST_OF(pos)->info.epoch;
+        if (epoch != node->config.epoch && is_not_dead(node, epoch))
+            return false;
+    }
+    return true;
+}
+
+/* Hosts that do not vote get few tombstones, and would wait for the dead. */
+static void tell_dead_voters(struct node *node)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.entries[i].value;
+        const struct message dead = {.type = DM_DEAD, .dm_dead = {.about = peer->epoch}};
+        if (!peer->is_dead || !log_is_voter(node->log, peer->epoch))
+            continue;
+        HOSTS_EACH(pos, following, &node->hosts)
+            alive_send_note(node, HOST_OF(pos)->info.epoch, &dead);
+    }
+}
+
+static bool most_voters_are_dead(const struct node *node)
+{
+    return !log_is_quorum(log_voters(node->log), is_not_dead, node);
+}
+
+/* It ends no other host, since those may know of newer voters and go on. */
+static void give_up(struct node *node)
+{
+    if (most_voters_are_dead(node))
+        node_log(node, LOG_LEVEL_ERROR,
+                 "the virtual machine is over: most of the hosts that decide are dead; start a "
+                 "new one with `pvm`");
+    else
+        node_log(node, LOG_LEVEL_ERROR,
+                 "no majority of the hosts was reached for %.0f s: giving up, the tasks here end; "
+                 "check the network and the other hosts, or raise PVM_MAJORITY_WAIT",
+                 seconds_of(node->config.majority_wait_ns));
+    node_stop(node, EXIT_STATUS_FAILED);
+}
+
+void suspend_host_dead(struct node *node)
+{
+    if (node->state != NODE_RUNNING || !most_voters_are_dead(node))
+        return;
+    if (is_last_host(node))
+        give_up(node);
+    else if (log_is_voter(node->log, node->config.epoch))
+        tell_dead_voters(node);
+}
+
+/* Hosts that know of newer voters have had dead_after to say so. */
+void suspend_timer(struct node *node, struct timer *timer)
+{
+    (void)timer;
+    if (node->suspension.left_ns && !most_voters_are_dead(node))
+        look_again_later(node);
+    else
+        give_up(node);
+}
+
+/* ---- removed meanwhile ---- */
+
+void suspend_removed(struct node *node)
+{
+    node->suspension.was_removed = true;
+}
+
+void removed_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    if (message->dm_removed.epoch != node->config.epoch)
+        return;
+    node->suspension.removed_by = peer;
+    suspend_removed(node);
+}
+
+void suspend_tell_removed(struct node *node, uint64_t peer)
+{
+    const struct message message = {.type = DM_REMOVED, .dm_removed = {.epoch = peer}};
+    const struct wire_lost *lost = lost_find(&node->lost, peer);
+    if (lost && lost->reason == REMOVAL_DELETED)
+        halt_tell(node, peer);
+    else
+        node_send(node, peer, &message);
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Answers that wait for all hosts: see the header. */
+#include "core/replicated/all_applied.h"
+
+#include "base/mem.h"
+#include "core/hosts/master.h"
+
+/* ---- at the daemon of who asked ---- */
+
+/* Without a master now: everywhere_again(). */
+static void ask_master(struct node *node, const struct wait *wait)
+{
+    const uint64_t master = node_master(node);
+    struct message question = {.type = DM_ASK_EVERYWHERE,
+                               .dm_ask_everywhere = {.index = wait->index}};
+    if (master == node->config.epoch)
+        everywhere_question(node, master, &question);
+    else if (master)
+        node_send(node, master, &question);
+}
+
+static int keep_answer(struct wait *wait, const struct message *answer)
+{
+    struct slice bytes = node_encode(answer);
+    int failed = !bytes.buf ? -1
+                            : message_decode(bytes.data, bytes.length, &wait->arena, &wait->answer);
+    slice_drop(&bytes);
+    return failed;
+}
+
+void everywhere_answer(struct node *node, struct command *command, struct message *answer,
+                       uint64_t patience_ns)
+{
+    struct asker asker = {
+        .conn = command->conn, .wait = command->wait, .service = command->service};
+    if (!command->conn && !command->service)
+        return;
+    command_number(answer, command->wait);
+    struct wait *wait = patience_ns ? wait_create(node, WAIT_EVERYWHERE, asker) : NULL;
+    if (!wait || keep_answer(wait, answer) < 0 || !wait_expect(node, wait, 0, 0, 0) ||
+        (patience_ns != EVERYWHERE_SURELY &&
+         timer_set(node, &wait->timer, node->now_ns + patience_ns) < 0)) {
+        if (wait)
+            wait_destroy(node, wait);
+        asker_answer(node, &asker, answer);
+        return;
+    }
+    wait->index = node->applying;
+    wait->is_started = true;
+    ask_master(node, wait);
+}
+
+static void all_have(struct node *node, uint64_t index)
+{
+    LIST_EACH(pos, following, &node->waits.all) {
+        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+        if (wait->kind == WAIT_EVERYWHERE && wait->index <= index)
+            wait_answered(node, wait, &wait->parts[0]);
+    }
+}
+
+void everywhere_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    (void)peer;
+    all_have(node, message->dm_everywhere.index);
+}
+
+void everywhere_again(struct node *node)
+{
+    LIST_EACH(pos, following, &node->waits.all) {
+        const struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+        if (wait->kind == WAIT_EVERYWHERE)
+            ask_master(node, wait);
+    }
+}
+
+void everywhere_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
+{
+    (void)node;
+    (void)wait;
+    (void)part;
+}
+
+void everywhere_finish(struct node *node, struct wait *wait)
+{
+    asker_answer(node, &wait->asker, &wait->answer);
+}
+
+/* ---- at the master ---- */
+
+struct told {
+    struct list link; /* in node->lead.told, oldest first */
+    uint64_t asker;
+    uint64_t index;
+};
+
+/* Who does not lead any more need not answer: the next one is asked. Of an entry that is not there
+ * nobody can have heard, and it would be waited for as long as the machine lives. */
+void everywhere_question(struct node *node, uint64_t peer, const struct message *message)
+{
+    if (!log_is_leader(node->log))
+        return;
+    if (message->dm_ask_everywhere.index > log_last_index(node->log)) {
+        node->counters.peer_malformed++;
+        return;
+    }
+    struct told *told = mem_calloc(1, sizeof(*told));
+    if (!told) {
+        node_fatal(node, "no memory to tell who waits for all hosts");
+        return;
+    }
+    *told = (struct told){.asker = peer, .index = message->dm_ask_everywhere.index};
+    list_push_back(&node->lead.told, &told->link);
+}
+
+static void told_destroy(struct told *told)
+{
+    list_remove(&told->link);
+    mem_free(told);
+}
+
+static bool all_have_applied(const struct node *node, uint64_t index)
+{
+    const uint64_t tree_index =
+        MAX_OF(node->lead.removal_index, log_voters_index(node->log));
+    return log_applied_by_all(node->log, MAX_OF(index, tree_index));
+}
+
+void everywhere_run(struct node *node)
+{
+    LIST_EACH(pos, following, &node->lead.told) {
+        struct told *told = LIST_ENTRY(pos, struct told, link);
+        struct message message = {.type = DM_EVERYWHERE, .dm_everywhere = {.index = told->index}};
+        if (!all_have_applied(node, told->index))
+            return;
+        if (told->asker == node->config.epoch)
+            all_have(node, told->index);
+        else
+            node_send(node, told->asker, &message);
+        told_destroy(told);
+    }
+}
+
+void everywhere_fini(struct node *node)
+{
+    LIST_EACH(pos, following, &node->lead.told)
+        told_destroy(LIST_ENTRY(pos, struct told, link));
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* How the log comes to everybody: see the header. */
+#include "core/replicated/replicate.h"
+
+#include "core/hosts/member.h"
+#include "core/hosts/voters.h"
+#include "log/tree.h"
+
+#include <string.h>
+
+/* Empty without memory. */
+static struct tree make_tree(struct node *node)
+{
+    const struct log_voters *now = log_voters(node->log);
+    struct tree_member *members = arena_calloc(&node->scratch, node->hosts.count + 1,
+                                               sizeof(*members));
+    struct tree tree = {.members = members};
+    HOSTS_EACH(pos, following, &node->hosts) {
+        uint64_t epoch = HOST_OF(pos)->info.epoch;
+        if (members)
+            members[tree.count++] = (struct tree_member){epoch, voters_have(now, epoch)};
+    }
+    return tree;
+}
+
+void feed_members(struct node *node)
+{
+    uint64_t children[TREE_CHILDREN_MAX];
+    struct tree tree = make_tree(node);
+    size_t count = tree_children(&tree, node->config.epoch, children);
+    if (!tree.members || log_feed(node->log, children, count) < 0)
+        node_fatal(node, "no memory to feed the log");
+}
+
+/* ---- new hosts ---- */
+
+static void tell(struct node *node, uint64_t epoch, const struct wire_host *hosts, size_t count)
+{
+    struct message message = {.type = DM_MEMBERS};
+    struct wire_dm_members *members = &message.dm_members;
+    members->psk_epoch = node->hosts.psk_epoch;
+    memcpy(members->psk.bytes, node->hosts.psk, WIRE_KEY_BYTES);
+    members->hosts = (struct wire_host_list){.count = count, .items = hosts};
+    if (count)
+        node_send(node, epoch, &message);
+}
+
+void feed_tell_voters(struct node *node, uint64_t epoch)
+{
+    const struct log_voters *voters = log_voters(node->log);
+    struct wire_host hosts[LOG_VOTERS_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < voters->count; i++) {
+        const struct host *host = host_by_epoch(&node->hosts, voters->ids[i]);
+        if (host && voters->ids[i] != node->config.epoch)
+            hosts[count++] = host->info;
+    }
+    tell(node, epoch, hosts, count);
+}
+
+void feed_tell_feeders(struct node *node, const uint64_t *epochs, size_t count)
+{
+    struct tree tree = make_tree(node);
+    for (size_t i = 0; i < count; i++) {
+        uint64_t parent = tree_parent(&tree, epochs[i]);
+        const struct host *host = host_by_epoch(&node->hosts, parent ? parent : node->master);
+        if (host && host->info.epoch != node->config.epoch)
+            tell(node, epochs[i], &host->info, 1);
+    }
+}

@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Registered services: see the header. */
+#include "core/replicated/service.h"
+
+#include "core/hosts/hoster.h"
+#include "core/replicated/mbox_request.h"
+#include "core/replicated/mbox_state.h"
+#include "core/tasks/life.h"
+#include "core/tasks/place.h"
+#include "core/tasks/spawn.h"
+#include "wire/packed.h"
+
+#include <string.h>
+
+/* In a mailbox a message is: tid of who put it, message head, body (client/mbox.c). */
+enum { ENCODING_XDR = 0x10000000, BODY_HEAD_BYTES = 4 + MESSAGE_HEAD_BYTES };
+
+static const struct {
+    const char *class; /* CST-11 */
+    uint32_t mbox_flags;
+    uint32_t task_flag; /* CST-14 */
+} services[SERVICE_COUNT] = {
+    [SERVICE_HOSTER] = {"###_PVM_HOSTER_###", MBOX_MULTI_INSTANCE, 0x200},
+    [SERVICE_TASKER] = {"###_PVM_TASKER_###", MBOX_MULTI_INSTANCE, 0x400},
+    [SERVICE_MANAGER] = {"###_PVM_RM_###", MBOX_MULTI_INSTANCE, 0x100},
+    [SERVICE_TRACER] = {"###_PVM_TRACER_###", 0, 0x800},
+};
+
+/* ---- who is it? ---- */
+
+/* Its entry; of taskers that of host |number|. NULL = there is none. */
+static const struct mbox_entry *find(const struct node *node, enum service service,
+                                     uint32_t number)
+{
+    const struct mbox_class *class = mboxes_class(&node->mboxes, services[service].class);
+    for (size_t i = 0; class && i < class->count; i++) {
+        uint32_t owner = class->entries[i].owner;
+        if (owner && (service != SERVICE_TASKER || tid_host_number(owner) == number))
+            return &class->entries[i];
+    }
+    return NULL;
+}
+
+uint32_t service_tid(const struct node *node, enum service service)
+{
+    return node->services.tids[service];
+}
+
+uint32_t service_flags(const struct node *node, uint32_t tid)
+{
+    uint32_t flags = 0;
+    for (int i = 0; i < SERVICE_COUNT; i++)
+        flags |= node->services.tids[i] == tid ? services[i].task_flag : 0;
+    return flags;
+}
+
+/* ---- what a tracer wants: written and read ---- */
+
+static void write_body(struct wr *wr, uint32_t tid, const struct wire_tracer_list *wishes)
+{
+    struct wr body;
+    wr_init(&body);
+    pack_int(&body, (int32_t)tid);
+    if (wishes->count) {
+        const struct wire_tracer *tracer = &wishes->items[0];
+        pack_int(&body, (int32_t)tracer->trace_context);
+        pack_int(&body, tracer->trace_tag);
+        pack_int(&body, (int32_t)tracer->output_context);
+        pack_int(&body, tracer->output_tag);
+        pack_text(&body, tracer->mask);
+        pack_int(&body, tracer->buffer);
+        pack_int(&body, tracer->options);
+    }
+    struct message_head head = {.encoding = ENCODING_XDR, .length = body.length};
+    wr_u32(wr, tid);
+    message_head_write(wr, &head);
+    wr_bytes(wr, body.bytes, body.length);
+    wr->bad |= body.bad;
+    wr_fini(&body);
+}
+
+bool service_tracer(const struct node *node, struct arena *arena, struct wire_tracer *tracer)
+{
+    const struct mbox_entry *entry = find(node, SERVICE_TRACER, 0);
+    const struct slice *body = entry ? &entry->body->pieces.items[0] : NULL;
+    if (!body || body->length < BODY_HEAD_BYTES)
+        return false;
+    struct rd rd = rd_init(body->data + BODY_HEAD_BYTES, body->length - BODY_HEAD_BYTES);
+    *tracer = (struct wire_tracer){.tid = rd_u32(&rd)};
+    tracer->trace_context = rd_u32(&rd);
+    tracer->trace_tag = unpack_int(&rd);
+    tracer->output_context = rd_u32(&rd);
+    tracer->output_tag = unpack_int(&rd);
+    const char *mask = unpack_text(&rd);
+    tracer->mask = arena_strndup(arena, mask, strlen(mask));
+    tracer->buffer = unpack_int(&rd);
+    tracer->options = unpack_int(&rd);
+    return rd_ok(&rd) && tracer->mask && tracer->tid == entry->owner;
+}
+
+/* ---- asking ---- */
+
+/* A manager is told what host the master's is (API-81); |status| is the manager before. */
+static void registered_manager(struct node *node, struct command *command, struct message *answer)
+{
+    const struct host *master = host_by_epoch(&node->hosts, node->master);
+    struct message hosts = {.type = TM_HOSTS};
+    hosts.tm_hosts.wait = command->wait;
+    hosts.tm_hosts.status = answer->tm_done.status;
+    if (master)
+        hosts.tm_hosts.hosts = (struct wire_host_list){1, &master->info};
+    node_answer(node, command->conn, &hosts);
+}
+
+void register_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    const struct wire_tm_register *request = &message->tm_register;
+    struct command_ask ask = {
+        .conn = conn, .wait = request->wait, .lane = COMMAND_SHORT, .order = conn->task->tid};
+    struct message command = {.type = CMD_SERVICE};
+    command.cmd_service = (struct wire_cmd_service){
+        .tid = conn->task->tid, .service = request->service, .tracer = request->tracer};
+    if (request->service == SERVICE_MANAGER)
+        ask.finish = registered_manager;
+    conn->task->is_in_log = true;
+    if (request->service >= SERVICE_COUNT)
+        node_answer_done(node, conn, request->wait, STATUS_BAD_PARAM);
+    else if (command_ask(node, &ask, &command) < 0)
+        node_answer_done(node, conn, request->wait, STATUS_NO_MEM);
+}
+
+void service_hand_over(struct node *node, enum service service, uint32_t tid)
+{
+    struct command_ask ask = {.lane = COMMAND_SHORT};
+    struct message command = {.type = CMD_SERVICE};
+    command.cmd_service = (struct wire_cmd_service){.tid = tid, .service = (uint8_t)service};
+    if (command_ask(node, &ask, &command) < 0)
+        node_fatal(node, "no memory for a command");
+}
+
+/* ---- applying ---- */
+
+static int put(struct node *node, const struct wire_cmd_service *command, int32_t *status)
+{
+    const enum service service = (enum service)command->service;
+    const struct list *last = node->mboxes.taken.prev;
+    struct wr wr;
+    wr_init(&wr);
+    write_body(&wr, command->tid, &command->tracer);
+    const struct wire_cmd_mbox_put entry = {.tid = command->tid,
+                                            .name = services[service].class,
+                                            .index = -1,
+                                            .flags = services[service].mbox_flags,
+                                            .message = {wr.bytes, wr.length}};
+    int failed = wr.bad ? -1 : mboxes_put(&node->mboxes, &entry, status);
+    wr_fini(&wr);
+    if (failed == 0)
+        mbox_answer_waiters(node, last);
+    return failed;
+}
+
+/* API-80 to API-82: the same task says it again to be it no more; of others only a manager takes
+ * the place of one that is there. */
+static int change(struct node *node, const struct wire_cmd_service *command, int32_t *status)
+{
+    const enum service service = (enum service)command->service;
+    const struct mbox_entry *entry = find(node, service, tid_host_number(command->tid));
+    const uint32_t before = entry ? entry->owner : 0;
+    *status = STATUS_OK;
+    if (before && before != command->tid && service != SERVICE_MANAGER) {
+        *status = STATUS_ALREADY;
+        return 0;
+    }
+    if (before)
+        mboxes_delete(&node->mboxes, before, services[service].class, entry->index);
+    if (before && service != SERVICE_MANAGER)
+        return 0;
+    int failed = put(node, command, status);
+    *status = *status < 0 ? *status : service == SERVICE_MANAGER ? (int32_t)before : STATUS_OK;
+    return failed;
+}
+
+int service_apply(struct node *node, struct command_origin *origin, const struct message *command)
+{
+    struct message answer = {.type = TM_DONE};
+    if (command->type != CMD_SERVICE || !origin->id.asker ||
+        command->cmd_service.service >= SERVICE_COUNT)
+        return 0;
+    if (change(node, &command->cmd_service, &answer.tm_done.status) < 0)
+        return -1;
+    return command_answer(node, origin, &answer);
+}
+
+/* ---- who has to know ---- */
+
+void services_tell(struct node *node, struct conn *conn)
+{
+    struct message message = {.type = TM_SERVICES};
+    struct wire_tracer tracer;
+    message.tm_services.manager = service_tid(node, SERVICE_MANAGER);
+    if (service_tracer(node, &node->scratch, &tracer))
+        message.tm_services.tracer = (struct wire_tracer_list){1, &tracer};
+    if (message.tm_services.manager || message.tm_services.tracer.count ||
+        conn->task->knows_services)
+        node_answer(node, conn, &message);
+    conn->task->knows_services = true;
+}
+
+static void tell_tasks(struct node *node)
+{
+    TASKS_EACH(pos, following, &node->tasks) {
+        if (TASK_OF(pos)->conn)
+            services_tell(node, TASK_OF(pos)->conn);
+    }
+}
+
+/* One that was handed over to a task which is gone, or will end without a word of its mailboxes. */
+static void note_own(struct node *node, uint32_t tid)
+{
+    struct task *task = task_find(&node->tasks, tid);
+    if (!tid || !node_is_own_tid(node, tid))
+        return;
+    if (task)
+        task->is_in_log = true;
+    else
+        life_tell_log(node, tid, false);
+}
+
+static struct services read_all(const struct node *node)
+{
+    struct services now = {.seen = node->mboxes.changes};
+    for (int i = 0; i < SERVICE_COUNT; i++) {
+        const struct mbox_entry *entry = find(node, (enum service)i, node->config.number);
+        now.tids[i] = entry ? entry->owner : 0;
+        if (entry && i == SERVICE_TRACER)
+            now.tracer_body = entry->body->number;
+    }
+    return now;
+}
+
+void services_look(struct node *node)
+{
+    const struct services before = node->services;
+    if (before.seen == node->mboxes.changes || node->state != NODE_RUNNING)
+        return;
+    node->services = read_all(node);
+    const struct services *now = &node->services;
+    for (int i = 0; i < SERVICE_COUNT; i++) {
+        if (now->tids[i] != before.tids[i])
+            note_own(node, now->tids[i]);
+    }
+    if (now->tids[SERVICE_HOSTER] != before.tids[SERVICE_HOSTER])
+        hoster_changed(node);
+    if (now->tids[SERVICE_MANAGER] != before.tids[SERVICE_MANAGER] ||
+        now->tracer_body != before.tracer_body)
+        tell_tasks(node);
+}
+
+/* ---- by the environment ---- */
+
+/* The words of |line|, cut in a copy. None without memory, too. */
+static struct wire_texts split(struct arena *arena, const char *line)
+{
+    char *at = arena_strndup(arena, line, strlen(line));
+    const char **words = arena_calloc(arena, strlen(line) / 2 + 1, sizeof(*words));
+    size_t count = 0;
+    while (at && words && *(at += strspn(at, " \t"))) {
+        words[count++] = at;
+        at += strcspn(at, " \t");
+        if (*at)
+            *at++ = '\0';
+    }
+    return (struct wire_texts){count, words};
+}
+
+void services_start(struct node *node)
+{
+    struct asker nobody = {.peer = node->config.epoch};
+    for (size_t i = 0; i < node->config.service_count; i++) {
+        const struct wire_texts words = split(&node->scratch, node->config.services[i]);
+        struct wire_dm_spawn spawn = {.parent = STATUS_PARENT_NOT_SET,
+                                      .flags = SPAWN_FRONT,
+                                      .directory = "",
+                                      .count = 1,
+                                      .total = 1};
+        if (words.count == 0)
+            continue;
+        spawn.file = words.items[0];
+        spawn.argv = (struct wire_texts){words.count - 1, words.items + 1};
+        node_log(node, LOG_LEVEL_INFO, "service \"%s\": starting", node->config.services[i]);
+        start_share(node, nobody, &spawn);
+    }
+}

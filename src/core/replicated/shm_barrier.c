@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Shared-memory barriers of this host: see the header. */
+#include "core/replicated/shm_barrier.h"
+
+#include "base/mem.h"
+#include "core/messages/share.h"
+#include "core/state.h"
+
+#define SHM_BARRIER_OF(pos) LIST_ENTRY(pos, struct shm_barrier_record, link)
+
+static struct shm_barrier_record *find(const struct node *node, uint64_t group, bool is_waiting)
+{
+    LIST_EACH(pos, following, &node->shm_barriers) {
+        if (SHM_BARRIER_OF(pos)->group == group && SHM_BARRIER_OF(pos)->is_waiting == is_waiting)
+            return SHM_BARRIER_OF(pos);
+    }
+    return NULL;
+}
+
+struct shm_barrier_record *shm_barrier_find(const struct node *node, uint64_t group)
+{
+    return find(node, group, false);
+}
+
+struct shm_barrier_record *shm_barrier_waiting(const struct node *node, uint64_t group)
+{
+    return find(node, group, true);
+}
+
+struct shm_barrier_record *shm_barrier_by_ticket(const struct node *node, uint64_t ticket)
+{
+    LIST_EACH(pos, following, &node->shm_barriers) {
+        if (SHM_BARRIER_OF(pos)->ticket == ticket)
+            return SHM_BARRIER_OF(pos);
+    }
+    return NULL;
+}
+
+static void destroy(struct node *node, struct shm_barrier_record *shm_barrier)
+{
+    if (node->effects)
+        node_effect(node, EFFECT_SHM_BARRIER_CLOSE)->ticket = shm_barrier->ticket;
+    list_remove(&shm_barrier->link);
+    mem_free(shm_barrier);
+}
+
+void shm_barrier_withdraw(struct node *node, uint64_t group)
+{
+    struct shm_barrier_record *shm_barrier = shm_barrier_find(node, group);
+    if (shm_barrier)
+        destroy(node, shm_barrier);
+}
+
+struct shm_barrier_record *shm_barrier_add(struct node *node, const struct group *group,
+                                           uint64_t ticket)
+{
+    struct shm_barrier_record *old = shm_barrier_waiting(node, group->id);
+    struct shm_barrier_record *shm_barrier = mem_calloc(1, sizeof(*shm_barrier));
+    if (old)
+        destroy(node, old);
+    if (!shm_barrier)
+        return NULL;
+    shm_barrier->ticket = ticket;
+    shm_barrier->group = group->id;
+    shm_barrier->changes = group->changes;
+    shm_barrier->is_waiting = true;
+    shm_barrier->since_ns = node->now_ns;
+    list_push_back(&node->shm_barriers, &shm_barrier->link);
+    return shm_barrier;
+}
+
+void shm_barriers_close_all(struct node *node)
+{
+    LIST_EACH(pos, following, &node->shm_barriers)
+        destroy(node, SHM_BARRIER_OF(pos));
+}
+
+void shm_barriers_review(struct node *node)
+{
+    LIST_EACH(pos, following, &node->shm_barriers) {
+        struct shm_barrier_record *shm_barrier = SHM_BARRIER_OF(pos);
+        const struct group *group = group_by_id(&node->groups, shm_barrier->group);
+        if (!group || group->changes != shm_barrier->changes)
+            destroy(node, shm_barrier);
+    }
+}
+
+void shm_barrier_open(struct node *node, const struct shm_barrier_record *shm_barrier)
+{
+    struct effect *effect = node_effect(node, EFFECT_SHM_BARRIER_OPEN);
+    effect->ticket = shm_barrier->ticket;
+    effect->count = shm_barrier->generation;
+}
+
+/* Those of this host; *count = 0 and NULL: not all could meet. */
+static struct conn **members_of(struct node *node, const struct group *group,
+                                shm_barrier_member_f member, void *context, uint32_t *count)
+{
+    struct conn **conns = arena_calloc(&node->scratch, group->size, sizeof(struct conn *));
+    *count = 0;
+    for (size_t i = 0; conns && i < group->seat_count; i++) {
+        const uint32_t tid = group->seats[i].tid;
+        if (!tid || !node_is_own_tid(node, tid))
+            continue;
+        conns[*count] = member(context, tid);
+        if (!conns[*count] || !share_is_here(conns[*count])) {
+            *count = 0;
+            return NULL;
+        }
+        ++*count;
+    }
+    return conns;
+}
+
+static void invite(struct node *node, struct conn *conn,
+                   const struct wire_tm_shm_barrier *invitation, uint64_t ticket)
+{
+    const struct message message = {.type = TM_SHM_BARRIER, .tm_shm_barrier = *invitation};
+    struct frame frame = {.kind = FRAME_CONTROL, .source = node_daemon_tid(node),
+                          .destination = conn->task->tid};
+    frame.body = node_encode(&message);
+    if (!frame.body.buf)
+        node_fatal(node, "no memory");
+    else
+        conn_send_fds(node, conn, &frame, EFFECT_FDS_SHM_BARRIER | ticket);
+    frame_drop(&frame);
+}
+
+/* The |count| on |conns| may come. */
+static void open_to(struct node *node, struct shm_barrier_record *shm_barrier,
+                    const struct group *group, struct conn *const *conns, uint32_t count,
+                    uint32_t seats)
+{
+    const struct wire_tm_shm_barrier invitation = {.name = group->name,
+                                            .seats = seats,
+                                            .size = (uint32_t)group->size,
+                                            .fds = SHM_BARRIER_FDS_COUNT};
+    shm_barrier->is_waiting = false;
+    for (uint32_t i = 0; i < count; i++)
+        invite(node, conns[i], &invitation, shm_barrier->ticket);
+}
+
+/* The members of other hosts are invited too: if those here cannot come it is closed for all. */
+static void offer_lent(struct node *node, const struct group *group,
+                       struct shm_barrier_record *shm_barrier, struct conn *const *conns,
+                       uint32_t count)
+{
+    const struct shm_barrier_record *old = shm_barrier_find(node, group->id);
+    if (!conns || (old && old != shm_barrier))
+        destroy(node, shm_barrier);
+    else
+        open_to(node, shm_barrier, group, conns, count, (uint32_t)group->size);
+}
+
+void shm_barrier_offer(struct node *node, const struct group *group, uint64_t named,
+                       shm_barrier_member_f member, void *context)
+{
+    uint32_t count;
+    struct shm_barrier_record *shm_barrier = shm_barrier_by_ticket(node, named);
+    if (named == SHM_BARRIER_NONE ||
+        (named == SHM_BARRIER_OF_HOST && shm_barrier_find(node, group->id)))
+        return;
+    struct conn **conns = members_of(node, group, member, context, &count);
+    if (named != SHM_BARRIER_OF_HOST) {
+        if (shm_barrier)
+            offer_lent(node, group, shm_barrier, conns, count);
+        return;
+    }
+    shm_barrier = count >= 2 && count <= SHM_BARRIER_SEATS_MAX
+                      ? shm_barrier_add(node, group, node_ticket(node))
+                      : NULL;
+    if (!shm_barrier)
+        return;
+    struct effect *effect = node_effect(node, EFFECT_SHM_BARRIER_MAKE);
+    effect->ticket = shm_barrier->ticket;
+    effect->count = count;
+    open_to(node, shm_barrier, group, conns, count, count);
+}

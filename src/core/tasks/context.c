@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Contexts given out: see the header. */
+#include "core/tasks/context.h"
+
+#include "base/mem.h"
+#include "base/tid.h"
+#include "core/status.h"
+
+enum { SYSTEM_CONTEXT_MIN = 0x7fff6 }; /* CST-12 */
+
+struct owner {
+    uint32_t tid;
+};
+
+void contexts_init(struct contexts *contexts)
+{
+    map_init(&contexts->owners);
+    contexts->last = 0;
+}
+
+void contexts_fini(struct contexts *contexts)
+{
+    map_free_values(&contexts->owners);
+}
+
+/* A system context is in the numbers of the first host. */
+static uint32_t next_free(const struct contexts *contexts, uint32_t host)
+{
+    uint32_t local = contexts->last;
+    for (uint32_t step = 0; step < TID_LOCAL; step++) {
+        local = local % TID_LOCAL + 1;
+        const uint32_t context = tid_of_host(host) | local;
+        const bool is_reserved = host == 1 && context >= SYSTEM_CONTEXT_MIN;
+        if (!is_reserved && !map_get(&contexts->owners, context))
+            return context;
+    }
+    return 0;
+}
+
+int32_t context_new(struct contexts *contexts, uint32_t host, uint32_t tid)
+{
+    const uint32_t context = next_free(contexts, host);
+    struct owner *owner = context ? mem_alloc(sizeof(*owner)) : NULL;
+    if (!context)
+        return STATUS_OUT_OF_RES;
+    if (!owner || map_put(&contexts->owners, context, owner) < 0) {
+        mem_free(owner);
+        return STATUS_NO_MEM;
+    }
+    owner->tid = tid;
+    contexts->last = context & TID_LOCAL;
+    return (int32_t)context;
+}
+
+int32_t context_free(struct contexts *contexts, uint32_t context, uint32_t tid)
+{
+    struct owner *owner = map_get(&contexts->owners, context);
+    if (!owner || owner->tid != tid)
+        return STATUS_NOT_FOUND;
+    map_remove(&contexts->owners, context);
+    mem_free(owner);
+    return STATUS_OK;
+}
+
+void contexts_task_ended(struct contexts *contexts, uint32_t tid)
+{
+    for (size_t i = contexts->owners.count; i-- > 0;)
+        context_free(contexts, (uint32_t)contexts->owners.entries[i].key, tid);
+}

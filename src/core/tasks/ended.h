@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Processes of this daemon that ended lately: how, after how long, and what they used. For people,
+ * who ask by the topic "ended" (core/inquiry.h); nothing else depends on it.
+ */
+#ifndef CORE_TASKS_ENDED_H
+#define CORE_TASKS_ENDED_H
+
+#include "base/list.h"
+#include "core/event.h"
+
+enum { ENDED_KEPT = 256 };
+
+struct node;
+struct child;
+
+struct ended {
+    struct list link;
+    uint32_t tid;
+    int32_t parent;
+    char *name;          /* NULL without memory */
+    int32_t wait_status; /* as of waitpid() */
+    uint64_t ran_ns;
+    uint64_t at_ns;
+    struct usage usage;
+};
+
+struct ended_list {
+    struct list all; /* newest first */
+    size_t count;
+    uint64_t total; /* since the daemon began */
+};
+
+void ended_init(struct ended_list *ended);
+void ended_fini(struct ended_list *ended);
+/* The process of |child| ended as |event| says; its task, if it has one still, is not gone yet. One
+ * that failed is a line in the log. */
+void ended_note(struct node *node, const struct child *child, const struct event *event);
+/* "exit 1" or "signal 11". */
+void ended_how(int32_t wait_status, char *text, size_t size_bytes);
+
+#endif

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Tasks come and leave: see the header. */
+#include "core/tasks/enrol.h"
+
+#include "core/messages/route.h"
+#include "core/messages/share.h"
+#include "core/tasks/child.h"
+#include "core/tasks/life.h"
+#include "core/tasks/manager.h"
+#include "core/tasks/notify.h"
+
+static void refuse(struct node *node, struct conn *conn, int32_t status, const char *why)
+{
+    struct message answer = {.type = TM_ENROLLED};
+    answer.tm_enrolled = (struct wire_tm_enrolled){
+        .status = status, .error = why, .version = PROTOCOL_TASK_VERSION};
+    node_answer(node, conn, &answer);
+    conn_close(node, conn, why);
+}
+
+static const char *wrong_version(struct node *node, uint32_t version)
+{
+    const char *words = arena_format(&node->scratch,
+                                     "the program's library speaks version %u of the task "
+                                     "protocol, "
+                                     "this daemon version %u", version, PROTOCOL_TASK_VERSION);
+    return words ? words : "the program's library speaks another version of the task protocol";
+}
+
+static void answer_enrolled(struct node *node, struct conn *conn, const struct task *task)
+{
+    struct message answer = {.type = TM_ENROLLED};
+    answer.tm_enrolled = (struct wire_tm_enrolled){
+        .version = PROTOCOL_TASK_VERSION,
+        .tid = task->tid,
+        .parent = task->parent ? task->parent : STATUS_NO_PARENT,
+        .sinks = {.count = ARRAY_LEN(task->sinks), .items = task->sinks},
+        .signature = node->config.signature,
+        .host_name = node->config.name,
+        .daemon_tid = node_daemon_tid(node),
+        .share_index = conn->share_index,
+    };
+    node_answer(node, conn, &answer);
+}
+
+/* The task that waits for this process, or a new one: on a compute node when the process is. */
+static struct task *find_or_begin(struct node *node, const struct wire_tm_enrol *enrol,
+                                  uint32_t pid, int32_t *status)
+{
+    struct task *task = task_find_cookie(&node->tasks, enrol->cookie);
+    const struct child *child = task ? NULL : mpp_child(node, pid);
+    uint32_t tid = child ? mpp_tid(node, child->place) : 0;
+    return task ? task : life_begin(node, tid, TASK_STARTED, enrol->name, status);
+}
+
+static const char *why_not(const struct node *node)
+{
+    if (node->state == NODE_HALTING)
+        return "the virtual machine is halting";
+    if (node->rejoin)
+        return "this host was cut off from the virtual machine and asks to join it again";
+    return "this host is not yet part of a virtual machine";
+}
+
+void enrol_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    const struct wire_tm_enrol *enrol = &message->tm_enrol;
+    int32_t status = STATUS_OK;
+    if (conn->task) {
+        conn_close(node, conn, "it enrolled twice");
+        return;
+    }
+    if (enrol->version != PROTOCOL_TASK_VERSION) {
+        refuse(node, conn, STATUS_BAD_VERSION, wrong_version(node, enrol->version));
+        return;
+    }
+    if (node->state != NODE_RUNNING) {
+        refuse(node, conn, STATUS_SYS_ERR, why_not(node));
+        return;
+    }
+    if (tasker_gave_up(node, enrol->cookie)) {
+        refuse(node, conn, STATUS_SYS_ERR, "the tasker that started it ended before it came, and "
+                                           "its task was given up");
+        return;
+    }
+    struct task *task = find_or_begin(node, enrol, conn->pid, &status);
+    if (!task) {
+        refuse(node, conn, status, status == STATUS_NO_MEM ? "no memory" : "no room for a task");
+        return;
+    }
+    if (conn->pid == 0)
+        conn->pid = enrol->pid;
+    if (task->child && task->child->proxy) { /* not its own process has connected */
+        conn->pid = task->child->pid;
+        conn->is_far = task->child->is_far;
+    }
+    task->cookie = 0;
+    task->is_wrapped = task->child && task->child->pid && conn->pid != task->child->pid;
+    task->pid = conn->pid;
+    task->conn = conn;
+    conn->task = task;
+    life_happens(node, task, TASK_ENROLS);
+    node_log(node, LOG_LEVEL_DEBUG, "task t%x: enrolled, pid %u", task->tid, task->pid);
+    share_begin(node, conn, enrol->signature);
+    services_tell(node, conn);
+    answer_enrolled(node, conn, task);
+    if (node->suspension.is_on)
+        suspend_tell_task(node, task);
+    route_flush_pending(node, task);
+    share_task_enrolled(node, task);
+    if (!task->was_forked)
+        manager_task_came(node, task);
+}
+
+void exit_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    share_end(node, conn);
+    notify_own_exit(node, conn->task);
+    life_happens(node, conn->task, TASK_LEAVES);
+    node_answer_done(node, conn, message->tm_exit.wait, STATUS_OK);
+}
+
+static void redirect(struct node *node, struct child *child, const struct wire_sink *sink)
+{
+    child->sink = *sink;
+    if (child->is_paused) {
+        child->is_paused = false;
+        node_effect(node, EFFECT_CHILD_PAUSE)->ticket = child->ticket;
+    }
+    if (sink->tid > 0)
+        children_update_pause(node, (uint32_t)sink->tid);
+}
+
+void setsinks_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    const struct wire_tm_setsinks *request = &message->tm_setsinks;
+    struct task *task = conn->task;
+    const struct wire_sink trace = task->sinks[1];
+    for (size_t i = 0; i < request->sinks.count && i < ARRAY_LEN(task->sinks); i++)
+        task->sinks[i] = request->sinks.items[i];
+    if (task->child && request->sinks.count)
+        redirect(node, task->child, &task->sinks[0]);
+    tracing_moved(node, task, &trace);
+    node_answer_done(node, conn, request->wait, STATUS_OK);
+}

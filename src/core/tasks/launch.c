@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Starting processes in batches: see the header. */
+#include "core/tasks/launch.h"
+
+#include "core/tasks/child.h"
+#include "core/tasks/spawn.h"
+
+void launches_init(struct launches *launches)
+{
+    list_init(&launches->queue);
+    timer_init(&launches->timer, TIMER_LAUNCH);
+}
+
+void launch_queue(struct node *node, struct child *child)
+{
+    list_push_back(&node->launches.queue, &child->launch_link);
+}
+
+static void launch(struct node *node, const struct child *child)
+{
+    const struct wait *wait = map_get(&node->waits.by_number, child->wait);
+    if (node->state == NODE_HALTING) {
+        const struct event refusal = {.kind = EVENT_CHILD_STARTED, .ticket = child->ticket,
+                                      .status = STATUS_HOST_FAIL, .text = "this host is halting"};
+        child_started(node, &refusal);
+    } else if (child->is_on_node || !tasker_now(node)) {
+        start_process(node, child, &wait->request.dm_spawn);
+    } else { /* a tasker wants to know where the program is */
+        struct effect *effect = node_effect(node, EFFECT_CHILD_FIND);
+        effect->ticket = child->ticket;
+        effect->child.file = node_text(node, wait->request.dm_spawn.file);
+    }
+}
+
+static bool may_launch(const struct node *node)
+{
+    return node->launches.in_batch < LAUNCH_BATCH &&
+           (node->state == NODE_HALTING || (node->state == NODE_RUNNING && alive_may_act(node)));
+}
+
+void launch_run(struct node *node)
+{
+    struct launches *launches = &node->launches;
+    while (!list_is_empty(&launches->queue) && may_launch(node)) {
+        struct child *child = LIST_ENTRY(list_first(&launches->queue), struct child, launch_link);
+        list_remove(&child->launch_link);
+        launch(node, child);
+        if (++launches->in_batch == LAUNCH_BATCH &&
+            timer_set(node, &launches->timer, node->now_ns) < 0)
+            node_fatal(node, "no memory for a deadline");
+    }
+}
+
+void launch_timer(struct node *node, struct timer *timer)
+{
+    (void)timer;
+    node->launches.in_batch = 0;
+}

@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The other half of spawning: the tasks of one share, started on this host. See spawn.h. */
+#include "core/tasks/spawn.h"
+
+#include "core/tasks/child.h"
+#include "core/tasks/life.h"
+#include "core/tasks/place.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* A child's mask when the spawner sent none: no trace event is on (CST-21). */
+#define TRACE_MASK_NONE "@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@"
+
+/* What every child gets beside the variables of its spawner (API-31). */
+static const char *const defaults[] = {("PVMTMASK=" TRACE_MASK_NONE), "PVMTRCBUF=0", "PVMTRCOPT=0"};
+/* Over TCP libfabric is to send 64 KiB at once, not to announce them and wait, and without the
+ * layer that gives other networks what TCP has. It reads this once, and talks only to tasks that
+ * were told the same: so it is said before they begin. With a limit above the pieces of long
+ * messages tasks now and then lost their route (native.py huge, 1.17). */
+static const char *const node_defaults[] = {"FI_OFI_RXM_EAGER_LIMIT=131072",
+                                            "FI_OFI_RXM_ENABLE_PASSTHRU=1"};
+enum { OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + 6 };
+
+static bool is_given(const struct wire_texts *environment, const char *variable)
+{
+    size_t length = strcspn(variable, "=") + 1;
+    for (size_t i = 0; i < environment->count; i++) {
+        if (strncmp(environment->items[i], variable, length) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* |text| was just formatted. */
+static const char *made(struct node *node, const char *text)
+{
+    if (!text)
+        node_fatal(node, "no memory for an environment");
+    return text;
+}
+
+/* |child| is the task's. */
+static const char *const *make_environment(struct node *node, const struct wire_dm_spawn *spawn,
+                                           const struct child *child)
+{
+    struct arena *arena = &node->effects->arena;
+    const uint64_t cookie = child->task->cookie;
+    const char *fabric = node->config.mpp.fabric;
+    size_t count = 0;
+    const char **items = arena_calloc(arena, spawn->environment.count + OWN_VARIABLES_MAX + 1,
+                                      sizeof(*items));
+    if (!items) {
+        node_fatal(node, "no memory for an environment");
+        return NULL;
+    }
+    items[count++] = made(node, arena_format(arena, "PVMEPID=%" PRIu64, cookie));
+    for (size_t i = 0; i < spawn->environment.count; i++)
+        items[count++] = node_text(node, spawn->environment.items[i]);
+    for (size_t i = 0; i < ARRAY_LEN(defaults); i++) {
+        if (!is_given(&spawn->environment, defaults[i]))
+            items[count++] = defaults[i];
+    }
+    items[count++] = made(node, arena_format(arena, "PVMCTX=0x%" PRIx32, spawn->context));
+    if (*spawn->directory)
+        items[count++] = made(node, arena_format(arena, "PVMSPAWNWD=%s", spawn->directory));
+    if (child->is_on_node) {
+        items[count++] = made(node, arena_format(arena, "PVM_NODE=%u", child->place.node));
+        items[count++] = made(node, arena_format(arena, "PVM_ARCH=%s", node->config.arch));
+        for (size_t i = 0; i < ARRAY_LEN(node_defaults); i++) {
+            if (!is_given(&spawn->environment, node_defaults[i]))
+                items[count++] = node_defaults[i];
+        }
+    }
+    if (child->is_on_node && fabric)
+        items[count++] = made(node, arena_format(arena, "PVM_FABRIC=%s", fabric));
+    return items;
+}
+
+static const char *const *make_argv(struct node *node, const struct wire_texts *argv)
+{
+    const char **items = arena_calloc(&node->effects->arena, argv->count + 1, sizeof(*items));
+    if (!items)
+        node_fatal(node, "no memory for arguments");
+    for (size_t i = 0; items && i < argv->count; i++)
+        items[i] = node_text(node, argv->items[i]);
+    return items;
+}
+
+static void take_sinks(struct task *task, const struct wire_sink_list *sinks)
+{
+    for (size_t i = 0; i < ARRAY_LEN(task->sinks) && i < sinks->count; i++)
+        task->sinks[i] = sinks->items[i];
+}
+
+struct child_start start_of(struct node *node, const struct task *task,
+                            const struct wire_dm_spawn *spawn)
+{
+    const struct child *child = task->child;
+    return (struct child_start){
+        .compute_node = child->is_on_node ? node_text(node, mpp_node_name(node, child->place))
+                                          : NULL,
+        .allocation = child->is_on_node ? mpp_allocation(node, child->place) : 0,
+        .proxy = child->proxy,
+        .file = node_text(node, spawn->file),
+        .directory = node_text(node, spawn->directory),
+        .debug = spawn->flags & SPAWN_DEBUG,
+        .argv = make_argv(node, &spawn->argv),
+        .environment = make_environment(node, spawn, child),
+    };
+}
+
+void start_process(struct node *node, const struct child *child, const struct wire_dm_spawn *spawn)
+{
+    struct effect *effect = node_effect(node, EFFECT_CHILD_START);
+    effect->ticket = child->ticket;
+    effect->child = start_of(node, child->task, spawn);
+}
+
+bool start_is_for_service(const struct node *node, uint32_t number)
+{
+    const struct wait *wait = map_get(&node->waits.by_number, number);
+    return wait && wait->asker.service;
+}
+
+/* On a compute node. */
+struct seat {
+    struct pool_place place;
+    struct child *proxy; /* NULL = none */
+};
+
+/* |seat| NULL: on this machine. */
+static struct child *make_child(struct node *node, struct task *task, const struct seat *seat)
+{
+    struct child *child = child_create(node, task);
+    if (!child || !seat)
+        return child;
+    child->is_on_node = true;
+    child->place = seat->place;
+    if (seat->proxy) {
+        child->proxy = seat->proxy->ticket;
+        seat->proxy->proxied++;
+    }
+    return child;
+}
+
+/* 0, or why not: then the place of |seat| is as it was. */
+static int32_t start_one(struct node *node, struct wait *wait, uint32_t instance,
+                         const struct wire_dm_spawn *spawn, const struct seat *seat)
+{
+    int32_t status = STATUS_OUT_OF_RES;
+    const uint32_t tid = seat ? mpp_tid(node, seat->place) : 0;
+    struct task *task = seat && !tid ? NULL
+                                     : life_begin(node, tid, TASK_STARTING, spawn->file, &status);
+    if (!task)
+        return status;
+    task->was_forked = true;
+    task->parent = spawn->parent;
+    task->spawn_flags = spawn->flags;
+    task->cookie = node_random(node) >> 2 | 1; /* fits a signed number, whoever reads it */
+    take_sinks(task, &spawn->sinks);
+    tracing_default(node, task->sinks);
+    struct child *child = make_child(node, task, seat);
+    if (!child || !wait_expect(node, wait, node->config.epoch, instance, 1)) {
+        if (child) {
+            child->is_on_node = false;
+            child_destroy(node, child);
+        }
+        life_undo(node, task);
+        return STATUS_NO_MEM;
+    }
+    child->wait = wait->number;
+    child->part = (uint32_t)wait->part_count - 1;
+    launch_queue(node, child);
+    return STATUS_OK;
+}
+
+static void answer(struct node *node, const struct asker *asker, uint32_t first,
+                   const struct wire_i32s *tids)
+{
+    if (asker->peer == node->config.epoch) {
+        spawn_share_done(node, asker->wait, asker->peer, first, tids);
+        return;
+    }
+    struct message spawned = {
+        .type = DM_SPAWNED, .dm_spawned = {.wait = asker->wait, .tids = *tids, .instance = first}};
+    asker_answer(node, asker, &spawned);
+}
+
+void start_finish(struct node *node, struct wait *wait)
+{
+    struct wire_i32s tids = {.count = wait->tid_count, .items = wait->tids};
+    answer(node, &wait->asker, wait->first, &tids);
+}
+
+void start_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
+{
+    (void)node;
+    wait->tids[part->first] = STATUS_HOST_FAIL;
+}
+
+static void begin(struct node *node, struct wait *wait, const struct wire_dm_spawn *spawn)
+{
+    if (mpp_is_meant(node, spawn->flags)) {
+        mpp_start(node, wait);
+        return;
+    }
+    /* After one refusal there is room for no other, and looking for a free tid takes long. */
+    for (uint32_t i = 0; i < spawn->count; i++)
+        wait->tids[i] = i && wait->tids[i - 1] < 0 ? wait->tids[i - 1]
+                                                   : start_one(node, wait, i, spawn, NULL);
+    wait_start(node, wait);
+}
+
+/* The group's own process on this machine: a task that starts before them. NULL: it cannot be. */
+static struct child *start_proxy(struct node *node, const struct wire_dm_spawn *spawn)
+{
+    int32_t status;
+    const char *name = arena_format(&node->scratch, "%s.host", spawn->file);
+    struct task *task = name ? life_begin(node, 0, TASK_STARTING, name, &status) : NULL;
+    if (!task)
+        return NULL;
+    task->was_forked = true;
+    task->parent = spawn->parent;
+    task->cookie = node_random(node) >> 2 | 1;
+    struct child *child = child_create(node, task);
+    if (!child) {
+        life_undo(node, task);
+        return NULL;
+    }
+    struct effect *effect = node_effect(node, EFFECT_CHILD_START);
+    effect->ticket = child->ticket;
+    effect->child = start_of(node, task, spawn);
+    effect->child.is_proxy = true;
+    return child;
+}
+
+void start_on_nodes(struct node *node, struct wait *wait, const struct pool_place *places,
+                    uint32_t placed)
+{
+    const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
+    const bool has_proxy = placed && node->config.mpp.policy->has_proxy;
+    struct seat seat = {.proxy = has_proxy ? start_proxy(node, spawn) : NULL};
+    for (uint32_t i = 0; i < spawn->count; i++) {
+        wait->tids[i] = STATUS_OUT_OF_RES;
+        if (i >= placed)
+            continue;
+        seat.place = places[i];
+        if (!has_proxy || seat.proxy)
+            wait->tids[i] = start_one(node, wait, i, spawn, &seat);
+        if (wait->tids[i] < 0)
+            mpp_leave(node, places[i]);
+    }
+    wait_start(node, wait);
+}
+
+/* Keeps a copy of |spawn| for later. 0, -1 without memory. */
+static int hold(struct wait *wait, const struct wire_dm_spawn *spawn)
+{
+    struct message message = {.type = DM_SPAWN, .dm_spawn = *spawn};
+    struct slice bytes = node_encode(&message);
+    int status = bytes.buf ? message_decode(bytes.data, bytes.length, &wait->arena, &wait->request)
+                           : -1;
+    slice_drop(&bytes);
+    return status;
+}
+
+void start_held(struct node *node)
+{
+    LIST_EACH(pos, following, &node->waits.all)
+    {
+        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+        if (wait->kind == WAIT_START && !wait->is_started && !wait->wants_nodes &&
+            node->state == NODE_RUNNING)
+            begin(node, wait, &wait->request.dm_spawn);
+    }
+}
+
+void start_share(struct node *node, struct asker asker, const struct wire_dm_spawn *spawn)
+{
+    struct wire_i32s nothing = {0};
+    bool is_refused = spawn->count < 1 || spawn->count > SPAWN_COUNT_MAX ||
+                      node->state != NODE_RUNNING;
+    struct wait *wait = is_refused ? NULL : wait_create(node, WAIT_START, asker);
+    if (wait)
+        wait->tids = arena_calloc(&wait->arena, spawn->count, sizeof(*wait->tids));
+    if (!wait || !wait->tids || hold(wait, spawn) < 0) {
+        if (wait)
+            wait_destroy(node, wait);
+        answer(node, &asker, spawn->instance, &nothing);
+        return;
+    }
+    wait->tid_count = spawn->count;
+    wait->first = spawn->instance;
+    if (alive_may_act(node))
+        begin(node, wait, spawn);
+}
+
+void start_request(struct node *node, uint64_t peer, const struct message *message)
+{
+    struct asker asker = {.peer = peer, .wait = message->dm_spawn.wait};
+    start_share(node, asker, &message->dm_spawn);
+}
+
+void start_resolved(struct node *node, uint32_t number, uint32_t part, int32_t result)
+{
+    struct wait *wait = map_get(&node->waits.by_number, number);
+    if (!wait || wait->kind != WAIT_START || part >= wait->part_count || wait->parts[part].is_done)
+        return;
+    wait->tids[wait->parts[part].first] = result;
+    wait_answered(node, wait, &wait->parts[part]);
+}

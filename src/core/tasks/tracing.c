@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Trace events of the daemon: see the header. */
+#include "core/tasks/tracing.h"
+
+#include "core/messages/route.h"
+#include "core/replicated/service.h"
+#include "core/state.h"
+#include "wire/trace.h"
+
+enum { KNOWN_BEGAN = 1, KNOWN_SPAWNED = 2, KNOWN_ENDED = 4 };
+
+static bool is_same(const struct wire_sink *a, const struct wire_sink *b)
+{
+    return a->tid == b->tid && a->context == b->context && a->tag == b->tag;
+}
+
+static void send(struct node *node, const struct wire_sink *sink, struct wr *body)
+{
+    if (body->bad)
+        node_log(node, LOG_LEVEL_WARN, "a trace event for t%x lost, no memory", sink->tid);
+    else
+        route_own_message(node, (uint32_t)sink->tid, sink->context, sink->tag, body->bytes,
+                          body->length);
+    wr_fini(body);
+}
+
+static void meet(struct node *node, const struct wire_sink *sink)
+{
+    struct wr names;
+    if (is_same(&node->tracing.told, sink))
+        return;
+    node->tracing = (struct tracing){.told = *sink};
+    wr_init(&names);
+    trace_write_names(&names);
+    send(node, sink, &names);
+}
+
+static void tell(struct node *node, const struct wire_sink *sink, uint32_t event, uint8_t bit,
+                 uint32_t tid, const struct trace_field *fields)
+{
+    if (sink->tid <= 0 || !tid_is_task((uint32_t)sink->tid))
+        return;
+    meet(node, sink);
+    const struct trace_record record = {.event = event,
+                                        .is_known = node->tracing.known & bit,
+                                        .time_us = (int64_t)node->wall_clock_us,
+                                        .tid = tid,
+                                        .fields = fields};
+    struct wr wr;
+    wr_init(&wr);
+    trace_write(&wr, &record);
+    node->tracing.known |= bit;
+    send(node, sink, &wr);
+}
+
+void tracing_default(struct node *node, struct wire_sink sinks[2])
+{
+    struct wire_tracer tracer;
+    if (sinks[1].tid != 0 || !service_tracer(node, &node->scratch, &tracer))
+        return;
+    sinks[1] = (struct wire_sink){(int32_t)tracer.tid, tracer.trace_context, tracer.trace_tag};
+    if (sinks[0].tid == 0)
+        sinks[0] = (struct wire_sink){(int32_t)tracer.tid, tracer.output_context,
+                                      tracer.output_tag};
+}
+
+/* A task that was started by hand is told as the original tells it: monitors show the name. */
+void tracing_began(struct node *node, const struct task *task)
+{
+    const struct trace_field fields[] = {
+        {TRACE_FIELD_PT, TRACE_INT, task->was_forked ? task->parent : -1, NULL},
+        {TRACE_FIELD_TF, TRACE_INT, task->was_forked ? (int)task->spawn_flags : -1, NULL},
+        {TRACE_FIELD_TN, TRACE_STRING, 0, task->name && *task->name ? task->name : "-"},
+        {0},
+    };
+    tell(node, &task->sinks[1], TRACE_newtask, KNOWN_BEGAN, task->tid, fields);
+}
+
+void tracing_spawned(struct node *node, const struct wire_sink *sink, uint32_t tid, int32_t parent)
+{
+    const struct trace_field fields[] = {{TRACE_FIELD_PT, TRACE_INT, parent, NULL}, {0}};
+    tell(node, sink, TRACE_spntask, KNOWN_SPAWNED, tid, fields);
+}
+
+void tracing_ended(struct node *node, const struct task *task)
+{
+    const struct trace_field fields[] = {
+        {TRACE_FIELD_TST, TRACE_INT, task->wait_status, NULL},
+        {TRACE_FIELD_TUS, TRACE_INT, (int)(task->user_us / 1000000), NULL},
+        {TRACE_FIELD_TUU, TRACE_INT, (int)(task->user_us % 1000000), NULL},
+        {TRACE_FIELD_TSS, TRACE_INT, (int)(task->system_us / 1000000), NULL},
+        {TRACE_FIELD_TSU, TRACE_INT, (int)(task->system_us % 1000000), NULL},
+        {0},
+    };
+    tell(node, &task->sinks[1], TRACE_endtask, KNOWN_ENDED, task->tid, fields);
+}
+
+void tracing_moved(struct node *node, const struct task *task, const struct wire_sink *before)
+{
+    if (is_same(before, &task->sinks[1]))
+        return;
+    struct task there = *task;
+    there.sinks[1] = *before;
+    tracing_ended(node, &there);
+    tracing_began(node, task);
+}
