@@ -9,6 +9,8 @@ foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
          env: test_env, timeout: 120)
   endif
 endforeach
+test('check of words', python, args: files('words.py'), suite: 'lint', protocol: 'tap',
+     env: test_env)
 
 pure_archives = []
 foreach layer : ['base', 'wire', 'link', 'log', 'detect', 'pool', 'core', 'client', 'direct',
