@@ -351,9 +351,9 @@ static int fault_start_hangs(const struct call *call)
     return add_rule(call, SIM_START_HANGS);
 }
 
-static int fault_start_mute(const struct call *call)
+static int fault_start_unresponsive(const struct call *call)
 {
-    return add_rule(call, SIM_START_MUTE);
+    return add_rule(call, SIM_START_UNRESPONSIVE);
 }
 
 static int fault_spawn_fails(const struct call *call)

@@ -43,10 +43,10 @@ struct sim_world;
     F("disk-full", "A", fault_disk_full, "what A's daemon logs is lost")                          \
     F("start-fails", "A", fault_start_fails, "the next start of a daemon on A fails")             \
     F("start-hangs", "A", fault_start_hangs, "the next start of a daemon on A never ends")        \
-    F("start-mute", "A", fault_start_mute, "the next daemon on A never hears from its master")    \
+    F("start-unresponsive", "A", fault_start_unresponsive, "the next daemon on A receives nothing")\
     F("spawn-fails", "A", fault_spawn_fails, "the next child on A cannot be started")
 
-enum sim_start_fault { SIM_START_SOUND, SIM_START_FAILS, SIM_START_HANGS, SIM_START_MUTE };
+enum sim_start_fault { SIM_START_SOUND, SIM_START_FAILS, SIM_START_HANGS, SIM_START_UNRESPONSIVE };
 
 /* Faults that wait for something to be started. */
 struct sim_faults {

@@ -70,8 +70,8 @@ void sim_group_ask(struct sim_task *task, enum sim_group_what what, uint32_t num
     else if (what == SIM_GROUP_READ)
         message = (struct message){.type = TM_GROUP, .tm_group = {.name = name}};
     else if (what == SIM_GROUP_BARRIER)
-        message = (struct message){.type = TM_GATE,
-                                   .tm_gate = {.name = name, .count = BARRIER_SIZE}};
+        message = (struct message){.type = TM_BARRIER,
+                                   .tm_barrier = {.name = name, .count = BARRIER_SIZE}};
     struct request *request = mem_calloc(1, sizeof(*request));
     CHECK(request);
     *request = (struct request){what, number, ++groups->moment};

@@ -20,10 +20,11 @@ static void death_turn(struct sim_world *world, struct sim_event *event)
     struct sim_guard *guard = CONTAINER_OF(event, struct sim_guard, death_turn);
     struct sim_host *host = host_of_guard(guard);
     sim_procs_orphan(host);
-    SIM_TELL(world, SIM_TRACE_HOST, host->name, "its watchdog sends %zu tombstones", guard->count);
+    SIM_TELL(world, SIM_TRACE_HOST, host->name, "its watchdog sends %zu death notices",
+             guard->count);
     for (size_t i = 0; i < guard->count; i++) {
-        const struct sim_tombstone *tombstone = &guard->tombstones[i];
-        sim_net_send(world, host, &tombstone->to, tombstone->bytes, tombstone->length);
+        const struct sim_death_notice *death_notice = &guard->death_notices[i];
+        sim_net_send(world, host, &death_notice->to, death_notice->bytes, death_notice->length);
     }
     guard->count = 0;
 }
@@ -71,7 +72,7 @@ void sim_guard_init(struct sim_host *host)
     sim_event_init(&guard->death_turn, NULL, death_turn, NULL);
 }
 
-void sim_guard_set_tombstones(struct sim_host *host, const uint64_t *peers, size_t count)
+void sim_guard_set_death_notices(struct sim_host *host, const uint64_t *peers, size_t count)
 {
     struct sim_guard *guard = &host->guard;
     CHECK(mem_grow((void **)&guard->peers, &guard->peer_capacity, count,
@@ -90,13 +91,13 @@ void sim_guard_renew(struct sim_host *host)
         return;
     guard->is_stale = false;
     guard->count = 0;
-    CHECK(mem_grow((void **)&guard->tombstones, &guard->capacity, guard->peer_count,
-                   sizeof(guard->tombstones[0])) == 0);
+    CHECK(mem_grow((void **)&guard->death_notices, &guard->capacity, guard->peer_count,
+                   sizeof(guard->death_notices[0])) == 0);
     for (size_t i = 0; i < guard->peer_count; i++) {
-        struct sim_tombstone *tombstone = &guard->tombstones[guard->count];
-        tombstone->length =
-            mesh_tombstone(host->mesh, guard->peers[i], &tombstone->to, tombstone->bytes);
-        guard->count += tombstone->length != 0;
+        struct sim_death_notice *death_notice = &guard->death_notices[guard->count];
+        death_notice->length =
+            mesh_death_notice(host->mesh, guard->peers[i], &death_notice->to, death_notice->bytes);
+        guard->count += death_notice->length != 0;
     }
 }
 
@@ -136,9 +137,9 @@ void sim_guard_fini(struct sim_host *host)
     struct sim_guard *guard = &host->guard;
     sim_forget(host->world, &guard->lease_turn);
     sim_forget(host->world, &guard->death_turn);
-    mem_free(guard->tombstones);
+    mem_free(guard->death_notices);
     mem_free(guard->peers);
-    guard->tombstones = NULL;
+    guard->death_notices = NULL;
     guard->peers = NULL;
     guard->count = guard->capacity = guard->peer_count = guard->peer_capacity = 0;
 }

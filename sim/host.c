@@ -392,7 +392,7 @@ void sim_host_rejoin(struct sim_host *host)
     sim_procs_end(host);
     sim_starts_fini(host);
     sim_pool_fini(host);
-    sim_guard_set_tombstones(host, NULL, 0);
+    sim_guard_set_death_notices(host, NULL, 0);
     sim_guard_set_lease(host, UINT64_MAX);
     mesh_destroy(host->mesh);
     CHECK(create_mesh(host) == 0);

@@ -36,7 +36,7 @@ struct sim_host {
     uint32_t standstill; /* enum sim_standstill */
     bool settling;       /* inside the loop over what the mesh has to say */
     bool rejoins;        /* EFFECT_REJOIN was met */
-    bool mute;           /* its socket is dead: never hears from its master */
+    bool unresponsive;           /* its socket is dead: never hears from its master */
     bool stopping;       /* EFFECT_STOP was met: flushes its links, then is gone */
     bool disk_full;      /* what its daemon logs is lost */
     uint64_t stop_by_ns;
@@ -89,7 +89,7 @@ struct sim_host {
     bool suspended;      /* as it was seen last */
     uint64_t troubled_ns; /* the last moment at which a fault kept it from being heard, or from
                              acting */
-    uint64_t struck_ns;   /* befall.c: when it was struck last, 0 = never */
+    uint64_t struck_ns;   /* happen to.c: when it was struck last, 0 = never */
     uint64_t leads;       /* the term that it leads, 0 = none */
     uint64_t applied;     /* last log index seen applied by it */
 };

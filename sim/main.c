@@ -38,7 +38,7 @@ static int usage(void)
         "       pvmsim seeds FROM COUNT [--scenario calm|wire|crashes|any] [--twice] [--first]\n"
         "              [--jobs N] [--minutes M] [--state FILE] [--hashes]\n"
         "       pvmsim scale HOSTS...                     a table of what a host costs\n"
-        "       pvmsim quiet [--hosts N] [--minutes M] [--seed S] [--pause MS] [--trace=...]\n"
+        "       pvmsim soak [--hosts N] [--minutes M] [--seed S] [--pause MS] [--trace=...]\n"
         "       pvmsim run --seed S [--scenario NAME] [--trace[=task,host,fault,dm,tm,log,net]]\n",
         stderr);
     return EXIT_USAGE;
@@ -274,7 +274,7 @@ static void write_line(void *context, const char *line)
 }
 
 /* So many virtual hours as real minutes allow, a quarter of one at a time. */
-static int command_quiet(int argc, char **argv)
+static int command_soak(int argc, char **argv)
 {
     uint64_t seed = 1, hosts = 100, minutes = 1, drift = 500, pause_ms = 7500;
     uint32_t shown = 0;
@@ -296,7 +296,7 @@ static int command_quiet(int argc, char **argv)
     double hours = 0;
     bool sound = true;
     do {
-        const struct sim_quiet_order order = {.seed = seed,
+        const struct sim_soak_order order = {.seed = seed,
                                               .hosts = (uint32_t)hosts,
                                               .virtual_hours = 0.25,
                                               .drift_ppm = drift,
@@ -304,8 +304,8 @@ static int command_quiet(int argc, char **argv)
                                               .shown = shown,
                                               .write = write_line,
                                               .context = stdout};
-        struct sim_quiet_result result;
-        sim_quiet_run(&order, &result);
+        struct sim_soak_result result;
+        sim_soak_run(&order, &result);
         hours += result.virtual_hours;
         sound = sound && !result.removals && !result.suspensions && !result.broken;
         printf("# seed %llu: %.3f h, %llu blackouts, %llu stops, %llu starvations, %llu datagrams, "
@@ -370,7 +370,7 @@ int main(int argc, char **argv)
         return command_run(argc - 2, argv + 2);
     if (str_equal(argv[1], "scale"))
         return command_scale(argc - 2, argv + 2);
-    if (str_equal(argv[1], "quiet"))
-        return command_quiet(argc - 2, argv + 2);
+    if (str_equal(argv[1], "soak"))
+        return command_soak(argc - 2, argv + 2);
     return usage();
 }

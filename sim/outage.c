@@ -233,9 +233,9 @@ void swarm_outage(struct swarm *swarm)
     strike(&outage);
     last(&outage);
     SIM_TELL(world, SIM_TRACE_FAULT, "world", "the outage ends");
-    const struct sim_path weather = world->net.standard;
+    const struct sim_path lossy = world->net.standard;
     sim_fault_end_all(world);
-    world->net.standard = weather;
+    world->net.standard = lossy;
     if (outage.duration_ns > world->settings.dead_after_ns) { /* one is back later than the rest */
         char ms[24];
         str_format(ms, sizeof(ms), "%u",

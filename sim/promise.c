@@ -181,7 +181,7 @@ bool sim_tid_is_live(const struct sim_world *world, uint32_t tid)
 static bool host_is_sound(const struct known_task *task)
 {
     const struct sim_host *host = task->host;
-    return sim_host_is_running(host) && !host->removed && !host->leaving && !host->mute &&
+    return sim_host_is_running(host) && !host->removed && !host->leaving && !host->unresponsive &&
            host->epoch == task->epoch;
 }
 
@@ -402,7 +402,7 @@ void sim_promises_check_quiet(struct sim_world *world)
     sim_groups_check_quiet(world);
     LIST_EACH(pos, following, &world->hosts) {
         const struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
-        if (sim_host_is_running(host) && !host->mute)
+        if (sim_host_is_running(host) && !host->unresponsive)
             check_host(world, host);
     }
 }

@@ -148,7 +148,7 @@ static bool is_connected(const struct sim_world *world, const struct sim_host *a
         return true;
     LIST_EACH(pos, following, &world->hosts) {
         const struct sim_host *c = LIST_ENTRY(pos, struct sim_host, link);
-        if (sim_host_is_awake(c) && !c->removed && !c->mute && c->born_ns < net->cut_ns &&
+        if (sim_host_is_awake(c) && !c->removed && !c->unresponsive && c->born_ns < net->cut_ns &&
             sim_net_passes(net, a->place, c->place, world->now_ns) &&
             sim_net_passes(net, c->place, a->place, world->now_ns) &&
             sim_net_passes(net, b->place, c->place, world->now_ns) &&
@@ -162,7 +162,7 @@ static bool has_trouble(const struct sim_world *world, const struct sim_host *ho
                         const struct sim_host *by)
 {
     const uint64_t lately_ns = world->settings.dead_after_ns + TROUBLE_NS;
-    if (host->standstill || host->mute || host->stopping || host->leaving)
+    if (host->standstill || host->unresponsive || host->stopping || host->leaving)
         return true;
     if (host->troubled_ns + lately_ns > world->now_ns ||
         world->net.changed_ns + lately_ns > world->now_ns)

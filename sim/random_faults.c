@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What befalls hosts and the network in a drawn story: a fault of sim/fault.h with drawn arguments.
- * Unless the story is wild no more hosts are struck at a time than the virtual machine promises to
- * survive: the voters that are well must outweigh the others.
+ * What happens to hosts and the network in a drawn story: a fault of sim/fault.h with drawn
+ * arguments. Unless the story is wild no more hosts are struck at a time than the virtual machine
+ * promises to survive: the voters that are well must outweigh the others.
  */
 #include "sim/swarm_state.h"
 
@@ -49,7 +49,7 @@ static bool is_well(const struct swarm *swarm, uint64_t epoch)
 {
     const struct sim_host *host = sim_host_of_epoch(swarm->world, epoch);
     return host && host->epoch == epoch && sim_host_is_awake(host) && !host->removed &&
-           !host->mute && !was_struck(swarm, host) &&
+           !host->unresponsive && !was_struck(swarm, host) &&
            !sim_net_place_of(&swarm->world->net, host->place)->isolated;
 }
 
@@ -290,7 +290,7 @@ static const struct {
     {"lossy", 2, SPLITS, wire_percent},        {"corrupt", 2, SPLITS, wire_percent},
 };
 
-bool swarm_befall(struct swarm *swarm)
+bool swarm_inject_fault(struct swarm *swarm)
 {
     const uint32_t mixes = swarm->drawn.mix == SIM_MIX_CRASHES ? CRASHES : SPLITS;
     struct strike strike = {.swarm = swarm, .host = swarm_any_host(swarm),

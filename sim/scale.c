@@ -51,7 +51,7 @@ static bool driver_is_answered(struct measure *measure)
 }
 
 /* Everybody is there and knows the same. */
-static bool table_is_everywhere(struct measure *measure)
+static bool table_is_on_all_hosts(struct measure *measure)
 {
     const struct sim_host *first = measure->driver->proc->host;
     const uint64_t hash = node_table_hash(first->node);
@@ -90,7 +90,7 @@ static double add_hosts(struct measure *measure, uint32_t first, uint32_t last, 
     measure->hosts += count;
     if (count)
         sim_task_addhosts(measure->driver, names, (int)count);
-    wait_for(measure, table_is_everywhere, 10 * SIM_NS_PER_MS);
+    wait_for(measure, table_is_on_all_hosts, 10 * SIM_NS_PER_MS);
     const double seconds = seconds_since(measure->world, begin_ns);
     measure->scale->burst_s = MAX_OF(measure->scale->burst_s, seconds);
     wait_for(measure, driver_is_answered, 10 * SIM_NS_PER_MS);

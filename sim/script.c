@@ -409,11 +409,11 @@ static int task_part(struct command *command)
 
 static int task_barrier(struct command *command)
 {
-    struct message message = {.type = TM_GATE, .tm_gate = {.name = command->words[1]}};
+    struct message message = {.type = TM_BARRIER, .tm_barrier = {.name = command->words[1]}};
     int64_t count = 0;
     if (number(command, 2, -1, INT32_MAX, &count) < 0)
         return -1;
-    message.tm_gate.count = (int32_t)count;
+    message.tm_barrier.count = (int32_t)count;
     return request(command, message);
 }
 

@@ -111,8 +111,8 @@ static void tell_event(struct sim_host *host, const struct event *event)
     case EVENT_PEER_NOTE:
         tell_message(host, event, "(");
         break;
-    case EVENT_PEER_TOMBSTONE:
-        SIM_TELL(world, SIM_TRACE_HOST, host->name, "gets the tombstone of %s",
+    case EVENT_PEER_DEATH_NOTICE:
+        SIM_TELL(world, SIM_TRACE_HOST, host->name, "gets the death notice of %s",
                  peer_name(host, event->peer));
         break;
     case EVENT_HOST_STARTED:
@@ -296,9 +296,9 @@ static void perform_configure(struct sim_host *host, struct effect *effect)
              effect->text ? effect->text : "", effect->text2 ? effect->text2 : "");
 }
 
-static void perform_tombstones(struct sim_host *host, struct effect *effect)
+static void perform_death_notices(struct sim_host *host, struct effect *effect)
 {
-    sim_guard_set_tombstones(host, effect->peers, effect->peer_count);
+    sim_guard_set_death_notices(host, effect->peers, effect->peer_count);
 }
 
 static void perform_lease(struct sim_host *host, struct effect *effect)
@@ -352,7 +352,7 @@ static const perform_f performers[EFFECT_KINDS] = {
     [EFFECT_HOST_START] = sim_perform_host_start,
     [EFFECT_HOST_CANCEL] = sim_perform_host_cancel,
     [EFFECT_CONFIGURE] = perform_configure,
-    [EFFECT_TOMBSTONES] = perform_tombstones,
+    [EFFECT_DEATH_NOTICES] = perform_death_notices,
     [EFFECT_LEASE] = perform_lease,
     [EFFECT_REJOIN] = perform_rejoin,
     [EFFECT_STOP] = perform_stop,
@@ -390,7 +390,7 @@ static const enum event_kind kinds_of_mesh[] = {
     [MESH_UP] = EVENT_PEER_UP,           [MESH_DOWN] = EVENT_PEER_DOWN,
     [MESH_CONTROL] = EVENT_PEER_MESSAGE, [MESH_FLOW_FRAME] = EVENT_PEER_FRAME,
     [MESH_FLOW_ACKED] = EVENT_PEER_ACKED, [MESH_FLOW_RESET] = EVENT_PEER_RESET,
-    [MESH_NOTE] = EVENT_PEER_NOTE,       [MESH_TOMBSTONE] = EVENT_PEER_TOMBSTONE,
+    [MESH_NOTE] = EVENT_PEER_NOTE,       [MESH_DEATH_NOTICE] = EVENT_PEER_DEATH_NOTICE,
     [MESH_SESSION] = EVENT_PEER_SESSION,
 };
 

@@ -18,83 +18,83 @@ enum {
     STEP_MS_MAX = 400   /* a stop may last so much longer */
 };
 
-struct quiet {
+struct soak {
     struct sim_world *world;
     struct rng rng;
-    const struct sim_quiet_order *order;
-    struct sim_quiet_result *result;
+    const struct sim_soak_order *order;
+    struct sim_soak_result *result;
     uint64_t ends_ns[4096];   /* when the fault of a place is over, by number */
     bool stopped[4096];
 };
 
-static uint64_t draw_ms(struct quiet *quiet, uint64_t min_ms, uint64_t max_ms)
+static uint64_t draw_ms(struct soak *soak, uint64_t min_ms, uint64_t max_ms)
 {
-    return (min_ms + rng_below(&quiet->rng, max_ms - min_ms + 1)) * SIM_NS_PER_MS;
+    return (min_ms + rng_below(&soak->rng, max_ms - min_ms + 1)) * SIM_NS_PER_MS;
 }
 
 /* The bursts are of another length every so often. */
-static void set_wire(struct quiet *quiet)
+static void set_wire(struct soak *soak)
 {
-    struct sim_path *path = &quiet->world->net.standard;
-    path->burst_ppm = (uint32_t)rng_below(&quiet->rng, BURST_PPM + 1);
-    path->burst_ns = draw_ms(quiet, BURST_MS_MIN, BURST_MS_MAX);
-    path->jitter_ns = draw_ms(quiet, 0, 5);
-    path->duplicate_ppm = (uint32_t)rng_below(&quiet->rng, 20000);
-    path->reorder_ppm = (uint32_t)rng_below(&quiet->rng, 100000);
+    struct sim_path *path = &soak->world->net.standard;
+    path->burst_ppm = (uint32_t)rng_below(&soak->rng, BURST_PPM + 1);
+    path->burst_ns = draw_ms(soak, BURST_MS_MIN, BURST_MS_MAX);
+    path->jitter_ns = draw_ms(soak, 0, 5);
+    path->duplicate_ppm = (uint32_t)rng_below(&soak->rng, 20000);
+    path->reorder_ppm = (uint32_t)rng_below(&soak->rng, 100000);
 }
 
-static void strike(struct quiet *quiet, struct sim_host *host)
+static void strike(struct soak *soak, struct sim_host *host)
 {
-    struct sim_world *world = quiet->world;
+    struct sim_world *world = soak->world;
     uint64_t duration_ns = 0;
-    switch (rng_below(&quiet->rng, 3)) {
+    switch (rng_below(&soak->rng, 3)) {
     case 0:
-        duration_ns = draw_ms(quiet, 1, BLACKOUT_MS_MAX);
+        duration_ns = draw_ms(soak, 1, BLACKOUT_MS_MAX);
         sim_net_place_of(&world->net, host->place)->dark_until_ns = world->now_ns + duration_ns;
-        quiet->result->blackouts++;
+        soak->result->blackouts++;
         break;
     case 1:
-        duration_ns = draw_ms(quiet, 1, STOP_MS_MAX);
+        duration_ns = draw_ms(soak, 1, STOP_MS_MAX);
         sim_host_halt(host, SIM_DAEMON_STOPPED);
-        quiet->stopped[host->place] = true;
-        quiet->result->stops++;
+        soak->stopped[host->place] = true;
+        soak->result->stops++;
         break;
     default:
-        duration_ns = draw_ms(quiet, 1, STARVE_S_MAX * 1000);
-        sim_host_starve(host, draw_ms(quiet, 10, STARVE_PERIOD_MS_MAX), duration_ns);
-        quiet->result->starvations++;
+        duration_ns = draw_ms(soak, 1, STARVE_S_MAX * 1000);
+        sim_host_starve(host, draw_ms(soak, 10, STARVE_PERIOD_MS_MAX), duration_ns);
+        soak->result->starvations++;
     }
-    quiet->ends_ns[host->place] = world->now_ns + duration_ns;
+    soak->ends_ns[host->place] = world->now_ns + duration_ns;
 }
 
-static void end_stops(struct quiet *quiet)
+static void end_stops(struct soak *soak)
 {
-    LIST_EACH(pos, following, &quiet->world->hosts) {
+    LIST_EACH(pos, following, &soak->world->hosts) {
         struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
-        if (!quiet->stopped[host->place] || quiet->ends_ns[host->place] > quiet->world->now_ns)
+        if (!soak->stopped[host->place] || soak->ends_ns[host->place] > soak->world->now_ns)
             continue;
-        quiet->stopped[host->place] = false;
+        soak->stopped[host->place] = false;
         sim_host_go_on(host, SIM_DAEMON_STOPPED);
     }
 }
 
-static struct sim_host *any_host(struct quiet *quiet)
+static struct sim_host *any_host(struct soak *soak)
 {
     char name[16];
     str_format(name, sizeof(name), "h%u",
-               (unsigned)rng_below(&quiet->rng, quiet->order->hosts) + 1);
-    return sim_world_host(quiet->world, name);
+               (unsigned)rng_below(&soak->rng, soak->order->hosts) + 1);
+    return sim_world_host(soak->world, name);
 }
 
-void sim_quiet_run(const struct sim_quiet_order *order, struct sim_quiet_result *result)
+void sim_soak_run(const struct sim_soak_order *order, struct sim_soak_result *result)
 {
-    static _Thread_local struct quiet quiet;
-    quiet = (struct quiet){.world = sim_world_create(order->seed), .order = order,
+    static _Thread_local struct soak soak;
+    soak = (struct soak){.world = sim_world_create(order->seed), .order = order,
                            .result = result};
-    struct sim_world *world = quiet.world;
-    *result = (struct sim_quiet_result){0};
-    CHECK(world && order->hosts < ARRAY_LEN(quiet.ends_ns));
-    rng_seed(&quiet.rng, order->seed);
+    struct sim_world *world = soak.world;
+    *result = (struct sim_soak_result){0};
+    CHECK(world && order->hosts < ARRAY_LEN(soak.ends_ns));
+    rng_seed(&soak.rng, order->seed);
     world->trace.shown = order->shown;
     world->trace.write = order->write;
     world->trace.context = order->context;
@@ -108,16 +108,16 @@ void sim_quiet_run(const struct sim_quiet_order *order, struct sim_quiet_result 
     const uint64_t end_ns = begin_ns + (uint64_t)(order->virtual_hours * 3.6e12);
     uint64_t next_ns = begin_ns;
     while (world->now_ns < end_ns && !world->promises.removals && !world->promises.suspensions) {
-        if (rng_chance(&quiet.rng, 2000))
-            set_wire(&quiet);
-        sim_run_for(world, draw_ms(&quiet, 1, STEP_MS_MAX));
-        end_stops(&quiet);
+        if (rng_chance(&soak.rng, 2000))
+            set_wire(&soak);
+        sim_run_for(world, draw_ms(&soak, 1, STEP_MS_MAX));
+        end_stops(&soak);
         if (world->now_ns < next_ns)
             continue;
-        next_ns = world->now_ns + draw_ms(&quiet, 0, 2 * order->pause_ms);
-        struct sim_host *host = any_host(&quiet);
-        if (host && quiet.ends_ns[host->place] + RECOVERY_MS * SIM_NS_PER_MS < world->now_ns)
-            strike(&quiet, host);
+        next_ns = world->now_ns + draw_ms(&soak, 0, 2 * order->pause_ms);
+        struct sim_host *host = any_host(&soak);
+        if (host && soak.ends_ns[host->place] + RECOVERY_MS * SIM_NS_PER_MS < world->now_ns)
+            strike(&soak, host);
     }
     result->virtual_hours = (double)(world->now_ns - begin_ns) / 3.6e12;
     result->removals = world->promises.removals;

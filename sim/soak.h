@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Hours in which nobody may be removed: the command `pvmsim quiet`. Many hosts, a wire that loses
+ * Hours in which nobody may be removed: the command `pvmsim soak`. Many hosts, a wire that loses
  * bursts, machines that are dark, stopped or starved for a while, but none silent for longer than
  * 3.5 s in all. Counts who is removed all the same.
  */
@@ -9,7 +9,7 @@
 
 #include <stdint.h>
 
-struct sim_quiet_order {
+struct sim_soak_order {
     uint64_t seed;
     uint32_t hosts;
     double virtual_hours;
@@ -20,7 +20,7 @@ struct sim_quiet_order {
     void *context;
 };
 
-struct sim_quiet_result {
+struct sim_soak_result {
     double virtual_hours;
     uint64_t blackouts, stops, starvations; /* how many there were */
     uint64_t datagrams, lost;
@@ -30,6 +30,6 @@ struct sim_quiet_result {
     uint64_t broken;    /* promises */
 };
 
-void sim_quiet_run(const struct sim_quiet_order *order, struct sim_quiet_result *result);
+void sim_soak_run(const struct sim_soak_order *order, struct sim_soak_result *result);
 
 #endif

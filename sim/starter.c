@@ -96,8 +96,8 @@ static struct sim_host *start_daemon(struct sim_world *world, struct start *star
                                  .master_addresses = args.master_addresses,
                                  .master_address_count = args.master_address_count};
     memcpy(config.master_key, args.master_key, sizeof(config.master_key));
-    if (start->fault == SIM_START_MUTE) {
-        host->mute = true;
+    if (start->fault == SIM_START_UNRESPONSIVE) {
+        host->unresponsive = true;
         sim_net_unbind(&world->net, &host->address);
     }
     CHECK(sim_host_begin(host, &config) == 0);

@@ -104,11 +104,11 @@ static void run_safety(struct swarm *swarm)
         if (rng_chance(swarm->rng, 20000)) /* now and then a rest, so that time-outs run out */
             sim_run_for(world, swarm_draw(swarm->rng, 1, 8) * SIM_NS_PER_S);
         if (faults >= drawn->fault_count || !rng_chance(swarm->rng, drawn->fault_ppm)) {
-            swarm_act(swarm);
+            swarm_run_workload(swarm);
         } else if (drawn->mix == SIM_MIX_OUTAGES) {
             faults++;
             swarm_outage(swarm);
-        } else if (swarm_befall(swarm)) {
+        } else if (swarm_inject_fault(swarm)) {
             faults++;
             if (rng_chance(swarm->rng, 400000)) /* and time to notice it */
                 sim_run_for(world, swarm_draw(swarm->rng, 1, 2000) *

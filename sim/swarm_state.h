@@ -44,11 +44,11 @@ struct sim_host *swarm_any_host(struct swarm *swarm);
 size_t swarm_task_count(const struct sim_world *world);
 
 /* Some task does something. */
-void swarm_act(struct swarm *swarm);
+void swarm_run_workload(struct swarm *swarm);
 /* A user starts a task somewhere; |task| is not used. */
 void swarm_enrol(struct swarm *swarm, struct sim_task *task);
 /* Something strikes. False: what was drawn cannot be now. */
-bool swarm_befall(struct swarm *swarm);
+bool swarm_inject_fault(struct swarm *swarm);
 /* The host that leads the newest term; NULL = none now. */
 struct sim_host *swarm_leader(const struct swarm *swarm);
 /* Kills the master's daemon, if the virtual machine can survive that. */

@@ -579,7 +579,7 @@ size_t sim_task_open_requests(const struct sim_task *task)
 {
     size_t count = 0;
     for (size_t i = 0; i < task->open_count; i++)
-        count += task->open[i].type != TM_GATE;
+        count += task->open[i].type != TM_BARRIER;
     return count;
 }
 

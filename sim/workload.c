@@ -53,7 +53,7 @@ struct sim_host *swarm_any_host(struct swarm *swarm)
     uint64_t seen = 0;
     LIST_EACH(pos, following, &swarm->world->hosts) {
         struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
-        if (sim_host_is_awake(host) && !host->stopping && !host->mute &&
+        if (sim_host_is_awake(host) && !host->stopping && !host->unresponsive &&
             !sim_host_is_marooned(host) && rng_below(swarm->rng, ++seen) == 0)
             chosen = host;
     }
@@ -292,7 +292,7 @@ static const struct {
     {4, act_deaf},  {5, act_last_words}, {16, act_mailbox},
 };
 
-void swarm_act(struct swarm *swarm)
+void swarm_run_workload(struct swarm *swarm)
 {
     uint32_t sum = 0;
     for (size_t i = 0; i < ARRAY_LEN(acts); i++)

@@ -190,7 +190,7 @@ static const char *name_host(const struct sim_host *host, const char *why)
 
 static bool is_counted(const struct sim_host *host)
 {
-    return sim_host_is_running(host) && !host->mute && !sim_host_is_marooned(host);
+    return sim_host_is_running(host) && !host->unresponsive && !sim_host_is_marooned(host);
 }
 
 /* Looking for this costs little, so it comes first. */

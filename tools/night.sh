@@ -25,7 +25,7 @@ while [ "$(date +%s)" -lt "$end" ]; do
             tail -n 20 "$state/sim.log"
             cp "$state/sim.log" "$state/sim-$seed.log"
         }
-        "$build/sim/pvmsim" quiet --hosts 100 --minutes 20 --seed "$seed" \
+        "$build/sim/pvmsim" soak --hosts 100 --minutes 20 --seed "$seed" \
             >"$state/quiet.log" 2>&1 || {
             failed=1
             tail -n 20 "$state/quiet.log"

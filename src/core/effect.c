@@ -64,7 +64,7 @@ const char *effect_name(enum effect_kind kind)
         [EFFECT_PEER_REMOVE] = "PEER_REMOVE",
         [EFFECT_PEER_SEND] = "PEER_SEND",
         [EFFECT_PEER_NOTE] = "PEER_NOTE",
-        [EFFECT_TOMBSTONES] = "TOMBSTONES",
+        [EFFECT_DEATH_NOTICES] = "DEATH_NOTICES",
         [EFFECT_LEASE] = "LEASE",
         [EFFECT_REJOIN] = "REJOIN",
         [EFFECT_PEER_FRAME] = "PEER_FRAME",

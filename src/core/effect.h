@@ -50,8 +50,9 @@ enum effect_kind {
     EFFECT_CONFIGURE,         /* text = search path, text2 = directory, text3 = debugger ("" = the
                               default): how children are started here; the shell expands variables
                               (HF-5) */
-    EFFECT_TOMBSTONES,    /* peers, peer_count: who is to be told by the watchdog when this daemon
-                              is dead; replaces the list before */
+    /* peers, peer_count: who is to be told by the watchdog when this daemon is dead; replaces the
+     * list before */
+    EFFECT_DEATH_NOTICES,
     EFFECT_LEASE,         /* until_ns: the watchdog stops the tasks when this passes, and lets them
                               go on when a later one is told; UINT64_MAX = never */
     EFFECT_REJOIN,        /* this daemon is no host any more: end all children, drop all

@@ -273,7 +273,7 @@ void pstat_request(struct node *node, struct conn *conn, const struct message *m
         .conn = conn, .wait = number, .lane = COMMAND_SHORT, .finish = pstat_again};
     if (!tid_is_task(tid))
         node_answer_done(node, conn, number, STATUS_BAD_PARAM);
-    else if (!early_may_come(node, tid) || early_ask(node, &ask, tid) < 0)
+    else if (!unknown_host_may_join(node, tid) || unknown_host_ask(node, &ask, tid) < 0)
         ask_pstat(node, conn, number, tid);
 }
 
@@ -391,7 +391,7 @@ static void signal_own(struct node *node, uint32_t tid, int32_t number)
 {
     const struct task *task = task_find(&node->tasks, tid);
     if (task && !task->pid && task->child)
-        task->child->early_signal = number;
+        task->child->pending_signal = number;
     if (!task || !task->pid)
         return;
     struct effect *effect = node_effect(node, EFFECT_CHILD_SIGNAL);

@@ -217,9 +217,9 @@ static const struct mbox_waiter *mailbox_of(const struct node *node, uint32_t ti
     return NULL;
 }
 
-static const char *gate_name(enum gate_kind kind)
+static const char *group_call_name(enum group_call_kind kind)
 {
-    return kind == GATE_FREEZE ? "freezegroup" : "barrier";
+    return kind == GROUP_CALL_FREEZE ? "freezegroup" : "barrier";
 }
 
 static void report_request(const struct node *node, const struct conn *conn,
@@ -227,10 +227,10 @@ static void report_request(const struct node *node, const struct conn *conn,
 {
     const struct host *host = who_owes(node, conn);
     const struct mbox_waiter *waiter = mailbox_of(node, conn->task->tid);
-    enum gate_kind kind = GATE_BARRIER;
+    enum group_call_kind kind = GROUP_CALL_BARRIER;
     const struct group *group = group_call_of(node, conn->task->tid, &kind);
-    if (request == TM_GATE)
-        report_text(report, "call", gate_name(kind));
+    if (request == TM_BARRIER)
+        report_text(report, "call", group_call_name(kind));
     else
         report_call(report, request);
     if (host)
@@ -255,7 +255,7 @@ static void report_want(const struct node *node, const struct conn *conn,
         report_number(report, "context", want->context);
     }
     report_us(report, "for", want->waited_ns / 1000);
-    if (want->left_ns && want->request != TM_GATE) /* which is over when all are there */
+    if (want->left_ns && want->request != TM_BARRIER) /* which is over when all are there */
         report_us(report, "left", want->left_ns / 1000);
 }
 
@@ -358,27 +358,28 @@ static void wait_look(struct node *node, struct wait *wait, struct wait_part *pa
 
 /* ---- who is missing at a barrier ---- */
 
-static bool has_come(const struct gate *gate, size_t seat)
+static bool has_come(const struct pending_barrier *pending, size_t seat)
 {
-    for (size_t i = 0; i < gate->call_count; i++)
-        if (gate->calls[i].seat == seat)
+    for (size_t i = 0; i < pending->call_count; i++)
+        if (pending->calls[i].seat == seat)
             return true;
     return false;
 }
 
-static void report_gate(const struct gate *gate, const struct group *group, struct strbuf *report)
+static void report_pending(const struct pending_barrier *pending, const struct group *group,
+                           struct strbuf *report)
 {
     struct strbuf missing;
     size_t shown = 0;
     strbuf_init(&missing);
     for (size_t i = 0; i < group->seat_count && shown < MISSING_SHOWN; i++) {
-        if (group->seats[i].tid && !has_come(gate, i))
+        if (group->seats[i].tid && !has_come(pending, i))
             strbuf_addf(&missing, "%st%x", shown++ ? " " : "", group->seats[i].tid);
     }
     report_text(report, "group", group->name);
-    report_text(report, "call", gate_name(gate->kind));
-    report_number(report, "count", gate->count);
-    report_number(report, "came", (int64_t)gate->call_count);
+    report_text(report, "call", group_call_name(pending->kind));
+    report_number(report, "count", pending->count);
+    report_number(report, "came", (int64_t)pending->call_count);
     report_number(report, "members", (int64_t)group->size);
     report_text(report, "missing", strbuf_text(&missing));
     report->failed |= missing.failed;
@@ -386,17 +387,17 @@ static void report_gate(const struct gate *gate, const struct group *group, stru
     report_end(report);
 }
 
-static void gates_look(struct node *node, struct wait *wait, struct wait_part *part,
-                       const struct question *question)
+static void pending_barriers_look(struct node *node, struct wait *wait, struct wait_part *part,
+                                  const struct question *question)
 {
     struct strbuf report;
     (void)question;
     strbuf_init(&report);
-    LIST_EACH(pos, following, &node->group_calls.gates) {
-        const struct gate *gate = GATE_OF(pos);
-        const struct group *group = group_by_id(&node->groups, gate->group);
-        if (group && gate->state == GATE_COUNTS)
-            report_gate(gate, group, &report);
+    LIST_EACH(pos, following, &node->group_calls.pending_barriers) {
+        const struct pending_barrier *pending = PENDING_OF(pos);
+        const struct group *group = group_by_id(&node->groups, pending->group);
+        if (group && pending->state == PENDING_COUNTING)
+            report_pending(pending, group, &report);
     }
     answer_report(node, wait, part, &report);
 }
@@ -430,8 +431,9 @@ static const struct topic {
     void (*look)(struct node *node, struct wait *wait, struct wait_part *part,
                  const struct question *question);
 } topics[] = {
-    {"host", OF_HOST, host_look}, {"ended", OF_HOST, ended_look}, {"log", OF_HOST, look},
-    {"wait", OF_TASK, wait_look}, {"stack", OF_TASK, look},       {"gates", OF_MASTER, gates_look},
+    {"host", OF_HOST, host_look},   {"ended", OF_HOST, ended_look},
+    {"log", OF_HOST, look},         {"wait", OF_TASK, wait_look},
+    {"stack", OF_TASK, look},       {"gates", OF_MASTER, pending_barriers_look},
     {"nodes", OF_HOST, nodes_look},
 };
 

@@ -60,7 +60,7 @@ static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_DELINFO] = delinfo_request,   [TM_LISTINFO] = listinfo_request,
     [TM_RESETINFO] = resetinfo_request, [TM_JOINGROUP] = joingroup_request,
     [TM_LVGROUP] = lvgroup_request,   [TM_GROUP] = group_request,
-    [TM_GATE] = gate_request,         [TM_CONTEXT] = context_request,
+    [TM_BARRIER] = barrier_request,         [TM_CONTEXT] = context_request,
     [TM_ALL_HERE] = all_here_request, [TM_REGISTER] = register_request,
     [TM_INQUIRE] = inquire_request,   [TM_WANTS] = wants_request,
     [TM_UNREAD] = unread_request,
@@ -133,11 +133,11 @@ static const struct peer_rule {
     [DM_VOTE] = {member_log_message, FROM_HOST},
     [DM_VOTED] = {member_log_message, FROM_HOST},
     [DM_TAKE_OVER] = {member_log_message, FROM_HOST},
-    [DM_FEED] = {member_log_message, FROM_HOST},
+    [DM_REPLICATE] = {member_log_message, FROM_HOST},
     [DM_PROPOSE] = {propose_message, FROM_HOST},
     [DM_PROPOSE_AGAIN] = {propose_again_message, FROM_HOST},
-    [DM_EVERYWHERE] = {everywhere_message, FROM_HOST},
-    [DM_ASK_EVERYWHERE] = {everywhere_question, FROM_HOST},
+    [DM_ALL_APPLIED] = {all_applied_message, FROM_HOST},
+    [DM_ASK_ALL_APPLIED] = {all_applied_question, FROM_HOST},
     [DM_SPAWN] = {start_request, FROM_HOST},
     [DM_SPAWNED] = {spawn_answer, FROM_HOST},
     [DM_TASKS] = {tasks_question, FROM_HOST},
@@ -154,11 +154,11 @@ static const struct peer_rule {
     [DM_GOODBYE] = {member_goodbye, FROM_HOST | FROM_JOINER | FROM_PARTING | FROM_WELCOMER},
     [DM_OUTPUT] = {output_for_log, FROM_HOST},
     [DM_MCAST] = {mcast_message, FROM_HOST},
-    [DM_GATE] = {gate_message, FROM_HOST},
+    [DM_BARRIER] = {barrier_message, FROM_HOST},
     [DM_LENT] = {lent_message, FROM_HOST},
     [DM_GROUPS] = {groups_question, FROM_HOST},
     [DM_GROUPLIST] = {groups_answer, FROM_HOST},
-    [DM_LETTER] = {letter_message, FROM_HOST},
+    [DM_SERVICE_MSG] = {service_msg_message, FROM_HOST},
     [DM_HOSTFILE] = {addfile_question, FROM_HOST},
     [DM_HOSTFILE_DONE] = {addfile_done, FROM_HOST},
     [DM_REASON] = {reason_message, FROM_HOST},
@@ -232,7 +232,7 @@ static void fire_halt(struct node *node, struct timer *timer)
 
 static void (*const fire[TIMER_KINDS])(struct node *node, struct timer *timer) = {
     [TIMER_COMMANDS] = commands_timer, [TIMER_MASTER] = master_timer, [TIMER_MCAST] = mcast_timer,
-    [TIMER_GATES] = group_calls_timer, [TIMER_MPP] = mpp_timer,
+    [TIMER_BARRIERS] = group_calls_timer, [TIMER_MPP] = mpp_timer,
     [TIMER_SUSPEND] = suspend_timer, [TIMER_LAUNCH] = launch_timer,
     [TIMER_WAIT] = wait_timer, [TIMER_JOIN] = fire_join,         [TIMER_HALT] = fire_halt,
     [TIMER_ADD] = add_timer,   [TIMER_PEER] = member_peer_timer, [TIMER_LINGER] = life_linger_timer,
@@ -272,7 +272,7 @@ static void (*const handlers[EVENT_KINDS])(struct node *node, const struct event
     [EVENT_PEER_ACKED] = flow_acked,
     [EVENT_PEER_RESET] = flow_reset,
     [EVENT_PEER_NOTE] = alive_note,
-    [EVENT_PEER_TOMBSTONE] = alive_tombstone,
+    [EVENT_PEER_DEATH_NOTICE] = alive_death_notice,
     [EVENT_CONN_OPENED] = conn_opened,
     [EVENT_CONN_FRAME] = conn_frame,
     [EVENT_CONN_TAKEN] = conn_taken,
@@ -429,8 +429,8 @@ struct node *node_create(const struct node_config *config)
     struct node *node = mem_calloc(1, sizeof(*node));
     if (!node)
         return NULL;
-    list_init(&node->ghosts);
-    list_init(&node->early);
+    list_init(&node->ended_senders);
+    list_init(&node->unknown_host_frames);
     list_init(&node->joining.held);
     list_init(&node->waits.all);
     ended_init(&node->ended);
@@ -491,7 +491,7 @@ void node_destroy(struct node *node)
     life_fini(node);
     task_table_fini(&node->tasks);
     mcasts_fini(node);
-    early_fini(node);
+    unknown_host_fini(node);
     join_fini(node);
     flows_fini(node);
     for (size_t i = node->peers.count; i-- > 0;)

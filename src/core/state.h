@@ -48,7 +48,7 @@ enum node_state {
 };
 
 enum {
-    GHOSTS_MAX = 1024, /* ended tasks remembered beyond those with flows under way */
+    ENDED_SENDERS_MAX = 1024, /* ended tasks remembered beyond those with flows under way */
     MCASTS_DONE = 256  /* multicasts remembered, in case one comes again by another way */
 };
 
@@ -148,9 +148,9 @@ struct node {
     struct tracing tracing;     /* core/tasks/tracing.h */
     struct mpp mpp;             /* compute nodes of this host: core/tasks/mpp.h */
     struct watches watches;
-    struct map senders;         /* tid -> struct sender, of tasks and ghosts */
-    struct list ghosts;
-    size_t ghost_count;
+    struct map senders;         /* tid -> struct sender, of tasks and ended senders */
+    struct list ended_senders;
+    size_t ended_sender_count;
     size_t ends_since_sweep;    /* of tasks: core/tasks/life.c */
     struct map flows; /* (peer, source and destination) -> struct flow: core/messages/flow.h */
     struct map mcasts_in;       /* (source, number) -> struct mcast under way from another host */
@@ -158,8 +158,8 @@ struct node {
     struct timer mcast_timer;
     struct mcast_name mcasts_done[MCASTS_DONE]; /* the last from other hosts that were finished */
     size_t mcasts_done_next;
-    struct list early;          /* frames to hosts yet to come: core/messages/unknown_host.h */
-    uint64_t early_bytes;
+    struct list unknown_host_frames; /* frames to hosts yet to come: core/messages/unknown_host.h */
+    uint64_t unknown_host_bytes;
     uint64_t share_used[SHARE_INDEX_MAX / 64]; /* indexes in use: core/messages/share.h */
     uint32_t fds_came;          /* with the frame being handled */
     struct sender *own;         /* messages of this daemon itself: output of tasks */

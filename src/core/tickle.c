@@ -112,7 +112,7 @@ static void fail_host(struct node *node, uint32_t tid)
     const struct host *host = host_by_tid(&node->hosts, tid);
     if (!host || host->info.epoch == node->config.epoch)
         return;
-    master_doom(node, host->info.epoch, true);
+    master_mark_for_removal(node, host->info.epoch, true);
 }
 
 static void log_counters(const struct node *node)

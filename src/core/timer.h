@@ -22,7 +22,7 @@ enum timer_kind {
     TIMER_LINGER,   /* a task's socket is open though its process is gone */
     TIMER_COMMANDS, /* the master had no room for a request */
     TIMER_MCAST,    /* does everybody pass on what he is to? */
-    TIMER_GATES,    /* a barrier has been hopeless for long enough */
+    TIMER_BARRIERS,    /* a barrier has been hopeless for long enough */
     TIMER_MPP,      /* compute nodes were idle for long enough */
     TIMER_SUSPEND,  /* no majority was reached for so long */
     TIMER_LAUNCH,   /* the next batch of processes may start */

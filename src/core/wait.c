@@ -16,7 +16,7 @@ static const struct {
     [WAIT_PSTAT] = {status_part_lost, status_finish, true},
     [WAIT_MSTAT] = {status_part_lost, status_finish, true},
     [WAIT_CLOCK] = {status_part_lost, clock_finish, true},
-    [WAIT_EVERYWHERE] = {everywhere_part_lost, everywhere_finish, false},
+    [WAIT_ALL_APPLIED] = {all_applied_part_lost, all_applied_finish, false},
     [WAIT_GROUPS] = {status_part_lost, groups_finish, true},
     [WAIT_INQUIRY] = {inquiry_part_lost, inquiry_finish, false},
     [WAIT_HOSTFILE] = {status_part_lost, addfile_finish, false},
@@ -126,7 +126,7 @@ static void lose_parts(struct node *node, struct wait *wait, uint64_t host)
 {
     bool lost = false;
     bool was_started = wait->is_started;
-    /* part_lost() may add parts (a share dealt again), which are of other hosts, and may find them
+    /* part_lost() may add parts (a part dealt again), which are of other hosts, and may find them
      * answered at once: the wait must not end before the walk does. */
     wait->is_started = false;
     for (size_t i = 0, count = wait->part_count; i < count; i++) {

@@ -15,11 +15,11 @@ enum wait_kind {
     WAIT_PSTAT,    /* does a task live? */
     WAIT_MSTAT,    /* does a host answer? */
     WAIT_CLOCK,    /* what time is it there? */
-    WAIT_EVERYWHERE, /* an answer that waits until all hosts have applied its command */
+    WAIT_ALL_APPLIED, /* an answer that waits until all hosts have applied its command */
     WAIT_GROUPS,   /* who is in all groups? */
     WAIT_INQUIRY,  /* core/inquiry.h */
     WAIT_HOSTFILE, /* core/hosts/addfile.h */
-    WAIT_START,    /* processes of one share of a spawn being started here */
+    WAIT_START,    /* processes of one part of a spawn being started here */
     WAIT_KINDS
 };
 
@@ -62,7 +62,7 @@ struct wait {
     uint64_t reason_hash;  /* of the reason that was told last (core/reason.h) */
     int32_t *tids;         /* spawn, start: one for each task */
     size_t tid_count;
-    uint32_t first;        /* start: which task of the call is the first of this share */
+    uint32_t first;        /* start: which task of the call is the first of this part */
     int32_t parent;        /* spawn: the task that asked */
 };
 
@@ -108,7 +108,7 @@ void inquiry_finish(struct node *node, struct wait *wait);
 void addfile_finish(struct node *node, struct wait *wait);
 void clock_finish(struct node *node, struct wait *wait);
 void groups_finish(struct node *node, struct wait *wait);
-void everywhere_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
-void everywhere_finish(struct node *node, struct wait *wait);
+void all_applied_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
+void all_applied_finish(struct node *node, struct wait *wait);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The detector's entries: members, time, messages. What it does with them: lease.c, train.c,
+/* The detector's entries: members, time, messages. What it does with them: lease.c, renewal.c,
  * watch.c and verdict.c, each with its header. */
 #include "detect/detect.h"
 
@@ -41,7 +41,7 @@ struct detect *detect_create(const struct detect_config *config, uint64_t now_ns
     list_init(&detect->inquiries);
     list_init(&detect->newsworthy);
     detect->lease_until_ns = detect->deadline_ns = detect->round_ns = UINT64_MAX;
-    detect->asked_ns = detect->probe_ns = detect->tombstone_ns = detect->inquiry_ns = UINT64_MAX;
+    detect->asked_ns = detect->probe_ns = detect->death_notice_ns = detect->inquiry_ns = UINT64_MAX;
     return detect;
 }
 
@@ -61,7 +61,7 @@ void detect_destroy(struct detect *detect)
     mem_free(detect->ring);
     mem_free(detect->voters);
     post_clear(detect);
-    mem_free(detect->letters);
+    mem_free(detect->notes);
     mem_free(detect);
 }
 
@@ -86,13 +86,13 @@ static void time_goes(struct detect *detect, uint64_t now_ns)
     uint64_t due_ns = MAX_OF(detect->deadline_ns, detect->now_ns);
     detect->now_ns = MAX_OF(detect->now_ns, now_ns);
     if (due_ns != UINT64_MAX && detect->now_ns > due_ns &&
-        detect->now_ns - due_ns > share(detect, TIME_LATE)) {
+        detect->now_ns - due_ns > duration(detect, TIME_LATE)) {
         detect->lost_ns += detect->now_ns - due_ns;
         lease_note_gap(detect, detect->now_ns - due_ns);
         health_change(detect, HEALTH_OF_LATE);
         watch_postpone(detect);
         verdict_postpone(detect);
-        train_hurry(detect, false);
+        renewal_hurry(detect, false);
     }
     while (detect->health &&
            detect->now_ns - detect->health_ns >= detect->dead_after_ns / 1000 * HEALTH_BACK) {
@@ -124,9 +124,9 @@ static void due_run(struct detect *detect)
 {
     if (!detect->me)
         return;
-    uint64_t together_ns = detect->is_waiting ? 0 : share(detect, TIME_TOGETHER);
+    uint64_t together_ns = detect->is_waiting ? 0 : duration(detect, TIME_TOGETHER);
     if (detect->now_ns + together_ns >= detect->round_ns)
-        train_run(detect);
+        renewal_run(detect);
     watch_run(detect);
     verdict_run(detect);
 }
@@ -274,7 +274,7 @@ int detect_set_members(struct detect *detect, const uint64_t *ids, size_t count,
     bool is_first = !detect->has_lease;
     members_changed(detect);
     if (is_first)
-        train_hurry(detect, true);
+        renewal_hurry(detect, true);
     deadline_settle(detect);
     return 0;
 }
@@ -293,7 +293,7 @@ int detect_set_voters(struct detect *detect, const struct detect_voter *voters, 
         members_changed(detect);
         if (detect->round_ns == UINT64_MAX || is_first ||
             (detect->me && member_votes(detect->me) != was_voter))
-            train_hurry(detect, is_first);
+            renewal_hurry(detect, is_first);
     }
     deadline_settle(detect);
     return status;
@@ -341,8 +341,8 @@ static int message_take(struct detect *detect, uint64_t from, const struct messa
 {
     struct member *dead;
     switch (message->type) {
-    case DM_TRAIN:
-        return train_receive(detect, from, &message->dm_train);
+    case DM_RENEWAL:
+        return renewal_receive(detect, from, &message->dm_renewal);
     case DM_PROBE:
         watch_receive_probe(detect, from, &message->dm_probe);
         return 0;

@@ -4,13 +4,13 @@
  * (decision D12). What follows from it: docs/faults.md; why the lease is as it is: detect/lease.h.
  *
  * Every member tells voters with a majority of the weight that it lives, each 0.15 of dead_after,
- * and has them confirm it: by a small train of notes that goes from voter to voter and home again,
- * and that voters on its way use for themselves (detect/renewal.h). That renews its lease and tells
- * the voters who is silent. Besides each member probes three others, as in SWIM (Das, Gupta,
- * Motivala, DSN 2002) with Lifeguard's local health (Dadgar, Phillips, Currey 2018); who does not
- * answer is asked for through others; who still does not is suspected and the leader is told
- * (detect/watch.h). The leader asks the voters, and gives the verdict when voters with a majority
- * had not heard of it at one moment for remove_after, and none had (detect/verdict.h).
+ * and has them confirm it: by a small renewal of notes that goes from voter to voter and home
+ * again, and that voters on its way use for themselves (detect/renewal.h). That renews its lease
+ * and tells the voters who is silent. Besides each member probes three others, as in SWIM (Das,
+ * Gupta, Motivala, DSN 2002) with Lifeguard's local health (Dadgar, Phillips, Currey 2018); who
+ * does not answer is asked for through others; who still does not is suspected and the leader is
+ * told (detect/watch.h). The leader asks the voters, and gives the verdict when voters with a
+ * majority had not heard of it at one moment for remove_after, and none had (detect/verdict.h).
  *
  * Pure: messages in, messages out (small, unreliable, repeated when it matters), time is an
  * argument (of a clock that goes on while the machine sleeps), verdicts are pulled. After each
@@ -65,7 +65,7 @@ void detect_set_applied(struct detect *detect, uint64_t index);
 void detect_heard(struct detect *detect, uint64_t id, uint64_t now_ns);
 /* |id| is dead for certain (its watchdog said so): a verdict follows, here and at the leader. */
 void detect_dead(struct detect *detect, uint64_t id, uint64_t now_ns);
-/* One detector message (DM_TRAIN, DM_PROBE and their kin, 96 to 102 of msgs.def). 0; -1: none of
+/* One detector message (DM_RENEWAL, DM_PROBE and their kin, 96 to 102 of msgs.def). 0; -1: none of
  * these, or nonsense. */
 int detect_receive(struct detect *detect, uint64_t from, const struct message *message,
                    uint64_t now_ns);
@@ -112,7 +112,7 @@ uint64_t detect_lease_until(const struct detect *detect);
  * some milliseconds later: perhaps it was removed again before it came to read that it was added. A
  * new host starts no tasks until then. False, too, from the end of a lease to the next one. */
 bool detect_may_act(const struct detect *detect);
-/* Who probes this member and so should have its tombstone (besides the voters and the leader):
+/* Who probes this member and so should have its death notice (besides the voters and the leader):
  * writes at most DETECT_WATCHERS_MAX ids, returns how many. Changes with the members. */
 size_t detect_watchers(const struct detect *detect, uint64_t *ids);
 /* 0 = in good health .. DETECT_HEALTH_MAX: by how much this member distrusts its own view. */

@@ -51,7 +51,7 @@ bool voters_may_confirm(const struct detect *detect, uint64_t index)
     for (size_t i = detect->voters_count; i-- > 0 && detect->voters[i].index > index;)
         behind_since_ns = detect->voters[i].since_ns;
     return behind_since_ns == UINT64_MAX ||
-           detect->now_ns - behind_since_ns <= share(detect, TIME_STALE_VOTERS);
+           detect->now_ns - behind_since_ns <= duration(detect, TIME_STALE_VOTERS);
 }
 
 /* Those replaced longer than OLD_VOTERS ago matter to nobody. */
@@ -59,7 +59,7 @@ static size_t voters_outdated(const struct detect *detect)
 {
     size_t first = 0;
     while (first + 1 < detect->voters_count &&
-           detect->now_ns - detect->voters[first + 1].since_ns > share(detect, TIME_OLD_VOTERS))
+           detect->now_ns - detect->voters[first + 1].since_ns > duration(detect, TIME_OLD_VOTERS))
         first++;
     return first;
 }
@@ -172,7 +172,7 @@ void lease_note_gap(struct detect *detect, uint64_t gap_ns)
 
 bool lease_is_stale(const struct detect *detect)
 {
-    const uint64_t left_ns = share(detect, TIME_LEASE) - share(detect, TIME_IN_TOUCH);
+    const uint64_t left_ns = duration(detect, TIME_LEASE) - duration(detect, TIME_IN_TOUCH);
     return detect->is_over || detect->now_ns < detect->relinked_ns ||
            (detect->is_confirmed && detect->lease_until_ns < detect->now_ns + left_ns);
 }
@@ -219,14 +219,14 @@ void lease_update(struct detect *detect)
     }
     /* Who was a majority until now had confirmed itself just now. */
     if (!detect->has_lease)
-        detect->lease_until_ns = detect->now_ns + share(detect, TIME_FIRST_LEASE);
+        detect->lease_until_ns = detect->now_ns + duration(detect, TIME_FIRST_LEASE);
     else if (detect->lease_until_ns == UINT64_MAX)
-        detect->lease_until_ns = detect->now_ns + share(detect, TIME_LEASE);
+        detect->lease_until_ns = detect->now_ns + duration(detect, TIME_LEASE);
     detect->has_lease = true;
     /* Voters may have confirmed a member without a lease one by one, the first so long ago that the
      * lease by it is over, or all too soon: then none has begun, and it goes on asking. */
-    const uint64_t enough_ns = detect->now_ns + share(detect, TIME_URGENT);
-    const uint64_t until_ns = start + share(detect, TIME_LEASE);
+    const uint64_t enough_ns = detect->now_ns + duration(detect, TIME_URGENT);
+    const uint64_t until_ns = start + duration(detect, TIME_LEASE);
     if (!start || (!detect->is_confirmed && until_ns < enough_ns))
         return;
     /* From the first confirmation on the lease is one that was given, not the time to get one. */

@@ -2,12 +2,12 @@
 /*
  * The lease: until when this member may act, and why nobody who was removed for silence still does.
  *
- * A member departs (sends its train) at s. When voters with a majority of the weight (of both sets
- * while joint) have confirmed departures of s or later, its lease ends at s + LEASE by its clock. A
- * lease that is over is over for good: it is looked at before anything else in every call, and what
- * comes later renews nothing. It can only begin another lease, and a member acts under another one
- * when it has learned from the log that it was not removed in between (core/hosts/suspend.h, which
- * has that part of the proof).
+ * A member departs (sends its renewal) at s. When voters with a majority of the weight (of both
+ * sets while joint) have confirmed departures of s or later, its lease ends at s + LEASE by its
+ * clock. A lease that is over is over for good: it is looked at before anything else in every call,
+ * and what comes later renews nothing. It can only begin another lease, and a member acts under
+ * another one when it has learned from the log that it was not removed in between
+ * (core/hosts/suspend.h, which has that part of the proof).
  *
  * Claim. When the leader removes X for silence, the lease of X is over.
  *   The verdict says: at one moment T0 of the leader's clock, each voter w of a majority had last
@@ -33,7 +33,7 @@
  *     = STALE_VOTERS + REMOVE, back to the newest one that X is known to have known.
  *     A voter of these that went in the meantime confirms nothing from then on: it counts as
  *     silent since it went. (Who was deleted is told to halt, who was removed for silence or by a
- *     tombstone cannot.)
+ *     death notice cannot.)
  *   - A configuration that was never committed is joint, so whoever counts by it also has a
  *     majority by the one before.
  *

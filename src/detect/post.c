@@ -3,78 +3,81 @@
 #include "base/mem.h"
 #include "detect/state.h"
 
-struct letter *post(struct detect *detect, uint64_t to, enum message_type type)
+struct outgoing_note *post(struct detect *detect, uint64_t to, enum message_type type)
 {
-    if (mem_grow((void **)&detect->letters, &detect->letter_capacity, detect->letter_count + 1,
-                 sizeof(*detect->letters)))
+    if (mem_grow((void **)&detect->notes, &detect->note_capacity, detect->note_count + 1,
+                 sizeof(*detect->notes)))
         return NULL;
-    struct letter *letter = &detect->letters[detect->letter_count++];
-    *letter = (struct letter){.to = to, .type = type};
-    return letter;
+    struct outgoing_note *note = &detect->notes[detect->note_count++];
+    *note = (struct outgoing_note){.to = to, .type = type};
+    return note;
 }
 
 void post_clear(struct detect *detect)
 {
-    for (size_t i = detect->letter_head; i < detect->letter_count; i++)
-        mem_free(detect->letters[i].train);
-    detect->letter_head = detect->letter_count = 0;
+    for (size_t i = detect->note_head; i < detect->note_count; i++)
+        mem_free(detect->notes[i].renewal);
+    detect->note_head = detect->note_count = 0;
 }
 
-static bool train_write(const struct train *train, struct arena *arena, struct wire_dm_train *out)
+static bool renewal_write(const struct renewal *renewal, struct arena *arena,
+                          struct wire_dm_renewal *out)
 {
-    struct wire_voter *stops = arena_calloc(arena, train->stop_count, sizeof(*stops));
-    struct wire_rider *riders = arena_calloc(arena, train->rider_count, sizeof(*riders));
-    if (!stops || !riders)
+    struct wire_voter *hops = arena_calloc(arena, renewal->hop_count, sizeof(*hops));
+    struct wire_piggyback *piggybacks = arena_calloc(arena, renewal->piggyback_count,
+                                                     sizeof(*piggybacks));
+    if (!hops || !piggybacks)
         return false;
-    for (size_t i = 0; i < train->stop_count; i++)
-        stops[i].id = train->stops[i];
-    for (size_t i = 0; i < train->rider_count; i++) {
-        const struct rider *rider = &train->riders[i];
-        riders[i] = (struct wire_rider){.stop = rider->stop,
-                                        .round = rider->round,
-                                        .seen = rider->seen};
+    for (size_t i = 0; i < renewal->hop_count; i++)
+        hops[i].id = renewal->hops[i];
+    for (size_t i = 0; i < renewal->piggyback_count; i++) {
+        const struct piggyback *piggyback = &renewal->piggybacks[i];
+        piggybacks[i] = (struct wire_piggyback){.hop = piggyback->hop,
+                                        .round = piggyback->round,
+                                        .seen = piggyback->seen};
     }
-    *out = (struct wire_dm_train){.hops = train->hops,
-                                  .next = train->next,
-                                  .leader = train->leader,
-                                  .follows = train->follows,
-                                  .term = train->term,
-                                  .voters_index = train->voters_index,
-                                  .applied = train->applied,
-                                  .stops = {.count = train->stop_count, .items = stops},
-                                  .riders = {.count = train->rider_count, .items = riders}};
+    *out = (struct wire_dm_renewal){
+        .forwards = renewal->forwards,
+        .next = renewal->next,
+        .leader = renewal->leader,
+        .follows = renewal->follows,
+        .term = renewal->term,
+        .voters_index = renewal->voters_index,
+        .applied = renewal->applied,
+        .hops = {.count = renewal->hop_count, .items = hops},
+        .piggybacks = {.count = renewal->piggyback_count, .items = piggybacks}};
     return true;
 }
 
-static bool letter_write(const struct letter *letter, struct arena *arena,
-                         struct message *message)
+static bool note_write(const struct outgoing_note *note, struct arena *arena,
+                       struct message *message)
 {
-    *message = (struct message){.type = letter->type};
-    switch (letter->type) {
-    case DM_TRAIN:
-        return train_write(letter->train, arena, &message->dm_train);
+    *message = (struct message){.type = note->type};
+    switch (note->type) {
+    case DM_RENEWAL:
+        return renewal_write(note->renewal, arena, &message->dm_renewal);
     case DM_PROBE:
-        message->dm_probe = (struct wire_dm_probe){letter->about, letter->origin, letter->round};
+        message->dm_probe = (struct wire_dm_probe){note->about, note->origin, note->round};
         return true;
     case DM_PROBED:
-        message->dm_probed = (struct wire_dm_probed){letter->about, letter->origin, letter->round};
+        message->dm_probed = (struct wire_dm_probed){note->about, note->origin, note->round};
         return true;
     case DM_SUSPECTED:
-        message->dm_suspected = (struct wire_dm_suspected){letter->about, letter->silent_ns};
+        message->dm_suspected = (struct wire_dm_suspected){note->about, note->silent_ns};
         return true;
     case DM_ASK_HEARD:
-        message->dm_ask_heard = (struct wire_dm_ask_heard){letter->about, letter->round};
+        message->dm_ask_heard = (struct wire_dm_ask_heard){note->about, note->round};
         return true;
     case DM_LAST_HEARD:
-        message->dm_last_heard = (struct wire_dm_last_heard){letter->about, letter->round,
-                                                             letter->silent_ns,
-                                                             letter->voters_index};
+        message->dm_last_heard = (struct wire_dm_last_heard){note->about, note->round,
+                                                             note->silent_ns,
+                                                             note->voters_index};
         return true;
     case DM_DEAD:
-        message->dm_dead = (struct wire_dm_dead){letter->about};
+        message->dm_dead = (struct wire_dm_dead){note->about};
         return true;
     default:
-        CHECK(!"a letter of another layer");
+        CHECK(!"a note of another layer");
         return false;
     }
 }
@@ -82,16 +85,16 @@ static bool letter_write(const struct letter *letter, struct arena *arena,
 bool detect_pull(struct detect *detect, struct arena *arena, uint64_t *to, struct message *message)
 {
     bool is_written = false;
-    while (!is_written && detect->letter_head < detect->letter_count) {
-        struct letter *letter = &detect->letters[detect->letter_head++];
-        *to = letter->to;
+    while (!is_written && detect->note_head < detect->note_count) {
+        struct outgoing_note *note = &detect->notes[detect->note_head++];
+        *to = note->to;
         /* Without memory it is lost, as notes may be. */
-        is_written = letter_write(letter, arena, message);
-        mem_free(letter->train);
-        letter->train = NULL;
+        is_written = note_write(note, arena, message);
+        mem_free(note->renewal);
+        note->renewal = NULL;
     }
     if (!is_written)
-        detect->letter_head = detect->letter_count = 0;
+        detect->note_head = detect->note_count = 0;
     return is_written;
 }
 

@@ -16,7 +16,7 @@
 #include "detect/times.h"
 
 enum {
-    STOPS_MAX = 12,      /* of a train: a member, and voters with two majorities */
+    HOPS_MAX = 12,      /* of a renewal: a member, and voters with two majorities */
     DEPARTURES_KEPT = 64, /* what comes home later than so many departures is not believed */
     GONE_KEPT = 64       /* members that went: beyond them leases have to run out the long way */
 };
@@ -37,14 +37,14 @@ struct member {
     uint32_t weight;       /* by the newest configuration, as in struct detect_voter */
     uint32_t old_weight;
     uint64_t heard_ns;     /* running time */
-    uint64_t rode_ns;      /* when its own train last came by here, running time; 0 = never */
+    uint64_t renewed_ns;      /* when its own renewal last came by here, running time; 0 = never */
     uint64_t voters_index; /* the newest configuration that it is known to have known */
     uint64_t granted_ns;   /* the last departure from here that it confirmed; 0 = none */
-    uint64_t mute_until_ns; /* it did not answer: not on the way of trains until then */
+    uint64_t unresponsive_until_ns; /* it did not answer: not on the way of renewals until then */
     bool is_target;
     bool is_suspected;
     bool is_dead;
-    bool is_condemned;     /* the verdict was given; only while this member leads */
+    bool is_marked_for_removal;     /* the verdict was given; only while this member leads */
     uint8_t tries;         /* probes without answer */
     uint32_t probe_round;
     uint64_t probe_ns;     /* when to probe again */
@@ -73,28 +73,28 @@ struct voters {
     struct detect_voter list[DETECT_VOTERS_MAX];
 };
 
-struct rider {
-    uint8_t stop;
+struct piggyback {
+    uint8_t hop;
     uint32_t round;
     uint16_t seen;
 };
 
-struct train {
-    uint8_t hops;
+struct renewal {
+    uint8_t forwards;
     uint8_t next;
-    uint8_t leader; /* stop plus one */
+    uint8_t leader; /* hop plus one */
     uint16_t follows;
     uint64_t term;
-    uint64_t voters_index; /* of all its riders */
-    uint64_t applied;      /* the most that a stop has applied */
-    size_t stop_count;
-    uint64_t stops[STOPS_MAX];
-    size_t rider_count;
-    struct rider riders[STOPS_MAX];
+    uint64_t voters_index; /* of all its piggybacked renewals */
+    uint64_t applied;      /* the most that a hop has applied */
+    size_t hop_count;
+    uint64_t hops[HOPS_MAX];
+    size_t piggyback_count;
+    struct piggyback piggybacks[HOPS_MAX];
 };
 
 /* One message to send. */
-struct letter {
+struct outgoing_note {
     uint64_t to;
     enum message_type type;
     uint32_t round;
@@ -102,12 +102,12 @@ struct letter {
     uint64_t origin;
     uint64_t silent_ns;
     uint64_t voters_index;
-    struct train *train; /* of DM_TRAIN, owned */
+    struct renewal *renewal; /* of DM_RENEWAL, owned */
 };
 
 struct departure {
     uint32_t round;
-    bool is_home; /* a train that left then came home, maybe late */
+    bool is_home; /* a renewal that left then came home, maybe late */
     uint64_t at_ns;
 };
 
@@ -137,7 +137,7 @@ struct detect {
     struct gone gone[GONE_KEPT]; /* the last ones, a ring */
     size_t gone_next;
 
-    /* the lease: lease.c, train.c */
+    /* the lease: lease.c, renewal.c */
     bool has_lease;       /* one has begun; else there is nothing to lose */
     bool is_confirmed;    /* by a majority, since the last lease ended */
     bool is_over;         /* the last lease ended, and no other has begun */
@@ -148,43 +148,43 @@ struct detect {
     struct departure departures[DEPARTURES_KEPT];
     uint64_t departed_ns; /* the last one; 0 = none */
     bool is_waiting;      /* for a majority to confirm |goal_ns| */
-    bool was_hard;        /* the last round needed more than a train */
-    bool is_rough;        /* trains get lost, not only late */
-    bool is_riding;       /* the round was begun by another member's train */
+    bool was_hard;        /* the last round needed more than a renewal */
+    bool is_lossy;        /* renewals get lost, not only late */
+    bool is_piggybacking;       /* the round was begun by another member's renewal */
     uint64_t goal_ns;
     unsigned tries;       /* how often each voter was asked directly */
-    unsigned detours;     /* trains of this round that went by way of the leader */
-    unsigned trains;      /* all of this round, the direct questions left out */
+    unsigned fallbacks;     /* renewals of this round that went by way of the leader */
+    unsigned renewals;      /* all of this round, the direct questions left out */
     uint64_t behind_ns;   /* when this member last found itself behind */
     uint64_t applied;     /* of the log, here */
     uint64_t missed;      /* an entry that others had applied and this member had not, */
     uint64_t missed_ns;   /* and since when */
     uint64_t round_ns;    /* when to depart next, or, waiting, to ask directly */
-    uint64_t trip_ns;     /* how long trains take, smoothed; 0 = not known */
+    uint64_t trip_ns;     /* how long renewals take, smoothed; 0 = not known */
 
     /* watching: watch.c */
     struct list watched;
     struct list asked;
     uint64_t asked_ns;    /* when to look after those in asked */
     uint64_t probe_ns;    /* when to probe the next target */
-    uint64_t tombstone_ns; /* when to tell of deaths again; UINT64_MAX = nobody is dead */
+    uint64_t death_notice_ns; /* when to tell of deaths again; UINT64_MAX = nobody is dead */
 
     /* the leader's: verdict.c */
     struct list inquiries;
     uint64_t inquiry_ns;
     uint32_t inquiry_round;
 
-    struct letter *letters;
-    size_t letter_head;
-    size_t letter_count;
-    size_t letter_capacity;
+    struct outgoing_note *notes;
+    size_t note_head;
+    size_t note_count;
+    size_t note_capacity;
     struct list newsworthy;
     bool has_leader_news;
     struct detect_news leader_news;
     bool has_loss_news;
 };
 
-static inline uint64_t share(const struct detect *detect, enum detect_time time)
+static inline uint64_t duration(const struct detect *detect, enum detect_time time)
 {
     return time_of(detect->dead_after_ns, time);
 }
@@ -225,8 +225,8 @@ void health_change(struct detect *detect, int by);
 
 /* ---- post.c: what waits to be sent and told ---- */
 
-/* A letter to fill in; NULL without memory: then it is lost like any other note. */
-struct letter *post(struct detect *detect, uint64_t to, enum message_type type);
+/* A note to fill in; NULL without memory: then it is lost like any other note. */
+struct outgoing_note *post(struct detect *detect, uint64_t to, enum message_type type);
 void post_clear(struct detect *detect);
 
 #endif

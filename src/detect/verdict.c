@@ -58,8 +58,9 @@ static void inquiry_plan(struct detect *detect, struct inquiry *inquiry, uint64_
 
 void verdict_open(struct detect *detect, struct member *member)
 {
-    if (member->inquiry || member->is_condemned || member == detect->me || !detect->voters_count ||
-        lease_is_stale(detect) || member_silence(detect, member) < share(detect, TIME_FRESH))
+    if (member->inquiry || member->is_marked_for_removal || member == detect->me ||
+        !detect->voters_count || lease_is_stale(detect) ||
+        member_silence(detect, member) < duration(detect, TIME_FRESH))
         return;
     struct inquiry *inquiry = mem_calloc(1, sizeof(*inquiry));
     if (!inquiry)
@@ -75,13 +76,13 @@ void verdict_heard(struct detect *detect, struct member *member)
     verdict_drop(detect, member);
 }
 
-void verdict_condemn(struct detect *detect, struct member *member)
+void verdict_mark_for_removal(struct detect *detect, struct member *member)
 {
     verdict_drop(detect, member);
-    member->is_condemned = true;
+    member->is_marked_for_removal = true;
     member->reminded_ns = detect->now_ns;
     member_news(detect, member, NEWS_REMOVE);
-    detect->inquiry_ns = MIN_OF(detect->inquiry_ns, detect->now_ns + share(detect, TIME_REMIND));
+    detect->inquiry_ns = MIN_OF(detect->inquiry_ns, detect->now_ns + duration(detect, TIME_REMIND));
 }
 
 /* ---- asking ---- */
@@ -126,11 +127,11 @@ static void ask_missing(struct detect *detect, struct inquiry *inquiry)
         if (answer->has_come || answer->id == inquiry->about->id ||
             !member_find(detect, answer->id))
             continue;
-        struct letter *letter = post(detect, answer->id, DM_ASK_HEARD);
-        if (!letter)
+        struct outgoing_note *note = post(detect, answer->id, DM_ASK_HEARD);
+        if (!note)
             continue;
-        letter->about = inquiry->about->id;
-        letter->round = inquiry->round;
+        note->about = inquiry->about->id;
+        note->round = inquiry->round;
     }
     inquiry->tries++;
 }
@@ -144,7 +145,7 @@ static bool is_gone_for_long(const struct detect *detect, uint64_t id, uint64_t 
         return false;
     for (size_t i = 0; i < GONE_KEPT; i++) {
         if (detect->gone[i].id == id && detect->gone[i].at_ns)
-            return detect->gone[i].at_ns + share(detect, TIME_REMOVE) <= asked_ns;
+            return detect->gone[i].at_ns + duration(detect, TIME_REMOVE) <= asked_ns;
     }
     return false;
 }
@@ -191,7 +192,7 @@ static bool is_missed(const struct detect *detect, const struct inquiry *inquiry
         const struct answer *answer = &inquiry->answers[i];
         const struct member *voter = member_find(detect, answer->id);
         if (!answer->has_come && voter && voter != inquiry->about && !voter->is_dead &&
-            member_votes(voter) && member_silence(detect, voter) < share(detect, TIME_REMOVE))
+            member_votes(voter) && member_silence(detect, voter) < duration(detect, TIME_REMOVE))
             return true;
     }
     return false;
@@ -202,12 +203,12 @@ static void inquiry_conclude(struct detect *detect, struct inquiry *inquiry)
 {
     uint64_t newest_ns = newest_sign(inquiry);
     inquiry->is_open = false;
-    if (inquiry->asked_ns - MIN_OF(newest_ns, inquiry->asked_ns) < share(detect, TIME_FRESH)) {
+    if (inquiry->asked_ns - MIN_OF(newest_ns, inquiry->asked_ns) < duration(detect, TIME_FRESH)) {
         verdict_drop(detect, inquiry->about);
         return;
     }
-    inquiry->final_ns = newest_ns + share(detect, TIME_REMOVE);
-    uint64_t early_ns = inquiry->asked_ns + share(detect, TIME_ASK_EARLY);
+    inquiry->final_ns = newest_ns + duration(detect, TIME_REMOVE);
+    uint64_t early_ns = inquiry->asked_ns + duration(detect, TIME_ASK_EARLY);
     inquiry_plan(detect, inquiry,
                  MAX_OF(detect->now_ns, MIN_OF(early_ns, inquiry->final_ns)));
 }
@@ -216,7 +217,7 @@ static void inquiry_conclude(struct detect *detect, struct inquiry *inquiry)
 static void inquiry_judge(struct detect *detect, struct inquiry *inquiry)
 {
     uint64_t newest_ns = newest_sign(inquiry);
-    bool all_silent = newest_ns + share(detect, TIME_REMOVE) <= inquiry->asked_ns;
+    bool all_silent = newest_ns + duration(detect, TIME_REMOVE) <= inquiry->asked_ns;
     bool missed = is_missed(detect, inquiry);
     if (!all_silent) {
         if (!missed || inquiry->tries > EARLY_TRIES)
@@ -224,11 +225,11 @@ static void inquiry_judge(struct detect *detect, struct inquiry *inquiry)
         return;
     }
     bool is_enough = has_majorities(detect, inquiry);
-    if (is_enough && (!missed || detect->now_ns >= newest_ns + share(detect, TIME_GIVE_UP))) {
-        verdict_condemn(detect, inquiry->about);
+    if (is_enough && (!missed || detect->now_ns >= newest_ns + duration(detect, TIME_GIVE_UP))) {
+        verdict_mark_for_removal(detect, inquiry->about);
     } else if (!is_enough && !missed) { /* who could tell is gone: ask anew, later */
         inquiry->is_open = false;
-        inquiry_plan(detect, inquiry, detect->now_ns + share(detect, TIME_PROBE_REPLY));
+        inquiry_plan(detect, inquiry, detect->now_ns + duration(detect, TIME_PROBE_REPLY));
     }
 }
 
@@ -241,9 +242,9 @@ static void inquiry_run(struct detect *detect, struct inquiry *inquiry)
         inquiry->is_open = answers_prepare(detect, inquiry) == 0;
     }
     bool is_final = (inquiry->final_ns && detect->now_ns >= inquiry->final_ns) ||
-                    member_silence(detect, inquiry->about) >= share(detect, TIME_REMOVE);
+                    member_silence(detect, inquiry->about) >= duration(detect, TIME_REMOVE);
     inquiry_plan(detect, inquiry,
-                 detect->now_ns + share(detect, is_final ? TIME_ASK : TIME_PROBE_REPLY));
+                 detect->now_ns + duration(detect, is_final ? TIME_ASK : TIME_PROBE_REPLY));
     if (!inquiry->is_open)
         return;
     ask_missing(detect, inquiry);
@@ -254,14 +255,14 @@ static void reminders_run(struct detect *detect)
 {
     for (size_t i = 0; i < detect->members.count; i++) {
         struct member *member = detect->members.entries[i].value;
-        if (!member->is_condemned)
+        if (!member->is_marked_for_removal)
             continue;
-        if (detect->now_ns >= member->reminded_ns + share(detect, TIME_REMIND)) {
+        if (detect->now_ns >= member->reminded_ns + duration(detect, TIME_REMIND)) {
             member->reminded_ns = detect->now_ns;
             member_news(detect, member, NEWS_REMOVE);
         }
         detect->inquiry_ns =
-            MIN_OF(detect->inquiry_ns, member->reminded_ns + share(detect, TIME_REMIND));
+            MIN_OF(detect->inquiry_ns, member->reminded_ns + duration(detect, TIME_REMIND));
     }
 }
 
@@ -293,7 +294,7 @@ void verdict_postpone(struct detect *detect)
 {
     if (detect->inquiry_ns == UINT64_MAX)
         return;
-    uint64_t at_ns = detect->now_ns + share(detect, TIME_ASK);
+    uint64_t at_ns = detect->now_ns + duration(detect, TIME_ASK);
     LIST_EACH(pos, following, &detect->inquiries) {
         struct inquiry *inquiry = LIST_ENTRY(pos, struct inquiry, node);
         inquiry->next_ns = MAX_OF(inquiry->next_ns, at_ns);
@@ -314,16 +315,16 @@ void verdict_receive_ask(struct detect *detect, uint64_t from,
                          const struct wire_dm_ask_heard *asked)
 {
     struct member *about = member_find(detect, asked->about);
-    struct letter *letter =
+    struct outgoing_note *note =
         about != detect->me && !lease_is_stale(detect) ? post(detect, from, DM_LAST_HEARD) : NULL;
-    if (!letter)
+    if (!note)
         return;
     /* One who is not a member here was never confirmed anything, or is gone for good. */
-    letter->about = asked->about;
-    letter->round = asked->round;
-    letter->silent_ns = about ? member_silence(detect, about) : UINT64_MAX;
-    letter->voters_index = about ? about->voters_index : 0;
-    if (about && letter->silent_ns >= share(detect, TIME_FRESH))
+    note->about = asked->about;
+    note->round = asked->round;
+    note->silent_ns = about ? member_silence(detect, about) : UINT64_MAX;
+    note->voters_index = about ? about->voters_index : 0;
+    if (about && note->silent_ns >= duration(detect, TIME_FRESH))
         watch_ask(detect, about);
 }
 

@@ -21,7 +21,7 @@ void verdict_open(struct detect *detect, struct member *member);
 /* |member| was heard of here. */
 void verdict_heard(struct detect *detect, struct member *member);
 /* It is to be removed, say so until it is gone. */
-void verdict_condemn(struct detect *detect, struct member *member);
+void verdict_mark_for_removal(struct detect *detect, struct member *member);
 /* |member| goes, or this member leads no more. */
 void verdict_drop(struct detect *detect, struct member *member);
 void verdict_drop_all(struct detect *detect);

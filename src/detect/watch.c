@@ -24,7 +24,8 @@ size_t detect_watchers(const struct detect *detect, uint64_t *ids)
     return written;
 }
 
-/* The next ones of the ring: with most of them this member shares trains, and so needs no probe. */
+/* The next ones of the ring: with most of them this member shares renewals, and so needs no
+ * probe. */
 void watch_ring(struct detect *detect)
 {
     size_t count = detect->members.count;
@@ -37,7 +38,7 @@ void watch_ring(struct detect *detect)
         detect->targets[detect->target_count++] = target;
     }
     detect->probe_ns = detect->target_count
-                           ? detect->now_ns + rng_below(&detect->rng, share(detect, TIME_PROBE))
+                           ? detect->now_ns + rng_below(&detect->rng, duration(detect, TIME_PROBE))
                            : UINT64_MAX;
 }
 
@@ -61,7 +62,7 @@ static bool is_expected(const struct detect *detect, const struct member *member
 {
     if (member == detect->me || member->is_dead)
         return false;
-    bool rides = member->rode_ns && running(detect) - member->rode_ns < detect->dead_after_ns;
+    bool rides = member->renewed_ns && running(detect) - member->renewed_ns < detect->dead_after_ns;
     bool leads = member->id == detect->leader && detect->me && member_votes(detect->me);
     return rides || leads || (is_leading(detect) && member_votes(member));
 }
@@ -98,12 +99,12 @@ void watch_heard(struct detect *detect, struct member *member)
 
 static void send_probe(struct detect *detect, uint64_t to, const struct member *about)
 {
-    struct letter *letter = post(detect, to, DM_PROBE);
-    if (!letter)
+    struct outgoing_note *note = post(detect, to, DM_PROBE);
+    if (!note)
         return;
-    letter->about = about->id;
-    letter->origin = detect->self;
-    letter->round = about->probe_round;
+    note->about = about->id;
+    note->origin = detect->self;
+    note->round = about->probe_round;
 }
 
 /* Voters: with anybody else there would be one more link each time, just when there is trouble. */
@@ -128,8 +129,8 @@ static void probe(struct detect *detect, struct member *member)
         probe_through_others(detect, member);
     if (member->tries < UINT8_MAX)
         member->tries++;
-    member->probe_ns = detect->now_ns + share(detect, member->tries > TRIES_RARE ? TIME_TELL
-                                                                               : TIME_PROBE_REPLY);
+    member->probe_ns = detect->now_ns +
+                       duration(detect, member->tries > TRIES_RARE ? TIME_TELL : TIME_PROBE_REPLY);
     detect->asked_ns = MIN_OF(detect->asked_ns, member->probe_ns);
 }
 
@@ -153,13 +154,13 @@ void watch_receive_probe(struct detect *detect, uint64_t from, const struct wire
     /* Passed on once, and only for whom we have it from: never a chain. */
     if (!is_for_us && (asked->origin != from || !member_find(detect, asked->about)))
         return;
-    struct letter *letter =
+    struct outgoing_note *note =
         post(detect, is_for_us ? from : asked->about, is_for_us ? DM_PROBED : DM_PROBE);
-    if (!letter)
+    if (!note)
         return;
-    letter->about = asked->about;
-    letter->origin = asked->origin;
-    letter->round = asked->round;
+    note->about = asked->about;
+    note->origin = asked->origin;
+    note->round = asked->round;
 }
 
 void watch_receive_probed(struct detect *detect, uint64_t from,
@@ -170,16 +171,16 @@ void watch_receive_probed(struct detect *detect, uint64_t from,
         return;
     if (probed->origin == detect->self) {
         if (about->is_asked && about->probe_round == probed->round) {
-            about->rode_ns = 0; /* it lives, but its trains go another way now */
+            about->renewed_ns = 0; /* it lives, but its renewals go another way now */
             member_heard(detect, about);
         }
     } else if (probed->about == from && member_find(detect, probed->origin)) {
-        struct letter *letter = post(detect, probed->origin, DM_PROBED);
-        if (!letter)
+        struct outgoing_note *note = post(detect, probed->origin, DM_PROBED);
+        if (!note)
             return;
-        letter->about = probed->about;
-        letter->origin = probed->origin;
-        letter->round = probed->round;
+        note->about = probed->about;
+        note->origin = probed->origin;
+        note->round = probed->round;
     }
 }
 
@@ -187,7 +188,7 @@ void watch_receive_probed(struct detect *detect, uint64_t from,
 
 static uint64_t suspect_after_ns(const struct detect *detect)
 {
-    return share(detect, TIME_SUSPECT) + detect->health * share(detect, TIME_HEALTH);
+    return duration(detect, TIME_SUSPECT) + detect->health * duration(detect, TIME_HEALTH);
 }
 
 static void tell_leader(struct detect *detect, struct member *member)
@@ -197,13 +198,13 @@ static void tell_leader(struct detect *detect, struct member *member)
         verdict_open(detect, member);
         return;
     }
-    struct letter *letter = detect->leader && detect->leader != member->id
+    struct outgoing_note *note = detect->leader && detect->leader != member->id
                                 ? post(detect, detect->leader, DM_SUSPECTED)
                                 : NULL;
-    if (!letter)
+    if (!note)
         return;
-    letter->about = member->id;
-    letter->silent_ns = member_silence(detect, member);
+    note->about = member->id;
+    note->silent_ns = member_silence(detect, member);
 }
 
 static void suspect(struct detect *detect, struct member *member)
@@ -220,7 +221,7 @@ static void suspect(struct detect *detect, struct member *member)
 
 static void asked_run(struct detect *detect)
 {
-    uint64_t soon_ns = detect->now_ns + share(detect, TIME_TOGETHER), next_ns = UINT64_MAX;
+    uint64_t soon_ns = detect->now_ns + duration(detect, TIME_TOGETHER), next_ns = UINT64_MAX;
     detect->asked_ns = UINT64_MAX;
     LIST_EACH(pos, following, &detect->asked) {
         struct member *member = LIST_ENTRY(pos, struct member, watch_node);
@@ -229,7 +230,7 @@ static void asked_run(struct detect *detect)
                 member_silence(detect, member) >= suspect_after_ns(detect))
                 suspect(detect, member);
             else if (member->is_suspected &&
-                     detect->now_ns - member->told_ns >= share(detect, TIME_TELL))
+                     detect->now_ns - member->told_ns >= duration(detect, TIME_TELL))
                 tell_leader(detect, member);
             probe(detect, member);
         }
@@ -241,7 +242,7 @@ static void asked_run(struct detect *detect)
 /* The watched that have been silent for FRESH are asked now. */
 static void watched_run(struct detect *detect)
 {
-    uint64_t enough_ns = share(detect, TIME_FRESH) - share(detect, TIME_TOGETHER);
+    uint64_t enough_ns = duration(detect, TIME_FRESH) - duration(detect, TIME_TOGETHER);
     while (!list_is_empty(&detect->watched)) {
         struct member *member = LIST_ENTRY(list_first(&detect->watched), struct member, watch_node);
         if (!is_expected(detect, member))
@@ -255,12 +256,12 @@ static void watched_run(struct detect *detect)
 
 static void targets_run(struct detect *detect)
 {
-    if (detect->now_ns + share(detect, TIME_TOGETHER) < detect->probe_ns)
+    if (detect->now_ns + duration(detect, TIME_TOGETHER) < detect->probe_ns)
         return;
     struct member *target = detect->targets[detect->target_next++ % detect->target_count];
-    if (member_silence(detect, target) >= share(detect, TIME_FRESH))
+    if (member_silence(detect, target) >= duration(detect, TIME_FRESH))
         watch_ask(detect, target);
-    uint64_t step_ns = share(detect, TIME_PROBE);
+    uint64_t step_ns = duration(detect, TIME_PROBE);
     /* In random order, drawn anew for each round of all of them. */
     if (detect->target_next % detect->target_count == 0) {
         size_t other = (size_t)rng_below(&detect->rng, detect->target_count);
@@ -279,20 +280,20 @@ static void tell_dead(struct detect *detect, struct member *dead)
     if (is_leading(detect))
         return;
     if (detect->leader && detect->leader != dead->id) {
-        struct letter *letter = post(detect, detect->leader, DM_DEAD);
-        if (letter)
-            letter->about = dead->id;
+        struct outgoing_note *note = post(detect, detect->leader, DM_DEAD);
+        if (note)
+            note->about = dead->id;
         return;
     }
     /* Nobody leads, or the dead one: whoever votes will elect another one the sooner. */
     const struct voters *now = voters_now(detect);
     for (size_t i = 0; now && i < now->count; i++) {
         const struct member *voter = member_find(detect, now->list[i].id);
-        struct letter *letter = voter && voter != detect->me && !voter->is_dead
+        struct outgoing_note *note = voter && voter != detect->me && !voter->is_dead
                                     ? post(detect, voter->id, DM_DEAD)
                                     : NULL;
-        if (letter)
-            letter->about = dead->id;
+        if (note)
+            note->about = dead->id;
     }
 }
 
@@ -305,15 +306,15 @@ void watch_dead(struct detect *detect, struct member *member)
     unlist(member);
     member_news(detect, member, NEWS_DEAD);
     if (is_leading(detect))
-        verdict_condemn(detect, member);
+        verdict_mark_for_removal(detect, member);
     tell_dead(detect, member);
-    detect->tombstone_ns =
-        MIN_OF(detect->tombstone_ns, detect->now_ns + pace(detect, TIME_TOMBSTONE));
+    detect->death_notice_ns =
+        MIN_OF(detect->death_notice_ns, detect->now_ns + pace(detect, TIME_DEATH_NOTICE));
 }
 
-static void tombstones_run(struct detect *detect)
+static void death_notices_run(struct detect *detect)
 {
-    if (detect->now_ns + pace(detect, TIME_TOGETHER) < detect->tombstone_ns)
+    if (detect->now_ns + pace(detect, TIME_TOGETHER) < detect->death_notice_ns)
         return;
     bool any = false;
     for (size_t i = 0; i < detect->members.count; i++) {
@@ -323,22 +324,22 @@ static void tombstones_run(struct detect *detect)
         any = true;
         tell_dead(detect, member);
     }
-    detect->tombstone_ns =
-        any && !is_leading(detect) ? detect->now_ns + pace(detect, TIME_TOMBSTONE) : UINT64_MAX;
+    detect->death_notice_ns =
+        any && !is_leading(detect) ? detect->now_ns + pace(detect, TIME_DEATH_NOTICE) : UINT64_MAX;
 }
 
 void watch_leader_changed(struct detect *detect)
 {
     for (size_t i = 0; i < detect->members.count; i++) {
         struct member *member = detect->members.entries[i].value;
-        member->is_condemned = false;
+        member->is_marked_for_removal = false;
         if (member->is_dead) {
             if (is_leading(detect))
-                verdict_condemn(detect, member);
+                verdict_mark_for_removal(detect, member);
             tell_dead(detect, member);
             if (!is_leading(detect))
-                detect->tombstone_ns = MIN_OF(detect->tombstone_ns,
-                                              detect->now_ns + pace(detect, TIME_TOMBSTONE));
+                detect->death_notice_ns = MIN_OF(detect->death_notice_ns,
+                                                 detect->now_ns + pace(detect, TIME_DEATH_NOTICE));
         } else if (member->is_suspected) {
             tell_leader(detect, member);
         } else if (!member->is_asked && !member->is_watched && is_expected(detect, member)) {
@@ -351,7 +352,7 @@ void watch_leader_changed(struct detect *detect)
 
 void watch_postpone(struct detect *detect)
 {
-    uint64_t at_ns = detect->now_ns + share(detect, TIME_PROBE_REPLY);
+    uint64_t at_ns = detect->now_ns + duration(detect, TIME_PROBE_REPLY);
     LIST_EACH(pos, following, &detect->asked) {
         struct member *member = LIST_ENTRY(pos, struct member, watch_node);
         member->probe_ns = MAX_OF(member->probe_ns, at_ns);
@@ -364,31 +365,31 @@ void watch_run(struct detect *detect)
 {
     if (!detect->me)
         return;
-    tombstones_run(detect);
+    death_notices_run(detect);
     if (detect->is_over)
         return;
     if (detect->target_count)
         targets_run(detect);
     watched_run(detect);
-    if (detect->asked_ns <= detect->now_ns + share(detect, TIME_TOGETHER))
+    if (detect->asked_ns <= detect->now_ns + duration(detect, TIME_TOGETHER))
         asked_run(detect);
 }
 
 uint64_t watch_deadline(const struct detect *detect)
 {
-    uint64_t at_ns = MIN_OF(detect->asked_ns, detect->tombstone_ns);
+    uint64_t at_ns = MIN_OF(detect->asked_ns, detect->death_notice_ns);
     if (detect->is_over)
-        return detect->tombstone_ns;
+        return detect->death_notice_ns;
     if (!list_is_empty(&detect->watched)) {
         const struct member *first =
             LIST_ENTRY(list_first(&detect->watched), struct member, watch_node);
-        at_ns = MIN_OF(at_ns, first->heard_ns + detect->lost_ns + share(detect, TIME_FRESH));
+        at_ns = MIN_OF(at_ns, first->heard_ns + detect->lost_ns + duration(detect, TIME_FRESH));
     }
     if (detect->target_count) {
         const struct member *target = detect->targets[detect->target_next % detect->target_count];
         uint64_t due_ns = target->is_asked || target->is_dead
                               ? detect->probe_ns
-                              : target->heard_ns + detect->lost_ns + share(detect, TIME_FRESH);
+                              : target->heard_ns + detect->lost_ns + duration(detect, TIME_FRESH);
         at_ns = MIN_OF(at_ns, MAX_OF(due_ns, detect->probe_ns));
     }
     return at_ns;

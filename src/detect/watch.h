@@ -3,7 +3,7 @@
  * Watching: whom this member probes, whom it suspects, who is dead for certain.
  *
  * Watched are: three targets (the next ones in a ring of hashes, so each member is the target of
- * three), of which one is probed each PROBE unless it was heard of; for a voter, all whose trains
+ * three), of which one is probed each PROBE unless it was heard of; for a voter, all whose renewals
  * come by, and the leader; for the leader, all voters. Who was silent for FRESH is asked. No answer
  * within PROBE_REPLY: again, and through two others. Silent for SUSPECT (more in bad health) and
  * asked twice: suspected, and the leader is told, again and again. Any sign of life ends it. The

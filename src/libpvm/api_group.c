@@ -115,16 +115,16 @@ static bool pass_in_barrier(const char *name, int *count, uint32_t *generation, 
     return true;
 }
 
-static int pass(const char *name, enum pvmi_gate gate, int count)
+static int pass(const char *name, enum pvmi_group_call call, int count)
 {
     struct message answer;
     uint32_t generation = 0;
     int status;
-    if (gate == PVMI_BARRIER && pass_in_barrier(name, &count, &generation, &status))
+    if (call == PVMI_BARRIER && pass_in_barrier(name, &count, &generation, &status))
         return status;
-    struct message request = {.type = TM_GATE};
-    request.tm_gate = (struct wire_tm_gate){.name = name,
-                                            .kind = (uint8_t)gate,
+    struct message request = {.type = TM_BARRIER};
+    request.tm_barrier = (struct wire_tm_barrier){.name = name,
+                                            .kind = (uint8_t)call,
                                             .count = count,
                                             .grace_ms = task_grace_ms(),
                                             .could_meet = barrier_is_possible(),
@@ -137,16 +137,16 @@ static int pass(const char *name, enum pvmi_gate gate, int count)
     return answer.type == TM_DONE ? answer.tm_done.status : PvmBadMsg;
 }
 
-int pvmi_group_gate(const char *name, enum pvmi_gate gate, int count)
+int pvmi_group_gate(const char *name, enum pvmi_group_call call, int count)
 {
     lock_enter();
     const int status = begin(name);
     if (status < 0)
         return leave_quietly(status);
-    const int answer = pass(name, gate, count);
+    const int answer = pass(name, call, count);
     lock_leave();
     /* A refusal to freeze leaves pvm_errno alone (CONV-5). */
-    return gate == PVMI_FREEZE && answer != PvmSysErr ? answer : result_quiet(answer);
+    return call == PVMI_FREEZE && answer != PvmSysErr ? answer : result_quiet(answer);
 }
 
 static const int *keep_tids(const struct wire_u32s *tids, struct arena *memory)

@@ -175,7 +175,7 @@ static enum shm_barrier_state look_eagerly(struct barrier *barrier)
 /* What became of the generation; *status is an error when this task left the machine meanwhile. */
 static enum shm_barrier_state wait_for_others(struct barrier *barrier, int *status)
 {
-    static const struct want others = {.tid = -1, .tag = -1, .request = TM_GATE};
+    static const struct want others = {.tid = -1, .tag = -1, .request = TM_BARRIER};
     const int64_t deadline_ns = task_now_ns() + PATIENCE_NS;
     const uint64_t began = wait_moment();
     enum shm_barrier_state state = SHM_BARRIER_WAITS;

@@ -9,7 +9,7 @@
 
 #include <stddef.h>
 
-enum pvmi_gate { PVMI_BARRIER, PVMI_FREEZE };
+enum pvmi_group_call { PVMI_BARRIER, PVMI_FREEZE };
 
 struct pvmi_group {
     int id;            /* no other group of the machine ever had it */
@@ -28,7 +28,7 @@ struct pvmi_group {
 int pvmi_group_join(const char *name);
 int pvmi_group_leave(const char *name);
 /* Waits until |count| members have called, -1 = all: 0, or of a freeze the size. */
-int pvmi_group_gate(const char *name, enum pvmi_gate gate, int count);
+int pvmi_group_gate(const char *name, enum pvmi_group_call call, int count);
 /* Who is in |name|: 0 or an error. Valid until the same thread's next call. */
 int pvmi_group_members(const char *name, struct pvmi_group *group);
 /* All groups, as above: how many, or an error. */

@@ -132,7 +132,7 @@ bool frame_decode(struct rd *rd, struct frame *frame)
         break;
     case FRAME_PING:
     case FRAME_GOODBYE:
-    case FRAME_TOMBSTONE:
+    case FRAME_DEATH_NOTICE:
         break;
     case FRAME_NOTE:
         frame->note.length = rd_varint(rd);

@@ -26,7 +26,7 @@
     X(FLOW_RESET, 0x0a, true)                                                                      \
     X(FLOW_END, 0x0b, true)                                                                        \
     X(NOTE, 0x0c, false)                                                                           \
-    X(TOMBSTONE, 0x0d, false)                                                                      \
+    X(DEATH_NOTICE, 0x0d, false)                                                                   \
     X(RELAY, 0x0e, true)                                                                           \
     X(RELAYED, 0x0f, true)                                                                         \
     X(CONTROL, 0x10, true)                                                                         \
@@ -108,7 +108,7 @@ bool frame_asks_for_ack(enum frame_type type);
  * UINT64_MAX on a copy of |ack|. */
 bool frame_ack_next(struct frame_ack *ack, uint64_t *first, uint64_t *last);
 
-void frame_encode_empty(struct wr *wr, enum frame_type type); /* PING, GOODBYE, TOMBSTONE */
+void frame_encode_empty(struct wr *wr, enum frame_type type); /* PING, GOODBYE, DEATH_NOTICE */
 void frame_encode_note(struct wr *wr, const void *bytes, size_t length);
 void frame_encode_relay(struct wr *wr, enum frame_type type, const uint8_t *name,
                         const uint8_t *bytes, size_t length);

@@ -81,7 +81,7 @@ void link_input(struct link *link, enum link_input input, const char *reason)
         link_tell(&link->down_event, &link->up_event);
     }
     if (link_table[before][input].tells_death)
-        event_queue(&link->tombstone_event);
+        event_queue(&link->death_notice_event);
     if (link->state != before)
         log_line(link->mesh->config.log, LOG_LEVEL_INFO, "link %llx: %s -> %s%s%s",
                  (unsigned long long)link->peer, link_state_names[before],
@@ -104,7 +104,7 @@ struct link *link_create(struct mesh *mesh, const struct mesh_peer_config *confi
     event_init(&link->up_event, MESH_UP, link, NULL);
     event_init(&link->down_event, MESH_DOWN, link, NULL);
     event_init(&link->session_event, MESH_SESSION, link, NULL);
-    event_init(&link->tombstone_event, MESH_TOMBSTONE, link, NULL);
+    event_init(&link->death_notice_event, MESH_DEATH_NOTICE, link, NULL);
     link->addresses = mem_calloc(config->address_count, sizeof(link->addresses[0]));
     for (size_t i = 0; link->addresses && i < config->address_count; i++) {
         if (link->address_count < MESH_ADDRESSES_MAX && !mesh_address_is_via(&config->addresses[i]))
@@ -269,7 +269,7 @@ void link_destroy(struct link *link)
     list_remove(&link->up_event.node);
     list_remove(&link->down_event.node);
     list_remove(&link->session_event.node);
-    list_remove(&link->tombstone_event.node);
+    list_remove(&link->death_notice_event.node);
     mem_free(link->previous_psk);
     mem_free(link->addresses);
     mem_free(link);

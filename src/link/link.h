@@ -70,7 +70,7 @@ enum link_input {
     LINK_SILENCE,
     LINK_GOODBYE,
     LINK_RENEWAL,
-    LINK_DEATH, /* a tombstone */
+    LINK_DEATH, /* a death notice */
     LINK_INPUT_COUNT
 };
 
@@ -265,7 +265,7 @@ struct link {
     struct rest *rest; /* what stays of |live| while the link is at rest, else NULL */
     struct list ready; /* in mesh.ready while a pull is worth a try */
     struct heap_node timer;
-    struct event_node up_event, down_event, session_event, tombstone_event;
+    struct event_node up_event, down_event, session_event, death_notice_event;
 };
 
 /* A goodbye whose link is gone already. */
@@ -339,7 +339,7 @@ static inline bool link_is_over(const struct link *link)
 int link_note(struct link *link, const void *bytes, size_t length, uint64_t now_ns);
 /* Drops the oldest note. */
 void link_note_drop(struct live *live);
-/* How long the former session still receives: what is on its way, and a tombstone that could not
+/* How long the former session still receives: what is on its way, and a death notice that could not
  * yet be made anew. */
 static inline uint64_t link_previous_ns(const struct live *live)
 {
@@ -440,8 +440,8 @@ size_t link_pull_token(struct link *link, enum frame_type type, const uint8_t *t
                        uint8_t *bytes, uint64_t now_ns);
 /* A sealed GOODBYE; 0 when there is no session. */
 size_t link_goodbye(struct link *link, uint8_t *bytes);
-/* A sealed TOMBSTONE of ourselves; 0 when there is no session. */
-size_t link_tombstone(struct link *link, uint8_t *bytes);
+/* A sealed DEATH_NOTICE of ourselves; 0 when there is no session. */
+size_t link_death_notice(struct link *link, uint8_t *bytes);
 
 bool link_has_news(struct link *link);
 

@@ -74,7 +74,7 @@ static bool frame_is_fine(struct link *link, const struct frame *frame)
         return true;
     case FRAME_NOTE:
         return frame->note.length <= MESH_NOTE_BYTES_MAX;
-    case FRAME_TOMBSTONE: /* only in a packet of its own: link_receive_tombstone() */
+    case FRAME_DEATH_NOTICE: /* only in a packet of its own: link_receive_death_notice() */
         return false;
     }
     return false;
@@ -218,7 +218,7 @@ static int frame_take(struct link *link, const struct frame *frame, const struct
     case FRAME_PADDING:
     case FRAME_PING:
     case FRAME_GOODBYE: /* link_receive() */
-    case FRAME_TOMBSTONE:
+    case FRAME_DEATH_NOTICE:
         break;
     case FRAME_NOTE:
         link_take_note(link, frame->note.bytes, (size_t)frame->note.length);
@@ -329,10 +329,10 @@ static void link_receive(struct link *link, struct session *session,
 }
 
 /* Made in advance by a daemon that has died since. All its keys go, so that it counts once. */
-static void link_receive_tombstone(struct link *link, const uint8_t *payload, size_t length,
-                                   uint64_t now_ns)
+static void link_receive_death_notice(struct link *link, const uint8_t *payload, size_t length,
+                                      uint64_t now_ns)
 {
-    if (length != 1 || payload[0] != FRAME_TOMBSTONE) {
+    if (length != 1 || payload[0] != FRAME_DEATH_NOTICE) {
         link->mesh->counters.dropped_malformed++;
         return;
     }
@@ -359,7 +359,7 @@ void mesh_receive_sealed(struct mesh *mesh, const struct mesh_address *from, con
         counters->dropped_unknown++;
         return;
     }
-    if (number != PACKET_NUMBER_TOMBSTONE && link_saw(link, session, number)) {
+    if (number != PACKET_NUMBER_DEATH_NOTICE && link_saw(link, session, number)) {
         counters->dropped_replayed++;
         return;
     }
@@ -368,8 +368,8 @@ void mesh_receive_sealed(struct mesh *mesh, const struct mesh_address *from, con
         counters->dropped_unsealed++;
         return;
     }
-    if (number == PACKET_NUMBER_TOMBSTONE)
-        link_receive_tombstone(link, payload, payload_length, now_ns);
+    if (number == PACKET_NUMBER_DEATH_NOTICE)
+        link_receive_death_notice(link, payload, payload_length, now_ns);
     else
         link_receive(link, session, from, number, payload, payload_length, now_ns);
 }

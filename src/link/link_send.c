@@ -477,10 +477,10 @@ size_t link_goodbye(struct link *link, uint8_t *bytes)
     return session_seal(live->current, loss_next_number(&live->loss), bytes, build.wr.length);
 }
 
-size_t link_tombstone(struct link *link, uint8_t *bytes)
+size_t link_death_notice(struct link *link, uint8_t *bytes)
 {
     struct build build;
-    build_init(&build, link, bytes, MESH_TOMBSTONE_BYTES_MAX);
-    frame_encode_empty(&build.wr, FRAME_TOMBSTONE);
-    return session_seal(link->live->current, PACKET_NUMBER_TOMBSTONE, bytes, build.wr.length);
+    build_init(&build, link, bytes, MESH_DEATH_NOTICE_BYTES_MAX);
+    frame_encode_empty(&build.wr, FRAME_DEATH_NOTICE);
+    return session_seal(link->live->current, PACKET_NUMBER_DEATH_NOTICE, bytes, build.wr.length);
 }

@@ -70,7 +70,7 @@ static void event_done(struct event_node *event)
         break;
     case MESH_UP:
     case MESH_DOWN:
-    case MESH_TOMBSTONE:
+    case MESH_DEATH_NOTICE:
     case MESH_SESSION:
         break;
     }
@@ -380,13 +380,13 @@ int mesh_send_note(struct mesh *mesh, uint64_t peer, const void *bytes, size_t l
     return link_note(link, bytes, length, now_ns);
 }
 
-size_t mesh_tombstone(struct mesh *mesh, uint64_t peer, struct mesh_address *to, uint8_t *bytes)
+size_t mesh_death_notice(struct mesh *mesh, uint64_t peer, struct mesh_address *to, uint8_t *bytes)
 {
     struct link *link = mesh_link(mesh, peer);
     if (!link || !link->live || !link->live->current || mesh_address_is_via(&link->live->path))
         return 0;
     *to = link->live->path;
-    return link_tombstone(link, bytes);
+    return link_death_notice(link, bytes);
 }
 
 _Static_assert((int)MESH_HEAD_BYTES_MAX == (int)OUTLANE_HEAD_BYTES_MAX, "kept with the frame");

@@ -52,7 +52,7 @@ enum {
     MESH_ADDRESSES_MAX = 8,
     MESH_NOTE_BYTES_MAX = 512,
     MESH_NOTES_WAITING = 4, /* per peer without a session */
-    MESH_TOMBSTONE_BYTES_MAX = 64
+    MESH_DEATH_NOTICE_BYTES_MAX = 64
 };
 
 /* Where a datagram goes or comes from: IPv6, or IPv4 mapped into it (RFC 4291 section 2.5.5.2). */
@@ -94,8 +94,8 @@ enum mesh_event_kind {
     MESH_FLOW_ACKED, /* the peer has |bytes| more of what we wrote to the flow: room again */
     MESH_FLOW_RESET, /* the peer gave the flow up: what was not delivered is lost */
     MESH_NOTE,       /* one note: payload */
-    MESH_TOMBSTONE,  /* the peer's watchdog says that its daemon is dead */
-    MESH_SESSION /* a new session stands, or the path changed: tombstones have to be made anew */
+    MESH_DEATH_NOTICE,  /* the peer's watchdog says that its daemon is dead */
+    MESH_SESSION /* a new session stands, or the path changed: death notices have to be made anew */
 };
 
 struct mesh_event {
@@ -161,12 +161,12 @@ int mesh_send_control(struct mesh *mesh, uint64_t peer, const void *bytes, size_
  * MESH_NOTES_WAITING stay. 0; -1 unknown peer, bad length, no memory. */
 int mesh_send_note(struct mesh *mesh, uint64_t peer, const void *bytes, size_t length,
                    uint64_t now_ns);
-/* The tombstone for |peer|: a sealed packet that says "the daemon that made this is dead", to be
+/* The death notice for |peer|: a sealed packet that says "the daemon that made this is dead", to be
  * sent by the watchdog when that is so. Its number is one that no other packet ever has, so it can
  * be made while the daemon lives; it is good until the session changes (MESH_SESSION says so).
- * Writes at most MESH_TOMBSTONE_BYTES_MAX bytes and the address, returns the length; 0 = there is
- * no session, or the peer is reached through another, which the watchdog cannot ask. */
-size_t mesh_tombstone(struct mesh *mesh, uint64_t peer, struct mesh_address *to, uint8_t *bytes);
+ * Writes at most MESH_DEATH_NOTICE_BYTES_MAX bytes and the address, returns the length; 0 = there
+ * is no session, or the peer is reached through another, which the watchdog cannot ask. */
+size_t mesh_death_notice(struct mesh *mesh, uint64_t peer, struct mesh_address *to, uint8_t *bytes);
 /* Queues one frame on the flow, taking a reference to |frame|. 0; -1 unknown peer, bad length, no
  * memory. Always accepted above that: the caller keeps itself to MESH_FLOW_WINDOW_BYTES by counting
  * MESH_FLOW_ACKED. */

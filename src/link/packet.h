@@ -11,11 +11,11 @@
 
 #define PACKET_NUMBER_END ((uint64_t)1 << 62) /* an ACK must be able to name it */
 /*
- * The number of the one tombstone of a session, made in advance. It is a nonce like all others: no
- * other packet ever has it (a session is worn out long before), and a tombstone made twice for one
- * session is the same packet twice.
+ * The number of the one death notice of a session, made in advance. It is a nonce like all others:
+ * no other packet ever has it (a session is worn out long before), and a death notice made twice
+ * for one session is the same packet twice.
  */
-#define PACKET_NUMBER_TOMBSTONE (PACKET_NUMBER_END - 1)
+#define PACKET_NUMBER_DEATH_NOTICE (PACKET_NUMBER_END - 1)
 
 enum packet_type { PACKET_HELLO = 1, PACKET_ANSWER = 2, PACKET_SEALED = 3 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Entries coming in (sections 3.5 and 3.6), from the leader or from the member that feeds this one.
- * What a feeder gives is committed, so it can be trusted whoever gives it; only the leader's word
- * holds an election back.
+ * Entries coming in (sections 3.5 and 3.6), from the leader or from the member that replicates to
+ * this one. What a parent gives is committed, so it can be trusted whoever gives it; only the
+ * leader's word holds an election back.
  */
 #include "log/state.h"
 
@@ -15,7 +15,7 @@ static void answer(struct log *log, uint64_t to, bool matched, uint64_t index)
         .term = log->term, .index = index, .matched = matched};
     log_send(log, to, &message); /* |applied| is filled in when it is pulled */
     if (matched)
-        feed_note(log, to, index);
+        parent_note(log, to, index);
 }
 
 /* The newer term of one who votes must reach the leader: they could do nothing together otherwise.
@@ -48,9 +48,9 @@ void accept_commit(struct log *log, uint64_t index)
 /* ---- entries ---- */
 
 /* Who speaks, and may he? */
-static int hear(struct log *log, uint64_t from, bool fed, uint64_t term, uint64_t leader)
+static int hear(struct log *log, uint64_t from, bool from_parent, uint64_t term, uint64_t leader)
 {
-    if (fed) {
+    if (from_parent) {
         election_learn(log, term, leader);
         return 0;
     }
@@ -117,7 +117,7 @@ static bool fits(const struct log *log, uint64_t index, uint64_t term)
 
 int accept_append(struct log *log, uint64_t from, const struct wire_dm_append *append)
 {
-    if (hear(log, from, append->fed, append->term, append->leader) < 0)
+    if (hear(log, from, append->from_parent, append->term, append->leader) < 0)
         return -1;
     if (!fits(log, append->previous_index, append->previous_term)) {
         answer(log, from, false, log->commit_index);
@@ -139,7 +139,7 @@ int accept_snapshot(struct log *log, uint64_t from, const struct wire_dm_snapsho
     if (snapshot->index == 0 || snapshot->index_term == 0 ||
         snapshot->index_term > snapshot->term || snapshot->voters_index > snapshot->index ||
         voters_read(&voters, &fields) < 0 ||
-        hear(log, from, snapshot->fed, snapshot->term, snapshot->leader) < 0)
+        hear(log, from, snapshot->from_parent, snapshot->term, snapshot->leader) < 0)
         return -1;
     if (fits(log, snapshot->index, snapshot->index_term)) {
         accept_commit(log, MAX_OF(log->commit_index, snapshot->index));

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-enum { RANK_STEPS = 8 }; /* of election_spread_ns, after a tombstone */
+enum { RANK_STEPS = 8 }; /* of election_spread_ns, after a death notice */
 
 /* One whom the newest configuration leaves out still stands, and leads, until that is committed:
  * the others may need what only it has (section 4.2.2). Its own vote counts only where it votes. */

@@ -86,13 +86,13 @@ void followers_wake(struct log *log)
     list_splice_back(&log->ready, &log->idle);
 }
 
-/* Who is fed in another one's place counts there: two may do that for each other, and would wait
- * for each other. */
+/* Who is sent entries in another one's place counts there: two may do that for each other, and
+ * would wait for each other. */
 static uint64_t least_applied(const struct list *list, uint64_t least)
 {
     LIST_EACH(pos, following, list) {
         const struct follower *follower = LIST_ENTRY(pos, struct follower, link);
-        if (!follower->muted && follower->why != FOLLOWS_FOR_ANOTHER)
+        if (!follower->is_paused && follower->why != FOLLOWS_FOR_ANOTHER)
             least = MIN_OF(least, follower->applied_index);
     }
     return least;
@@ -125,10 +125,10 @@ int log_follower_ask(struct log *log, uint64_t id)
 void log_follower_remove(struct log *log, uint64_t id)
 {
     struct follower *follower = follower_find(log, id);
-    feed_forget(log, id);
+    parent_forget(log, id);
     if (!follower)
         return;
-    follower->muted = true;
+    follower->is_paused = true;
     follower_wake(log, follower);
     log->report_due = true;
     follower_release(log, follower, FOLLOWS_IN_TREE | FOLLOWS_AS_CANDIDATE | FOLLOWS_FOR_ANOTHER);
@@ -139,14 +139,14 @@ bool log_is_caught_up(const struct log *log, uint64_t id)
     const struct follower *follower = follower_find(log, id);
     if (log->role != LOG_LEADER || id == log->config.self)
         return log->role == LOG_LEADER;
-    return follower && follower->match_index && !follower->muted &&
+    return follower && follower->match_index && !follower->is_paused &&
            follower->match_index + LOG_SLACK >= log->commit_index;
 }
 
 void log_follower_retry(struct log *log, uint64_t id)
 {
     struct follower *follower = follower_find(log, id);
-    feed_retry(log, id);
+    parent_retry(log, id);
     election_retry(log, id);
     if (id == log->transfer_to) {
         log->transfer_sent = false;

@@ -47,7 +47,7 @@ static void begin_follower(const struct log *log, struct follower *follower)
     follower->applied_index = 0;
     follower->commit_told = 0;
     follower->heard_ns = 0;
-    follower->waits = follower->muted = false;
+    follower->waits = follower->is_paused = false;
     follower->ask = true;
 }
 
@@ -179,11 +179,11 @@ void log_voter_heard(struct log *log, uint64_t id, uint64_t began_ns)
 static bool may_inherit(const struct log *log, uint64_t id)
 {
     const struct follower *follower = follower_find(log, id);
-    return id != log->config.self && follower && !follower->muted &&
+    return id != log->config.self && follower && !follower->is_paused &&
            (follower->why & FOLLOWS_AS_VOTER);
 }
 
-uint64_t lead_heir(const struct log *log)
+uint64_t lead_transfer_target(const struct log *log)
 {
     uint64_t best = 0;
     for (size_t i = 0; i < log->voters.count; i++) {
@@ -200,7 +200,7 @@ int log_transfer(struct log *log, uint64_t to, uint64_t now_ns)
     if (log->role != LOG_LEADER)
         return -1;
     if (to == 0)
-        to = lead_heir(log);
+        to = lead_transfer_target(log);
     if (to == 0 || !may_inherit(log, to) || !voters_contain(&log->voters, to))
         return -1;
     log->transfer_to = to;
@@ -215,7 +215,8 @@ void log_transfer_cancel(struct log *log)
     log->transfer_to = 0;
 }
 
-/* Section 3.10: no proposals any more, the heir gets all there is, then the word to stand. */
+/* Section 3.10: no proposals any more, the transfer target gets all there is, then the word to
+ * stand. */
 void lead_hand_over(struct log *log)
 {
     struct message order = {.type = DM_TAKE_OVER, .dm_take_over = {.term = log->term}};

@@ -3,7 +3,7 @@
  * The ordered log, seen from outside: made and ended, messages to their places, entries to be
  * applied, what is to be sent. The ideas are elsewhere: election.c who leads, lead.c what a leader
  * does, voters.c who votes, replicate.c and accept.c entries going out and coming in, followers.c
- * and feed.c who gives them to whom, snapshot.c and entries.c what is kept.
+ * and parents.c who gives them to whom, snapshot.c and entries.c what is kept.
  */
 #include "log/log.h"
 
@@ -149,8 +149,8 @@ int log_receive(struct log *log, uint64_t from, const struct message *message, u
         return election_receive_take_over(log, from, &message->dm_take_over);
     case DM_SNAPSHOT_MORE:
         return parts_receive_more(log, from, &message->dm_snapshot_more);
-    case DM_FEED:
-        return feed_for_another(log, message->dm_feed.id);
+    case DM_REPLICATE:
+        return parent_stand_in(log, message->dm_replicate.id);
     default:
         return -1;
     }
@@ -187,7 +187,7 @@ static bool pull_outgoing(struct log *log, uint64_t *to, struct message *message
         log->out_first = log->out_count = 0;
     if (message->type == DM_APPENDED) {
         message->dm_appended.applied = followers_applied(log);
-        feed_told(log, *to, message->dm_appended.applied);
+        parent_reported(log, *to, message->dm_appended.applied);
     }
     return true;
 }
@@ -197,7 +197,7 @@ bool log_pull(struct log *log, uint64_t now_ns, struct arena *arena, uint64_t *t
 {
     log->now_ns = MAX_OF(log->now_ns, now_ns);
     memset(message, 0, sizeof(*message));
-    return pull_outgoing(log, to, message) || feed_pull(log, to, message) ||
+    return pull_outgoing(log, to, message) || parents_pull(log, to, message) ||
            replicate_pull(log, arena, to, message);
 }
 
@@ -212,7 +212,7 @@ void log_expire(struct log *log, uint64_t now_ns)
 
 uint64_t log_deadline(const struct log *log)
 {
-    if (log->out_first < log->out_count || (log->report_due && log->feeder_count))
+    if (log->out_first < log->out_count || (log->report_due && log->parent_count))
         return 0;
     uint64_t at = MIN_OF(lead_deadline(log), election_deadline(log));
     return MIN_OF(at, replicate_deadline(log));

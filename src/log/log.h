@@ -12,9 +12,9 @@
  *   needs more than half of the weight, in both configurations while they are joint.
  * - Heartbeats are pulled: voters ask the leader (detect/detect.h), and what that showed is told
  *   here by log_leader_heard() and log_voter_heard(). A quiet log sends nothing.
- * - Learners are fed along a tree by members that give on committed entries alone; who feeds whom
- *   is the caller's business (log_feed). What a feeder gives can contradict nothing that is
- *   committed, so it is taken from anybody.
+ * - Learners are sent entries along a tree by members that give on committed entries alone; who
+ *   replicates to whom is the caller's business (log_set_children). What a parent gives can
+ *   contradict nothing that is committed, so it is taken from anybody.
  *
  * Pure data: what to send is pulled as messages (log_pull), what to apply is pulled as entries
  * (log_next_committed), time is an argument. A member is named by a 64-bit id: the host epoch.
@@ -107,20 +107,21 @@ int log_change_voters(struct log *log, const uint64_t *ids, size_t count, uint64
 /* No change of voters is under way and the configuration in force is committed. */
 bool log_voters_settled(const struct log *log);
 /* |id| has all that is committed but for the last few entries: it may be made a voter. Of one who
- * is not fed from here it is not known (false): ask with log_follower_ask(). */
+ * is not sent entries from here it is not known (false): ask with log_follower_ask(). */
 bool log_is_caught_up(const struct log *log, uint64_t id);
 /* Gives its place to |to| (section 3.10), or, with 0, to the voter that knows most. Proposals fail
  * until that happened or election_ns went by. 0; -1: not the leader, or nobody to give it to. */
 int log_transfer(struct log *log, uint64_t to, uint64_t now_ns);
 /* Whom it is given to will not take it: proposals go on. */
 void log_transfer_cancel(struct log *log);
-/* A member that may be made a voter: asks it where it stands and feeds it from here, from there on,
- * until it is removed, log_feed() names it, or this member leads no more. 0 (also when it is fed
- * from here already); -1: not the leader, or no memory. */
+/* A member that may be made a voter: asks it where it stands and replicates to it from here, from
+ * there on, until it is removed, log_set_children() names it, or this member leads no more. 0 (also
+ * when it is sent entries from here already); -1: not the leader, or no memory. */
 int log_follower_ask(struct log *log, uint64_t id);
 /* Nothing more is sent to |id|, not even if it votes. */
 void log_follower_remove(struct log *log, uint64_t id);
-/* True when everybody fed from here, and whoever they feed, has applied |index|. */
+/* True when everybody sent entries from here, and whoever they replicate to, has applied
+ * |index|. */
 bool log_applied_by_all(const struct log *log, uint64_t index);
 /* A round trip of |id| with this leader began at |began_ns|: evidence for check-quorum (6.2). */
 void log_voter_heard(struct log *log, uint64_t id, uint64_t began_ns);
@@ -130,9 +131,10 @@ uint64_t log_quorum_at(const struct log *log, uint64_t now_ns);
 
 /* ---- everybody ---- */
 
-/* The members to give committed entries to (without voters a leader feeds all voters anyway). */
-int log_feed(struct log *log, const uint64_t *ids, size_t count);
-/* |from| knows more than this member, which nobody feeds: asks it for entries. */
+/* The members to give committed entries to (without voters a leader replicates to all voters
+ * anyway). */
+int log_set_children(struct log *log, const uint64_t *ids, size_t count);
+/* |from| knows more than this member, which nobody replicates to: asks it for entries. */
 void log_ask_for_more(struct log *log, uint64_t from);
 /* The link to |id| is new or came back: what has no answer is sent again at once. */
 void log_follower_retry(struct log *log, uint64_t id);
@@ -142,7 +144,7 @@ void log_leader_heard(struct log *log, uint64_t leader, uint64_t term, uint64_t 
 void log_dead(struct log *log, uint64_t id, uint64_t now_ns);
 
 /* A message of the log (DM_APPEND, DM_APPENDED, DM_SNAPSHOT, DM_VOTE, DM_VOTED, DM_TAKE_OVER,
- * DM_FEED, DM_SNAPSHOT_MORE) from
+ * DM_REPLICATE, DM_SNAPSHOT_MORE) from
  * |from|. 0; -1 when it is none of these, old, or not from one who may say it; without memory it
  * counts as lost: it is sent again. */
 int log_receive(struct log *log, uint64_t from, const struct message *message, uint64_t now_ns);
@@ -182,8 +184,8 @@ int log_compact(struct log *log, const void *state, size_t length,
                 const struct slices *attachments);
 /* Of the attachments that the newest snapshot holds. */
 uint64_t log_attached_bytes(const struct log *log);
-/* Too many entries are kept, or one who has nothing is about to be fed: it gets the state of now,
- * not the history of those who have gone. */
+/* Too many entries are kept, or one who has nothing is about to be sent entries: it gets the state
+ * of now, not the history of those who have gone. */
 bool log_wants_compaction(const struct log *log);
 
 #endif

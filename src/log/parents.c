@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The tree of learners, seen from one member: whom it feeds (log_feed; who that is, is decided by
- * log/tree.h), and who feeds it: they are told what it and all below it have applied, when that
- * becomes more.
+ * The tree of learners, seen from one member: whom it replicates to (log_set_children; who that is,
+ * is decided by log/tree.h), and who replicates to it: they are told what it and all below it have
+ * applied, when that becomes more.
  *
- * A member that was cut off for a while may not know who feeds it now: he joined meanwhile, so
- * there is no link between the two. It asks for entries itself when it comes to know that it is
- * behind (log_ask_for_more), and who gets no answer from it asks others, one after another, to feed
- * it for him. When it has heard of him from them, his own entries arrive too.
+ * A member that was cut off for a while may not know who replicates to it now: he joined meanwhile,
+ * so there is no link between the two. It asks for entries itself when it comes to know that it is
+ * behind (log_ask_for_more), and who gets no answer from it asks others, one after another, to
+ * replicate to it for him. When it has heard of him from them, his own entries arrive too.
  */
 #include "log/state.h"
 
@@ -24,7 +24,7 @@ static bool is_named(const uint64_t *ids, size_t count, uint64_t id)
     return false;
 }
 
-int log_feed(struct log *log, const uint64_t *ids, size_t count)
+int log_set_children(struct log *log, const uint64_t *ids, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         struct follower *follower = ids[i] != log->config.self && ids[i]
@@ -44,68 +44,68 @@ int log_feed(struct log *log, const uint64_t *ids, size_t count)
 
 /* ---- above ---- */
 
-static struct feeder *feeder_find(struct log *log, uint64_t id)
+static struct parent *parent_find(struct log *log, uint64_t id)
 {
-    for (size_t i = 0; i < log->feeder_count; i++) {
-        if (log->feeders[i].id == id)
-            return &log->feeders[i];
+    for (size_t i = 0; i < log->parent_count; i++) {
+        if (log->parents[i].id == id)
+            return &log->parents[i];
     }
     return NULL;
 }
 
 /* The last one to come takes the place of the one that came first. */
-void feed_note(struct log *log, uint64_t from, uint64_t matched)
+void parent_note(struct log *log, uint64_t from, uint64_t matched)
 {
-    struct feeder *feeder = feeder_find(log, from);
-    if (feeder) {
-        feeder->matched = matched;
+    struct parent *parent = parent_find(log, from);
+    if (parent) {
+        parent->matched = matched;
         return;
     }
-    if (log->feeder_count == LOG_FEEDERS_MAX)
-        memmove(log->feeders, log->feeders + 1, --log->feeder_count * sizeof(*log->feeders));
-    log->feeders[log->feeder_count++] = (struct feeder){.id = from, .matched = matched};
+    if (log->parent_count == LOG_PARENTS_MAX)
+        memmove(log->parents, log->parents + 1, --log->parent_count * sizeof(*log->parents));
+    log->parents[log->parent_count++] = (struct parent){.id = from, .matched = matched};
 }
 
-void feed_forget(struct log *log, uint64_t id)
+void parent_forget(struct log *log, uint64_t id)
 {
-    struct feeder *feeder = feeder_find(log, id);
-    if (!feeder)
+    struct parent *parent = parent_find(log, id);
+    if (!parent)
         return;
-    log->feeder_count--;
-    memmove(feeder, feeder + 1,
-            (size_t)(log->feeders + log->feeder_count - feeder) * sizeof(*feeder));
+    log->parent_count--;
+    memmove(parent, parent + 1,
+            (size_t)(log->parents + log->parent_count - parent) * sizeof(*parent));
 }
 
-void feed_told(struct log *log, uint64_t id, uint64_t applied)
+void parent_reported(struct log *log, uint64_t id, uint64_t applied)
 {
-    struct feeder *feeder = feeder_find(log, id);
-    if (feeder)
-        feeder->told = applied;
+    struct parent *parent = parent_find(log, id);
+    if (parent)
+        parent->told = applied;
 }
 
-void feed_retry(struct log *log, uint64_t id)
+void parent_retry(struct log *log, uint64_t id)
 {
-    struct feeder *feeder = feeder_find(log, id);
-    if (!feeder)
+    struct parent *parent = parent_find(log, id);
+    if (!parent)
         return;
-    feeder->told = 0;
+    parent->told = 0;
     log->report_due = true;
 }
 
 /* A report says what is committed here: that matches everywhere, also in a newer term. */
-bool feed_pull(struct log *log, uint64_t *to, struct message *message)
+bool parents_pull(struct log *log, uint64_t *to, struct message *message)
 {
     uint64_t applied = log->report_due ? followers_applied(log) : 0;
-    for (size_t i = 0; i < log->feeder_count && log->report_due; i++) {
-        struct feeder *feeder = &log->feeders[i];
-        if (applied <= feeder->told)
+    for (size_t i = 0; i < log->parent_count && log->report_due; i++) {
+        struct parent *parent = &log->parents[i];
+        if (applied <= parent->told)
             continue;
-        feeder->told = applied;
-        *to = feeder->id;
+        parent->told = applied;
+        *to = parent->id;
         message->type = DM_APPENDED;
         message->dm_appended = (struct wire_dm_appended){
             .term = log->term,
-            .index = MIN_OF(feeder->matched, log->commit_index),
+            .index = MIN_OF(parent->matched, log->commit_index),
             .applied = applied,
             .matched = true,
         };
@@ -117,7 +117,8 @@ bool feed_pull(struct log *log, uint64_t *to, struct message *message)
 
 /* ---- for others ---- */
 
-/* The voters and those who are fed from here in turn: sooner or later one whom |id| knows. */
+/* The voters and those who are sent entries from here in turn: sooner or later one whom |id|
+ * knows. */
 static uint64_t helper_for(struct log *log, uint64_t id)
 {
     uint64_t voters[LOG_UNION_MAX];
@@ -133,9 +134,9 @@ static uint64_t helper_for(struct log *log, uint64_t id)
     return 0;
 }
 
-void feed_ask_another(struct log *log, const struct follower *follower)
+void parent_ask_stand_in(struct log *log, const struct follower *follower)
 {
-    struct message message = {.type = DM_FEED, .dm_feed = {.id = follower->id}};
+    struct message message = {.type = DM_REPLICATE, .dm_replicate = {.id = follower->id}};
     uint64_t helper = helper_for(log, follower->id);
     if (helper)
         log_send(log, helper, &message);
@@ -143,11 +144,11 @@ void feed_ask_another(struct log *log, const struct follower *follower)
 
 void log_ask_for_more(struct log *log, uint64_t from)
 {
-    struct message message = {.type = DM_FEED, .dm_feed = {.id = log->config.self}};
+    struct message message = {.type = DM_REPLICATE, .dm_replicate = {.id = log->config.self}};
     log_send(log, from, &message);
 }
 
-int feed_for_another(struct log *log, uint64_t id)
+int parent_stand_in(struct log *log, uint64_t id)
 {
     if (id == 0 || id == log->config.self)
         return -1;

@@ -75,7 +75,7 @@ int parts_next(const struct log *log, struct follower *follower, struct arena *a
     message->dm_snapshot = (struct wire_dm_snapshot){
         .term = direct ? log->term : log->known_term,
         .leader = direct ? log->config.self : log->known_leader,
-        .fed = !direct,
+        .from_parent = !direct,
         .index = snapshot->index,
         .index_term = snapshot->term,
         .voters_index = snapshot->voters_index,
@@ -104,7 +104,7 @@ int parts_receive_more(struct log *log, uint64_t from, const struct wire_dm_snap
 
 /* ---- receiving ---- */
 
-/* One for each sender: two may feed this member at a time, with different snapshots. */
+/* One for each sender: two may replicate to this member at a time, with different snapshots. */
 static struct image *arriving_from(struct log *log, uint64_t from, uint64_t index)
 {
     struct image *image = map_get(&log->arriving, from);

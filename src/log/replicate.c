@@ -2,7 +2,7 @@
 /*
  * Entries going out (section 3.5): to each follower one message at a time, the next one when it has
  * answered. Voters get what the leader has; all others get what was applied here, so that nobody
- * gets a command that removed him, and what a feeder gives is committed.
+ * gets a command that removed him, and what a parent gives is committed.
  */
 #include "log/state.h"
 
@@ -29,7 +29,7 @@ static bool is_behind(const struct log *log, const struct follower *follower)
 
 static bool is_due(const struct log *log, const struct follower *follower)
 {
-    return !follower->muted && (follower->ask || is_behind(log, follower));
+    return !follower->is_paused && (follower->ask || is_behind(log, follower));
 }
 
 static void move_to(struct log *log, struct follower *follower, struct list *list)
@@ -59,7 +59,7 @@ static int make_append(const struct log *log, struct follower *follower, struct 
                        struct message *message)
 {
     uint64_t last = last_for(log, follower);
-    uint64_t previous = MIN_OF(follower->next_index - 1, last); /* it may be ahead of its feeder */
+    uint64_t previous = MIN_OF(follower->next_index - 1, last); /* it may be ahead of its parent */
     size_t count = append_count(log, previous + 1, last);
     struct wire_entry *items = arena_calloc(arena, count, sizeof(*items));
     if (!items)
@@ -74,7 +74,7 @@ static int make_append(const struct log *log, struct follower *follower, struct 
     message->dm_append = (struct wire_dm_append){
         .term = is_voter(follower) ? log->term : log->known_term,
         .leader = is_voter(follower) ? log->config.self : log->known_leader,
-        .fed = !is_voter(follower),
+        .from_parent = !is_voter(follower),
         .previous_index = previous,
         .previous_term = entry_term(log, previous),
         .commit = commit_for(log, follower),
@@ -105,7 +105,7 @@ static void ask_again(struct log *log, struct list *list)
         if (log->now_ns - follower->at_ns < log->config.resend_ns)
             return;
         if (follower->waits && !(follower->why & FOLLOWS_FOR_ANOTHER))
-            feed_ask_another(log, follower);
+            parent_ask_stand_in(log, follower);
         follower->ask = true;
         follower_wake(log, follower);
     }
@@ -127,7 +127,7 @@ static bool send_to(struct log *log, struct follower *follower, struct arena *ar
 /* There is nothing to send: does it still have to apply something? */
 static void settle(struct log *log, struct follower *follower)
 {
-    if (!follower->muted && follower->applied_index < commit_for(log, follower)) {
+    if (!follower->is_paused && follower->applied_index < commit_for(log, follower)) {
         move_to(log, follower, &log->lagging);
         return;
     }
@@ -187,7 +187,7 @@ static void take_answer(struct log *log, struct follower *follower,
     follower->applied_index = MIN_OF(answer->applied, log_last_index(log));
     if (!follower->waits || !answer->matched || answer->index >= follower->sent_index)
         follower_wake(log, follower);
-    if (log->feeder_count)
+    if (log->parent_count)
         log->report_due = true;
 }
 

@@ -63,7 +63,7 @@ static uint64_t least_needed(const struct log *log, uint64_t index)
     for (size_t i = 0; i < log->followers.count; i++) {
         const struct follower *follower = log->followers.entries[i].value;
         const uint64_t has = MAX_OF(follower->sending.index, follower->match_index);
-        if (!follower->muted && has && has >= log->base_index)
+        if (!follower->is_paused && has && has >= log->base_index)
             index = MIN_OF(index, has);
     }
     return index;

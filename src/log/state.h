@@ -16,7 +16,7 @@ enum {
     LOG_TAIL = 32,                      /* entries kept behind a snapshot for those a little late */
     LOG_TAIL_BYTES = 4 * 1024 * 1024,   /* and no more than so much */
     LOG_SLACK = 16,                     /* so far behind is still caught up */
-    LOG_FEEDERS_MAX = 4,                /* the leader, a feeder, and those before them */
+    LOG_PARENTS_MAX = 4,                /* the leader, a parent, and those before them */
     LOG_DEAD_MAX = 8,
     LOG_TERMS_MISSED = 1024             /* elections of which a member may not have heard */
 };
@@ -50,9 +50,9 @@ struct snapshot {
 /* Why somebody gets entries from here. */
 enum {
     FOLLOWS_AS_VOTER = 1,     /* this member leads */
-    FOLLOWS_IN_TREE = 2,      /* log_feed() */
+    FOLLOWS_IN_TREE = 2,      /* log_set_children() */
     FOLLOWS_AS_CANDIDATE = 4, /* log_follower_ask() */
-    FOLLOWS_FOR_ANOTHER = 8   /* DM_FEED: until it has all that is here */
+    FOLLOWS_FOR_ANOTHER = 8   /* DM_REPLICATE: until it has all that is here */
 };
 
 /* One who gets entries from here. In one of four lists: ready (to be looked at by the next pull),
@@ -63,7 +63,7 @@ struct follower {
     uint64_t id;
     uint64_t next_index; /* figure 3.1: nextIndex, matchIndex */
     uint64_t match_index;
-    uint64_t applied_index; /* by it and all whom it feeds */
+    uint64_t applied_index; /* by it and all whom it replicates to */
     uint64_t commit_told;
     uint64_t sent_index; /* the last entry of what is under way */
     uint64_t at_ns;      /* when it came to wait or to lag */
@@ -71,13 +71,13 @@ struct follower {
     uint8_t why;         /* FOLLOWS_... */
     bool waits;          /* for the answer to what is under way */
     bool ask;            /* send something, if only a question */
-    bool muted;          /* log_follower_remove() of a voter */
+    bool is_paused;          /* log_follower_remove() of a voter */
     struct snapshot sending; /* in parts; .image NULL = none */
     size_t sending_offset;   /* it has so much of that */
 };
 
 /* One who gives entries to this member, and wants to know what was applied. */
-struct feeder {
+struct parent {
     uint64_t id;
     uint64_t matched;
     uint64_t told; /* applied index */
@@ -97,7 +97,7 @@ struct log {
     uint64_t voted_for;
     enum log_role role;
     uint64_t leader; /* of |term|, 0 = not known */
-    /* the newest term of which the leader is known, for those fed from here */
+    /* the newest term of which the leader is known, for those sent entries from here */
     uint64_t known_term;
     uint64_t known_leader;
 
@@ -144,10 +144,10 @@ struct log {
     struct list lagging;
     struct list idle;
 
-    struct feeder feeders[LOG_FEEDERS_MAX];
-    size_t feeder_count;
+    struct parent parents[LOG_PARENTS_MAX];
+    size_t parent_count;
     bool report_due;
-    size_t helper_next; /* whom to ask to feed another */
+    size_t helper_next; /* whom to ask to replicate to another */
 
     struct outgoing *out;
     size_t out_first;
@@ -233,11 +233,11 @@ void lead_end(struct log *log);
 void lead_advance(struct log *log);
 void lead_expire(struct log *log);
 uint64_t lead_deadline(const struct log *log);
-/* A place that is given away goes when its heir knows all. */
+/* A place that is given away goes when its transfer target knows all. */
 void lead_hand_over(struct log *log);
 void lead_remember_quorum(struct log *log);
 /* The voter that knows most, besides this member; 0 = none. */
-uint64_t lead_heir(const struct log *log);
+uint64_t lead_transfer_target(const struct log *log);
 
 /* ---- followers.c: who gets entries from here ---- */
 
@@ -251,7 +251,7 @@ void followers_release_all(struct log *log, uint8_t why);
 void follower_wake(struct log *log, struct follower *follower);
 void followers_wake(struct log *log);
 void followers_fini(struct log *log);
-/* What this member and all whom it feeds have applied. */
+/* What this member and all whom it replicates to have applied. */
 uint64_t followers_applied(const struct log *log);
 
 /* ---- replicate.c: entries going out ---- */
@@ -270,20 +270,20 @@ void accept_refuse(struct log *log, uint64_t from);
 /* All up to |index| is committed. */
 void accept_commit(struct log *log, uint64_t index);
 
-/* ---- parents.c: what was applied is told to those who feed this member ---- */
+/* ---- parents.c: what was applied is told to those who replicate to this member ---- */
 
-void feed_note(struct log *log, uint64_t from, uint64_t matched);
+void parent_note(struct log *log, uint64_t from, uint64_t matched);
 /* |id| is told nothing any more. */
-void feed_forget(struct log *log, uint64_t id);
-bool feed_pull(struct log *log, uint64_t *to, struct message *message);
+void parent_forget(struct log *log, uint64_t id);
+bool parents_pull(struct log *log, uint64_t *to, struct message *message);
 /* |applied| goes to |id| with another message. */
-void feed_told(struct log *log, uint64_t id, uint64_t applied);
+void parent_reported(struct log *log, uint64_t id, uint64_t applied);
 /* The link to |id| is new: what it was told may be lost. */
-void feed_retry(struct log *log, uint64_t id);
-/* |follower| does not answer: another member is asked to feed it. */
-void feed_ask_another(struct log *log, const struct follower *follower);
-/* DM_FEED. 0; -1: nonsense, or no memory. */
-int feed_for_another(struct log *log, uint64_t id);
+void parent_retry(struct log *log, uint64_t id);
+/* |follower| does not answer: another member is asked to replicate to it. */
+void parent_ask_stand_in(struct log *log, const struct follower *follower);
+/* DM_REPLICATE. 0; -1: nonsense, or no memory. */
+int parent_stand_in(struct log *log, uint64_t id);
 
 /* ---- snapshot.c ---- */
 

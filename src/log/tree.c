@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who feeds whom: see the header. */
+/* Who replicates to whom: see the header. */
 #include "log/tree.h"
 
 /* The place of |id|; the size of the tree when it has none. */

@@ -253,9 +253,9 @@ static void finish_change(struct log *log)
 static void leave(struct log *log)
 {
     struct message order = {.type = DM_TAKE_OVER, .dm_take_over = {.term = log->term}};
-    uint64_t heir = lead_heir(log);
-    if (heir)
-        log_send(log, heir, &order);
+    uint64_t transfer_target = lead_transfer_target(log);
+    if (transfer_target)
+        log_send(log, transfer_target, &order);
     election_step_down(log, log->term);
 }
 

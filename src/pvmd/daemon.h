@@ -68,9 +68,9 @@ struct daemon {
     struct watchdog *watchdog;
     struct pid_watch *watchdog_watch;
     struct loop_timer *watchdog_retry; /* without processes: another watchdog later */
-    uint64_t *mourners;                /* who is to be told when this daemon dies */
-    size_t mourner_count;
-    bool tombstones_are_old;           /* to be made anew before the loop sleeps */
+    uint64_t *recipients;                /* who is to be told when this daemon dies */
+    size_t recipient_count;
+    bool death_notices_are_old;           /* to be made anew before the loop sleeps */
     uint64_t lease_until_ns;           /* UINT64_MAX = never */
     bool lease_end_is_told;            /* to the node */
     int starter_fd;                    /* of the process that holds us until we are a host; -1 */
@@ -210,7 +210,7 @@ void supervise_process(struct daemon *daemon, pid_t pid, bool runs);
 void supervise_session_changed(struct daemon *daemon, uint64_t peer);
 /* True once after each end of the lease: the node must know before anything else happens. */
 bool supervise_lease_is_over(struct daemon *daemon, uint64_t now_ns);
-void perform_tombstones(struct daemon *daemon, struct effect *effect);
+void perform_death_notices(struct daemon *daemon, struct effect *effect);
 void perform_lease(struct daemon *daemon, struct effect *effect);
 
 /* ---- rejoin.c ---- */

@@ -49,9 +49,9 @@ void perform_rejoin(struct daemon *daemon, struct effect *effect)
 static int drop_everything(struct daemon *daemon)
 {
     daemon_forget_posted(daemon);
-    daemon->mourner_count = 0;
-    daemon->tombstones_are_old = false;
-    watchdog_set_tombstones(daemon->watchdog, NULL, 0);
+    daemon->recipient_count = 0;
+    daemon->death_notices_are_old = false;
+    watchdog_set_death_notices(daemon->watchdog, NULL, 0);
     conns_drop(daemon);
     pool_destroy(daemon);
     looks_end(daemon);

@@ -113,9 +113,9 @@ void supervise_destroy(struct daemon *daemon)
     daemon->watchdog_watch = NULL;
     loop_timer_close(daemon->watchdog_retry);
     daemon->watchdog_retry = NULL;
-    mem_free(daemon->mourners);
-    daemon->mourners = NULL;
-    daemon->mourner_count = 0;
+    mem_free(daemon->recipients);
+    daemon->recipients = NULL;
+    daemon->recipient_count = 0;
 }
 
 void supervise_process(struct daemon *daemon, pid_t pid, bool runs)
@@ -126,44 +126,45 @@ void supervise_process(struct daemon *daemon, pid_t pid, bool runs)
                  "stay");
 }
 
-/* ---- tombstones ---- */
+/* ---- death notices ---- */
 
-void perform_tombstones(struct daemon *daemon, struct effect *effect)
+void perform_death_notices(struct daemon *daemon, struct effect *effect)
 {
     uint64_t *peers = mem_dup(effect->peers, effect->peer_count * sizeof(*peers));
     if (!peers) {
         log_line(daemon->log, LOG_LEVEL_WARN, "no memory for who is to be told of our death");
         return;
     }
-    mem_free(daemon->mourners);
-    daemon->mourners = peers;
-    daemon->mourner_count = effect->peer_count;
-    daemon->tombstones_are_old = true;
+    mem_free(daemon->recipients);
+    daemon->recipients = peers;
+    daemon->recipient_count = effect->peer_count;
+    daemon->death_notices_are_old = true;
 }
 
 void supervise_session_changed(struct daemon *daemon, uint64_t peer)
 {
-    for (size_t i = 0; i < daemon->mourner_count; i++)
-        daemon->tombstones_are_old |= daemon->mourners[i] == peer;
+    for (size_t i = 0; i < daemon->recipient_count; i++)
+        daemon->death_notices_are_old |= daemon->recipients[i] == peer;
 }
 
-static void write_tombstones(struct daemon *daemon)
+static void write_death_notices(struct daemon *daemon)
 {
-    struct watchdog_tombstone tombstones[WATCHDOG_TOMBSTONES_MAX];
+    struct watchdog_death_notice death_notices[WATCHDOG_DEATH_NOTICES_MAX];
     size_t count = 0;
-    _Static_assert((int)WATCHDOG_TOMBSTONE_BYTES_MAX >= (int)MESH_TOMBSTONE_BYTES_MAX,
-                   "a tombstone has room");
-    for (size_t i = 0; i < daemon->mourner_count && count < WATCHDOG_TOMBSTONES_MAX; i++) {
+    _Static_assert((int)WATCHDOG_DEATH_NOTICE_BYTES_MAX >= (int)MESH_DEATH_NOTICE_BYTES_MAX,
+                   "a death notice has room");
+    for (size_t i = 0; i < daemon->recipient_count && count < WATCHDOG_DEATH_NOTICES_MAX; i++) {
         struct mesh_address to;
-        struct watchdog_tombstone *tombstone = &tombstones[count];
-        size_t length = mesh_tombstone(daemon->mesh, daemon->mourners[i], &to, tombstone->bytes);
+        struct watchdog_death_notice *death_notice = &death_notices[count];
+        size_t length = mesh_death_notice(daemon->mesh, daemon->recipients[i], &to,
+                                          death_notice->bytes);
         if (length == 0)
             continue; /* no session: MESH_SESSION will come if there is ever one */
-        tombstone->to = address_from_mesh(&to);
-        tombstone->length = (uint32_t)length;
+        death_notice->to = address_from_mesh(&to);
+        death_notice->length = (uint32_t)length;
         count++;
     }
-    watchdog_set_tombstones(daemon->watchdog, tombstones, count);
+    watchdog_set_death_notices(daemon->watchdog, death_notices, count);
 }
 
 /* ---- the lease ---- */
@@ -187,8 +188,8 @@ bool supervise_lease_is_over(struct daemon *daemon, uint64_t now_ns)
 void supervise_step(struct daemon *daemon)
 {
     starter_tell(daemon);
-    if (daemon->tombstones_are_old) {
-        daemon->tombstones_are_old = false;
-        write_tombstones(daemon);
+    if (daemon->death_notices_are_old) {
+        daemon->death_notices_are_old = false;
+        write_death_notices(daemon);
     }
 }

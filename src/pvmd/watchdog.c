@@ -127,17 +127,17 @@ int watchdog_tell(struct watchdog *watchdog, pid_t pid, bool runs)
 
 /* ---- what it is to do ---- */
 
-void watchdog_set_tombstones(struct watchdog *watchdog, const struct watchdog_tombstone *tombstones,
-                             size_t count)
+void watchdog_set_death_notices(struct watchdog *watchdog,
+                                const struct watchdog_death_notice *death_notices, size_t count)
 {
     struct watchdog_shared *shared = watchdog->shared;
     if (!shared)
         return;
     uint32_t fresh = 1 - atomic_load(&shared->set_in_use);
-    struct tombstone_set *set = &shared->sets[fresh];
-    set->count = (uint32_t)MIN_OF(count, (size_t)WATCHDOG_TOMBSTONES_MAX);
+    struct death_notice_set *set = &shared->sets[fresh];
+    set->count = (uint32_t)MIN_OF(count, (size_t)WATCHDOG_DEATH_NOTICES_MAX);
     if (count)
-        memcpy(set->items, tombstones, set->count * sizeof(set->items[0]));
+        memcpy(set->items, death_notices, set->count * sizeof(set->items[0]));
     atomic_store(&shared->set_in_use, fresh);
 }
 

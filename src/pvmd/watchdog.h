@@ -9,8 +9,8 @@
  * middle of whatever.
  *
  * - The daemon is gone without having said so: its processes and their descendants are killed, the
- *   tombstones go out, `here` goes to another daemon, the files go. Nothing of this host acts any
- *   more when the others hear of it, so nobody gets a last word.
+ *   death notices go out, `here` goes to another daemon, the files go. Nothing of this host acts
+ *   any more when the others hear of it, so nobody gets a last word.
  * - The lease is over and no later one was told: its processes and their descendants are stopped
  *   (os/freezer.h) until one is. The daemon plays no part in that, for it may be stopped itself.
  * - The daemon ended in order: what still runs gets SIGTERM and SIGKILL a second later.
@@ -31,16 +31,16 @@
 #include <sys/types.h>
 
 enum {
-    WATCHDOG_TOMBSTONES_MAX = 32,
-    WATCHDOG_TOMBSTONE_BYTES_MAX = 64,
+    WATCHDOG_DEATH_NOTICES_MAX = 32,
+    WATCHDOG_DEATH_NOTICE_BYTES_MAX = 64,
     WATCHDOG_PIDS_MAX = 65536 /* those beyond are found by their environment alone */
 };
 
 /* A sealed datagram that says that this daemon is dead. */
-struct watchdog_tombstone {
+struct watchdog_death_notice {
     struct net_address to;
     uint32_t length;
-    uint8_t bytes[WATCHDOG_TOMBSTONE_BYTES_MAX];
+    uint8_t bytes[WATCHDOG_DEATH_NOTICE_BYTES_MAX];
 };
 
 struct watchdog_shared;
@@ -62,9 +62,9 @@ int watchdog_start(struct watchdog *watchdog, const struct host_dir *dir, bool k
 int watchdog_restart(struct watchdog *watchdog);
 /* |pid| belongs to the daemon / was reaped. -1 without memory. */
 int watchdog_tell(struct watchdog *watchdog, pid_t pid, bool runs);
-/* Replaces all tombstones; those above the limit are left out. */
-void watchdog_set_tombstones(struct watchdog *watchdog, const struct watchdog_tombstone *tombstones,
-                             size_t count);
+/* Replaces all death notices; those above the limit are left out. */
+void watchdog_set_death_notices(struct watchdog *watchdog,
+                                const struct watchdog_death_notice *death_notices, size_t count);
 /* The tasks may run until |until_ns| (os/clock.h); UINT64_MAX = for ever. */
 void watchdog_set_lease(struct watchdog *watchdog, uint64_t until_ns);
 /* The host was removed: processes that were stopped are killed, and no lease holds any more. */

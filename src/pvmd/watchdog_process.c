@@ -60,7 +60,7 @@ static void wait_ms(uint32_t ms)
     nanosleep(&wait, NULL);
 }
 
-/* ---- tombstones ---- */
+/* ---- death notices ---- */
 
 static void open_socket(void)
 {
@@ -76,21 +76,21 @@ static void open_socket(void)
     guard.socket_fd = socket(AF_INET, SOCK_DGRAM, 0);
 }
 
-static void send_tombstones(void)
+static void send_death_notices(void)
 {
     const struct watchdog_shared *shared = guard.setup.shared;
-    const struct tombstone_set *set = &shared->sets[atomic_load(&shared->set_in_use) & 1];
-    for (uint32_t i = 0; i < MIN_OF(set->count, (uint32_t)WATCHDOG_TOMBSTONES_MAX); i++) {
-        const struct watchdog_tombstone *tombstone = &set->items[i];
+    const struct death_notice_set *set = &shared->sets[atomic_load(&shared->set_in_use) & 1];
+    for (uint32_t i = 0; i < MIN_OF(set->count, (uint32_t)WATCHDOG_DEATH_NOTICES_MAX); i++) {
+        const struct watchdog_death_notice *death_notice = &set->items[i];
         struct sockaddr_storage to;
-        size_t length = net_address_to_socket(&tombstone->to, guard.socket_family, &to);
+        size_t length = net_address_to_socket(&death_notice->to, guard.socket_family, &to);
         if (length == 0)
             continue;
         /* An answer of the network to an earlier one (ICMP) is told instead of sending: once more.
          * */
         for (int tries = 0; tries < 2; tries++)
-            if (sendto(guard.socket_fd, tombstone->bytes,
-                       MIN_OF(tombstone->length, (uint32_t)WATCHDOG_TOMBSTONE_BYTES_MAX),
+            if (sendto(guard.socket_fd, death_notice->bytes,
+                       MIN_OF(death_notice->length, (uint32_t)WATCHDOG_DEATH_NOTICE_BYTES_MAX),
                        MSG_DONTWAIT, (const struct sockaddr *)&to, (socklen_t)length) >= 0)
                 break;
     }
@@ -163,12 +163,12 @@ static void end_in_order(void)
 static void end_after_crash(void)
 {
     signal_known(SIGKILL);
-    send_tombstones();
+    send_death_notices();
     dir_abandon(guard.setup.dir);
     signal_found(SIGKILL);
-    send_tombstones();
+    send_death_notices();
     wait_ms(SEND_AGAIN_MS);
-    send_tombstones();
+    send_death_notices();
     kill_all();
 }
 

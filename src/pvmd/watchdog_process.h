@@ -11,9 +11,9 @@
 
 #include <stdatomic.h>
 
-struct tombstone_set {
+struct death_notice_set {
     uint32_t count;
-    struct watchdog_tombstone items[WATCHDOG_TOMBSTONES_MAX];
+    struct watchdog_death_notice items[WATCHDOG_DEATH_NOTICES_MAX];
 };
 
 /* Written by the daemon, which may stop between any two instructions: so each of these is
@@ -24,7 +24,7 @@ struct watchdog_shared {
     _Atomic uint32_t keeps_log;     /* it says why the daemon ended */
     _Atomic uint32_t was_removed;   /* stopped processes are to be killed, not to go on */
     _Atomic uint32_t set_in_use;    /* the other one is being written */
-    struct tombstone_set sets[2];
+    struct death_notice_set sets[2];
     _Atomic uint32_t pid_count;
     _Atomic int32_t pids[WATCHDOG_PIDS_MAX]; /* 0 = a hole */
     struct freezer freezer;         /* written by the watchdog, for one that may follow it */

@@ -281,7 +281,7 @@ const char *message_name(enum message_type type)
 #define DESCRIBE_LIST_lost DESCRIBE_COUNT
 #define DESCRIBE_LIST_sink DESCRIBE_COUNT
 #define DESCRIBE_LIST_attachment DESCRIBE_COUNT
-#define DESCRIBE_LIST_rider DESCRIBE_COUNT
+#define DESCRIBE_LIST_piggyback DESCRIBE_COUNT
 #define DESCRIBE_LIST_mbox_place DESCRIBE_COUNT
 #define DESCRIBE_LIST_mbox_entry DESCRIBE_COUNT
 #define DESCRIBE_LIST_answer DESCRIBE_COUNT

@@ -63,24 +63,26 @@ static void voters_change(struct detect *detect, struct input *in, uint64_t now_
 static void message_arrives(struct detect *detect, struct input *in, uint64_t now_ns)
 {
     struct arena arena;
-    struct message message = {.type = (enum message_type)(DM_TRAIN + byte(in) % 7)};
-    struct wire_voter stops[16];
-    struct wire_rider riders[16];
+    struct message message = {.type = (enum message_type)(DM_RENEWAL + byte(in) % 7)};
+    struct wire_voter hops[16];
+    struct wire_piggyback piggybacks[16];
     uint64_t from = byte(in) % MEMBERS;
     arena_init(&arena);
-    if (message.type == DM_TRAIN) {
-        message.dm_train = (struct wire_dm_train){.hops = byte(in) % 32, .next = byte(in) % 16,
-                                                  .leader = byte(in) % 16, .follows = byte(in),
-                                                  .term = byte(in) % 4,
-                                                  .voters_index = byte(in)};
-        message.dm_train.stops.count = byte(in) % 16;
-        message.dm_train.riders.count = byte(in) % 16;
+    if (message.type == DM_RENEWAL) {
+        message.dm_renewal = (struct wire_dm_renewal){.forwards = byte(in) % 32,
+                                                      .next = byte(in) % 16,
+                                                      .leader = byte(in) % 16,
+                                                      .follows = byte(in),
+                                                      .term = byte(in) % 4,
+                                                      .voters_index = byte(in)};
+        message.dm_renewal.hops.count = byte(in) % 16;
+        message.dm_renewal.piggybacks.count = byte(in) % 16;
         for (size_t i = 0; i < 16; i++) {
-            stops[i].id = byte(in) % MEMBERS;
-            riders[i] = (struct wire_rider){byte(in) % 16, byte(in), byte(in)};
+            hops[i].id = byte(in) % MEMBERS;
+            piggybacks[i] = (struct wire_piggyback){byte(in) % 16, byte(in), byte(in)};
         }
-        message.dm_train.stops.items = stops;
-        message.dm_train.riders.items = riders;
+        message.dm_renewal.hops.items = hops;
+        message.dm_renewal.piggybacks.items = piggybacks;
     } else { /* all others begin with |about| */
         uint64_t about = byte(in) % MEMBERS, second = byte(in) % MEMBERS;
         if (message.type == DM_PROBE)

@@ -3,8 +3,8 @@
  * Fuzzes three meshes from the places an attacker can stand. The input is a list of steps:
  * datagrams of the fuzzer's bytes as they are; the same as the sealed content of a genuine packet
  * (a peer that has the keys and lies), or as what such a peer wants passed on to a third;
- * tombstones; writes, notes, losses, broken ways and the passing of time. Whatever happens, memory
- * stays within the windows, and nothing is left in the end.
+ * death notices; writes, notes, losses, broken ways and the passing of time. Whatever happens,
+ * memory stays within the windows, and nothing is left in the end.
  */
 #include "base/mem.h"
 #include "link/link.h"
@@ -120,9 +120,9 @@ static void lie_relayed(bool to_relay, const uint8_t *bytes, size_t length)
 
 static void bury(unsigned from, unsigned to, uint8_t flip)
 {
-    uint8_t bytes[MESH_TOMBSTONE_BYTES_MAX];
+    uint8_t bytes[MESH_DEATH_NOTICE_BYTES_MAX];
     struct mesh_address where, source = address_of(from);
-    size_t length = mesh_tombstone(meshes[from], to + 1, &where, bytes);
+    size_t length = mesh_death_notice(meshes[from], to + 1, &where, bytes);
     CHECK(length <= sizeof(bytes));
     if (length == 0)
         return;

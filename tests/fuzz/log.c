@@ -83,7 +83,7 @@ static void make_append(struct rd *rd, uint64_t from, struct message *message)
     message->dm_append = (struct wire_dm_append){
         .term = near(rd, log_term(log_)),
         .leader = rd_u8(rd) % 4 ? from : rd_u8(rd) % 8,
-        .fed = rd_u8(rd) % 2,
+        .from_parent = rd_u8(rd) % 2,
         .previous_index = previous,
         .previous_term = near(rd, log_term(log_)),
         .commit = near(rd, log_last_index(log_)),
@@ -100,7 +100,7 @@ static void make_snapshot(struct rd *rd, uint64_t from, struct message *message)
     message->dm_snapshot = (struct wire_dm_snapshot){
         .term = near(rd, log_term(log_)),
         .leader = rd_u8(rd) % 4 ? from : rd_u8(rd) % 8,
-        .fed = rd_u8(rd) % 2,
+        .from_parent = rd_u8(rd) % 2,
         .index = near(rd, log_last_index(log_)),
         .index_term = near(rd, log_term(log_)),
         .voters_index = near(rd, log_last_index(log_)),
@@ -199,7 +199,7 @@ static void feed(struct rd *rd)
     size_t count = rd_u8(rd) % 5;
     for (size_t i = 0; i < count; i++)
         ids[i] = rd_u8(rd) % 9;
-    log_feed(log_, ids, count);
+    log_set_children(log_, ids, count);
 }
 
 static void follower_call(struct rd *rd)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Fuzzes the rules of a whole machine of two hosts: three tasks, members of a group, ask for
- * anything and send letters to daemons, as services do; daemons tell each other anything; time
- * passes. The input is a row of { who and what, length, bytes }. Nothing may break or be left.
+ * anything and send service messages to daemons, as services do; daemons tell each other anything;
+ * time passes. The input is a row of { who and what, length, bytes }. Nothing may break or be left.
  *
  * Bytes that make no message are refused by the first look at them (msgs.c fuzzes that). So here
  * they are the type and the beginning of one, and zeros follow until it is whole.
@@ -17,7 +17,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 enum { TASKS = 3, STEPS_MAX = 64, MILLISECOND_NS = 1000000 };
-enum { ASK, ASK_TOO, TELL, LETTER, WAIT, STEP_KINDS };
+enum { ASK, ASK_TOO, TELL, SERVICE_MSG, WAIT, STEP_KINDS };
 
 /* The shortest message that begins so, of the 64 types from |first| on: those of tasks, or those of
  * daemons. Nothing when none does. */
@@ -62,14 +62,15 @@ static void tell(struct fake *fake, int node, const uint8_t *bytes, size_t lengt
 }
 
 /* To the daemon of its host, with one of the tags that services use. */
-static void letter(struct fake *fake, struct fake_task *task, const uint8_t *bytes, size_t length)
+static void service_msg(struct fake *fake, struct fake_task *task, const uint8_t *bytes,
+                        size_t length)
 {
     const int32_t service_tags = (int32_t)0x80040001;
     struct wr body;
     wr_init(&body);
     wr_bytes(&body, bytes + 1, length - 1);
-    fake_letter(fake, task, 0x80000000, service_tags + bytes[0] % 32, 1 + bytes[0] / 32, &body,
-                4096);
+    fake_service_msg(fake, task, 0x80000000, service_tags + bytes[0] % 32, 1 + bytes[0] / 32, &body,
+                     4096);
 }
 
 static void step(struct fake *fake, struct fake_task *const tasks[TASKS], uint8_t head,
@@ -83,9 +84,9 @@ static void step(struct fake *fake, struct fake_task *const tasks[TASKS], uint8_
     case TELL:
         tell(fake, who % 2, bytes, length);
         break;
-    case LETTER:
+    case SERVICE_MSG:
         if (task->is_open)
-            letter(fake, task, bytes, length);
+            service_msg(fake, task, bytes, length);
         break;
     case WAIT:
         fake_advance(fake, length * 10 * MILLISECOND_NS);

@@ -284,7 +284,7 @@ class Injector:
         return self._network("split: %s cut off" % " ".join(few),
                              set(few) if seconds > HARMLESS_S else set(), lines, seconds)
 
-    def weather(self, seconds):
+    def lossy(self, seconds):
         """A bad network for all: nobody is removed."""
         chance = self.chance
         lines = chance.sample([
@@ -294,7 +294,7 @@ class Injector:
             "reorder %d %d" % (chance.choice((100, 500)), chance.choice((2, 20))),
             "copy %d" % chance.choice((50, 300)),
             "spoil %d" % chance.choice((5, 20, 50))], chance.randint(1, 4))
-        return self._network("weather: " + ", ".join(lines), set(), lines, seconds)
+        return self._network("lossy: " + ", ".join(lines), set(), lines, seconds)
 
 
 def seeded(argument):

@@ -8,7 +8,7 @@
  * time (so it may have been slow), or never (so it was lost, or one of the two is dead); what is
  * sent of a log is any beginning of it (so it may be old news); an answer that is late is one that
  * is counted late. Time is left out: who may do something may also not do it. So time-outs, leases
- * and tombstones all are among what happens here; with PREVOTE members ask before they stand and
+ * and death notices all are among what happens here; with PREVOTE members ask before they stand and
  * keep a leader that they hear of, without it they stand at any time.
  *
  * -DSET=n chooses the change (below), -DTERMS=n and -DLENGTH=n the bounds. -DBREAK_... take out one
@@ -281,13 +281,13 @@ inline append(I, J, N)
     fi
 }
 
-/* The first |n| entries, which are committed, from anybody who has them (log_feed). One who stands
+/* The first |n| entries, which are committed, from anybody who has them (log_set_children). One who stands
  * in their term stands no more: it has a leader. */
-inline feed(I, J, N)
+inline replicate(I, J, N)
 {
     if
     :: all[J].term < TERM_OF(committed[N - 1]) -> follow(J, TERM_OF(committed[N - 1]))
-#ifndef BREAK_FEED
+#ifndef BREAK_REPLICATE
     :: all[J].term == TERM_OF(committed[N - 1]) && all[J].role == CANDIDATE -> follow(J, all[J].term)
 #endif
     :: else
@@ -339,12 +339,12 @@ inline holders(I, N, RESULT)
 /* ---- everything that can happen ---- */
 
 /* First what, who and with whom: only what is possible; then, in one step, the doing. */
-mtype = {TIME_OUT, WISH, PRE_VOTE, STAND, VOTE, LEAD, GIVE_UP, APPEND, COMMIT, FEED, CHANGE};
+mtype = {TIME_OUT, WISH, PRE_VOTE, STAND, VOTE, LEAD, GIVE_UP, APPEND, COMMIT, REPLICATE, CHANGE};
 
 #define CAN_VOTE(I, J) (all[I].role == CANDIDATE && all[J].term <= all[I].term && !HAS(all[I].granted, J) && !(KEEPS_LEADER(J) && all[J].term < all[I].term))
 #define CAN_PRE_VOTE(I, J) (all[I].role == PRE_CANDIDATE && !HAS(all[I].granted, J) && all[I].term >= all[J].term && !KEEPS_LEADER(J) && UP_TO_DATE(I, J))
 #define CAN_APPEND(I, J) (all[I].role == LEADER && all[J].term <= all[I].term && all[I].match[J] < all[I].length)
-#define CAN_FEED(I, J) (all[J].role != LEADER && committed_length > 0 && all[I].length > 0 && all[I].entries[0] == committed[0])
+#define CAN_REPLICATE(I, J) (all[J].role != LEADER && committed_length > 0 && all[I].length > 0 && all[I].entries[0] == committed[0])
 
 #ifdef PREVOTE
 #define ALONE_1(I)                                                                                \
@@ -369,7 +369,7 @@ mtype = {TIME_OUT, WISH, PRE_VOTE, STAND, VOTE, LEAD, GIVE_UP, APPEND, COMMIT, F
     :: CAN_VOTE(I, J) -> i = I; j = J; what = VOTE                                                \
     :: CAN_APPEND(I, J) ->                                                                        \
         i = I; j = J; what = APPEND; select(n : all[I].match[J] + 1 .. all[I].length)             \
-    :: CAN_FEED(I, J) -> i = I; j = J; what = FEED; select(n : 1 .. committed_length)
+    :: CAN_REPLICATE(I, J) -> i = I; j = J; what = REPLICATE; select(n : 1 .. committed_length)
 
 inline try_to_stand(I)
 {
@@ -478,8 +478,8 @@ end:
             :: what == GIVE_UP -> follow(i, all[i].term) /* check-quorum */
             :: what == APPEND -> try_to_append(i, j, n)
             :: what == COMMIT && MAY_COUNT(i, n) -> try_to_commit(i, n)
-            :: what == FEED && n <= all[i].length && all[i].entries[n - 1] == committed[n - 1] ->
-                feed(i, j, n)
+            :: what == REPLICATE && n <= all[i].length && all[i].entries[n - 1] == committed[n - 1] ->
+                replicate(i, j, n)
             :: what == CHANGE -> try_to_change(i)
             :: else
             fi;

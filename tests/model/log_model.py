@@ -31,7 +31,7 @@ BROKEN = [
     ("changes voters without the joint step", 1, 2, 4, "BREAK_JOINT"),
     ("changes voters so when the tie moves", 3, 2, 3, "BREAK_JOINT"),
     ("asks the new set alone while they are joint", 2, 2, 4, "BREAK_JOINT_QUORUM"),
-    ("stands on in a term whose entries it was fed", 1, 2, 4, "BREAK_FEED"),
+    ("stands on in a term whose entries it got from a parent", 1, 2, 4, "BREAK_REPLICATE"),
 ]
 
 

@@ -93,8 +93,8 @@ def network(tap, build, chance):
                 with tap.story(name + " change nothing"):
                     attack(middle, chance)
                     target.expect_unmoved()
-            with tap.story("tombstones and what a dead daemon said, repeated, kill nobody"):
-                tombstones(middle, target)
+            with tap.story("death notices and what a dead daemon said, repeated, kill nobody"):
+                death_notices(middle, target)
             with tap.story("and in the end all that was sent had come, once and in order"):
                 target.expect_good_end()
     finally:
@@ -169,7 +169,7 @@ def handshakes(middle, chance):
         pause(chance)
 
 
-def tombstones(middle, target):
+def death_notices(middle, target):
     """Kills a daemon; all that was sent in its name after that is repeated to all, also when a new
     host is in its place."""
     machine = target.machine
@@ -196,7 +196,7 @@ def tombstones(middle, target):
                     middle.send(sender, to, data)
     time.sleep(1)
     target.expect_unmoved()
-    print("# %d tombstones, %d other packets" % (
+    print("# %d death notices, %d other packets" % (
         len(middle.strangers), len(last_words) - len(middle.strangers)))
 
 
@@ -393,7 +393,7 @@ def coming_back(tap, build, _chance):
     with tap.story("a host that failed may ask to come back (what follows tests the refusal)"), \
             pvmtest.Machine(build) as machine:
         host = FalseHost(build, machine)
-        pvmtest.wait_until(lambda: machine.host_names() == ["h0"], "the mute host is removed", 20,
+        pvmtest.wait_until(lambda: machine.host_names() == ["h0"], "the other host goes", 20,
                            0.2)
         host.ask()
         if not host.said("rejoined 0", 10):

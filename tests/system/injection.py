@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Real daemons under fault injection: killed, stopped, frozen, cut off, in bad weather, by a seed,
+"""Real daemons under fault injection: killed, stopped, frozen, cut off, with packet loss, by a seed,
 while a job (injection.c) looks from inside whether every promise holds. After each fault the
 machine must be whole again within a bound, and no host may be gone but those that the fault may
 cost.
@@ -39,7 +39,7 @@ KINDS = {
     "onewaylong": (1, True, lambda n: n.cut_one_way(7)),
     "pair": (2, True, lambda n: n.cut_pair(n.chance.choice((1, 3, 7)))),
     "split": (1, True, lambda n: n.split(n.chance.choice((1, 3, 7)))),
-    "weather": (3, True, lambda n: n.weather(n.chance.choice((2, 4)))),
+    "lossy": (3, True, lambda n: n.lossy(n.chance.choice((2, 4)))),
 }
 
 

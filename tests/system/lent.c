@@ -191,7 +191,7 @@ static void dying(char **arguments)
 }
 
 /* Everything of a sender must come before the word of its end. */
-static void heir(char **arguments)
+static void successor(char **arguments)
 {
     const int parent = pvm_parent();
     int from, count, bytes, got = 0, wrong = 0;
@@ -289,7 +289,7 @@ static void story_sleeper(char **arguments)
 
 static void story_dying(char **arguments)
 {
-    const int to = start("heir", arguments[1], NULL, NULL);
+    const int to = start("successor", arguments[1], NULL, NULL);
     const int from = start("dying", ".", arguments[0], NULL);
     int count = atoi(arguments[2]), bytes = atoi(arguments[3]);
     pvm_initsend(PvmDataDefault);
@@ -392,7 +392,7 @@ static const struct {
     const char *name;
     void (*run)(char **arguments);
 } roles[] = {{"sleeper", sleeper}, {"waker", waker}, {"echo", echo}, {"dying", dying},
-             {"heir", heir}, {"talker", talker}, {"one_of_many", one_of_many}},
+             {"successor", successor}, {"talker", talker}, {"one_of_many", one_of_many}},
   stories[] = {{"sleeper", story_sleeper}, {"dying", story_dying}, {"killed", story_killed},
                {"lost", story_lost},       {"sizes", story_sizes}, {"many", story_many}};
 

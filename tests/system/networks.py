@@ -17,7 +17,7 @@ from echoes_lib import Echoes, stopped  # noqa: E402
 from namespaces import HOSTS, command  # noqa: E402
 
 OUTAGE_S = 150 if "--long" in sys.argv else 1
-DETOUR_LIMIT_S = 5
+FALLBACK_LIMIT_S = 5
 BULK = ("20 300000", "take")
 
 
@@ -103,10 +103,10 @@ def paths(tap, machine):
         with tap.story("a direct route goes round a lost path"):
             took_s = pair.do("1 8", "take")
             print("# there and back in %.2f s" % took_s)
-            assert took_s < DETOUR_LIMIT_S
+            assert took_s < FALLBACK_LIMIT_S
             pair.do(*BULK)
         with tap.story("so does the end of a task"):
-            assert leaving.do("end") < DETOUR_LIMIT_S
+            assert leaving.do("end") < FALLBACK_LIMIT_S
     with tap.story("the route is used again when the path is back"):
         def is_direct():
             before = tcp_segments_sent(pair.near)

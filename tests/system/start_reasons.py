@@ -96,7 +96,7 @@ def later_hostfile(tap, machine):
 
 def no_start(tap, machine, old):
     (machine.tmp / "wide").write_text("local\n", encoding="utf-16")
-    mute = script(machine.tmp / "mute", "exit 1\n")
+    unresponsive = script(machine.tmp / "unresponsive", "exit 1\n")
     for words, settings, reason in [
             (["wide"], {}, "UTF-16"),
             (["-Q"], {}, "-Q: unknown option"),
@@ -104,7 +104,7 @@ def no_start(tap, machine, old):
             ([], {"PVM_VMID": "my vm"}, "PVM_VMID=my vm"),
             ([], {"PVM_DPATH": "/no/pvmd"}, "PVM_DPATH=/no/pvmd is no program"),
             ([], {"PVM_DPATH": old}, "is not the pvmd of this PVM; type `unset PVM_DPATH`"),
-            ([], {"PVM_DPATH": mute}, "mute ended without a word")]:
+            ([], {"PVM_DPATH": unresponsive}, "unresponsive ended without a word")]:
         with tap.story("no daemon starts, and the console says: " + reason):
             outcome = pvm(machine, *words, **settings)
             assert outcome.status != 0 and "Console: Can't start pvmd\n" in outcome.err, outcome

@@ -116,7 +116,7 @@ void add_item_start(struct node *node, struct add_item *item)
         item->token = node_random(node);
     item->hoster = by_hoster ? service_tid(node, SERVICE_HOSTER) : 0;
     item->command = NULL;
-    item->letter = 0;
+    item->service_msg = 0;
     /* The job may end in this very step, before the shell looks at the effect. */
     const struct host_spec *spec = host_spec_keep(&node->effects->arena, &item->spec);
     if (!spec || timer_set(node, &item->timer, node->now_ns + limit_ns) < 0) {
@@ -262,7 +262,7 @@ static void begin_link(struct node *node, struct add_item *item)
     }
     item->is_peer = true;
     welcome(node, item);
-    feed_tell_voters(node, item->epoch);
+    replicate_announce_voters(node, item->epoch);
 }
 
 static void set_limit(struct node *node, struct add_item *item, uint64_t limit_ns)
@@ -371,7 +371,7 @@ void ready_message(struct node *node, uint64_t peer, const struct message *messa
     const struct wire_dm_ready *ready = &message->dm_ready;
     struct add_item *item = item_by_epoch(node, peer);
     if (host_by_epoch(&node->hosts, peer))
-        feed_tell_feeders(node, &peer, 1);
+        replicate_announce_parents(node, &peer, 1);
     if (!item || item->state != ADD_WELCOMED)
         return; /* it says so again and again */
     if (ready->status < 0 || ready->version != PROTOCOL_DAEMON_VERSION) {
@@ -528,7 +528,7 @@ static void applied(struct node *node, struct add_job *job)
             epochs[count++] = item->epoch;
         has_more |= !add_item_is_over(item);
     }
-    feed_tell_feeders(node, epochs, count); /* without memory: when they ask */
+    replicate_announce_parents(node, epochs, count); /* without memory: when they ask */
     job->is_proposed = false;
     if (has_more && node_is_master(node))
         node->lead.is_stirred = true;

@@ -27,8 +27,8 @@ static bool has_success(const struct wire_added_list *results)
 /* The hosts are in our table; the answer waits until they are in everybody's, but not long. */
 static void added_finish(struct node *node, struct command *command, struct message *answer)
 {
-    everywhere_answer(node, command, answer,
-                      has_success(&answer->tm_added.hosts) ? ADD_ANSWER_NS : 0);
+    all_applied_answer(node, command, answer,
+                       has_success(&answer->tm_added.hosts) ? ADD_ANSWER_NS : 0);
 }
 
 void addhosts_request(struct node *node, struct conn *conn, const struct message *message)

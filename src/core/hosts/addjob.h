@@ -34,7 +34,7 @@ struct add_item {
     uint64_t token;                /* the peer that its token is, 0 = none */
     uint32_t hoster;               /* who starts it, 0 = this daemon: core/hosts/hoster.h */
     const char *command;           /* for the hoster; NULL = not known yet */
-    uint32_t letter;               /* by which the hoster was asked, 0 = it was not */
+    uint32_t service_msg;               /* by which the hoster was asked, 0 = it was not */
     uint32_t host_tid;             /* what it is called there */
     bool is_peer;                  /* the mesh knows it */
     bool awaits_link;              /* |timer| is the short one for its first packet */

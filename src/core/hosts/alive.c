@@ -135,7 +135,7 @@ void alive_dead(struct node *node, uint64_t epoch, const char *why)
     detect_dead(node->detect, epoch, node->now_ns);
 }
 
-void alive_tombstone(struct node *node, const struct event *event)
+void alive_death_notice(struct node *node, const struct event *event)
 {
     alive_dead(node, event->peer, "its watchdog says that it is dead");
 }
@@ -157,12 +157,12 @@ static void hear(struct node *node, const struct detect_news *news)
         break;
     case DETECT_REFUTED:
         node_log(node, LOG_LEVEL_INFO, "host \"%s\": lives after all", name);
-        master_doom(node, news->id, false);
+        master_mark_for_removal(node, news->id, false);
         break;
     case DETECT_REMOVE:
-        if (peer && !peer->is_doomed)
+        if (peer && !peer->is_marked_for_removal)
             node_log(node, LOG_LEVEL_INFO, "host \"%s\": silent for too long", name);
-        master_doom(node, news->id, true);
+        master_mark_for_removal(node, news->id, true);
         break;
     case DETECT_LEADER_HEARD:
         log_leader_heard(node->log, news->id, news->term, node->now_ns);
@@ -172,7 +172,7 @@ static void hear(struct node *node, const struct detect_news *news)
         break;
     case DETECT_DEAD:
         log_dead(node->log, news->id, node->now_ns);
-        master_doom(node, news->id, true);
+        master_mark_for_removal(node, news->id, true);
         suspend_host_dead(node);
         break;
     case DETECT_BEHIND:
@@ -220,9 +220,10 @@ static void tell_lease(struct node *node)
     node_effect(node, EFFECT_LEASE)->until_ns = until_ns;
 }
 
-static size_t add_tombstone(const struct node *node, uint64_t *peers, size_t count, uint64_t epoch)
+static size_t add_death_notice(const struct node *node, uint64_t *peers, size_t count,
+                               uint64_t epoch)
 {
-    if (epoch == node->config.epoch || !peer_find(node, epoch) || count == TOMBSTONES_MAX)
+    if (epoch == node->config.epoch || !peer_find(node, epoch) || count == DEATH_NOTICES_MAX)
         return count;
     for (size_t i = 0; i < count; i++) {
         if (peers[i] == epoch)
@@ -233,27 +234,27 @@ static size_t add_tombstone(const struct node *node, uint64_t *peers, size_t cou
 }
 
 /* Who is to be told by the watchdog: the master and the voters, who can act on it, and those who
- * would find out. The shell makes tombstones for those with whom a session stands; that the last do
- * is what counts, for they pass it on (docs/faults.md). */
-static void tell_tombstones(struct node *node)
+ * would find out. The shell makes death notices for those with whom a session stands; that the last
+ * do is what counts, for they pass it on (docs/faults.md). */
+static void tell_death_notices(struct node *node)
 {
-    uint64_t peers[TOMBSTONES_MAX];
+    uint64_t peers[DEATH_NOTICES_MAX];
     uint64_t watchers[DETECT_WATCHERS_MAX];
     const struct log_voters *voters = log_voters(node->log);
     struct alive *alive = &node->alive;
     alive->has_new_members = false;
-    size_t count = add_tombstone(node, peers, 0, node->master);
+    size_t count = add_death_notice(node, peers, 0, node->master);
     for (size_t i = 0; i < voters->count; i++)
-        count = add_tombstone(node, peers, count, voters->ids[i]);
+        count = add_death_notice(node, peers, count, voters->ids[i]);
     size_t watcher_count = detect_watchers(node->detect, watchers);
     for (size_t i = 0; i < watcher_count; i++)
-        count = add_tombstone(node, peers, count, watchers[i]);
-    if (count == alive->tombstone_count &&
-        memcmp(peers, alive->tombstones, count * sizeof(peers[0])) == 0)
+        count = add_death_notice(node, peers, count, watchers[i]);
+    if (count == alive->death_notice_count &&
+        memcmp(peers, alive->death_notices, count * sizeof(peers[0])) == 0)
         return;
-    alive->tombstone_count = count;
-    memcpy(alive->tombstones, peers, count * sizeof(peers[0]));
-    struct effect *effect = node_effect(node, EFFECT_TOMBSTONES);
+    alive->death_notice_count = count;
+    memcpy(alive->death_notices, peers, count * sizeof(peers[0]));
+    struct effect *effect = node_effect(node, EFFECT_DEATH_NOTICES);
     uint64_t *copy = arena_calloc(&node->effects->arena, count, sizeof(*copy));
     if (!copy)
         node_fatal(node, "no memory");
@@ -275,7 +276,7 @@ void alive_speak(struct node *node)
         alive_send_note(node, to, &message);
     tell_lease(node);
     if (node->alive.has_new_members)
-        tell_tombstones(node);
+        tell_death_notices(node);
     if (!node->alive.may_act && alive_may_act(node)) {
         node->alive.may_act = true;
         start_held(node);

@@ -17,7 +17,7 @@ struct node;
 struct event;
 struct message;
 
-enum { TOMBSTONES_MAX = 12 };
+enum { DEATH_NOTICES_MAX = 12 };
 
 /* What was told last: a part of struct node. */
 struct alive {
@@ -26,9 +26,9 @@ struct alive {
     uint64_t term;
     uint64_t lease_until_ns;
     bool may_act;             /* as the detector last had it */
-    bool has_new_members;     /* so others may have to get tombstones */
-    uint64_t tombstones[TOMBSTONES_MAX];
-    size_t tombstone_count;
+    bool has_new_members;     /* so others may have to get death notices */
+    uint64_t death_notices[DEATH_NOTICES_MAX];
+    size_t death_notice_count;
 };
 
 /* This daemon is a host from now on. 0, -1 without memory. */
@@ -53,8 +53,8 @@ uint64_t alive_lease_until(const struct node *node);
  * starts no task: perhaps it was removed again, and nobody would end what it starts. */
 bool alive_may_act(const struct node *node);
 
-/* EVENT_PEER_NOTE, EVENT_PEER_TOMBSTONE. */
+/* EVENT_PEER_NOTE, EVENT_PEER_DEATH_NOTICE. */
 void alive_note(struct node *node, const struct event *event);
-void alive_tombstone(struct node *node, const struct event *event);
+void alive_death_notice(struct node *node, const struct event *event);
 
 #endif

@@ -45,7 +45,7 @@ void hoster_command(struct node *node, const struct event *event)
 
 static bool is_to_be_asked(const struct add_item *item)
 {
-    return item->state == ADD_STARTING && item->command && !item->letter;
+    return item->state == ADD_STARTING && item->command && !item->service_msg;
 }
 
 /* Every host of the request that may be the hoster's has its command. */
@@ -80,7 +80,7 @@ static void write_host(struct wr *wr, const struct add_item *item)
 /* Each host is named by a tid that it may get; that all differ is what counts. */
 static void ask(struct node *node, struct add_job *job, size_t count)
 {
-    const uint32_t letter = (uint32_t)node_ticket(node);
+    const uint32_t service_msg = (uint32_t)node_ticket(node);
     uint32_t number = hosts_free_number(&node->hosts, node->hosts.last_number);
     struct wr wr;
     wr_init(&wr);
@@ -90,11 +90,11 @@ static void ask(struct node *node, struct add_job *job, size_t count)
         if (!is_to_be_asked(item))
             continue;
         item->host_tid = tid_of_host(number);
-        item->letter = letter;
+        item->service_msg = service_msg;
         number = number % HOST_NUMBER_MAX + 1;
         write_host(&wr, item);
     }
-    letter_send(node, service_tid(node, SERVICE_HOSTER), SM_STHOST, letter, &wr);
+    service_msg_send(node, service_tid(node, SERVICE_HOSTER), SM_STHOST, service_msg, &wr);
 }
 
 void hoster_run(struct node *node)
@@ -124,13 +124,13 @@ static void take_line(struct node *node, const struct add_item *item, const char
     add_started(node, &event);
 }
 
-static struct add_item *item_asked(const struct node *node, uint32_t letter, uint32_t host_tid)
+static struct add_item *item_asked(const struct node *node, uint32_t service_msg, uint32_t host_tid)
 {
     LIST_EACH(pos, following, &node->lead.jobs) {
         struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++) {
             struct add_item *item = &job->items[i];
-            if (item->letter == letter && item->state == ADD_STARTING &&
+            if (item->service_msg == service_msg && item->state == ADD_STARTING &&
                 (!host_tid || item->host_tid == host_tid))
                 return item;
         }
@@ -138,19 +138,19 @@ static struct add_item *item_asked(const struct node *node, uint32_t letter, uin
     return NULL;
 }
 
-void hoster_answer(struct node *node, struct letter *letter)
+void hoster_answer(struct node *node, struct service_msg *service_msg)
 {
-    struct rd *rd = &letter->body;
+    struct rd *rd = &service_msg->body;
     struct add_item *item;
     const uint32_t count = rd_count(rd, 8);
-    for (uint32_t i = 0; letter->wait_id && i < count; i++) {
+    for (uint32_t i = 0; service_msg->wait_id && i < count; i++) {
         const uint32_t host_tid = rd_u32(rd);
         const char *line = unpack_text(rd);
-        item = rd_ok(rd) && host_tid ? item_asked(node, letter->wait_id, host_tid) : NULL;
+        item = rd_ok(rd) && host_tid ? item_asked(node, service_msg->wait_id, host_tid) : NULL;
         if (item)
             take_line(node, item, line);
     }
-    while (letter->wait_id && (item = item_asked(node, letter->wait_id, 0)))
+    while (service_msg->wait_id && (item = item_asked(node, service_msg->wait_id, 0)))
         add_item_fail(node, item, STATUS_CANT_START, "the hoster said nothing of it");
 }
 

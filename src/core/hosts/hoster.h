@@ -15,7 +15,7 @@
 
 struct node;
 struct event;
-struct letter;
+struct service_msg;
 struct add_item;
 
 /* |item| is for the hoster. */
@@ -25,7 +25,7 @@ void hoster_command(struct node *node, const struct event *event);
 /* The master's turn: asks for what can be asked for. */
 void hoster_run(struct node *node);
 /* SM_STHOSTACK. */
-void hoster_answer(struct node *node, struct letter *letter);
+void hoster_answer(struct node *node, struct service_msg *service_msg);
 /* Another one is registered, or none. */
 void hoster_changed(struct node *node);
 

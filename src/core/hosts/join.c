@@ -110,7 +110,7 @@ void join_peer_down(struct node *node, uint64_t peer)
     } else if (peer == (joining->welcomer ? joining->welcomer : node->config.master_epoch)) {
         if (!joining->has_members)
             give_up(node, "the master is gone");
-        else /* its last command may have made us a host: then another feeds us soon */
+        else /* its last command may have made us a host: then another replicates to us soon */
             joining->until_ns = MIN_OF(joining->until_ns,
                                        node->now_ns + node->config.dead_after_ns / 2);
     }

@@ -104,14 +104,14 @@ static void refuse_own(const struct node *node, struct leave *leave)
 static void give_away(struct node *node)
 {
     const struct log_voters *voters = log_voters(node->log);
-    if (node->lead.heir || !log_voters_settled(node->log))
+    if (node->lead.transfer_target || !log_voters_settled(node->log))
         return;
     for (size_t i = 0; i < voters->count; i++) {
         uint64_t to = voters->ids[i];
         if (to == node->config.epoch || leave_wants(node, to) ||
             log_transfer(node->log, to, node->now_ns) < 0)
             continue;
-        node->lead.heir = to;
+        node->lead.transfer_target = to;
         if (timer_set(node, &node->lead.timer, node->now_ns + node->config.dead_after_ns) < 0)
             node_fatal(node, "no memory for a deadline");
         node_log(node, LOG_LEVEL_INFO, "this host goes: another one becomes master");
@@ -119,11 +119,11 @@ static void give_away(struct node *node)
     }
 }
 
-/* The heir is to go too, and does not take the place. */
+/* The transfer target is to go too, and does not take the place. */
 static void keep_place(struct node *node)
 {
     log_transfer_cancel(node->log);
-    node->lead.heir = 0;
+    node->lead.transfer_target = 0;
     node->lead.is_stirred = true;
 }
 
@@ -161,7 +161,7 @@ static void advance(struct node *node, struct leave *leave)
 void leave_run(struct node *node)
 {
     const bool is_to_go = leave_wants(node, node->config.epoch);
-    if (node->lead.heir && leave_wants(node, node->lead.heir))
+    if (node->lead.transfer_target && leave_wants(node, node->lead.transfer_target))
         keep_place(node);
     if (is_to_go && somebody_stays(node)) {
         give_away(node);
@@ -184,7 +184,7 @@ void leave_master_ended(struct node *node)
 {
     leave_fini(node);
     timer_stop(node, &node->lead.timer);
-    node->lead.heir = 0;
+    node->lead.transfer_target = 0;
 }
 
 /* ---- at the one who goes ---- */

@@ -26,7 +26,7 @@ void master_init(struct master_state *lead)
 void master_fini(struct node *node)
 {
     add_fini(node);
-    everywhere_fini(node);
+    all_applied_fini(node);
     leave_fini(node);
     timer_stop(node, &node->lead.timer);
     hostfile_fini(&node->lead.hostfile);
@@ -71,7 +71,7 @@ static void read_hostfile(struct node *node)
 static void begin(struct node *node)
 {
     node->lead.is_begun = true;
-    node->lead.heir = 0;
+    node->lead.transfer_target = 0;
     node->lead.removal_index = log_applied_index(node->log);
     node->members_changed = true;
     read_hostfile(node);
@@ -85,9 +85,9 @@ static void end(struct node *node)
     node->lead.is_begun = false;
     node_log(node, LOG_LEVEL_INFO, "this host is master no more");
     add_master_ended(node);
-    everywhere_fini(node);
+    all_applied_fini(node);
     leave_master_ended(node);
-    gates_master_ended(node);
+    pending_barriers_master_ended(node);
 }
 
 static void look_who_leads(struct node *node)
@@ -116,31 +116,31 @@ static void look_who_leads(struct node *node)
 
 /* ---- who is to go ---- */
 
-void master_doom(struct node *node, uint64_t epoch, bool is_doomed)
+void master_mark_for_removal(struct node *node, uint64_t epoch, bool is_marked_for_removal)
 {
     struct peer *peer = peer_find(node, epoch);
     if (!peer || !host_by_epoch(&node->hosts, epoch))
         return;
-    peer->is_doomed = is_doomed;
-    node->lead.has_doomed |= is_doomed;
+    peer->is_marked_for_removal = is_marked_for_removal;
+    node->lead.has_marked_hosts |= is_marked_for_removal;
 }
 
 /* All of them in one command; once in each term, for what is proposed may be lost with the term. */
-static void remove_doomed(struct node *node)
+static void remove_marked(struct node *node)
 {
     uint32_t *numbers = arena_calloc(&node->scratch, node->peers.count, sizeof(*numbers));
     size_t count = 0;
-    if (!node->lead.has_doomed || !numbers)
+    if (!node->lead.has_marked_hosts || !numbers)
         return;
-    node->lead.has_doomed = false;
+    node->lead.has_marked_hosts = false;
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.entries[i].value;
         const struct host *host = host_by_epoch(&node->hosts, peer->epoch);
-        if (peer->is_doomed && host && peer->removal_term != node->master_term)
+        if (peer->is_marked_for_removal && host && peer->removal_term != node->master_term)
             numbers[count++] = host->info.number;
     }
     if (count && !member_propose_removal(node, numbers, count, REMOVAL_FAILED, NULL, NULL)) {
-        node->lead.has_doomed = true; /* at the next step */
+        node->lead.has_marked_hosts = true; /* at the next step */
         return;
     }
     for (size_t i = 0; i < count; i++)
@@ -156,7 +156,7 @@ static bool stays(const void *context, uint64_t epoch)
     const struct node *node = context;
     const struct peer *peer = peer_find(node, epoch);
     return epoch == node->config.epoch ||
-           (!(peer && peer->is_doomed) && !leave_wants(node, epoch));
+           (!(peer && peer->is_marked_for_removal) && !leave_wants(node, epoch));
 }
 
 static bool answers(const void *context, uint64_t epoch)
@@ -175,8 +175,8 @@ static bool a_voter_is_silent(const struct node *node)
     return false;
 }
 
-/* Who is fed by another must be asked first. While a voter is silent nobody new votes: he would
- * have to say that he has not heard of it either, and he has only just begun to listen. */
+/* Who is sent entries by another must be asked first. While a voter is silent nobody new votes: he
+ * would have to say that he has not heard of it either, and he has only just begun to listen. */
 static bool is_caught_up(const void *context, uint64_t epoch)
 {
     const struct node *node = context;
@@ -208,7 +208,7 @@ void master_members_changed(struct node *node)
     node->members_changed = false;
     if (!node->log || node->state == NODE_JOINING || node->state == NODE_CREATED)
         return;
-    feed_members(node);
+    replicate_to_children(node);
     member_sync_lost(node);
     alive_members_changed(node);
 }
@@ -216,7 +216,7 @@ void master_members_changed(struct node *node)
 void master_timer(struct node *node, struct timer *timer)
 {
     (void)timer;
-    node->lead.heir = 0;
+    node->lead.transfer_target = 0;
 }
 
 void master_run(struct node *node)
@@ -225,10 +225,10 @@ void master_run(struct node *node)
     look_who_leads(node);
     if (!node->lead.is_begun || halt_is_for_all(node))
         return;
-    remove_doomed(node);
+    remove_marked(node);
     choose_voters(node);
     leave_run(node);
     add_run(node);
-    everywhere_run(node);
-    gates_run(node);
+    all_applied_run(node);
+    pending_barriers_run(node);
 }

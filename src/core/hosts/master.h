@@ -21,14 +21,14 @@ struct master_state {
     uint64_t told_master;      /* as everybody here was told last */
     uint64_t told_term;
     bool is_stirred;           /* something new to do came up */
-    bool has_doomed;           /* a peer with is_doomed may be there */
+    bool has_marked_hosts;           /* a peer with is_marked_for_removal may be there */
     struct hostfile hostfile;  /* the founder's, for defaults */
     struct strbuf untold;      /* reasons about it that no task has fetched: core/hosts/addfile.h */
     struct list jobs;          /* struct add_job: hosts being added, core/hosts/addjob.h */
     struct list leaving;       /* struct leave: hosts that go in order, core/hosts/leave.h */
     struct list told; /* who hears when all have applied a command: core/replicated/all_applied.h */
     uint64_t removal_index;    /* of the last removal, if only proposed */
-    uint64_t heir;             /* to whom it gives its place, 0 = to nobody now */
+    uint64_t transfer_target;             /* to whom it gives its place, 0 = to nobody now */
     struct timer timer;        /* TIMER_MASTER: tries again to give it away */
 };
 
@@ -39,8 +39,8 @@ void master_fini(struct node *node);
 void master_run(struct node *node);
 void master_timer(struct node *node, struct timer *timer);
 /* |epoch| is dead, or (false) lives after all: the master removes it, this one or the next. */
-void master_doom(struct node *node, uint64_t epoch, bool is_doomed);
-/* The table or the voters changed: who is fed, watched, known as lost. */
+void master_mark_for_removal(struct node *node, uint64_t epoch, bool is_marked_for_removal);
+/* The table or the voters changed: who is sent entries, watched, known as lost. */
 void master_members_changed(struct node *node);
 
 #endif

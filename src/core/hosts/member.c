@@ -226,7 +226,7 @@ static void host_gone(struct node *node, const struct host *host, int32_t reason
     notify_host_gone(node, host);
     notify_forget_peer(node, epoch);
     forget_host_counts(node, host->info.number);
-    /* Who was deleted is still to learn it, from whoever feeds it. */
+    /* Who was deleted is still to learn it, from whoever replicates to it. */
     if (log_is_leader(node->log) || reason == REMOVAL_FAILED)
         log_follower_remove(node->log, epoch);
 }
@@ -253,10 +253,10 @@ static void table_changed(struct node *node, const struct hosts_change *change)
         HOSTS_EACH(pos, following, &node->hosts)
             sync_peer(node, &HOST_OF(pos)->info);
     }
-    early_release(node);
+    unknown_host_release(node);
     if (change->added_count)
         notify_hosts_added(node, change);
-    notify_early(node);
+    notify_unknown_hosts(node);
     node->members_changed = true;
 }
 

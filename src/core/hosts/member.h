@@ -14,7 +14,7 @@
 enum peer_role {
     PEER_HOST,     /* in the table */
     PEER_JOINER,   /* we add it */
-    PEER_WELCOMER, /* we want to join: it may welcome us, or feed us */
+    PEER_WELCOMER, /* we want to join: it may welcome us, or replicate to us */
     PEER_PARTING,  /* was deleted: its link waits for its goodbye */
     PEER_TOKEN,    /* whoever has the token for a host: may say DM_ARRIVED, once */
     PEER_LOST      /* failed, and may ask to rejoin: core/hosts/lost.h */
@@ -28,7 +28,7 @@ struct peer {
     bool was_up;            /* its link has stood before */
     bool is_silent;         /* as the detector finds */
     bool is_dead;           /* its watchdog said so */
-    bool is_doomed;         /* the master is to remove it: core/hosts/master.h */
+    bool is_marked_for_removal;         /* the master is to remove it: core/hosts/master.h */
     uint64_t removal_term;  /* in which that was proposed */
     uint64_t direct_until_ns; /* multicasts go to it directly: core/messages/mcast.h */
     struct timer timer;     /* TIMER_PEER: parting */
@@ -53,7 +53,8 @@ uint64_t member_propose(struct node *node, const struct message *command);
 uint64_t member_propose_removal(struct node *node, const uint32_t *numbers, size_t count,
                                 int32_t reason, const struct command_id *id,
                                 const struct message *answer);
-/* The welcomer says that |host| may feed us, over a link with this key of the virtual machine. */
+/* The welcomer says that |host| may replicate to us, over a link with this key of the virtual
+ * machine. */
 void member_expect(struct node *node, const struct wire_host *host, const uint8_t *psk,
                    uint32_t psk_epoch);
 /* This daemon is a host now: who was to help it there and is none goes, unless the log says in a

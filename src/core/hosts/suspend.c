@@ -150,7 +150,7 @@ void suspend_run(struct node *node)
 void return_work(struct node *node, const struct command_id *id, const struct message *request)
 {
     const struct peer *peer = peer_find(node, id->asker);
-    if (!peer || !peer->is_doomed) /* else it is removed first */
+    if (!peer || !peer->is_marked_for_removal) /* else it is removed first */
         command_append(node, id, request, NULL);
 }
 
@@ -159,7 +159,7 @@ void return_apply(struct node *node, const struct message *command)
 {
     struct peer *peer = peer_find(node, command->cmd_return.epoch);
     if (peer && !peer->is_dead)
-        peer->is_doomed = false;
+        peer->is_marked_for_removal = false;
 }
 
 /* ---- the end ---- */
@@ -181,7 +181,7 @@ static bool is_last_host(const struct node *node)
     return true;
 }
 
-/* Hosts that do not vote get few tombstones, and would wait for the dead. */
+/* Hosts that do not vote get few death notices, and would wait for the dead. */
 static void tell_dead_voters(struct node *node)
 {
     for (size_t i = 0; i < node->peers.count; i++) {

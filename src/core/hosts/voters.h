@@ -2,8 +2,8 @@
 /*
  * Who should vote in the log: a pure rule of the host table and the voters of now (docs/faults.md).
  * Those who vote and stay in the machine go on; free places go to the hosts with the lowest numbers
- * that have caught up, of whom no more are asked at a time than could vote, for the leader feeds
- * them; a tie-holder that goes is replaced by the leader. Who carries it out:
+ * that have caught up, of whom no more are asked at a time than could vote, for the leader
+ * replicates to them; a tie-holder that goes is replaced by the leader. Who carries it out:
  * core/hosts/master.c.
  */
 #ifndef CORE_HOSTS_VOTERS_H

@@ -93,7 +93,7 @@ static void flow_destroy(struct node *node, struct flow *flow)
     map_remove2(&node->flows, flow->peer, flow_key(flow->source, flow->destination));
     struct sender *sender = map_get(&node->senders, flow->source);
     if (sender && --sender->flow_count == 0 && sender->has_ended)
-        ghosts_trim(node);
+        ended_senders_trim(node);
     flow_free(node, flow);
     conns_queue_shrank(node);
 }

@@ -51,16 +51,17 @@ static void set_apart(const struct node *node, struct mcast *mcast)
 {
     for (size_t i = 0; i < mcast->count; i++) {
         struct mcast_entry *entry = &mcast->entries[i];
-        entry->is_apart = tid_is_task(entry->tid) && early_may_come(node, entry->tid);
+        entry->is_apart = tid_is_task(entry->tid) && unknown_host_may_join(node, entry->tid);
     }
 }
 
-/* The same at a relay, which may not send them data in the name of a task elsewhere: it vouches for
- * nobody and says so, and the source sends to all behind it. */
+/* The same at a forwarder, which may not send them data in the name of a task elsewhere: it vouches
+ * for nobody and says so, and the source sends to all behind it. */
 static void refuse_unknown(struct node *node, struct mcast *mcast, const struct frame *frame)
 {
     for (size_t i = 0; i < mcast->count && mcast->told == 0; i++) {
-        if (!tid_is_task(mcast->entries[i].tid) || !early_may_come(node, mcast->entries[i].tid))
+        if (!tid_is_task(mcast->entries[i].tid) ||
+            !unknown_host_may_join(node, mcast->entries[i].tid))
             continue;
         mcast->told = UINT64_MAX;
         mcast_refuse(node, mcast->peer, frame);

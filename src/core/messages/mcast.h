@@ -5,23 +5,25 @@
  * comes with the first fragment; it is remembered, by the sender's number, until the last.
  *
  * Up to |width| (8) other hosts: each gets its copy from here. More: a tree of two levels
- * (core/messages/mcast_tree.c). At most |width| of them, the relays, get a copy with the list of
- * those behind them too, and pass each fragment on as it comes, one copy for each host.
- * - Every host behind a relay tells it how many fragments it has (DM_MCAST), the relay tells the
- *   source the least of these and its own. The source keeps each fragment until all relays said so.
- * - When a relay goes, or nothing was said for MCAST_STALL_NS, the source sends to each host behind
- *   it directly, from what was confirmed on: a first frame whose list begins with tid 0 and the
- *   index of the fragment that comes next. A host that has more skips what it has: nothing is dealt
- *   out twice; and once it has it from the source it takes it from no relay. The last finished ones
- *   are remembered; of one that is not, what comes twice is dropped by its sequence in the library
- *   (D4).
+ * (core/messages/mcast_tree.c). At most |width| of them, the forwarders, get a copy with the list
+ * of those behind them too, and pass each fragment on as it comes, one copy for each host.
+ * - Every host behind a forwarder tells it how many fragments it has (DM_MCAST), the forwarder
+ *   tells the source the least of these and its own. The source keeps each fragment until all
+ *   forwarders said so.
+ * - When a forwarder goes, or nothing was said for MCAST_STALL_NS, the source sends to each host
+ *   behind it directly, from what was confirmed on: a first frame whose list begins with tid 0 and
+ *   the index of the fragment that comes next. A host that has more skips what it has: nothing is
+ *   dealt out twice; and once it has it from the source it takes it from no forwarder. The last
+ *   finished ones are remembered; of one that is not, what comes twice is dropped by its sequence
+ *   in the library (D4).
  * - Whoever is slow gets its copies directly for MCAST_SLOW_NS: a task that sleeps holds up no
  *   other host for longer than one stall.
- * - Memory. A relay gives credit back when all behind it have a fragment, so it holds at most the
- *   window of a flow for each task that sends (MESH_FLOW_WINDOW_BYTES), and passes nothing on to a
- *   host for which more than that is under way already. The source keeps what relays have not
- *   confirmed: as much again, and lent bytes stay in the memory of their sender. Nothing waits in a
- *   circle: relays pass on what the source sent and nothing else, and the source can do without.
+ * - Memory. A forwarder gives credit back when all behind it have a fragment, so it holds at most
+ *   the window of a flow for each task that sends (MESH_FLOW_WINDOW_BYTES), and passes nothing on
+ *   to a host for which more than that is under way already. The source keeps what forwarders have
+ *   not confirmed: as much again, and lent bytes stay in the memory of their sender. Nothing waits
+ *   in a circle: forwarders pass on what the source sent and nothing else, and the source can do
+ *   without.
  * - When the source's host goes, what is unfinished is torn at each receiver by itself, as ever.
  */
 #ifndef CORE_MESSAGES_MCAST_H
@@ -32,7 +34,7 @@
 #define MCAST_STALL_NS NODE_SECOND
 #define MCAST_IDLE_NS (5 * NODE_SECOND) /* the same for little of a message that goes on later */
 #define MCAST_SLOW_NS (10 * NODE_SECOND)
-#define MCAST_STUCK_NS (3 * MCAST_IDLE_NS) /* a relay waits no longer */
+#define MCAST_STUCK_NS (3 * MCAST_IDLE_NS) /* a forwarder waits no longer */
 
 enum {
     MCAST_WIDTH = 8,               /* copies that a source sends, if the configuration is silent */
@@ -50,14 +52,14 @@ struct mcast_entry {
 struct mcast_host {
     uint32_t number;
     uint64_t epoch;
-    size_t behind;       /* index of the relay that passes it on; its own = it gets it from here */
+    size_t behind; /* index of the forwarder that passes it on; its own = it gets it from here */
     bool is_awaited;     /* it tells what it, and all behind it, have: */
     uint64_t confirmed;  /* so many fragments */
     uint64_t since_ns;   /* it has owed more for so long */
     bool is_passed_over; /* too much is under way to it already: the source will have to */
 };
 
-/* A fragment that is kept: by the source to send it again, by a relay for its credit. */
+/* A fragment that is kept: by the source to send it again, by a forwarder for its credit. */
 struct mcast_kept {
     struct frame frame;
     struct credit *credit;
@@ -104,7 +106,7 @@ void mcasts_fini(struct node *node);
 
 /* ---- mcast_tree.c, for mcast.c ---- */
 
-/* Finds the other hosts of the list and, in the source, who is to be a relay. 0, -1 without
+/* Finds the other hosts of the list and, in the source, who is to be a forwarder. 0, -1 without
  * memory. */
 int mcast_plan(struct node *node, struct mcast *mcast);
 /* One fragment to all hosts that get it from here; |rest| is the body behind the list, and

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Multicasts to many hosts: who passes them on, what is kept meanwhile, and what happens when a
- * relay goes. See core/messages/mcast.h. */
+ * forwarder goes. See core/messages/mcast.h. */
 #include "base/mem.h"
 #include "core/hosts/member.h"
 #include "core/messages/flow.h"
@@ -57,11 +57,11 @@ static bool is_slow(const struct node *node, const struct mcast_host *host)
 }
 
 /* The source: |width| groups of hosts that follow each other in the list, the first of each is the
- * relay. */
-static void choose_relays(struct node *node, struct mcast *mcast)
+ * forwarder. */
+static void choose_forwarders(struct node *node, struct mcast *mcast)
 {
     size_t width = node->config.mcast_width ? node->config.mcast_width : MCAST_WIDTH;
-    size_t fast = 0, at = 0, relay = 0, group = SIZE_MAX;
+    size_t fast = 0, at = 0, forwarder = 0, group = SIZE_MAX;
     for (size_t i = 0; i < mcast->host_count; i++)
         fast += !is_slow(node, &mcast->hosts[i]);
     if (fast <= width)
@@ -73,10 +73,10 @@ static void choose_relays(struct node *node, struct mcast *mcast)
             continue;
         if (at * width / fast != group) {
             group = at * width / fast;
-            relay = i;
+            forwarder = i;
         } else {
-            host->behind = relay;
-            mcast->hosts[relay].is_awaited = true;
+            host->behind = forwarder;
+            mcast->hosts[forwarder].is_awaited = true;
         }
         at++;
     }
@@ -87,7 +87,7 @@ int mcast_plan(struct node *node, struct mcast *mcast)
     if (find_hosts(node, mcast) < 0)
         return -1;
     if (is_own(mcast)) {
-        choose_relays(node, mcast);
+        choose_forwarders(node, mcast);
         return 0;
     }
     mcast->is_tree = mcast->host_count > 0;
@@ -264,8 +264,8 @@ static void tell(struct node *node, uint64_t peer, const struct mcast *mcast, ui
         node_send(node, peer, &message);
 }
 
-/* A relay tells the source, a host behind one tells the relay; who has it from the source and
- * passes nothing on need not. */
+/* A forwarder tells the source, a host behind one tells the forwarder; who has it from the source
+ * and passes nothing on need not. */
 static void report(struct node *node, struct mcast *mcast)
 {
     if (is_own(mcast) || (mcast->peer == mcast->source_epoch && !mcast->is_tree))
@@ -327,16 +327,16 @@ static void send_kept(struct node *node, struct mcast *mcast, size_t to, uint64_
     }
 }
 
-/* Those behind |relay| get it from here from now on. */
-static void take_over(struct node *node, struct mcast *mcast, size_t relay)
+/* Those behind |forwarder| get it from here from now on. */
+static void take_over(struct node *node, struct mcast *mcast, size_t forwarder)
 {
-    mcast->hosts[relay].is_awaited = false;
+    mcast->hosts[forwarder].is_awaited = false;
     for (size_t i = 0; i < mcast->host_count; i++) {
-        if (i == relay || mcast->hosts[i].behind != relay)
+        if (i == forwarder || mcast->hosts[i].behind != forwarder)
             continue;
         mcast->hosts[i].behind = i;
         /* While more is to come, the stream must begin again even if nothing is missing. */
-        uint64_t from = mcast->hosts[relay].confirmed;
+        uint64_t from = mcast->hosts[forwarder].confirmed;
         if (from == mcast->seen && from > 0 && !mcast->is_whole) {
             struct frame first = {.kind = FRAME_MCAST, .flags = FRAME_FIRST};
             send_to_host(node, mcast, &first, from, (struct slice){0}, i, NULL);
@@ -346,17 +346,17 @@ static void take_over(struct node *node, struct mcast *mcast, size_t relay)
     }
 }
 
-static void dismiss(struct node *node, struct mcast *mcast, size_t relay)
+static void dismiss(struct node *node, struct mcast *mcast, size_t forwarder)
 {
-    tell(node, mcast->hosts[relay].epoch, mcast, MCAST_ALONE, 0);
-    take_over(node, mcast, relay);
+    tell(node, mcast->hosts[forwarder].epoch, mcast, MCAST_ALONE, 0);
+    take_over(node, mcast, forwarder);
 }
 
-static void mark_slow(struct node *node, const struct mcast *mcast, size_t relay)
+static void mark_slow(struct node *node, const struct mcast *mcast, size_t forwarder)
 {
     for (size_t i = 0; i < mcast->host_count; i++) {
         struct peer *peer =
-            mcast->hosts[i].behind == relay ? peer_find(node, mcast->hosts[i].epoch) : NULL;
+            mcast->hosts[i].behind == forwarder ? peer_find(node, mcast->hosts[i].epoch) : NULL;
         if (peer)
             peer->direct_until_ns = node->now_ns + MCAST_SLOW_NS;
     }
@@ -386,8 +386,8 @@ static void stalls_find(struct node *node, struct mcast *mcast)
     }
 }
 
-/* A relay to which nothing was said for so long that the source must have seen to it: perhaps it
- * said so before the first fragment came here. */
+/* A forwarder to which nothing was said for so long that the source must have seen to it: perhaps
+ * it said so before the first fragment came here. */
 static bool is_stuck(const struct node *node, const struct mcast *mcast)
 {
     uint64_t since_ns = 0;

@@ -95,7 +95,7 @@ void route_frame(struct node *node, const struct frame *frame)
     const struct host *host = host_by_tid(&node->hosts, frame->destination);
     if (host && peer_find(node, host->info.epoch))
         flow_send(node, host->info.epoch, frame, NULL);
-    else if (!early_hold(node, frame))
+    else if (!unknown_host_hold(node, frame))
         node->counters.frames_dropped++;
 }
 
@@ -118,7 +118,7 @@ static bool send_data(struct node *node, struct conn *conn, const struct frame *
         break;
     }
     if (is_daemon)
-        letter_frame(node, conn->task, frame);
+        service_msg_frame(node, conn->task, frame);
     else
         route_frame(node, frame);
     return true;
@@ -243,8 +243,8 @@ static size_t send_own_frame(struct node *node, struct frame *frame,
     return length;
 }
 
-void route_own_letter(struct node *node, uint32_t tid, const struct message_head *head,
-                      const void *bytes)
+void route_own_service_msg(struct node *node, uint32_t tid, const struct message_head *head,
+                           const void *bytes)
 {
     struct frame frame = {.kind = FRAME_DATA, .source = node_daemon_tid(node), .destination = tid};
     const uint8_t *at = bytes;
@@ -267,7 +267,7 @@ void route_own_message(struct node *node, uint32_t tid, uint32_t context, int32_
 {
     const struct message_head head = {
         .encoding = ENCODING_XDR, .tag = tag, .context = context, .length = length};
-    route_own_letter(node, tid, &head, bytes);
+    route_own_service_msg(node, tid, &head, bytes);
 }
 
 void route_notice(struct node *node, uint32_t tid, uint32_t source, uint64_t after,

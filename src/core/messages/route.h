@@ -28,8 +28,8 @@ void route_abort_open(struct node *node, struct sender *sender);
 void route_own_message(struct node *node, uint32_t tid, uint32_t context, int32_t tag,
                        const void *bytes, size_t length);
 /* The same with a head of its own, of any length: |bytes| are head->length bytes. */
-void route_own_letter(struct node *node, uint32_t tid, const struct message_head *head,
-                      const void *bytes);
+void route_own_service_msg(struct node *node, uint32_t tid, const struct message_head *head,
+                           const void *bytes);
 /* A notice for the task |tid| of this host: |count| ints, to be given out after message |after| of
  * |source| (0, 0: at once). */
 void route_notice(struct node *node, uint32_t tid, uint32_t source, uint64_t after,

@@ -3,8 +3,8 @@
  * What a daemon knows of the messages that one task of its host sent: the last complete message for
  * each receiver, and the messages begun and not yet finished (promise 1, decision D4).
  *
- * A sender outlives its task, as a ghost: a watch that comes after the end must still be answered
- * with the right count while a flow from the task is under way.
+ * A sender outlives its task, as an ended sender: a watch that comes after the end must still be
+ * answered with the right count while a flow from the task is under way.
  */
 #ifndef CORE_MESSAGES_SENDER_H
 #define CORE_MESSAGES_SENDER_H
@@ -16,7 +16,7 @@
 enum { SENDER_OPEN_MAX = 1024 }; /* messages one task may have begun and not finished */
 
 struct sender {
-    struct list link;     /* among the ghosts once the task ended */
+    struct list link;     /* among the ended senders once the task ended */
     uint32_t tid;
     struct map last;      /* receiver -> its last complete message, as a value */
     struct list open;     /* struct open_message */

@@ -16,9 +16,9 @@ enum { ENCODING_XDR = 0x10000000 };
 
 /* Who may say what, and who takes it. SERVICE_COUNT: whoever does, the taker judges. */
 static const struct {
-    enum letter_tag tag;
+    enum service_msg_tag tag;
     enum service from;
-    void (*take)(struct node *node, struct letter *letter);
+    void (*take)(struct node *node, struct service_msg *service_msg);
 } rules[] = {
     {SM_EXEC, SERVICE_MANAGER, manager_exec},
     {SM_ADD, SERVICE_MANAGER, manager_add},
@@ -27,69 +27,71 @@ static const struct {
     {SM_TASKX, SERVICE_COUNT, tasker_says_ended},
 };
 
-static bool may_say(const struct node *node, const struct letter *letter, enum service from)
+static bool may_say(const struct node *node, const struct service_msg *service_msg,
+                    enum service from)
 {
-    return from == SERVICE_COUNT || service_tid(node, from) == letter->source;
+    return from == SERVICE_COUNT || service_tid(node, from) == service_msg->source;
 }
 
-static void take(struct node *node, struct letter *letter)
+static void take(struct node *node, struct service_msg *service_msg)
 {
     for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
-        if (rules[i].tag != letter->tag || !may_say(node, letter, rules[i].from))
+        if (rules[i].tag != service_msg->tag || !may_say(node, service_msg, rules[i].from))
             continue;
-        rules[i].take(node, letter);
-        if (!rd_ok(&letter->body))
+        rules[i].take(node, service_msg);
+        if (!rd_ok(&service_msg->body))
             node_log(node, LOG_LEVEL_WARN, "task t%x: its message with tag %d to the daemon has "
-                     "not all its fields", letter->source, letter->tag);
+                     "not all its fields", service_msg->source, service_msg->tag);
         return;
     }
     node_log(node, LOG_LEVEL_WARN, "task t%x: a message with tag %d to the daemon, from one that "
-             "is not registered for it", letter->source, letter->tag);
+             "is not registered for it", service_msg->source, service_msg->tag);
 }
 
 /* ---- put together ---- */
 
-struct open_letter {
-    struct list link; /* in task->letters */
+struct open_service_msg {
+    struct list link; /* in task->service messages */
     uint32_t destination;
     uint64_t sequence;
     struct wr bytes; /* message head and body */
 };
 
-#define OPEN_LETTER_OF(pos) LIST_ENTRY(pos, struct open_letter, link)
+#define OPEN_SERVICE_MSG_OF(pos) LIST_ENTRY(pos, struct open_service_msg, link)
 
-static void open_destroy(struct open_letter *open)
+static void open_destroy(struct open_service_msg *open)
 {
     list_remove(&open->link);
     wr_fini(&open->bytes);
     mem_free(open);
 }
 
-void letters_drop(struct task *task)
+void service_msgs_drop(struct task *task)
 {
-    LIST_EACH(pos, following, &task->letters)
-        open_destroy(OPEN_LETTER_OF(pos));
+    LIST_EACH(pos, following, &task->service_msgs)
+        open_destroy(OPEN_SERVICE_MSG_OF(pos));
 }
 
-static struct open_letter *open_begin(struct task *task, const struct frame *frame)
+static struct open_service_msg *open_begin(struct task *task, const struct frame *frame)
 {
     size_t count = 0;
-    LIST_EACH(pos, following, &task->letters)
+    LIST_EACH(pos, following, &task->service_msgs)
         count++;
-    struct open_letter *open = count < LETTERS_OPEN_MAX ? mem_calloc(1, sizeof(*open)) : NULL;
+    struct open_service_msg *open = count < SERVICE_MSGS_OPEN_MAX ? mem_calloc(1, sizeof(*open))
+                                                                  : NULL;
     if (!open)
         return NULL;
     open->destination = frame->destination;
     open->sequence = frame->sequence;
     wr_init(&open->bytes);
-    list_push_back(&task->letters, &open->link);
+    list_push_back(&task->service_msgs, &open->link);
     return open;
 }
 
-static struct open_letter *open_find(const struct task *task, const struct frame *frame)
+static struct open_service_msg *open_find(const struct task *task, const struct frame *frame)
 {
-    LIST_EACH(pos, following, &task->letters) {
-        struct open_letter *open = OPEN_LETTER_OF(pos);
+    LIST_EACH(pos, following, &task->service_msgs) {
+        struct open_service_msg *open = OPEN_SERVICE_MSG_OF(pos);
         if (open->destination == frame->destination && open->sequence == frame->sequence)
             return open;
     }
@@ -97,7 +99,7 @@ static struct open_letter *open_find(const struct task *task, const struct frame
 }
 
 /* "My daemon" is host 0. */
-static void deliver(struct node *node, uint32_t source, const struct open_letter *open)
+static void deliver(struct node *node, uint32_t source, const struct open_service_msg *open)
 {
     struct rd rd = rd_init(open->bytes.bytes, open->bytes.length);
     struct message_head head;
@@ -109,12 +111,12 @@ static void deliver(struct node *node, uint32_t source, const struct open_letter
                  "PvmDataDefault", source);
         return;
     }
-    struct letter letter = {source, head.tag, head.wait_id, rd};
+    struct service_msg service_msg = {source, head.tag, head.wait_id, rd};
     if (number == 0 || number == node->config.number) {
-        take(node, &letter);
+        take(node, &service_msg);
     } else if (host) {
-        struct message message = {.type = DM_LETTER};
-        message.dm_letter = (struct wire_dm_letter){
+        struct message message = {.type = DM_SERVICE_MSG};
+        message.dm_service_msg = (struct wire_dm_service_msg){
             .source = source,
             .tag = head.tag,
             .wait_id = head.wait_id,
@@ -123,14 +125,14 @@ static void deliver(struct node *node, uint32_t source, const struct open_letter
     }
 }
 
-void letter_frame(struct node *node, struct task *task, const struct frame *frame)
+void service_msg_frame(struct node *node, struct task *task, const struct frame *frame)
 {
-    struct open_letter *open =
+    struct open_service_msg *open =
         frame->flags & FRAME_FIRST ? open_begin(task, frame) : open_find(task, frame);
     if (!open)
         return; /* of one that was given up */
     wr_bytes(&open->bytes, frame->body.data, frame->body.length);
-    const bool is_too_long = open->bytes.length > LETTER_BYTES_MAX;
+    const bool is_too_long = open->bytes.length > SERVICE_MSG_BYTES_MAX;
     if (is_too_long || open->bytes.bad)
         node_log(node, LOG_LEVEL_WARN, "task t%x: a message to a daemon is lost, %s", task->tid,
                  is_too_long ? "it has more than 4 MiB" : "no memory");
@@ -141,26 +143,26 @@ void letter_frame(struct node *node, struct task *task, const struct frame *fram
     open_destroy(open);
 }
 
-void letter_message(struct node *node, uint64_t peer, const struct message *message)
+void service_msg_message(struct node *node, uint64_t peer, const struct message *message)
 {
-    const struct wire_dm_letter *came = &message->dm_letter;
+    const struct wire_dm_service_msg *came = &message->dm_service_msg;
     const struct host *host = host_by_tid(&node->hosts, came->source);
-    struct letter letter = {came->source, came->tag, came->wait_id,
+    struct service_msg service_msg = {came->source, came->tag, came->wait_id,
                             rd_init(came->body.data, came->body.length)};
     if (host && host->info.epoch == peer)
-        take(node, &letter);
+        take(node, &service_msg);
 }
 
 /* ---- written ---- */
 
-void letter_send(struct node *node, uint32_t tid, enum letter_tag tag, uint32_t wait_id,
-                 struct wr *body)
+void service_msg_send(struct node *node, uint32_t tid, enum service_msg_tag tag, uint32_t wait_id,
+                      struct wr *body)
 {
     struct message_head head = {
         .encoding = ENCODING_XDR, .tag = tag, .wait_id = wait_id, .length = body->length};
     if (body->bad)
         node_fatal(node, "no memory for a message to a service");
     else
-        route_own_letter(node, tid, &head, body->bytes);
+        route_own_service_msg(node, tid, &head, body->bytes);
     wr_fini(body);
 }

@@ -3,8 +3,8 @@
  * Messages that tasks send to daemons: what registered services answer and ask
  * (core/replicated/service.h). They are ordinary messages of the program, packed with
  * PvmDataDefault, to a tid with the S bit (CST-1). The daemon of the sender puts each together; one
- * for another daemon goes there whole, as DM_LETTER. The other way a daemon writes to a task as
- * anybody does: letter_send().
+ * for another daemon goes there whole, as DM_SERVICE_MSG. The other way a daemon writes to a task
+ * as anybody does: service_msg_send().
  */
 #ifndef CORE_MESSAGES_SERVICE_MSG_H
 #define CORE_MESSAGES_SERVICE_MSG_H
@@ -17,12 +17,12 @@ struct node;
 struct task;
 
 enum {
-    LETTER_BYTES_MAX = 4 * 1024 * 1024,
-    LETTERS_OPEN_MAX = 16 /* of one task: begun and not finished */
+    SERVICE_MSG_BYTES_MAX = 4 * 1024 * 1024,
+    SERVICE_MSGS_OPEN_MAX = 16 /* of one task: begun and not finished */
 };
 
 /* CST-17: the numbers of SM_SPAWN and so on, from 0x80040001 on. */
-enum letter_tag {
+enum service_msg_tag {
     SM_SPAWN = -0x7ffbffff,
     SM_EXEC,
     SM_EXECACK,
@@ -43,7 +43,7 @@ enum letter_tag {
 };
 
 /* One that came. */
-struct letter {
+struct service_msg {
     uint32_t source;
     int32_t tag;
     uint32_t wait_id; /* of the message it answers */
@@ -51,14 +51,14 @@ struct letter {
 };
 
 /* A frame of |task| to a daemon. */
-void letter_frame(struct node *node, struct task *task, const struct frame *frame);
+void service_msg_frame(struct node *node, struct task *task, const struct frame *frame);
 /* |task| will finish none. */
-void letters_drop(struct task *task);
-/* DM_LETTER. */
-void letter_message(struct node *node, uint64_t peer, const struct message *message);
+void service_msgs_drop(struct task *task);
+/* DM_SERVICE_MSG. */
+void service_msg_message(struct node *node, uint64_t peer, const struct message *message);
 
 /* Sends |body| to the task |tid|, wherever it is, and frees it; context 0. */
-void letter_send(struct node *node, uint32_t tid, enum letter_tag tag, uint32_t wait_id,
-                 struct wr *body);
+void service_msg_send(struct node *node, uint32_t tid, enum service_msg_tag tag, uint32_t wait_id,
+                      struct wr *body);
 
 #endif

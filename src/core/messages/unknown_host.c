@@ -5,69 +5,70 @@
 #include "base/mem.h"
 #include "core/messages/route.h"
 
-struct early_frame {
+struct held_frame {
     struct list link;
     struct frame frame;
 };
 
-bool early_may_come(const struct node *node, uint32_t tid)
+bool unknown_host_may_join(const struct node *node, uint32_t tid)
 {
     return tid_host_number(tid) > node->hosts.last_number;
 }
 
-int early_ask(struct node *node, const struct command_ask *ask, uint32_t tid)
+int unknown_host_ask(struct node *node, const struct command_ask *ask, uint32_t tid)
 {
     struct message barrier = {.type = CMD_BARRIER, .cmd_barrier = {.subject = tid}};
     return command_ask(node, ask, &barrier);
 }
 
-bool early_hold(struct node *node, const struct frame *frame)
+bool unknown_host_hold(struct node *node, const struct frame *frame)
 {
     const uint64_t bytes = FRAME_HEADER_BYTES + frame->body.length;
-    if (!early_may_come(node, frame->destination) || node->early_bytes + bytes > EARLY_BYTES_MAX)
+    if (!unknown_host_may_join(node, frame->destination) ||
+        node->unknown_host_bytes + bytes > UNKNOWN_HOST_BYTES_MAX)
         return false;
-    struct early_frame *early = mem_calloc(1, sizeof(*early));
-    if (!early) {
+    struct held_frame *held = mem_calloc(1, sizeof(*held));
+    if (!held) {
         node_fatal(node, "no memory for a frame to a host that is yet to come");
         return true;
     }
-    early->frame = frame_hold(frame);
-    list_push_back(&node->early, &early->link);
-    node->early_bytes += bytes;
+    held->frame = frame_hold(frame);
+    list_push_back(&node->unknown_host_frames, &held->link);
+    node->unknown_host_bytes += bytes;
     return true;
 }
 
-static void early_take(struct node *node, struct early_frame *early)
+static void held_unlink(struct node *node, struct held_frame *held)
 {
-    list_remove(&early->link);
-    node->early_bytes -= FRAME_HEADER_BYTES + early->frame.body.length;
+    list_remove(&held->link);
+    node->unknown_host_bytes -= FRAME_HEADER_BYTES + held->frame.body.length;
 }
 
-static void early_destroy(struct early_frame *early)
+static void held_destroy(struct held_frame *held)
 {
-    frame_drop(&early->frame);
-    mem_free(early);
+    frame_drop(&held->frame);
+    mem_free(held);
 }
 
-void early_release(struct node *node)
+void unknown_host_release(struct node *node)
 {
-    LIST_EACH(pos, following, &node->early)
+    LIST_EACH(pos, following, &node->unknown_host_frames)
     {
-        struct early_frame *early = LIST_ENTRY(pos, struct early_frame, link);
-        if (early_may_come(node, early->frame.destination))
+        struct held_frame *held = LIST_ENTRY(pos, struct held_frame, link);
+        if (unknown_host_may_join(node, held->frame.destination))
             continue;
-        early_take(node, early);
-        route_frame(node, &early->frame);
-        early_destroy(early);
+        held_unlink(node, held);
+        route_frame(node, &held->frame);
+        held_destroy(held);
     }
 }
 
-void early_fini(struct node *node)
+void unknown_host_fini(struct node *node)
 {
-    LIST_EACH(pos, following, &node->early)
+    LIST_EACH(pos, following, &node->unknown_host_frames)
     {
-        struct early_frame *early = LIST_ENTRY(pos, struct early_frame, link);
-        early_take(node, early);
-        early_destroy(early);
+        struct held_frame *held = LIST_ENTRY(pos, struct held_frame, link);
+        held_unlink(node, held);
+        held_destroy(held);
     }
 }

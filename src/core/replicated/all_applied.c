@@ -7,14 +7,14 @@
 
 /* ---- at the daemon of who asked ---- */
 
-/* Without a master now: everywhere_again(). */
+/* Without a master now: all_applied_resend(). */
 static void ask_master(struct node *node, const struct wait *wait)
 {
     const uint64_t master = node_master(node);
-    struct message question = {.type = DM_ASK_EVERYWHERE,
-                               .dm_ask_everywhere = {.index = wait->index}};
+    struct message question = {.type = DM_ASK_ALL_APPLIED,
+                               .dm_ask_all_applied = {.index = wait->index}};
     if (master == node->config.epoch)
-        everywhere_question(node, master, &question);
+        all_applied_question(node, master, &question);
     else if (master)
         node_send(node, master, &question);
 }
@@ -28,17 +28,17 @@ static int keep_answer(struct wait *wait, const struct message *answer)
     return failed;
 }
 
-void everywhere_answer(struct node *node, struct command *command, struct message *answer,
-                       uint64_t patience_ns)
+void all_applied_answer(struct node *node, struct command *command, struct message *answer,
+                        uint64_t patience_ns)
 {
     struct asker asker = {
         .conn = command->conn, .wait = command->wait, .service = command->service};
     if (!command->conn && !command->service)
         return;
     command_number(answer, command->wait);
-    struct wait *wait = patience_ns ? wait_create(node, WAIT_EVERYWHERE, asker) : NULL;
+    struct wait *wait = patience_ns ? wait_create(node, WAIT_ALL_APPLIED, asker) : NULL;
     if (!wait || keep_answer(wait, answer) < 0 || !wait_expect(node, wait, 0, 0, 0) ||
-        (patience_ns != EVERYWHERE_SURELY &&
+        (patience_ns != ALL_APPLIED_NO_TIMEOUT &&
          timer_set(node, &wait->timer, node->now_ns + patience_ns) < 0)) {
         if (wait)
             wait_destroy(node, wait);
@@ -54,34 +54,34 @@ static void all_have(struct node *node, uint64_t index)
 {
     LIST_EACH(pos, following, &node->waits.all) {
         struct wait *wait = LIST_ENTRY(pos, struct wait, link);
-        if (wait->kind == WAIT_EVERYWHERE && wait->index <= index)
+        if (wait->kind == WAIT_ALL_APPLIED && wait->index <= index)
             wait_answered(node, wait, &wait->parts[0]);
     }
 }
 
-void everywhere_message(struct node *node, uint64_t peer, const struct message *message)
+void all_applied_message(struct node *node, uint64_t peer, const struct message *message)
 {
     (void)peer;
-    all_have(node, message->dm_everywhere.index);
+    all_have(node, message->dm_all_applied.index);
 }
 
-void everywhere_again(struct node *node)
+void all_applied_resend(struct node *node)
 {
     LIST_EACH(pos, following, &node->waits.all) {
         const struct wait *wait = LIST_ENTRY(pos, struct wait, link);
-        if (wait->kind == WAIT_EVERYWHERE)
+        if (wait->kind == WAIT_ALL_APPLIED)
             ask_master(node, wait);
     }
 }
 
-void everywhere_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
+void all_applied_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
 {
     (void)node;
     (void)wait;
     (void)part;
 }
 
-void everywhere_finish(struct node *node, struct wait *wait)
+void all_applied_finish(struct node *node, struct wait *wait)
 {
     asker_answer(node, &wait->asker, &wait->answer);
 }
@@ -96,11 +96,11 @@ struct told {
 
 /* Who does not lead any more need not answer: the next one is asked. Of an entry that is not there
  * nobody can have heard, and it would be waited for as long as the machine lives. */
-void everywhere_question(struct node *node, uint64_t peer, const struct message *message)
+void all_applied_question(struct node *node, uint64_t peer, const struct message *message)
 {
     if (!log_is_leader(node->log))
         return;
-    if (message->dm_ask_everywhere.index > log_last_index(node->log)) {
+    if (message->dm_ask_all_applied.index > log_last_index(node->log)) {
         node->counters.peer_malformed++;
         return;
     }
@@ -109,7 +109,7 @@ void everywhere_question(struct node *node, uint64_t peer, const struct message 
         node_fatal(node, "no memory to tell who waits for all hosts");
         return;
     }
-    *told = (struct told){.asker = peer, .index = message->dm_ask_everywhere.index};
+    *told = (struct told){.asker = peer, .index = message->dm_ask_all_applied.index};
     list_push_back(&node->lead.told, &told->link);
 }
 
@@ -126,11 +126,11 @@ static bool all_have_applied(const struct node *node, uint64_t index)
     return log_applied_by_all(node->log, MAX_OF(index, tree_index));
 }
 
-void everywhere_run(struct node *node)
+void all_applied_run(struct node *node)
 {
     LIST_EACH(pos, following, &node->lead.told) {
         struct told *told = LIST_ENTRY(pos, struct told, link);
-        struct message message = {.type = DM_EVERYWHERE, .dm_everywhere = {.index = told->index}};
+        struct message message = {.type = DM_ALL_APPLIED, .dm_all_applied = {.index = told->index}};
         if (!all_have_applied(node, told->index))
             return;
         if (told->asker == node->config.epoch)
@@ -141,7 +141,7 @@ void everywhere_run(struct node *node)
     }
 }
 
-void everywhere_fini(struct node *node)
+void all_applied_fini(struct node *node)
 {
     LIST_EACH(pos, following, &node->lead.told)
         told_destroy(LIST_ENTRY(pos, struct told, link));

@@ -190,7 +190,7 @@ static void say_all_again(struct node *node)
 {
     LIST_EACH(pos, following, &node->commands.open)
         COMMAND_OF(pos)->is_sent = false;
-    everywhere_again(node);
+    all_applied_resend(node);
     group_calls_again(node);
 }
 

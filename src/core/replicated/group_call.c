@@ -8,11 +8,11 @@
 #include "core/replicated/lend.h"
 
 struct call {
-    struct list link;      /* in a gathering, oldest first */
+    struct list link;      /* in a local arrivals, oldest first */
     struct conn *conn;
     uint32_t wait;
     uint32_t tid;
-    enum gate_kind kind;
+    enum group_call_kind kind;
     uint32_t count;
     uint32_t grace_ms;
     struct wire_group_call name; /* .number 0: another thread of the task called before */
@@ -22,7 +22,7 @@ struct call {
     bool is_sent;          /* to the master of now */
 };
 
-struct gathering {
+struct local_arrivals {
     struct list link;
     uint64_t group;
     bool is_stirred;
@@ -33,14 +33,14 @@ struct gathering {
 };
 
 #define CALL_OF(pos) LIST_ENTRY(pos, struct call, link)
-#define GATHERING_OF(pos) LIST_ENTRY(pos, struct gathering, link)
+#define ARRIVALS_OF(pos) LIST_ENTRY(pos, struct local_arrivals, link)
 
 void group_calls_init(struct group_calls *calls)
 {
     *calls = (struct group_calls){0};
-    list_init(&calls->gatherings);
-    list_init(&calls->gates);
-    timer_init(&calls->timer, TIMER_GATES);
+    list_init(&calls->local_arrivals);
+    list_init(&calls->pending_barriers);
+    timer_init(&calls->timer, TIMER_BARRIERS);
 }
 
 static void call_destroy(struct call *call)
@@ -49,12 +49,12 @@ static void call_destroy(struct call *call)
     mem_free(call);
 }
 
-static void gathering_destroy_if_empty(struct gathering *gathering)
+static void arrivals_destroy_if_empty(struct local_arrivals *arrivals)
 {
-    if (!list_is_empty(&gathering->calls) || !list_is_empty(&gathering->passed))
+    if (!list_is_empty(&arrivals->calls) || !list_is_empty(&arrivals->passed))
         return;
-    list_remove(&gathering->link);
-    mem_free(gathering);
+    list_remove(&arrivals->link);
+    mem_free(arrivals);
 }
 
 /* NULL = those of all. */
@@ -68,24 +68,24 @@ static void forget(struct list *calls, const struct conn *conn)
 
 void group_calls_forget_conn(struct node *node, const struct conn *conn)
 {
-    LIST_EACH(pos, following, &node->group_calls.gatherings) {
-        forget(&GATHERING_OF(pos)->calls, conn);
-        forget(&GATHERING_OF(pos)->passed, conn);
-        gathering_destroy_if_empty(GATHERING_OF(pos));
+    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
+        forget(&ARRIVALS_OF(pos)->calls, conn);
+        forget(&ARRIVALS_OF(pos)->passed, conn);
+        arrivals_destroy_if_empty(ARRIVALS_OF(pos));
     }
 }
 
 void group_calls_fini(struct node *node)
 {
     group_calls_forget_conn(node, NULL);
-    gates_fini(&node->group_calls.gates);
+    pending_barriers_fini(&node->group_calls.pending_barriers);
     timer_stop(node, &node->group_calls.timer);
 }
 
 static void set_timer(struct node *node)
 {
     struct group_calls *calls = &node->group_calls;
-    uint64_t at_ns = gates_deadline(&calls->gates);
+    uint64_t at_ns = pending_barriers_deadline(&calls->pending_barriers);
     if (calls->patience_ends_ns)
         at_ns = MIN_OF(at_ns, calls->patience_ends_ns);
     if (at_ns == UINT64_MAX)
@@ -96,61 +96,62 @@ static void set_timer(struct node *node)
 
 /* ---- asking ---- */
 
-static void stir(struct node *node, struct gathering *gathering)
+static void stir(struct node *node, struct local_arrivals *arrivals)
 {
-    gathering->is_stirred = true;
+    arrivals->is_stirred = true;
     node->group_calls.is_stirred = true;
 }
 
-static struct gathering *gathering_of(struct node *node, uint64_t group)
+static struct local_arrivals *arrivals_of(struct node *node, uint64_t group)
 {
-    LIST_EACH(pos, following, &node->group_calls.gatherings) {
-        if (GATHERING_OF(pos)->group == group)
-            return GATHERING_OF(pos);
+    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
+        if (ARRIVALS_OF(pos)->group == group)
+            return ARRIVALS_OF(pos);
     }
-    struct gathering *gathering = mem_calloc(1, sizeof(*gathering));
-    if (!gathering)
+    struct local_arrivals *arrivals = mem_calloc(1, sizeof(*arrivals));
+    if (!arrivals)
         return NULL;
-    gathering->group = group;
-    list_init(&gathering->calls);
-    list_init(&gathering->passed);
-    list_push_back(&node->group_calls.gatherings, &gathering->link);
-    return gathering;
+    arrivals->group = group;
+    list_init(&arrivals->calls);
+    list_init(&arrivals->passed);
+    list_push_back(&node->group_calls.local_arrivals, &arrivals->link);
+    return arrivals;
 }
 
 /* What the call comes to before anybody else is asked: 0 = it waits. */
-static int32_t refusal(const struct group *group, uint32_t tid, const struct wire_tm_gate *gate)
+static int32_t refusal(const struct group *group, uint32_t tid,
+                       const struct wire_tm_barrier *pending)
 {
     if (!group || group->state == GROUP_BROKEN)
-        return *gate->name ? STATUS_NO_GROUP : STATUS_NULL_GROUP;
+        return *pending->name ? STATUS_NO_GROUP : STATUS_NULL_GROUP;
     if (group_instance(group, tid) < 0)
         return STATUS_NOT_IN_GROUP;
-    if (gate->kind == GATE_FREEZE && group->state != GROUP_OPEN)
+    if (pending->kind == GROUP_CALL_FREEZE && group->state != GROUP_OPEN)
         return STATUS_DUP_GROUP;
-    return gate->count == -1 || gate->count > 0 ? 0 : STATUS_MISMATCH;
+    return pending->count == -1 || pending->count > 0 ? 0 : STATUS_MISMATCH;
 }
 
 static int keep(struct node *node, struct conn *conn, const struct group *group,
-                const struct wire_tm_gate *gate)
+                const struct wire_tm_barrier *pending)
 {
-    struct gathering *gathering = gathering_of(node, group->id);
-    struct call *call = gathering ? mem_calloc(1, sizeof(*call)) : NULL;
+    struct local_arrivals *arrivals = arrivals_of(node, group->id);
+    struct call *call = arrivals ? mem_calloc(1, sizeof(*call)) : NULL;
     if (!call) {
-        if (gathering)
-            gathering_destroy_if_empty(gathering);
+        if (arrivals)
+            arrivals_destroy_if_empty(arrivals);
         return -1;
     }
     call->conn = conn;
-    call->wait = gate->wait;
+    call->wait = pending->wait;
     call->tid = conn->task->tid;
-    call->kind = (enum gate_kind)gate->kind;
-    call->count = gate->count == -1 ? (uint32_t)group->size : (uint32_t)gate->count;
-    call->grace_ms = gate->grace_ms;
-    call->could_meet = gate->could_meet != 0;
-    call->generation = gate->generation;
+    call->kind = (enum group_call_kind)pending->kind;
+    call->count = pending->count == -1 ? (uint32_t)group->size : (uint32_t)pending->count;
+    call->grace_ms = pending->grace_ms;
+    call->could_meet = pending->could_meet != 0;
+    call->generation = pending->generation;
     call->name.seat = (uint32_t)group_instance(group, call->tid);
-    list_push_back(&gathering->calls, &call->link);
-    stir(node, gathering);
+    list_push_back(&arrivals->calls, &call->link);
+    stir(node, arrivals);
     return 0;
 }
 
@@ -167,44 +168,44 @@ static struct call *find_call(const struct list *calls, const struct conn *conn)
 /* True: the shared-memory barrier in which the caller waited was closed, but everybody in there had
  * been counted. */
 static bool has_called(struct node *node, const struct conn *conn, uint64_t group,
-                       const struct wire_tm_gate *gate)
+                       const struct wire_tm_barrier *pending)
 {
-    struct gathering *gathering = gathering_of(node, group);
-    struct call *open = gathering ? find_call(&gathering->calls, conn) : NULL;
-    struct call *passed = gathering ? find_call(&gathering->passed, conn) : NULL;
+    struct local_arrivals *arrivals = arrivals_of(node, group);
+    struct call *open = arrivals ? find_call(&arrivals->calls, conn) : NULL;
+    struct call *passed = arrivals ? find_call(&arrivals->passed, conn) : NULL;
     bool is_answered = false;
-    if (open && open->generation == gate->generation) {
-        open->wait = gate->wait;
+    if (open && open->generation == pending->generation) {
+        open->wait = pending->wait;
         open->generation = 0;
         return true;
     }
     if (passed) {
-        is_answered = passed->generation == gate->generation;
+        is_answered = passed->generation == pending->generation;
         if (is_answered)
-            node_answer_done(node, passed->conn, gate->wait, passed->status);
+            node_answer_done(node, passed->conn, pending->wait, passed->status);
         call_destroy(passed);
     }
-    if (gathering)
-        gathering_destroy_if_empty(gathering);
+    if (arrivals)
+        arrivals_destroy_if_empty(arrivals);
     return is_answered;
 }
 
-void gate_request(struct node *node, struct conn *conn, const struct message *message)
+void barrier_request(struct node *node, struct conn *conn, const struct message *message)
 {
-    struct wire_tm_gate gate = message->tm_gate;
-    const struct group *group = group_find(&node->groups, gate.name);
+    struct wire_tm_barrier pending = message->tm_barrier;
+    const struct group *group = group_find(&node->groups, pending.name);
     if (group && group_instance(group, conn->task->tid) >= 0) {
         shm_barrier_withdraw(node, group->id);
-        if (has_called(node, conn, group->id, &gate))
+        if (has_called(node, conn, group->id, &pending))
             return;
     }
-    gate.generation = 0;
-    int32_t status = gate.kind < GATE_KINDS ? refusal(group, conn->task->tid, &gate)
+    pending.generation = 0;
+    int32_t status = pending.kind < GROUP_CALL_KINDS ? refusal(group, conn->task->tid, &pending)
                                             : STATUS_BAD_PARAM;
-    if (status == 0 && keep(node, conn, group, &gate) < 0)
+    if (status == 0 && keep(node, conn, group, &pending) < 0)
         status = STATUS_NO_MEM;
     if (status < 0)
-        node_answer_done(node, conn, gate.wait, status);
+        node_answer_done(node, conn, pending.wait, status);
 }
 
 void all_here_request(struct node *node, struct conn *conn, const struct message *message)
@@ -212,30 +213,30 @@ void all_here_request(struct node *node, struct conn *conn, const struct message
     const struct wire_tm_all_here *all = &message->tm_all_here;
     const struct group *group = group_find(&node->groups, all->name);
     struct shm_barrier_record *shm_barrier = group ? shm_barrier_find(node, group->id) : NULL;
-    struct gathering *gathering = shm_barrier ? gathering_of(node, group->id) : NULL;
-    const struct wire_tm_gate gate = {
+    struct local_arrivals *arrivals = shm_barrier ? arrivals_of(node, group->id) : NULL;
+    const struct wire_tm_barrier pending = {
         .count = -1, .grace_ms = all->grace_ms, .could_meet = 1, .generation = all->generation};
-    if (!gathering || all->generation != shm_barrier->generation + 1 ||
+    if (!arrivals || all->generation != shm_barrier->generation + 1 ||
         group_instance(group, conn->task->tid) < 0)
         return; /* two may have been the last; or it was closed */
     shm_barrier->generation = all->generation;
-    forget(&gathering->passed, NULL); /* they did, or would not be here */
+    forget(&arrivals->passed, NULL); /* they did, or would not be here */
     for (size_t i = 0; i < group->seat_count; i++) {
         const uint32_t tid = group->seats[i].tid;
         const struct task *task = node_is_own_tid(node, tid) ? task_find(&node->tasks, tid) : NULL;
-        if (task && task->conn && keep(node, task->conn, group, &gate) < 0)
+        if (task && task->conn && keep(node, task->conn, group, &pending) < 0)
             node_fatal(node, "no memory for the calls of a group");
     }
 }
 
-const struct group *group_call_of(const struct node *node, uint32_t tid, enum gate_kind *kind)
+const struct group *group_call_of(const struct node *node, uint32_t tid, enum group_call_kind *kind)
 {
-    LIST_EACH(pos, following, &node->group_calls.gatherings) {
-        LIST_EACH(at, next, &GATHERING_OF(pos)->calls) {
+    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
+        LIST_EACH(at, next, &ARRIVALS_OF(pos)->calls) {
             if (CALL_OF(at)->tid != tid)
                 continue;
             *kind = CALL_OF(at)->kind;
-            return group_by_id(&node->groups, GATHERING_OF(pos)->group);
+            return group_by_id(&node->groups, ARRIVALS_OF(pos)->group);
         }
     }
     return NULL;
@@ -261,9 +262,10 @@ static bool is_answered(const struct call *call, const struct group *group, int3
 }
 
 /* One call of a member at a time has a number, the oldest: a task with threads counts once. */
-static void number(const struct gathering *gathering, struct call *call, const struct group *group)
+static void number(const struct local_arrivals *arrivals, struct call *call,
+                   const struct group *group)
 {
-    LIST_EACH(pos, following, &gathering->calls) {
+    LIST_EACH(pos, following, &arrivals->calls) {
         if (CALL_OF(pos)->tid != call->tid)
             continue;
         if (CALL_OF(pos) == call)
@@ -278,7 +280,7 @@ static void answer(struct node *node, const struct call *call, const struct grou
 {
     struct wire_group_info info;
     struct message message = {.type = TM_GROUPINFO, .tm_groupinfo = {.wait = call->wait}};
-    if (call->kind == GATE_FREEZE && status > 0 &&
+    if (call->kind == GROUP_CALL_FREEZE && status > 0 &&
         group_describe(node, group, &node->scratch, &info) == 0) {
         message.tm_groupinfo.groups = (struct wire_group_info_list){1, &info};
         node_answer(node, call->conn, &message);
@@ -288,54 +290,55 @@ static void answer(struct node *node, const struct call *call, const struct grou
 }
 
 /* They pass together or come for their answers. */
-static void answer_shm_barrier(struct node *node, const struct gathering *gathering)
+static void answer_shm_barrier(struct node *node, const struct local_arrivals *arrivals)
 {
-    const struct shm_barrier_record *shm_barrier = shm_barrier_find(node, gathering->group);
+    const struct shm_barrier_record *shm_barrier = shm_barrier_find(node, arrivals->group);
     if (!shm_barrier)
         return;
     bool all_pass = true;
-    LIST_EACH(pos, following, &gathering->calls)
+    LIST_EACH(pos, following, &arrivals->calls)
         all_pass &= CALL_OF(pos)->generation == 0;
-    LIST_EACH(pos, following, &gathering->passed)
+    LIST_EACH(pos, following, &arrivals->passed)
         all_pass &= CALL_OF(pos)->status == 0;
     if (all_pass)
         shm_barrier_open(node, shm_barrier);
     else
-        shm_barrier_withdraw(node, gathering->group);
+        shm_barrier_withdraw(node, arrivals->group);
 }
 
-static void answer_calls(struct node *node, struct gathering *gathering, const struct group *group)
+static void answer_calls(struct node *node, struct local_arrivals *arrivals,
+                         const struct group *group)
 {
     bool is_of_shm_barrier = false;
-    LIST_EACH(pos, following, &gathering->calls) {
+    LIST_EACH(pos, following, &arrivals->calls) {
         struct call *call = CALL_OF(pos);
         if (!is_answered(call, group, &call->status)) {
             if (!call->name.number)
-                number(gathering, call, group);
+                number(arrivals, call, group);
         } else if (call->generation) {
             is_of_shm_barrier = true;
             list_remove(&call->link);
-            list_push_back(&gathering->passed, &call->link);
+            list_push_back(&arrivals->passed, &call->link);
         } else {
             answer(node, call, group, call->status);
             call_destroy(call);
         }
     }
     if (is_of_shm_barrier)
-        answer_shm_barrier(node, gathering);
+        answer_shm_barrier(node, arrivals);
 }
 
 /* Others of this host are to come before it can be full. */
-static bool can_wait(const struct node *node, const struct gathering *gathering,
+static bool can_wait(const struct node *node, const struct local_arrivals *arrivals,
                      const struct group *group)
 {
-    const enum gate_kind kind = CALL_OF(gathering->calls.next)->kind;
+    const enum group_call_kind kind = CALL_OF(arrivals->calls.next)->kind;
     size_t missing = 0;
-    if (gathering->is_impatient)
+    if (arrivals->is_impatient)
         return false;
     for (size_t i = 0; i < group->seat_count; i++)
         missing += group->seats[i].tid && node_is_own_tid(node, group->seats[i].tid);
-    LIST_EACH(pos, following, &gathering->calls) {
+    LIST_EACH(pos, following, &arrivals->calls) {
         if (CALL_OF(pos)->count != group->size || CALL_OF(pos)->kind != kind)
             return false;
         missing -= CALL_OF(pos)->name.number != 0;
@@ -346,55 +349,55 @@ static bool can_wait(const struct node *node, const struct gathering *gathering,
 static void send(struct node *node, const struct message *message)
 {
     if (node_is_master(node))
-        gate_message(node, node->config.epoch, message);
+        barrier_message(node, node->config.epoch, message);
     else
         node_send(node, node_master(node), message);
 }
 
 /* Those who call for the same go together, in the order in which they came. */
-static void tell_master(struct node *node, struct gathering *gathering)
+static void tell_master(struct node *node, struct local_arrivals *arrivals)
 {
-    struct message message = {.type = DM_GATE};
-    struct wire_dm_gate *gate = &message.dm_gate;
+    struct message message = {.type = DM_BARRIER};
+    struct wire_dm_barrier *pending = &message.dm_barrier;
     size_t count = 0;
-    LIST_EACH(pos, following, &gathering->calls)
+    LIST_EACH(pos, following, &arrivals->calls)
         count++;
     struct wire_group_call *names = arena_calloc(&node->scratch, count, sizeof(*names));
     if (!names) {
         node_fatal(node, "no memory for the calls of a group");
         return;
     }
-    gate->group = gathering->group;
-    gate->calls.items = names;
-    LIST_EACH(pos, following, &gathering->calls) {
+    pending->group = arrivals->group;
+    pending->calls.items = names;
+    LIST_EACH(pos, following, &arrivals->calls) {
         struct call *call = CALL_OF(pos);
         if (call->is_sent || !call->name.number)
             continue;
-        if (gate->calls.count && (gate->count != call->count || gate->kind != call->kind ||
-                                  gate->could_meet != call->could_meet)) {
+        if (pending->calls.count && (pending->count != call->count || pending->kind != call->kind ||
+                                     pending->could_meet != call->could_meet)) {
             send(node, &message);
-            gate->calls.count = 0;
+            pending->calls.count = 0;
         }
-        gate->kind = (uint8_t)call->kind;
-        gate->count = call->count;
-        gate->grace_ms = call->grace_ms;
-        gate->could_meet = call->could_meet;
-        names[gate->calls.count++] = call->name;
+        pending->kind = (uint8_t)call->kind;
+        pending->count = call->count;
+        pending->grace_ms = call->grace_ms;
+        pending->could_meet = call->could_meet;
+        names[pending->calls.count++] = call->name;
         call->is_sent = true;
     }
-    if (gate->calls.count)
+    if (pending->calls.count)
         send(node, &message);
 }
 
-static void run(struct node *node, struct gathering *gathering)
+static void run(struct node *node, struct local_arrivals *arrivals)
 {
-    const struct group *group = group_by_id(&node->groups, gathering->group);
-    answer_calls(node, gathering, group);
-    if (list_is_empty(&gathering->calls))
+    const struct group *group = group_by_id(&node->groups, arrivals->group);
+    answer_calls(node, arrivals, group);
+    if (list_is_empty(&arrivals->calls))
         return;
-    if (!can_wait(node, gathering, group)) {
+    if (!can_wait(node, arrivals, group)) {
         if (node_master(node))
-            tell_master(node, gathering);
+            tell_master(node, arrivals);
     } else if (!node->group_calls.patience_ends_ns) {
         node->group_calls.patience_ends_ns = node->now_ns + GROUP_PATIENCE_NS;
         set_timer(node);
@@ -407,19 +410,19 @@ bool group_calls_run(struct node *node)
     if (!calls->is_stirred)
         return false;
     calls->is_stirred = false;
-    LIST_EACH(pos, following, &calls->gatherings) {
-        struct gathering *gathering = GATHERING_OF(pos);
-        if (!gathering->is_stirred)
+    LIST_EACH(pos, following, &calls->local_arrivals) {
+        struct local_arrivals *arrivals = ARRIVALS_OF(pos);
+        if (!arrivals->is_stirred)
             continue;
-        gathering->is_stirred = false;
-        run(node, gathering);
-        gathering_destroy_if_empty(gathering);
+        arrivals->is_stirred = false;
+        run(node, arrivals);
+        arrivals_destroy_if_empty(arrivals);
     }
-    return calls->gates_stirred && node_is_master(node);
+    return calls->barriers_changed && node_is_master(node);
 }
 
 struct passing {
-    const struct gathering *gathering;
+    const struct local_arrivals *arrivals;
     const struct group *group;
 };
 
@@ -427,10 +430,10 @@ struct passing {
 static struct conn *who_passes(void *context, uint32_t tid)
 {
     const struct passing *passing = context;
-    LIST_EACH(pos, following, &passing->gathering->calls) {
+    LIST_EACH(pos, following, &passing->arrivals->calls) {
         const struct call *call = CALL_OF(pos);
         int32_t status;
-        if (call->tid == tid && call->name.number && call->kind == GATE_BARRIER)
+        if (call->tid == tid && call->name.number && call->kind == GROUP_CALL_BARRIER)
             return call->could_meet && !call->generation &&
                            is_answered(call, passing->group, &status) && status == 0
                        ? call->conn
@@ -442,15 +445,15 @@ static struct conn *who_passes(void *context, uint32_t tid)
 void group_calls_passed(struct node *node, const struct wire_cmd_group_pass *pass)
 {
     const struct group *group = group_by_id(&node->groups, pass->group);
-    LIST_EACH(pos, following, &node->group_calls.gatherings) {
-        struct gathering *gathering = GATHERING_OF(pos);
-        struct passing passing = {gathering, group};
-        if (gathering->group != pass->group)
+    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
+        struct local_arrivals *arrivals = ARRIVALS_OF(pos);
+        struct passing passing = {arrivals, group};
+        if (arrivals->group != pass->group)
             continue;
         if (group)
             shm_barrier_offer(node, group, pass->shm_barrier, who_passes, &passing);
-        answer_calls(node, gathering, group);
-        gathering_destroy_if_empty(gathering);
+        answer_calls(node, arrivals, group);
+        arrivals_destroy_if_empty(arrivals);
     }
     group_calls_changed(node);
 }
@@ -458,73 +461,73 @@ void group_calls_passed(struct node *node, const struct wire_cmd_group_pass *pas
 void group_calls_changed(struct node *node)
 {
     shm_barriers_review(node);
-    LIST_EACH(pos, following, &node->group_calls.gatherings)
-        stir(node, GATHERING_OF(pos));
-    node->group_calls.gates_stirred = true;
+    LIST_EACH(pos, following, &node->group_calls.local_arrivals)
+        stir(node, ARRIVALS_OF(pos));
+    node->group_calls.barriers_changed = true;
 }
 
 void group_calls_again(struct node *node)
 {
-    LIST_EACH(pos, following, &node->group_calls.gatherings) {
-        LIST_EACH(at, next, &GATHERING_OF(pos)->calls)
+    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
+        LIST_EACH(at, next, &ARRIVALS_OF(pos)->calls)
             CALL_OF(at)->is_sent = false;
-        stir(node, GATHERING_OF(pos));
+        stir(node, ARRIVALS_OF(pos));
     }
 }
 
 /* ---- at the master ---- */
 
-void gate_message(struct node *node, uint64_t peer, const struct message *message)
+void barrier_message(struct node *node, uint64_t peer, const struct message *message)
 {
-    const struct wire_dm_gate *arrived = &message->dm_gate;
+    const struct wire_dm_barrier *arrived = &message->dm_barrier;
     struct group_calls *calls = &node->group_calls;
     const struct group *group = group_by_id(&node->groups, arrived->group);
-    if (arrived->kind >= GATE_KINDS || arrived->count == 0 || arrived->count > INT32_MAX) {
+    if (arrived->kind >= GROUP_CALL_KINDS || arrived->count == 0 || arrived->count > INT32_MAX) {
         node->counters.peer_malformed++;
         return;
     }
     if (!node_is_master(node) || !group)
         return; /* the next master is told; or the group has gone since */
-    if (gates_arrive(&calls->gates, group, arrived) < 0)
+    if (pending_barriers_arrive(&calls->pending_barriers, group, arrived) < 0)
         node_fatal(node, "no memory for the calls of a group");
-    calls->gates_stirred = true;
+    calls->barriers_changed = true;
     (void)peer;
 }
 
 /* All members are let through a barrier and could have met in memory. */
-static bool is_whole_group(const struct gate *gate, const struct group *group)
+static bool is_whole_group(const struct pending_barrier *pending, const struct group *group)
 {
-    return gate->kind == GATE_BARRIER && gate->status == 0 && gate->could_meet &&
-           gate->call_count == group->size;
+    return pending->kind == GROUP_CALL_BARRIER && pending->status == 0 && pending->could_meet &&
+           pending->call_count == group->size;
 }
 
-static void say(struct node *node, struct gate *gate)
+static void say(struct node *node, struct pending_barrier *pending)
 {
-    const struct group *group = group_by_id(&node->groups, gate->group);
+    const struct group *group = group_by_id(&node->groups, pending->group);
     struct message command = {.type = CMD_GROUP_PASS};
     command.cmd_group_pass = (struct wire_cmd_group_pass){
-        .group = gate->group,
-        .status = gate->status,
-        .freezes = gate->kind == GATE_FREEZE && gate->status > 0,
-        .shm_barrier = group ? lend_shm_barrier(node, group, is_whole_group(gate, group))
+        .group = pending->group,
+        .status = pending->status,
+        .freezes = pending->kind == GROUP_CALL_FREEZE && pending->status > 0,
+        .shm_barrier = group ? lend_shm_barrier(node, group, is_whole_group(pending, group))
                              : SHM_BARRIER_NONE,
-        .calls = {gate->call_count, gate->calls}};
+        .calls = {pending->call_count, pending->calls}};
     if (member_propose(node, &command))
-        gate->state = GATE_IS_SAID;
+        pending->state = PENDING_PROPOSED;
     else
-        node->group_calls.gates_stirred = true; /* at the next step */
+        node->group_calls.barriers_changed = true; /* at the next step */
 }
 
-void gates_run(struct node *node)
+void pending_barriers_run(struct node *node)
 {
     struct group_calls *calls = &node->group_calls;
-    if (!calls->gates_stirred)
+    if (!calls->barriers_changed)
         return;
-    calls->gates_stirred = false;
-    gates_review(&calls->gates, &node->groups, node->now_ns);
-    LIST_EACH(pos, following, &calls->gates) {
-        if (GATE_OF(pos)->state == GATE_IS_DECIDED)
-            say(node, GATE_OF(pos));
+    calls->barriers_changed = false;
+    pending_barriers_review(&calls->pending_barriers, &node->groups, node->now_ns);
+    LIST_EACH(pos, following, &calls->pending_barriers) {
+        if (PENDING_OF(pos)->state == PENDING_DECIDED)
+            say(node, PENDING_OF(pos));
     }
     set_timer(node);
 }
@@ -533,19 +536,19 @@ void group_calls_timer(struct node *node, struct timer *timer)
 {
     struct group_calls *calls = &node->group_calls;
     (void)timer;
-    calls->gates_stirred = true;
+    calls->barriers_changed = true;
     if (calls->patience_ends_ns && calls->patience_ends_ns <= node->now_ns) {
         calls->patience_ends_ns = 0;
-        LIST_EACH(pos, following, &calls->gatherings) {
-            GATHERING_OF(pos)->is_impatient = true;
-            stir(node, GATHERING_OF(pos));
+        LIST_EACH(pos, following, &calls->local_arrivals) {
+            ARRIVALS_OF(pos)->is_impatient = true;
+            stir(node, ARRIVALS_OF(pos));
         }
     }
     set_timer(node);
 }
 
-void gates_master_ended(struct node *node)
+void pending_barriers_master_ended(struct node *node)
 {
-    gates_fini(&node->group_calls.gates);
+    pending_barriers_fini(&node->group_calls.pending_barriers);
     set_timer(node);
 }

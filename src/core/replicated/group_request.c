@@ -9,7 +9,7 @@
 static void changed_finish(struct node *node, struct command *command, struct message *answer)
 {
     const bool is_changed = answer->type == TM_DONE && answer->tm_done.status >= 0;
-    everywhere_answer(node, command, answer, is_changed ? EVERYWHERE_SURELY : 0);
+    all_applied_answer(node, command, answer, is_changed ? ALL_APPLIED_NO_TIMEOUT : 0);
 }
 
 static void ask(struct node *node, struct conn *conn, uint32_t wait, const struct message *command)
@@ -43,20 +43,21 @@ void lvgroup_request(struct node *node, struct conn *conn, const struct message 
 /* ---- who is in ---- */
 
 /* Who is at the barrier of |group|. NULL without memory. */
-static const uint32_t *waiting_at(const struct gate *gate, const struct group *group,
+static const uint32_t *waiting_at(const struct pending_barrier *pending, const struct group *group,
                                   struct arena *arena)
 {
-    uint32_t *tids = arena_calloc(arena, gate ? gate->call_count : 0, sizeof(*tids));
-    for (size_t i = 0; tids && gate && i < gate->call_count; i++)
-        tids[i] = group->seats[gate->calls[i].seat].tid;
+    uint32_t *tids = arena_calloc(arena, pending ? pending->call_count : 0, sizeof(*tids));
+    for (size_t i = 0; tids && pending && i < pending->call_count; i++)
+        tids[i] = group->seats[pending->calls[i].seat].tid;
     return tids;
 }
 
 int group_describe(const struct node *node, const struct group *group, struct arena *arena,
                    struct wire_group_info *info)
 {
-    const struct gate *gate = gate_find(&node->group_calls.gates, group->id, GATE_BARRIER);
-    const uint32_t *waiting = waiting_at(gate, group, arena);
+    const struct pending_barrier *pending = pending_barrier_find(
+        &node->group_calls.pending_barriers, group->id, GROUP_CALL_BARRIER);
+    const uint32_t *waiting = waiting_at(pending, group, arena);
     uint32_t *tids = arena_calloc(arena, group->seat_count, sizeof(*tids));
     if (!tids || !waiting)
         return -1;
@@ -66,8 +67,8 @@ int group_describe(const struct node *node, const struct group *group, struct ar
                                      .name = group->name,
                                      .state = (uint8_t)group->state,
                                      .tids = {group->seat_count, tids},
-                                     .barrier_count = gate ? (int32_t)gate->count : -1,
-                                     .waiting = {gate ? gate->call_count : 0, waiting}};
+                                     .barrier_count = pending ? (int32_t)pending->count : -1,
+                                     .waiting = {pending ? pending->call_count : 0, waiting}};
     return 0;
 }
 

@@ -8,52 +8,55 @@
 
 #define MILLISECOND_NS UINT64_C(1000000)
 
-static struct gate *find(const struct list *gates, uint64_t group, enum gate_kind kind)
+static struct pending_barrier *find(const struct list *pending_barriers, uint64_t group,
+                                    enum group_call_kind kind)
 {
-    LIST_EACH(pos, following, gates) {
-        struct gate *gate = GATE_OF(pos);
-        if (gate->state == GATE_COUNTS && gate->group == group && gate->kind == kind)
-            return gate;
+    LIST_EACH(pos, following, pending_barriers) {
+        struct pending_barrier *pending = PENDING_OF(pos);
+        if (pending->state == PENDING_COUNTING && pending->group == group && pending->kind == kind)
+            return pending;
     }
     return NULL;
 }
 
-const struct gate *gate_find(const struct list *gates, uint64_t group, enum gate_kind kind)
+const struct pending_barrier *pending_barrier_find(const struct list *pending_barriers,
+                                                   uint64_t group, enum group_call_kind kind)
 {
-    return find(gates, group, kind);
+    return find(pending_barriers, group, kind);
 }
 
-static void destroy(struct gate *gate)
+static void destroy(struct pending_barrier *pending)
 {
-    list_remove(&gate->link);
-    mem_free(gate->calls);
-    mem_free(gate);
+    list_remove(&pending->link);
+    mem_free(pending->calls);
+    mem_free(pending);
 }
 
-void gates_fini(struct list *gates)
+void pending_barriers_fini(struct list *pending_barriers)
 {
-    LIST_EACH(pos, following, gates)
-        destroy(GATE_OF(pos));
+    LIST_EACH(pos, following, pending_barriers)
+        destroy(PENDING_OF(pos));
 }
 
-static struct gate *create(struct list *gates, const struct wire_dm_gate *arrived)
+static struct pending_barrier *create(struct list *pending_barriers,
+                                      const struct wire_dm_barrier *arrived)
 {
-    struct gate *gate = mem_calloc(1, sizeof(*gate));
-    if (!gate)
+    struct pending_barrier *pending = mem_calloc(1, sizeof(*pending));
+    if (!pending)
         return NULL;
-    gate->group = arrived->group;
-    gate->kind = (enum gate_kind)arrived->kind;
-    gate->count = arrived->count;
-    gate->could_meet = true;
-    gate->grace_ns = arrived->grace_ms * MILLISECOND_NS;
-    list_push_back(gates, &gate->link);
-    return gate;
+    pending->group = arrived->group;
+    pending->kind = (enum group_call_kind)arrived->kind;
+    pending->count = arrived->count;
+    pending->could_meet = true;
+    pending->grace_ns = arrived->grace_ms * MILLISECOND_NS;
+    list_push_back(pending_barriers, &pending->link);
+    return pending;
 }
 
-static void decide(struct gate *gate, int32_t status)
+static void decide(struct pending_barrier *pending, int32_t status)
 {
-    gate->state = GATE_IS_DECIDED;
-    gate->status = status;
+    pending->state = PENDING_DECIDED;
+    pending->status = status;
 }
 
 /* ---- arriving ---- */
@@ -65,12 +68,13 @@ static bool is_open(const struct group *group, const struct wire_group_call *cal
            group->seats[call->seat].number + 1 == call->number;
 }
 
-static bool is_known(const struct list *gates, uint64_t group, const struct wire_group_call *call)
+static bool is_known(const struct list *pending_barriers, uint64_t group,
+                     const struct wire_group_call *call)
 {
-    LIST_EACH(pos, following, gates) {
-        const struct gate *gate = GATE_OF(pos);
-        for (size_t i = 0; gate->group == group && i < gate->call_count; i++) {
-            if (gate->calls[i].seat == call->seat && gate->calls[i].number == call->number)
+    LIST_EACH(pos, following, pending_barriers) {
+        const struct pending_barrier *pending = PENDING_OF(pos);
+        for (size_t i = 0; pending->group == group && i < pending->call_count; i++) {
+            if (pending->calls[i].seat == call->seat && pending->calls[i].number == call->number)
                 return true;
         }
     }
@@ -78,37 +82,39 @@ static bool is_known(const struct list *gates, uint64_t group, const struct wire
 }
 
 /* Who says another count than the first is refused, alone. */
-static int arrive(struct list *gates, const struct wire_dm_gate *arrived,
+static int arrive(struct list *pending_barriers, const struct wire_dm_barrier *arrived,
                   const struct wire_group_call *call)
 {
-    struct gate *gate = find(gates, arrived->group, (enum gate_kind)arrived->kind);
-    const bool is_mismatch = gate && gate->count != arrived->count;
-    if (!gate || is_mismatch)
-        gate = create(gates, arrived);
-    if (!gate)
+    struct pending_barrier *pending = find(pending_barriers, arrived->group,
+                                           (enum group_call_kind)arrived->kind);
+    const bool is_mismatch = pending && pending->count != arrived->count;
+    if (!pending || is_mismatch)
+        pending = create(pending_barriers, arrived);
+    if (!pending)
         return -1;
-    if (mem_grow((void **)&gate->calls, &gate->call_capacity, gate->call_count + 1,
-                 sizeof(*gate->calls)) < 0) {
-        if (gate->call_count == 0)
-            destroy(gate);
+    if (mem_grow((void **)&pending->calls, &pending->call_capacity, pending->call_count + 1,
+                 sizeof(*pending->calls)) < 0) {
+        if (pending->call_count == 0)
+            destroy(pending);
         return -1;
     }
-    gate->calls[gate->call_count++] = *call;
-    gate->could_meet &= arrived->could_meet != 0;
+    pending->calls[pending->call_count++] = *call;
+    pending->could_meet &= arrived->could_meet != 0;
     if (is_mismatch)
-        decide(gate, STATUS_MISMATCH);
-    else if (gate->call_count >= gate->count)
-        decide(gate, gate->kind == GATE_FREEZE ? (int32_t)gate->count : STATUS_OK);
+        decide(pending, STATUS_MISMATCH);
+    else if (pending->call_count >= pending->count)
+        decide(pending, pending->kind == GROUP_CALL_FREEZE ? (int32_t)pending->count : STATUS_OK);
     return 0;
 }
 
-int gates_arrive(struct list *gates, const struct group *group, const struct wire_dm_gate *arrived)
+int pending_barriers_arrive(struct list *pending_barriers, const struct group *group,
+                            const struct wire_dm_barrier *arrived)
 {
-    CHECK(group->id == arrived->group && arrived->kind < GATE_KINDS);
+    CHECK(group->id == arrived->group && arrived->kind < GROUP_CALL_KINDS);
     for (size_t i = 0; i < arrived->calls.count; i++) {
         const struct wire_group_call *call = &arrived->calls.items[i];
-        if (is_open(group, call) && !is_known(gates, group->id, call) &&
-            arrive(gates, arrived, call) < 0)
+        if (is_open(group, call) && !is_known(pending_barriers, group->id, call) &&
+            arrive(pending_barriers, arrived, call) < 0)
             return -1;
     }
     return 0;
@@ -116,50 +122,52 @@ int gates_arrive(struct list *gates, const struct group *group, const struct wir
 
 /* ---- reviewing ---- */
 
-static void forget_who_is_gone(struct gate *gate, const struct group *group)
+static void forget_who_is_gone(struct pending_barrier *pending, const struct group *group)
 {
     size_t kept = 0;
-    for (size_t i = 0; group && i < gate->call_count; i++) {
-        if (is_open(group, &gate->calls[i]))
-            gate->calls[kept++] = gate->calls[i];
+    for (size_t i = 0; group && i < pending->call_count; i++) {
+        if (is_open(group, &pending->calls[i]))
+            pending->calls[kept++] = pending->calls[i];
     }
-    gate->call_count = kept;
+    pending->call_count = kept;
 }
 
-static void review(struct gate *gate, const struct group *group, uint64_t now_ns)
+static void review(struct pending_barrier *pending, const struct group *group, uint64_t now_ns)
 {
-    const bool is_hopeless = group->lost && group->size < gate->count;
+    const bool is_hopeless = group->lost && group->size < pending->count;
     if (!is_hopeless)
-        gate->fails_at_ns = 0;
-    else if (!gate->fails_at_ns)
-        gate->fails_at_ns = now_ns + gate->grace_ns;
-    if (is_hopeless && gate->fails_at_ns <= now_ns)
-        decide(gate, STATUS_NO_TASK);
+        pending->fails_at_ns = 0;
+    else if (!pending->fails_at_ns)
+        pending->fails_at_ns = now_ns + pending->grace_ns;
+    if (is_hopeless && pending->fails_at_ns <= now_ns)
+        decide(pending, STATUS_NO_TASK);
 }
 
-void gates_review(struct list *gates, const struct groups *groups, uint64_t now_ns)
+void pending_barriers_review(struct list *pending_barriers, const struct groups *groups,
+                             uint64_t now_ns)
 {
-    LIST_EACH(pos, following, gates) {
-        struct gate *gate = GATE_OF(pos);
-        const struct group *group = group_by_id(groups, gate->group);
+    LIST_EACH(pos, following, pending_barriers) {
+        struct pending_barrier *pending = PENDING_OF(pos);
+        const struct group *group = group_by_id(groups, pending->group);
         if (group && group->state == GROUP_BROKEN)
             group = NULL; /* its callers were told, each by his own daemon */
-        if (gate->state != GATE_IS_DECIDED)
-            forget_who_is_gone(gate, group);
-        if (!group || gate->call_count == 0)
-            destroy(gate);
-        else if (gate->state == GATE_COUNTS)
-            review(gate, group, now_ns);
+        if (pending->state != PENDING_DECIDED)
+            forget_who_is_gone(pending, group);
+        if (!group || pending->call_count == 0)
+            destroy(pending);
+        else if (pending->state == PENDING_COUNTING)
+            review(pending, group, now_ns);
     }
 }
 
-uint64_t gates_deadline(const struct list *gates)
+uint64_t pending_barriers_deadline(const struct list *pending_barriers)
 {
     uint64_t deadline_ns = UINT64_MAX;
-    LIST_EACH(pos, following, gates) {
-        const struct gate *gate = GATE_OF(pos);
-        if (gate->state == GATE_COUNTS && gate->fails_at_ns && gate->fails_at_ns < deadline_ns)
-            deadline_ns = gate->fails_at_ns;
+    LIST_EACH(pos, following, pending_barriers) {
+        const struct pending_barrier *pending = PENDING_OF(pos);
+        if (pending->state == PENDING_COUNTING && pending->fails_at_ns &&
+            pending->fails_at_ns < deadline_ns)
+            deadline_ns = pending->fails_at_ns;
     }
     return deadline_ns;
 }

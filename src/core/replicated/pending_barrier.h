@@ -5,8 +5,8 @@
  * command (CMD_GROUP_PASS). It is no part of the replicated state: a new master is told all open
  * calls again (core/replicated/group_call.h).
  *
- * A call counts as long as its caller is a member. A gate is hopeless when members were lost,
- * nobody took their seats, and those who are left are fewer than it takes.
+ * A call counts as long as its caller is a member. A pending barrier is hopeless when members were
+ * lost, nobody took their seats, and those who are left are fewer than it takes.
  *
  * Pure bookkeeping: nothing here speaks to anybody.
  */
@@ -15,19 +15,20 @@
 
 #include "core/replicated/group.h"
 
-enum gate_kind { GATE_BARRIER, GATE_FREEZE, GATE_KINDS };
+enum group_call_kind { GROUP_CALL_BARRIER, GROUP_CALL_FREEZE, GROUP_CALL_KINDS };
 
-enum gate_state {
-    GATE_COUNTS,
-    GATE_IS_DECIDED, /* |status| is the answer of all its calls; others begin another gate */
-    GATE_IS_SAID     /* it is in the log, and not yet applied */
+enum pending_state {
+    PENDING_COUNTING,
+    /* |status| is the answer of all its calls; others begin another pending barrier */
+    PENDING_DECIDED,
+    PENDING_PROPOSED     /* it is in the log, and not yet applied */
 };
 
-struct gate {
+struct pending_barrier {
     struct list link;     /* in the list of all, oldest first */
-    enum gate_state state;
+    enum pending_state state;
     uint64_t group;
-    enum gate_kind kind;
+    enum group_call_kind kind;
     uint32_t count;       /* callers it takes */
     bool could_meet;      /* all who called, in memory */
     uint64_t grace_ns;    /* how long it may be hopeless, as the first caller said */
@@ -38,19 +39,21 @@ struct gate {
     size_t call_capacity;
 };
 
-#define GATE_OF(pos) LIST_ENTRY(pos, struct gate, link)
+#define PENDING_OF(pos) LIST_ENTRY(pos, struct pending_barrier, link)
 
 /* Adds the calls of |arrived| that are open and not there yet, and decides what is full. 0; -1
  * without memory: what is missing has to come again. */
-int gates_arrive(struct list *gates, const struct group *group,
-                 const struct wire_dm_gate *arrived);
-/* Members came or went, or answers were applied, or gates_deadline() is over: forgets who does not
- * count any more, decides what is hopeless. */
-void gates_review(struct list *gates, const struct groups *groups, uint64_t now_ns);
-/* When a gate has been hopeless for long enough; UINT64_MAX = none is. */
-uint64_t gates_deadline(const struct list *gates);
+int pending_barriers_arrive(struct list *pending_barriers, const struct group *group,
+                            const struct wire_dm_barrier *arrived);
+/* Members came or went, or answers were applied, or pending_barriers_deadline() is over: forgets
+ * who does not count any more, decides what is hopeless. */
+void pending_barriers_review(struct list *pending_barriers, const struct groups *groups,
+                             uint64_t now_ns);
+/* When a pending barrier has been hopeless for long enough; UINT64_MAX = none is. */
+uint64_t pending_barriers_deadline(const struct list *pending_barriers);
 /* The one that counts now, or NULL. */
-const struct gate *gate_find(const struct list *gates, uint64_t group, enum gate_kind kind);
-void gates_fini(struct list *gates);
+const struct pending_barrier *pending_barrier_find(const struct list *pending_barriers,
+                                                   uint64_t group, enum group_call_kind kind);
+void pending_barriers_fini(struct list *pending_barriers);
 
 #endif

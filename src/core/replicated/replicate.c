@@ -23,13 +23,13 @@ static struct tree make_tree(struct node *node)
     return tree;
 }
 
-void feed_members(struct node *node)
+void replicate_to_children(struct node *node)
 {
     uint64_t children[TREE_CHILDREN_MAX];
     struct tree tree = make_tree(node);
     size_t count = tree_children(&tree, node->config.epoch, children);
-    if (!tree.members || log_feed(node->log, children, count) < 0)
-        node_fatal(node, "no memory to feed the log");
+    if (!tree.members || log_set_children(node->log, children, count) < 0)
+        node_fatal(node, "no memory to replicate the log");
 }
 
 /* ---- new hosts ---- */
@@ -45,7 +45,7 @@ static void tell(struct node *node, uint64_t epoch, const struct wire_host *host
         node_send(node, epoch, &message);
 }
 
-void feed_tell_voters(struct node *node, uint64_t epoch)
+void replicate_announce_voters(struct node *node, uint64_t epoch)
 {
     const struct log_voters *voters = log_voters(node->log);
     struct wire_host hosts[LOG_VOTERS_MAX];
@@ -58,7 +58,7 @@ void feed_tell_voters(struct node *node, uint64_t epoch)
     tell(node, epoch, hosts, count);
 }
 
-void feed_tell_feeders(struct node *node, const uint64_t *epochs, size_t count)
+void replicate_announce_parents(struct node *node, const uint64_t *epochs, size_t count)
 {
     struct tree tree = make_tree(node);
     for (size_t i = 0; i < count; i++) {

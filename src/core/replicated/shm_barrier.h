@@ -3,7 +3,8 @@
  * Members of a group that are on this host, and share memory, meet there (shm/barrier.h). They are
  * offered a shared-memory barrier when they have all passed a barrier. If the whole group is here,
  * barriers are theirs alone from then on. Else the last one says that all are there (TM_ALL_HERE),
- * and when the master lets them pass, this daemon opens the gate for all of them at once.
+ * and when the master lets them pass, this daemon opens the pending barrier for all of them at
+ * once.
  *
  * The shared-memory barrier is closed when any member of the group comes or goes, or when one of
  * those here calls the daemon all the same. Then they are back where they were, and the next

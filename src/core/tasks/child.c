@@ -127,8 +127,8 @@ void child_started(struct node *node, const struct event *event)
     if (start_is_for_service(node, child->wait)) /* no daemon of a spawner says it */
         output_tell(node, &child->sink, child->tid, OUTPUT_SPAWNED, child->parent);
     start_resolved(node, child->wait, child->part, (int32_t)child->tid);
-    if (child->early_signal && child->pid)
-        send_signal(node, child->pid, child->early_signal);
+    if (child->pending_signal && child->pid)
+        send_signal(node, child->pid, child->pending_signal);
     if (node->state == NODE_HALTING && child->pid)
         send_signal(node, child->pid, SIGNAL_TERM);
 }

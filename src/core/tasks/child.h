@@ -27,7 +27,7 @@ struct child {
     int32_t parent;
     uint32_t pid;           /* 0 until it runs */
     struct list launch_link; /* core/tasks/launch.h */
-    int32_t early_signal;   /* sent to it before it ran; 0 = none */
+    int32_t pending_signal;   /* sent to it before it ran; 0 = none */
     uint64_t started_ns;
     bool is_running;
     bool is_at_eof;

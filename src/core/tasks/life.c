@@ -11,7 +11,7 @@
 #include "core/tasks/manager.h"
 #include "core/tasks/notify.h"
 
-/* A tid that a ghost still has is somebody's answer to come (promise 3). */
+/* A tid that an ended sender still has is somebody's answer to come (promise 3). */
 bool life_is_taken(const struct node *node, uint32_t tid)
 {
     return map_get(&node->senders, tid) != NULL;
@@ -37,35 +37,35 @@ struct task *life_begin(struct node *node, uint32_t tid, enum task_state state, 
     return NULL;
 }
 
-/* ---- ghosts ---- */
+/* ---- ended senders ---- */
 
-static void ghost_destroy(struct node *node, struct sender *sender)
+static void ended_sender_destroy(struct node *node, struct sender *sender)
 {
     map_remove(&node->senders, sender->tid);
-    node->ghost_count--;
+    node->ended_sender_count--;
     sender_destroy(sender);
 }
 
-void ghosts_trim(struct node *node)
+void ended_senders_trim(struct node *node)
 {
-    LIST_EACH(pos, following, &node->ghosts) {
+    LIST_EACH(pos, following, &node->ended_senders) {
         struct sender *sender = LIST_ENTRY(pos, struct sender, link);
-        if (node->ghost_count <= GHOSTS_MAX)
+        if (node->ended_sender_count <= ENDED_SENDERS_MAX)
             return;
         if (sender->flow_count == 0)
-            ghost_destroy(node, sender);
+            ended_sender_destroy(node, sender);
     }
 }
 
 /* Oldest first; those with flows under way stay as long as they need. */
-static void become_ghost(struct node *node, struct task *task)
+static void retire_sender(struct node *node, struct task *task)
 {
     struct sender *sender = task->sender;
     task->sender = NULL;
     sender->has_ended = true;
-    list_push_back(&node->ghosts, &sender->link);
-    node->ghost_count++;
-    ghosts_trim(node);
+    list_push_back(&node->ended_senders, &sender->link);
+    node->ended_sender_count++;
+    ended_senders_trim(node);
 }
 
 /* ---- what the living remember of the ended ---- */
@@ -109,7 +109,7 @@ static void detach(struct node *node, struct task *task)
         conn_update_pause(node, conn);
     }
     route_abort_open(node, task->sender);
-    letters_drop(task);
+    service_msgs_drop(task);
     notify_forget_watcher(node, task->tid);
     children_update_pause(node, task->tid);
 }
@@ -137,7 +137,7 @@ static void end(struct node *node, struct task *task)
     sender_forget(node->own, task->tid);
     if (task->child)
         task->child->task = NULL;
-    become_ghost(node, task);
+    retire_sender(node, task);
     task_destroy(&node->tasks, task);
     sweep_senders(node);
 }
@@ -190,15 +190,15 @@ void life_fini(struct node *node)
         route_drop_pending(node, task);
         share_drop_waiting(task);
         notify_drop_remote(task);
-        letters_drop(task);
+        service_msgs_drop(task);
         timer_stop(node, &task->linger);
-        become_ghost(node, task);
+        retire_sender(node, task);
         task_destroy(&node->tasks, task);
     }
-    LIST_EACH(pos, following, &node->ghosts) {
+    LIST_EACH(pos, following, &node->ended_senders) {
         struct sender *sender = LIST_ENTRY(pos, struct sender, link);
         mcasts_drop(sender);
-        ghost_destroy(node, sender);
+        ended_sender_destroy(node, sender);
     }
     map_fini(&node->senders);
 }

@@ -21,8 +21,8 @@ void life_undo(struct node *node, struct task *task);
 /* What the log made for the task |tid| goes, by a command: it is no more. |is_lost|: it had not
  * left the machine. */
 void life_tell_log(struct node *node, uint32_t tid, bool is_lost);
-/* Forgets ended tasks of which nothing is under way, beyond GHOSTS_MAX. */
-void ghosts_trim(struct node *node);
+/* Forgets ended tasks of which nothing is under way, beyond ENDED_SENDERS_MAX. */
+void ended_senders_trim(struct node *node);
 /* At the end of the node. */
 void life_fini(struct node *node);
 /* TIMER_LINGER: the process of a task is gone and its socket was silent. */

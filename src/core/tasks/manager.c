@@ -41,10 +41,10 @@ static uint32_t context_of(const char *text)
     return str_to_i64(text, &value) == 0 ? (uint32_t)value : 0;
 }
 
-void manager_exec(struct node *node, struct letter *letter)
+void manager_exec(struct node *node, struct service_msg *service_msg)
 {
-    struct rd *rd = &letter->body;
-    struct asker asker = {.service = letter->source, .wait = letter->wait_id};
+    struct rd *rd = &service_msg->body;
+    struct asker asker = {.service = service_msg->source, .wait = service_msg->wait_id};
     struct wire_sink sinks[2];
     struct wire_dm_spawn spawn = {.parent = unpack_int(rd), .file = unpack_text(rd)};
     spawn.flags = rd_u32(rd);
@@ -62,20 +62,20 @@ void manager_exec(struct node *node, struct letter *letter)
         spawn.parent = STATUS_PARENT_NOT_SET;
     spawn.context = context_of(take_variable(&spawn.environment, "PVMCTX="));
     spawn.directory = take_variable(&spawn.environment, "PVMSPAWNWD=");
-    start_share(node, asker, &spawn);
+    start_part(node, asker, &spawn);
 }
 
-void manager_add(struct node *node, struct letter *letter)
+void manager_add(struct node *node, struct service_msg *service_msg)
 {
-    struct wire_texts names = unpack_texts(&letter->body, &node->scratch);
-    if (rd_ok(&letter->body))
-        addhosts_for(node, letter->source, letter->wait_id, &names);
+    struct wire_texts names = unpack_texts(&service_msg->body, &node->scratch);
+    if (rd_ok(&service_msg->body))
+        addhosts_for(node, service_msg->source, service_msg->wait_id, &names);
 }
 
-void manager_handoff(struct node *node, struct letter *letter)
+void manager_handoff(struct node *node, struct service_msg *service_msg)
 {
-    uint32_t tid = rd_u32(&letter->body);
-    if (rd_ok(&letter->body) && tid_is_task(tid) && host_by_tid(&node->hosts, tid))
+    uint32_t tid = rd_u32(&service_msg->body);
+    if (rd_ok(&service_msg->body) && tid_is_task(tid) && host_by_tid(&node->hosts, tid))
         service_hand_over(node, SERVICE_MANAGER, tid);
 }
 
@@ -88,7 +88,7 @@ static void answer_exec(struct node *node, const struct asker *asker, const stru
     pack_int(&wr, (int32_t)tids->count);
     for (size_t i = 0; i < tids->count; i++)
         pack_int(&wr, tids->items[i]);
-    letter_send(node, asker->service, SM_EXECACK, asker->wait, &wr);
+    service_msg_send(node, asker->service, SM_EXECACK, asker->wait, &wr);
 }
 
 static void answer_add(struct node *node, const struct asker *asker,
@@ -106,7 +106,7 @@ static void answer_add(struct node *node, const struct asker *asker,
         pack_int(&wr, host->speed);
         pack_int(&wr, (int32_t)host->signature);
     }
-    letter_send(node, asker->service, SM_ADDACK, asker->wait, &wr);
+    service_msg_send(node, asker->service, SM_ADDACK, asker->wait, &wr);
 }
 
 void manager_answer(struct node *node, const struct asker *asker, const struct message *message)
@@ -120,7 +120,7 @@ void manager_answer(struct node *node, const struct asker *asker, const struct m
 /* ---- what it is told ---- */
 
 /* |count| ints, to the manager, if there is one and it is not |about| itself. */
-static void tell(struct node *node, uint32_t about, enum letter_tag tag, const int32_t *ints,
+static void tell(struct node *node, uint32_t about, enum service_msg_tag tag, const int32_t *ints,
                  size_t count)
 {
     const uint32_t manager = service_tid(node, SERVICE_MANAGER);
@@ -130,7 +130,7 @@ static void tell(struct node *node, uint32_t about, enum letter_tag tag, const i
     wr_init(&wr);
     for (size_t i = 0; i < count; i++)
         pack_int(&wr, ints[i]);
-    letter_send(node, manager, tag, 0, &wr);
+    service_msg_send(node, manager, tag, 0, &wr);
 }
 
 /* As if it had asked for that one. */

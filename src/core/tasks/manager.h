@@ -12,9 +12,9 @@
 
 /* SM_EXEC: start these tasks here. SM_ADD: add these hosts. SM_HANDOFF: another task is the manager
  * from now on. */
-void manager_exec(struct node *node, struct letter *letter);
-void manager_add(struct node *node, struct letter *letter);
-void manager_handoff(struct node *node, struct letter *letter);
+void manager_exec(struct node *node, struct service_msg *service_msg);
+void manager_add(struct node *node, struct service_msg *service_msg);
+void manager_handoff(struct node *node, struct service_msg *service_msg);
 /* What a request of it came to: a DM_SPAWNED or a TM_ADDED. */
 void manager_answer(struct node *node, const struct asker *asker, const struct message *message);
 

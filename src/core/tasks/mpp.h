@@ -48,7 +48,7 @@ void mpp_begin(struct node *node);
 void mpp_fini(struct node *node);
 /* Tasks of a spawn with |flags| go to compute nodes. */
 bool mpp_is_meant(const struct node *node, uint32_t flags);
-/* Starts the share |wait|, whose request it keeps, when there are nodes for it. */
+/* Starts the part |wait|, whose request it keeps, when there are nodes for it. */
 void mpp_start(struct node *node, struct wait *wait);
 /* A free tid for a task at |place|; 0 = none. */
 uint32_t mpp_tid(struct node *node, struct pool_place place);

@@ -135,7 +135,7 @@ static void not_come(struct node *node, struct command *command, struct message 
         return;
     }
     WATCHES_EACH(watch, node, barrier.cmd_barrier.subject, ANY) {
-        if (watch->is_early)
+        if (watch->host_is_unknown)
             watch_fire(node, watch, 0);
     }
 }
@@ -145,27 +145,27 @@ static void not_come(struct node *node, struct command *command, struct message 
 static bool wait_for_host(struct node *node, struct watch *watch)
 {
     struct command_ask ask = {.lane = COMMAND_SHORT, .finish = not_come};
-    watch->is_early =
-        early_may_come(node, watch->subject) && early_ask(node, &ask, watch->subject) == 0;
-    return watch->is_early;
+    watch->host_is_unknown = unknown_host_may_join(node, watch->subject) &&
+                             unknown_host_ask(node, &ask, watch->subject) == 0;
+    return watch->host_is_unknown;
 }
 
 /* One question for each pair of subject and watcher. */
 static bool was_asked(const struct node *node, const struct watch *watch)
 {
     WATCHES_EACH(other, node, watch->subject, watch->watcher) {
-        if (other != watch && !other->is_early && other->what == NOTIFY_TASK_EXIT)
+        if (other != watch && !other->host_is_unknown && other->what == NOTIFY_TASK_EXIT)
             return true;
     }
     return false;
 }
 
-void notify_early(struct node *node)
+void notify_unknown_hosts(struct node *node)
 {
     LIST_EACH(pos, following, &node->watches.all) {
         struct watch *watch = LIST_ENTRY(pos, struct watch, link);
         const struct host *host = host_by_tid(&node->hosts, watch->subject);
-        if (!watch->is_early || (!host && early_may_come(node, watch->subject)))
+        if (!watch->host_is_unknown || (!host && unknown_host_may_join(node, watch->subject)))
             continue;
         if (!host) {
             watch_fire(node, watch, 0);
@@ -173,7 +173,7 @@ void notify_early(struct node *node)
         }
         if (watch->what == NOTIFY_TASK_EXIT && !was_asked(node, watch))
             ask_host(node, host, watch);
-        watch->is_early = false;
+        watch->host_is_unknown = false;
     }
 }
 

@@ -46,7 +46,7 @@ size_t place_choose(const struct host_table *table, uint32_t flags, const char *
 }
 
 size_t place_deal(const uint32_t *numbers, size_t number_count, uint32_t count, uint32_t *next,
-                  struct share *shares)
+                  struct spawn_part *parts)
 {
     size_t used = MIN_OF(number_count, (size_t)count);
     size_t first = 0;
@@ -56,9 +56,9 @@ size_t place_deal(const uint32_t *numbers, size_t number_count, uint32_t count, 
         first++;
     for (size_t i = 0; i < used; i++) {
         uint32_t extra = i < count % used ? 1 : 0;
-        shares[i].number = numbers[(first + i) % number_count];
-        shares[i].count = (uint32_t)(count / used) + extra;
+        parts[i].number = numbers[(first + i) % number_count];
+        parts[i].count = (uint32_t)(count / used) + extra;
     }
-    *next = shares[used - 1].number + 1;
+    *next = parts[used - 1].number + 1;
     return used;
 }

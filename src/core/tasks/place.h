@@ -17,7 +17,7 @@ enum {
     SPAWN_NO_PARENT = 64
 };
 
-struct share {
+struct spawn_part {
     uint32_t number; /* of the host */
     uint32_t count;
 };
@@ -27,10 +27,10 @@ struct share {
 size_t place_choose(const struct host_table *table, uint32_t flags, const char *where, uint32_t own,
                     uint32_t *numbers);
 /* Deals |count| tasks to |numbers| in contiguous blocks as even as can be, beginning at the first
- * number not below *next; *next moves behind the last. Returns how many shares there are (room for
+ * number not below *next; *next moves behind the last. Returns how many parts there are (room for
  * number_count). */
 size_t place_deal(const uint32_t *numbers, size_t number_count, uint32_t count, uint32_t *next,
-                  struct share *shares);
+                  struct spawn_part *parts);
 /* The part of |where| behind the first ':' that is not in brackets, "" when there is none. */
 const char *place_directory(const char *where);
 

@@ -13,12 +13,12 @@ static void fill(struct wait *wait, uint32_t first, uint32_t count, int32_t resu
         wait->tids[first + i] = result;
 }
 
-static void send_share(struct node *node, struct wait *wait, const struct host *host,
-                       uint32_t first, uint32_t count)
+static void send_part(struct node *node, struct wait *wait, const struct host *host, uint32_t first,
+                      uint32_t count)
 {
     const struct wire_tm_spawn *request = &wait->request.tm_spawn;
-    struct message share = {.type = DM_SPAWN};
-    share.dm_spawn = (struct wire_dm_spawn){
+    struct message part = {.type = DM_SPAWN};
+    part.dm_spawn = (struct wire_dm_spawn){
         .wait = wait->number,
         .parent = request->flags & SPAWN_NO_PARENT ? STATUS_PARENT_NOT_SET : wait->parent,
         .file = request->file,
@@ -36,9 +36,9 @@ static void send_share(struct node *node, struct wait *wait, const struct host *
         fill(wait, first, count, STATUS_NO_MEM);
     } else if (host->info.epoch == node->config.epoch) {
         struct asker asker = {.peer = node->config.epoch, .wait = wait->number};
-        start_share(node, asker, &share.dm_spawn);
+        start_part(node, asker, &part.dm_spawn);
     } else {
-        node_send(node, host->info.epoch, &share);
+        node_send(node, host->info.epoch, &part);
     }
 }
 
@@ -74,23 +74,23 @@ static void deal(struct node *node, struct wait *wait, uint32_t first, uint32_t 
     const struct wire_tm_spawn *request = &wait->request.tm_spawn;
     size_t hosts = node->hosts.count;
     uint32_t *numbers = arena_calloc(&wait->arena, hosts, sizeof(*numbers));
-    struct share *shares = arena_calloc(&wait->arena, hosts, sizeof(*shares));
-    if (!numbers || !shares) {
+    struct spawn_part *parts = arena_calloc(&wait->arena, hosts, sizeof(*parts));
+    if (!numbers || !parts) {
         fill(wait, first, count, STATUS_NO_MEM);
         return;
     }
     size_t chosen = place_choose(&node->hosts, request->flags, request->where,
                                  node->config.number, numbers);
     chosen = leave_out_dead(node, request->flags, numbers, chosen);
-    size_t dealt = place_deal(numbers, chosen, count, &node->placement_next, shares);
+    size_t dealt = place_deal(numbers, chosen, count, &node->placement_next, parts);
     if (dealt == 0) {
         tell_no_host(node, wait);
         fill(wait, first, count, STATUS_NO_HOST);
     }
     for (size_t i = 0; i < dealt; i++) {
-        const struct host *host = host_by_number(&node->hosts, shares[i].number);
-        send_share(node, wait, host, first, shares[i].count);
-        first += shares[i].count;
+        const struct host *host = host_by_number(&node->hosts, parts[i].number);
+        send_part(node, wait, host, first, parts[i].count);
+        first += parts[i].count;
     }
 }
 
@@ -124,7 +124,7 @@ void spawn_request(struct node *node, struct conn *conn, const struct message *m
     wait_start(node, wait);
 }
 
-/* API-29: a lost share of a default spawn is dealt again; who named hosts is told (API-26). */
+/* API-29: a lost part of a default spawn is dealt again; who named hosts is told (API-26). */
 void spawn_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
 {
     bool is_default = wait->request.type == TM_SPAWN &&
@@ -145,8 +145,8 @@ static struct wait_part *find_part(struct wait *wait, uint64_t host, uint32_t fi
     return NULL;
 }
 
-void spawn_share_done(struct node *node, uint32_t number, uint64_t host, uint32_t first,
-                      const struct wire_i32s *tids)
+void spawn_part_done(struct node *node, uint32_t number, uint64_t host, uint32_t first,
+                     const struct wire_i32s *tids)
 {
     struct wait_part *part;
     struct wait *wait = wait_find(node, number, WAIT_SPAWN, host, &part);
@@ -161,7 +161,7 @@ void spawn_share_done(struct node *node, uint32_t number, uint64_t host, uint32_
 void spawn_answer(struct node *node, uint64_t peer, const struct message *message)
 {
     const struct wire_dm_spawned *spawned = &message->dm_spawned;
-    spawn_share_done(node, spawned->wait, peer, spawned->instance, &spawned->tids);
+    spawn_part_done(node, spawned->wait, peer, spawned->instance, &spawned->tids);
 }
 
 /* Tids of those that started first, in the order of the call, then the errors (API-26). */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The other half of spawning: the tasks of one share, started on this host. See spawn.h. */
+/* The other half of spawning: the tasks of one part, started on this host. See spawn.h. */
 #include "core/tasks/spawn.h"
 
 #include "core/tasks/child.h"
@@ -179,7 +179,7 @@ static void answer(struct node *node, const struct asker *asker, uint32_t first,
                    const struct wire_i32s *tids)
 {
     if (asker->peer == node->config.epoch) {
-        spawn_share_done(node, asker->wait, asker->peer, first, tids);
+        spawn_part_done(node, asker->wait, asker->peer, first, tids);
         return;
     }
     struct message spawned = {
@@ -276,7 +276,7 @@ void start_held(struct node *node)
     }
 }
 
-void start_share(struct node *node, struct asker asker, const struct wire_dm_spawn *spawn)
+void start_part(struct node *node, struct asker asker, const struct wire_dm_spawn *spawn)
 {
     struct wire_i32s nothing = {0};
     bool is_refused = spawn->count < 1 || spawn->count > SPAWN_COUNT_MAX ||
@@ -299,7 +299,7 @@ void start_share(struct node *node, struct asker asker, const struct wire_dm_spa
 void start_request(struct node *node, uint64_t peer, const struct message *message)
 {
     struct asker asker = {.peer = peer, .wait = message->dm_spawn.wait};
-    start_share(node, asker, &message->dm_spawn);
+    start_part(node, asker, &message->dm_spawn);
 }
 
 void start_resolved(struct node *node, uint32_t number, uint32_t part, int32_t result)

@@ -116,7 +116,7 @@ struct task *task_create(struct task_table *table, uint32_t tid, enum task_state
     list_init(&task->pending);
     list_init(&task->watchers);
     list_init(&task->attaches);
-    list_init(&task->letters);
+    list_init(&task->service_msgs);
     timer_init(&task->linger, TIMER_LINGER);
     list_push_back(&table->tasks, &task->link);
     table->count++;
@@ -129,7 +129,7 @@ struct task *task_create(struct task_table *table, uint32_t tid, enum task_state
 void task_destroy(struct task_table *table, struct task *task)
 {
     CHECK(list_is_empty(&task->pending) && list_is_empty(&task->watchers) &&
-          list_is_empty(&task->attaches) && list_is_empty(&task->letters));
+          list_is_empty(&task->attaches) && list_is_empty(&task->service_msgs));
     map_remove(&table->by_tid, task->tid);
     list_remove(&task->link);
     table->count--;

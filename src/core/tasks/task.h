@@ -64,7 +64,8 @@ struct task {
     struct sender *sender; /* owned until the end */
     struct list pending;   /* struct pending_frame: came before it enrolled */
     struct list watchers;  /* struct remote_watch: core/tasks/notify.h */
-    struct list letters; /* messages to daemons, being put together: core/messages/service_msg.h */
+    /* messages to daemons, being put together: core/messages/service_msg.h */
+    struct list service_msgs;
     /* who will share memory with it once it enrolled: core/messages/share.c */
     struct list attaches;
     struct wire_sink sinks[2]; /* output and trace, as inherited or set */

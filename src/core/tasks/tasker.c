@@ -64,7 +64,7 @@ static void hand_over(struct node *node, struct child *child, const char *path,
     pack_int(&wr, (int32_t)spawn->total);
     child->tasker = tasker_now(node);
     node->taskers.child_count++;
-    letter_send(node, child->tasker, SM_STTASK, child->wait, &wr);
+    service_msg_send(node, child->tasker, SM_STTASK, child->wait, &wr);
     child_started(node, &started);
 }
 
@@ -91,13 +91,13 @@ static void ended(struct node *node, struct child *child, int32_t wait_status)
 }
 
 /* Tid, status, and the times it used. */
-void tasker_says_ended(struct node *node, struct letter *letter)
+void tasker_says_ended(struct node *node, struct service_msg *service_msg)
 {
-    const uint32_t tid = rd_u32(&letter->body);
-    const int32_t status = unpack_int(&letter->body);
-    for (size_t i = 0; rd_ok(&letter->body) && i < node->children.count; i++) {
+    const uint32_t tid = rd_u32(&service_msg->body);
+    const int32_t status = unpack_int(&service_msg->body);
+    for (size_t i = 0; rd_ok(&service_msg->body) && i < node->children.count; i++) {
         struct child *child = node->children.entries[i].value;
-        if (child->tid == tid && child->tasker == letter->source) {
+        if (child->tid == tid && child->tasker == service_msg->source) {
             ended(node, child, status);
             return;
         }

@@ -18,7 +18,7 @@
 struct node;
 struct child;
 struct event;
-struct letter;
+struct service_msg;
 
 enum { TASKER_COOKIES_MAX = 256 };
 
@@ -34,7 +34,7 @@ uint32_t tasker_now(const struct node *node);
 /* EVENT_CHILD_FOUND. */
 void tasker_found(struct node *node, const struct event *event);
 /* SM_TASKX. */
-void tasker_says_ended(struct node *node, struct letter *letter);
+void tasker_says_ended(struct node *node, struct service_msg *service_msg);
 /* Task |tid| ended: if it had children, nobody tells of them any more. */
 void tasker_gone(struct node *node, uint32_t tid);
 /* The task that waited for |cookie| was given up. */

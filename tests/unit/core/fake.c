@@ -349,10 +349,10 @@ void fake_crash(struct fake *fake, int index)
     struct fake_node *node = &fake->nodes[index];
     node->is_cut = true;
     node->is_stopped = true;
-    for (size_t i = 0; i < node->tombstone_count; i++) {
-        int to = fake_index_of(fake, node->tombstones[i]);
+    for (size_t i = 0; i < node->death_notice_count; i++) {
+        int to = fake_index_of(fake, node->death_notices[i]);
         if (to >= 0 && !fake->nodes[to].is_cut)
-            fake_push(fake, to, EVENT_PEER_TOMBSTONE)->event.peer = node->epoch;
+            fake_push(fake, to, EVENT_PEER_DEATH_NOTICE)->event.peer = node->epoch;
     }
     fake_run(fake);
 }

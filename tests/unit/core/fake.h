@@ -63,7 +63,7 @@ struct fake_task {
     struct slice *answers; /* control messages it got */
     size_t answer_count;
     uint32_t last_wait;
-    uint64_t letters;      /* it sent so many */
+    uint64_t service_msgs;      /* it sent so many */
     struct wire_tm_services services; /* as it was told before it was enrolled */
 };
 
@@ -101,8 +101,8 @@ struct fake_node {
     bool is_stopped;
     bool is_lost;          /* EFFECT_REJOIN: fake_rejoin() */
     uint64_t lease_until_ns;
-    uint64_t tombstones[16]; /* who is to be told when it dies */
-    size_t tombstone_count;
+    uint64_t death_notices[16]; /* who is to be told when it dies */
+    size_t death_notice_count;
     uint64_t notes;        /* it sent so many */
     int32_t stop_status;
     bool is_cut;           /* what it sends is lost, and what is sent to it */
@@ -216,8 +216,8 @@ void fake_notify(struct fake *fake, struct fake_task *task, int32_t what, int32_
                  int32_t count, const uint32_t *tids, size_t tid_count);
 /* |body| as a message of |task| to the daemon |tid|, in frames of |piece| bytes; frees it, and
  * runs. */
-void fake_letter(struct fake *fake, struct fake_task *task, uint32_t tid, int32_t tag,
-                 uint32_t wait_id, struct wr *body, size_t piece);
+void fake_service_msg(struct fake *fake, struct fake_task *task, uint32_t tid, int32_t tag,
+                      uint32_t wait_id, struct wr *body, size_t piece);
 /* A machine of |hosts| hosts: the master and local ones; returns a task on the master. */
 struct fake_task *fake_machine(struct fake *fake, int hosts);
 /* All nodes that live have the same table. */

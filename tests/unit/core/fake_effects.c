@@ -211,8 +211,8 @@ static void perform_signal(struct fake *fake, int index, const struct effect *ef
     }
 }
 
-/* Names resolve by their last letter: "b..1" and "c..1" to 10.0.0.(100 + letter); "no..." to
- * nothing; "self" to the asking host. */
+/* Names resolve by their last service message: "b..1" and "c..1" to 10.0.0.(100 + service message);
+ * "no..." to nothing; "self" to the asking host. */
 static void perform_resolve(struct fake *fake, int index, const struct effect *effect)
 {
     struct fake_item *item = fake_push(fake, index, EVENT_RESOLVED);
@@ -302,10 +302,10 @@ static void perform_other(struct fake *fake, int index, const struct effect *eff
                  effect->text2, effect->text3);
     if (effect->kind == EFFECT_LEASE)
         node->lease_until_ns = effect->until_ns;
-    if (effect->kind == EFFECT_TOMBSTONES) {
-        node->tombstone_count = effect->peer_count;
+    if (effect->kind == EFFECT_DEATH_NOTICES) {
+        node->death_notice_count = effect->peer_count;
         for (size_t i = 0; i < effect->peer_count; i++)
-            node->tombstones[i] = effect->peers[i];
+            node->death_notices[i] = effect->peers[i];
     }
     if (effect->kind == EFFECT_REJOIN) {
         node->is_lost = true;

@@ -47,8 +47,8 @@ void fake_notify(struct fake *fake, struct fake_task *task, int32_t what, int32_
     fake_request(fake, task, &request);
 }
 
-void fake_letter(struct fake *fake, struct fake_task *task, uint32_t tid, int32_t tag,
-                 uint32_t wait_id, struct wr *body, size_t piece)
+void fake_service_msg(struct fake *fake, struct fake_task *task, uint32_t tid, int32_t tag,
+                      uint32_t wait_id, struct wr *body, size_t piece)
 {
     struct wr whole;
     const struct message_head head = {
@@ -56,11 +56,11 @@ void fake_letter(struct fake *fake, struct fake_task *task, uint32_t tid, int32_
     wr_init(&whole);
     message_head_write(&whole, &head);
     wr_bytes(&whole, body->bytes, body->length);
-    task->letters++;
+    task->service_msgs++;
     for (size_t at = 0; at < whole.length; at += piece) {
         const size_t length = MIN_OF(piece, whole.length - at);
         struct frame frame = {.kind = FRAME_DATA, .source = task->tid, .destination = tid,
-                              .sequence = task->letters};
+                              .sequence = task->service_msgs};
         frame.flags = (uint8_t)((at ? 0 : FRAME_FIRST) |
                                 (at + length == whole.length ? FRAME_LAST : 0));
         frame.body = slice_copy(whole.bytes + at, length);

@@ -63,7 +63,7 @@ static void test_reset_and_death(void)
     fake_destroy(fake);
 }
 
-static void test_ghost_outlives_task(void)
+static void test_ended_sender_outlives_task(void)
 {
     struct fake *fake = small_windows();
     struct fake_task *a = fake_machine(fake, 2);
@@ -270,7 +270,7 @@ int main(void)
 {
     TEST(test_pause_and_resume);
     TEST(test_reset_and_death);
-    TEST(test_ghost_outlives_task);
+    TEST(test_ended_sender_outlives_task);
     TEST(test_lent_waits_for_nobody);
     TEST(test_lent_goes_with_its_flow);
     TEST(test_small_waits_for_memory);

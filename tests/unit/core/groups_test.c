@@ -41,9 +41,9 @@ static int32_t size_seen(struct fake *fake, struct fake_task *task, const char *
 
 static void call(struct fake *fake, struct fake_task *task, uint8_t kind, int32_t count)
 {
-    struct message request = {.type = TM_GATE};
-    request.tm_gate = (struct wire_tm_gate){.name = "g", .kind = kind, .count = count};
-    request.tm_gate.wait = 500;
+    struct message request = {.type = TM_BARRIER};
+    request.tm_barrier = (struct wire_tm_barrier){.name = "g", .kind = kind, .count = count};
+    request.tm_barrier.wait = 500;
     fake_ask(fake, task, &request);
     fake_run(fake);
 }
@@ -99,7 +99,7 @@ static void test_question_of_nothing(void)
 {
     struct fake *fake = fake_create("");
     struct fake_task *a = fake_machine(fake, 2);
-    struct message question = {.type = DM_ASK_EVERYWHERE, .dm_ask_everywhere = {UINT64_MAX}};
+    struct message question = {.type = DM_ASK_ALL_APPLIED, .dm_ask_all_applied = {UINT64_MAX}};
     fake_peer_message(fake, 0, 1, &question);
     fake_run(fake);
     EQUAL(join(fake, a, "g"), 0, "who joins is answered");
@@ -115,23 +115,23 @@ static void test_barrier(void)
         tasks[i] = fake_task(fake, i / 2, 0, 0);
     for (int i = 0; i < 4; i++)
         join(fake, tasks[i], "g");
-    call(fake, tasks[0], GATE_BARRIER, 0);
+    call(fake, tasks[0], GROUP_CALL_BARRIER, 0);
     EQUAL(answered(fake, tasks[0]), STATUS_MISMATCH, "a barrier of nobody is none");
     const uint64_t messages = fake->nodes[0].node->counters.peer_messages;
     for (int i = 0; i < 3; i++) {
-        call(fake, tasks[i], GATE_BARRIER, 4);
+        call(fake, tasks[i], GROUP_CALL_BARRIER, 4);
         EQUAL(answered(fake, tasks[i]), 1000, "it waits");
     }
     EQUAL(fake->nodes[0].node->counters.peer_messages, messages, "a host speaks for all");
-    call(fake, tasks[3], GATE_BARRIER, -1);
+    call(fake, tasks[3], GROUP_CALL_BARRIER, -1);
     int passed = 0;
     for (int i = 0; i < 4; i++)
         passed += answered(fake, tasks[i]) == 0;
     EQUAL(passed, 4, "all are there");
-    call(fake, tasks[2], GATE_BARRIER, 2);
-    call(fake, tasks[0], GATE_BARRIER, 3);
+    call(fake, tasks[2], GROUP_CALL_BARRIER, 2);
+    call(fake, tasks[0], GROUP_CALL_BARRIER, 3);
     EQUAL(answered(fake, tasks[0]), STATUS_MISMATCH, "the first one says how many");
-    call(fake, tasks[1], GATE_BARRIER, 2);
+    call(fake, tasks[1], GROUP_CALL_BARRIER, 2);
     OK(answered(fake, tasks[1]) == 0 && answered(fake, tasks[2]) == 0, "two of four");
     fake_destroy(fake);
 }
@@ -141,19 +141,19 @@ static void test_refusals(void)
     struct fake *fake = fake_create("");
     struct fake_task *a = fake_machine(fake, 1);
     struct fake_task *b = fake_task(fake, 0, 0, 0);
-    call(fake, a, GATE_BARRIER, 1);
+    call(fake, a, GROUP_CALL_BARRIER, 1);
     EQUAL(answered(fake, a), STATUS_NO_GROUP, "there is no such group");
     join(fake, b, "g");
-    call(fake, a, GATE_BARRIER, 1);
+    call(fake, a, GROUP_CALL_BARRIER, 1);
     EQUAL(answered(fake, a), STATUS_NOT_IN_GROUP, "for members only");
     call(fake, b, 9, 1);
     EQUAL(answered(fake, b), STATUS_BAD_PARAM, "a kind that is none");
-    call(fake, b, GATE_FREEZE, -1);
+    call(fake, b, GROUP_CALL_FREEZE, -1);
     struct message frozen = fake_answer(fake, b);
     OK(frozen.type == TM_GROUPINFO && frozen.tm_groupinfo.groups.items[0].state == GROUP_FROZEN &&
            frozen.tm_groupinfo.groups.items[0].tids.count == 1,
        "frozen, and told who is in it");
-    call(fake, b, GATE_FREEZE, -1);
+    call(fake, b, GROUP_CALL_FREEZE, -1);
     EQUAL(answered(fake, b), STATUS_DUP_GROUP, "once");
     EQUAL(join(fake, a, "g"), STATUS_NOT_IN_GROUP, "nobody joins");
     fake_destroy(fake);
@@ -167,12 +167,12 @@ static void test_threads(void)
     struct fake_task *b = fake_task(fake, 0, 0, 0);
     join(fake, a, "g");
     join(fake, b, "g");
-    call(fake, a, GATE_BARRIER, 2);
-    call(fake, a, GATE_BARRIER, 2);
+    call(fake, a, GROUP_CALL_BARRIER, 2);
+    call(fake, a, GROUP_CALL_BARRIER, 2);
     EQUAL(a->answer_count, 0, "one task is not two");
-    call(fake, b, GATE_BARRIER, 2);
+    call(fake, b, GROUP_CALL_BARRIER, 2);
     EQUAL(a->answer_count, 1, "one of its calls is answered");
-    call(fake, b, GATE_BARRIER, 2);
+    call(fake, b, GROUP_CALL_BARRIER, 2);
     OK(a->answer_count == 2 && b->answer_count == 2, "then the other");
     fake_destroy(fake);
 }
@@ -186,16 +186,16 @@ static void test_lost_members(void)
     join(fake, a, "g");
     join(fake, b, "g");
     join(fake, c, "g");
-    call(fake, b, GATE_BARRIER, 3);
+    call(fake, b, GROUP_CALL_BARRIER, 3);
     fake_close(fake, c);
     fake_run(fake);
     EQUAL(answered(fake, b), STATUS_NO_TASK, "who waits for one who is lost is told");
-    call(fake, a, GATE_BARRIER, 3);
+    call(fake, a, GROUP_CALL_BARRIER, 3);
     EQUAL(answered(fake, a), STATUS_NO_TASK, "who comes after it too");
-    call(fake, a, GATE_BARRIER, -1);
+    call(fake, a, GROUP_CALL_BARRIER, -1);
     fake_crash(fake, 0);
     fake_advance(fake, 2 * second);
-    call(fake, b, GATE_BARRIER, -1);
+    call(fake, b, GROUP_CALL_BARRIER, -1);
     EQUAL(answered(fake, b), 0, "those who are left can meet");
     fake_destroy(fake);
 }
@@ -210,12 +210,12 @@ static void test_master_is_lost(void)
         tasks[i] = fake_task(fake, i + 1, 0, 0);
         join(fake, tasks[i], "g");
     }
-    call(fake, tasks[0], GATE_BARRIER, 3);
-    call(fake, tasks[1], GATE_BARRIER, 3);
+    call(fake, tasks[0], GROUP_CALL_BARRIER, 3);
+    call(fake, tasks[1], GROUP_CALL_BARRIER, 3);
     fake_crash(fake, 0);
     fake_advance(fake, 2 * second);
     EQUAL(answered(fake, tasks[0]), 1000, "it waits");
-    call(fake, tasks[2], GATE_BARRIER, 3);
+    call(fake, tasks[2], GROUP_CALL_BARRIER, 3);
     int passed = 0;
     for (int i = 0; i < 3; i++)
         passed += answered(fake, tasks[i]) == 0;
@@ -231,9 +231,9 @@ static void test_snapshot_in_place_of_the_answer(void)
     struct fake_task *d = fake_task(fake, 3, 0, 0);
     join(fake, a, "g");
     join(fake, d, "g");
-    call(fake, d, GATE_BARRIER, 2);
+    call(fake, d, GROUP_CALL_BARRIER, 2);
     fake->nodes[3].is_behind = true;
-    call(fake, a, GATE_BARRIER, 2);
+    call(fake, a, GROUP_CALL_BARRIER, 2);
     EQUAL(answered(fake, a), 0, "one passes");
     for (int i = 0; i < 400; i++) {
         struct message request = {.type = TM_PUTINFO, .tm_putinfo = {.name = "x", .index = -1}};
@@ -251,8 +251,8 @@ static void test_snapshot_in_place_of_the_answer(void)
 static void meet(struct fake *fake, struct fake_task **tasks, int count)
 {
     for (int i = 0; i < count; i++) {
-        struct message request = {.type = TM_GATE};
-        request.tm_gate = (struct wire_tm_gate){
+        struct message request = {.type = TM_BARRIER};
+        request.tm_barrier = (struct wire_tm_barrier){
             .wait = 500, .name = "g", .count = count, .could_meet = 1};
         fake_ask(fake, tasks[i], &request);
     }
@@ -281,10 +281,10 @@ static void test_shm_barrier(void)
     EQUAL(*shm_barriers, 0, "another comes: closed");
     meet(fake, tasks, 3);
     EQUAL(*shm_barriers, 1, "a larger one");
-    call(fake, tasks[0], GATE_BARRIER, 3);
+    call(fake, tasks[0], GROUP_CALL_BARRIER, 3);
     EQUAL(*shm_barriers, 0, "one calls the daemon all the same: closed");
-    call(fake, tasks[1], GATE_BARRIER, 3);
-    call(fake, tasks[2], GATE_BARRIER, 3);
+    call(fake, tasks[1], GROUP_CALL_BARRIER, 3);
+    call(fake, tasks[2], GROUP_CALL_BARRIER, 3);
     EQUAL(*shm_barriers, 0, "not all who met could do so in memory");
     meet(fake, tasks, 3);
     fake_close(fake, tasks[2]);
@@ -304,8 +304,8 @@ static void all_here(struct fake *fake, struct fake_task *task, uint32_t generat
 /* Says that it waited for |generation| in a shared-memory barrier that was closed. */
 static int32_t come_from_shm_barrier(struct fake *fake, struct fake_task *task, uint32_t generation)
 {
-    struct message message = {.type = TM_GATE};
-    message.tm_gate = (struct wire_tm_gate){
+    struct message message = {.type = TM_BARRIER};
+    message.tm_barrier = (struct wire_tm_barrier){
         .wait = 500, .name = "g", .count = 3, .could_meet = 1, .generation = generation};
     fake_ask(fake, task, &message);
     fake_run(fake);
@@ -357,10 +357,10 @@ static void test_shm_barrier_of_hosts(void)
     OK(!are_invited(fake, tasks, 3), "before anybody is invited");
     meet(fake, tasks, 3);
     OK(are_invited(fake, tasks, 3), "all are, together");
-    call(fake, tasks[2], GATE_BARRIER, 3);
+    call(fake, tasks[2], GROUP_CALL_BARRIER, 3);
     EQUAL(nodes[1].shm_barriers, 0, "one calls his daemon all the same: closed");
-    call(fake, tasks[0], GATE_BARRIER, 3);
-    call(fake, tasks[1], GATE_BARRIER, 3);
+    call(fake, tasks[0], GROUP_CALL_BARRIER, 3);
+    call(fake, tasks[1], GROUP_CALL_BARRIER, 3);
     EQUAL(nodes[0].shm_barriers, 0, "by whoever hears of it");
     EQUAL(answered(fake, tasks[2]), 0, "and they pass by the master");
     forget_answers(fake, tasks);
@@ -408,18 +408,18 @@ static void test_shm_barrier_of_some(void)
     all_here(fake, tasks[1], 1);
     all_here(fake, tasks[0], 1);
     EQUAL(node->shm_barrier_generation, 0, "they wait");
-    call(fake, tasks[2], GATE_BARRIER, 3);
+    call(fake, tasks[2], GROUP_CALL_BARRIER, 3);
     EQUAL(answered(fake, tasks[2]), 0, "all are there");
     OK(node->shm_barrier_generation == 1 && tasks[0]->answer_count == 0, "passed, without answers");
-    call(fake, tasks[2], GATE_BARRIER, 3);
+    call(fake, tasks[2], GROUP_CALL_BARRIER, 3);
     all_here(fake, tasks[0], 2);
     OK(node->shm_barrier_generation == 2 && answered(fake, tasks[2]) == 0, "and again");
     EQUAL(come_from_shm_barrier(fake, tasks[0], 2), 0, "who had closed it before gets his answer");
     EQUAL(node->shm_barriers, 0, "it is closed for all");
     EQUAL(come_from_shm_barrier(fake, tasks[1], 2), 0, "they get theirs");
     EQUAL(come_from_shm_barrier(fake, tasks[0], 0), 1000, "once");
-    call(fake, tasks[1], GATE_BARRIER, 3);
-    call(fake, tasks[2], GATE_BARRIER, 3);
+    call(fake, tasks[1], GROUP_CALL_BARRIER, 3);
+    call(fake, tasks[2], GROUP_CALL_BARRIER, 3);
     EQUAL(answered(fake, tasks[0]), 0, "with all others");
     fake_destroy(fake);
 }
@@ -433,7 +433,7 @@ static void test_shm_barrier_is_left(void)
     all_here(fake, tasks[1], 1);
     EQUAL(come_from_shm_barrier(fake, tasks[0], 1), 1000,
           "one lost patience: it waits all the same");
-    call(fake, tasks[2], GATE_BARRIER, 3);
+    call(fake, tasks[2], GROUP_CALL_BARRIER, 3);
     EQUAL(answered(fake, tasks[0]), 0, "it was counted once");
     EQUAL(come_from_shm_barrier(fake, tasks[1], 1), 0, "and so was the other");
     meet(fake, tasks, 3);
@@ -456,7 +456,7 @@ static void test_list(void)
     join(fake, a, "f");
     join(fake, a, "g");
     join(fake, b, "g");
-    call(fake, a, GATE_BARRIER, 3);
+    call(fake, a, GROUP_CALL_BARRIER, 3);
     struct message answer = fake_request(fake, b, &request);
     const struct wire_group_info_list *groups = &answer.tm_groupinfo.groups;
     OK(answer.type == TM_GROUPINFO && groups->count == 2, "all groups");
@@ -496,8 +496,8 @@ static void ask(struct game *game, int task, int32_t count)
 {
     struct message request = {.type = TM_JOINGROUP, .tm_joingroup = {500, "g"}};
     if (game->is_member[task]) {
-        request.type = TM_GATE;
-        request.tm_gate = (struct wire_tm_gate){.wait = 500, .name = "g", .count = count};
+        request.type = TM_BARRIER;
+        request.tm_barrier = (struct wire_tm_barrier){.wait = 500, .name = "g", .count = count};
     }
     game->asked[task] = request.type;
     fake_ask(game->drawn->fake, game->drawn->tasks[task], &request);
@@ -508,7 +508,7 @@ static void hear(struct game *game)
     for (int i = 0; i < DRAWN_TASKS; i++) {
         while (lives(game->drawn, i) && game->drawn->tasks[i]->answer_count) {
             const int32_t status = status_of(fake_answer(game->drawn->fake, game->drawn->tasks[i]));
-            const bool is_call = game->asked[i] == TM_GATE;
+            const bool is_call = game->asked[i] == TM_BARRIER;
             if (game->asked[i] == MESSAGE_NONE)
                 fault(game->drawn, "an answer that nobody waits for");
             if (is_call ? status != 0 && status != STATUS_MISMATCH && status != STATUS_NO_TASK

@@ -33,7 +33,7 @@ static void hosts(void)
     OK(says(&all, "host \"alpha\"\ntid \"t40000\"\nrole \"master\"\n") && says(&all, "alpha-2"),
        "all do together");
     EQUAL(ask(fake, a, "host", 0x900000).tm_report.status, STATUS_NO_HOST, "an unknown one");
-    EQUAL(ask(fake, a, "weather", 0).tm_report.status, STATUS_NOT_FOUND, "an unknown topic");
+    EQUAL(ask(fake, a, "lossy", 0).tm_report.status, STATUS_NOT_FOUND, "an unknown topic");
     fake->nodes[1].is_cut = true;
     EQUAL(ask(fake, a, "host", 0x80000).type, MESSAGE_NONE, "one that hangs");
     fake_crash(fake, 1);
@@ -117,8 +117,8 @@ static void not_waiting(void)
 /* |task| calls a barrier of group "g". */
 static void come(struct fake *fake, struct fake_task *task, int32_t count)
 {
-    struct message request = {.type = TM_GATE};
-    request.tm_gate = (struct wire_tm_gate){.name = "g", .wait = 500, .count = count};
+    struct message request = {.type = TM_BARRIER};
+    request.tm_barrier = (struct wire_tm_barrier){.name = "g", .wait = 500, .count = count};
     fake_ask(fake, task, &request);
     fake_run(fake);
 }
@@ -148,12 +148,12 @@ static void missing(void)
     snprintf(wanted, sizeof(wanted), "came 2\nmembers 3\nmissing \"t%x\"\n", b->tid);
     OK(says(&report, wanted), "one who came later is not missing");
     EQUAL(ask(fake, asker, "wait", c->tid).type, MESSAGE_NONE, "who waits there");
-    answer_want(fake, c, fake_answer(fake, c).tm_ask.question, -1, TM_GATE);
+    answer_want(fake, c, fake_answer(fake, c).tm_ask.question, -1, TM_BARRIER);
     report = fake_answer(fake, asker);
     OK(says(&report, "call \"barrier\"\ngroup \"g\"\nfor 2.500\n"), "says of which group it is");
     come(fake, b, 3);
     report = ask(fake, asker, "gates", 0);
-    SAME_TEXT(report.tm_report.text, "", "when all have come there is no gate");
+    SAME_TEXT(report.tm_report.text, "", "when all have come there is no pending barrier");
     fake_destroy(fake);
 }
 

@@ -81,7 +81,7 @@ static bool hashes_agree(const struct fake *fake)
     return true;
 }
 
-static void test_everywhere(void)
+static void test_all_applied(void)
 {
     struct fake *fake = fake_create("");
     struct fake_task *a = fake_machine(fake, 3);
@@ -496,7 +496,7 @@ static void test_random_machines(void)
 
 int main(void)
 {
-    TEST(test_everywhere);
+    TEST(test_all_applied);
     TEST(test_waiting_outlives_the_master);
     TEST(test_asked_between_masters);
     TEST(test_snapshot_in_place_of_answers);

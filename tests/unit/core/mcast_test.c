@@ -153,11 +153,11 @@ static void test_notice_counts_it(void)
     fake_destroy(fake);
 }
 
-/* |relay| says that |source| multicasts to the only task of host 1. */
-static void make_up(struct fake *fake, int relay, uint32_t source, const struct fake_task *to)
+/* |forwarder| says that |source| multicasts to the only task of host 1. */
+static void make_up(struct fake *fake, int forwarder, uint32_t source, const struct fake_task *to)
 {
     struct wr wr;
-    struct event event = {.kind = EVENT_PEER_FRAME, .peer = fake->nodes[relay].epoch};
+    struct event event = {.kind = EVENT_PEER_FRAME, .peer = fake->nodes[forwarder].epoch};
     wr_init(&wr);
     wr_u32(&wr, 1);
     wr_u32(&wr, to->tid);
@@ -185,7 +185,7 @@ static void test_who_may_pass_on(void)
     make_up(fake, 2, tid_of_daemon(2), b);
     EQUAL(b->frame_count, 0, "least of all of the own one");
     make_up(fake, 2, a->tid, b);
-    OK(got(b, FRAME_DATA, 1, "lie"), "for a task of a third host any member may be the relay");
+    OK(got(b, FRAME_DATA, 1, "lie"), "for a task of a third host any member may be the forwarder");
     fake_destroy(fake);
 }
 
@@ -206,8 +206,8 @@ static void test_impossible(void)
     fake_destroy(fake);
 }
 
-/* ---- to many hosts: width 2, so of the hosts 1 to 6 number 1 is the relay of 2 and 3, number 4 of
- * 5 and 6 ---- */
+/* ---- to many hosts: width 2, so of the hosts 1 to 6 number 1 is the forwarder of 2 and 3, number
+ * 4 of 5 and 6 ---- */
 
 enum { WIDE = 7 };
 
@@ -222,7 +222,7 @@ static struct fake *wide(struct fake_task **a, const struct fake_task **to)
     return fake;
 }
 
-/* How many of those behind relay 1 got |text| as their next frame. */
+/* How many of those behind forwarder 1 got |text| as their next frame. */
 static int got_behind(struct fake_task *const *tasks, const char *text)
 {
     return got(tasks[1], FRAME_DATA, 11, text) + got(tasks[2], FRAME_DATA, 12, text);
@@ -261,7 +261,7 @@ static void test_tree(void)
     for (size_t i = 0; i < WIDE - 1; i++)
         good &= got(to[i], FRAME_DATA, 10 + i, "one") && got(to[i], FRAME_DATA, 10 + i, "two") &&
                 got(to[i], FRAME_DATA, 10 + i, "three") && !has_more(to[i]);
-    OK(good, "each gets every fragment once, by way of relays");
+    OK(good, "each gets every fragment once, by way of forwarders");
     EQUAL(fake->nodes[0].node->flows.count, 0, "all is there");
     OK(is_over(fake), "and nobody keeps anything");
     send(fake, a, 2, FRAME_FIRST | FRAME_LAST, (const struct fake_task **)to, WIDE - 1, "x");
@@ -273,13 +273,13 @@ static void test_tree(void)
     fake_destroy(fake);
 }
 
-static void test_relay_silent(void)
+static void test_forwarder_silent(void)
 {
     struct fake_task *a, *to[WIDE - 1];
     struct fake *fake = wide(&a, (const struct fake_task **)to);
     send(fake, a, 1, FRAME_FIRST, (const struct fake_task **)to, WIDE - 1, "one");
     fake_run(fake);
-    EQUAL(got_behind(to, "one"), 2, "the first fragment comes through the relay");
+    EQUAL(got_behind(to, "one"), 2, "the first fragment comes through the forwarder");
     fake->nodes[1].is_cut = true;
     send(fake, a, 1, 0, NULL, 0, "two");
     send(fake, a, 1, FRAME_LAST, NULL, 0, "three");
@@ -296,7 +296,7 @@ static void test_relay_silent(void)
     fake_destroy(fake);
 }
 
-static void test_relay_dies(void)
+static void test_forwarder_dies(void)
 {
     for (int fragments = 0; fragments < 4; fragments++) {
         struct fake_task *a, *to[WIDE - 1];
@@ -320,13 +320,13 @@ static void test_relay_dies(void)
         for (int i = 0; i < 3; i++)
             good &= got_behind(to, texts[i]) == 2;
         OK(good && !has_more(to[1]) && !has_more(to[2]),
-           "a relay's death loses and doubles nothing");
+           "a forwarder's death loses and doubles nothing");
         OK(is_over(fake), "and leaves nothing");
         fake_destroy(fake);
     }
 }
 
-static void test_relay_late(void)
+static void test_forwarder_late(void)
 {
     struct fake_task *a, *to[WIDE - 1];
     struct fake *fake = wide(&a, (const struct fake_task **)to);
@@ -339,7 +339,7 @@ static void test_relay_late(void)
     fake->nodes[1].is_behind = false;
     fake_run(fake);
     fake_advance(fake, NODE_SECOND);
-    OK(!has_more(to[1]) && !has_more(to[2]), "what the relay sends afterwards is dropped");
+    OK(!has_more(to[1]) && !has_more(to[2]), "what the forwarder sends afterwards is dropped");
     OK(got(to[0], FRAME_DATA, 10, "one") && got(to[0], FRAME_DATA, 10, "two") && !has_more(to[0]),
        "it has it itself");
     OK(is_over(fake), "nothing is left");
@@ -361,8 +361,9 @@ static void test_host_behind_dies(void)
     fake_destroy(fake);
 }
 
-/* A relay that is told to end loses its links: what it could not pass on it does not vouch for. */
-static void test_relay_is_deleted(void)
+/* A forwarder that is told to end loses its links: what it could not pass on it does not vouch
+ * for. */
+static void test_forwarder_is_deleted(void)
 {
     struct fake_task *a, *to[WIDE - 1];
     struct fake *fake = wide(&a, (const struct fake_task **)to);
@@ -377,7 +378,7 @@ static void test_relay_is_deleted(void)
     fake_peer_message(fake, 1, 0, &halt);
     fake_event(fake, 1, &down);
     fake_run(fake);
-    OK(!fake->nodes[1].is_stopped, "a relay that is ending");
+    OK(!fake->nodes[1].is_stopped, "a forwarder that is ending");
     fake_crash(fake, 1);
     fake_advance(fake, MCAST_STALL_NS * 2);
     EQUAL(got_behind(to, "x"), 2, "leaves it to the source to reach all behind it");
@@ -386,8 +387,8 @@ static void test_relay_is_deleted(void)
     fake_destroy(fake);
 }
 
-/* The relay has not heard yet of a host that it is to pass it on to. */
-static void test_relay_does_not_know_a_host(void)
+/* The forwarder has not heard yet of a host that it is to pass it on to. */
+static void test_forwarder_does_not_know_a_host(void)
 {
     static const char *const name = "local";
     struct fake_task *a, *to[WIDE - 1];
@@ -398,7 +399,7 @@ static void test_relay_does_not_know_a_host(void)
     fake_run(fake);
     fake->nodes[1].is_cut = false;
     struct fake_task *newest = fake_task(fake, WIDE, 0, 0);
-    EQUAL(node_host_count(fake->nodes[1].node), WIDE, "a relay that lags");
+    EQUAL(node_host_count(fake->nodes[1].node), WIDE, "a forwarder that lags");
     const struct fake_task *list[] = {to[0], newest, to[2], to[3], to[4], to[5]};
     send(fake, a, 1, FRAME_FIRST | FRAME_LAST, list, 6, "x");
     fake_run(fake);
@@ -444,12 +445,12 @@ static void test_source_host_dies(void)
 int main(void)
 {
     TEST(test_tree);
-    TEST(test_relay_silent);
-    TEST(test_relay_dies);
-    TEST(test_relay_late);
+    TEST(test_forwarder_silent);
+    TEST(test_forwarder_dies);
+    TEST(test_forwarder_late);
     TEST(test_host_behind_dies);
-    TEST(test_relay_is_deleted);
-    TEST(test_relay_does_not_know_a_host);
+    TEST(test_forwarder_is_deleted);
+    TEST(test_forwarder_does_not_know_a_host);
     TEST(test_torn_in_tree);
     TEST(test_source_host_dies);
     TEST(test_dealt_out);

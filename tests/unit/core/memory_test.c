@@ -140,9 +140,9 @@ static void tell_services(struct fake *fake)
     }
     fake_spawn(fake, a, 0, "", 3);
     write_exec(&wr);
-    fake_letter(fake, services[SERVICE_MANAGER], tid_of_daemon(1), SM_EXEC, 5, &wr, 50);
+    fake_service_msg(fake, services[SERVICE_MANAGER], tid_of_daemon(1), SM_EXEC, 5, &wr, 50);
     write_exec(&wr);
-    fake_letter(fake, services[SERVICE_MANAGER], tid_of_daemon(2), SM_EXEC, 6, &wr, 50);
+    fake_service_msg(fake, services[SERVICE_MANAGER], tid_of_daemon(2), SM_EXEC, 6, &wr, 50);
     fake_ask(fake, a, &add);
     fake_run(fake);
     for (int i = 0; i < SERVICE_COUNT; i++)

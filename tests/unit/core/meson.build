@@ -4,8 +4,8 @@ core_fake = static_library('core_fake', 'drawn.c', 'fake.c', 'fake_effects.c', '
 foreach name : ['answer', 'hostfile', 'host', 'place', 'task', 'sender', 'enrol', 'spawn', 'route',
                 'mcast', 'flow', 'notify', 'output', 'info', 'add', 'delete', 'member', 'halt',
                 'join', 'machine', 'memory', 'share', 'mbox', 'command', 'mailbox',
-                'voters', 'lost', 'leave', 'group', 'gate', 'groups', 'context', 'service',
-                'tracing', 'inquiry']
+                'voters', 'lost', 'leave', 'group', 'pending_barrier', 'groups', 'context',
+                'service', 'tracing', 'inquiry']
   if fs.exists(name + '_test.c')
     test('core_' + name, executable('core_' + name + '_test', name + '_test.c',
          include_directories: tap_inc, link_with: core_fake, dependencies: core_dep),

@@ -65,12 +65,12 @@ static void test_choose(void)
 static void dealt(const uint32_t *numbers, size_t count, uint32_t tasks, uint32_t *next,
                   const char *wanted)
 {
-    struct share shares[3];
+    struct spawn_part parts[3];
     char text[64] = "";
-    size_t used = place_deal(numbers, count, tasks, next, shares);
+    size_t used = place_deal(numbers, count, tasks, next, parts);
     for (size_t i = 0; i < used; i++)
-        str_format(text + strlen(text), 16, "%s%u:%u", i ? " " : "", shares[i].number,
-                   shares[i].count);
+        str_format(text + strlen(text), 16, "%s%u:%u", i ? " " : "", parts[i].number,
+                   parts[i].count);
     SAME_TEXT(text, wanted, wanted);
 }
 

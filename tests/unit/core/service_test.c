@@ -2,7 +2,8 @@
 /*
  * Registered services: who is one and who hears of it; what a tasker, a hoster and a resource
  * manager are told, and what becomes of their answers; and that the end of one, at any moment,
- * leaves nobody waiting. The letters are written and read here as a program would pack them.
+ * leaves nobody waiting. The service messages are written and read here as a program would pack
+ * them.
  */
 #include "fake.h"
 
@@ -16,7 +17,7 @@
 static const uint64_t second = UINT64_C(1000000000);
 static struct arena arena;
 
-/* ---- letters ---- */
+/* ---- service messages ---- */
 
 struct post {
     struct frame frame; /* kind 0 = none came */
@@ -157,23 +158,23 @@ struct process {
 static struct process read_process(struct fake_task *tasker)
 {
     struct process process = {0};
-    struct post letter = next_post(tasker, SM_STTASK);
-    if (!letter.frame.kind)
+    struct post service_msg = next_post(tasker, SM_STTASK);
+    if (!service_msg.frame.kind)
         return process;
-    process.tid = rd_u32(&letter.body);
-    unpack_int(&letter.body);
-    str_copy(process.path, sizeof(process.path), unpack_text(&letter.body));
-    const struct wire_texts argv = unpack_texts(&letter.body, &arena);
-    const struct wire_texts environment = unpack_texts(&letter.body, &arena);
+    process.tid = rd_u32(&service_msg.body);
+    unpack_int(&service_msg.body);
+    str_copy(process.path, sizeof(process.path), unpack_text(&service_msg.body));
+    const struct wire_texts argv = unpack_texts(&service_msg.body, &arena);
+    const struct wire_texts environment = unpack_texts(&service_msg.body, &arena);
     process.argc = (int32_t)argv.count;
-    process.instance = unpack_int(&letter.body);
-    process.count = unpack_int(&letter.body);
-    unpack_int(&letter.body);
+    process.instance = unpack_int(&service_msg.body);
+    process.count = unpack_int(&service_msg.body);
+    unpack_int(&service_msg.body);
     if (environment.count && str_has_prefix(environment.items[0], "PVMEPID="))
         process.cookie = strtoull(environment.items[0] + 8, NULL, 10);
-    process.is_whole = rd_done(&letter.body) && argv.count &&
+    process.is_whole = rd_done(&service_msg.body) && argv.count &&
                        str_equal(argv.items[0], process.path);
-    frame_drop(&letter.frame);
+    frame_drop(&service_msg.frame);
     return process;
 }
 
@@ -184,7 +185,7 @@ static void say_ended(struct fake *fake, struct fake_task *tasker, uint32_t tid)
     pack_int(&wr, (int32_t)tid);
     for (int i = 0; i < 5; i++)
         pack_int(&wr, 0);
-    fake_letter(fake, tasker, TID_DAEMON, SM_TASKX, 0, &wr, 10);
+    fake_service_msg(fake, tasker, TID_DAEMON, SM_TASKX, 0, &wr, 10);
 }
 
 static bool lives(struct fake *fake, struct fake_task *task, uint32_t tid)
@@ -280,25 +281,26 @@ static void ask_for_hosts(struct fake *fake, struct fake_task *task)
 /* Answers what it was asked: the first |count| as their daemons would, the rest with |error|. */
 static int hoster_works(struct fake *fake, struct fake_task *hoster, int count, const char *error)
 {
-    struct post letter = next_post(hoster, SM_STHOST);
+    struct post service_msg = next_post(hoster, SM_STHOST);
     struct wr wr;
-    if (!letter.frame.kind)
+    if (!service_msg.frame.kind)
         return 0;
-    const int asked = unpack_int(&letter.body);
+    const int asked = unpack_int(&service_msg.body);
     wr_init(&wr);
     pack_int(&wr, asked);
     for (int i = 0; i < asked; i++) {
-        pack_int(&wr, unpack_int(&letter.body));
-        unpack_text(&letter.body);
-        unpack_text(&letter.body);
-        const char *command = unpack_text(&letter.body);
+        pack_int(&wr, unpack_int(&service_msg.body));
+        unpack_text(&service_msg.body);
+        unpack_text(&service_msg.body);
+        const char *command = unpack_text(&service_msg.body);
         pack_text(&wr, i < count ? command : error);
-        unpack_text(&letter.body);
-        unpack_text(&letter.body);
+        unpack_text(&service_msg.body);
+        unpack_text(&service_msg.body);
     }
-    OK(rd_done(&letter.body), "the hoster is told all");
-    fake_letter(fake, hoster, tid_of_daemon(1), SM_STHOSTACK, letter.head.wait_id, &wr, WHOLE);
-    frame_drop(&letter.frame);
+    OK(rd_done(&service_msg.body), "the hoster is told all");
+    fake_service_msg(fake, hoster, tid_of_daemon(1), SM_STHOSTACK, service_msg.head.wait_id, &wr,
+                     WHOLE);
+    frame_drop(&service_msg.frame);
     fake_advance(fake, 3 * second);
     return asked;
 }
@@ -310,7 +312,7 @@ static void test_hoster(void)
     struct fake_task *hoster = fake_task(fake, 1, 0, 0);
     enlist(fake, hoster, SERVICE_HOSTER);
     ask_for_hosts(fake, a);
-    EQUAL(hoster_works(fake, hoster, 1, "PvmDupHost"), 2, "all hosts in one letter");
+    EQUAL(hoster_works(fake, hoster, 1, "PvmDupHost"), 2, "all hosts in one service message");
     const struct message added = answer_of(fake, a);
     OK(added.type == TM_ADDED && added.tm_added.hosts.items[0].result > 0, "one comes");
     EQUAL(added.tm_added.hosts.items[1].result, STATUS_DUP_HOST, "the other has its error");
@@ -343,11 +345,11 @@ static void test_hoster_says_nothing(void)
     struct wr wr;
     enlist(fake, hoster, SERVICE_HOSTER);
     ask_for_hosts(fake, a);
-    struct post letter = next_post(hoster, SM_STHOST);
+    struct post service_msg = next_post(hoster, SM_STHOST);
     wr_init(&wr);
     pack_int(&wr, 0);
-    fake_letter(fake, hoster, TID_DAEMON, SM_STHOSTACK, letter.head.wait_id, &wr, WHOLE);
-    frame_drop(&letter.frame);
+    fake_service_msg(fake, hoster, TID_DAEMON, SM_STHOSTACK, service_msg.head.wait_id, &wr, WHOLE);
+    frame_drop(&service_msg.frame);
     const struct message added = answer_of(fake, a);
     OK(added.type == TM_ADDED && added.tm_added.hosts.items[0].result == STATUS_CANT_START &&
            added.tm_added.hosts.items[1].result == STATUS_CANT_START,
@@ -381,12 +383,12 @@ static void test_manager_starts(void)
     struct fake_task *manager = fake_task(fake, 0, 0, 0);
     struct wr wr;
     write_exec(&wr, a->tid, 2);
-    fake_letter(fake, manager, tid_of_daemon(2), SM_EXEC, 5, &wr, WHOLE);
+    fake_service_msg(fake, manager, tid_of_daemon(2), SM_EXEC, 5, &wr, WHOLE);
     OK(fake->child_count == 0 && fake_logged(fake, "not registered"),
        "only a manager has tasks started");
     enlist(fake, manager, SERVICE_MANAGER);
     write_exec(&wr, a->tid, 2);
-    fake_letter(fake, manager, tid_of_daemon(2), SM_EXEC, 6, &wr, 100);
+    fake_service_msg(fake, manager, tid_of_daemon(2), SM_EXEC, 6, &wr, 100);
     struct post started = next_post(manager, SM_EXECACK);
     EQUAL(started.head.wait_id, 6, "it is answered by number");
     EQUAL(unpack_int(&started.body), 2, "how many,");
@@ -425,7 +427,7 @@ static void test_manager_adds(void)
     enlist(fake, manager, SERVICE_MANAGER);
     wr_init(&wr);
     pack_texts(&wr, &hosts);
-    fake_letter(fake, manager, tid_of_daemon(2), SM_ADD, 8, &wr, WHOLE);
+    fake_service_msg(fake, manager, tid_of_daemon(2), SM_ADD, 8, &wr, WHOLE);
     fake_advance(fake, 3 * second);
     struct post added = next_post(manager, SM_ADDACK);
     OK(added.head.wait_id == 8 && unpack_int(&added.body) == 2 && unpack_int(&added.body) == 0,
@@ -438,7 +440,7 @@ static void test_manager_adds(void)
     frame_drop(&added.frame);
     wr_init(&wr);
     pack_int(&wr, 0);
-    fake_letter(fake, manager, tid_of_daemon(2), SM_ADD, 9, &wr, WHOLE);
+    fake_service_msg(fake, manager, tid_of_daemon(2), SM_ADD, 9, &wr, WHOLE);
     added = next_post(manager, SM_ADDACK);
     EQUAL(unpack_int(&added.body), STATUS_BAD_PARAM, "none is a mistake");
     frame_drop(&added.frame);
@@ -449,28 +451,28 @@ static void test_manager_hands_over(void)
 {
     struct fake *fake = fake_create("");
     struct fake_task *manager = fake_machine(fake, 2);
-    struct fake_task *heir = fake_task(fake, 1, 0, 0);
+    struct fake_task *successor = fake_task(fake, 1, 0, 0);
     struct wr wr;
     enlist(fake, manager, SERVICE_MANAGER);
     wr_init(&wr);
-    pack_int(&wr, (int32_t)heir->tid);
-    fake_letter(fake, manager, TID_DAEMON, SM_HANDOFF, 0, &wr, WHOLE);
-    EQUAL(news_of(fake, manager).tm_services.manager, heir->tid, "another is the manager");
-    fake_close(fake, heir);
+    pack_int(&wr, (int32_t)successor->tid);
+    fake_service_msg(fake, manager, TID_DAEMON, SM_HANDOFF, 0, &wr, WHOLE);
+    EQUAL(news_of(fake, manager).tm_services.manager, successor->tid, "another is the manager");
+    fake_close(fake, successor);
     fake_run(fake);
     EQUAL(news_of(fake, manager).tm_services.manager, 0, "until it ends");
     wr_init(&wr);
-    pack_int(&wr, (int32_t)heir->tid);
+    pack_int(&wr, (int32_t)successor->tid);
     enlist(fake, manager, SERVICE_MANAGER);
-    fake_letter(fake, manager, TID_DAEMON, SM_HANDOFF, 0, &wr, WHOLE);
+    fake_service_msg(fake, manager, TID_DAEMON, SM_HANDOFF, 0, &wr, WHOLE);
     fake_advance(fake, second);
     EQUAL(news_of(fake, manager).tm_services.manager, 0, "one that is gone is it not for long");
     fake_destroy(fake);
 }
 
-/* ---- letters that cannot be ---- */
+/* ---- service messages that cannot be ---- */
 
-static void test_bad_letters(void)
+static void test_bad_service_msgs(void)
 {
     struct fake *fake = fake_create("");
     struct fake_task *task = fake_machine(fake, 1);
@@ -484,7 +486,7 @@ static void test_bad_letters(void)
             wr_init(&wr);
             for (int32_t k = 0; k < length; k++)
                 wr_u32(&wr, k % 3 ? UINT32_MAX : 3);
-            fake_letter(fake, task, TID_DAEMON, tags[i], 1, &wr, 7);
+            fake_service_msg(fake, task, TID_DAEMON, tags[i], 1, &wr, 7);
         }
     }
     OK(task->is_open, "nonsense costs nobody anything");
@@ -494,7 +496,7 @@ static void test_bad_letters(void)
     fake_run(fake);
     fake_close(fake, task);
     fake_run(fake);
-    OK(!fake->nodes[0].is_stopped, "nor does half a letter");
+    OK(!fake->nodes[0].is_stopped, "nor does half a service message");
     fake_destroy(fake);
 }
 
@@ -512,7 +514,7 @@ int main(void)
     TEST(test_manager_starts);
     TEST(test_manager_adds);
     TEST(test_manager_hands_over);
-    TEST(test_bad_letters);
+    TEST(test_bad_service_msgs);
     arena_fini(&arena);
     return tap_done();
 }

@@ -90,8 +90,8 @@ static void ask_spawn(struct fake *fake, struct fake_task *task, uint32_t flags,
     fake_run(fake);
 }
 
-/* A share of a host that dies is dealt again when any host would do (API-29). */
-static void test_lost_share(void)
+/* A part of a host that dies is dealt again when any host would do (API-29). */
+static void test_lost_part(void)
 {
     struct fake *fake = fake_create("");
     struct fake_task *task = fake_machine(fake, 3);
@@ -101,13 +101,13 @@ static void test_lost_share(void)
     fake_crash(fake, 1);
     struct message answer = fake_answer(fake, task);
     EQUAL(answer.type, TM_SPAWNED, "it is declared dead: the answer comes");
-    EQUAL(on_host(&answer, 1) + on_host(&answer, 3), 3, "its share runs on the others");
+    EQUAL(on_host(&answer, 1) + on_host(&answer, 3), 3, "its part runs on the others");
     EQUAL(node_wait_count(fake->nodes[0].node), 0, "nothing waits any more");
     fake_destroy(fake);
 }
 
 /* What is dealt again may fail at once, in the middle of what ends the rest. */
-static void test_lost_share_that_fails_here(void)
+static void test_lost_part_that_fails_here(void)
 {
     struct fake *fake = fake_create_unstarted();
     fake->tasks_max = 1;
@@ -243,8 +243,8 @@ int main(void)
     TEST(test_refusals);
     TEST(test_started_come_first);
     TEST(test_new_host_waits_for_its_lease);
-    TEST(test_lost_share);
-    TEST(test_lost_share_that_fails_here);
+    TEST(test_lost_part);
+    TEST(test_lost_part_that_fails_here);
     TEST(test_lost_host_by_name);
     TEST(test_silence_ends);
     TEST(test_spawner_dies);

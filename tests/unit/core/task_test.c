@@ -32,7 +32,7 @@ static void test_tids_go_round(void)
     task_destroy(&table, second);
     EQUAL(create(&table, &status)->tid, 3u << 18 | 3, "a tid is not used again at once");
     taken = 3u << 18 | 4;
-    EQUAL(create(&table, &status)->tid, 3u << 18 | 5, "nor one that a ghost holds");
+    EQUAL(create(&table, &status)->tid, 3u << 18 | 5, "nor one that an ended sender holds");
     table.last_local = TID_PROCESS_MASK;
     EQUAL(create(&table, &status)->tid, 3u << 18 | 2, "after the last comes the first free one");
     task_table_fini(&table);
@@ -49,15 +49,16 @@ static void test_limit(void)
     task_table_fini(&table);
 }
 
-/* Plays happenings, one letter each: p process, e enrols, l leaves, c closes, x loses process. */
+/* Plays happenings, one service message each: p process, e enrols, l leaves, c closes, x loses
+ * process. */
 static const char *live(bool is_child, bool is_wrapped, const char *happenings)
 {
-    static const char letters[] = "pelcx";
+    static const char service_msgs[] = "pelcx";
     struct child child = {0};
     struct task task = {.state = is_child ? TASK_STARTING : TASK_STARTED,
                         .child = is_child ? &child : NULL, .is_wrapped = is_wrapped};
     for (const char *at = happenings; *at; at++)
-        task_happens(&task, (enum task_happening)(strchr(letters, *at) - letters));
+        task_happens(&task, (enum task_happening)(strchr(service_msgs, *at) - service_msgs));
     return task_state_name(task.state);
 }
 

@@ -672,18 +672,18 @@ void crowd_run(struct crowd *crowd, uint64_t for_ns)
 
 /* ---- faults ---- */
 
-void crowd_kill(struct crowd *crowd, size_t at, bool tombstone)
+void crowd_kill(struct crowd *crowd, size_t at, bool death_notice)
 {
     struct crowd_node *node = &crowd->nodes[at];
     uint64_t ids[DETECT_WATCHERS_MAX];
     size_t count = detect_watchers(node->detect, ids);
     node->is_running = false;
     node->killed_ns = crowd->now_ns;
-    if (tombstone && at == crowd->leader) /* an election begins at once: 20 ms */
+    if (death_notice && at == crowd->leader) /* an election begins at once: 20 ms */
         crowd->leader_lost_ns =
             crowd->now_ns + 20 * MS - crowd->config.dead_after_ns / 1000 * ELECTION;
     heap_remove(&crowd->timers, &node->timer);
-    for (size_t i = 0; tombstone && i < crowd->node_count; i++) {
+    for (size_t i = 0; death_notice && i < crowd->node_count; i++) {
         bool told = crowd_is_voter(crowd, i);
         for (size_t j = 0; j < count; j++)
             told |= ids[j] == crowd->nodes[i].id;

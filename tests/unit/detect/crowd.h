@@ -101,8 +101,8 @@ struct crowd {
 int crowd_init(struct crowd *crowd, const struct crowd_config *config);
 void crowd_fini(struct crowd *crowd);
 void crowd_run(struct crowd *crowd, uint64_t for_ns);
-/* Ends it without a word; |tombstone|: its watchdog tells those it should. */
-void crowd_kill(struct crowd *crowd, size_t node, bool tombstone);
+/* Ends it without a word; |death_notice|: its watchdog tells those it should. */
+void crowd_kill(struct crowd *crowd, size_t node, bool death_notice);
 void crowd_freeze(struct crowd *crowd, size_t node, uint64_t for_ns);
 void crowd_starve(struct crowd *crowd, size_t node, uint64_t for_ns);
 void crowd_blackout(struct crowd *crowd, uint64_t for_ns);

@@ -79,7 +79,7 @@ static void quiet(size_t nodes)
     OK(cost.wakes_max <= 6 + 0.2 * (double)nodes && cost.sent_max <= 6 + 0.2 * (double)nodes,
        "what a voter does grows no more than that");
     OK(cost.voter_gap_ns < SECOND, "voters hear of the leader all the time");
-    /* LEASE less RIDE, and the way of a train. */
+    /* LEASE less PIGGYBACK, and the way of a renewal. */
     OK(cost.lease_left_ns > 3750 * MS, "leases are young");
     OK(crowd.bytes_max <= 200, "notes are small");
     crowd_fini(&crowd);
@@ -116,13 +116,13 @@ static uint64_t detected(const char *what, unsigned killed)
 }
 
 /* Kills one after the other, leader and all, and puts new hosts in their places. */
-static unsigned kill_in_turn(unsigned kills, bool tombstone)
+static unsigned kill_in_turn(unsigned kills, bool death_notice)
 {
     for (unsigned k = 0; k < kills; k++) {
         size_t at = k % 4 == 3 ? crowd.leader : pick(crowd.node_count);
         crowd_run(&crowd, pick(3000) * MS);
-        crowd_kill(&crowd, at, tombstone);
-        crowd_run(&crowd, (tombstone ? 2 : 9) * SECOND + pick(1000) * MS);
+        crowd_kill(&crowd, at, death_notice);
+        crowd_run(&crowd, (death_notice ? 2 : 9) * SECOND + pick(1000) * MS);
         crowd_replace(&crowd, at);
         crowd_run(&crowd, 12 * SECOND);
         crowd_replace(&crowd, at);
@@ -154,7 +154,7 @@ static void certain_deaths(void)
     crowd_init(&crowd, &config);
     crowd_run(&crowd, 10 * SECOND);
     unsigned kills = kill_in_turn(12, true);
-    uint64_t longest = detected("8 hosts, tombstones", kills);
+    uint64_t longest = detected("8 hosts, death notices", kills);
     OK(longest <= 50 * MS, "a certain death is known at once, the leader's as soon as there is "
                            "another one");
     OK(!crowd.unsafe && !crowd.removed_alive && !crowd.leases_lost, "and nobody else suffers");

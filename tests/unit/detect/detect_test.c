@@ -7,61 +7,64 @@
 static struct few few;
 enum { LEFT_MS_MIN = 600 };
 
-static int feed_train(const uint64_t *stops, size_t stop_count, const struct wire_rider *riders,
-                      size_t rider_count, uint8_t next, uint8_t leader)
+static int receive_renewal(const uint64_t *hops, size_t hop_count,
+                           const struct wire_piggyback *piggybacks, size_t piggyback_count,
+                           uint8_t next, uint8_t leader)
 {
     struct wire_voter items[64];
-    for (size_t i = 0; i < stop_count; i++)
-        items[i].id = stops[i];
-    struct message message = {.type = DM_TRAIN,
-                              .dm_train = {.next = next,
+    for (size_t i = 0; i < hop_count; i++)
+        items[i].id = hops[i];
+    struct message message = {.type = DM_RENEWAL,
+                              .dm_renewal = {.next = next,
                                            .leader = leader,
                                            .term = 1,
                                            .voters_index = 1,
-                                           .stops = {stop_count, items},
-                                           .riders = {rider_count, riders}}};
+                                           .hops = {hop_count, items},
+                                           .piggybacks = {piggyback_count, piggybacks}}};
     return detect_receive(few.at[1], 2, &message, few.now_ns);
 }
 
 static void nonsense(void)
 {
-    uint64_t stops[64] = {2, 1, 3};
-    struct wire_rider riders[64] = {{.stop = 0, .round = 1}};
+    uint64_t hops[64] = {2, 1, 3};
+    struct wire_piggyback piggybacks[64] = {{.hop = 0, .round = 1}};
     struct message message = {.type = DM_HALT};
     few_start(&few, 3, 3);
     EQUAL(detect_receive(few.at[1], 2, &message, few.now_ns), -1, "a message of others is refused");
-    EQUAL(feed_train(stops, 3, riders, 1, 1, 0), 0, "a train is taken");
-    EQUAL(feed_train(stops, 0, riders, 0, 0, 0), -1, "one without stops is not");
-    EQUAL(feed_train(stops, 64, riders, 1, 1, 0), -1, "nor one with too many");
-    EQUAL(feed_train(stops, 3, riders, 4, 1, 0), -1, "nor one with too many riders");
-    EQUAL(feed_train(stops, 3, riders, 1, 3, 0), -1, "nor one that goes nowhere");
-    EQUAL(feed_train(stops, 3, riders, 1, 1, 4), -1, "nor one led from nowhere");
-    riders[0].stop = 3;
-    EQUAL(feed_train(stops, 3, riders, 1, 1, 0), -1, "nor one with a rider from nowhere");
-    riders[0] = (struct wire_rider){.stop = 1, .round = 0x7fffffff, .seen = 0xffff};
+    EQUAL(receive_renewal(hops, 3, piggybacks, 1, 1, 0), 0, "a renewal is taken");
+    EQUAL(receive_renewal(hops, 0, piggybacks, 0, 0, 0), -1, "one without hops is not");
+    EQUAL(receive_renewal(hops, 64, piggybacks, 1, 1, 0), -1, "nor one with too many");
+    EQUAL(receive_renewal(hops, 3, piggybacks, 4, 1, 0), -1,
+          "nor one with too many piggybacked renewals");
+    EQUAL(receive_renewal(hops, 3, piggybacks, 1, 3, 0), -1, "nor one that goes nowhere");
+    EQUAL(receive_renewal(hops, 3, piggybacks, 1, 1, 4), -1, "nor one led from nowhere");
+    piggybacks[0].hop = 3;
+    EQUAL(receive_renewal(hops, 3, piggybacks, 1, 1, 0), -1,
+          "nor one with a piggybacked renewal from nowhere");
+    piggybacks[0] = (struct wire_piggyback){.hop = 1, .round = 0x7fffffff, .seen = 0xffff};
     uint64_t until_ns = detect_lease_until(few.at[1]);
-    EQUAL(feed_train(stops, 3, riders, 1, 1, 0), 0, "a departure that never was");
+    EQUAL(receive_renewal(hops, 3, piggybacks, 1, 1, 0), 0, "a departure that never was");
     OK(detect_lease_until(few.at[1]) == until_ns, "confirms nothing");
     few_end(&few);
 }
 
-static void endless_train(void)
+static void endless_renewal(void)
 {
-    uint64_t stops[3] = {2, 1, 3};
-    struct wire_rider rider = {.stop = 0, .round = 1};
+    uint64_t hops[3] = {2, 1, 3};
+    struct wire_piggyback piggyback = {.hop = 0, .round = 1};
     few_start(&few, 3, 3);
     struct wire_voter items[3] = {{2}, {1}, {3}};
-    struct message message = {.type = DM_TRAIN,
-                              .dm_train = {.hops = 200, .next = 1, .voters_index = 1,
-                                           .stops = {3, items}, .riders = {1, &rider}}};
+    struct message message = {.type = DM_RENEWAL,
+                              .dm_renewal = {.forwards = 200, .next = 1, .voters_index = 1,
+                                           .hops = {3, items}, .piggybacks = {1, &piggyback}}};
     uint64_t to;
     struct arena arena;
     arena_init(&arena);
     few_settle(&few);
     detect_receive(few.at[1], 2, &message, few.now_ns);
-    OK(!detect_pull(few.at[1], &arena, &to, &message), "a train ends after so many hops");
+    OK(!detect_pull(few.at[1], &arena, &to, &message), "a renewal ends after so many hops");
     arena_fini(&arena);
-    (void)stops;
+    (void)hops;
     few_end(&few);
 }
 
@@ -114,7 +117,7 @@ static void without_memory(void)
 }
 
 /* Whichever voter stands still, one that does not vote has the others confirm it soon: its next
- * train goes the other way round. */
+ * renewal goes the other way round. */
 static void a_voter_stands_still(void)
 {
     uint64_t least_ms = UINT64_MAX;
@@ -135,7 +138,7 @@ int main(void)
 {
     TEST(nonsense);
     TEST(a_voter_stands_still);
-    TEST(endless_train);
+    TEST(endless_renewal);
     TEST(members_change);
     TEST(without_memory);
     return tap_done();

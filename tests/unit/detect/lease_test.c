@@ -8,7 +8,7 @@ static struct few few;
 static void times_fit(void)
 {
     OK(TIME_LEASE * 100 <= TIME_REMOVE * 97, "clocks may differ by three in a hundred");
-    OK(700 + TIME_RIDE + TIME_REPLY < TIME_LEASE, "a lease outlasts a silence of 0.7");
+    OK(700 + TIME_PIGGYBACK + TIME_REPLY < TIME_LEASE, "a lease outlasts a silence of 0.7");
     OK(TIME_OLD_VOTERS >= TIME_STALE_VOTERS + TIME_REMOVE, "old configurations matter long enough");
     OK(TIME_GIVE_UP > TIME_REMOVE && TIME_GIVE_UP < 1000, "the verdict comes in time");
     OK(TIME_SUSPECT + DETECT_HEALTH_MAX * TIME_HEALTH < TIME_REMOVE - 3 * TIME_TELL,
@@ -60,7 +60,7 @@ static void of_two(void)
     few_start(&few, 2, 2);
     few_run(&few, 3000);
     OK(few_lease_left_ms(&few, 1) == UINT64_MAX, "the tie-holder of two needs nobody");
-    OK(few_lease_left_ms(&few, 2) >= TIME_LEASE - TIME_RIDE - 2, "the other's lease is young");
+    OK(few_lease_left_ms(&few, 2) >= TIME_LEASE - TIME_PIGGYBACK - 2, "the other's lease is young");
     few_cut_off(&few, 2, true);
     uint64_t left_ms = few_lease_left_ms(&few, 2);
     few_run(&few, left_ms - 1);
@@ -72,7 +72,7 @@ static void of_two(void)
     EQUAL(few_told(&few, 1, DETECT_REMOVE, 2), 0, "before the leader removes it");
     few_run(&few, TIME_REMOVE - TIME_LEASE + 30);
     OK(few_told(&few, 1, DETECT_REMOVE, 2) > 0, "which it does soon after");
-    OK(few.sent[2][DM_TRAIN] > 0, "a member without a lease goes on asking");
+    OK(few.sent[2][DM_RENEWAL] > 0, "a member without a lease goes on asking");
     few_cut_off(&few, 2, false);
     few_run(&few, 500);
     OK(detect_may_act(few.at[2]), "and has another one when it is heard");
@@ -119,13 +119,13 @@ static void late_answer(void)
     struct message message;
     uint64_t to;
     arena_init(&arena);
-    bool has_asked = detect_pull(few.at[3], &arena, &to, &message) && message.type == DM_TRAIN;
+    bool has_asked = detect_pull(few.at[3], &arena, &to, &message) && message.type == DM_RENEWAL;
     OK(has_asked, "a question went out");
-    struct wire_dm_train train = message.dm_train;
-    struct wire_rider rider = train.riders.items[0];
-    rider.seen = 0x6;
-    message.dm_train.riders.items = &rider;
-    message.dm_train.next = 0;
+    struct wire_dm_renewal renewal = message.dm_renewal;
+    struct wire_piggyback piggyback = renewal.piggybacks.items[0];
+    piggyback.seen = 0x6;
+    message.dm_renewal.piggybacks.items = &piggyback;
+    message.dm_renewal.next = 0;
     uint64_t until_ns = detect_lease_until(few.at[3]);
     detect_receive(few.at[3], 1, &message, until_ns);
     struct detect_news news;

@@ -57,7 +57,7 @@ static void heard_by_one_voter(void)
         few.cut[4][i] = true;
     few_run(&few, 900);
     EQUAL(few_told(&few, 1, DETECT_REMOVE, 4), 0, "whom one voter hears is not removed");
-    OK(few.sent[4][DM_TRAIN] > 0, "it lives");
+    OK(few.sent[4][DM_RENEWAL] > 0, "it lives");
     few_end(&few);
 }
 

@@ -118,7 +118,7 @@ static void certain_death(void)
     few_end(&few);
 }
 
-static void lost_tombstone(void)
+static void lost_death_notice(void)
 {
     few_start(&few, 4, 3);
     few_run(&few, 1000);
@@ -129,7 +129,7 @@ static void lost_tombstone(void)
     few_run(&few, 100);
     EQUAL(few_told(&few, 1, DETECT_REMOVE, 4), 0, "the leader did not get it");
     few.cut[2][1] = false;
-    few_run(&few, TIME_TOMBSTONE + 2);
+    few_run(&few, TIME_DEATH_NOTICE + 2);
     EQUAL(few_told(&few, 1, DETECT_REMOVE, 4), 1, "it is told again");
     few_end(&few);
 }
@@ -179,8 +179,8 @@ static void targets_probed(void)
     few_run(&few, 3000);
     unsigned least = UINT32_MAX;
     for (size_t i = 2; i <= 8; i++)
-        least = MIN_OF(least, few.sent[i][DM_PROBE] + few.sent[i][DM_TRAIN]);
-    OK(least >= 5, "everybody asks after its targets, or meets them on trains");
+        least = MIN_OF(least, few.sent[i][DM_PROBE] + few.sent[i][DM_RENEWAL]);
+    OK(least >= 5, "everybody asks after its targets, or meets them on renewals");
     few_end(&few);
 }
 
@@ -210,7 +210,7 @@ int main(void)
     TEST(old_answer);
     TEST(own_freeze);
     TEST(certain_death);
-    TEST(lost_tombstone);
+    TEST(lost_death_notice);
     TEST(death_of_leader);
     TEST(ring);
     TEST(targets_probed);

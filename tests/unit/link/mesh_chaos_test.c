@@ -32,7 +32,7 @@ static void check_order(struct net *net_, struct net_node *node, struct mesh_eve
         wrong += !net_frame_is(&event->payload, frames_next[from][node->index]++);
     if (event->kind == MESH_CONTROL)
         wrong += event->payload.length != 1 + words_next[from][node->index]++ % 5000;
-    if (event->kind == MESH_TOMBSTONE)
+    if (event->kind == MESH_DEATH_NOTICE)
         wrong++;
 }
 

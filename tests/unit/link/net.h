@@ -50,7 +50,7 @@ struct net_node {
     struct heap_node reader;
     struct list held; /* packets kept back for reordering */
     uint64_t ups, downs, controls, frames, frame_bytes, resets, acked_bytes;
-    uint64_t notes, tombstones, sessions;
+    uint64_t notes, death_notices, sessions;
     uint64_t last_control_length, last_note_length;
     const char *down_reason;
     bool cut;              /* nothing goes in or out */
@@ -294,8 +294,8 @@ static inline void net_events(struct net *net, struct net_node *node)
             node->notes++;
             node->last_note_length = event.payload.length;
             break;
-        case MESH_TOMBSTONE:
-            node->tombstones++;
+        case MESH_DEATH_NOTICE:
+            node->death_notices++;
             break;
         case MESH_SESSION:
             node->sessions++;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Notes and tombstones: what is said once, and what is said after death. */
+/* Notes and death notices: what is said once, and what is said after death. */
 #include "net.h"
 #include "tap.h"
 
@@ -132,61 +132,62 @@ static void lost_notes(void)
     net_fini(&net);
 }
 
-/* ---- tombstones ---- */
+/* ---- death notices ---- */
 
-struct tomb {
+struct notice {
     struct mesh_address to;
-    uint8_t bytes[MESH_TOMBSTONE_BYTES_MAX];
+    uint8_t bytes[MESH_DEATH_NOTICE_BYTES_MAX];
     size_t length;
 };
 
-static struct tomb tomb_of(unsigned index)
+static struct notice notice_of(unsigned index)
 {
-    struct tomb tomb;
-    tomb.length = mesh_tombstone(net.nodes[index].mesh, net_id(1 - index), &tomb.to, tomb.bytes);
-    return tomb;
+    struct notice notice;
+    notice.length = mesh_death_notice(net.nodes[index].mesh, net_id(1 - index), &notice.to,
+                                      notice.bytes);
+    return notice;
 }
 
-static void bury(unsigned at, const struct tomb *tomb)
+static void bury(unsigned at, const struct notice *notice)
 {
-    mesh_receive(net.nodes[at].mesh, &net.nodes[1 - at].address, tomb->bytes, tomb->length,
+    mesh_receive(net.nodes[at].mesh, &net.nodes[1 - at].address, notice->bytes, notice->length,
                  net.now_ns);
     net_run(&net, 0);
 }
 
-static void tombstone(void)
+static void death_notice(void)
 {
     start_pair(10);
     struct mesh_address to;
-    uint8_t bytes[MESH_TOMBSTONE_BYTES_MAX];
-    EQUAL(mesh_tombstone(net.nodes[0].mesh, 2, &to, bytes), 0, "no session, no tombstone");
-    EQUAL(mesh_tombstone(net.nodes[0].mesh, 7, &to, bytes), 0, "no peer, no tombstone");
+    uint8_t bytes[MESH_DEATH_NOTICE_BYTES_MAX];
+    EQUAL(mesh_death_notice(net.nodes[0].mesh, 2, &to, bytes), 0, "no session, no death notice");
+    EQUAL(mesh_death_notice(net.nodes[0].mesh, 7, &to, bytes), 0, "no peer, no death notice");
     net_say(&net, 0, 1, "x");
     net_run(&net, SECOND);
     EQUAL(net.nodes[0].sessions, 1, "a session is told");
-    struct tomb tomb = tomb_of(0), twice = tomb_of(0);
-    OK(tomb.length > 0 && tomb.length <= MESH_TOMBSTONE_BYTES_MAX, "a tombstone is made");
-    OK(tomb.length == twice.length && memcmp(tomb.bytes, twice.bytes, tomb.length) == 0,
+    struct notice notice = notice_of(0), twice = notice_of(0);
+    OK(notice.length > 0 && notice.length <= MESH_DEATH_NOTICE_BYTES_MAX, "a death notice is made");
+    OK(notice.length == twice.length && memcmp(notice.bytes, twice.bytes, notice.length) == 0,
        "made again it is the same: its nonce seals one text only");
-    OK(memcmp(&tomb.to, &net.nodes[1].address, sizeof(tomb.to)) == 0, "to where the peer is");
+    OK(memcmp(&notice.to, &net.nodes[1].address, sizeof(notice.to)) == 0, "to where the peer is");
     /* Life goes on until it is used. */
     for (unsigned i = 0; i < 100; i++)
         net_write(&net, 0, 1, 1, 10000, i);
     net_run(&net, SECOND);
     EQUAL(net.nodes[1].frames, 100, "the daemon lives on");
-    for (unsigned at = 0; at < tomb.length; at++) {
-        struct tomb bad = tomb;
+    for (unsigned at = 0; at < notice.length; at++) {
+        struct notice bad = notice;
         bad.bytes[at] ^= 4;
         bury(1, &bad);
     }
-    EQUAL(net.nodes[1].tombstones, 0, "a changed one is not believed");
+    EQUAL(net.nodes[1].death_notices, 0, "a changed one is not believed");
     net_say(&net, 1, 0, "on its way");
-    bury(1, &tomb);
-    EQUAL(net.nodes[1].tombstones, 1, "the genuine one is");
+    bury(1, &notice);
+    EQUAL(net.nodes[1].death_notices, 1, "the genuine one is");
     OK(!mesh_peer_is_up(net.nodes[1].mesh, 1), "the link is down");
     EQUAL(mesh_counters(net.nodes[1].mesh)->held_bytes, 0, "nothing is held for the dead");
-    bury(1, &tomb);
-    EQUAL(net.nodes[1].tombstones, 1, "it counts once");
+    bury(1, &notice);
+    EQUAL(net.nodes[1].death_notices, 1, "it counts once");
     net_fini(&net);
 }
 
@@ -195,8 +196,8 @@ static void nothing_revives(void)
     start_pair(11);
     net_say(&net, 0, 1, "x");
     net_run(&net, SECOND);
-    struct tomb tomb = tomb_of(0);
-    bury(1, &tomb);
+    struct notice notice = notice_of(0);
+    bury(1, &notice);
     uint64_t sent = net.sent;
     net_say(&net, 1, 0, "hello?");
     note(1, 0, "hello?");
@@ -222,7 +223,7 @@ static void order(struct net *net_, struct net_node *node, struct mesh_event *ev
 {
     if (event->kind == MESH_CONTROL)
         order_seen = 1;
-    if (event->kind == MESH_TOMBSTONE)
+    if (event->kind == MESH_DEATH_NOTICE)
         data_first = order_seen == 1;
 }
 
@@ -236,10 +237,10 @@ static void data_before_death(void)
     net_run(&net, SECOND);
     net_say(&net, 0, 1, "last words");
     net.on_event = order;
-    struct tomb tomb = tomb_of(0);
+    struct notice notice = notice_of(0);
     while ((length = mesh_pull(net.nodes[0].mesh, &to, bytes, net.now_ns)))
         mesh_receive(net.nodes[1].mesh, &net.nodes[0].address, bytes, length, net.now_ns);
-    bury(1, &tomb);
+    bury(1, &notice);
     OK(data_first, "last words are heard before the death");
     net_fini(&net);
 }
@@ -249,7 +250,7 @@ static void new_keys(void)
     start_pair(13);
     net_say(&net, 0, 1, "x");
     net_run(&net, SECOND);
-    struct tomb before = tomb_of(0);
+    struct notice before = notice_of(0);
     uint8_t psk[SEAL_KEY_BYTES] = {42};
     mesh_peer_set_psk(net.nodes[0].mesh, 2, psk, 2, net.now_ns);
     mesh_peer_set_psk(net.nodes[1].mesh, 1, psk, 2, net.now_ns);
@@ -257,22 +258,22 @@ static void new_keys(void)
     EQUAL(net.nodes[0].sessions, 1, "who says nothing needs no new keys");
     net_talk(&net, 0, 1, 61);
     EQUAL(net.nodes[0].sessions, 2, "new keys within a minute, and that is told");
-    struct tomb after = tomb_of(0);
-    OK(memcmp(before.bytes, after.bytes, before.length) != 0, "a new session, a new tombstone");
+    struct notice after = notice_of(0);
+    OK(memcmp(before.bytes, after.bytes, before.length) != 0, "a new session, a new death notice");
     bury(1, &before);
-    EQUAL(net.nodes[1].tombstones, 0, "that of the old keys is worth nothing");
+    EQUAL(net.nodes[1].death_notices, 0, "that of the old keys is worth nothing");
     bury(1, &after);
-    EQUAL(net.nodes[1].tombstones, 1, "that of the new ones is");
+    EQUAL(net.nodes[1].death_notices, 1, "that of the new ones is");
     net_fini(&net);
 }
 
-/* The daemon dies with new keys just agreed, before its watchdog has the new tombstone. */
+/* The daemon dies with new keys just agreed, before its watchdog has the new death notice. */
 static void death_at_rekey(void)
 {
     start_pair(14);
     net_say(&net, 0, 1, "x");
     net_run(&net, SECOND);
-    struct tomb before = tomb_of(0);
+    struct notice before = notice_of(0);
     uint8_t psk[SEAL_KEY_BYTES] = {43};
     mesh_peer_set_psk(net.nodes[1].mesh, 1, psk, 2, net.now_ns);
     mesh_peer_set_psk(net.nodes[0].mesh, 2, psk, 2, net.now_ns);
@@ -282,11 +283,11 @@ static void death_at_rekey(void)
     }
     EQUAL(net.nodes[1].sessions, 2, "new keys stand");
     bury(1, &before);
-    EQUAL(net.nodes[1].tombstones, 1, "the old tombstone counts a little longer");
+    EQUAL(net.nodes[1].death_notices, 1, "the old death notice counts a little longer");
     net_fini(&net);
 }
 
-/* Tombstone frames elsewhere, and other frames under its number, are not taken. */
+/* Death notice frames elsewhere, and other frames under its number, are not taken. */
 static void only_as_it_is(void)
 {
     static uint8_t packet[200];
@@ -294,14 +295,14 @@ static void only_as_it_is(void)
     net_say(&net, 0, 1, "x");
     net_run(&net, SECOND);
     struct live *live = live_of(0);
-    packet[PACKET_SEALED_HEADER_BYTES] = FRAME_TOMBSTONE;
+    packet[PACKET_SEALED_HEADER_BYTES] = FRAME_DEATH_NOTICE;
     size_t length = session_seal(live->current, loss_next_number(&live->loss), packet, 1);
     mesh_receive(net.nodes[1].mesh, &net.nodes[0].address, packet, length, net.now_ns);
     packet[PACKET_SEALED_HEADER_BYTES] = FRAME_PING;
-    length = session_seal(live->current, PACKET_NUMBER_TOMBSTONE, packet, 1);
+    length = session_seal(live->current, PACKET_NUMBER_DEATH_NOTICE, packet, 1);
     mesh_receive(net.nodes[1].mesh, &net.nodes[0].address, packet, length, net.now_ns);
     net_run(&net, 0);
-    EQUAL(net.nodes[1].tombstones, 0, "neither is a tombstone");
+    EQUAL(net.nodes[1].death_notices, 0, "neither is a death notice");
     EQUAL(mesh_counters(net.nodes[1].mesh)->dropped_malformed, 2, "both count as malformed");
     net_say(&net, 0, 1, "y");
     net_run(&net, SECOND);
@@ -309,7 +310,7 @@ static void only_as_it_is(void)
     net_fini(&net);
 }
 
-/* Notes and tombstones with the n-th allocation failing: lost at worst. */
+/* Notes and death notices with the n-th allocation failing: lost at worst. */
 static bool story(uint64_t nth, int repeat)
 {
     bool fine = true;
@@ -326,12 +327,12 @@ static bool story(uint64_t nth, int repeat)
     note(0, 1, "memory is back");
     fine &= net_await(&net, &net.nodes[1].notes, before + 1, 3 * SECOND);
     net_run(&net, SECOND);
-    struct tomb tomb = tomb_of(0);
+    struct notice notice = notice_of(0);
     mem_fail_at(1, 1);
-    mesh_receive(net.nodes[1].mesh, &net.nodes[0].address, tomb.bytes, tomb.length, net.now_ns);
+    mesh_receive(net.nodes[1].mesh, &net.nodes[0].address, notice.bytes, notice.length, net.now_ns);
     mem_fail_at(0, 0);
     net_run(&net, 0);
-    fine &= net.nodes[1].tombstones == 1;
+    fine &= net.nodes[1].death_notices == 1;
     net_fini(&net);
     return fine && buf_live_count() == 0;
 }
@@ -345,7 +346,7 @@ static void failing_memory(void)
                 printf("# allocation %llu, %d\n", (unsigned long long)nth, repeat);
         }
     }
-    EQUAL(bad, 0, "each allocation may fail; a tombstone needs none");
+    EQUAL(bad, 0, "each allocation may fail; a death notice needs none");
 }
 
 int main(void)
@@ -355,7 +356,7 @@ int main(void)
     TEST(waiting_notes);
     TEST(under_no_window);
     TEST(lost_notes);
-    TEST(tombstone);
+    TEST(death_notice);
     TEST(nothing_revives);
     TEST(data_before_death);
     TEST(new_keys);

@@ -133,9 +133,9 @@ static void never_met(bool relay_has_session)
     mesh_send_note(net.nodes[0].mesh, net_id(2), "n", 1, net.now_ns);
     OK(net_await(&net, &net.nodes[2].notes, 1, 100 * MS), "a note goes the same way");
     struct mesh_address to;
-    uint8_t bytes[MESH_TOMBSTONE_BYTES_MAX];
-    EQUAL(mesh_tombstone(net.nodes[0].mesh, net_id(2), &to, bytes), 0,
-          "no tombstone goes through others");
+    uint8_t bytes[MESH_DEATH_NOTICE_BYTES_MAX];
+    EQUAL(mesh_death_notice(net.nodes[0].mesh, net_id(2), &to, bytes), 0,
+          "no death notice goes through others");
     EQUAL(passed[0][2] + passed[2][0], 0, "nothing went directly");
     finish();
 }

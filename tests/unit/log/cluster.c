@@ -122,7 +122,7 @@ void cluster_compact(struct cluster *cluster, int member)
 }
 
 /* By this member's own view of the voters; all who are there are in the table. */
-static void feed(struct cluster *cluster, int member)
+static void replicate(struct cluster *cluster, int member)
 {
     struct log *log = cluster->members[member].log;
     struct tree_member members[CLUSTER_MAX];
@@ -137,7 +137,7 @@ static void feed(struct cluster *cluster, int member)
             members[tree.count++] = (struct tree_member){(uint64_t)i, votes};
     }
     size_t count = tree_children(&tree, (uint64_t)member, children);
-    log_feed(log, children, count);
+    log_set_children(log, children, count);
 }
 
 /* ---- the bag ---- */
@@ -192,7 +192,7 @@ void cluster_flush(struct cluster *cluster, int member)
         return;
     apply_all(cluster, self);
     if (!cluster->without_tree)
-        feed(cluster, member);
+        replicate(cluster, member);
     while (log_pull(self->log, cluster->now_ns, &cluster->arena, &to, &message))
         post_message(cluster, member, to, &message);
     arena_reset(&cluster->arena);
@@ -378,7 +378,7 @@ void cluster_join(struct cluster *cluster, int member)
     if (!leader)
         return;
     cluster_compact(cluster, leader);
-    feed(cluster, leader);
+    replicate(cluster, leader);
     cluster_flush(cluster, leader);
 }
 
@@ -388,7 +388,7 @@ void cluster_kill(struct cluster *cluster, int member)
     cluster->members[member] = (struct member){.was_used = true};
 }
 
-void cluster_tombstone(struct cluster *cluster, int member)
+void cluster_death_notice(struct cluster *cluster, int member)
 {
     for (int i = 1; i <= CLUSTER_MAX; i++) {
         if (!cluster->members[i].log)

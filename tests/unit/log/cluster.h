@@ -5,7 +5,8 @@
  * dissertation are checked; the first breach is kept in |wrong|.
  *
  * A member is its number 1..CLUSTER_MAX, which is also its id. Voters ask their leader every
- * BEAT_NS, as detect does. Everybody feeds whom log/tree.h says, by his own view of the voters.
+ * BEAT_NS, as detect does. Everybody replicates to whom log/tree.h says, by his own view of the
+ * voters.
  */
 #ifndef TESTS_LOG_CLUSTER_H
 #define TESTS_LOG_CLUSTER_H
@@ -85,7 +86,7 @@ void cluster_create(struct cluster *cluster, int member);
 void cluster_join(struct cluster *cluster, int member);
 void cluster_kill(struct cluster *cluster, int member);
 /* Everybody who is there hears for certain that |member| is dead. */
-void cluster_tombstone(struct cluster *cluster, int member);
+void cluster_death_notice(struct cluster *cluster, int member);
 
 void cluster_cut(struct cluster *cluster, int a, int b, bool cut);
 /* Members in |side| (bit i: member i) and all others hear nothing of each other. */

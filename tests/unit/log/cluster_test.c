@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Thousands of clusters, each another story drawn from its seed: loss, repetition, reordering,
- * cuts, deaths with and without tombstones, newcomers, changes of voters, transfers, snapshots,
+ * cuts, deaths with and without death notices, newcomers, changes of voters, transfers, snapshots,
  * allocations that fail. The checks are in cluster.c; here, that after each story the cluster comes
  * to agree again.
  *
@@ -92,7 +92,7 @@ static void do_kill(struct cluster *cluster)
         return;
     cluster_kill(cluster, victim);
     if (rng_chance(&cluster->rng, 500000))
-        cluster_tombstone(cluster, victim);
+        cluster_death_notice(cluster, victim);
 }
 
 static void do_join(struct cluster *cluster)

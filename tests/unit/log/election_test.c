@@ -159,8 +159,8 @@ static void test_older_terms_are_not_counted(void)
     end();
 }
 
-/* tests/model/log.pml, BREAK_FEED. */
-static void test_candidate_is_fed(void)
+/* tests/model/log.pml, BREAK_REPLICATE. */
+static void test_candidate_gets_entries(void)
 {
     struct message append = {.type = DM_APPEND};
     struct message voted = {.type = DM_VOTED};
@@ -171,7 +171,7 @@ static void test_candidate_is_fed(void)
     EQUAL(log_role(log_of(3)), LOG_CANDIDATE, "a candidate");
     uint64_t last = log_last_index(log_of(3));
     append.dm_append = (struct wire_dm_append){
-        .term = 2, .leader = 1, .fed = 1, .previous_index = last, .previous_term = 1};
+        .term = 2, .leader = 1, .from_parent = 1, .previous_index = last, .previous_term = 1};
     log_receive(log_of(3), 2, &append, cluster.now_ns);
     EQUAL(log_role(log_of(3)), LOG_FOLLOWER, "that hears of a leader in its term stands no more");
     EQUAL(log_leader(log_of(3)), 1, "and follows");
@@ -216,12 +216,12 @@ static void test_a_huge_term_ends_nothing(void)
     for (int i = 0; i < 1000; i++)
         ask(3, 2, vote_of(2, huge));
     EQUAL(log_term(log_of(3)), after, "nor by being told often");
-    struct message fed = {.type = DM_APPEND};
+    struct message from_parent = {.type = DM_APPEND};
     entry.index = log_last_index(log_of(2)) + 1;
-    fed.dm_append = (struct wire_dm_append){.term = after, .leader = 1, .fed = 1,
+    from_parent.dm_append = (struct wire_dm_append){.term = after, .leader = 1, .from_parent = 1,
                                             .previous_index = entry.index - 1,
                                             .commit = entry.index, .entries = {1, &entry}};
-    log_receive(log_of(2), 1, &fed, cluster.now_ns);
+    log_receive(log_of(2), 1, &from_parent, cluster.now_ns);
     EQUAL(log_last_index(log_of(2)), entry.index - 1, "nor is an entry of it taken");
     cluster_flush(&cluster, 2);
     cluster_flush(&cluster, 3);
@@ -244,7 +244,7 @@ int main(void)
     TEST(test_leader_wishes_another);
     TEST(test_dead_leader_is_not_kept);
     TEST(test_older_terms_are_not_counted);
-    TEST(test_candidate_is_fed);
+    TEST(test_candidate_gets_entries);
     TEST(test_late_snapshot_keeps_entries);
     TEST(test_a_huge_term_ends_nothing);
     return tap_done();

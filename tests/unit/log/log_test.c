@@ -354,10 +354,10 @@ static void test_gap_is_refused(void)
 }
 
 /* An entry of an older term that was never committed gives way (figure 3.7 of the dissertation),
- * whether the leader or a feeder says so. */
+ * whether the leader or a parent says so. */
 static void test_conflict_gives_way(void)
 {
-    for (uint8_t fed = 0; fed <= 1; fed++) {
+    for (uint8_t from_parent = 0; from_parent <= 1; from_parent++) {
         begin(2);
         struct wire_entry old = {.index = 1, .term = 3, .command = {(const uint8_t *)"x", 1}};
         struct wire_entry new = {.index = 1, .term = 4, .command = {(const uint8_t *)"y", 1}};
@@ -366,7 +366,7 @@ static void test_conflict_gives_way(void)
         log_receive(members[2].log, 1, &append, 1);
         EQUAL(log_last_index(members[2].log), 1, "an entry, not committed");
         append.dm_append = (struct wire_dm_append){
-            .term = 4, .leader = 3, .fed = fed, .commit = 1, .entries = {1, &new}};
+            .term = 4, .leader = 3, .from_parent = from_parent, .commit = 1, .entries = {1, &new}};
         log_receive(members[2].log, 3, &append, 1);
         apply_all(&members[2]);
         SAME_TEXT(members[2].applied, "y", "the entry of the newer term took its place");

@@ -107,8 +107,8 @@ static bool can_go_on(void)
     return true;
 }
 
-/* The next leader, as its core would, lets only those vote who are there: a dead voter feeds nobody
- * either. */
+/* The next leader, as its core would, lets only those vote who are there: a dead voter replicates
+ * to nobody either. */
 static bool mends(void)
 {
     if (!cluster_run_until(&cluster, cluster_has_leader, 20000 * MS))
@@ -126,7 +126,7 @@ static bool mends(void)
 }
 
 /* The leader dies in the middle: the next one finishes the change or never heard of it. */
-static void kill_everywhere(const struct change *change, bool tombstone)
+static void kill_everywhere(const struct change *change, bool death_notice)
 {
     unsigned bad = 0;
     unsigned stories = 0;
@@ -136,8 +136,8 @@ static void kill_everywhere(const struct change *change, bool tombstone)
         int leader = cluster_leader(&cluster);
         if (leader) {
             cluster_kill(&cluster, leader);
-            if (tombstone)
-                cluster_tombstone(&cluster, leader);
+            if (death_notice)
+                cluster_death_notice(&cluster, leader);
         }
         bool hope = can_go_on();
         stories += hope;
@@ -149,7 +149,7 @@ static void kill_everywhere(const struct change *change, bool tombstone)
     }
     printf("# %s: %u deaths\n", change->name, stories);
     EQUAL(bad, 0,
-          tombstone ? "a leader known to be dead in the middle of a change"
+          death_notice ? "a leader known to be dead in the middle of a change"
                     : "a leader dead in the middle of a change");
 }
 

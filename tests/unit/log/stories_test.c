@@ -56,7 +56,7 @@ static void test_two_other_stops(void)
 {
     cluster_begin(&cluster, 2, 2, 2);
     cluster_kill(&cluster, 1);
-    cluster_tombstone(&cluster, 1);
+    cluster_death_notice(&cluster, 1);
     cluster_run_for(&cluster, 60000 * MS);
     OK(!log_is_leader(log_of(2)), "of two the other cannot lead alone");
     EQUAL(log_term(log_of(2)), 1, "nor does its term grow");
@@ -99,12 +99,12 @@ static void test_three_survive_any(void)
     }
 }
 
-static void test_tombstone_elects_at_once(void)
+static void test_death_notice_elects_at_once(void)
 {
     for (uint64_t seed = 20; seed < 40; seed++) {
         cluster_begin(&cluster, seed, 5, 5);
         cluster_kill(&cluster, 1);
-        cluster_tombstone(&cluster, 1);
+        cluster_death_notice(&cluster, 1);
         uint64_t took = next_leader_after(1, 10000 * MS);
         OK(took < 200 * MS, "a leader dead for certain is replaced at once");
         end_story();
@@ -112,13 +112,13 @@ static void test_tombstone_elects_at_once(void)
 }
 
 /* One voter alone hears of the death: the others believe the one who stands. */
-static void test_tombstone_to_one(void)
+static void test_death_notice_to_one(void)
 {
     cluster_begin(&cluster, 41, 5, 5);
     cluster_kill(&cluster, 1);
     log_dead(log_of(4), 1, cluster.now_ns);
     cluster_flush(&cluster, 4);
-    OK(next_leader_after(1, 10000 * MS) < 300 * MS, "one tombstone is enough");
+    OK(next_leader_after(1, 10000 * MS) < 300 * MS, "one death notice is enough");
     end_story();
 }
 
@@ -291,7 +291,7 @@ static void test_voter_replaced(void)
     cluster_begin(&cluster, 81, 9, 7);
     EQUAL(log_role(log_of(8)), LOG_LEARNER, "the eighth learns");
     cluster_kill(&cluster, 3);
-    cluster_tombstone(&cluster, 3);
+    cluster_death_notice(&cluster, 3);
     log_follower_remove(log_of(1), 3);
     OK(commits(1), "six of seven go on");
     EQUAL(log_follower_ask(log_of(1), 8), 0, "the eighth is asked where it stands");
@@ -326,7 +326,8 @@ static void test_snapshot_to_lagging_voter(void)
     end_story();
 }
 
-/* One voter and a tree below it, three deep: 2..9 are fed by 1, 10..17 by 2, the others by 3. */
+/* One voter and a tree below it, three deep: 2..9 are sent entries by 1, 10..17 by 2, the others by
+ * 3. */
 static void test_tree(void)
 {
     cluster_begin(&cluster, 91, 20, 1);
@@ -344,14 +345,15 @@ static void test_tree(void)
     end_story();
 }
 
-static void test_feeder_dies(void)
+static void test_parent_dies(void)
 {
     cluster_begin(&cluster, 92, 20, 1);
     cluster_kill(&cluster, 2);
     log_follower_remove(log_of(1), 2);
     uint64_t index = cluster_propose(&cluster, 1, 'a');
     cluster_run_for(&cluster, 3000 * MS);
-    OK(log_applied_index(log_of(12)) == index, "those below a dead one are fed by another");
+    OK(log_applied_index(log_of(12)) == index,
+       "those below a dead one are sent entries by another");
     OK(log_applied_by_all(log_of(1), index), "and known to have it");
     OK(cluster_agrees(&cluster), "all agree");
     end_story();
@@ -369,7 +371,7 @@ static void test_quiet(void)
 }
 
 /* A host that joined while another was cut off is unknown to it: no link stands between the two. */
-static void test_fed_by_others(void)
+static void test_entries_from_others(void)
 {
     cluster_begin(&cluster, 60, 9, 5);
     cluster_cut(&cluster, 1, 3, true);
@@ -387,8 +389,8 @@ int main(void)
     TEST(test_two_other_stops);
     TEST(test_two_leader_without_tie);
     TEST(test_three_survive_any);
-    TEST(test_tombstone_elects_at_once);
-    TEST(test_tombstone_to_one);
+    TEST(test_death_notice_elects_at_once);
+    TEST(test_death_notice_to_one);
     TEST(test_voter_comes_back);
     TEST(test_voter_without_link_to_leader);
     TEST(test_removed_voter_comes_back);
@@ -403,8 +405,8 @@ int main(void)
     TEST(test_voter_replaced);
     TEST(test_snapshot_to_lagging_voter);
     TEST(test_tree);
-    TEST(test_feeder_dies);
+    TEST(test_parent_dies);
     TEST(test_quiet);
-    TEST(test_fed_by_others);
+    TEST(test_entries_from_others);
     return tap_done();
 }

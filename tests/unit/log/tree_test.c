@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tree of those who feed and are fed: everybody once, and nobody too many. */
+/* The tree of parents and children: everybody once, and nobody too many. */
 #include "log/tree.h"
 
 #include "tap.h"
@@ -16,23 +16,24 @@ static struct tree make_tree(size_t count, size_t first, size_t votes)
     return (struct tree){members, count};
 }
 
-static void test_all_are_fed_once(void)
+static void test_all_have_one_parent(void)
 {
     static const size_t cases[][3] = {{1, 0, 1},    {2, 0, 1},     {10, 0, 1},   {5, 0, 2},
                                       {7, 0, 7},    {8, 0, 7},     {1000, 0, 7}, {8, 1, 7},
                                       {1000, 1, 7}, {1000, 500, 3}};
     for (size_t c = 0; c < sizeof(cases) / sizeof(*cases); c++) {
         struct tree tree = make_tree(cases[c][0], cases[c][1], cases[c][2]);
-        size_t fed = 0;
+        size_t from_parent = 0;
         int agree = 1;
         for (size_t i = 0; i < tree.count; i++) {
             uint64_t children[TREE_CHILDREN_MAX];
             size_t count = tree_children(&tree, members[i].id, children);
-            fed += count;
+            from_parent += count;
             for (size_t child = 0; child < count; child++)
                 agree &= tree_parent(&tree, children[child]) == members[i].id;
         }
-        EQUAL(fed, cases[c][0] - cases[c][2], "every learner is fed by one member");
+        EQUAL(from_parent, cases[c][0] - cases[c][2],
+              "every learner is sent entries by one member");
         OK(agree, "both sides say the same");
     }
 }
@@ -68,24 +69,24 @@ static void test_new_voters_change_little(void)
     tree = make_tree(MEMBERS, 0, 7);
     for (size_t i = 0; i < MEMBERS; i++)
         changed += before[i] != tree_parent(&tree, members[i].id);
-    EQUAL(changed, 6, "only who begins to vote is fed by another one");
+    EQUAL(changed, 6, "only who begins to vote is sent entries by another one");
 }
 
 static void test_nobody(void)
 {
     struct tree tree = make_tree(3, 0, 0);
     uint64_t children[TREE_CHILDREN_MAX];
-    EQUAL(tree_parent(&tree, 100), 0, "without voters nobody is fed");
-    EQUAL(tree_children(&tree, 100, children), 0, "nor feeds");
+    EQUAL(tree_parent(&tree, 100), 0, "without voters nobody is sent entries");
+    EQUAL(tree_children(&tree, 100, children), 0, "nor replicates to");
     tree = make_tree(20, 0, 2);
-    EQUAL(tree_parent(&tree, 100), 0, "a voter is fed by the leader");
+    EQUAL(tree_parent(&tree, 100), 0, "a voter is sent entries by the leader");
     EQUAL(tree_parent(&tree, 7), 0, "a stranger by nobody");
-    EQUAL(tree_children(&tree, 7, children), 0, "and he feeds nobody");
+    EQUAL(tree_children(&tree, 7, children), 0, "and he replicates to nobody");
 }
 
 int main(void)
 {
-    TEST(test_all_are_fed_once);
+    TEST(test_all_have_one_parent);
     TEST(test_depth);
     TEST(test_new_voters_change_little);
     TEST(test_nobody);

@@ -20,10 +20,10 @@
 
 #define MS UINT64_C(1000000)
 
-enum { WAIT_MS = 10000, TOMBSTONES = 3 };
+enum { WAIT_MS = 10000, DEATH_NOTICES = 3 };
 
 static char tmp[] = "/tmp/pvm-unit-XXXXXX";
-static int listener = -1; /* where tombstones go */
+static int listener = -1; /* where death notices go */
 static uint16_t listener_port;
 
 /* What a stand-in for a daemon does once it has a watchdog and a task. */
@@ -69,14 +69,14 @@ static bool directory_goes(void)
 
 static void tell_all(struct watchdog *watchdog, pid_t task)
 {
-    struct watchdog_tombstone tombstones[2] = {{.length = 5, .bytes = "gone!"},
+    struct watchdog_death_notice death_notices[2] = {{.length = 5, .bytes = "gone!"},
                                                {.length = 5, .bytes = "GONE!"}};
     for (size_t i = 0; i < 2; i++) {
         static const uint8_t loopback[16] = {[10] = 255, [11] = 255, [12] = 127, [15] = 1};
-        memcpy(tombstones[i].to.ip, loopback, sizeof(loopback));
-        tombstones[i].to.port = listener_port;
+        memcpy(death_notices[i].to.ip, loopback, sizeof(loopback));
+        death_notices[i].to.port = listener_port;
     }
-    watchdog_set_tombstones(watchdog, tombstones, 2);
+    watchdog_set_death_notices(watchdog, death_notices, 2);
     watchdog_tell(watchdog, task, true);
 }
 
@@ -178,7 +178,7 @@ static bool ends(pid_t pid)
     return !runs(pid);
 }
 
-/* How many tombstones of each of the two came within a moment. */
+/* How many death notices of each of the two came within a moment. */
 static void hear(int counts[2])
 {
     char bytes[64];
@@ -191,7 +191,7 @@ static void hear(int counts[2])
     }
 }
 
-static void expect_tombstones(int wanted, const char *what)
+static void expect_death_notices(int wanted, const char *what)
 {
     int counts[2];
     hear(counts);
@@ -216,7 +216,7 @@ static void crash(const char *script, const char *what)
     kill_daemon(&story);
     OK(ends(story.task), what);
     OK(directory_goes(), "and its directory goes");
-    expect_tombstones(TOMBSTONES, "and everybody was told three times");
+    expect_death_notices(DEATH_NOTICES, "and everybody was told three times");
 }
 
 static void test_crash(void)
@@ -237,7 +237,7 @@ static void test_order(void)
     EQUAL(dir_open(&dir, tmp, "vm", "n", error), DIR_OK, "and another can start at once");
     dir_remove(&dir, false);
     dir_close(&dir);
-    expect_tombstones(0, "and nobody is told that it is dead");
+    expect_death_notices(0, "and nobody is told that it is dead");
 }
 
 static bool stops(pid_t pid)
@@ -263,7 +263,7 @@ static void test_frozen(void)
     kill_daemon(&story);
     OK(ends(story.task), "the task ends when the daemon dies");
     OK(directory_goes(), "and its directory goes");
-    expect_tombstones(TOMBSTONES, "and everybody was told");
+    expect_death_notices(DEATH_NOTICES, "and everybody was told");
 }
 
 static void test_renewed(void)
@@ -279,7 +279,7 @@ static void test_renewed(void)
     OK(runs(story.task) && runs(story.daemon), "nor does a stop that is shorter");
     kill_daemon(&story);
     OK(directory_goes(), "at its end the directory goes");
-    expect_tombstones(TOMBSTONES, "and everybody is told");
+    expect_death_notices(DEATH_NOTICES, "and everybody is told");
 }
 
 static void test_resigned(void)
@@ -289,10 +289,10 @@ static void test_resigned(void)
     OK(ends(story.task), "the stopped task of a removed host ends");
     nap(1000);
     OK(runs(story.daemon), "a daemon that knows of that end lives on");
-    expect_tombstones(0, "and nobody is told that it is dead");
+    expect_death_notices(0, "and nobody is told that it is dead");
     kill_daemon(&story);
     OK(directory_goes(), "at its end the directory goes");
-    expect_tombstones(TOMBSTONES, "and everybody is told");
+    expect_death_notices(DEATH_NOTICES, "and everybody is told");
 }
 
 static void test_another(void)
@@ -304,7 +304,7 @@ static void test_another(void)
     kill_daemon(&story);
     OK(ends(story.task), "the second one knows the task");
     OK(directory_goes(), "and the directory");
-    expect_tombstones(TOMBSTONES, "and whom to tell");
+    expect_death_notices(DEATH_NOTICES, "and whom to tell");
 }
 
 /* The table of processes when they end in any order: whoever runs is in it. */
