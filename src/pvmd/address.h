@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * One address in the three shapes the layers have for it: of the system (os/netif.h), of the links
- * (link/mesh.h), of messages (wire/msgs.h).
- */
+/* Converts between the address types of three layers: os/netif.h, link/mesh.h and wire/msgs.h. */
 #ifndef PVMD_ADDRESS_H
 #define PVMD_ADDRESS_H
 
@@ -26,7 +23,7 @@ static inline struct net_address address_from_mesh(const struct mesh_address *fr
     return to;
 }
 
-/* 0, or -1 when it is no address. */
+/* Returns 0, or -1 if the address is invalid. */
 static inline int address_from_wire(const struct wire_address *from, struct mesh_address *to)
 {
     if (from->ip.length != sizeof(to->ip))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Architecture name and data signature: see the header. */
+/* Derives the architecture name and the data signature from the compiler's target. */
 #include "pvmd/arch.h"
 
 #include "wire/arch.h"
@@ -58,7 +58,7 @@ const char *arch_name_of_nodes(void)
 
 enum { ORDER_LITTLE = 0, ORDER_BIG = 3, FORMAT_IEEE_SINGLE = 1, FORMAT_IEEE_DOUBLE = 2 };
 
-/* IEEE formats follow the integers' order on every machine the compiler knows today. */
+/* On all current targets, floating-point numbers have the byte order of integers. */
 static uint32_t byte_order(void)
 {
     const uint32_t probe = 1;

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What this machine is in PVM's terms: its architecture name and its data signature.
- */
+/* This machine's PVM architecture name and data signature. The strings are static. */
 #ifndef PVMD_ARCH_H
 #define PVMD_ARCH_H
 
@@ -9,7 +7,7 @@
 
 /* "LINUX64" and so on (item ENV-6). */
 const char *arch_name(void);
-/* The same of a host with compute nodes, and of these. */
+/* The name for a host with compute nodes, and for those nodes. */
 const char *arch_name_of_nodes(void);
 /* Sizes and byte orders of short, int, long, float and double (item CST-15). */
 uint32_t arch_signature(void);

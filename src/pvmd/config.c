@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Command line and environment of a daemon: see the header. */
+/* Parses the daemon's command line and environment, and reads its hostfile. */
 #include "pvmd/config.h"
 
 #include "base/mem.h"
@@ -40,7 +40,7 @@ struct words {
     const char *token;
 };
 
-/* The value of option |argv[at]|: glued to it, or the next word. NULL = missing. */
+/* Returns the value of option |argv[at]|, attached or in the next argument; NULL if missing. */
 static const char *option_value(struct words *words)
 {
     const char *word = words->argv[words->at];
@@ -71,7 +71,7 @@ static int parse_seal(const char *name, struct config *config, char *error)
         {"encrypt", SEAL_ENCRYPT, false},
         {"integrity", SEAL_INTEGRITY, false},
         {"off", SEAL_OFF, true},
-        {"off-forced", SEAL_OFF, false}, /* a network that nobody else is on */
+        {"off-forced", SEAL_OFF, false}, /* for a private network */
     };
     for (size_t i = 0; i < ARRAY_LEN(modes); i++) {
         if (!str_equal(name, modes[i].name))
@@ -89,8 +89,7 @@ static int parse_seal(const char *name, struct config *config, char *error)
     return -1;
 }
 
-/* Seconds, with decimals. Shorter times than the least would be full of false alarms: a loaded
- * machine lets a process wait for as long. */
+/* Parses decimal seconds. Below the minimum, scheduling delays would cause false alarms. */
 static int parse_dead_after(const char *text, struct config *config, char *error)
 {
     char *end;
@@ -132,7 +131,7 @@ static int parse_option(struct words *words, struct config *config, char *error)
         config->show = true;
         return 0;
     case 's':
-    case 'S': /* DMN-2 tells them apart by what they do with stdin; this daemon does not need it */
+    case 'S': /* differs from -s only in its use of stdin (DMN-2), which we do not read */
         config->is_new_host = true;
         return 0;
     case 'f':
@@ -206,7 +205,7 @@ static int read_token(struct words *words, struct config *config, char *error)
     struct token_reader reader = {.config = config, .words = words, .error = error};
     char reason[TOKEN_ERROR_BYTES] = "";
     if (config->is_new_host || config->is_held || words->j || words->m || config->name) {
-        str_copy(error, CONFIG_ERROR_BYTES, "-J FILE says all that -s, -n, -j and -m would");
+        str_copy(error, CONFIG_ERROR_BYTES, "-J FILE cannot be combined with -s, -w, -n, -j or -m");
         return -1;
     }
     config->is_new_host = true;
@@ -259,7 +258,7 @@ static int parse_arguments(struct config *config, int argc, char **argv, char *e
     return -1;
 }
 
-/* A number from the environment within its range; anything else is said and not used. */
+/* Reads variable |name| if it is set. A value outside |min| to |max| is an error. */
 static int environment_number(const char *name, int64_t min, int64_t max, int64_t *value,
                               char *error)
 {
@@ -301,8 +300,8 @@ static int read_environment(struct config *config, char *error)
     return seal && *seal ? parse_seal(seal, config, error) : 0;
 }
 
-/* One tasker a host; of the others there is one in the whole machine, which whoever begins it
- * starts. Hosts on the same computer have his environment. */
+/* Each host has a tasker. The other services exist once, so only the first daemon starts them, even
+ * though local hosts inherit its environment. */
 static void read_services(struct config *config)
 {
     static const char *const names[CONFIG_SERVICES_MAX] = {"PVM_TASKER", "PVM_HOSTER", "PVM_TRACER",
@@ -380,7 +379,7 @@ void config_fini(struct config *config)
 
 enum log_level config_log_level(const struct config *config)
 {
-    /* Of the original's mask (man page pvmd3) packets and messages are the loud part. */
+    /* The two low bits of PVM 3's mask ask for packets and messages, the most verbose output. */
     if (config->debug_mask & 3)
         return LOG_LEVEL_TRACE;
     return config->debug_mask ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;

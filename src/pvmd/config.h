@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a daemon is told: command line (DMN-1, DMN-2, core/hosts/answer.h) and environment (ENV-1,
- * ENV-2).
+/* The daemon's settings, read once from its command line (DMN-1, DMN-2, core/hosts/answer.h) and
+ * environment (ENV-1, ENV-2).
  *
  *   pvmd [-dMASK] [-nNAME] [-t] [hostfile]                                   a master
  *   pvmd -s|-S [-f] [-w] [-dMASK] -nNAME [-v VMID] [-e MODE] [-a SECONDS] -j ... -m ...
  *                                                                            a new host
- *   pvmd -J FILE|- [-f]                                      a new host with a token: pvmd/token.h
- */
+ *   pvmd -J FILE|- [-f]                                  a new host with a token: pvmd/token.h */
 #ifndef PVMD_CONFIG_H
 #define PVMD_CONFIG_H
 
@@ -36,9 +34,9 @@ enum {
 struct pool_settings {
     const char *provider; /* "local", "slurm", "command"; NULL = an ordinary host */
     const struct pool_policy *policy;
-    uint32_t size;         /* -sz; 0 = not said */
+    uint32_t size;         /* -sz; 0 = not set */
     const char *partition; /* -pn; NULL = the machine's default */
-    bool is_given;         /* the nodes of the job that this daemon was started in */
+    bool is_given;         /* use the nodes of the job that this daemon runs in */
     uint32_t cubes_max;
     uint32_t partition_min;
     char fabric[CONFIG_FABRIC_BYTES]; /* PVM_FABRIC, for tasks on nodes; "" = none */
@@ -47,8 +45,7 @@ struct pool_settings {
 struct config {
     bool is_new_host; /* -s, -S */
     bool stay;        /* -f: do not go to the background */
-    bool is_held;     /* -w: whoever started this holds its stdout until it is a host; when that is
-                         closed before, nobody wants it any more */
+    bool is_held;     /* -w: exit if the starter closes our stdout before we have joined */
     bool show;        /* -t */
     uint32_t debug_mask;
     const char *name; /* -n; NULL = the machine's own */
@@ -57,9 +54,9 @@ struct config {
     char *hostfile_text;   /* owned; NULL = none */
     const char *seal_name; /* as given; NULL = default */
     enum seal_mode seal;
-    bool loopback_only; /* nothing seals the packets, so they stay on this machine */
-    uint16_t first_port;    /* PVMNETSOCKPORT: of this daemon alone, unless |ports| are given */
-    struct ports ports;     /* -P, PVM_PORTS: of all daemons, and as a range of their tasks */
+    bool loopback_only; /* packets are not sealed, so they must stay on this machine */
+    uint16_t first_port;    /* PVMNETSOCKPORT: for this daemon only; |ports| overrides it */
+    struct ports ports;     /* -P, PVM_PORTS: for all daemons and, if a range, for their tasks */
     const char *ports_text; /* as given; NULL = none */
     uint64_t log_bytes_max;
     uint32_t tasks_max;
@@ -67,14 +64,14 @@ struct config {
     size_t service_count;
     struct pool_settings pool;
     uint64_t majority_wait_ns; /* PVM_MAJORITY_WAIT; 0 = the default of core/node.h */
-    uint64_t dead_after_ns; /* -a, PVM_DEAD_AFTER: a silent host is given up within this */
+    uint64_t dead_after_ns; /* -a, PVM_DEAD_AFTER: a silent host is removed within this time */
     struct join_args join;
-    char *token_text; /* of -J: owned, name and so on lead into it; NULL = no |token| */
+    char *token_text; /* -J; owned, |name| and others point into it; NULL = no |token| */
     struct token token;
 };
 
-/* Reads both. 0; -1 with one line of words at |error|. Strings point into argv and the environment.
- */
+/* Fills |config|, reading the hostfile or token if one is named. Returns 0, or -1 with a message in
+ * |error|. Strings not marked as owned point into argv and the environment. */
 int config_read(struct config *config, int argc, char **argv, char error[CONFIG_ERROR_BYTES]);
 void config_fini(struct config *config);
 enum log_level config_log_level(const struct config *config);

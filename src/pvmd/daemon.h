@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The shell of a daemon in life: what happens becomes events of core/node.h, its effects become
- * actions. It decides nothing about the virtual machine; its sister is sim/host.c.
+/* The daemon's shell. It turns I/O and timers into events for the core (core/node.h) and performs
+ * the core's effects. It decides nothing about the virtual machine. sim/host.c is its counterpart
+ * in the simulator.
  *
- * This header is for the files of this folder: daemon.c (events, effects, the turn of the loop),
- * peers.c (other daemons), conns.c (tasks' connections), share*.c (memory shared with tasks),
- * tasks.c (processes), pool.c (compute nodes), look.c (what people ask), hosts.c (names, new
- * daemons), supervise.c (watchdog, lease, beginning anew).
- */
+ * This header is private to this folder. All functions run on the thread of the event loop.
+ * perform_x() carries out EFFECT_X (core/effect.h). The x_start() functions return 0, or -1 if
+ * memory or descriptors run out. A "turn" is one bounded round of work before the loop polls
+ * again. */
 #ifndef PVMD_DAEMON_H
 #define PVMD_DAEMON_H
 
@@ -29,31 +28,31 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How tasks are started here: EFFECT_CONFIGURE, expanded; owned strings. */
+/* The settings of EFFECT_CONFIGURE with variables expanded. The strings are owned. */
 struct task_settings {
     char *search;
-    char *node_search; /* of programs for compute nodes: first those made for them */
+    char *node_search; /* the search path for compute nodes: their own programs first */
     char *debugger; /* NULL = none was named */
 };
 
-/* On the way to being another host (EFFECT_REJOIN): nothing that happens is told to the node. */
+/* The progress of EFFECT_REJOIN. The core gets no events until it is complete. */
 enum rejoin {
     REJOIN_NONE,
-    REJOIN_DUE,    /* tasks are killed; connections and links go with the turn of the loop */
+    REJOIN_DUE,    /* tasks are killed; the next turn drops connections and links */
     REJOIN_WAITING /* for the last process to end */
 };
 
-/* Commands of the scheduler under way: pool.c. */
+/* The scheduler's running commands: pool.c. */
 struct pool_jobs {
     struct list jobs;
     struct loop_timer *timer; /* NULL = there is no scheduler */
-    bool is_checking;         /* whether the allocations still exist */
+    bool is_checking;         /* a command is checking that the allocations still exist */
     uint64_t checked_at_ns, check_at_ns;
 };
 
 /* How a daemon ended, beside its exit status. */
 struct daemon_end {
-    bool has_failed; /* it was a host, and could not go on */
+    bool has_failed; /* it had joined, and then gave up */
     int halter_fd;   /* the connection of a task that waits in pvm_halt(); -1 = none */
 };
 
@@ -67,16 +66,16 @@ struct daemon {
     const struct log_sink *log;
     struct watchdog *watchdog;
     struct pid_watch *watchdog_watch;
-    struct loop_timer *watchdog_retry; /* without processes: another watchdog later */
-    uint64_t *recipients;                /* who is to be told when this daemon dies */
+    struct loop_timer *watchdog_retry; /* restarts the watchdog after a failed fork */
+    uint64_t *recipients;                /* the peers that get our death notice */
     size_t recipient_count;
-    bool death_notices_are_old;           /* to be made anew before the loop sleeps */
+    bool death_notices_are_old;           /* seal them again before the loop sleeps */
     uint64_t lease_until_ns;           /* UINT64_MAX = never */
-    bool lease_end_is_told;            /* to the node */
-    int starter_fd;                    /* of the process that holds us until we are a host; -1 */
+    bool lease_end_is_told;            /* the core knows of the expiry */
+    int starter_fd;                    /* socket to the foreground process (daemonize.h), or -1 */
     struct loop_watch *starter_watch;
     enum rejoin rejoin;
-    uint64_t rejoin_at_ns;             /* at the latest */
+    uint64_t rejoin_at_ns;             /* deadline of REJOIN_WAITING */
     struct loop *loop;
     struct loop_timer *timer;
     struct pid_watcher *pids;
@@ -91,58 +90,59 @@ struct daemon {
 
     struct mesh *mesh;
     struct udp *udp;
-    struct map peers; /* ids of all peers of the mesh; the value only says so */
+    struct map peers; /* the set of the mesh's peer ids */
 
     int listener;
     struct loop_watch *listener_watch;
-    struct loop_timer *listener_retry; /* without descriptors: accept again later */
+    struct loop_timer *listener_retry; /* resumes accepting after descriptors ran out */
     struct map conns;                  /* number -> struct conn */
     struct list ready_conns;           /* those that need a turn */
     uint64_t next_conn;
-    struct map barriers;        /* ticket -> where a group meets: barrier.c */
-    struct sharing *sharing; /* memory shared with tasks; NULL before anybody asked: share.h */
+    struct map barriers;        /* ticket -> shared-memory barrier: barrier.c */
+    struct sharing *sharing; /* share.h; NULL until the first task attaches */
 
     struct children *children;
     struct task_settings tasks;
     struct list batches; /* hosts that wait in a queue: batch.h */
     struct pool_jobs pool;
-    struct node_listener *node_listener; /* for calls from compute nodes; NULL = nobody calls */
+    struct node_listener *node_listener; /* NULL without remote compute nodes */
     struct aliases *aliases; /* pvmd/lookup.h */
     struct starters *starters;
     struct manual *manual;
     size_t lookups; /* names being resolved */
-    struct list looks; /* debuggers at work: look.c */
+    struct list looks; /* running debuggers: look.c */
 
     bool stopping;
-    uint64_t peak_bytes; /* the most that waited here since the last trim */
-    uint64_t trim_at_ns; /* memory that nobody uses is given back */
-    uint64_t stop_at_ns; /* leave then at the latest */
+    uint64_t peak_bytes; /* peak of queued bytes since the last trim */
+    uint64_t trim_at_ns; /* when to return free heap memory to the system */
+    uint64_t stop_at_ns; /* deadline for the exit */
     int status;
     struct daemon_end end;
 };
 
-/* Steps the node with |event| (time is filled in) and performs what comes out; from inside of
- * performing, the event waits until that is done: then it must carry no slice and no addresses. */
+/* Timestamps |event|, passes it to the core and performs the effects. If called while an effect is
+ * being performed, it queues a copy; the event must then carry no slice and no addresses. */
 void daemon_event(struct daemon *daemon, const struct event *event);
-/* A promise can no longer be kept: says why and leaves with status 1. */
+/* Logs |why| and begins to stop with status 1. For failures that would break an invariant. */
 void daemon_give_up(struct daemon *daemon, const char *why);
-/* Events that wait are dropped: whom they concern is gone. */
+/* Drops all queued events. */
 void daemon_forget_posted(struct daemon *daemon);
-/* The node begins anew under daemon->epoch: to be called when nothing of the old one is left. */
+/* Replaces the node by one with a new epoch. Drop the old tasks, connections and links first. */
 void daemon_rejoin(struct daemon *daemon);
 
 /* ---- peers.c ---- */
 int peers_start(struct daemon *daemon);
-/* Takes what the mesh has to say, then sends what it has to send. False: the socket is full. */
+/* peers_events() passes the mesh's events to the core. peers_flush() sends the mesh's datagrams and
+ * returns false if the socket is full. */
 void peers_events(struct daemon *daemon);
 bool peers_flush(struct daemon *daemon);
-/* Thousands of tasks have kept the loop from peers_flush() for long: signs of life must go out. */
+/* True if work for tasks has delayed peers_flush() too long: peers need our signs of life. */
 bool peers_are_overdue(const struct daemon *daemon);
-/* All that was said to every peer has arrived, or the peer is gone. */
+/* True if all remaining peers have acknowledged everything. */
 bool peers_are_flushed(const struct daemon *daemon);
-/* The last word to every peer: nobody need wait for us. */
+/* Closes all links and notifies the peers, so that they do not wait for us. */
 void peers_say_goodbye(struct daemon *daemon);
-/* All links go without a word. */
+/* Drops all links without notifying the peers. */
 void peers_drop(struct daemon *daemon);
 void perform_peer_add(struct daemon *daemon, struct effect *effect);
 void perform_peer_psk(struct daemon *daemon, struct effect *effect);
@@ -156,19 +156,18 @@ void perform_peer_reset(struct daemon *daemon, struct effect *effect);
 
 /* ---- conns.c ---- */
 int conns_start(struct daemon *daemon);
-/* Takes over |listener| in place of the one before. 0, or -1: it is closed. */
+/* Takes over |listener| in place of the previous one. Returns 0, or -1 after closing it. */
 int conns_listen(struct daemon *daemon, int listener);
-/* One turn of each connection that needs one, as long as the peers can wait; true = there is
- * more. */
+/* Serves each ready connection once, or until peers_are_overdue(). True if work remains. */
 bool conns_turn(struct daemon *daemon);
-/* |fd| is the connection of a task on another machine, for which |pid| stands here. */
+/* Takes over |fd|, the connection of a task on a remote node whose local launcher is |pid|. */
 void conns_take(struct daemon *daemon, int fd, uint32_t pid);
-/* A process with this pid is connected. */
+/* True if process |pid| is connected. */
 bool conns_have_pid(const struct daemon *daemon, uint32_t pid);
-/* No more are accepted; those there are end when what is queued was written. */
+/* Stops accepting, and closes each connection once its queue is written. */
 void conns_close(struct daemon *daemon);
 bool conns_are_flushed(const struct daemon *daemon);
-/* Those there are end at once; new ones are taken. */
+/* Closes all connections at once, but keeps accepting new ones. */
 void conns_drop(struct daemon *daemon);
 void conns_destroy(struct daemon *daemon);
 void perform_conn_send(struct daemon *daemon, struct effect *effect);
@@ -177,7 +176,7 @@ void perform_conn_close(struct daemon *daemon, struct effect *effect);
 
 /* ---- tasks.c ---- */
 int tasks_start(struct daemon *daemon);
-/* Forgets all processes, with the settings as they were. 0, -1 without memory. */
+/* Forgets all processes and keeps the settings. Returns 0, or -1 if out of memory. */
 int tasks_restart(struct daemon *daemon);
 void tasks_destroy(struct daemon *daemon);
 void perform_child_start(struct daemon *daemon, struct effect *effect);
@@ -204,11 +203,11 @@ int supervise_start(struct daemon *daemon);
 void supervise_destroy(struct daemon *daemon);
 /* Called before each sleep. */
 void supervise_step(struct daemon *daemon);
-/* |pid| belongs to us / was reaped: for the watchdog. */
+/* Registers |pid| with the watchdog if it |runs|, else unregisters it. */
 void supervise_process(struct daemon *daemon, pid_t pid, bool runs);
-/* The link to |peer| stands anew. */
+/* The link to |peer| has new keys, so its death notice must be sealed again. */
 void supervise_session_changed(struct daemon *daemon, uint64_t peer);
-/* True once after each end of the lease: the node must know before anything else happens. */
+/* True once after each expiry of the lease. The core must learn of it before any other event. */
 bool supervise_lease_is_over(struct daemon *daemon, uint64_t now_ns);
 void perform_death_notices(struct daemon *daemon, struct effect *effect);
 void perform_lease(struct daemon *daemon, struct effect *effect);
@@ -222,7 +221,7 @@ void perform_rejoin(struct daemon *daemon, struct effect *effect);
 
 /* ---- daemon.c ---- */
 
-/* What main() prepared; everything stays the caller's and outlives the daemon. */
+/* The resources that main() prepared. The caller owns them, and they outlive the daemon. */
 struct daemon_parts {
     const struct config *config;
     const char *name;
@@ -233,12 +232,12 @@ struct daemon_parts {
     struct mesh *mesh;
     struct udp *udp;
     int listener;   /* the daemon closes it */
-    int starter_fd; /* pvmd/daemonize.h; -1 = nobody holds it. The daemon closes it */
+    int starter_fd; /* pvmd/daemonize.h, or -1; the daemon closes it */
     uint64_t epoch;
     const struct node_config *node_config;
 };
 
-/* Runs until the node stops; returns the exit status. Words about a failing start go to the log. */
+/* Runs until the core stops, and returns the exit status. Logs the reason if the start fails. */
 int daemon_run(const struct daemon_parts *parts, struct daemon_end *end);
 
 #endif

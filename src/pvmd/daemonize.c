@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The process in front of a new host: see the header. */
+/* Forks a new daemon into the background and waits for its report. */
 #include "pvmd/daemonize.h"
 
 #include <errno.h>
@@ -9,25 +9,25 @@
 #include <sys/types.h>
 #include <unistd.h>
 
-/* True when |wanted| came; false at the end of the daemon, or when nobody reads our stdout. */
+/* Returns true when |wanted| arrives, false if the daemon ends or our stdout has no reader. */
 static bool wait_for(int fd, enum daemonize_stage wanted, bool is_held)
 {
     for (;;) {
-        /* Without events asked for, errors and hang-ups are reported all the same, poll(2). */
-        struct pollfd looks[2] = {{.fd = fd, .events = POLLIN}, {.fd = STDOUT_FILENO}};
-        char word;
-        if (poll(looks, is_held ? 2 : 1, -1) < 0) {
+        /* poll(2) reports errors and hang-ups even if no event is requested. */
+        struct pollfd polled[2] = {{.fd = fd, .events = POLLIN}, {.fd = STDOUT_FILENO}};
+        char stage;
+        if (poll(polled, is_held ? 2 : 1, -1) < 0) {
             if (errno != EINTR)
                 return false;
             continue;
         }
-        if (looks[0].revents) {
-            ssize_t got = read(fd, &word, 1);
+        if (polled[0].revents) {
+            ssize_t got = read(fd, &stage, 1);
             if (got == 0 || (got < 0 && errno != EINTR))
                 return false;
-            if (got > 0 && word == (char)wanted)
+            if (got > 0 && stage == (char)wanted)
                 return true;
-        } else if (looks[1].revents) {
+        } else if (polled[1].revents) {
             return false;
         }
     }
@@ -54,8 +54,8 @@ int daemonize(bool is_held)
     _exit(wait_for(ends[0], is_held ? DAEMONIZE_IS_HOST : DAEMONIZE_READY, is_held) ? 0 : 1);
 }
 
-void daemonize_report(int fd, enum daemonize_stage word)
+void daemonize_report(int fd, enum daemonize_stage stage)
 {
-    char byte = (char)word;
-    (void)!send(fd, &byte, 1, MSG_NOSIGNAL); /* a parent that is gone is seen by its end */
+    char byte = (char)stage;
+    (void)!send(fd, &byte, 1, MSG_NOSIGNAL); /* a dead parent shows as end of file */
 }

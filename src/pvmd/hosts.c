@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Daemons to start on other hosts: see pvmd/daemon.h and os/starter.h. */
+/* Starts the daemons of new hosts: by a command (os/starter.h), by hand or with a join token. */
 #include "pvmd/daemon.h"
 
 #include "base/str.h"
@@ -14,7 +14,7 @@
 
 /* ---- answers ---- */
 
-static void say_failed(void *context, uint64_t ticket, const char *words)
+static void report_failure(void *context, uint64_t ticket, const char *words)
 {
     struct event event = {
         .kind = EVENT_HOST_STARTED, .ticket = ticket, .status = STATUS_CANT_START, .text = words};
@@ -47,7 +47,8 @@ static bool got_line(void *context, uint64_t ticket, const char *line)
 static void got_typed_line(void *context, uint64_t ticket, const char *line)
 {
     if (!got_line(context, ticket, line))
-        say_failed(context, ticket, "manual start: what was typed is not the answer of a new pvmd");
+        report_failure(context, ticket,
+                       "manual start: the typed line is not the answer of a new pvmd");
 }
 
 static void got_process(void *context, pid_t pid, bool runs)
@@ -58,9 +59,9 @@ static void got_process(void *context, pid_t pid, bool runs)
 int hosts_start(struct daemon *daemon)
 {
     struct starter_handler handler = {
-        .context = daemon, .line = got_line, .failed = say_failed, .process = got_process};
+        .context = daemon, .line = got_line, .failed = report_failure, .process = got_process};
     struct manual_handler manual_handler = {
-        .context = daemon, .line = got_typed_line, .failed = say_failed};
+        .context = daemon, .line = got_typed_line, .failed = report_failure};
     daemon->starters = starters_create(daemon->loop, daemon->pids, daemon->log, &handler);
     daemon->manual = manual_create(daemon->loop, &manual_handler);
     return daemon->starters && daemon->manual ? lookups_start(daemon) : -1;
@@ -79,8 +80,7 @@ void hosts_destroy(struct daemon *daemon)
 
 /* ---- starting ---- */
 
-/* Appends the words of |text| (as join_args_write() makes them), each safe from the remote shell.
- */
+/* Appends the words of |text|, from join_args_write(), each quoted for the remote shell. */
 static void quote_words(struct strbuf *arguments, const char *text)
 {
     while (*text) {
@@ -105,14 +105,14 @@ static void add_option(struct strbuf *arguments, const char *option, const char 
     shell_quote(arguments, word);
 }
 
-/* The command line of the new daemon: core/hosts/answer.h, and what it inherits of ours. */
+/* Writes the new daemon's arguments: those of core/hosts/answer.h and the inherited settings. */
 static void write_arguments(const struct daemon *daemon, const struct host_start *start,
                             struct strbuf *arguments)
 {
     const struct config *config = daemon->config;
     const char *vmid = start->spec->vmid ? start->spec->vmid : config->vmid;
     struct strbuf join;
-    /* What we start ourselves knows from our end of its stdout whether we live. */
+    /* A daemon that we start ourselves detects our death when its stdout closes (-w). */
     const bool is_ours =
         start->starter != HOST_STARTER_MANUAL && start->starter != HOST_STARTER_HOSTER;
     strbuf_addf(arguments, start->starter == HOST_STARTER_MANUAL ? " -S" : " -s");
@@ -169,7 +169,7 @@ static void make_token(struct daemon *daemon, const struct effect *effect)
         token_write(path, start, strbuf_text(&options), event.answer.public_key, error) < 0;
     strbuf_fini(&options);
     if (failed) {
-        say_failed(daemon, effect->ticket, error);
+        report_failure(daemon, effect->ticket, error);
         return;
     }
     daemon_event(daemon, &event);
@@ -190,15 +190,16 @@ static int start_by_hand(struct daemon *daemon, uint64_t ticket,
     return result;
 }
 
-/* NULL where the starter knows a program itself: another host here is our own once more. */
+/* Returns the daemon program, or NULL for the starter's default. Local hosts ignore PVM_DPATH. */
 static const char *daemon_command(const struct host_start *start)
 {
     const char *given = start->spec->daemon;
     return given || start->starter == HOST_STARTER_LOCAL ? given : getenv("PVM_DPATH");
 }
 
-/* A hoster is told by the core. */
-static int say_command(struct daemon *daemon, uint64_t ticket, const struct starter_target *target)
+/* Passes the command line to the core, which sends it to the hoster. */
+static int report_command(struct daemon *daemon, uint64_t ticket,
+                          const struct starter_target *target)
 {
     struct event event = {.kind = EVENT_HOST_COMMAND, .ticket = ticket};
     struct strbuf command;
@@ -227,7 +228,7 @@ static int start_by(struct daemon *daemon, const struct effect *effect,
     if (start->starter == HOST_STARTER_MANUAL)
         return start_by_hand(daemon, effect->ticket, &target);
     if (start->starter == HOST_STARTER_HOSTER)
-        return say_command(daemon, effect->ticket, &target);
+        return report_command(daemon, effect->ticket, &target);
     char **argv = start->starter == HOST_STARTER_LOCAL
                       ? starter_local_argv(&target)
                       : starter_ssh_argv(&target, getenv("PVM_RSH"));
@@ -239,7 +240,7 @@ void perform_host_start(struct daemon *daemon, struct effect *effect)
     struct strbuf arguments;
     const char *refusal = crypto_openssl_refusal();
     if (refusal) {
-        say_failed(daemon, effect->ticket, refusal);
+        report_failure(daemon, effect->ticket, refusal);
         return;
     }
     if (effect->start.token) {
@@ -253,7 +254,7 @@ void perform_host_start(struct daemon *daemon, struct effect *effect)
                      : start_by(daemon, effect, &effect->start, strbuf_text(&arguments));
     strbuf_fini(&arguments);
     if (result < 0)
-        say_failed(daemon, effect->ticket, "no memory to start a daemon");
+        report_failure(daemon, effect->ticket, "no memory to start a daemon");
 }
 
 void perform_host_cancel(struct daemon *daemon, struct effect *effect)

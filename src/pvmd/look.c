@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Looking at things for people: see the header. */
+/* Answers inquiries about the load, the log file and the stack of a task. */
 #include "pvmd/look.h"
 
 #include "base/mem.h"
@@ -15,7 +15,7 @@
 
 extern char **environ;
 
-static void tell(struct daemon *daemon, uint64_t ticket, int32_t status, const char *text)
+static void report_result(struct daemon *daemon, uint64_t ticket, int32_t status, const char *text)
 {
     struct event event = {.kind = EVENT_LOOKED, .ticket = ticket, .status = status, .text = text};
     daemon_event(daemon, &event);
@@ -31,7 +31,8 @@ static void look_at_host(struct daemon *daemon, const struct effect *effect)
     report_number(&text, "cpus", sysconf(_SC_NPROCESSORS_ONLN));
     if (getloadavg(&load, 1) == 1)
         strbuf_addf(&text, "load %.2f\n", load);
-    tell(daemon, effect->ticket, text.failed ? STATUS_NO_MEM : STATUS_OK, strbuf_text(&text));
+    report_result(daemon, effect->ticket, text.failed ? STATUS_NO_MEM : STATUS_OK,
+                  strbuf_text(&text));
     strbuf_fini(&text);
 }
 
@@ -47,17 +48,18 @@ static void look_at_log(struct daemon *daemon, const struct effect *effect)
         strbuf_fini(&text);
         strbuf_addf(&text, "%s: %s\n", path, strerror(errno));
     }
-    tell(daemon, effect->ticket, text.failed ? STATUS_NO_MEM : STATUS_OK, strbuf_text(&text));
+    report_result(daemon, effect->ticket, text.failed ? STATUS_NO_MEM : STATUS_OK,
+                  strbuf_text(&text));
     strbuf_fini(&text);
 }
 
 /* ---- the stack of a task ---- */
 
-/* A debugger at work, in daemon->looks. */
+/* A running debugger, in daemon->looks. */
 struct look {
     struct list link;
     struct daemon *daemon;
-    uint64_t epoch; /* who asked: another one does not want to know */
+    uint64_t epoch; /* of the request; a rejoin discards the result */
     uint64_t ticket;
     struct command *command;
     struct strbuf text;
@@ -70,7 +72,7 @@ static void look_free(struct look *look)
     mem_free(look);
 }
 
-static void debugger_said(void *context, enum command_stream stream, const char *line)
+static void debugger_line(void *context, enum command_stream stream, const char *line)
 {
     struct look *look = context;
     (void)stream;
@@ -89,17 +91,17 @@ static void debugger_ended(void *context, int wait_status, bool timed_out)
         strbuf_addf(&look->text, "The system allows no debugger here: see ptrace(2), "
                                  "/proc/sys/kernel/yama/ptrace_scope\n");
     if (look->epoch == daemon->epoch)
-        tell(daemon, look->ticket, look->text.failed ? STATUS_NO_MEM : STATUS_OK,
-             strbuf_text(&look->text));
+        report_result(daemon, look->ticket, look->text.failed ? STATUS_NO_MEM : STATUS_OK,
+                      strbuf_text(&look->text));
     look_free(look);
 }
 
 static int debugger_start(struct look *look, uint32_t pid)
 {
-    static const char *const without[] = {"DEBUGINFOD_URLS", NULL}; /* it would ask the internet */
+    static const char *const without[] = {"DEBUGINFOD_URLS", NULL}; /* gdb would use the network */
     static char gdb[] = "gdb", batch[] = "-batch", no_init[] = "-nx", at[] = "-p", ex[] = "-ex";
     static char trace[] = "thread apply all backtrace";
-    static const struct command_handler handler = {.line = debugger_said, .ended = debugger_ended};
+    static const struct command_handler handler = {.line = debugger_line, .ended = debugger_ended};
     struct command_handler mine = handler;
     char number[16];
     char *argv[] = {gdb, batch, no_init, at, number, ex, trace, NULL};
@@ -119,7 +121,8 @@ static void look_at_stack(struct daemon *daemon, const struct effect *effect)
     char words[256];
     struct look *look = effect->pid > 1 ? mem_calloc(1, sizeof(*look)) : NULL;
     if (!look) {
-        tell(daemon, effect->ticket, effect->pid > 1 ? STATUS_NO_MEM : STATUS_NO_TASK, NULL);
+        report_result(daemon, effect->ticket, effect->pid > 1 ? STATUS_NO_MEM : STATUS_NO_TASK,
+                      NULL);
         return;
     }
     look->daemon = daemon;
@@ -135,10 +138,10 @@ static void look_at_stack(struct daemon *daemon, const struct effect *effect)
     str_format(words, sizeof(words), "gdb: %s\n",
                failure == ENOENT ? "is not on this host; install it to see stacks"
                                  : strerror(failure));
-    tell(daemon, effect->ticket, STATUS_NO_FILE, words);
+    report_result(daemon, effect->ticket, STATUS_NO_FILE, words);
 }
 
-/* ---- all of it ---- */
+/* ---- dispatch ---- */
 
 void perform_look(struct daemon *daemon, struct effect *effect)
 {
@@ -152,7 +155,7 @@ void perform_look(struct daemon *daemon, struct effect *effect)
             return;
         }
     }
-    tell(daemon, effect->ticket, STATUS_NOT_FOUND, NULL);
+    report_result(daemon, effect->ticket, STATUS_NOT_FOUND, NULL);
 }
 
 void looks_end(struct daemon *daemon)

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What people ask and only the shell can see (EFFECT_LOOK, core/inquiry.h): how busy this computer
- * is, the end of the log, and where a task is, which gdb says. A debugger gets LOOK_LIMIT_S and is
- * killed then.
- */
+/* Answers the inquiries that need system calls (EFFECT_LOOK, core/inquiry.h): the load of this
+ * computer, the end of the log file, and a task's stack from gdb. The result is an EVENT_LOOKED.
+ * gdb runs in the background and is killed after LOOK_LIMIT_S. */
 #ifndef PVMD_LOOK_H
 #define PVMD_LOOK_H
 
@@ -12,7 +10,7 @@
 enum { LOOK_LIMIT_S = 20, LOOK_BYTES_MAX = 256 * 1024 };
 
 void perform_look(struct daemon *daemon, struct effect *effect);
-/* Ends what is under way, without a word. */
+/* Kills running debuggers without reporting a result. */
 void looks_end(struct daemon *daemon);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Names of new hosts: see the header. */
+/* Resolves the names of new hosts with the system's resolver and `ssh -G`. */
 #include "pvmd/lookup.h"
 
 #include "base/mem.h"
@@ -21,15 +21,15 @@ struct aliases {
 
 struct lookup {
     struct daemon *daemon;
-    uint64_t epoch; /* who asked: another one does not want to know */
+    uint64_t epoch; /* of the request; a rejoin discards the result */
     uint64_t ticket;
     char name[HOST_NAME_BYTES_MAX + 1];
     const char *error; /* of the resolver */
-    bool is_renamed;   /* |name| is the one that ssh told */
+    bool is_renamed;   /* |name| came from ssh */
     bool has_proxy;
 };
 
-/* Ends |lookup|. */
+/* Reports the result and frees |lookup|. */
 static void answer(struct lookup *lookup, const struct net_address *addresses, size_t count)
 {
     struct daemon *daemon = lookup->daemon;
@@ -87,7 +87,7 @@ static void ask_resolver(struct lookup *lookup)
         answer(lookup, NULL, 0);
 }
 
-/* No line is the last that counts, so every command ends in ssh_ended(). */
+/* Always returns false, so every command ends in ssh_ended(). */
 static bool ssh_line(void *context, uint64_t ticket, const char *line)
 {
     const struct daemon *daemon = context;

@@ -10,7 +10,7 @@
 
 struct daemon;
 
-/* 0, or -1 without memory. */
+/* Returns 0, or -1 if out of memory. */
 int lookups_start(struct daemon *daemon);
 void lookups_destroy(struct daemon *daemon);
 

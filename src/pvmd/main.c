@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * pvmd: a master (DMN-1, DMN-3) or a new host started by one (DMN-2, DMN-4). Here everything is
- * made that must exist before the loop: directory, sockets, keys, watchdog. What happens then:
- * pvmd/daemon.h.
- */
+/* pvmd starts as a master (DMN-1, DMN-3) or as a new host (DMN-2, DMN-4). This file creates the
+ * directory, sockets, keys and watchdog, then runs the event loop (pvmd/daemon.h). */
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/version.h"
@@ -44,7 +41,7 @@
 
 enum { HOST_SPEED = 1000, NAME_POLL_MS = 10 };
 
-/* Everything main() makes, in the order it is made. */
+/* The resources of main(), in the order of their creation. */
 struct parts {
     struct config config;
     char name[HOST_NAME_BYTES_MAX + 1];
@@ -59,19 +56,19 @@ struct parts {
     struct mesh *mesh;
     struct watchdog watchdog;
     uint64_t epoch;
-    int starter_fd; /* to the process that the starter sees: pvmd/daemonize.h; -1 = none */
+    int starter_fd; /* socket to the foreground process (pvmd/daemonize.h), or -1 */
     struct daemon_end end;
 };
 
-static struct parts *crash_parts; /* from when it has a directory and a log */
+static struct parts *crash_parts; /* set once directory and log file exist */
 
-static void say_check_failed(const char *condition, const char *file, int line)
+static void report_failed_check(const char *condition, const char *file, int line)
 {
-    fprintf(stderr, "pvmd: a mistake in pvmd itself: %s:%d: %s\n", file, line, condition);
+    fprintf(stderr, "pvmd: internal error: %s:%d: %s\n", file, line, condition);
     if (!crash_parts)
         return;
-    log_line(&crash_parts->logfile.sink, LOG_LEVEL_ERROR, "a mistake in pvmd itself: %s:%d: %s",
-             file, line, condition);
+    log_line(&crash_parts->logfile.sink, LOG_LEVEL_ERROR, "internal error: %s:%d: %s", file, line,
+             condition);
     succession_leave_failure(&crash_parts->dir, &crash_parts->logfile, crash_parts->name);
 }
 
@@ -81,7 +78,7 @@ static int complain(const char *words)
     return -1;
 }
 
-/* Whoever started us may have closed some of 0, 1, 2: no socket of ours may get such a number. */
+/* Reopens descriptors 0 to 2 if the parent closed them, so that no socket gets these numbers. */
 static void ensure_stdio(void)
 {
     int fd;
@@ -92,7 +89,7 @@ static void ensure_stdio(void)
         close(fd);
 }
 
-/* ---- who we are ---- */
+/* ---- identity ---- */
 
 static int refuse_root(void)
 {
@@ -143,10 +140,10 @@ static void show(const struct parts *parts, int argc, char **argv)
     printf("\n");
 }
 
-/* ---- what we need ---- */
+/* ---- resources ---- */
 
-/* A host that was removed a moment ago may still be putting its things away: a new host of its name
- * gives it this long. A master waits for all daemons of the virtual machine before it. */
+/* A host that was just removed may still be cleaning up, so a new host of that name waits up to
+ * NAME_WAIT_NS. A master waits for all daemons of the previous virtual machine. */
 static enum dir_result open_when_free(struct parts *parts, char error[DIR_ERROR_BYTES])
 {
     const struct config *config = &parts->config;
@@ -163,8 +160,8 @@ static enum dir_result open_when_free(struct parts *parts, char error[DIR_ERROR_
     }
 }
 
-/* A second master of a virtual machine that lives here, perhaps without the daemon that began it:
- * who started this finds that machine by the line that it waits for. */
+/* Refuses to be a second master if any daemon of this virtual machine runs here. Prints that
+ * daemon's socket, so that the program that started us connects there. */
 static int refuse_second(const struct parts *parts)
 {
     char path[DIR_PATH_BYTES_MAX], words[2 * DIR_PATH_BYTES_MAX];
@@ -218,7 +215,7 @@ static int open_sockets(struct parts *parts)
     return parts->udp ? 0 : complain(error);
 }
 
-/* A name given as a number says which of our addresses others should try first (DMN-1). */
+/* If the host name is one of our addresses, others should try that one first (DMN-1). */
 static void prefer_named_address(struct parts *parts)
 {
     for (size_t i = 1; i < parts->address_count; i++) {
@@ -265,14 +262,14 @@ static int make_mesh(struct parts *parts)
     return parts->mesh ? 0 : complain("no memory");
 }
 
-/* What tasks find in their environment: ours, and nothing of whoever started us. */
+/* Prepares the environment for tasks: sets our variables and removes those of our parent task. */
 static int set_environment(const struct parts *parts)
 {
     static const char *const foreign[] = {"PVMEPID",   "PVMTMASK", "PVMTRCBUF",
                                           "PVMTRCOPT", "PVMCTX",   "PVMSPAWNWD"};
     for (size_t i = 0; i < ARRAY_LEN(foreign); i++)
         unsetenv(foreign[i]);
-    /* Daemons that we start on this machine do not have our compute nodes, nor have tasks here. */
+    /* Local hosts and local tasks must not inherit our pool. */
     static const char *const ours[] = {"PVM_POOL", "PVM_POLICY", "PVM_SIZE", "PVM_PARTITION",
                                        "PVM_FABRIC"};
     for (size_t i = 0; parts->config.pool.provider && i < ARRAY_LEN(ours); i++)
@@ -283,16 +280,16 @@ static int set_environment(const struct parts *parts)
     return 0;
 }
 
-/* ---- being seen ---- */
+/* ---- announcing the daemon ---- */
 
-static int bring(const struct parts *parts, const struct host_answer *answer)
+static int answer_by_token(const struct parts *parts, const struct host_answer *answer)
 {
     char error[CONFIG_ERROR_BYTES];
     return token_join(&parts->config, answer, &parts->logfile.sink, error) < 0 ? complain(error)
                                                                                : 0;
 }
 
-/* To whoever started us, or with a token to the master itself. */
+/* Prints the answer line for the starter, or with a token sends it to the master. */
 static int give_answer(const struct parts *parts)
 {
     struct host_answer answer = {.protocol = PROTOCOL_DAEMON_VERSION,
@@ -304,7 +301,7 @@ static int give_answer(const struct parts *parts)
              parts->config.pool.provider ? arch_name_of_nodes() : arch_name());
     memcpy(answer.public_key, mesh_public_key(parts->mesh), sizeof(answer.public_key));
     if (parts->config.token_text)
-        return bring(parts, &answer);
+        return answer_by_token(parts, &answer);
     strbuf_init(&line);
     answer_write(&line, &answer);
     int result = line.failed || printf("%s\n", strbuf_text(&line)) < 0 ? -1 : fflush(stdout);
@@ -312,7 +309,7 @@ static int give_answer(const struct parts *parts)
     return result == 0 ? 0 : complain("the answer to the master cannot be printed");
 }
 
-/* Lets go of the starter's streams; the process that it sees may go on with what it waits for. */
+/* Releases the starter's streams and reports to the foreground process. */
 static void background_done(struct parts *parts)
 {
     if (parts->starter_fd < 0)
@@ -380,7 +377,7 @@ static int run(struct parts *parts)
         .hostfile_name = config->hostfile_name ? config->hostfile_name : "",
         .hostfile_text = config->hostfile_text ? config->hostfile_text : "",
         .flow_window_bytes = MESH_FLOW_WINDOW_BYTES,
-        .queue_bytes_max = memory_bytes() / 2, /* decision D16 */
+        .queue_bytes_max = memory_bytes() / 2, /* docs/decisions/0012 */
         .shares_memory = share_is_possible(),
         .seal = (uint8_t)config->seal,
         .ports = config->ports,
@@ -412,7 +409,7 @@ static int run(struct parts *parts)
     return daemon_run(&daemon_parts, &parts->end);
 }
 
-static void guard(struct parts *parts)
+static void start_watchdog(struct parts *parts)
 {
     bool keep_log = parts->config.debug_mask != 0;
     if (watchdog_start(&parts->watchdog, &parts->dir, keep_log) < 0)
@@ -434,7 +431,7 @@ static int prepare(struct parts *parts)
     if (open_directory(parts) < 0)
         return -1;
     crash_parts = parts;
-    guard(parts);
+    start_watchdog(parts);
     if (open_sockets(parts) < 0 || set_environment(parts) < 0 || make_mesh(parts) < 0)
         return -1;
     list_addresses(parts);
@@ -457,14 +454,13 @@ static void log_start(struct parts *parts)
                  "`systemd-run --user --scope`; see pvmd(8)");
 }
 
-/* Removes what prepare() made, also when it failed half way. The log of a daemon that could not go
- * on says why, and stays. */
-static int leave(struct parts *parts, int status)
+/* Undoes prepare(), even a partial one. A daemon that gave up keeps its log file. */
+static int clean_up(struct parts *parts, int status)
 {
     if (parts->dir.lock_fd >= 0) {
         if (parts->end.has_failed)
             succession_leave_failure(&parts->dir, &parts->logfile, parts->name);
-        /* Under the lock: the watchdog would take the tasks of a successor for ours. */
+        /* Keep the lock meanwhile, or the watchdog could mistake a successor's tasks for ours. */
         watchdog_finish(&parts->watchdog, parts->end.has_failed);
         dir_remove(&parts->dir, parts->config.debug_mask != 0 || parts->end.has_failed);
         dir_close(&parts->dir);
@@ -487,7 +483,7 @@ int main(int argc, char **argv)
                                  .starter_fd = -1};
     char error[CONFIG_ERROR_BYTES];
     ensure_stdio();
-    check_set_handler(say_check_failed);
+    check_set_handler(report_failed_check);
     signal_ignore(SIGPIPE);
     signal_ignore(SIGHUP);
     signals_hold();
@@ -502,17 +498,17 @@ int main(int argc, char **argv)
     if (config_read(&parts.config, argc, argv, error) < 0)
         return complain(error) < 0 ? 1 : 0;
     if (refuse_root() < 0 || choose_name(&parts) < 0)
-        return leave(&parts, 1);
+        return clean_up(&parts, 1);
     if (parts.config.show) {
         show(&parts, argc, argv);
-        return leave(&parts, 0);
+        return clean_up(&parts, 0);
     }
     find_own_path(parts.own_path, argv[0]);
     if (prepare(&parts) < 0)
-        return leave(&parts, 1);
+        return clean_up(&parts, 1);
     limits_raise_files();
     limits_keep_heap();
     limits_short_turns();
     log_start(&parts);
-    return leave(&parts, run(&parts));
+    return clean_up(&parts, run(&parts));
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The names of a running daemon: see the header. */
+/* Recreates the files of a running daemon after they were removed. */
 #include "pvmd/names.h"
 
 #include "os/clock.h"
@@ -46,8 +46,8 @@ static bool restore_log(struct daemon *daemon)
     return fd >= 0;
 }
 
-/* The daemon that had the link makes it again, so that consoles enrol where they did before. The
- * others give it some time. False while the link is missing. */
+/* The daemon that had the link recreates it, so that consoles enrol where they did before. Other
+ * daemons wait CLAIM_AFTER_NS first. Returns false while the link is missing. */
 static bool restore_here(struct daemon *daemon)
 {
     struct names *names = &daemon->names;

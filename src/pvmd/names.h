@@ -12,15 +12,14 @@ struct daemon;
 
 struct names {
     struct dir_watch watch;
-    uint64_t claim_at_ns; /* `here` is missing, and is ours from then on; 0 = it is there */
+    uint64_t claim_at_ns; /* when to claim the missing link `here`; 0 = it exists */
     bool was_here;   /* the link pointed to this daemon at the last check */
-    bool is_failing; /* the log says why already */
+    bool is_failing; /* the failure is already logged */
 };
 
-/* 0 or -1. */
+/* Starts watching the files. Returns 0 or -1. */
 int names_start(struct daemon *daemon);
-/* The daemon takes no new tasks: its socket goes, so that programs find another daemon or start
- * one. Further calls do nothing. */
+/* Removes the socket, so that new programs find another daemon or start one. Idempotent. */
 void names_withdraw(struct daemon *daemon);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Other daemons: the mesh between the node and the UDP socket. See pvmd/daemon.h. */
+/* Connects the core to other daemons: drives the mesh and its UDP socket. */
 #include "pvmd/daemon.h"
 
 #include "base/str.h"
@@ -50,7 +50,7 @@ static void frame_event(struct daemon *daemon, struct mesh_event *happened)
                           .source = happened->source,
                           .destination = happened->destination};
     if (frame_from_raw(happened->payload, &event.frame) < 0) {
-        log_line(daemon->log, LOG_LEVEL_WARN, "host %llx: sent bytes that are no frame; dropped",
+        log_line(daemon->log, LOG_LEVEL_WARN, "host %llx: sent an invalid frame; dropped",
                  (unsigned long long)happened->peer);
         mesh_flow_consume(daemon->mesh, happened->peer, happened->source, happened->destination,
                           happened->payload.length, clock_now_ns());
@@ -181,14 +181,14 @@ void perform_peer_remove(struct daemon *daemon, struct effect *effect)
 {
     mesh_peer_remove(daemon->mesh, effect->peer, effect->flag, clock_now_ns());
     map_remove(&daemon->peers, effect->peer);
-    /* It may have been one of this machine, without a watchdog to give on what it had. */
+    /* The peer may have held the link `here` and died together with its watchdog. */
     if (!daemon->stopping && !node_is_halting(daemon->node))
         (void)dir_claim_here(daemon->dir, false);
 }
 
 static void could_not_send(struct daemon *daemon, const struct effect *effect)
 {
-    /* Nothing may be missing between two daemons that both live (promise 1). */
+    /* No message may be lost between two live daemons (promise 1 of docs/invariants.md). */
     if (map_get(&daemon->peers, effect->peer))
         daemon_give_up(daemon, "no memory to send to another host");
 }
@@ -202,7 +202,7 @@ void perform_peer_send(struct daemon *daemon, struct effect *effect)
 
 void perform_peer_note(struct daemon *daemon, struct effect *effect)
 {
-    /* Lost like any other when it cannot be sent. */
+    /* Notes are unreliable, so a failed send counts as a loss. */
     (void)mesh_send_note(daemon->mesh, effect->peer, effect->bytes.data, effect->bytes.length,
                          clock_now_ns());
 }

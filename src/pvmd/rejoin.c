@@ -10,7 +10,7 @@
 
 #include <signal.h>
 
-enum { KILL_ROUNDS = 10 /* tasks that fork while they are looked for */ };
+enum { KILL_ROUNDS = 10 /* tasks may fork during the search */ };
 /* A process that SIGKILL does not end is left behind. */
 #define REJOIN_LIMIT_NS UINT64_C(2000000000)
 
@@ -20,8 +20,8 @@ static void kill_one(void *context, pid_t pid)
     kill(pid, SIGKILL);
 }
 
-/* What tasks started themselves. Reading the table of processes takes its time, but nothing else
- * may go on here before this is done. */
+/* Kills the processes that tasks started. Scanning the process table is slow, but nothing else may
+ * happen until they are dead. */
 static void kill_descendants(const struct daemon *daemon)
 {
     char mark[DIR_PATH_BYTES_MAX + 16];
@@ -45,7 +45,7 @@ void perform_rejoin(struct daemon *daemon, struct effect *effect)
     watchdog_drop_lease(daemon->watchdog);
 }
 
-/* From the turn of the loop, where nobody else walks through any of this. */
+/* Runs only from the turn of the loop, when no caller is iterating over these structures. */
 static int drop_everything(struct daemon *daemon)
 {
     daemon_forget_posted(daemon);
@@ -60,7 +60,7 @@ static int drop_everything(struct daemon *daemon)
     return hosts_start(daemon);
 }
 
-static void begin_anew(struct daemon *daemon)
+static void restart_node(struct daemon *daemon)
 {
     daemon->rejoin = REJOIN_NONE;
     daemon->tid_logged = false;
@@ -79,12 +79,12 @@ bool rejoin_step(struct daemon *daemon)
                clock_now_ns() >= daemon->rejoin_at_ns) {
         result = tasks_restart(daemon);
         if (result == 0)
-            begin_anew(daemon);
+            restart_node(daemon);
     } else {
         return false;
     }
     if (result < 0)
-        daemon_give_up(daemon, "no memory to begin anew");
+        daemon_give_up(daemon, "no memory to join again");
     return true;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Descriptors of tasks, the daemon's own segment, pairs, sleeping and waking: see the header. */
+/* Keeps the tasks' descriptors and the daemon's own segment, creates pairs and polls them. */
 #include "pvmd/share.h"
 
 #include "base/mem.h"
@@ -17,8 +17,8 @@ _Static_assert((int)SHARE_FDS == (int)SHARE_FDS_COUNT && (int)SHARE_FDS == (int)
                "the same three everywhere");
 _Static_assert((int)SHARE_INDEX_MAX == (int)SHM_INDEX_MAX, "the core gives indexes of inboxes");
 
-#define TIDY_NS UINT64_C(1000000000) /* so long a sleeping task may keep what came back */
-#define TRIM_NS UINT64_C(300000000) /* between two looks for memory that was not used */
+#define TIDY_NS UINT64_C(1000000000) /* a sleeping task keeps returned loans this long */
+#define TRIM_NS UINT64_C(300000000) /* between two checks for unused memory */
 
 bool share_is_possible(void)
 {
@@ -39,7 +39,7 @@ static struct share *share_create(struct conn *conn)
     return share;
 }
 
-/* share_peer_open() closes what it gets; we keep ours for others. */
+/* share_peer_open() closes its descriptors, and we still need ours for other tasks. */
 static int open_copies(struct share_peer *peer, const int fds[SHARE_FDS])
 {
     int copies[SHARE_FDS];
@@ -69,12 +69,12 @@ static int accept_fds(struct conn *conn, const int fds[SHARE_FDS])
         mem_free(share);
         return -1;
     }
-    share_free(conn); /* of one who left and enrolled again */
+    share_free(conn); /* the task may have left and enrolled again */
     share->fds = kept;
     share->peer = peer;
     share->owns_view = true;
     conn->share = share;
-    share_wrote(conn); /* perhaps, while the descriptors were on their way */
+    share_wrote(conn); /* we may have written while the descriptors were in transit */
     return 0;
 }
 
@@ -82,7 +82,7 @@ uint32_t share_accept(struct conn *conn)
 {
     int fds[FDS_MAX];
     if (conn->share && conn->share->fds)
-        return 0; /* others that came stay with the stream, and go with it */
+        return 0; /* the stream closes any further descriptors */
     const size_t count = stream_take_fds(conn->stream, fds);
     if (count != SHARE_FDS) {
         fds_close(fds, count);
@@ -91,7 +91,7 @@ uint32_t share_accept(struct conn *conn)
     if (accept_fds(conn, fds) == 0)
         return SHARE_FDS;
     log_line(conn->daemon->log, LOG_LEVEL_WARN,
-             "process %u: what it shows is not memory that can be shared (%s)", conn->pid,
+             "process %u: cannot map the memory that it offers (%s)", conn->pid,
              strerror(errno));
     return 0;
 }
@@ -108,7 +108,7 @@ struct fds *share_fds(struct daemon *daemon, uint64_t fds_of)
 
 /* ---- pairs ---- */
 
-/* The task has the same open file and may have changed it: a full doorbell must not hold us. */
+/* The task shares this open file and may have cleared O_NONBLOCK. We must not block on it. */
 static void ring_doorbell(const struct share *share)
 {
     if (!share->fds)
@@ -131,7 +131,7 @@ void share_close_pair(struct share *share, const char *why)
     if (!pair)
         return;
     if (why)
-        log_line(daemon->log, LOG_LEVEL_WARN, "process %u: %s; it has the socket", share->conn->pid,
+        log_line(daemon->log, LOG_LEVEL_WARN, "process %u: %s; using its socket", share->conn->pid,
                  why);
     share->pair = NULL;
     inbound_drop(share);
@@ -157,7 +157,7 @@ void share_free(struct conn *conn)
     conn->share = NULL;
 }
 
-/* ---- what is the daemon's own ---- */
+/* ---- the daemon's own segment ---- */
 
 static void doorbell_rings(void *context, int events)
 {
@@ -176,7 +176,7 @@ static void sharing_free(struct sharing *sharing)
     mem_free(sharing);
 }
 
-/* Descriptors that frames may hold longer than the segment lives. */
+/* Duplicates the descriptors, because queued frames may outlive the segment. */
 static struct fds *copy_own(const struct share_own *own)
 {
     int copies[SHARE_FDS];
@@ -217,14 +217,14 @@ static int sharing_start(struct daemon *daemon)
     return 0;
 }
 
-/* 0 and our side of a pair with it, or an error code. */
+/* Creates a pair with the task and describes our side in |ours|. Returns a status code. */
 static int32_t attach(struct daemon *daemon, struct share *share, uint32_t index,
                       const struct share_offer *theirs, struct share_offer *ours)
 {
     const struct shm_offer offer = {theirs->ring_offset, theirs->ring_slots, theirs->back_offset};
     if (!daemon->sharing && sharing_start(daemon) < 0)
         return STATUS_NO_MEM;
-    /* The bit of one who had this index before must not be taken for a word of this one. */
+    /* Clear the bit that the previous owner of this index may have left. */
     shm_ready_remove(&daemon->sharing->ready, index);
     struct shm_pair *pair = shm_pair_create(daemon->sharing->own.heap, share);
     if (!pair)
@@ -271,7 +271,7 @@ void perform_share_wake(struct daemon *daemon, struct effect *effect)
         ring_doorbell(conn->share);
 }
 
-/* Its inbox stays: answers are still written to its socket. */
+/* The task's inbox stays mapped, to announce answers that are still written to its socket. */
 void perform_share_end(struct daemon *daemon, struct effect *effect)
 {
     const struct conn *conn = map_get(&daemon->conns, effect->conn);
@@ -290,15 +290,15 @@ void share_wrote(const struct conn *conn)
 
 /* ---- listening and sleeping ---- */
 
-/* True: it has news, and gets a turn. */
-static bool look_at(struct sharing *sharing, uint32_t index)
+/* Schedules the task's connection and returns true if its pair has input. */
+static bool poll_pair(struct sharing *sharing, uint32_t index)
 {
     struct share *share = sharing->by_index[index];
     if (!share) {
-        shm_ready_remove(&sharing->ready, index); /* a bit that means nobody */
+        shm_ready_remove(&sharing->ready, index); /* a stale bit */
         return false;
     }
-    share->is_heard = true; /* only who has mapped us sets the bit */
+    share->is_heard = true; /* a task can set the bit only after mapping our memory */
     if (share->is_paused || share->is_stalled || share->conn->is_cut)
         return false;
     if (!shm_pair_has_news(share->pair)) {
@@ -314,14 +314,14 @@ static bool look_at(struct sharing *sharing, uint32_t index)
     return true;
 }
 
-static bool look_at_hot(struct sharing *sharing)
+static bool poll_ready_set(struct sharing *sharing)
 {
     bool is_found = false;
     if (!shm_ready_collect(&sharing->ready))
         return false;
     for (int at = shm_ready_next(&sharing->ready, 0); at >= 0;
          at = shm_ready_next(&sharing->ready, at + 1))
-        is_found |= look_at(sharing, (uint32_t)at);
+        is_found |= poll_pair(sharing, (uint32_t)at);
     return is_found;
 }
 
@@ -356,11 +356,11 @@ void shares_listen(struct daemon *daemon)
         sharing->retry_ns = UINT64_MAX;
         retry_all(daemon);
     }
-    look_at_hot(sharing);
+    poll_ready_set(sharing);
 }
 
-/* Gives back what the last frames of were done with meanwhile. That is no reason to wake a task
- * that sleeps; but one that sleeps for long shall not keep the memory of its last burst. */
+/* Returns the loans whose frames are all done. That does not justify waking a task at once, but we
+ * wake it after TIDY_NS, so that it frees the memory of its last burst. */
 static void release_all(struct sharing *sharing)
 {
     LIST_EACH(pos, following, &sharing->lenders) {
@@ -379,7 +379,7 @@ static void release_all(struct sharing *sharing)
     }
 }
 
-static void tidy(struct sharing *sharing)
+static void wake_lenders(struct sharing *sharing)
 {
     if (sharing->tidy_ns == UINT64_MAX || clock_now_ns() < sharing->tidy_ns)
         return;
@@ -392,7 +392,7 @@ static void tidy(struct sharing *sharing)
     }
 }
 
-/* Memory of a burst goes back when it was not used for a while. */
+/* Returns the memory of a burst to the system once it has been unused for a while. */
 static void trim(struct sharing *sharing)
 {
     const struct shm_heap_stats stats = shm_heap_stats(sharing->own.heap);
@@ -410,10 +410,10 @@ bool shares_sleep(struct daemon *daemon)
     if (!sharing || daemon->stopping)
         return true;
     release_all(sharing);
-    tidy(sharing);
+    wake_lenders(sharing);
     trim(sharing);
     shm_ready_sleep(&sharing->ready);
-    if (!look_at_hot(sharing))
+    if (!poll_ready_set(sharing))
         return true;
     shm_ready_awake(&sharing->ready);
     return false;

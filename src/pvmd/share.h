@@ -1,52 +1,49 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Memory shared with the tasks of this host (docs/datapath.md): the daemon keeps the descriptors of
- * each task, to pass them on, and is itself a peer of those who ask.
+/* Memory shared with the tasks of this host (docs/datapath.md). The daemon keeps each task's
+ * descriptors to pass them to other tasks, and forms a pair with each task that asks for one.
  *
  * share.c      descriptors, the daemon's own segment, pairs, sleeping and waking
- * share_in.c   what a task published becomes frames for the core; large bodies stay where they are
- * share_out.c  frames for a task become messages in its pair
- * noshare.c    all of it for platforms without
+ * share_in.c   turns a task's messages into frames for the core, without copying large bodies
+ * share_out.c  turns frames for a task into messages in its pair
  *
- * A task that breaks the rules loses its pair, with a line in the log, and keeps its socket.
- */
+ * The event loop calls these functions; none blocks. If a task violates the protocol, the daemon
+ * logs it, closes the pair and continues on the socket. */
 #ifndef PVMD_SHARE_H
 #define PVMD_SHARE_H
 
 #include "pvmd/conn.h"
 
-/* Tasks of this host may share memory at all. */
+/* True if shared memory is enabled on this host. */
 bool share_is_possible(void);
 
 /* ---- one connection ---- */
 
-/* A TM_ATTACH came with descriptors: tries them, and keeps them for others. How many are good. */
+/* Validates and keeps the descriptors of a TM_ATTACH. Returns their number, or 0. */
 uint32_t share_accept(struct conn *conn);
-/* Reads what the task published, as much as one turn allows. True = there is more. */
+/* Reads a bounded number of frames from the task's pair. Returns true if more remain. */
 bool share_turn(struct conn *conn);
-/* Nothing that the task published is left; also true when nothing of it will ever be read. */
+/* True if the pair is drained, or will never be read again. */
 bool share_is_read(const struct conn *conn);
-/* The core wants nothing of that for now. */
+/* True while the core has paused reading from the pair. */
 bool share_is_paused(const struct conn *conn);
-/* Something was written to the task's socket. */
+/* Notifies the task, through its inbox, that its socket has input. */
 void share_wrote(const struct conn *conn);
-/* Takes a data frame that the core sends to the task, when its pair has room. False: it goes by the
- * socket. */
+/* Writes a data frame to the task's pair. Returns false if the caller must use the socket. */
 bool share_write(struct conn *conn, const struct effect *effect);
-/* The connection is destroyed. */
+/* Call when the connection is destroyed. */
 void share_free(struct conn *conn);
-/* Descriptors that go with a frame (EFFECT_CONN_SEND), or NULL. */
+/* Returns the descriptors to send with an EFFECT_CONN_SEND, or NULL. They are borrowed. */
 struct fds *share_fds(struct daemon *daemon, uint64_t fds_of);
 
-/* ---- all of them ---- */
+/* ---- all connections ---- */
 
-/* The loop runs: marks those who have news as ready. */
+/* Call after waking: schedules the connections whose pairs have input. */
 void shares_listen(struct daemon *daemon);
-/* The loop is about to sleep. False: there is news, it must not. */
+/* Call before sleeping. Returns false if input has arrived and the loop must not sleep. */
 bool shares_sleep(struct daemon *daemon);
-/* A process ended: it may have published and not rung. */
+/* Checks all pairs. A process may have died between publishing and ringing the doorbell. */
 void shares_look(struct daemon *daemon);
-/* When shares_listen() has to be called at the latest; UINT64_MAX = when something happens. */
+/* The latest time for the next shares_listen(), or UINT64_MAX. */
 uint64_t shares_deadline(const struct daemon *daemon);
 void shares_destroy(struct daemon *daemon);
 

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a task published becomes frames for the core. Bodies stay where they are: a frame's body is
- * a slice of the task's memory, given back when the last frame of it is done with. Small ones are
- * copied, for a frame that waits costs as much. See pvmd/share.h.
- */
+/* Turns the messages that a task published into frames for the core. A large body is a loan: its
+ * frames point into the task's memory, which is returned after the last of them. Small bodies are
+ * copied, because a queued frame costs as much memory as the copy. */
 #include "pvmd/share_state.h"
 
 #include "base/mem.h"
@@ -20,7 +18,7 @@ void inbound_drop(struct share *share)
 
 /* ---- one frame ---- */
 
-static void give(struct share *share, struct slice body, uint8_t flags, bool is_lent)
+static void emit_frame(struct share *share, struct slice body, uint8_t flags, bool is_lent)
 {
     struct conn *conn = share->conn;
     const struct msg_desc *desc = &share->inbound.desc;
@@ -37,7 +35,7 @@ static void give(struct share *share, struct slice body, uint8_t flags, bool is_
     };
     if (is_lent && list_is_empty(&share->lender))
         list_push_back(&conn->daemon->sharing->lenders, &share->lender);
-    if (event.frame.source) /* it may have left already */
+    if (event.frame.source) /* the task may have left already */
         daemon_event(conn->daemon, &event);
     frame_drop(&event.frame);
 }
@@ -52,7 +50,7 @@ static void advance(struct inbound *inbound, size_t bytes)
     }
 }
 
-/* How much of the body may be copied in one go: up to where a large piece begins. */
+/* Returns how many bytes to copy into one frame: all up to the next large piece. */
 static size_t small_length(const struct inbound *inbound)
 {
     const struct msg_desc *desc = &inbound->desc;
@@ -79,8 +77,8 @@ static void copy_pieces(struct inbound *inbound, struct wr *wr, size_t length)
     }
 }
 
-/* Head, the list of a multicast before it, and the body if that is small. 0, -1 without memory. */
-static int give_first(struct share *share)
+/* Emits a multicast's list, the head and a small body. Returns 0, or -1 if out of memory. */
+static int emit_first(struct share *share)
 {
     struct inbound *inbound = &share->inbound;
     const struct msg_desc *desc = &inbound->desc;
@@ -111,12 +109,12 @@ static int give_first(struct share *share)
     const struct slice body = slice_of(buf, 0, buf->capacity);
     buf_drop(buf);
     inbound->is_begun = true;
-    give(share, body, FRAME_FIRST | (inbound->left ? 0 : FRAME_LAST), false);
+    emit_frame(share, body, FRAME_FIRST | (inbound->left ? 0 : FRAME_LAST), false);
     return 0;
 }
 
-/* A part of a large piece as it lies there, or what is small copied. 0, -1 without memory. */
-static int give_next(struct share *share)
+/* Emits part of a large piece in place, or small pieces copied. Returns as emit_first(). */
+static int emit_next(struct share *share)
 {
     struct inbound *inbound = &share->inbound;
     const struct slice *piece = &inbound->desc.pieces[inbound->piece];
@@ -136,19 +134,19 @@ static int give_next(struct share *share)
         body = slice_part(*piece, inbound->offset, part);
         advance(inbound, part);
     }
-    give(share, body, inbound->left ? 0 : FRAME_LAST, !small);
+    emit_frame(share, body, inbound->left ? 0 : FRAME_LAST, !small);
     return 0;
 }
 
 /* ---- messages ---- */
 
-/* What no program of ours would publish. */
-static const char *fault(const struct msg_desc *desc)
+/* Returns why |desc| is invalid, or NULL. */
+static const char *validate(const struct msg_desc *desc)
 {
     const bool has_list = desc->is_mcast && !desc->bytes && desc->piece_count > 0;
     const size_t list = has_list ? desc->pieces[0].length : 0;
     if (desc->is_mcast && (list == 0 || list > FRAME_BODY_BYTES_MAX - MESSAGE_HEAD_BYTES))
-        return "a multicast without a list that can be";
+        return "a multicast with an invalid list of receivers";
     if (desc->length - list > INT32_MAX)
         return "a message of 2 GiB or more";
     return NULL;
@@ -157,7 +155,7 @@ static const char *fault(const struct msg_desc *desc)
 static bool begin(struct share *share)
 {
     struct inbound *inbound = &share->inbound;
-    const char *why = fault(&inbound->desc);
+    const char *why = validate(&inbound->desc);
     share->quiet = 0;
     if (why) {
         share_close_pair(share, why);
@@ -172,7 +170,7 @@ static bool begin(struct share *share)
     return true;
 }
 
-/* Later, when there may be memory. */
+/* Schedules a retry after memory ran out. */
 static void stall(struct share *share)
 {
     struct sharing *sharing = share->conn->daemon->sharing;
@@ -200,7 +198,7 @@ static enum step step(struct share *share)
         if (!begin(share))
             return STEP_EMPTY;
     }
-    if ((inbound->is_begun ? give_next(share) : give_first(share)) < 0)
+    if ((inbound->is_begun ? emit_next(share) : emit_first(share)) < 0)
         return STEP_STALLED;
     if (share->pair && inbound->is_active && inbound->left == 0) {
         inbound->is_active = false;

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Frames for a task become messages in its pair with us: a whole one is copied into a slot or a
- * block of our segment, fragments are gathered in blocks until the last is there. A frame that was
- * copied counts as taken, so only SHARE_WAIT_BYTES may wait in a pair; the rest goes by the socket,
- * which knows when there is room. The receiver's library puts the messages of both in order. See
- * pvmd/share.h.
- */
+/* Turns frames for a task into messages in its pair. A complete message is copied into a slot or a
+ * block of our segment; fragments are gathered in blocks until the last arrives. A copied frame
+ * counts as taken, so at most SHARE_WAIT_BYTES may wait in a pair. The rest uses the socket, which
+ * has backpressure. The receiver's library restores the order. */
 #include "pvmd/share_state.h"
 
 #include "base/mem.h"
@@ -15,11 +12,11 @@
 
 enum { WAITING_FIRST = 16 };
 
-/* ---- what waits in the pair ---- */
+/* ---- unread messages in the pair ---- */
 
 static void waiting_update(struct share *share)
 {
-    const uint64_t slots = shm_pair_waiting_slots(share->pair); /* also others than messages */
+    const uint64_t slots = shm_pair_waiting_slots(share->pair); /* includes control slots */
     while (share->waiting_count > slots) {
         share->waiting_bytes -= share->waiting[share->waiting_first];
         share->waiting_first = (share->waiting_first + 1) & (share->waiting_capacity - 1);
@@ -27,7 +24,7 @@ static void waiting_update(struct share *share)
     }
 }
 
-/* Makes room for one more. 0, -1 without memory. */
+/* Makes room for one more entry. Returns 0, or -1 if out of memory. */
 static int waiting_reserve(struct share *share)
 {
     if (share->waiting_count < share->waiting_capacity)
@@ -140,7 +137,7 @@ static struct gather *gather_begin(struct share *share, const struct frame *fram
     return NULL;
 }
 
-/* False: more than its head said. */
+/* Returns false if the message is longer than its head declared. */
 static bool gather_add(struct gather *gather, const uint8_t *bytes, size_t length)
 {
     size_t at = gather->filled;
@@ -177,7 +174,7 @@ static void send_frame(struct share *share, const struct gather *gather, uint8_t
     uint8_t header[FRAME_HEADER_BYTES];
     frame_header_encode(&frame, header);
     if (stream_send(conn->stream, header, sizeof(header), body, CONN_MARK_UNCOUNTED) < 0)
-        conn_lost(conn, "no memory for what is sent to it");
+        conn_lost(conn, "no memory to queue a message for it");
     conn_make_ready(conn);
 }
 
@@ -192,11 +189,11 @@ static void send_head(struct share *share, const struct gather *gather, bool is_
         send_frame(share, gather, FRAME_FIRST | (is_whole && !gather->filled ? FRAME_LAST : 0),
                    body);
     else
-        conn_lost(share->conn, "no memory for what is sent to it");
+        conn_lost(share->conn, "no memory to queue a message for it");
     slice_drop(&body);
 }
 
-/* What is there of it, as frames; |is_whole|: nothing follows. */
+/* Sends the bytes gathered so far as frames. |is_whole|: they complete the message. */
 static void gather_to_socket(struct share *share, struct gather *gather, bool is_whole)
 {
     send_head(share, gather, is_whole);
@@ -273,14 +270,14 @@ static bool write_next(struct share *share, const struct frame *frame)
         gather_free(share, gather);
         return true;
     }
-    /* Closing the pair sends what was gathered, without an end. */
+    /* If the pair was closed, that already sent the gathered bytes, without FRAME_LAST. */
     if (share->pair)
         gather_to_socket(share, gather, true);
     return share->pair;
 }
 
-/* It will never be complete; the receiver is told by the socket. */
-static void forget(struct share *share, const struct frame *frame)
+/* Drops the partial messages that |frame| aborts. The frame itself goes through the socket. */
+static void abort_gathers(struct share *share, const struct frame *frame)
 {
     const bool is_host = frame->sequence == 0;
     LIST_EACH(pos, following, &share->gathers) {
@@ -301,7 +298,7 @@ bool share_write(struct conn *conn, const struct effect *effect)
     if (!share || !share->pair || conn->is_cut)
         return false;
     if (frame->kind == FRAME_ABORT)
-        forget(share, frame);
+        abort_gathers(share, frame);
     if (frame->kind != FRAME_DATA || !share->is_heard)
         return false;
     if (frame->flags & FRAME_FIRST)

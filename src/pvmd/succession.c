@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* From one virtual machine to the next: see the header. */
+/* Waits for the daemons of an ending virtual machine, and preserves the log of a failure. */
 #include "pvmd/succession.h"
 
 #include "base/logtext.h"

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * One virtual machine ends on this computer and the next of the same name begins: each side waits
- * for the other, and the reason of a failure is handed on (base/logtext.h).
- */
+/* Orders the end of a virtual machine before the start of the next one of the same name on this
+ * computer, and passes on the reason for a failure (base/logtext.h). main.c calls the two waits
+ * outside the event loop, because they block. */
 #ifndef PVMD_SUCCESSION_H
 #define PVMD_SUCCESSION_H
 
@@ -18,7 +17,7 @@ void succession_await_end(const struct host_dir *dir, int halter_fd);
 /* Ends the log with its last error, and leaves it for consoles and for the next daemon. */
 void succession_leave_failure(const struct host_dir *dir, struct logfile *logfile,
                               const char *host);
-/* Warns of a failure that was left, and sets its log aside. */
+/* Logs a warning if the previous daemon failed, and sets its log file aside. */
 void succession_report_failure(const struct host_dir *dir, const struct log_sink *log);
 
 #endif

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What becomes of this host when something dies: the daemon keeps its watchdog informed and alive,
- * is held to its lease, begins anew as another host when it was removed, and ends when its starter
- * is gone before it is a host (docs/faults.md). The watchdog itself: pvmd/watchdog.h.
- */
+/* Keeps the watchdog (pvmd/watchdog.h) running and supplies it with processes, death notices and
+ * the lease. Also ends a new daemon whose starter is gone before it has joined (docs/faults.md). */
 #include "pvmd/daemon.h"
 
 #include "base/mem.h"
@@ -57,7 +54,7 @@ static void watchdog_ended(void *context, int wait_status)
 
 /* ---- the starter ---- */
 
-static void starter_let_go(struct daemon *daemon)
+static void starter_close(struct daemon *daemon)
 {
     if (daemon->starter_fd < 0)
         return;
@@ -67,14 +64,14 @@ static void starter_let_go(struct daemon *daemon)
     daemon->starter_fd = -1;
 }
 
-/* It says nothing: this is its end. Without it nobody will make us a host. */
+/* The foreground process never writes, so it has ended. We cannot join without it. */
 static void starter_gone(void *context, int events)
 {
     struct daemon *daemon = context;
     (void)events;
-    starter_let_go(daemon);
+    starter_close(daemon);
     if (!node_is_member(daemon->node))
-        daemon_give_up(daemon, "whoever started this host is gone before it was one");
+        daemon_give_up(daemon, "the starter of this host ended before the host had joined");
 }
 
 static int starter_watch(struct daemon *daemon)
@@ -88,12 +85,12 @@ static int starter_watch(struct daemon *daemon)
     return 0;
 }
 
-static void starter_tell(struct daemon *daemon)
+static void report_joined(struct daemon *daemon)
 {
     if (daemon->starter_fd < 0 || !node_is_member(daemon->node))
         return;
     daemonize_report(daemon->starter_fd, DAEMONIZE_IS_HOST);
-    starter_let_go(daemon);
+    starter_close(daemon);
 }
 
 int supervise_start(struct daemon *daemon)
@@ -108,7 +105,7 @@ int supervise_start(struct daemon *daemon)
 
 void supervise_destroy(struct daemon *daemon)
 {
-    starter_let_go(daemon);
+    starter_close(daemon);
     pid_watch_close(daemon->watchdog_watch);
     daemon->watchdog_watch = NULL;
     loop_timer_close(daemon->watchdog_retry);
@@ -132,7 +129,7 @@ void perform_death_notices(struct daemon *daemon, struct effect *effect)
 {
     uint64_t *peers = mem_dup(effect->peers, effect->peer_count * sizeof(*peers));
     if (!peers) {
-        log_line(daemon->log, LOG_LEVEL_WARN, "no memory for who is to be told of our death");
+        log_line(daemon->log, LOG_LEVEL_WARN, "no memory for the recipients of the death notice");
         return;
     }
     mem_free(daemon->recipients);
@@ -187,7 +184,7 @@ bool supervise_lease_is_over(struct daemon *daemon, uint64_t now_ns)
 
 void supervise_step(struct daemon *daemon)
 {
-    starter_tell(daemon);
+    report_joined(daemon);
     if (daemon->death_notices_are_old) {
         daemon->death_notices_are_old = false;
         write_death_notices(daemon);

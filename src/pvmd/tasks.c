@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Processes of this host: how tasks are started, what they print, how they end. See pvmd/daemon.h.
- */
+/* Starts and signals the processes of tasks, and reports their output and exits to the core. */
 #include "pvmd/daemon.h"
 
 #include "base/mem.h"
@@ -45,7 +44,7 @@ static void got_exited(void *context, uint64_t ticket, const struct child_end *e
 
 /* ---- settings ---- */
 
-/* HF-7: without ep=, wd=, bx=. */
+/* The defaults for the hostfile options ep=, wd= and bx= (HF-7). */
 static const char *default_search(void)
 {
     const char *path = getenv("PVM_PATH");
@@ -87,7 +86,7 @@ static char *variable_of_node(const char *name)
     return str_equal(name, "PVM_ARCH") ? (char *)(uintptr_t)arch_name_of_nodes() : getenv(name);
 }
 
-/* |search| as it is for compute nodes, then as it is for this machine. */
+/* Returns |search| expanded for compute nodes, followed by |here|. */
 static char *search_of_nodes(const char *search, const char *here)
 {
     char *nodes = expand_variables(search, variable_of_node);
@@ -162,7 +161,7 @@ void tasks_destroy(struct daemon *daemon)
 
 /* ---- effects ---- */
 
-/* API-32: PVM_DEBUGGER of the child, else what the host was told. */
+/* The child's PVM_DEBUGGER overrides the daemon's, and that the hostfile's (API-32). */
 static const char *debugger_of(const struct daemon *daemon, const struct child_start *child)
 {
     static const char name[] = "PVM_DEBUGGER=";
@@ -173,7 +172,7 @@ static const char *debugger_of(const struct daemon *daemon, const struct child_s
     return ours && *ours ? ours : daemon->tasks.debugger;
 }
 
-/* This program again, with the socket that its group will connect to. */
+/* Runs this program as a proxy, with the listening socket for its group as stdin. */
 static enum child_result start_proxy(struct daemon *daemon, const struct effect *effect,
                                      uint32_t *pid, char error[CHILD_ERROR_BYTES])
 {
@@ -209,7 +208,7 @@ static const char **with_proxy(const struct daemon *daemon, const struct child_s
     return environment;
 }
 
-/* The program is looked for here: compute nodes have the same files. */
+/* Searches for the program locally, because compute nodes see the same files. */
 static enum child_result load(struct daemon *daemon, const struct effect *effect,
                               const struct child_request *request, uint32_t *pid,
                               char error[CHILD_ERROR_BYTES])
@@ -252,7 +251,7 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
     mem_free(environment);
     event.status = codes[result];
     if (result == CHILD_STARTED) {
-        if (!event.is_far) /* what is far away ends with its call, and puts its things away */
+        if (!event.is_far) /* a node agent cleans up by itself when its connection ends */
             supervise_process(daemon, (pid_t)event.pid, true);
     } else {
         event.text = error;
@@ -281,7 +280,7 @@ void perform_child_signal(struct daemon *daemon, struct effect *effect)
         return;
     if (effect->pid <= 1 || child_signal(daemon->children, effect->pid, effect->signal))
         return;
-    /* A task not started by us: its connection shows that the number is still its own. */
+    /* We did not start this task. Its open connection shows that the pid was not reused. */
     if (conns_have_pid(daemon, effect->pid))
         kill((pid_t)effect->pid, effect->signal);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Join tokens, the file: see the header. Bringing the answer with one: token_join.h. */
+/* Writes and parses the files of join tokens. token_join.c uses a token to join. */
 #include "pvmd/token.h"
 
 #include "base/str.h"
@@ -87,9 +87,9 @@ int token_write(const char *path, const struct host_start *start, const char *op
     write_text(&text, start, options, private_key);
     int result = -1;
     if (text.failed || text.length > TOKEN_BYTES_MAX)
-        str_copy(error, TOKEN_ERROR_BYTES, "a token that cannot be: too long, or no memory");
+        str_copy(error, TOKEN_ERROR_BYTES, "cannot make a token: too long, or no memory");
     else if (!crypto || crypto->public_key(crypto->context, private_key, public_key) < 0)
-        str_copy(error, TOKEN_ERROR_BYTES, "libcrypto makes no key");
+        str_copy(error, TOKEN_ERROR_BYTES, "libcrypto cannot generate a key");
     else if (write_file(path, strbuf_text(&text), text.length) < 0)
         str_format(error, TOKEN_ERROR_BYTES, "its token cannot be written: %s", strerror(errno));
     else
@@ -154,7 +154,7 @@ static int number_of(const char *text, int base, uint64_t *number)
     return errno == 0 && end != text && *end == '\0' && value ? 0 : -1;
 }
 
-/* Which of its own lines this was, as a bit; 0 = none, -1 = a damaged one. */
+/* Parses an id, expires or key line and returns its bit; 0 for other lines, -1 if damaged. */
 static int own_line(const char *line, struct token *token)
 {
     if (str_has_prefix(line, "id "))
@@ -175,7 +175,7 @@ int token_parse(char *text, struct token *token, int (*option)(void *context, ch
     int seen = 0;
     char *rest = strchr(text, '\n');
     if (!rest || (size_t)(rest - text) != strlen(first_line) || !str_has_prefix(text, first_line))
-        return refuse(error, "this is none, or one of another version");
+        return refuse(error, "the file is not a token, or is one of another version");
     for (char *line = rest + 1; *line; line = rest) {
         rest = strchr(line, '\n');
         if (!rest)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Bringing an answer with a join token: see the header. */
+/* Sends a new daemon's answer to the master over a temporary link. */
 #include "pvmd/token_join.h"
 
 #include "base/str.h"
@@ -62,8 +62,7 @@ static void got_message(struct attempt *attempt, const struct slice *bytes)
         if (memcmp(answer->public_key.bytes, attempt->answer->public_key, WIRE_KEY_BYTES) != 0) {
             end(attempt, "the token was used by another daemon");
         } else if (answer->status < 0) {
-            str_format(words, sizeof(words), "the master does not take this host: %s",
-                       answer->error);
+            str_format(words, sizeof(words), "the master refuses this host: %s", answer->error);
             end(attempt, words);
         } else {
             end(attempt, NULL);
@@ -139,7 +138,7 @@ static void got_unreachable(void *context, const struct net_address *to)
 
 static void socket_turned(void *context)
 {
-    (void)context; /* before each sleep all is looked at */
+    (void)context; /* turn() does the work before each sleep */
 }
 
 static int send_answer(struct attempt *attempt)
@@ -194,7 +193,7 @@ static int begin(struct attempt *attempt, const struct log_sink *log)
     attempt->loop = loop_create();
     attempt->timer = attempt->loop ? loop_timer_open(attempt->loop, timer_ready, attempt) : NULL;
     if (!attempt->timer) {
-        str_copy(attempt->error, CONFIG_ERROR_BYTES, "the system gives no event loop");
+        str_copy(attempt->error, CONFIG_ERROR_BYTES, "cannot create an event loop");
         return -1;
     }
     attempt->udp = udp_open(&config, attempt->error, CONFIG_ERROR_BYTES);

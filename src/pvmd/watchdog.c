@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The daemon's side of the watchdog: see the header. */
+/* The daemon's side of the watchdog: forks it and updates the memory that both share. */
 #include "pvmd/watchdog_process.h"
 
 #include "base/check.h"
@@ -32,7 +32,7 @@ static int watchdog_fork(struct watchdog *watchdog)
                               .keep_log = watchdog->keep_log};
     sigset_t all, before;
     sigfillset(&all);
-    sigprocmask(SIG_BLOCK, &all, &before); /* until it ignores them */
+    sigprocmask(SIG_BLOCK, &all, &before); /* until the child ignores them */
     watchdog->pid = fork();
     if (watchdog->pid == 0) {
         close(ends[1]);
@@ -79,7 +79,7 @@ int watchdog_restart(struct watchdog *watchdog)
     return watchdog_fork(watchdog);
 }
 
-/* ---- its processes ---- */
+/* ---- the list of processes ---- */
 
 static int pid_add(struct watchdog *watchdog, pid_t pid)
 {
@@ -96,7 +96,7 @@ static int pid_add(struct watchdog *watchdog, pid_t pid)
     return 0;
 }
 
-/* The last one moves into the hole; for a moment it stands twice, never not at all. */
+/* Moves the last pid into the hole. The watchdog may see it twice, but never misses it. */
 static void pid_remove(struct watchdog *watchdog, pid_t pid)
 {
     struct watchdog_shared *shared = watchdog->shared;
@@ -118,14 +118,14 @@ static void pid_remove(struct watchdog *watchdog, pid_t pid)
 int watchdog_tell(struct watchdog *watchdog, pid_t pid, bool runs)
 {
     if (!watchdog->shared)
-        return 0; /* said once that there is none */
+        return 0; /* no watchdog; that was logged at the start */
     if (runs)
         return pid_add(watchdog, pid);
     pid_remove(watchdog, pid);
     return 0;
 }
 
-/* ---- what it is to do ---- */
+/* ---- death notices, lease and end ---- */
 
 void watchdog_set_death_notices(struct watchdog *watchdog,
                                 const struct watchdog_death_notice *death_notices, size_t count)
@@ -147,7 +147,7 @@ void watchdog_set_lease(struct watchdog *watchdog, uint64_t until_ns)
     if (!shared)
         return;
     uint64_t before_ns = atomic_exchange(&shared->lease_until_ns, until_ns);
-    /* It sleeps until the end that it saw last, and then sees a later one by itself. */
+    /* An extension needs no wake-up: the watchdog rereads the lease when the old one expires. */
     if ((until_ns < before_ns || before_ns <= clock_now_ns()) && watchdog->fd >= 0)
         (void)!write(watchdog->fd, "", 1);
 }

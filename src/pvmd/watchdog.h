@@ -33,7 +33,7 @@
 enum {
     WATCHDOG_DEATH_NOTICES_MAX = 32,
     WATCHDOG_DEATH_NOTICE_BYTES_MAX = 64,
-    WATCHDOG_PIDS_MAX = 65536 /* those beyond are found by their environment alone */
+    WATCHDOG_PIDS_MAX = 65536 /* further processes are found by their environment only */
 };
 
 /* A sealed datagram that says that this daemon is dead. */
@@ -47,30 +47,30 @@ struct watchdog_shared;
 
 struct watchdog {
     pid_t pid;
-    int fd; /* its end is the daemon's end; -1 = there is no watchdog */
+    int fd; /* a pipe that closes when the daemon ends; -1 = no watchdog */
     const struct host_dir *dir;
     bool keep_log;
     struct watchdog_shared *shared;
-    struct map slots; /* pid -> its place in |shared| */
+    struct map slots; /* pid -> its index in |shared|, plus 1 */
 };
 
-/* Forks it. To be called before there are threads and before the loop exists. 0, or -1 with errno:
- * then there is none, and all other calls do nothing. |dir| must stay. */
+/* Forks the watchdog. Call before creating threads or the event loop; |dir| must outlive it.
+ * Returns 0, or -1 with errno, after which all other calls do nothing. */
 int watchdog_start(struct watchdog *watchdog, const struct host_dir *dir, bool keep_log);
-/* It was killed and reaped: forks another one, which knows what the first knew. 0, or -1 with errno
- * (it may be tried again). */
+/* Replaces a watchdog that was killed and reaped; the new one has the same state. Returns 0, or -1
+ * with errno, and may be retried. */
 int watchdog_restart(struct watchdog *watchdog);
-/* |pid| belongs to the daemon / was reaped. -1 without memory. */
+/* Registers |pid| if it |runs|, else unregisters it. Returns -1 if the list or memory is full. */
 int watchdog_tell(struct watchdog *watchdog, pid_t pid, bool runs);
 /* Replaces all death notices; those above the limit are left out. */
 void watchdog_set_death_notices(struct watchdog *watchdog,
                                 const struct watchdog_death_notice *death_notices, size_t count);
 /* The tasks may run until |until_ns| (os/clock.h); UINT64_MAX = for ever. */
 void watchdog_set_lease(struct watchdog *watchdog, uint64_t until_ns);
-/* The host was removed: processes that were stopped are killed, and no lease holds any more. */
+/* Call when the host was removed: kills the stopped processes and lifts the lease. */
 void watchdog_drop_lease(struct watchdog *watchdog);
-/* The daemon ends in order: the watchdog ends what still runs and removes the files, also if the
- * daemon is killed meanwhile. Waits for it, for a few seconds at most. */
+/* Begins an orderly end and waits up to 4 s for it. The watchdog ends the remaining processes and
+ * removes the files, even if the daemon is killed meanwhile. */
 void watchdog_finish(struct watchdog *watchdog, bool keep_log);
 
 #endif

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The watchdog's process: it sleeps until the daemon is gone or the lease over, then ends or stops
- * the tasks (pvmd/watchdog.h). It takes nothing from the system after its start that it could not
- * do without: memory is static, descriptors are open, and what cannot be had then costs only what
- * it was for.
- */
+/* The watchdog process: sleeps until the daemon is gone or the lease expires, then kills or stops
+ * the tasks (pvmd/watchdog.h). Its memory is static and its essential descriptors are opened at the
+ * start, so it still works when the system is out of resources. */
 #include "pvmd/watchdog_process.h"
 
 #include "base/check.h"
@@ -32,27 +29,27 @@
 
 enum {
     POLL_MS = 5,
-    TERM_WAIT_MS = 1000,  /* between SIGTERM and SIGKILL of what is left after an end in order */
-    KILL_WAIT_MS = 1000,  /* for what SIGKILL ends */
-    KILL_ROUNDS = 10,     /* processes that fork while they are looked for */
-    SWEEP_FIRST_MS = 10,  /* until it looks again for processes that run without a lease; */
+    TERM_WAIT_MS = 1000,  /* between SIGTERM and SIGKILL in an orderly end */
+    KILL_WAIT_MS = 1000,  /* for killed processes to disappear */
+    KILL_ROUNDS = 10,     /* processes may fork during the search */
+    SWEEP_FIRST_MS = 10,  /* between searches for processes that run without a lease; */
     SWEEP_MAX_MS = 10000, /* twice as long each time, up to this */
     SEND_AGAIN_MS = 5,
     DESCRIPTORS_MAX = 65536
 };
 #define MS_NS UINT64_C(1000000)
 
-/* Nobody is told when something here fails: the daemon is the one who speaks. */
+/* The watchdog has no log, so failures here are silent. */
 static struct {
     struct watchdog_setup setup;
-    int fd;       /* the daemon's other end */
-    int timer_fd; /* -1 = by the time-out of poll() alone */
+    int fd;       /* the pipe from the daemon */
+    int timer_fd; /* -1 = use the timeout of poll() */
     int socket_fd;
     int socket_family;
     char sock_mark[DIR_PATH_BYTES_MAX + 16]; /* PVMSOCK=<our socket> */
-} guard;
+} self;
 
-static const char *const marks[2] = {guard.sock_mark, "PVMEPID="};
+static const char *const marks[2] = {self.sock_mark, "PVMEPID="};
 
 static void wait_ms(uint32_t ms)
 {
@@ -65,31 +62,30 @@ static void wait_ms(uint32_t ms)
 static void open_socket(void)
 {
     int off = 0;
-    guard.socket_family = AF_INET6;
-    guard.socket_fd = socket(AF_INET6, SOCK_DGRAM, 0);
-    if (guard.socket_fd >= 0 &&
-        setsockopt(guard.socket_fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off)) == 0)
+    self.socket_family = AF_INET6;
+    self.socket_fd = socket(AF_INET6, SOCK_DGRAM, 0);
+    if (self.socket_fd >= 0 &&
+        setsockopt(self.socket_fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off)) == 0)
         return;
-    if (guard.socket_fd >= 0)
-        close(guard.socket_fd);
-    guard.socket_family = AF_INET;
-    guard.socket_fd = socket(AF_INET, SOCK_DGRAM, 0);
+    if (self.socket_fd >= 0)
+        close(self.socket_fd);
+    self.socket_family = AF_INET;
+    self.socket_fd = socket(AF_INET, SOCK_DGRAM, 0);
 }
 
 static void send_death_notices(void)
 {
-    const struct watchdog_shared *shared = guard.setup.shared;
+    const struct watchdog_shared *shared = self.setup.shared;
     const struct death_notice_set *set = &shared->sets[atomic_load(&shared->set_in_use) & 1];
     for (uint32_t i = 0; i < MIN_OF(set->count, (uint32_t)WATCHDOG_DEATH_NOTICES_MAX); i++) {
         const struct watchdog_death_notice *death_notice = &set->items[i];
         struct sockaddr_storage to;
-        size_t length = net_address_to_socket(&death_notice->to, guard.socket_family, &to);
+        size_t length = net_address_to_socket(&death_notice->to, self.socket_family, &to);
         if (length == 0)
             continue;
-        /* An answer of the network to an earlier one (ICMP) is told instead of sending: once more.
-         * */
+        /* sendto() may fail with the ICMP error of an earlier datagram, so try twice. */
         for (int tries = 0; tries < 2; tries++)
-            if (sendto(guard.socket_fd, death_notice->bytes,
+            if (sendto(self.socket_fd, death_notice->bytes,
                        MIN_OF(death_notice->length, (uint32_t)WATCHDOG_DEATH_NOTICE_BYTES_MAX),
                        MSG_DONTWAIT, (const struct sockaddr *)&to, (socklen_t)length) >= 0)
                 break;
@@ -100,7 +96,7 @@ static void send_death_notices(void)
 
 static size_t signal_known(int number)
 {
-    const struct watchdog_shared *shared = guard.setup.shared;
+    const struct watchdog_shared *shared = self.setup.shared;
     uint32_t count = MIN_OF(atomic_load(&shared->pid_count), (uint32_t)WATCHDOG_PIDS_MAX);
     size_t running = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -121,13 +117,13 @@ static void signal_one(void *context, pid_t pid)
         kill(pid, number);
 }
 
-/* Whoever has the environment of one of the daemon's tasks. */
+/* Signals every process that has the environment of one of the daemon's tasks. */
 static size_t signal_found(int number)
 {
     return proctable_find(marks, signal_one, &number);
 }
 
-/* Waits until all have ended, those that look for it included; how many are left. */
+/* Waits for the tasks and their descendants to end. Returns how many are left. */
 static size_t wait_for_ends(uint32_t limit_ms)
 {
     uint64_t until_ns = clock_now_ns() + limit_ms * MS_NS;
@@ -150,7 +146,7 @@ static void kill_all(void)
     }
 }
 
-/* ---- the two ends ---- */
+/* ---- orderly end and crash ---- */
 
 static void end_in_order(void)
 {
@@ -164,7 +160,7 @@ static void end_after_crash(void)
 {
     signal_known(SIGKILL);
     send_death_notices();
-    dir_abandon(guard.setup.dir);
+    dir_abandon(self.setup.dir);
     signal_found(SIGKILL);
     send_death_notices();
     wait_ms(SEND_AGAIN_MS);
@@ -172,14 +168,14 @@ static void end_after_crash(void)
     kill_all();
 }
 
-/* ---- life ---- */
+/* ---- the main loop ---- */
 
-/* Sleeps until |until_ns| or until the daemon has something: true = the daemon is gone. The timer
- * counts the time in which the machine sleeps, poll() does not. */
+/* Sleeps until |until_ns| or until the daemon writes. Returns true if the daemon is gone. Unlike
+ * poll(), the timer keeps counting while the machine is suspended. */
 static bool sleep_once(uint64_t until_ns)
 {
-    struct pollfd looks[2] = {{.fd = guard.fd, .events = POLLIN},
-                              {.fd = guard.timer_fd, .events = POLLIN}};
+    struct pollfd polled[2] = {{.fd = self.fd, .events = POLLIN},
+                              {.fd = self.timer_fd, .events = POLLIN}};
     char bytes[64];
     int timeout_ms = -1;
 #ifdef PLATFORM_LINUX
@@ -189,26 +185,26 @@ static bool sleep_once(uint64_t until_ns)
         when.it_value.tv_sec = (time_t)(at_ns / (1000 * MS_NS));
         when.it_value.tv_nsec = (long)(at_ns % (1000 * MS_NS));
     }
-    if (guard.timer_fd >= 0)
-        timerfd_settime(guard.timer_fd, TFD_TIMER_ABSTIME, &when, NULL);
+    if (self.timer_fd >= 0)
+        timerfd_settime(self.timer_fd, TFD_TIMER_ABSTIME, &when, NULL);
 #endif
-    if (guard.timer_fd < 0 && until_ns != UINT64_MAX) {
+    if (self.timer_fd < 0 && until_ns != UINT64_MAX) {
         uint64_t now_ns = clock_now_ns();
         uint64_t wait_ns = until_ns > now_ns ? until_ns - now_ns : 0;
         timeout_ms = (int)MIN_OF(wait_ns / MS_NS + 1, UINT64_C(3600000));
     }
-    if (poll(looks, guard.timer_fd >= 0 ? 2 : 1, timeout_ms) <= 0)
+    if (poll(polled, self.timer_fd >= 0 ? 2 : 1, timeout_ms) <= 0)
         return false;
-    if (looks[0].revents == 0)
+    if (polled[0].revents == 0)
         return false;
-    ssize_t got = read(guard.fd, bytes, sizeof(bytes));
+    ssize_t got = read(self.fd, bytes, sizeof(bytes));
     return got == 0 || (got < 0 && errno != EINTR && errno != EAGAIN);
 }
 
-/* Holds the tasks to the lease until the daemon is gone. */
-static void watch(void)
+/* Returns when the daemon is gone. */
+static void enforce_lease(void)
 {
-    struct watchdog_shared *shared = guard.setup.shared;
+    struct watchdog_shared *shared = self.setup.shared;
     uint64_t until_ns, sweep_ms = SWEEP_FIRST_MS;
     do {
         until_ns = atomic_load(&shared->lease_until_ns);
@@ -240,7 +236,7 @@ static void close_span(unsigned first, unsigned last)
         close((int)fd);
 }
 
-/* Both are above 0: 0, 1 and 2 were open from the start. */
+/* Both descriptors are above 2, because main() keeps 0 to 2 open. */
 static void close_all_but(int keep1, int keep2)
 {
     unsigned low = (unsigned)MIN_OF(keep1, keep2), high = (unsigned)MAX_OF(keep1, keep2);
@@ -262,7 +258,7 @@ static void detach(void)
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     setsid();
-    close_all_but(guard.fd, guard.setup.dir->lock_fd);
+    close_all_but(self.fd, self.setup.dir->lock_fd);
     for (int fd = open("/dev/null", O_RDWR); fd >= 0 && fd < 2;)
         fd = dup(fd);
     (void)!chdir("/"); /* no file system is kept busy */
@@ -273,18 +269,18 @@ static void detach(void)
 
 _Noreturn void watchdog_process_run(const struct watchdog_setup *setup, int fd)
 {
-    guard.setup = *setup;
-    guard.fd = fd;
-    guard.timer_fd = -1;
-    str_format(guard.sock_mark, sizeof(guard.sock_mark), "PVMSOCK=%s", setup->dir->sock_path);
+    self.setup = *setup;
+    self.fd = fd;
+    self.timer_fd = -1;
+    str_format(self.sock_mark, sizeof(self.sock_mark), "PVMSOCK=%s", setup->dir->sock_path);
     detach();
     open_socket();
 #ifdef PLATFORM_LINUX
-    guard.timer_fd = timerfd_create(clock_id(), TFD_NONBLOCK);
+    self.timer_fd = timerfd_create(clock_id(), TFD_NONBLOCK);
 #endif
     fcntl(fd, F_SETFL, O_NONBLOCK);
-    watch();
-    if (atomic_load(&guard.setup.shared->in_order))
+    enforce_lease();
+    if (atomic_load(&self.setup.shared->in_order))
         end_in_order();
     else
         end_after_crash();
