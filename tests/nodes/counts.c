@@ -18,7 +18,7 @@ static long used_routes(void)
 __attribute__((visibility("default"))) void nodes_counts(struct nodes_counts *counts)
 {
     lock_enter();
-    const struct fabric_stats stats = native_stats();
+    const struct fabric_stats stats = network_stats();
     *counts = (struct nodes_counts){.sends = (long)stats.sends,
                                     .forced = (long)stats.forced,
                                     .refused = (long)stats.refused,
