@@ -36,9 +36,6 @@ enum effect_kind {
     EFFECT_SHARE_END,    /* conn: it left; its pair is done with */
     EFFECT_SHM_BARRIER_MAKE, /* ticket, count = seats: memory for the members of a group
                               (shm/barrier.h); what cannot be is not there to be passed on */
-    EFFECT_SHM_BARRIER_LEND, /* ticket, text = another host of this machine, bytes = a message: says
-                              that to its daemon, with the descriptors */
-    EFFECT_SHM_BARRIER_TAKE, /* conn, ticket: the one whose descriptors came from there */
     EFFECT_SHM_BARRIER_OPEN, /* ticket, count = generation: those on other hosts have come for it */
     EFFECT_SHM_BARRIER_CLOSE, /* ticket: nobody meets there any more; tells those who wait */
     EFFECT_CHILD_START,       /* ticket, child */

@@ -11,9 +11,9 @@ core_sources = files(
 
   'replicated/all_applied.c', 'replicated/applied.c', 'replicated/command.c',
   'replicated/group.c', 'replicated/group_call.c', 'replicated/group_request.c',
-  'replicated/lend.c', 'replicated/mbox.c', 'replicated/mbox_request.c',
-  'replicated/mbox_state.c', 'replicated/pending_barrier.c', 'replicated/replica.c',
-  'replicated/replicate.c', 'replicated/service.c', 'replicated/shm_barrier.c',
+  'replicated/mbox.c', 'replicated/mbox_request.c', 'replicated/mbox_state.c',
+  'replicated/pending_barrier.c', 'replicated/replica.c', 'replicated/replicate.c',
+  'replicated/service.c', 'replicated/shm_barrier.c',
 
   'tasks/child.c', 'tasks/context.c', 'tasks/ended.c', 'tasks/enrol.c', 'tasks/launch.c',
   'tasks/life.c', 'tasks/manager.c', 'tasks/mpp.c', 'tasks/notify.c', 'tasks/place.c',

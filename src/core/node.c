@@ -28,7 +28,6 @@
 #include "core/replicated/all_applied.h"
 #include "core/replicated/command.h"
 #include "core/replicated/group_request.h"
-#include "core/replicated/lend.h"
 #include "core/replicated/mbox_request.h"
 #include "core/replicated/replica.h"
 #include "core/tasks/child.h"
@@ -45,7 +44,7 @@
 
 enum { MESSAGE_NUMBERS = 256 };
 
-/* What a task may say. Before it is enrolled, TM_ENROL alone; TM_LEND is said by daemons. */
+/* What a task may say. Before it is enrolled, TM_ENROL alone. */
 static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_ENROL] = enrol_request,       [TM_EXIT] = exit_request,
     [TM_CONFIG] = config_request,     [TM_ADDHOSTS] = addhosts_request,
@@ -64,7 +63,7 @@ static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_ALL_HERE] = all_here_request, [TM_REGISTER] = register_request,
     [TM_INQUIRE] = inquire_request,   [TM_WANTS] = wants_request,
     [TM_UNREAD] = unread_request,
-    [TM_REACH] = reach_request,       [TM_LEND] = lend_request,
+    [TM_REACH] = reach_request,
     [TM_HOSTFILE] = addfile_request,
     [TM_BROKER] = broker_request,
     [TM_PUTPIECE] = putpiece_request, [TM_MORE] = more_request,
@@ -76,7 +75,7 @@ static void task_message(struct node *node, struct conn *conn, const struct fram
     task_handler_f handler = NULL;
     if (message_decode(frame->body.data, frame->body.length, &node->scratch, &message) == 0)
         handler = task_handlers[message.type];
-    if (!handler || (!conn->task && message.type != TM_ENROL && message.type != TM_LEND)) {
+    if (!handler || (!conn->task && message.type != TM_ENROL)) {
         node->counters.task_malformed++;
         conn_close(node, conn, "a message that cannot be");
         return;
@@ -155,7 +154,6 @@ static const struct peer_rule {
     [DM_OUTPUT] = {output_for_log, FROM_HOST},
     [DM_MCAST] = {mcast_message, FROM_HOST},
     [DM_BARRIER] = {barrier_message, FROM_HOST},
-    [DM_LENT] = {lent_message, FROM_HOST},
     [DM_GROUPS] = {groups_question, FROM_HOST},
     [DM_GROUPLIST] = {groups_answer, FROM_HOST},
     [DM_SERVICE_MSG] = {service_msg_message, FROM_HOST},

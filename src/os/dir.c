@@ -101,13 +101,6 @@ int dir_locate(struct host_dir *dir, const char *tmp, const char *vmid, const ch
     return 0;
 }
 
-int dir_of_host(const struct host_dir *dir, const char *host, char path[DIR_PATH_BYTES_MAX])
-{
-    char name[512];
-    host_file_name(name, sizeof(name), host);
-    return join(path, dir->vm_path, name);
-}
-
 /* The process that wrote itself into the lock file, 0 = none. */
 static long lock_owner(int fd)
 {

@@ -57,9 +57,6 @@ void dir_set_owner(const struct host_dir *dir, long pid);
 int dir_open_log(const struct host_dir *dir);
 /* Removes the files join-<number>-* (join tokens, pvmd/token.h), of 0 all join-*. */
 void dir_remove_token(const struct host_dir *dir, uint64_t number);
-/* The directory of another host of this virtual machine, if that is on this machine. 0, or -1: the
- * path would be too long. */
-int dir_of_host(const struct host_dir *dir, const char *host, char path[DIR_PATH_BYTES_MAX]);
 /* The socket of some other daemon of this virtual machine that lives on this machine. */
 bool dir_find_living(const struct host_dir *dir, char sock_path[DIR_PATH_BYTES_MAX]);
 /* Makes `here` point to this host unless it points to another living daemon; with |take_over| even

@@ -7,15 +7,8 @@
 #include "pvmd/conn.h"
 
 void perform_shm_barrier_make(struct daemon *daemon, struct effect *effect);
-void perform_shm_barrier_lend(struct daemon *daemon, struct effect *effect);
-void perform_shm_barrier_take(struct daemon *daemon, struct effect *effect);
 void perform_shm_barrier_open(struct daemon *daemon, struct effect *effect);
 void perform_shm_barrier_close(struct daemon *daemon, struct effect *effect);
-/* What came with a TM_LEND: tried and kept for EFFECT_SHM_BARRIER_TAKE. How many descriptors, or
- * 0. */
-uint32_t barrier_accept(struct conn *conn);
-/* |conn| goes: nobody took it. */
-void barrier_refuse(struct conn *conn);
 /* Of the barrier |ticket|, or NULL: there is none. */
 struct fds *barrier_fds(const struct daemon *daemon, uint64_t ticket);
 void barriers_destroy(struct daemon *daemon);

@@ -10,7 +10,6 @@
 #include "pvmd/daemon.h"
 
 struct share;
-struct barrier_here;
 
 struct conn {
     struct list ready; /* in daemon->ready_conns; alone when it needs no turn */
@@ -19,7 +18,6 @@ struct conn {
     uint32_t pid;
     struct stream *stream;
     struct share *share;  /* NULL: it has shown no memory */
-    struct barrier_here *lent; /* by another daemon, and not taken yet */
     struct slice held;    /* a control frame that waits for what was published before it */
     uint32_t held_turns;
     bool is_paused;       /* by the core */

@@ -32,7 +32,6 @@ static void conn_destroy(struct conn *conn)
     map_remove(&conn->daemon->conns, conn->number);
     list_remove(&conn->ready);
     share_free(conn);
-    barrier_refuse(conn);
     slice_drop(&conn->held);
     stream_destroy(conn->stream);
     mem_free(conn);
@@ -67,8 +66,6 @@ static void deliver_frame(struct conn *conn, const struct frame *frame)
     struct event event = {.kind = EVENT_CONN_FRAME, .conn = conn->number, .frame = *frame};
     if (is_message(frame, TM_ATTACH))
         event.fds = share_accept(conn);
-    else if (is_message(frame, TM_LEND))
-        event.fds = barrier_accept(conn);
     else if (is_message(frame, TM_HALT))
         conn->asked_halt = true;
     daemon_event(conn->daemon, &event);

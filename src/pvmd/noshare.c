@@ -120,29 +120,6 @@ void perform_shm_barrier_make(struct daemon *daemon, struct effect *effect)
     cannot_be(daemon);
 }
 
-void perform_shm_barrier_lend(struct daemon *daemon, struct effect *effect)
-{
-    (void)effect;
-    cannot_be(daemon);
-}
-
-void perform_shm_barrier_take(struct daemon *daemon, struct effect *effect)
-{
-    (void)effect;
-    cannot_be(daemon);
-}
-
-uint32_t barrier_accept(struct conn *conn)
-{
-    (void)conn;
-    return 0;
-}
-
-void barrier_refuse(struct conn *conn)
-{
-    (void)conn;
-}
-
 void perform_shm_barrier_open(struct daemon *daemon, struct effect *effect)
 {
     (void)effect;

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Real daemons under fault injection: killed, stopped, frozen, cut off, with packet loss, by a seed,
+"""Real daemons under fault injection: killed, stopped, frozen, cut off, losing packets, by a seed,
 while a job (injection.c) looks from inside whether every promise holds. After each fault the
 machine must be whole again within a bound, and no host may be gone but those that the fault may
 cost.

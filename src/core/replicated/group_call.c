@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "core/hosts/member.h"
 #include "core/replicated/group_request.h"
-#include "core/replicated/lend.h"
+#include "core/state.h"
 
 struct call {
     struct list link;      /* in a local arrivals, oldest first */
@@ -25,8 +25,8 @@ struct call {
 struct local_arrivals {
     struct list link;
     uint64_t group;
-    bool is_stirred;
-    bool is_impatient;     /* waits for nobody else of this host */
+    bool has_changed;
+    bool is_overdue;     /* waits for nobody else of this host */
     struct list calls;
     /* calls from the shared-memory barrier: opened for them, unless it was closed before */
     struct list passed;
@@ -58,7 +58,7 @@ static void arrivals_destroy_if_empty(struct local_arrivals *arrivals)
 }
 
 /* NULL = those of all. */
-static void forget(struct list *calls, const struct conn *conn)
+static void drop_calls(struct list *calls, const struct conn *conn)
 {
     LIST_EACH(pos, following, calls) {
         if (!conn || CALL_OF(pos)->conn == conn)
@@ -69,8 +69,8 @@ static void forget(struct list *calls, const struct conn *conn)
 void group_calls_forget_conn(struct node *node, const struct conn *conn)
 {
     LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
-        forget(&ARRIVALS_OF(pos)->calls, conn);
-        forget(&ARRIVALS_OF(pos)->passed, conn);
+        drop_calls(&ARRIVALS_OF(pos)->calls, conn);
+        drop_calls(&ARRIVALS_OF(pos)->passed, conn);
         arrivals_destroy_if_empty(ARRIVALS_OF(pos));
     }
 }
@@ -86,8 +86,8 @@ static void set_timer(struct node *node)
 {
     struct group_calls *calls = &node->group_calls;
     uint64_t at_ns = pending_barriers_deadline(&calls->pending_barriers);
-    if (calls->patience_ends_ns)
-        at_ns = MIN_OF(at_ns, calls->patience_ends_ns);
+    if (calls->batch_until_ns)
+        at_ns = MIN_OF(at_ns, calls->batch_until_ns);
     if (at_ns == UINT64_MAX)
         timer_stop(node, &calls->timer);
     else if (timer_set(node, &calls->timer, at_ns) < 0)
@@ -96,10 +96,10 @@ static void set_timer(struct node *node)
 
 /* ---- asking ---- */
 
-static void stir(struct node *node, struct local_arrivals *arrivals)
+static void mark_changed(struct node *node, struct local_arrivals *arrivals)
 {
-    arrivals->is_stirred = true;
-    node->group_calls.is_stirred = true;
+    arrivals->has_changed = true;
+    node->group_calls.has_changed = true;
 }
 
 static struct local_arrivals *arrivals_of(struct node *node, uint64_t group)
@@ -119,20 +119,20 @@ static struct local_arrivals *arrivals_of(struct node *node, uint64_t group)
 }
 
 /* What the call comes to before anybody else is asked: 0 = it waits. */
-static int32_t refusal(const struct group *group, uint32_t tid,
-                       const struct wire_tm_barrier *pending)
+static int32_t check_request(const struct group *group, uint32_t tid,
+                             const struct wire_tm_barrier *request)
 {
     if (!group || group->state == GROUP_BROKEN)
-        return *pending->name ? STATUS_NO_GROUP : STATUS_NULL_GROUP;
+        return *request->name ? STATUS_NO_GROUP : STATUS_NULL_GROUP;
     if (group_instance(group, tid) < 0)
         return STATUS_NOT_IN_GROUP;
-    if (pending->kind == GROUP_CALL_FREEZE && group->state != GROUP_OPEN)
+    if (request->kind == GROUP_CALL_FREEZE && group->state != GROUP_OPEN)
         return STATUS_DUP_GROUP;
-    return pending->count == -1 || pending->count > 0 ? 0 : STATUS_MISMATCH;
+    return request->count == -1 || request->count > 0 ? 0 : STATUS_MISMATCH;
 }
 
-static int keep(struct node *node, struct conn *conn, const struct group *group,
-                const struct wire_tm_barrier *pending)
+static int call_add(struct node *node, struct conn *conn, const struct group *group,
+                    const struct wire_tm_barrier *request)
 {
     struct local_arrivals *arrivals = arrivals_of(node, group->id);
     struct call *call = arrivals ? mem_calloc(1, sizeof(*call)) : NULL;
@@ -142,16 +142,16 @@ static int keep(struct node *node, struct conn *conn, const struct group *group,
         return -1;
     }
     call->conn = conn;
-    call->wait = pending->wait;
+    call->wait = request->wait;
     call->tid = conn->task->tid;
-    call->kind = (enum group_call_kind)pending->kind;
-    call->count = pending->count == -1 ? (uint32_t)group->size : (uint32_t)pending->count;
-    call->grace_ms = pending->grace_ms;
-    call->could_meet = pending->could_meet != 0;
-    call->generation = pending->generation;
+    call->kind = (enum group_call_kind)request->kind;
+    call->count = request->count == -1 ? (uint32_t)group->size : (uint32_t)request->count;
+    call->grace_ms = request->grace_ms;
+    call->could_meet = request->could_meet != 0;
+    call->generation = request->generation;
     call->name.seat = (uint32_t)group_instance(group, call->tid);
     list_push_back(&arrivals->calls, &call->link);
-    stir(node, arrivals);
+    mark_changed(node, arrivals);
     return 0;
 }
 
@@ -167,22 +167,22 @@ static struct call *find_call(const struct list *calls, const struct conn *conn)
 
 /* True: the shared-memory barrier in which the caller waited was closed, but everybody in there had
  * been counted. */
-static bool has_called(struct node *node, const struct conn *conn, uint64_t group,
-                       const struct wire_tm_barrier *pending)
+static bool resume_counted_call(struct node *node, const struct conn *conn, uint64_t group,
+                                const struct wire_tm_barrier *request)
 {
     struct local_arrivals *arrivals = arrivals_of(node, group);
     struct call *open = arrivals ? find_call(&arrivals->calls, conn) : NULL;
     struct call *passed = arrivals ? find_call(&arrivals->passed, conn) : NULL;
     bool is_answered = false;
-    if (open && open->generation == pending->generation) {
-        open->wait = pending->wait;
+    if (open && open->generation == request->generation) {
+        open->wait = request->wait;
         open->generation = 0;
         return true;
     }
     if (passed) {
-        is_answered = passed->generation == pending->generation;
+        is_answered = passed->generation == request->generation;
         if (is_answered)
-            node_answer_done(node, passed->conn, pending->wait, passed->status);
+            node_answer_done(node, passed->conn, request->wait, passed->status);
         call_destroy(passed);
     }
     if (arrivals)
@@ -192,20 +192,21 @@ static bool has_called(struct node *node, const struct conn *conn, uint64_t grou
 
 void barrier_request(struct node *node, struct conn *conn, const struct message *message)
 {
-    struct wire_tm_barrier pending = message->tm_barrier;
-    const struct group *group = group_find(&node->groups, pending.name);
+    struct wire_tm_barrier request = message->tm_barrier;
+    const struct group *group = group_find(&node->groups, request.name);
     if (group && group_instance(group, conn->task->tid) >= 0) {
         shm_barrier_withdraw(node, group->id);
-        if (has_called(node, conn, group->id, &pending))
+        if (resume_counted_call(node, conn, group->id, &request))
             return;
     }
-    pending.generation = 0;
-    int32_t status = pending.kind < GROUP_CALL_KINDS ? refusal(group, conn->task->tid, &pending)
-                                            : STATUS_BAD_PARAM;
-    if (status == 0 && keep(node, conn, group, &pending) < 0)
+    request.generation = 0;
+    int32_t status = request.kind < GROUP_CALL_KINDS
+                         ? check_request(group, conn->task->tid, &request)
+                         : STATUS_BAD_PARAM;
+    if (status == 0 && call_add(node, conn, group, &request) < 0)
         status = STATUS_NO_MEM;
     if (status < 0)
-        node_answer_done(node, conn, pending.wait, status);
+        node_answer_done(node, conn, request.wait, status);
 }
 
 void all_here_request(struct node *node, struct conn *conn, const struct message *message)
@@ -214,17 +215,17 @@ void all_here_request(struct node *node, struct conn *conn, const struct message
     const struct group *group = group_find(&node->groups, all->name);
     struct shm_barrier_record *shm_barrier = group ? shm_barrier_find(node, group->id) : NULL;
     struct local_arrivals *arrivals = shm_barrier ? arrivals_of(node, group->id) : NULL;
-    const struct wire_tm_barrier pending = {
+    const struct wire_tm_barrier request = {
         .count = -1, .grace_ms = all->grace_ms, .could_meet = 1, .generation = all->generation};
     if (!arrivals || all->generation != shm_barrier->generation + 1 ||
         group_instance(group, conn->task->tid) < 0)
         return; /* two may have been the last; or it was closed */
     shm_barrier->generation = all->generation;
-    forget(&arrivals->passed, NULL); /* they did, or would not be here */
+    drop_calls(&arrivals->passed, NULL); /* they did, or would not be here */
     for (size_t i = 0; i < group->seat_count; i++) {
         const uint32_t tid = group->seats[i].tid;
         const struct task *task = node_is_own_tid(node, tid) ? task_find(&node->tasks, tid) : NULL;
-        if (task && task->conn && keep(node, task->conn, group, &pending) < 0)
+        if (task && task->conn && call_add(node, task->conn, group, &request) < 0)
             node_fatal(node, "no memory for the calls of a group");
     }
 }
@@ -262,8 +263,8 @@ static bool is_answered(const struct call *call, const struct group *group, int3
 }
 
 /* One call of a member at a time has a number, the oldest: a task with threads counts once. */
-static void number(const struct local_arrivals *arrivals, struct call *call,
-                   const struct group *group)
+static void assign_number(const struct local_arrivals *arrivals, struct call *call,
+                          const struct group *group)
 {
     LIST_EACH(pos, following, &arrivals->calls) {
         if (CALL_OF(pos)->tid != call->tid)
@@ -314,7 +315,7 @@ static void answer_calls(struct node *node, struct local_arrivals *arrivals,
         struct call *call = CALL_OF(pos);
         if (!is_answered(call, group, &call->status)) {
             if (!call->name.number)
-                number(arrivals, call, group);
+                assign_number(arrivals, call, group);
         } else if (call->generation) {
             is_of_shm_barrier = true;
             list_remove(&call->link);
@@ -329,12 +330,12 @@ static void answer_calls(struct node *node, struct local_arrivals *arrivals,
 }
 
 /* Others of this host are to come before it can be full. */
-static bool can_wait(const struct node *node, const struct local_arrivals *arrivals,
-                     const struct group *group)
+static bool expects_local_members(const struct node *node, const struct local_arrivals *arrivals,
+                                  const struct group *group)
 {
     const enum group_call_kind kind = CALL_OF(arrivals->calls.next)->kind;
     size_t missing = 0;
-    if (arrivals->is_impatient)
+    if (arrivals->is_overdue)
         return false;
     for (size_t i = 0; i < group->seat_count; i++)
         missing += group->seats[i].tid && node_is_own_tid(node, group->seats[i].tid);
@@ -346,7 +347,7 @@ static bool can_wait(const struct node *node, const struct local_arrivals *arriv
     return missing > 0;
 }
 
-static void send(struct node *node, const struct message *message)
+static void send_to_master(struct node *node, const struct message *message)
 {
     if (node_is_master(node))
         barrier_message(node, node->config.epoch, message);
@@ -355,10 +356,10 @@ static void send(struct node *node, const struct message *message)
 }
 
 /* Those who call for the same go together, in the order in which they came. */
-static void tell_master(struct node *node, struct local_arrivals *arrivals)
+static void send_calls(struct node *node, struct local_arrivals *arrivals)
 {
     struct message message = {.type = DM_BARRIER};
-    struct wire_dm_barrier *pending = &message.dm_barrier;
+    struct wire_dm_barrier *batch = &message.dm_barrier;
     size_t count = 0;
     LIST_EACH(pos, following, &arrivals->calls)
         count++;
@@ -367,39 +368,37 @@ static void tell_master(struct node *node, struct local_arrivals *arrivals)
         node_fatal(node, "no memory for the calls of a group");
         return;
     }
-    pending->group = arrivals->group;
-    pending->calls.items = names;
+    batch->group = arrivals->group;
+    batch->calls.items = names;
     LIST_EACH(pos, following, &arrivals->calls) {
         struct call *call = CALL_OF(pos);
         if (call->is_sent || !call->name.number)
             continue;
-        if (pending->calls.count && (pending->count != call->count || pending->kind != call->kind ||
-                                     pending->could_meet != call->could_meet)) {
-            send(node, &message);
-            pending->calls.count = 0;
+        if (batch->calls.count && (batch->count != call->count || batch->kind != call->kind)) {
+            send_to_master(node, &message);
+            batch->calls.count = 0;
         }
-        pending->kind = (uint8_t)call->kind;
-        pending->count = call->count;
-        pending->grace_ms = call->grace_ms;
-        pending->could_meet = call->could_meet;
-        names[pending->calls.count++] = call->name;
+        batch->kind = (uint8_t)call->kind;
+        batch->count = call->count;
+        batch->grace_ms = call->grace_ms;
+        names[batch->calls.count++] = call->name;
         call->is_sent = true;
     }
-    if (pending->calls.count)
-        send(node, &message);
+    if (batch->calls.count)
+        send_to_master(node, &message);
 }
 
-static void run(struct node *node, struct local_arrivals *arrivals)
+static void arrivals_run(struct node *node, struct local_arrivals *arrivals)
 {
     const struct group *group = group_by_id(&node->groups, arrivals->group);
     answer_calls(node, arrivals, group);
     if (list_is_empty(&arrivals->calls))
         return;
-    if (!can_wait(node, arrivals, group)) {
+    if (!expects_local_members(node, arrivals, group)) {
         if (node_master(node))
-            tell_master(node, arrivals);
-    } else if (!node->group_calls.patience_ends_ns) {
-        node->group_calls.patience_ends_ns = node->now_ns + GROUP_PATIENCE_NS;
+            send_calls(node, arrivals);
+    } else if (!node->group_calls.batch_until_ns) {
+        node->group_calls.batch_until_ns = node->now_ns + GROUP_BATCH_NS;
         set_timer(node);
     }
 }
@@ -407,15 +406,15 @@ static void run(struct node *node, struct local_arrivals *arrivals)
 bool group_calls_run(struct node *node)
 {
     struct group_calls *calls = &node->group_calls;
-    if (!calls->is_stirred)
+    if (!calls->has_changed)
         return false;
-    calls->is_stirred = false;
+    calls->has_changed = false;
     LIST_EACH(pos, following, &calls->local_arrivals) {
         struct local_arrivals *arrivals = ARRIVALS_OF(pos);
-        if (!arrivals->is_stirred)
+        if (!arrivals->has_changed)
             continue;
-        arrivals->is_stirred = false;
-        run(node, arrivals);
+        arrivals->has_changed = false;
+        arrivals_run(node, arrivals);
         arrivals_destroy_if_empty(arrivals);
     }
     return calls->barriers_changed && node_is_master(node);
@@ -427,7 +426,7 @@ struct passing {
 };
 
 /* Whoever is at the barrier and is let through now: a shm_barrier_member_f. */
-static struct conn *who_passes(void *context, uint32_t tid)
+static struct conn *passing_conn(void *context, uint32_t tid)
 {
     const struct passing *passing = context;
     LIST_EACH(pos, following, &passing->arrivals->calls) {
@@ -451,7 +450,7 @@ void group_calls_passed(struct node *node, const struct wire_cmd_group_pass *pas
         if (arrivals->group != pass->group)
             continue;
         if (group)
-            shm_barrier_offer(node, group, pass->shm_barrier, who_passes, &passing);
+            shm_barrier_offer(node, group, passing_conn, &passing);
         answer_calls(node, arrivals, group);
         arrivals_destroy_if_empty(arrivals);
     }
@@ -462,7 +461,7 @@ void group_calls_changed(struct node *node)
 {
     shm_barriers_review(node);
     LIST_EACH(pos, following, &node->group_calls.local_arrivals)
-        stir(node, ARRIVALS_OF(pos));
+        mark_changed(node, ARRIVALS_OF(pos));
     node->group_calls.barriers_changed = true;
 }
 
@@ -471,7 +470,7 @@ void group_calls_again(struct node *node)
     LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
         LIST_EACH(at, next, &ARRIVALS_OF(pos)->calls)
             CALL_OF(at)->is_sent = false;
-        stir(node, ARRIVALS_OF(pos));
+        mark_changed(node, ARRIVALS_OF(pos));
     }
 }
 
@@ -494,23 +493,13 @@ void barrier_message(struct node *node, uint64_t peer, const struct message *mes
     (void)peer;
 }
 
-/* All members are let through a barrier and could have met in memory. */
-static bool is_whole_group(const struct pending_barrier *pending, const struct group *group)
+static void propose_pass(struct node *node, struct pending_barrier *pending)
 {
-    return pending->kind == GROUP_CALL_BARRIER && pending->status == 0 && pending->could_meet &&
-           pending->call_count == group->size;
-}
-
-static void say(struct node *node, struct pending_barrier *pending)
-{
-    const struct group *group = group_by_id(&node->groups, pending->group);
     struct message command = {.type = CMD_GROUP_PASS};
     command.cmd_group_pass = (struct wire_cmd_group_pass){
         .group = pending->group,
         .status = pending->status,
         .freezes = pending->kind == GROUP_CALL_FREEZE && pending->status > 0,
-        .shm_barrier = group ? lend_shm_barrier(node, group, is_whole_group(pending, group))
-                             : SHM_BARRIER_NONE,
         .calls = {pending->call_count, pending->calls}};
     if (member_propose(node, &command))
         pending->state = PENDING_PROPOSED;
@@ -527,7 +516,7 @@ void pending_barriers_run(struct node *node)
     pending_barriers_review(&calls->pending_barriers, &node->groups, node->now_ns);
     LIST_EACH(pos, following, &calls->pending_barriers) {
         if (PENDING_OF(pos)->state == PENDING_DECIDED)
-            say(node, PENDING_OF(pos));
+            propose_pass(node, PENDING_OF(pos));
     }
     set_timer(node);
 }
@@ -537,11 +526,11 @@ void group_calls_timer(struct node *node, struct timer *timer)
     struct group_calls *calls = &node->group_calls;
     (void)timer;
     calls->barriers_changed = true;
-    if (calls->patience_ends_ns && calls->patience_ends_ns <= node->now_ns) {
-        calls->patience_ends_ns = 0;
+    if (calls->batch_until_ns && calls->batch_until_ns <= node->now_ns) {
+        calls->batch_until_ns = 0;
         LIST_EACH(pos, following, &calls->local_arrivals) {
-            ARRIVALS_OF(pos)->is_impatient = true;
-            stir(node, ARRIVALS_OF(pos));
+            ARRIVALS_OF(pos)->is_overdue = true;
+            mark_changed(node, ARRIVALS_OF(pos));
         }
     }
     set_timer(node);

@@ -25,15 +25,15 @@
 struct node;
 struct conn;
 
-#define GROUP_PATIENCE_NS UINT64_C(50000000) /* for the other members of this host */
+#define GROUP_BATCH_NS UINT64_C(50000000) /* for the other members of this host */
 
 /* A part of struct node. */
 struct group_calls {
     struct list local_arrivals; /* struct local_arrivals: calls of this host's tasks, by group */
-    bool is_stirred;        /* one of them has something new */
+    bool has_changed;        /* one of them has something new */
     struct list pending_barriers;      /* struct pending_barrier: at the master */
     bool barriers_changed;
-    uint64_t patience_ends_ns; /* then the master is told who has called so far; 0 = he was */
+    uint64_t batch_until_ns; /* then the master is told who has called so far; 0 = he was */
     struct timer timer;     /* TIMER_BARRIERS: that, or a hopeless pending barrier */
 };
 

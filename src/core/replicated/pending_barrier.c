@@ -47,7 +47,6 @@ static struct pending_barrier *create(struct list *pending_barriers,
     pending->group = arrived->group;
     pending->kind = (enum group_call_kind)arrived->kind;
     pending->count = arrived->count;
-    pending->could_meet = true;
     pending->grace_ns = arrived->grace_ms * MILLISECOND_NS;
     list_push_back(pending_barriers, &pending->link);
     return pending;
@@ -99,7 +98,6 @@ static int arrive(struct list *pending_barriers, const struct wire_dm_barrier *a
         return -1;
     }
     pending->calls[pending->call_count++] = *call;
-    pending->could_meet &= arrived->could_meet != 0;
     if (is_mismatch)
         decide(pending, STATUS_MISMATCH);
     else if (pending->call_count >= pending->count)
@@ -122,7 +120,7 @@ int pending_barriers_arrive(struct list *pending_barriers, const struct group *g
 
 /* ---- reviewing ---- */
 
-static void forget_who_is_gone(struct pending_barrier *pending, const struct group *group)
+static void drop_closed_calls(struct pending_barrier *pending, const struct group *group)
 {
     size_t kept = 0;
     for (size_t i = 0; group && i < pending->call_count; i++) {
@@ -134,12 +132,12 @@ static void forget_who_is_gone(struct pending_barrier *pending, const struct gro
 
 static void review(struct pending_barrier *pending, const struct group *group, uint64_t now_ns)
 {
-    const bool is_hopeless = group->lost && group->size < pending->count;
-    if (!is_hopeless)
+    const bool cannot_fill = group->lost && group->size < pending->count;
+    if (!cannot_fill)
         pending->fails_at_ns = 0;
     else if (!pending->fails_at_ns)
         pending->fails_at_ns = now_ns + pending->grace_ns;
-    if (is_hopeless && pending->fails_at_ns <= now_ns)
+    if (cannot_fill && pending->fails_at_ns <= now_ns)
         decide(pending, STATUS_NO_TASK);
 }
 
@@ -152,7 +150,7 @@ void pending_barriers_review(struct list *pending_barriers, const struct groups 
         if (group && group->state == GROUP_BROKEN)
             group = NULL; /* its callers were told, each by his own daemon */
         if (pending->state != PENDING_DECIDED)
-            forget_who_is_gone(pending, group);
+            drop_closed_calls(pending, group);
         if (!group || pending->call_count == 0)
             destroy(pending);
         else if (pending->state == PENDING_COUNTING)

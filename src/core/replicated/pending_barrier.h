@@ -30,7 +30,6 @@ struct pending_barrier {
     uint64_t group;
     enum group_call_kind kind;
     uint32_t count;       /* callers it takes */
-    bool could_meet;      /* all who called, in memory */
     uint64_t grace_ns;    /* how long it may be hopeless, as the first caller said */
     uint64_t fails_at_ns; /* 0 = there is hope */
     int32_t status;

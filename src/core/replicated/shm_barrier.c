@@ -8,29 +8,10 @@
 
 #define SHM_BARRIER_OF(pos) LIST_ENTRY(pos, struct shm_barrier_record, link)
 
-static struct shm_barrier_record *find(const struct node *node, uint64_t group, bool is_waiting)
-{
-    LIST_EACH(pos, following, &node->shm_barriers) {
-        if (SHM_BARRIER_OF(pos)->group == group && SHM_BARRIER_OF(pos)->is_waiting == is_waiting)
-            return SHM_BARRIER_OF(pos);
-    }
-    return NULL;
-}
-
 struct shm_barrier_record *shm_barrier_find(const struct node *node, uint64_t group)
 {
-    return find(node, group, false);
-}
-
-struct shm_barrier_record *shm_barrier_waiting(const struct node *node, uint64_t group)
-{
-    return find(node, group, true);
-}
-
-struct shm_barrier_record *shm_barrier_by_ticket(const struct node *node, uint64_t ticket)
-{
     LIST_EACH(pos, following, &node->shm_barriers) {
-        if (SHM_BARRIER_OF(pos)->ticket == ticket)
+        if (SHM_BARRIER_OF(pos)->group == group)
             return SHM_BARRIER_OF(pos);
     }
     return NULL;
@@ -51,21 +32,19 @@ void shm_barrier_withdraw(struct node *node, uint64_t group)
         destroy(node, shm_barrier);
 }
 
-struct shm_barrier_record *shm_barrier_add(struct node *node, const struct group *group,
-                                           uint64_t ticket)
+static struct shm_barrier_record *create(struct node *node, const struct group *group,
+                                         uint32_t seats)
 {
-    struct shm_barrier_record *old = shm_barrier_waiting(node, group->id);
     struct shm_barrier_record *shm_barrier = mem_calloc(1, sizeof(*shm_barrier));
-    if (old)
-        destroy(node, old);
     if (!shm_barrier)
         return NULL;
-    shm_barrier->ticket = ticket;
+    shm_barrier->ticket = node_ticket(node);
     shm_barrier->group = group->id;
     shm_barrier->changes = group->changes;
-    shm_barrier->is_waiting = true;
-    shm_barrier->since_ns = node->now_ns;
     list_push_back(&node->shm_barriers, &shm_barrier->link);
+    struct effect *effect = node_effect(node, EFFECT_SHM_BARRIER_MAKE);
+    effect->ticket = shm_barrier->ticket;
+    effect->count = seats;
     return shm_barrier;
 }
 
@@ -126,53 +105,20 @@ static void invite(struct node *node, struct conn *conn,
     frame_drop(&frame);
 }
 
-/* The |count| on |conns| may come. */
-static void open_to(struct node *node, struct shm_barrier_record *shm_barrier,
-                    const struct group *group, struct conn *const *conns, uint32_t count,
-                    uint32_t seats)
+void shm_barrier_offer(struct node *node, const struct group *group, shm_barrier_member_f member,
+                       void *context)
 {
-    const struct wire_tm_shm_barrier invitation = {.name = group->name,
-                                            .seats = seats,
-                                            .size = (uint32_t)group->size,
-                                            .fds = SHM_BARRIER_FDS_COUNT};
-    shm_barrier->is_waiting = false;
-    for (uint32_t i = 0; i < count; i++)
-        invite(node, conns[i], &invitation, shm_barrier->ticket);
-}
-
-/* The members of other hosts are invited too: if those here cannot come it is closed for all. */
-static void offer_lent(struct node *node, const struct group *group,
-                       struct shm_barrier_record *shm_barrier, struct conn *const *conns,
-                       uint32_t count)
-{
-    const struct shm_barrier_record *old = shm_barrier_find(node, group->id);
-    if (!conns || (old && old != shm_barrier))
-        destroy(node, shm_barrier);
-    else
-        open_to(node, shm_barrier, group, conns, count, (uint32_t)group->size);
-}
-
-void shm_barrier_offer(struct node *node, const struct group *group, uint64_t named,
-                       shm_barrier_member_f member, void *context)
-{
+    if (shm_barrier_find(node, group->id))
+        return;
     uint32_t count;
-    struct shm_barrier_record *shm_barrier = shm_barrier_by_ticket(node, named);
-    if (named == SHM_BARRIER_NONE ||
-        (named == SHM_BARRIER_OF_HOST && shm_barrier_find(node, group->id)))
-        return;
     struct conn **conns = members_of(node, group, member, context, &count);
-    if (named != SHM_BARRIER_OF_HOST) {
-        if (shm_barrier)
-            offer_lent(node, group, shm_barrier, conns, count);
+    if (count < 2 || count > SHM_BARRIER_SEATS_MAX)
         return;
-    }
-    shm_barrier = count >= 2 && count <= SHM_BARRIER_SEATS_MAX
-                      ? shm_barrier_add(node, group, node_ticket(node))
-                      : NULL;
-    if (!shm_barrier)
-        return;
-    struct effect *effect = node_effect(node, EFFECT_SHM_BARRIER_MAKE);
-    effect->ticket = shm_barrier->ticket;
-    effect->count = count;
-    open_to(node, shm_barrier, group, conns, count, count);
+    const struct shm_barrier_record *shm_barrier = create(node, group, count);
+    const struct wire_tm_shm_barrier invitation = {.name = group->name,
+                                                   .seats = count,
+                                                   .size = (uint32_t)group->size,
+                                                   .fds = SHM_BARRIER_FDS_COUNT};
+    for (uint32_t i = 0; shm_barrier && i < count; i++)
+        invite(node, conns[i], &invitation, shm_barrier->ticket);
 }

@@ -19,41 +19,23 @@
 struct node;
 struct conn;
 
-/* What CMD_GROUP_PASS says of shared-memory barriers, if not the ticket of one for members of
- * several hosts. */
-enum {
-    SHM_BARRIER_OF_HOST, /* members of each host meet by themselves */
-    SHM_BARRIER_NONE     /* nobody is invited */
-};
-#define SHM_BARRIER_TICKET_BIT (UINT64_C(1) << 63)
-
 struct shm_barrier_record {
     struct list link; /* in node->shm_barriers */
     uint64_t ticket;
     uint64_t group;
     uint32_t changes; /* of the group, when it was made */
     uint32_t generation;    /* for which all are there, or were last */
-    bool is_waiting;  /* nobody was invited yet: core/replicated/lend.h */
-    uint32_t missing; /* at the master: daemons that do not have it yet, */
-    uint64_t since_ns; /* since it was made */
 };
 
 /* Where members of |group| were invited; NULL = nowhere. */
 struct shm_barrier_record *shm_barrier_find(const struct node *node, uint64_t group);
-/* One to which they may be. */
-struct shm_barrier_record *shm_barrier_waiting(const struct node *node, uint64_t group);
-struct shm_barrier_record *shm_barrier_by_ticket(const struct node *node, uint64_t ticket);
-/* One that waits, in the place of the one that did; the shell has its memory or is told to make it.
- * NULL without memory. */
-struct shm_barrier_record *shm_barrier_add(struct node *node, const struct group *group,
-                                           uint64_t ticket);
 /* The connection of the member |tid|, if he could meet others in memory and has just passed; NULL =
  * no. */
 typedef struct conn *(*shm_barrier_member_f)(void *context, uint32_t tid);
 /* All of |group| have passed a barrier: offers |named|, as in CMD_GROUP_PASS, when those here could
  * meet. To be called before they are answered. */
-void shm_barrier_offer(struct node *node, const struct group *group, uint64_t named,
-                       shm_barrier_member_f member, void *context);
+void shm_barrier_offer(struct node *node, const struct group *group, shm_barrier_member_f member,
+                       void *context);
 /* All who meet there may pass. */
 void shm_barrier_open(struct node *node, const struct shm_barrier_record *shm_barrier);
 /* Members of |group| have to call the daemon from now on. */

@@ -143,8 +143,6 @@ struct fake {
     uint32_t tasks_max;
     uint32_t signature;        /* of the next tasks; 0 = the daemon's */
     bool shares_memory;
-    bool is_one_machine;       /* all hosts have the same address, */
-    bool is_apart;             /* and cannot reach each other's sockets all the same */
     int32_t share_status;      /* of the daemon's side of pairs */
     int32_t start_status;      /* of the next children */
     int32_t host_start_status; /* of the next hosts */

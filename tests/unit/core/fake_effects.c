@@ -126,23 +126,6 @@ static void perform_share(struct fake *fake, int index, const struct effect *eff
     }
 }
 
-/* A daemon connects to another, says it and leaves. */
-static void perform_lend(struct fake *fake, const struct effect *effect)
-{
-    int to = 0;
-    while (to < fake->node_count && strcmp(fake->nodes[to].name, effect->text) != 0)
-        to++;
-    if (to == fake->node_count)
-        return;
-    const uint64_t conn = fake->next_conn++;
-    fake_push(fake, to, EVENT_CONN_OPENED)->event.conn = conn;
-    struct fake_item *said = fake_push(fake, to, EVENT_CONN_FRAME);
-    said->event.conn = conn;
-    said->event.fds = SHM_BARRIER_FDS_COUNT;
-    said->event.frame = (struct frame){.kind = FRAME_CONTROL, .body = slice_hold(effect->bytes)};
-    fake_push(fake, to, EVENT_CONN_CLOSED)->event.conn = conn;
-}
-
 static void join(char *text, size_t size, const char *const *items)
 {
     for (size_t i = 0; items && items[i]; i++) {
@@ -274,7 +257,7 @@ static void perform_host_start(struct fake *fake, int index, const struct effect
     if (start->starter == HOST_STARTER_SSH && start->address_count)
         memcpy(item->ips[0], start->addresses[0].ip.data, 16);
     else
-        fake_address_of(fake->is_one_machine ? 0 : node->index, item->ips[0], &item->addresses[0]);
+        fake_address_of(node->index, item->ips[0], &item->addresses[0]);
     item->addresses[0] = (struct wire_address){.ip = {item->ips[0], 16}, .port = 4001};
     item->event.answer.addresses = item->addresses;
     item->event.answer.address_count = 1;
@@ -356,11 +339,6 @@ static void perform_one(struct fake *fake, int index, const struct effect *effec
     case EFFECT_SHARE_END:
         perform_share(fake, index, effect);
         break;
-    case EFFECT_SHM_BARRIER_LEND:
-        if (!fake->is_apart)
-            perform_lend(fake, effect);
-        break;
-    case EFFECT_SHM_BARRIER_TAKE:
     case EFFECT_SHM_BARRIER_MAKE:
         fake->nodes[index].shm_barriers++;
         break;

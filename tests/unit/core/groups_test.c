@@ -321,11 +321,10 @@ static void forget_answers(struct fake *fake, struct fake_task **tasks)
 }
 
 /* Two of three are on one host. */
-static struct fake *create_shm_barrier_of_two(struct fake_task **tasks, bool is_one_machine)
+static struct fake *create_shm_barrier_of_two(struct fake_task **tasks)
 {
     struct fake *fake = fake_create_unstarted();
     fake->shares_memory = true;
-    fake->is_one_machine = is_one_machine;
     fake_start(fake);
     tasks[0] = fake_machine(fake, 2);
     tasks[1] = fake_task(fake, 0, 0, 0);
@@ -336,68 +335,11 @@ static struct fake *create_shm_barrier_of_two(struct fake_task **tasks, bool is_
     return fake;
 }
 
-static bool are_invited(struct fake *fake, struct fake_task **tasks, uint32_t seats)
-{
-    bool all = true;
-    for (int i = 0; i < 3; i++) {
-        const struct message invitation = fake_answer(fake, tasks[i]);
-        all &= invitation.type == TM_SHM_BARRIER && invitation.tm_shm_barrier.seats == seats;
-    }
-    forget_answers(fake, tasks);
-    return all;
-}
-
-/* Two hosts of one machine: all three meet in one memory. */
-static void test_shm_barrier_of_hosts(void)
-{
-    struct fake_task *tasks[3];
-    struct fake *fake = create_shm_barrier_of_two(tasks, true);
-    const struct fake_node *nodes = fake->nodes;
-    OK(nodes[0].shm_barriers == 1 && nodes[1].shm_barriers == 1, "both daemons have it");
-    OK(!are_invited(fake, tasks, 3), "before anybody is invited");
-    meet(fake, tasks, 3);
-    OK(are_invited(fake, tasks, 3), "all are, together");
-    call(fake, tasks[2], GROUP_CALL_BARRIER, 3);
-    EQUAL(nodes[1].shm_barriers, 0, "one calls his daemon all the same: closed");
-    call(fake, tasks[0], GROUP_CALL_BARRIER, 3);
-    call(fake, tasks[1], GROUP_CALL_BARRIER, 3);
-    EQUAL(nodes[0].shm_barriers, 0, "by whoever hears of it");
-    EQUAL(answered(fake, tasks[2]), 0, "and they pass by the master");
-    forget_answers(fake, tasks);
-    meet(fake, tasks, 3);
-    meet(fake, tasks, 3);
-    fake_close(fake, tasks[2]);
-    fake_run(fake);
-    OK(nodes[0].shm_barriers == 0 && nodes[1].shm_barriers == 0, "one is lost: closed by all");
-    fake_destroy(fake);
-}
-
-/* They have the same address and are two machines. */
-static void test_shm_barrier_that_does_not_arrive(void)
-{
-    struct fake_task *tasks[3];
-    struct fake *fake = create_shm_barrier_of_two(tasks, true);
-    fake->is_apart = true;
-    struct fake_task *late = fake_task(fake, 1, 0, 0);
-    join(fake, late, "g");
-    leave(fake, late, "g");
-    forget_answers(fake, tasks);
-    meet(fake, tasks, 3);
-    meet(fake, tasks, 3);
-    OK(!are_invited(fake, tasks, 3), "nobody is invited");
-    fake_advance(fake, 2 * second);
-    meet(fake, tasks, 3);
-    const struct message invitation = fake_answer(fake, tasks[1]);
-    OK(invitation.type == TM_SHM_BARRIER && invitation.tm_shm_barrier.seats == 2,
-       "those of one host meet");
-    fake_destroy(fake);
-}
-
 /* They wait in memory for the third. */
 static void test_shm_barrier_of_some(void)
 {
     struct fake_task *tasks[3];
-    struct fake *fake = create_shm_barrier_of_two(tasks, false);
+    struct fake *fake = create_shm_barrier_of_two(tasks);
     const struct fake_node *node = &fake->nodes[0];
     OK(node->shm_barriers == 1 && fake->nodes[1].shm_barriers == 0, "nobody meets himself");
     struct message invitation = fake_answer(fake, tasks[0]);
@@ -428,7 +370,7 @@ static void test_shm_barrier_of_some(void)
 static void test_shm_barrier_is_left(void)
 {
     struct fake_task *tasks[3];
-    struct fake *fake = create_shm_barrier_of_two(tasks, false);
+    struct fake *fake = create_shm_barrier_of_two(tasks);
     forget_answers(fake, tasks);
     all_here(fake, tasks[1], 1);
     EQUAL(come_from_shm_barrier(fake, tasks[0], 1), 1000,
@@ -615,8 +557,6 @@ int main(void)
     TEST(test_shm_barrier);
     TEST(test_shm_barrier_of_some);
     TEST(test_shm_barrier_is_left);
-    TEST(test_shm_barrier_of_hosts);
-    TEST(test_shm_barrier_that_does_not_arrive);
     TEST(test_list);
     TEST(test_contexts);
     TEST(test_random_machines);
