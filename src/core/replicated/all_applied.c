@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Answers that wait for all hosts: see the header. */
+/* Delays answers until the master reports that all hosts have applied an entry. */
 #include "core/replicated/all_applied.h"
 
 #include "base/mem.h"
 #include "core/hosts/master.h"
 
-/* ---- at the daemon of who asked ---- */
+/* ---- at the requester's daemon ---- */
 
-/* Without a master now: all_applied_resend(). */
+/* If there is no master now, all_applied_resend() asks later. */
 static void ask_master(struct node *node, const struct wait *wait)
 {
     const uint64_t master = node_master(node);
@@ -89,13 +89,13 @@ void all_applied_finish(struct node *node, struct wait *wait)
 /* ---- at the master ---- */
 
 struct told {
-    struct list link; /* in node->lead.told, oldest first */
+    struct list link; /* in node->all_applied.queries, oldest first */
     uint64_t asker;
     uint64_t index;
 };
 
-/* Who does not lead any more need not answer: the next one is asked. Of an entry that is not there
- * nobody can have heard, and it would be waited for as long as the machine lives. */
+/* A former leader need not answer, because the sender asks the next one. An index beyond our log is
+ * invalid, and its answer might wait for ever. */
 void all_applied_question(struct node *node, uint64_t peer, const struct message *message)
 {
     if (!log_is_leader(node->log))

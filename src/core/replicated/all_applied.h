@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Answers that wait until every host has applied their command. Then whoever hears of the change,
- * from the one who was answered or from whom he told, finds it wherever he looks: what changes
- * seldom (hosts, members of groups) costs more to change and nothing to read.
+/* Answers that wait until every host has applied their command. Any task that learns of the change
+ * afterwards finds it on every host. Hosts and group members change rarely, so the change pays and
+ * reads stay local.
  *
- * The daemon of the asker keeps the answer and asks the master, who tells it when all have the
- * entry (DM_ASK_ALL_APPLIED, DM_ALL_APPLIED). A master that ends forgets, so the next one is asked.
- * A silent host holds the answer up until it is removed: then its lease is over (docs/faults.md),
- * and nobody reads there any more.
+ * The requester's daemon keeps the answer and sends DM_ASK_ALL_APPLIED to the master, and again to
+ * each new master. The master replies with DM_ALL_APPLIED. A silent host delays the answer until it
+ * is removed; its lease has expired by then (docs/faults.md), so no task reads there.
  *
- * When a host goes, others come to be sent entries by somebody else, who may have said that all
- * below him have the entry before they were below him. So all must have applied the last removal
- * and the last change of voters too: whoever says so has applied the new tree (log/tree.h).
- */
+ * A removal gives some hosts a new parent (log/tree.h), whose earlier reports did not cover them.
+ * The master therefore also waits until all have applied the last removal and the last change of
+ * voters: such reports refer to the new tree. */
 #ifndef CORE_REPLICATED_ALL_APPLIED_H
 #define CORE_REPLICATED_ALL_APPLIED_H
 
@@ -20,16 +17,16 @@
 
 #define ALL_APPLIED_NO_TIMEOUT UINT64_MAX
 
-/* To be called from a command_finish_f: |answer| goes to the asker of |command| when all have the
- * entry that is being applied, or after |patience_ns|; 0 = at once, ALL_APPLIED_NO_TIMEOUT = not
- * before. */
+/* Copies |answer| and sends it to the requester of |command| when all hosts have applied the
+ * current entry, or after |patience_ns| (0 = at once, or ALL_APPLIED_NO_TIMEOUT). Without memory it
+ * answers at once. Call from a command_finish_f. */
 void all_applied_answer(struct node *node, struct command *command, struct message *answer,
                         uint64_t patience_ns);
-/* The master's turn, in every step. */
+/* Replies to the queries that are satisfied. The master calls it in every step. */
 void all_applied_run(struct node *node);
 /* DM_ALL_APPLIED. */
 void all_applied_message(struct node *node, uint64_t peer, const struct message *message);
-/* There is another master, or the link to it was down: it is asked about all answers kept here. */
+/* Repeats all queries. Call when the master changes or the link to it returns. */
 void all_applied_resend(struct node *node);
 /* DM_ASK_ALL_APPLIED. */
 void all_applied_question(struct node *node, uint64_t peer, const struct message *message);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Groups, the replicated state: see the header. */
+/* The table of groups: membership, results of barriers, snapshots. */
 #include "core/replicated/group.h"
 
 #include "base/check.h"
@@ -111,7 +111,7 @@ static int32_t refusal(const struct groups *groups, const struct group *group, u
     return is_new && groups->bytes + more > GROUPS_BYTES_MAX ? STATUS_NO_MEM : STATUS_OK;
 }
 
-/* A call of who sat here before may still be on its way to be answered: the number skips it. */
+/* Skips one call number, because a call of the seat's previous member may still be in flight. */
 static void sit_down(struct group *group, struct group_seat *seat, uint32_t tid)
 {
     group->size++;

@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Groups (API-70 to API-75, section 7): named sets of tasks, each with an instance number, the same
- * on all hosts. Made by the commands of the log and by nothing else.
+/* Groups (API-70 to API-75): named sets of tasks. Only log commands change them, so they are equal
+ * on all hosts.
  *
- * A member has a seat; its place in the array is the instance. Seats outlive their members as long
- * as the group does, so (seat, number) names one call of one member for ever: a call waits for
- * others, at a barrier or to freeze the group, and is answered by a command for all who were there
- * (core/replicated/pending_barrier.h). The last answer stays with the seat, for a daemon that gets
- * a snapshot in the place of the command.
+ * Each member occupies a seat: a slot whose index is the member's instance number. Seats last as
+ * long as the group, so (seat, number) identifies one barrier or freeze call for ever
+ * (core/replicated/pending_barrier.h). A seat stores the last result, for a daemon that receives a
+ * snapshot instead of the command.
  *
- * A member that ended without pvm_exit() is lost: its seat says so until somebody takes it. With
- * that a barrier that can never be full is told from one whose callers are yet to join.
+ * A member that ends without pvm_exit() is lost, and its seat records this until it is reused. That
+ * distinguishes a barrier that can never fill from one whose callers have yet to join.
  *
- * Results that are no memory here are -1 and not of the state: a host that has no memory to apply a
- * command must stop.
- */
+ * A return value of -1 means that this host is out of memory. Its copy then differs from the
+ * others, so the daemon must stop. */
 #ifndef CORE_REPLICATED_GROUP_H
 #define CORE_REPLICATED_GROUP_H
 
@@ -24,42 +21,42 @@
 #include <stdbool.h>
 
 enum {
-    GROUPS_BYTES_MAX = 2 * 1024 * 1024, /* of all groups; over it PvmNoMem */
+    GROUPS_BYTES_MAX = 2 * 1024 * 1024, /* for all groups; a join beyond it gets PvmNoMem */
     GROUP_SEAT_BYTES = 24,
-    GROUP_BYTES = 64, /* beside name and seats */
+    GROUP_BYTES = 64, /* in addition to name and seats */
     GROUP_NAME_BYTES_MAX = 4096
 };
 
 enum group_state {
     GROUP_OPEN,
-    GROUP_FROZEN, /* nobody joins any more (API-75) */
-    GROUP_BROKEN  /* was frozen, and a member went: it has no barriers */
+    GROUP_FROZEN, /* no task may join (API-75) */
+    GROUP_BROKEN  /* a member left after the freeze; barriers fail */
 };
 
 struct group_seat {
     uint32_t tid;    /* 0 = free */
-    bool was_lost;   /* free, and its last member did not leave */
-    uint32_t number; /* of the last call that was answered, or can be no more */
-    int32_t status;  /* that answer */
+    bool was_lost;   /* free because its member was lost */
+    uint32_t number; /* of the last call that was answered or skipped */
+    int32_t status;  /* the result of that call */
 };
 
 struct group {
     struct list link; /* in groups.all, in the order of creation */
-    uint64_t id;      /* never used again */
+    uint64_t id;      /* never reused */
     char *name;
     enum group_state state;
     struct group_seat *seats;
     size_t seat_count;
     size_t seat_capacity;
     size_t size; /* members */
-    size_t lost; /* seats that say so */
-    uint32_t changes; /* of members, seen by this host: no part of the state */
+    size_t lost; /* seats with was_lost */
+    uint32_t changes; /* counts joins and leaves; not replicated */
 };
 
 struct groups {
     struct list all;
     uint64_t last_id;
-    uint64_t bytes; /* counted, on all hosts alike */
+    uint64_t bytes; /* charged against GROUPS_BYTES_MAX */
 };
 
 #define GROUP_OF(pos) LIST_ENTRY(pos, struct group, link)
@@ -72,20 +69,20 @@ struct group *group_by_id(const struct groups *groups, uint64_t id);
 /* The instance, or -1. */
 int32_t group_instance(const struct group *group, uint32_t tid);
 
-/* The lowest free instance, in *|instance|, or an error: PvmNullGroup, PvmDupGroup, PvmNotInGroup
- * (it is frozen), PvmNoMem. 0; -1 without memory. */
+/* Sets |*instance| to the lowest free instance, or to PvmNullGroup, PvmBadParam (name too long),
+ * PvmDupGroup, PvmNotInGroup (frozen) or PvmNoMem. Returns 0 or -1. */
 int groups_join(struct groups *groups, uint32_t tid, const char *name, int32_t *instance);
-/* 0, PvmNullGroup, PvmNoGroup, PvmNotInGroup. The last one takes the group with him. */
+/* Returns 0, PvmNullGroup, PvmNoGroup or PvmNotInGroup. Frees a group that becomes empty. */
 int32_t groups_leave(struct groups *groups, uint32_t tid, const char *name);
-/* |tid| ended; |is_lost|: without leaving the machine. */
+/* Removes |tid| from all groups. |is_lost|: it ended without pvm_exit(). */
 void groups_task_ended(struct groups *groups, uint32_t tid, bool is_lost);
-/* Host |number| left the table: all its tasks are lost. */
+/* Removes all tasks of host |number| as lost. */
 void groups_host_gone(struct groups *groups, uint32_t number);
-/* Answers calls. Those of members who are gone are nobody's. */
+/* Records the result of the calls in |pass|, except those of former members. */
 void groups_pass(struct groups *groups, const struct wire_cmd_group_pass *pass);
 
-/* Fills the group fields of |state|, pointing into |groups| and |arena|; and back. 0; -1 without
- * memory or when it cannot be. */
+/* Write and read the group fields of a snapshot. Saved fields point into |groups| and |arena|. Both
+ * return 0, or -1 without memory or for an invalid snapshot. */
 int groups_save(const struct groups *groups, struct arena *arena, struct wire_cmd_state *state);
 int groups_restore(struct groups *groups, const struct wire_cmd_state *state);
 uint64_t groups_hash(const struct groups *groups);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Calls that wait for other members: see the header. */
+/* Queues the barrier and freeze calls of local tasks, sends them to the master and answers them. */
 #include "core/replicated/group_call.h"
 
 #include "base/mem.h"
@@ -8,27 +8,28 @@
 #include "core/state.h"
 
 struct call {
-    struct list link;      /* in a local arrivals, oldest first */
+    struct list link;      /* in local_arrivals.calls or .passed, oldest first */
     struct conn *conn;
     uint32_t wait;
     uint32_t tid;
     enum group_call_kind kind;
     uint32_t count;
     uint32_t grace_ms;
-    struct wire_group_call name; /* .number 0: another thread of the task called before */
-    bool could_meet;       /* in memory: core/replicated/shm_barrier.h */
-    uint32_t generation;         /* for which the caller waits there; 0: he waits for an answer */
-    int32_t status;        /* when let through there */
-    bool is_sent;          /* to the master of now */
+    struct wire_group_call name; /* .number is 0 while an earlier call of the task is open */
+    bool could_meet;       /* the task can use a shared-memory barrier */
+    uint32_t generation;         /* awaited in shared memory; 0 = the task awaits a message */
+    int32_t status;        /* the result, once decided */
+    bool is_sent;          /* to the current master */
 };
 
 struct local_arrivals {
     struct list link;
     uint64_t group;
     bool has_changed;
-    bool is_overdue;     /* waits for nobody else of this host */
+    bool is_overdue;     /* GROUP_BATCH_NS is over: send calls at once */
     struct list calls;
-    /* calls from the shared-memory barrier: opened for them, unless it was closed before */
+    /* Decided calls from the shared-memory barrier. A task asks for its result if the barrier
+     * closed before the daemon could release it. */
     struct list passed;
 };
 
@@ -57,7 +58,7 @@ static void arrivals_destroy_if_empty(struct local_arrivals *arrivals)
     mem_free(arrivals);
 }
 
-/* NULL = those of all. */
+/* Drops the calls of |conn|, or all calls if it is NULL. */
 static void drop_calls(struct list *calls, const struct conn *conn)
 {
     LIST_EACH(pos, following, calls) {
@@ -94,7 +95,7 @@ static void set_timer(struct node *node)
         node_fatal(node, "no memory for a deadline");
 }
 
-/* ---- asking ---- */
+/* ---- requests ---- */
 
 static void mark_changed(struct node *node, struct local_arrivals *arrivals)
 {
@@ -118,7 +119,7 @@ static struct local_arrivals *arrivals_of(struct node *node, uint64_t group)
     return arrivals;
 }
 
-/* What the call comes to before anybody else is asked: 0 = it waits. */
+/* 0 if the call may wait, else its error. */
 static int32_t check_request(const struct group *group, uint32_t tid,
                              const struct wire_tm_barrier *request)
 {
@@ -155,7 +156,7 @@ static int call_add(struct node *node, struct conn *conn, const struct group *gr
     return 0;
 }
 
-/* The call of the same task from a shared-memory barrier. */
+/* The call that TM_ALL_HERE made on behalf of |conn|, or NULL. */
 static struct call *find_call(const struct list *calls, const struct conn *conn)
 {
     LIST_EACH(pos, following, calls) {
@@ -165,8 +166,8 @@ static struct call *find_call(const struct list *calls, const struct conn *conn)
     return NULL;
 }
 
-/* True: the shared-memory barrier in which the caller waited was closed, but everybody in there had
- * been counted. */
+/* Handles a task that comes from a closed shared-memory barrier. Returns true if its call was
+ * counted already; that call then takes over the request. */
 static bool resume_counted_call(struct node *node, const struct conn *conn, uint64_t group,
                                 const struct wire_tm_barrier *request)
 {
@@ -219,9 +220,9 @@ void all_here_request(struct node *node, struct conn *conn, const struct message
         .count = -1, .grace_ms = all->grace_ms, .could_meet = 1, .generation = all->generation};
     if (!arrivals || all->generation != shm_barrier->generation + 1 ||
         group_instance(group, conn->task->tid) < 0)
-        return; /* two may have been the last; or it was closed */
+        return; /* a duplicate, or the barrier is closed */
     shm_barrier->generation = all->generation;
-    drop_calls(&arrivals->passed, NULL); /* they did, or would not be here */
+    drop_calls(&arrivals->passed, NULL); /* all have passed the previous generation */
     for (size_t i = 0; i < group->seat_count; i++) {
         const uint32_t tid = group->seats[i].tid;
         const struct task *task = node_is_own_tid(node, tid) ? task_find(&node->tasks, tid) : NULL;
@@ -243,9 +244,9 @@ const struct group *group_call_of(const struct node *node, uint32_t tid, enum gr
     return NULL;
 }
 
-/* ---- answering and telling ---- */
+/* ---- answering tasks, sending to the master ---- */
 
-/* True: |*status| is the answer. */
+/* True if the call is decided; |*status| is then its result. */
 static bool is_answered(const struct call *call, const struct group *group, int32_t *status)
 {
     const struct group_seat *seat = group ? &group->seats[call->name.seat] : NULL;
@@ -262,7 +263,7 @@ static bool is_answered(const struct call *call, const struct group *group, int3
     return group->state == GROUP_BROKEN;
 }
 
-/* One call of a member at a time has a number, the oldest: a task with threads counts once. */
+/* Only a member's oldest call gets a number, so a task with several threads counts once. */
 static void assign_number(const struct local_arrivals *arrivals, struct call *call,
                           const struct group *group)
 {
@@ -275,7 +276,7 @@ static void assign_number(const struct local_arrivals *arrivals, struct call *ca
     }
 }
 
-/* Who froze the group learns who is in it, now that nobody joins any more. */
+/* A successful freeze is answered with the final list of members. */
 static void answer(struct node *node, const struct call *call, const struct group *group,
                    int32_t status)
 {
@@ -290,7 +291,8 @@ static void answer(struct node *node, const struct call *call, const struct grou
     node_answer_done(node, call->conn, call->wait, status);
 }
 
-/* They pass together or come for their answers. */
+/* Releases the participants if all calls succeeded. Otherwise closes the barrier, and each task
+ * asks for its result. */
 static void answer_shm_barrier(struct node *node, const struct local_arrivals *arrivals)
 {
     const struct shm_barrier_record *shm_barrier = shm_barrier_find(node, arrivals->group);
@@ -329,7 +331,7 @@ static void answer_calls(struct node *node, struct local_arrivals *arrivals,
         answer_shm_barrier(node, arrivals);
 }
 
-/* Others of this host are to come before it can be full. */
+/* True if the barrier needs local members that have not called yet. */
 static bool expects_local_members(const struct node *node, const struct local_arrivals *arrivals,
                                   const struct group *group)
 {
@@ -355,7 +357,7 @@ static void send_to_master(struct node *node, const struct message *message)
         node_send(node, node_master(node), message);
 }
 
-/* Those who call for the same go together, in the order in which they came. */
+/* Consecutive calls of the same kind and count go in one message. */
 static void send_calls(struct node *node, struct local_arrivals *arrivals)
 {
     struct message message = {.type = DM_BARRIER};
@@ -425,7 +427,7 @@ struct passing {
     const struct group *group;
 };
 
-/* Whoever is at the barrier and is let through now: a shm_barrier_member_f. */
+/* A shm_barrier_member_f. */
 static struct conn *passing_conn(void *context, uint32_t tid)
 {
     const struct passing *passing = context;
@@ -486,7 +488,7 @@ void barrier_message(struct node *node, uint64_t peer, const struct message *mes
         return;
     }
     if (!node_is_master(node) || !group)
-        return; /* the next master is told; or the group has gone since */
+        return; /* the sender repeats it to the next master; or the group is gone */
     if (pending_barriers_arrive(&calls->pending_barriers, group, arrived) < 0)
         node_fatal(node, "no memory for the calls of a group");
     calls->barriers_changed = true;
@@ -504,7 +506,7 @@ static void propose_pass(struct node *node, struct pending_barrier *pending)
     if (member_propose(node, &command))
         pending->state = PENDING_PROPOSED;
     else
-        node->group_calls.barriers_changed = true; /* at the next step */
+        node->group_calls.barriers_changed = true; /* retry in the next step */
 }
 
 void pending_barriers_run(struct node *node)

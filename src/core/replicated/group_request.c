@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Requests of groups: see the header. */
+/* Handles requests to join, leave and list groups, and applies group commands. */
 #include "core/replicated/group_request.h"
 
 #include "core/replicated/all_applied.h"
@@ -40,9 +40,9 @@ void lvgroup_request(struct node *node, struct conn *conn, const struct message 
     ask(node, conn, message->tm_lvgroup.wait, &command);
 }
 
-/* ---- who is in ---- */
+/* ---- listing members ---- */
 
-/* Who is at the barrier of |group|. NULL without memory. */
+/* The tids that wait at the barrier. NULL without memory. */
 static const uint32_t *waiting_at(const struct pending_barrier *pending, const struct group *group,
                                   struct arena *arena)
 {
@@ -89,7 +89,7 @@ static int describe_all(const struct node *node, struct arena *arena,
     return 0;
 }
 
-/* An answer too long for a frame is none. */
+/* An answer that does not fit in a frame becomes PvmNoMem. */
 static void answer_info(struct node *node, struct conn *conn, struct message *answer)
 {
     struct wire_tm_groupinfo *info = &answer->tm_groupinfo;
@@ -116,7 +116,7 @@ static void answer_one(struct node *node, struct conn *conn, const struct wire_t
     answer_info(node, conn, &answer);
 }
 
-/* The master knows how far the barriers are. */
+/* Asks the master, because only it knows the pending barriers. */
 static void ask_for_all(struct node *node, struct conn *conn, uint32_t number)
 {
     struct asker asker = {.conn = conn, .wait = number};
@@ -175,7 +175,7 @@ void groups_answer(struct node *node, uint64_t peer, const struct message *messa
     take_list(node, peer, message);
 }
 
-/* The list lives as long as the step in which it came. */
+/* The list is valid only during the step in which it arrived. */
 void groups_finish(struct node *node, struct wait *wait)
 {
     struct message *answer = &wait->answer;

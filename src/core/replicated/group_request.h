@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Groups as the rest of a daemon sees them: requests of its tasks, and the commands of the log that
- * change core/replicated/group.h on all hosts alike.
+/* Requests about groups, and the log commands that change them (core/replicated/group.h).
  *
- * Joining and leaving are answered when all hosts have applied them
- * (core/replicated/all_applied.h). So whoever asks who is in a group is answered by his own daemon,
- * at once, and finds everybody of whom he can have heard. Calls that wait for other members:
- * core/replicated/group_call.h. Contexts are here too.
- */
+ * A join or leave is answered only when all hosts have applied it (core/replicated/all_applied.h).
+ * A daemon can therefore answer questions about members from its own copy: it holds every member
+ * that the asking task can know of. Barriers are in core/replicated/group_call.h. */
 #ifndef CORE_REPLICATED_GROUP_REQUEST_H
 #define CORE_REPLICATED_GROUP_REQUEST_H
 
@@ -22,11 +18,11 @@ void context_request(struct node *node, struct conn *conn, const struct message 
 void groups_question(struct node *node, uint64_t peer, const struct message *message);
 void groups_answer(struct node *node, uint64_t peer, const struct message *message);
 
-/* What tasks are told of |group|, in |arena|. 0, -1 without memory. */
+/* Fills |info|, which points into |group| and |arena|. Returns 0, or -1 without memory. */
 int group_describe(const struct node *node, const struct group *group, struct arena *arena,
                    struct wire_group_info *info);
 
-/* Applies |command| when it is one of groups. 0, -1 without memory. */
+/* Applies a group command and ignores any other. Returns 0, or -1 without memory. */
 int group_apply(struct node *node, struct command_origin *origin, const struct message *command);
 
 #endif

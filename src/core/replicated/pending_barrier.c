@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Counting those who called: see the header. */
+/* Counts the calls of each barrier and decides its result. */
 #include "core/replicated/pending_barrier.h"
 
 #include "base/check.h"
@@ -60,7 +60,7 @@ static void decide(struct pending_barrier *pending, int32_t status)
 
 /* ---- arriving ---- */
 
-/* The caller is a member and has no answer to this call. */
+/* True if the caller is still a member and this call is unanswered. */
 static bool is_open(const struct group *group, const struct wire_group_call *call)
 {
     return call->seat < group->seat_count && group->seats[call->seat].tid &&
@@ -80,7 +80,7 @@ static bool is_known(const struct list *pending_barriers, uint64_t group,
     return false;
 }
 
-/* Who says another count than the first is refused, alone. */
+/* A call whose count differs from the first caller's fails without affecting the others. */
 static int arrive(struct list *pending_barriers, const struct wire_dm_barrier *arrived,
                   const struct wire_group_call *call)
 {
@@ -148,7 +148,7 @@ void pending_barriers_review(struct list *pending_barriers, const struct groups 
         struct pending_barrier *pending = PENDING_OF(pos);
         const struct group *group = group_by_id(groups, pending->group);
         if (group && group->state == GROUP_BROKEN)
-            group = NULL; /* its callers were told, each by his own daemon */
+            group = NULL; /* the callers' own daemons have answered them */
         if (pending->state != PENDING_DECIDED)
             drop_closed_calls(pending, group);
         if (!group || pending->call_count == 0)

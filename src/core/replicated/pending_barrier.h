@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Where the master counts who has called: a barrier of a group, or a call to freeze it. The first
- * caller says how many there must be (GRP-4); when so many are there, they are answered by one
- * command (CMD_GROUP_PASS). It is no part of the replicated state: a new master is told all open
- * calls again (core/replicated/group_call.h).
+/* The master's count of the calls to a barrier, or to freeze a group. The first caller sets the
+ * number needed (GRP-4). When it is reached, one CMD_GROUP_PASS answers all of them. This state is
+ * not replicated: daemons resend their open calls to a new master (core/replicated/group_call.h).
  *
- * A call counts as long as its caller is a member. A pending barrier is hopeless when members were
- * lost, nobody took their seats, and those who are left are fewer than it takes.
+ * A call counts while its caller is a member. A barrier cannot fill if members were lost, no task
+ * has replaced them, and too few remain. It then fails with PvmNoTask after a grace period.
  *
- * Pure bookkeeping: nothing here speaks to anybody.
- */
+ * These functions send nothing. The list passed to them owns its elements. */
 #ifndef CORE_REPLICATED_PENDING_BARRIER_H
 #define CORE_REPLICATED_PENDING_BARRIER_H
 
@@ -19,19 +16,19 @@ enum group_call_kind { GROUP_CALL_BARRIER, GROUP_CALL_FREEZE, GROUP_CALL_KINDS }
 
 enum pending_state {
     PENDING_COUNTING,
-    /* |status| is the answer of all its calls; others begin another pending barrier */
+    /* status| answers all its calls; later calls start another barrier */
     PENDING_DECIDED,
-    PENDING_PROPOSED     /* it is in the log, and not yet applied */
+    PENDING_PROPOSED     /* in the log, but not applied yet */
 };
 
 struct pending_barrier {
-    struct list link;     /* in the list of all, oldest first */
+    struct list link;     /* oldest first */
     enum pending_state state;
     uint64_t group;
     enum group_call_kind kind;
-    uint32_t count;       /* callers it takes */
-    uint64_t grace_ns;    /* how long it may be hopeless, as the first caller said */
-    uint64_t fails_at_ns; /* 0 = there is hope */
+    uint32_t count;       /* calls needed */
+    uint64_t grace_ns;    /* set by the first caller */
+    uint64_t fails_at_ns; /* end of the grace period; 0 = the barrier can fill */
     int32_t status;
     struct wire_group_call *calls;
     size_t call_count;
@@ -40,17 +37,17 @@ struct pending_barrier {
 
 #define PENDING_OF(pos) LIST_ENTRY(pos, struct pending_barrier, link)
 
-/* Adds the calls of |arrived| that are open and not there yet, and decides what is full. 0; -1
- * without memory: what is missing has to come again. */
+/* Adds the calls of |arrived| that are new and unanswered, and decides full barriers. Returns 0, or
+ * -1 without memory; some calls are then missing. */
 int pending_barriers_arrive(struct list *pending_barriers, const struct group *group,
                             const struct wire_dm_barrier *arrived);
-/* Members came or went, or answers were applied, or pending_barriers_deadline() is over: forgets
- * who does not count any more, decides what is hopeless. */
+/* Drops calls that no longer count and fails barriers whose grace period is over. Call after any
+ * change to a group and at pending_barriers_deadline(). */
 void pending_barriers_review(struct list *pending_barriers, const struct groups *groups,
                              uint64_t now_ns);
-/* When a pending barrier has been hopeless for long enough; UINT64_MAX = none is. */
+/* The earliest end of a grace period, or UINT64_MAX. */
 uint64_t pending_barriers_deadline(const struct list *pending_barriers);
-/* The one that counts now, or NULL. */
+/* The barrier that is still counting, or NULL. */
 const struct pending_barrier *pending_barrier_find(const struct list *pending_barriers,
                                                    uint64_t group, enum group_call_kind kind);
 void pending_barriers_fini(struct list *pending_barriers);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Shared-memory barriers of this host: see the header. */
+/* Creates and closes the shared-memory barriers of this host, and invites their participants. */
 #include "core/replicated/shm_barrier.h"
 
 #include "base/mem.h"
@@ -71,7 +71,7 @@ void shm_barrier_open(struct node *node, const struct shm_barrier_record *shm_ba
     effect->count = shm_barrier->generation;
 }
 
-/* Those of this host; *count = 0 and NULL: not all could meet. */
+/* The connections of the local members. Sets |*count| to 0 unless all can take part. */
 static struct conn **members_of(struct node *node, const struct group *group,
                                 shm_barrier_member_f member, void *context, uint32_t *count)
 {

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Members of a group that are on this host, and share memory, meet there (shm/barrier.h). They are
- * offered a shared-memory barrier when they have all passed a barrier. If the whole group is here,
- * barriers are theirs alone from then on. Else the last one says that all are there (TM_ALL_HERE),
- * and when the master lets them pass, this daemon opens the pending barrier for all of them at
- * once.
+/* Decides when the local members of a group use a barrier in shared memory (shm/barrier.h). The
+ * shell owns the memory and knows it by a ticket.
  *
- * The shared-memory barrier is closed when any member of the group comes or goes, or when one of
- * those here calls the daemon all the same. Then they are back where they were, and the next
- * barrier makes another. Who was let through when one of them had just closed the shared-memory
- * barrier gets his answer when he calls (core/replicated/group_call.h).
- */
+ * The daemon offers one after all local members have passed an ordinary barrier. If the whole group
+ * is on this host, later barriers need no daemon. Otherwise the last local arrival sends
+ * TM_ALL_HERE, and the daemon releases all participants when the master has decided.
+ *
+ * The barrier closes when a member joins or leaves, or when a participant calls the daemon instead.
+ * The tasks then fall back to TM_BARRIER (core/replicated/group_call.h), and the next ordinary
+ * barrier creates a new one. */
 #ifndef CORE_REPLICATED_SHM_BARRIER_H
 #define CORE_REPLICATED_SHM_BARRIER_H
 
@@ -23,26 +21,26 @@ struct shm_barrier_record {
     struct list link; /* in node->shm_barriers */
     uint64_t ticket;
     uint64_t group;
-    uint32_t changes; /* of the group, when it was made */
-    uint32_t generation;    /* for which all are there, or were last */
+    uint32_t changes; /* group.changes at creation */
+    uint32_t generation;    /* of the last TM_ALL_HERE */
 };
 
-/* Where members of |group| were invited; NULL = nowhere. */
+/* The barrier of |group|, or NULL. */
 struct shm_barrier_record *shm_barrier_find(const struct node *node, uint64_t group);
-/* The connection of the member |tid|, if he could meet others in memory and has just passed; NULL =
- * no. */
+/* Returns the connection of member |tid| if it is passing a barrier now and can use shared memory,
+ * else NULL. */
 typedef struct conn *(*shm_barrier_member_f)(void *context, uint32_t tid);
-/* All of |group| have passed a barrier: offers |named|, as in CMD_GROUP_PASS, when those here could
- * meet. To be called before they are answered. */
+/* Creates a barrier and invites the local members, if there are at least two and |member| accepts
+ * them all. Call before answering them. Does nothing if |group| has one, or without memory. */
 void shm_barrier_offer(struct node *node, const struct group *group, shm_barrier_member_f member,
                        void *context);
-/* All who meet there may pass. */
+/* Releases the participants of the current generation. */
 void shm_barrier_open(struct node *node, const struct shm_barrier_record *shm_barrier);
-/* Members of |group| have to call the daemon from now on. */
+/* Closes the barrier of |group|, if any. */
 void shm_barrier_withdraw(struct node *node, uint64_t group);
-/* Groups changed. */
+/* Closes the barriers of groups whose membership has changed. */
 void shm_barriers_review(struct node *node);
-/* A snapshot took the place of all groups; or the node ends. */
+/* Call when a snapshot replaces the groups, or the node ends. */
 void shm_barriers_close_all(struct node *node);
 
 #endif
