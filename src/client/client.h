@@ -41,9 +41,18 @@ const char *client_error_text(int code);
 
 struct client;
 
-/* Takes the whole message: 1; 0 = this one cannot go by |route|; PvmNoMem. 0 is fine at any time:
- * the message then goes another way, and order is kept (decision D4). */
-typedef int (*client_send_f)(void *context, void *route, const struct msg_desc *desc);
+struct client_route;
+
+/* Sends a whole message without sleeping. Returns 1 if the route accepted it, PvmNoMem, or 0 to
+ * refuse it. A route may always refuse: the message takes the next best route, and its sequence
+ * number keeps it in order. */
+typedef int (*client_send_f)(struct client_route *route, const struct msg_desc *desc);
+
+/* A route to one peer. The shell owns it, sets |send|, and unsets the route before freeing it. */
+struct client_route {
+    client_send_f send;
+    struct client_route *standby; /* a direct route that this shared-memory route displaces */
+};
 
 /* What a shell with routes beside the frames offers (docs/datapath.md); all NULL = frames only. */
 struct client_routes {
@@ -51,12 +60,10 @@ struct client_routes {
     /* A buffer for packing, of about |wanted| bytes, that a route can pass on without a copy; NULL:
      * buf_create() is used. */
     struct buf *(*room)(void *context, size_t wanted);
-    client_send_f send;
     /* There is much to say to |tid|: a route would be good. Asked once for each peer; for tasks of
      * other hosts |tid| is the daemon's. */
     void (*wanted)(void *context, int tid);
     /* The same two for direct routes to tasks of other hosts. Asked again when one was lost. */
-    client_send_f send_direct;
     void (*want_direct)(void *context, int tid);
     /* |tid| was watched (client_watch()) and has ended. */
     void (*ended)(void *context, int tid);
@@ -146,13 +153,13 @@ int client_pull(struct client *client, struct frame *frame);
 int client_input_desc(struct client *client, int source, const struct msg_desc *desc);
 /* From now on messages for |tid| (the daemon's: for everybody who has no route of his own) go by
  * |route|; NULL = as frames again. 0 or PvmNoMem. */
-int client_set_route(struct client *client, int tid, void *route);
+int client_set_route(struct client *client, int tid, struct client_route *route);
 
 /* ---- direct routes (docs/datapath.md, "Between hosts") ---- */
 
 /* From now on messages for |tid|, a task of another host, go by |route| when it takes them; NULL =
  * it is lost. 0 or PvmNoMem. */
-int client_set_direct(struct client *client, int tid, void *route);
+int client_set_direct(struct client *client, int tid, struct client_route *route);
 /* Whether the program lets others have one (PvmRoute). */
 bool client_may_direct(const struct client *client);
 /* |tid| may say something by a direct route from now on: a notice of its end waits until this is

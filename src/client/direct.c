@@ -48,14 +48,14 @@ void direct_said(struct client *client, struct peer *peer, int tid, size_t lengt
     routes->want_direct(routes->context, tid);
 }
 
-int client_set_direct(struct client *client, int tid, void *route)
+int client_set_direct(struct client *client, int tid, struct client_route *route)
 {
     struct peer *peer = route ? peer_get(client, tid) : map_get(&client->peers, (uint32_t)tid);
     if (!peer)
         return route ? CLIENT_PvmNoMem : 0;
     if (!route && peer->direct_losses < LOSSES_MAX)
         peer->direct_losses++;
-    peer->direct = route;
+    *peer_direct(peer) = route;
     peer->direct_asked = route != NULL;
     peer->said = 0;
     return 0;
@@ -126,8 +126,8 @@ static void cancel(struct client *client, const struct route_watch *wanted)
 
 static bool has_direct(const struct client *client, int tid)
 {
-    const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
-    return peer && peer->direct;
+    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    return peer && *peer_direct(peer);
 }
 
 /* A later registration for additions takes the place of an earlier one, as with hosts (NTF-4); a

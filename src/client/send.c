@@ -126,14 +126,12 @@ static int frames_send(struct client *client, const struct msg *msg, uint64_t se
 enum { PIECES_ON_STACK = 16 };
 
 /* Gives |desc| the body of |msg| and hands it over by |send|; its result. */
-static int desc_send(struct client *client, client_send_f send, void *route, struct msg_desc *desc,
-                     const struct msg *msg)
+static int desc_send(struct client_route *route, struct msg_desc *desc, const struct msg *msg)
 {
-    void *context = client->config.routes.context;
     desc->length = msg->length;
     if (msg->fragment_count <= 1 && !msg->first.slice.buf) {
         desc->bytes = msg->fragment_count ? msg->first.slice.data : msg->small;
-        return send(context, route, desc);
+        return route->send(route, desc);
     }
     struct slice some[PIECES_ON_STACK], *pieces = some;
     if (msg->fragment_count > PIECES_ON_STACK &&
@@ -143,7 +141,7 @@ static int desc_send(struct client *client, client_send_f send, void *route, str
         pieces[i] = msg->fragments[i].slice;
     desc->pieces = pieces;
     desc->piece_count = msg->fragment_count;
-    const int status = send(context, route, desc);
+    const int status = route->send(route, desc);
     if (pieces != some)
         mem_free(pieces);
     return status;
@@ -187,7 +185,7 @@ bool client_take_relayed(struct client *client)
     return has_relayed;
 }
 
-int client_set_route(struct client *client, int tid, void *route)
+int client_set_route(struct client *client, int tid, struct client_route *route)
 {
     if (tid == client->identity.daemon_tid) {
         client->daemon_route = route;
@@ -196,7 +194,10 @@ int client_set_route(struct client *client, int tid, void *route)
     struct peer *peer = peer_get(client, tid);
     if (!peer)
         return CLIENT_PvmNoMem;
+    struct client_route *direct = *peer_direct(peer);
     peer->route = route;
+    peer->is_near = route != NULL;
+    *peer_direct(peer) = direct;
     return 0;
 }
 
@@ -208,30 +209,25 @@ static void peer_sent(struct peer *peer)
     peer->has_ended = peer->was_told = false; /* whoever is asked may answer */
 }
 
-/* By a direct route, if there is one. As client_routes.send. */
-static int send_directly(struct client *client, struct peer *peer, const struct msg *msg, int tid,
-                         const struct message_head *head)
+/* Offers the next message of |peer| to |route|, which may be NULL. Returns as client_send_f. */
+static inline int offer(struct client_route *route, const struct peer *peer, const struct msg *msg,
+                        int other_tid, const struct message_head *head)
 {
-    if (!peer->direct) {
-        direct_said(client, peer, tid, msg->length);
+    if (!route)
         return 0;
-    }
-    struct msg_desc desc = desc_of(head, 0, peer->sent + 1);
-    return desc_send(client, client->config.routes.send_direct, peer->direct, &desc, msg);
+    struct msg_desc desc = desc_of(head, other_tid, peer->sent + 1);
+    return desc_send(route, &desc, msg);
 }
 
-/* The next message of the pair, by the best way there is. */
+/* Picks the route: the peer's own, else shared memory to the daemon, else the daemon's socket. */
 static int send_to(struct client *client, struct peer *peer, const struct msg *msg, int tid,
                    const struct message_head *head)
 {
-    /* Who shares memory needs no other way. */
-    int status = peer->route ? 0 : send_directly(client, peer, msg, tid, head);
-    void *route = peer->route ? peer->route : client->daemon_route;
-    if (status == 0 && !peer->route)
+    int status = offer(peer->route, peer, msg, 0, head);
+    if (status == 0 && !peer->is_near) {
+        direct_said(client, peer, tid, msg->length);
         want_route(client, peer, tid, msg->length);
-    if (status == 0 && route) {
-        struct msg_desc desc = desc_of(head, peer->route ? 0 : tid, peer->sent + 1);
-        status = desc_send(client, client->config.routes.send, route, &desc, msg);
+        status = offer(client->daemon_route, peer, msg, tid, head);
     }
     if (status == 0)
         status = frames_send(client, msg, peer->sent + 1, tid, head);
@@ -243,12 +239,11 @@ static int send_to(struct client *client, struct peer *peer, const struct msg *m
 
 int client_send_again(struct client *client, int tid, const struct msg_desc *desc)
 {
-    const struct client_routes *routes = &client->config.routes;
     struct msg_desc again = *desc;
     again.other_tid = (uint32_t)tid;
     int status = 0;
     if (client->daemon_route)
-        status = routes->send(routes->context, client->daemon_route, &again);
+        status = client->daemon_route->send(client->daemon_route, &again);
     if (status != 0)
         return MIN_OF(status, 0);
     struct msg *msg = msg_create(NULL, desc->encoding);
@@ -367,7 +362,7 @@ static int mcast_prepare(struct client *client, const uint32_t *set, size_t coun
 }
 
 /* The batch as one message descriptor to the daemon, the list its first piece. As
- * client_routes.send. */
+ * client_send_f. */
 static int mcast_desc(struct client *client, const struct msg *msg, struct slice list,
                       const struct message_head *head)
 {
@@ -378,7 +373,7 @@ static int mcast_desc(struct client *client, const struct msg *msg, struct slice
     if (whole && msg_append_slice(whole, list) == 0 && msg_append_body(whole, msg, 0, true) == 0) {
         struct msg_desc desc = desc_of(head, 0, client->multicasts + 1);
         desc.is_mcast = true;
-        status = desc_send(client, client->config.routes.send, client->daemon_route, &desc, whole);
+        status = desc_send(client->daemon_route, &desc, whole);
     }
     msg_destroy(whole);
     return status;
@@ -423,17 +418,14 @@ static size_t mcast_routed(struct client *client, const struct msg *msg, uint32_
 {
     size_t left = 0;
     for (size_t i = 0; i < count; i++) {
-        struct peer *peer = peer_get(client, (int)set[i]);
-        int status = 0;
-        if (peer && !peer->route)
-            want_route(client, peer, (int)set[i], msg->length);
-        if (peer && peer->route) {
-            struct msg_desc desc = desc_of(head, 0, peer->sent + 1);
-            status = desc_send(client, client->config.routes.send, peer->route, &desc, msg);
-        } else if (peer && tids_are_nodes((int)set[i], client->identity.tid)) {
-            status = send_directly(client, peer, msg, (int)set[i], head);
-        }
-        if (status == 1)
+        const int tid = (int)set[i];
+        struct peer *peer = peer_get(client, tid);
+        const bool is_local = peer && (peer->is_near || tids_are_nodes(tid, client->identity.tid));
+        if (peer && !peer->is_near)
+            want_route(client, peer, tid, msg->length);
+        if (is_local && !peer->route)
+            direct_said(client, peer, tid, msg->length);
+        if (is_local && offer(peer->route, peer, msg, 0, head) == 1)
             peer->sent++;
         else
             set[left++] = set[i];
@@ -495,7 +487,7 @@ int client_mcast(struct client *client, const int *tids, int count, int tag)
     return 0;
 }
 
-/* By a route of |peer|'s own, from where the items are. As client_routes.send. */
+/* By a route of |peer|'s own, from where the items are. As client_send_f. */
 static inline int send_near(struct client *client, struct peer *peer, int tag, int context,
                             const void *items, size_t length)
 {
@@ -505,8 +497,7 @@ static inline int send_near(struct client *client, struct peer *peer, int tag, i
                                   .sequence = peer->sent + 1,
                                   .bytes = items ? items : (const uint8_t *)"",
                                   .length = length};
-    const struct client_routes *routes = &client->config.routes;
-    const int status = routes->send(routes->context, peer->route, &desc);
+    const int status = peer->route->send(peer->route, &desc);
     if (status == 1)
         peer_sent(peer);
     return status;
@@ -516,7 +507,7 @@ int client_send_near(struct client *client, int tid, int tag, int context, const
                      size_t length)
 {
     struct peer *peer = peer_get(client, tid);
-    return peer && peer->route ? send_near(client, peer, tag, context, bytes, length) : 0;
+    return peer && peer->is_near ? send_near(client, peer, tag, context, bytes, length) : 0;
 }
 
 /* The items stay where they are: whatever takes them has read them, or copied them, when the
@@ -526,7 +517,7 @@ static int psend_bytes(struct client *client, int tid, int tag, const void *item
     struct peer *peer = peer_get(client, tid);
     if (!peer)
         return CLIENT_PvmNoMem;
-    if (peer->route) {
+    if (peer->is_near) {
         const int status = send_near(client, peer, tag, client->thread->context, items, length);
         if (status != 0)
             return MIN_OF(status, 0);

@@ -24,9 +24,9 @@ struct peer {
     bool is_over;      /* it did: what comes with sequence 1 is from another of that tid */
     uint64_t sent;     /* sequence of our last message to it */
     uint64_t next;     /* the sequence to be delivered next, from 1 */
-    void *route;       /* messages for it go by this, see client_set_route(); NULL = the daemon's */
+    struct client_route *route; /* the best route to it; NULL = through the daemon */
+    bool is_near;               /* |route| is shared memory */
     bool route_wanted; /* the shell was asked for one */
-    void *direct;      /* as |route|, to another host: client_set_direct() */
     bool direct_asked; /* the shell was asked for one, or has one */
     unsigned direct_losses;
     uint64_t said;       /* bytes, since a direct route was last there */
@@ -38,6 +38,12 @@ struct peer {
     struct list pending; /* its messages from |next| on, by sequence */
     struct list notices; /* of its end: |sequence| is the message they come after */
 };
+
+/* Where the pointer to the direct route of |peer| is stored. */
+static inline struct client_route **peer_direct(struct peer *peer)
+{
+    return peer->is_near ? &peer->route->standby : &peer->route;
+}
 
 /* The record of |tid|, made when new; NULL without memory. Valid until the peer's host ends. */
 struct peer *peer_lookup(struct client *client, int tid);
@@ -116,7 +122,7 @@ struct client {
     /* out.c, send.c */
     struct outbox out;
     uint64_t multicasts;
-    void *daemon_route; /* for whoever has no route of his own */
+    struct client_route *daemon_route; /* for whoever has no route of his own */
     bool daemon_route_wanted;
     bool has_relayed; /* client_take_relayed() */
 

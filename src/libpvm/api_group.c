@@ -107,7 +107,7 @@ static bool pass_in_barrier(const char *name, int *count, uint32_t *generation, 
     /* A request without effect. The daemon may write its first answer before that message. */
     if (client_take_relayed(task_client()) && context_request(TID_CONTEXT_CONTROL) != PvmSysErr)
         context_request(TID_CONTEXT_CONTROL);
-    if (!barrier_in_memory(name, count, generation, status))
+    if (!HAVE_SHARE || !barrier_in_memory(name, count, generation, status))
         return false;
     task_pump_before_wait(); /* the next call reports a lost link */
     client_see_all(task_client());
@@ -127,7 +127,7 @@ static int pass(const char *name, enum pvmi_group_call call, int count)
                                             .kind = (uint8_t)call,
                                             .count = count,
                                             .grace_ms = task_grace_ms(),
-                                            .could_meet = barrier_is_possible(),
+                                            .could_meet = HAVE_SHARE && barrier_is_possible(),
                                             .generation = generation};
     status = task_answer(client_request(task_client(), &request), &answer);
     if (status < 0)
@@ -183,7 +183,7 @@ static int describe_whole(const struct wire_group_info *info, struct arena *memo
 static const struct wire_group_info *kept_group(const char *name)
 {
     const struct wire_group_info *info = client_kept_group(task_client(), name);
-    if (!info || client_group_is_frozen(info) || barrier_is_open(name))
+    if (!info || client_group_is_frozen(info) || (HAVE_SHARE && barrier_is_open(name)))
         return info;
     client_forget_group(task_client(), name);
     return NULL;
@@ -194,7 +194,7 @@ static int members(const char *name, struct pvmi_group *group)
     struct message answer;
     const struct wire_group_info *info = kept_group(name);
     if (!info) {
-        const bool is_steady = barrier_is_open(name);
+        const bool is_steady = HAVE_SHARE && barrier_is_open(name);
         const int status = ask(name, &answer);
         if (status < 0)
             return status;

@@ -248,14 +248,14 @@ static int precv(int tid, int tag, void *items, int count, int type, int *source
                  int *length)
 {
     struct want want = {.tid = tid, .tag = tag};
-    const bool may_land = direct_flags.is_open;
-    if (may_land) {
+    const bool may_land = ROUTE_IS_OPEN(ROUTES_DIRECT);
+    if (HAVE_SHARE && may_land) {
         want.memory = items;
         want.memory_bytes = client_items_bytes(count, type);
         direct_post_buffer(&want);
     }
     const int status = precv_until(&want, items, count, type, source, found_tag, length);
-    if (may_land)
+    if (HAVE_SHARE && may_land)
         direct_reclaim();
     want_end();
     task_show();

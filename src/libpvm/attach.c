@@ -28,11 +28,11 @@ static void fds_close(int *fds)
 /* Far from the daemon the descriptors stay on this node, and it is told where. 0 or PvmNoMem. */
 static int leave_fds(void)
 {
-    const uint32_t tid = (uint32_t)client_identity(pairs.client)->tid;
+    const uint32_t tid = (uint32_t)client_identity(routes.client)->tid;
     struct message broker = {.type = TM_BROKER, .tm_broker = {.tid = tid, .path = broker_path()}};
     if (pairs.fds_sent || pairs_flags.hears_socket || broker_put(tid, pairs.own.fds) < 0)
         return 0;
-    const int status = client_request(pairs.client, &broker);
+    const int status = client_request(routes.client, &broker);
     pairs.fds_sent = status == 0;
     return status;
 }
@@ -50,11 +50,11 @@ static int attach(struct pair *pair, struct xport *xport)
                                             .fds = sends_fds ? SHARE_FDS : 0}};
     int status = leave_fds();
     if (status == 0)
-        status = client_request(pairs.client, &message);
+        status = client_request(routes.client, &message);
     if (status < 0)
         return status;
     if (sends_fds)
-        xport->ops->give(xport, pairs.own.fds, SHARE_FDS);
+        xport_give(xport, pairs.own.fds, SHARE_FDS);
     pairs.fds_sent |= sends_fds;
     pair->must_attach = false;
     return 0;
@@ -77,7 +77,7 @@ static void take_wants(void)
 static bool wake(struct pair *pair)
 {
     struct message message = {.type = TM_WAKE, .tm_wake = {.tid = (uint32_t)pair->tid}};
-    pair->must_wake = client_request(pairs.client, &message) < 0;
+    pair->must_wake = client_request(routes.client, &message) < 0;
     return pair->must_wake;
 }
 
@@ -100,7 +100,7 @@ void pairs_work(struct xport *xport)
         if (pair->must_wake)
             is_left |= wake(pair);
     }
-    pairs_flags.has_work = is_left;
+    route_set_busy(ROUTE_SHM, is_left);
 }
 
 /* ---- in ---- */
@@ -146,7 +146,7 @@ static void peer_came(const struct wire_tm_peer *peer, int *fds)
 {
     struct pair *pair = pair_of_tid((int)peer->tid);
     const bool is_ours = !pair;
-    const bool is_daemon = (int)peer->tid == client_identity(pairs.client)->daemon_tid;
+    const bool is_daemon = (int)peer->tid == client_identity(routes.client)->daemon_tid;
     if ((pair && pair->is_joined) || !is_index_free(peer->index) ||
         is_daemon != (peer->index == SHM_INDEX_DAEMON) || pairs.watchers || own_open() < 0 ||
         (!pair && !(pair = pair_create((int)peer->tid)))) {
@@ -159,7 +159,8 @@ static void peer_came(const struct wire_tm_peer *peer, int *fds)
         return;
     }
     pair->must_attach |= is_ours;
-    pairs_flags.has_work |= pair->must_attach;
+    if (pair->must_attach)
+        route_set_busy(ROUTE_SHM, true);
     shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
     if (is_daemon) {
         pair_use(pair); /* without memory for it: when news_look() comes by */
@@ -171,7 +172,7 @@ static void peer_came(const struct wire_tm_peer *peer, int *fds)
 static void decline(uint32_t tid)
 {
     struct message message = {.type = TM_BROKER, .tm_broker = {.tid = tid, .path = ""}};
-    client_request(pairs.client, &message);
+    client_request(routes.client, &message);
 }
 
 static void peer_answer(const struct wire_tm_peer *peer, struct xport *xport)
@@ -180,7 +181,7 @@ static void peer_answer(const struct wire_tm_peer *peer, struct xport *xport)
     const bool is_offer = peer->status >= 0, is_far = is_offer && !peer->fds;
     const bool has_fds = is_far ? broker_get(peer->tid, fds) == 0
                                 : peer->fds == SHARE_FDS &&
-                                      xport->ops->take(xport, fds, SHARE_FDS) == 0;
+                                      xport_take(xport, fds, SHARE_FDS) == 0;
     if (is_offer && has_fds)
         peer_came(peer, fds);
     else if (has_fds)

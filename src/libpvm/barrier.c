@@ -113,12 +113,12 @@ int barrier_control(const struct message *message, struct xport *xport)
     int fds[SHARE_BARRIER_FDS];
     if (message->type != TM_SHM_BARRIER)
         return 0;
-    if (invitation->fds != SHARE_BARRIER_FDS || xport->ops->take(xport, fds, SHARE_BARRIER_FDS) < 0)
+    if (invitation->fds != SHARE_BARRIER_FDS || xport_take(xport, fds, SHARE_BARRIER_FDS) < 0)
         return 1;
-    const struct wire_group_info *kept = client_kept_group(pairs.client, invitation->name);
+    const struct wire_group_info *kept = client_kept_group(routes.client, invitation->name);
     /* of another barrier: it is not who is in this one */
     if (kept && !client_group_is_frozen(kept))
-        client_forget_group(pairs.client, invitation->name);
+        client_forget_group(routes.client, invitation->name);
     struct barrier *old = find(invitation->name);
     if (old && &old->participant == barrier_waiter) { /* a handler came back to its group */
         fds_close(fds);
@@ -202,7 +202,7 @@ static int say_all_here(const struct barrier *barrier)
     message.tm_all_here = (struct wire_tm_all_here){.name = barrier->group,
                                                     .generation = barrier->participant.generation,
                                                     .grace_ms = task_grace_ms()};
-    const int status = client_request(pairs.client, &message);
+    const int status = client_request(routes.client, &message);
     return status < 0 ? status : task_flush();
 }
 

@@ -7,6 +7,7 @@
 #ifndef LIBPVM_BARRIER_H
 #define LIBPVM_BARRIER_H
 
+#include "base/platform.h"
 #include "libpvm/xport.h"
 #include "shm/barrier.h"
 
@@ -18,7 +19,7 @@ extern const struct shm_participant *barrier_waiter;
 /* The wait for others in memory is over. */
 static inline bool barrier_is_over(void)
 {
-    return barrier_waiter && shm_barrier_poll(barrier_waiter) != SHM_BARRIER_WAITS;
+    return HAVE_SHARE && barrier_waiter && shm_barrier_poll(barrier_waiter) != SHM_BARRIER_WAITS;
 }
 /* This task is about to sleep: then barrier_is_over() is to be asked once more. */
 void barrier_arm(void);

@@ -10,26 +10,41 @@
 #include "libpvm/error.h"
 #include "libpvm/barrier.h"
 #include "libpvm/pairs.h"
+#include "libpvm/wait.h"
 #include "libpvm/want.h"
 
 #include "pvm3.h"
 
-enum { SEND_PIECES = 64 };
+#include <unistd.h>
+
+enum { SEND_PIECES = 64, POLLS_PER_READ = 256 };
 
 struct daemon_conn task_conn;
 
 int conn_descriptor(void)
 {
-    return task_conn.xport ? task_conn.xport->ops->descriptor(task_conn.xport) : -1;
+    return task_conn.xport ? xport_descriptor(task_conn.xport) : -1;
 }
 
-void conn_close(struct xport *xport)
+void conn_open(struct xport *xport)
 {
-    if (xport)
-        xport->ops->close(xport);
+    task_conn.xport = xport;
+    route_set_open(ROUTE_DAEMON, true);
+}
+
+/* The socket stays open: task.c closes it when no thread sleeps on it any more. */
+static void conn_close(void)
+{
     if (task_conn.has_held)
         frame_drop(&task_conn.held);
-    task_conn.has_held = false;
+    task_conn = (struct daemon_conn){0};
+}
+
+static void conn_forked(void)
+{
+    if (task_conn.xport)
+        close(conn_descriptor());
+    task_conn = (struct daemon_conn){0};
 }
 
 /* ---- in ---- */
@@ -48,14 +63,14 @@ static int input_control(struct client *client, const struct frame *frame)
         want_ask(message.tm_ask.question);
     else if (message.type == TM_SUSPENDED && *message.tm_suspended.text)
         note("%s", message.tm_suspended.text);
-    else
+    else if (HAVE_SHARE)
         status = pairs_control(&message, task_conn.xport);
-    if (status == 0 && message.type == TM_SHM_BARRIER)
+    if (HAVE_SHARE && status == 0 && message.type == TM_SHM_BARRIER)
         status = barrier_control(&message, task_conn.xport);
     if (status == 0)
         status = client_input(client, frame);
-    if (status == 0 && message.type == TM_ENROLLED && message.tm_enrolled.status >= 0)
-        pairs_enrolled(client, message.tm_enrolled.share_index);
+    if (HAVE_SHARE && status == 0 && message.type == TM_ENROLLED && message.tm_enrolled.status >= 0)
+        pairs_enrolled(message.tm_enrolled.share_index);
     arena_fini(&arena);
     return status < 0 ? status : 0;
 }
@@ -64,25 +79,39 @@ static int input(struct client *client, const struct frame *frame)
 {
     if (frame->kind == FRAME_CONTROL)
         return input_control(client, frame);
-    if ((frame->kind == FRAME_NOTICE || frame->kind == FRAME_ABORT) && pairs_flags.is_open) {
+    if (ROUTE_IS_OPEN(ROUTE_SHM) && (frame->kind == FRAME_NOTICE || frame->kind == FRAME_ABORT)) {
         const int status = news_drain_daemon();
         if (status < 0)
             return status;
     }
-    if (frame->kind == FRAME_ABORT && !(frame->source & TID_LOCAL) && direct_flags.is_open)
+    if (ROUTE_IS_OPEN(ROUTES_DIRECT) && frame->kind == FRAME_ABORT && !(frame->source & TID_LOCAL))
         direct_host_gone((int)frame->source);
     return client_input(client, frame);
 }
 
-int conn_pump(struct client *client)
+/* The daemon sets a flag in shared memory after it writes to the socket. Any peer can clear that
+ * flag, so the socket is also read now and then without it. */
+static bool is_read_due(void)
 {
+    if (!HAVE_SHARE)
+        return true;
+    const bool is_flagged = ROUTE_IS_OPEN(ROUTE_SHM) && news_of_socket();
+    return wait_socket_came() || is_flagged || !pairs_flags.hears_socket || wait_is_shown() ||
+           ++task_conn.polls % POLLS_PER_READ == 0;
+}
+
+static int conn_poll(bool will_sleep)
+{
+    (void)will_sleep;
+    if (!is_read_due())
+        return 0;
     /* What came before a loss is looked at before the loss is: an answer, a refusal, a message. */
     for (int came = 0;; came = 1) {
         struct daemon_conn *conn = &task_conn;
         if (!conn->xport)
             return PvmSysErr;
         if (!conn->has_held) {
-            const enum xport_result got = conn->xport->ops->receive(conn->xport, &conn->held);
+            const enum xport_result got = xport_receive(conn->xport, &conn->held);
             if (got == XPORT_AGAIN)
                 return came;
             if (got == XPORT_NO_MEMORY)
@@ -91,7 +120,7 @@ int conn_pump(struct client *client)
                 return came ? 1 : PvmSysErr;
             conn->has_held = true;
         }
-        const int status = input(client, &conn->held);
+        const int status = input(routes.client, &conn->held);
         if (status < 0)
             return status;
         frame_drop(&conn->held);
@@ -101,12 +130,13 @@ int conn_pump(struct client *client)
 
 /* ---- out ---- */
 
-int conn_push(struct client *client)
+int conn_flush(void)
 {
+    struct client *client = routes.client;
     struct xport *xport = task_conn.xport;
     for (;;) {
         if (client_out_is_empty(client)) {
-            if (!pairs_flags.has_work)
+            if (!HAVE_SHARE || !(routes.busy & ROUTE_SHM))
                 return 0;
             /* Its frames are the next to go, as their descriptors want. */
             pairs_work(xport);
@@ -116,7 +146,7 @@ int conn_push(struct client *client)
         struct client_piece pieces[SEND_PIECES];
         size_t sent;
         const size_t count = client_out_pieces(client, pieces, SEND_PIECES);
-        const enum xport_result result = xport->ops->send(xport, pieces, count, &sent);
+        const enum xport_result result = xport_send(xport, pieces, count, &sent);
         if (result == XPORT_AGAIN)
             return 0;
         if (result != XPORT_OK)
@@ -124,3 +154,6 @@ int conn_push(struct client *client)
         client_out_sent(client, sent);
     }
 }
+
+const struct route_ops daemon_route = {
+    .poll = conn_poll, .flush = conn_flush, .close = conn_close, .forked = conn_forked};

@@ -13,16 +13,16 @@ struct daemon_conn {
     struct xport *xport; /* NULL = no daemon */
     struct frame held;   /* came, and there was no memory to take it in */
     bool has_held;
+    unsigned polls;
 };
 extern struct daemon_conn task_conn;
 
-/* Takes in what has come. 1 = something did, 0, or an error; after PvmSysErr the connection is lost
- * and what came before its end was taken in. */
-int conn_pump(struct client *client);
-/* Sends what goes without waiting. 0 or an error, as above. */
-int conn_push(struct client *client);
-/* Closes; what was held is dropped. */
-void conn_close(struct xport *xport);
+/* Opens the daemon's route on |xport|. The caller closes |xport| after routes_close(). */
+void conn_open(struct xport *xport);
+/* Writes as much of the outbox as the socket takes, then the pending requests of the shared-memory
+ * route. Returns 0, or PvmSysErr if the daemon is gone. */
+int conn_flush(void);
+/* The socket, or -1. */
 int conn_descriptor(void);
 
 #pragma GCC visibility pop

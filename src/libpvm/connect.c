@@ -152,7 +152,7 @@ int connect_invite(struct direct *route, struct wire_tm_invite *invite)
         getrandom(secret->key, sizeof(secret->key), 0) != sizeof(secret->key))
         return -1;
     if (connect_listen(&port) < 0) {
-        client_set_direct(books.client, route->tid, NULL); /* a port may be free later */
+        client_set_direct(routes.client, route->tid, NULL); /* a port may be free later */
         return -1;
     }
     for (size_t i = 0; i < books.home.address_count; i++) {
@@ -301,7 +301,7 @@ static void trial_ready(struct socket *socket)
 
 bool connect_can_answer(const struct invitation *invitation)
 {
-    return client_may_direct(books.client) &&
+    return client_may_direct(routes.client) &&
            (invitation->seal == SEAL_OFF || sealing(invitation->cipher));
 }
 

@@ -4,12 +4,12 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "libpvm/conn.h"
 #include "libpvm/error.h"
 #include "libpvm/internal.h"
 #include "libpvm/lock.h"
 #include "libpvm/pairs.h"
 #include "libpvm/task.h"
-#include "libpvm/wait.h"
 #include "wire/msgs.h"
 
 #include "pvm3.h"
@@ -17,13 +17,15 @@
 #include <string.h>
 #include <sys/random.h>
 
-struct direct_flags direct_flags;
 struct direct_books books = {.dead = {&books.dead, &books.dead},
                              .invitations = {&books.invitations, &books.invitations}};
 
 _Atomic int direct_heard_tid;
 
-enum { QUIET_NS = 200 * 1000 * 1000 };
+enum {
+    QUIET_NS = 200 * 1000 * 1000,
+    PATIENCE_NS = 50 * 1000 * 1000 /* how long a send or an exit waits for a silent peer */
+};
 
 /* ---- books ---- */
 
@@ -40,8 +42,9 @@ static struct direct *route_create(int tid)
         return NULL;
     }
     route->tid = tid;
-    route->carrier = tids_are_nodes(tid, client_identity(books.client)->tid) ? &by_network
+    route->carrier = tids_are_nodes(tid, client_identity(routes.client)->tid) ? &by_network
                                                                              : &by_stream;
+    route->base.send = route->carrier->row->send;
     route->reading.fd = route->writing.fd = -1;
     list_init(&route->trials);
     return route;
@@ -128,7 +131,7 @@ static void read_offer(struct invitation *invitation, const struct wire_tm_invit
     }
 }
 
-/* The client layer is in the middle of something: it is read later, by direct_work(). */
+/* The client layer is in the middle of something: it is read later, by direct_flush(). */
 void direct_message(struct client *client, int source)
 {
     int length, bytes;
@@ -151,7 +154,7 @@ void direct_message(struct client *client, int source)
             invitation->again = message.tm_decline.again;
         }
         list_push_back(&books.invitations, &invitation->link);
-        direct_flags.has_work = true;
+        route_set_busy(ROUTES_DIRECT, true);
         invitation = NULL;
     }
     arena_fini(&arena);
@@ -176,13 +179,13 @@ static bool is_home_known(void)
         return true;
     if (!books.reach_wait) {
         struct message request = {.type = TM_REACH};
-        books.reach_wait = MAX_OF(client_request(books.client, &request), 0);
+        books.reach_wait = MAX_OF(client_request(routes.client, &request), 0);
         return false;
     }
     struct arena arena;
     struct message answer;
     arena_init(&arena);
-    const int status = client_answer(books.client, books.reach_wait, &arena, &answer);
+    const int status = client_answer(routes.client, books.reach_wait, &arena, &answer);
     if (status != 0)
         books.reach_wait = 0;
     if (status > 0 && answer.type == TM_REACHED) {
@@ -206,9 +209,9 @@ static void unuse(struct direct *route)
     if (!route->is_used)
         return;
     route->is_used = false;
-    client_set_direct(books.client, route->tid, NULL);
+    client_set_direct(routes.client, route->tid, NULL);
     if (route->carrier == &by_stream)
-        client_route_changed(books.client, route->tid, -1);
+        client_route_changed(routes.client, route->tid, -1);
 }
 
 static void rescue(struct direct *route)
@@ -229,7 +232,7 @@ static void shut(struct direct *route, bool is_lost)
     route->said_bye = route->heard_bye = false;
     route->quiet_at_ns = 0;
     if (was_heard)
-        client_heard(books.client, route->tid, is_lost || is_torn);
+        client_heard(routes.client, route->tid, is_lost || is_torn);
 }
 
 /* 0; -1: nobody could call this task. */
@@ -248,7 +251,7 @@ static int invite(struct direct *route, bool is_back)
     route->side = DIRECT_CALLED;
     message.tm_invite.id = secret->id;
     invitation_send(route->tid, &message);
-    client_watch(books.client, route->tid);
+    client_watch(routes.client, route->tid);
     return 0;
 }
 
@@ -262,9 +265,9 @@ static void call(struct direct *route, const struct invitation *invitation)
 
 static void use(struct direct *route)
 {
-    route->is_used = client_set_direct(books.client, route->tid, route) == 0;
+    route->is_used = client_set_direct(routes.client, route->tid, &route->base) == 0;
     if (route->is_used && route->reading.fd >= 0)
-        client_route_changed(books.client, route->tid, route->reading.fd);
+        client_route_changed(routes.client, route->tid, route->reading.fd);
 }
 
 void direct_happens(struct direct *route, enum life_event event,
@@ -278,7 +281,7 @@ void direct_happens(struct direct *route, enum life_event event,
     case ACT_NOTHING:
         return;
     case ACT_GREET:
-        client_hear(books.client, route->tid);
+        client_hear(routes.client, route->tid);
         route->carrier->greet(route);
         break;
     case ACT_USE:
@@ -304,7 +307,7 @@ void direct_happens(struct direct *route, enum life_event event,
         break;
     case ACT_CLOSE:
         if (!route->is_used && (!invitation || invitation->again))
-            client_set_direct(books.client, route->tid, NULL); /* another may be wanted */
+            client_set_direct(routes.client, route->tid, NULL); /* another may be wanted */
         shut(route, tells);
         if (tells)
             decline(route->tid, id, true);
@@ -320,7 +323,7 @@ void direct_happens(struct direct *route, enum life_event event,
 static bool is_crossed(const struct direct *route, const struct invitation *invitation)
 {
     const bool has_invited = route->side == DIRECT_CALLED && route->state != LIFE_NONE;
-    const bool is_higher = client_identity(books.client)->tid > invitation->tid;
+    const bool is_higher = client_identity(routes.client)->tid > invitation->tid;
     return has_invited && !invitation->is_back && invitation->seen != route->secret.id &&
            (is_higher || route->state != LIFE_INVITING);
 }
@@ -359,7 +362,7 @@ static void take_wants(void)
     for (size_t i = 0; i < books.want_count; i++) {
         struct direct *route = route_of(books.wants[i]);
         if (pairs_may_share(books.wants[i]))
-            client_set_direct(books.client, books.wants[i], NULL); /* asks again if it is not */
+            client_set_direct(routes.client, books.wants[i], NULL); /* asks again if it is not */
         else if (route || (route = route_create(books.wants[i])))
             direct_happens(route, LIFE_WANTED, NULL);
     }
@@ -399,14 +402,15 @@ static void take_quiet(void)
         if (route->heard_bye || task_now_ns() >= route->quiet_at_ns)
             direct_happens(route, LIFE_IN_LOST, NULL);
         else
-            direct_flags.has_work = true;
+            route_set_busy(ROUTES_DIRECT, true);
     }
 }
 
-void direct_work(struct client *client)
+int direct_flush(void)
 {
-    books.client = client;
-    direct_flags.has_work = false;
+    if (task_tid() == 0)
+        return 0;
+    route_set_busy(ROUTES_DIRECT, false);
     take_lost();
     take_quiet();
     take_ended();
@@ -415,19 +419,16 @@ void direct_work(struct client *client)
         handle_invitations();
         take_wants();
     } else if (has_more) {
-        direct_flags.has_work = true; /* again when the daemon has answered */
+        route_set_busy(ROUTES_DIRECT, true); /* again when the daemon has answered */
     }
     free_dead();
+    return conn_flush();
 }
 
-int direct_pump(bool looks)
+int direct_poll(void (*serve)(void))
 {
     books.taken = books.status = 0;
-    if (looks && !sockets_have_news())
-        wait_look();
-    sockets_serve();
-    if (direct_flags.has_fabric)
-        network_pump();
+    serve();
     free_dead();
     return books.taken ? 1 : books.status;
 }
@@ -444,11 +445,6 @@ bool direct_hears(int tid)
     return route && route->reading.fd >= 0 && stream_try_read(route);
 }
 
-uint64_t direct_sent_bytes(void)
-{
-    return books.sent_bytes;
-}
-
 /* ---- memory of the program ---- */
 
 /* What has begun to land was for a call that the program has jumped out of. */
@@ -456,12 +452,12 @@ void direct_post_buffer(const struct want *want)
 {
     network_drop_target();
     stream_drop_target();
-    direct_flags.aim = LOCK_ALONE ? want : NULL;
+    routes.posted = LOCK_ALONE ? want : NULL;
 }
 
 void direct_reclaim(void)
 {
-    direct_flags.aim = NULL;
+    routes.posted = NULL;
     network_reclaim();
     stream_reclaim();
 }
@@ -469,10 +465,10 @@ void direct_reclaim(void)
 /* With one thread, who waits takes the message before anybody else can. */
 uint8_t *direct_target(void *route, const struct msg_desc *desc)
 {
-    const struct want *want = direct_flags.aim;
+    const struct want *want = routes.posted;
     const bool fits = want && want->tid == ((const struct direct *)route)->tid &&
                       desc->length <= want->memory_bytes &&
-                      client_is_next(books.client, want->tid, want->tag, desc);
+                      client_is_next(routes.client, want->tid, want->tag, desc);
     return fits ? want->memory : NULL;
 }
 
@@ -483,7 +479,7 @@ static void note_tid(int **tids, size_t *count, size_t *capacity, int tid)
     if (mem_grow((void **)tids, capacity, *count + 1, sizeof(int)) < 0)
         return;
     (*tids)[(*count)++] = tid;
-    direct_flags.has_work = true;
+    route_set_busy(ROUTES_DIRECT, true);
 }
 
 static void want(void *context, int tid)
@@ -505,34 +501,26 @@ static void is_ending(void *context, int tid)
     if (!route || route->carrier != &by_network || route->quiet_at_ns)
         return;
     route->quiet_at_ns = task_now_ns() + QUIET_NS;
-    direct_flags.has_work = true;
-}
-
-static int send_by(void *context, void *opaque, const struct msg_desc *desc)
-{
-    struct direct *route = opaque;
-    (void)context;
-    return route->carrier->send(route, desc);
+    route_set_busy(ROUTES_DIRECT, true);
 }
 
 int direct_send_again(void *context, const struct msg_desc *desc)
 {
-    return client_send_again(books.client, ((const struct direct *)context)->tid, desc);
+    return client_send_again(routes.client, ((const struct direct *)context)->tid, desc);
 }
 
 void direct_count_unsent(struct direct *route, bool is_unsent)
 {
     if (is_unsent != route->is_unsent)
-        direct_flags.unsent += is_unsent ? 1u : -1u;
+        routes.unsent += is_unsent ? 1u : -1u;
     route->is_unsent = is_unsent;
 }
 
-void direct_routes(struct client_routes *routes)
+void direct_callbacks(struct client_routes *callbacks)
 {
-    routes->send_direct = send_by;
-    routes->ending = is_ending;
-    routes->want_direct = want;
-    routes->ended = has_ended;
+    callbacks->ending = is_ending;
+    callbacks->want_direct = want;
+    callbacks->ended = has_ended;
 }
 
 /* ---- ends ---- */
@@ -558,16 +546,17 @@ static void hand_over(struct direct *route)
     rescue(route);
     if (route->carrier != &by_stream || route->state < LIFE_MEETING)
         return;
-    client_set_direct(books.client, route->tid, NULL);
+    client_set_direct(routes.client, route->tid, NULL);
     decline(route->tid, route->secret.id, true);
 }
 
-void direct_leave(bool must_rescue)
+static void close_all(bool must_rescue)
 {
     while (books.by_tid.count > 0) {
         struct direct *route = books.by_tid.entries[books.by_tid.count - 1].value;
         if (must_rescue)
             hand_over(route);
+        client_set_direct(routes.client, route->tid, NULL);
         route->carrier->close(route);
         route_bury(route);
     }
@@ -581,17 +570,21 @@ void direct_leave(bool must_rescue)
     mem_free(books.ended);
     books = (struct direct_books){.dead = {&books.dead, &books.dead},
                                   .invitations = {&books.invitations, &books.invitations}};
-    direct_flags = (struct direct_flags){0};
+    route_set_busy(ROUTES_DIRECT, false);
+    routes.posted = NULL;
+}
+
+void direct_close(void)
+{
+    close_all(false);
 }
 
 void direct_forked(void)
 {
     sockets_forked();
     connect_forked();
-    network_forked();
     books = (struct direct_books){.dead = {&books.dead, &books.dead},
                                   .invitations = {&books.invitations, &books.invitations}};
-    direct_flags = (struct direct_flags){0};
 }
 
 int direct_descriptors(int *fds, int max)
@@ -607,14 +600,14 @@ int direct_descriptors(int *fds, int max)
 
 /* ---- idle, and the end ---- */
 
-bool direct_has_idle_work(void)
+int64_t direct_arm(void)
 {
     for (size_t i = 0; i < books.by_tid.count; i++) {
         const struct direct *route = books.by_tid.entries[i].value;
         if (route->quiet_at_ns || route->carrier->has_untold(route))
-            return true;
+            return ROUTE_IDLE_NS;
     }
-    return false;
+    return INT64_MAX;
 }
 
 void direct_idle(void)
@@ -626,7 +619,8 @@ void direct_idle(void)
     }
 }
 
-bool direct_farewell(void)
+/* Asks all peers to acknowledge. Returns true while an answer is outstanding. */
+static bool say_bye(void)
 {
     bool is_due = false;
     for (size_t i = 0; i < books.by_tid.count; i++) {
@@ -636,7 +630,8 @@ bool direct_farewell(void)
     return is_due;
 }
 
-int direct_divert(void)
+/* Sends all unsent messages through the daemon. */
+static int divert(void)
 {
     int status = 0;
     for (size_t i = 0; i < books.by_tid.count && status == 0; i++) {
@@ -645,4 +640,36 @@ int direct_divert(void)
             status = route->carrier->rescue(route, false);
     }
     return status;
+}
+
+/* Waits as long as the peers keep reading. */
+static int wait_until_sent(void)
+{
+    int status = 0;
+    int64_t deadline_ns = task_now_ns() + PATIENCE_NS;
+    uint64_t sent_bytes = books.sent_bytes;
+    routes_flush();
+    while (status >= 0 && task_conn.xport && routes.unsent > 0) {
+        status = task_wait(deadline_ns);
+        const bool is_late = task_now_ns() >= deadline_ns && books.sent_bytes == sent_bytes;
+        if (status >= 0 && is_late)
+            status = divert();
+        if (is_late || books.sent_bytes != sent_bytes)
+            deadline_ns = task_now_ns() + PATIENCE_NS;
+        sent_bytes = books.sent_bytes;
+    }
+    return MIN_OF(status, 0);
+}
+
+/* A task that leaves also sends its unacknowledged messages through the daemon, because the kernel
+ * keeps the connections of an ended process for only a few minutes. */
+int direct_drain(bool is_leaving)
+{
+    if (!is_leaving)
+        return wait_until_sent();
+    const int64_t deadline_ns = task_now_ns() + PATIENCE_NS;
+    while (say_bye() && task_wait(deadline_ns) > 0)
+        continue;
+    close_all(true);
+    return 0;
 }

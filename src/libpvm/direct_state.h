@@ -41,13 +41,13 @@ struct direct;
 /* What a route is made of: two connections (stream.c), or the network of a multiprocessor
  * (fabric.c). */
 struct carrier {
+    const struct route_ops *row;
     /* Says in |invite| how this task is reached. 0; -1: it cannot be. */
     int (*invite)(struct direct *route, struct wire_tm_invite *invite);
     bool (*can_answer)(const struct invitation *invitation);
     void (*call)(struct direct *route, const struct invitation *invitation);
     /* It stands: the other side is told that this one listens. */
     void (*greet)(struct direct *route);
-    int (*send)(struct direct *route, const struct msg_desc *desc);
     /* What was not taken, or with |all| false not sent, goes by the daemon. 0 or an error. */
     int (*rescue)(struct direct *route, bool all);
     /* Takes in all that is there. */
@@ -73,6 +73,7 @@ struct write_progress {
 };
 
 struct direct {
+    struct client_route base;
     struct list link; /* among the dead */
     int tid;
     const struct carrier *carrier;
@@ -90,7 +91,7 @@ struct direct {
     struct direct_out out;
     struct write_progress progress;
     bool is_used;     /* the client layer sends by it */
-    bool is_unsent;   /* counted in direct_flags.unsent */
+    bool is_unsent;   /* counted in routes.unsent */
     bool is_out_lost; /* found where nothing could be done about it */
     bool said_bye, heard_bye;
     bool was_read;       /* by a glance, and not taken in yet */
@@ -98,7 +99,6 @@ struct direct {
 };
 
 extern struct direct_books {
-    struct client *client;
     struct map by_tid;
     struct list dead;    /* struct direct: freed when nobody looks at them any more */
     struct list invitations; /* came and not read */
@@ -128,6 +128,16 @@ extern struct direct_books {
 extern _Atomic int direct_heard_tid;
 
 /* ---- direct.c ---- */
+
+/* Slots that tcp_route and fabric_route have in common. Each serves the peers of both. */
+int direct_flush(void);
+int direct_drain(bool is_leaving);
+int64_t direct_arm(void);
+void direct_idle(void);
+void direct_close(void);
+void direct_forked(void);
+/* Runs |serve|, which counts in books.taken and books.status. Returns as route_ops.poll. */
+int direct_poll(void (*serve)(void));
 
 /* |invitation| is the invitation where there is one. */
 void direct_happens(struct direct *route, enum life_event event,
@@ -182,14 +192,13 @@ bool stall_lasts(struct direct *route);
 
 /* ---- fabric.c ---- */
 
-/* Takes in what came over the network of the nodes. */
-void network_pump(void);
+/* Returns false if input is waiting. *must_poll: input will not end a sleep, so keep it short. */
+bool network_may_sleep(bool *must_poll);
 /* Since the network was opened; zeros when it is not. */
 struct fabric_stats network_stats(void);
 void network_leave(void);
 void network_drop_target(void);
 void network_reclaim(void);
-void network_forked(void);
 
 /* ---- progress.c ---- */
 

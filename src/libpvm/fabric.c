@@ -19,13 +19,14 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <sys/random.h>
 #include <unistd.h>
 
 enum {
     MESSAGES_MAX = 4096, /* in one go: a caller may have found its own long since */
     STAY_NS = 50 * 1000 * 1000,
+    POLL_NS = 1000 * 1000, /* between two polls when input cannot end a sleep */
+    SENDS_PER_POLL = 16,
     SIGNALS_MAX = 32
 };
 
@@ -34,7 +35,6 @@ enum {
 static struct {
     struct fabric *fabric;
     struct endpoint *endpoint;
-    struct socket socket;
     int descriptor; /* to sleep on; -1 */
     uint64_t tag;
     uint64_t sends; /* when last looked */
@@ -42,9 +42,10 @@ static struct {
     int64_t over_since_ns;
     uint64_t events; /* when last looked, by who stays */
     int64_t lively_until_ns;
+    unsigned daemon_sends;
     bool was_tried;
     bool leaves_at_exit;
-} network = {.socket = {.fd = -1}, .descriptor = -1};
+} network = {.descriptor = -1};
 
 /* ---- the end ---- */
 
@@ -84,9 +85,9 @@ void network_drop_target(void)
 
 /* Whoever was to take it jumped out of his call, or a signal handler looks: an endpoint that is
  * closed writes nothing more, and the message comes by the daemon. */
-bool direct_has_stray(void)
+static bool has_stray_target(void)
 {
-    return network.fabric && !direct_flags.aim && fabric_has_target(network.fabric);
+    return network.fabric && !routes.posted && fabric_has_target(network.fabric);
 }
 
 void network_reclaim(void)
@@ -112,21 +113,12 @@ static unsigned setting(const char *name, unsigned usual)
     return value > 0 && value < 1000000 ? (unsigned)value : usual;
 }
 
-static void came(struct socket *socket)
+/* The descriptor only ends sleeps. It can stay readable without input, so it proves nothing. */
+static void listen_to(struct endpoint *endpoint)
 {
-    (void)socket; /* direct_pump() looks at the endpoint in any case */
-}
-
-/* The network's descriptor ends sleeps when it becomes readable; it may stay so for reasons of its
- * own, so it is no news by itself. The slot says that there is something to look at. */
-static int listen_to(struct endpoint *endpoint)
-{
-    network.socket = (struct socket){.fd = eventfd(0, EFD_CLOEXEC), .ready = came};
-    if (network.socket.fd < 0 || socket_add(&network.socket) < 0)
-        return -1;
     const int fd = endpoint->ops->descriptor(endpoint);
+    wait_changed();
     network.descriptor = fd >= 0 && wait_hear(fd) == 0 ? fd : -1;
-    return 0;
 }
 
 /* Libraries of some networks take the program's signals when they are loaded: it gets them back. */
@@ -166,14 +158,13 @@ static bool network_open(void)
     struct endpoint *endpoint = is_off ? NULL : endpoint_open(given && *given ? given : NULL);
     if (!endpoint)
         return false;
-    if (getrandom(&network.tag, sizeof(network.tag), 0) != sizeof(network.tag) ||
-        listen_to(endpoint) < 0) {
+    if (getrandom(&network.tag, sizeof(network.tag), 0) != sizeof(network.tag)) {
         endpoint->ops->close(endpoint);
         return false;
     }
     const struct fabric_config config = {
         .endpoint = endpoint,
-        .tid = (uint32_t)client_identity(books.client)->tid,
+        .tid = (uint32_t)client_identity(routes.client)->tid,
         .tag = network.tag,
         .sends_max = setting("PVM_FABRIC_SENDS", FABRIC_SENDS),
         .receives = setting("PVM_FABRIC_RECEIVES", FABRIC_RECEIVES),
@@ -181,11 +172,11 @@ static bool network_open(void)
         .target = direct_target};
     network.fabric = fabric_create(&config);
     network.endpoint = endpoint;
-    direct_flags.has_fabric = network.fabric != NULL;
-    if (network.fabric)
+    route_set_open(ROUTE_FABRIC, network.fabric != NULL);
+    if (network.fabric) {
+        listen_to(endpoint);
         progress_start(network.descriptor);
-    else
-        socket_close(&network.socket);
+    }
     /* What a network has taken over dies with this process; what sockets have does not. */
     if (!network.leaves_at_exit)
         network.leaves_at_exit = atexit(task_part) == 0;
@@ -200,20 +191,18 @@ void network_leave(void)
     network.descriptor = -1;
     if (network.fabric)
         fabric_destroy(network.fabric);
-    socket_close(&network.socket);
     network.fabric = NULL;
     network.was_tried = false;
-    direct_flags.has_fabric = false;
+    route_set_open(ROUTE_FABRIC, false);
 }
 
 /* The endpoint is the parent's, and so are its descriptors: to close anything would take it from
  * him. */
-void network_forked(void)
+static void network_forked(void)
 {
     progress_forked();
     network.fabric = NULL;
     network.descriptor = -1;
-    network.socket.fd = -1;
     network.was_tried = false;
 }
 
@@ -222,7 +211,7 @@ void network_forked(void)
 static int take_message(const struct fabric_news *news)
 {
     const struct direct *route = fabric_owner(news->peer);
-    const int status = client_input_desc(books.client, route->tid, &news->desc);
+    const int status = client_input_desc(routes.client, route->tid, &news->desc);
     if (status < 0)
         return status;
     books.taken++;
@@ -287,7 +276,7 @@ static void count_unsent(void)
     const uint64_t sends = fabric_stats(network.fabric).sends;
     books.sent_bytes += sends - network.sends;
     network.sends = sends;
-    for (size_t i = 0; direct_flags.unsent > 0 && i < books.by_tid.count; i++) {
+    for (size_t i = 0; routes.unsent > 0 && i < books.by_tid.count; i++) {
         struct direct *route = books.by_tid.entries[i].value;
         if (route->peer)
             direct_count_unsent(route, fabric_is_unsent(route->peer));
@@ -319,9 +308,9 @@ static bool is_lively(void)
 
 /* Who has made places for what another task lends stays until they are full, and that one until he
  * hears of it. Unless nothing comes: then both sleep, in this call and the next. */
-void network_pump(void)
+static void network_pump(void)
 {
-    if (direct_has_stray()) {
+    if (has_stray_target()) {
         give_up();
         return;
     }
@@ -341,9 +330,9 @@ bool direct_has_fabric_news(void)
 }
 
 /* A network that has something to move first may have it for as long as a peer does not answer. */
-bool direct_may_sleep(bool *must_look)
+bool network_may_sleep(bool *must_poll)
 {
-    *must_look = network.descriptor < 0 || fabric_is_moving(network.fabric) ||
+    *must_poll = network.descriptor < 0 || fabric_is_moving(network.fabric) ||
                  !network.endpoint->ops->may_sleep(network.endpoint);
     return !fabric_has_news(network.fabric);
 }
@@ -383,12 +372,13 @@ static void network_call(struct direct *route, const struct invitation *invitati
 
 static void network_greet(struct direct *route)
 {
-    client_watch(books.client, route->tid);
+    client_watch(routes.client, route->tid);
     fabric_say(route->peer, FABRIC_READY);
 }
 
-static int network_send(struct direct *route, const struct msg_desc *desc)
+static int network_send(struct client_route *base, const struct msg_desc *desc)
 {
+    struct direct *route = CONTAINER_OF(base, struct direct, base);
     const int status = fabric_put(route->peer, desc);
     network.over_since_ns = 0;
     direct_count_unsent(route, fabric_is_unsent(route->peer));
@@ -462,11 +452,11 @@ static bool network_farewell(struct direct *route)
     return fabric_has_unacked(route->peer);
 }
 
-const struct carrier by_network = {.invite = network_invite,
+const struct carrier by_network = {.row = &fabric_route,
+                                   .invite = network_invite,
                                    .can_answer = network_can_answer,
                                    .call = network_call,
                                    .greet = network_greet,
-                                   .send = network_send,
                                    .rescue = network_rescue,
                                    .read = network_read,
                                    .is_heard = network_is_heard,
@@ -475,3 +465,37 @@ const struct carrier by_network = {.invite = network_invite,
                                    .has_untold = network_has_untold,
                                    .tell = network_tell,
                                    .farewell = network_farewell};
+
+/* ---- the row ---- */
+
+static int network_poll(bool will_sleep)
+{
+    (void)will_sleep;
+    return direct_poll(network_pump);
+}
+
+/* Two nodes may still talk through the daemon. Poll now and then for the answer that sets up their
+ * direct route. A stray target must be dropped before the fabric makes progress. */
+static bool network_wants_poll(void)
+{
+    return ++network.daemon_sends % SENDS_PER_POLL == 0 || has_stray_target() ||
+           direct_has_fabric_news();
+}
+
+static int64_t network_arm(void)
+{
+    bool must_poll;
+    if (!network_may_sleep(&must_poll))
+        return 0;
+    return must_poll ? POLL_NS : direct_arm();
+}
+
+const struct route_ops fabric_route = {.send = network_send,
+                                       .poll = network_poll,
+                                       .wants_poll = network_wants_poll,
+                                       .flush = direct_flush,
+                                       .drain = direct_drain,
+                                       .arm = network_arm,
+                                       .idle = direct_idle,
+                                       .close = direct_close,
+                                       .forked = network_forked};

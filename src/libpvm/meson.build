@@ -1,20 +1,17 @@
 # libpvm3: a shared library that shows only the interface, and an archive of one object whose other
 # symbols are local, so that a program may have functions of its own with our names (decision D3).
 libpvm_sources = files('api_buf.c', 'api_group.c', 'api_handler.c', 'api_host.c', 'api_info.c',
-                       'api_mbox.c', 'api_msg.c', 'api_opt.c', 'api_proc.c', 'api_service.c',
-                       'catchout.c', 'data.c', 'error.c', 'find.c', 'helpers.c', 'latch.c',
-                       'conn.c', 'lock.c', 'siblings.c', 'start.c', 'task.c', 'trace.c', 'traced.c',
-                       'unix.c', 'want.c')
+  'api_mbox.c', 'api_msg.c', 'api_opt.c', 'api_proc.c', 'api_service.c', 'catchout.c', 'conn.c',
+  'data.c', 'error.c', 'find.c', 'helpers.c', 'latch.c', 'lock.c', 'route.c', 'scm.c',
+  'siblings.c', 'start.c', 'task.c', 'trace.c', 'traced.c', 'want.c', 'xport.c')
 libpvm_deps = [client_dep]
 if have_share
-  libpvm_sources += files('attach.c', 'direct.c', 'barrier.c', 'connect.c', 'module.c',
-                          'progress.c',
-                          'fabric.c', 'news.c', 'pairs.c',
-                          'scm.c', 'sealing.c', 'fd_broker.c', 'sockets.c', 'spin.c', 'stall.c',
-                          'stream.c', 'wait.c')
+  libpvm_sources += files('attach.c', 'barrier.c', 'connect.c', 'direct.c', 'fabric.c',
+    'fd_broker.c', 'module.c', 'news.c', 'pairs.c', 'progress.c', 'sealing.c', 'sockets.c',
+    'spin.c', 'stall.c', 'stream.c', 'wait.c')
   libpvm_deps += [share_dep, direct_dep, fabric_dep]
 else
-  libpvm_sources += files('absent_share.c')
+  libpvm_sources += files('wait_poll.c')
 endif
 libpvm_inc = [src_inc, pub_inc]
 configure_file(input: 'folders.h.in', output: 'folders.h',

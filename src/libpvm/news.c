@@ -3,6 +3,7 @@
  * Finding what peers published, feeding it to the client layer, and giving memory back. The way of
  * one small message that is already there: no call of the system, no allocation.
  */
+#include "libpvm/barrier.h"
 #include "libpvm/lock.h"
 #include "libpvm/pairs_state.h"
 #include "libpvm/wait.h"
@@ -12,7 +13,9 @@
 enum {
     QUIET_FEW = 4096, /* looks in vain after which a pair is left alone, while there are few */
     QUIET_MANY = 64,
-    FEW = 8
+    FEW = 8,
+    POLL_EACH_MAX = 64, /* messages from one pair before the next pair is served */
+    POLL_MAX = 4096     /* messages in one poll: the caller may already have its match */
 };
 
 /* ---- one pair ---- */
@@ -20,7 +23,7 @@ enum {
 static int feed(struct pair *pair)
 {
     const int source = pair == pairs.daemon ? (int)pair->desc.other_tid : pair->tid;
-    const int status = client_input_desc(pairs.client, source, &pair->desc);
+    const int status = client_input_desc(routes.client, source, &pair->desc);
     if (status < 0)
         return status;
     pair->owes |= !pair->desc.bytes;
@@ -105,6 +108,19 @@ int news_look(int most)
     return taken;
 }
 
+int news_poll(bool will_sleep)
+{
+    int came = 0, taken;
+    (void)will_sleep;
+    do {
+        taken = news_look(POLL_EACH_MAX);
+        if (taken < 0)
+            return came ? 1 : taken;
+        came += taken;
+    } while (taken > 0 && came < POLL_MAX);
+    return came > 0;
+}
+
 int news_look_at(int tid, int most)
 {
     struct pair *pair = pair_of_tid(tid);
@@ -134,6 +150,11 @@ bool news_exist(int tid)
         return exists_anywhere();
     /* Others may say something too, but the one that is waited for answers soonest. */
     return has_news(pair);
+}
+
+bool news_wants_poll(void)
+{
+    return news_exist(-1);
 }
 
 bool news_of_socket(void)
@@ -167,7 +188,7 @@ void news_sleep(void)
     shm_ready_sleep(&pairs.ready);
 }
 
-void news_awake(void)
+void news_disarm(void)
 {
     if (!wait_is_shown())
         shm_ready_awake(&pairs.ready);
@@ -181,7 +202,7 @@ static bool has_trimmable(void)
            stats.populated_bytes != pairs.trimmed_at;
 }
 
-bool news_has_idle_work(void)
+static bool has_idle_work(void)
 {
     if (has_trimmable())
         return true;
@@ -191,7 +212,16 @@ bool news_has_idle_work(void)
     return false;
 }
 
-bool news_idle(void)
+int64_t news_arm(void)
+{
+    news_sleep();
+    barrier_arm();
+    if (news_exist(-1) || barrier_is_over())
+        return 0;
+    return has_idle_work() ? ROUTE_IDLE_NS : INT64_MAX;
+}
+
+void news_idle(void)
 {
     for (size_t i = 0; i < pairs.by_tid.count; i++) {
         struct pair *pair = pairs.by_tid.entries[i].value;
@@ -204,10 +234,6 @@ bool news_idle(void)
             pair->peer.doorbell >= 0)
             share_doorbell(pair->peer.doorbell);
     }
-    if (!has_trimmable())
-        return false;
-    if (shm_heap_trim(pairs.own.heap))
-        return true;
-    pairs.trimmed_at = shm_heap_stats(pairs.own.heap).populated_bytes;
-    return false;
+    if (has_trimmable() && !shm_heap_trim(pairs.own.heap))
+        pairs.trimmed_at = shm_heap_stats(pairs.own.heap).populated_bytes;
 }

@@ -3,7 +3,8 @@
 #include "libpvm/pairs.h"
 
 #include "base/mem.h"
-#include "libpvm/direct.h"
+#include "libpvm/barrier.h"
+#include "libpvm/conn.h"
 #include "libpvm/error.h"
 #include "libpvm/pairs_state.h"
 #include "libpvm/fd_broker.h"
@@ -53,7 +54,7 @@ int own_open(void)
     }
     shm_ready_init(&pairs.ready, pairs.own.inbox, pairs.own.header);
     pairs_flags.doorbell = pairs.own.fds[2];
-    pairs_flags.is_open = true;
+    route_set_open(ROUTE_SHM, true);
     pairs_flags.hears_socket = !broker_is_used();
     wait_changed();
     if (wait_is_shown())
@@ -66,6 +67,7 @@ struct pair *pair_create(int tid)
     struct pair *pair = mem_calloc(1, sizeof(*pair));
     if (!pair)
         return NULL;
+    pair->route.send = shm_route.send;
     pair->tid = tid;
     pair->peer.doorbell = -1;
     pair->pace_every = PACE_EVERY_MIN;
@@ -111,7 +113,7 @@ static void pair_free(struct pair *pair)
 void pair_close(struct pair *pair)
 {
     if (pair->has_route && pairs.index)
-        client_set_route(pairs.client, pair->tid, NULL); /* to forget needs no memory */
+        client_set_route(routes.client, pair->tid, NULL); /* to forget needs no memory */
     pairs.routed -= pair->has_route;
     map_remove(&pairs.by_tid, (uint32_t)pair->tid);
     if (pairs.recent == pair)
@@ -136,7 +138,7 @@ void pair_close(struct pair *pair)
 
 int pair_use(struct pair *pair)
 {
-    if (client_set_route(pairs.client, pair->tid, pair) < 0)
+    if (client_set_route(routes.client, pair->tid, &pair->route) < 0)
         return -1;
     pair->has_route = true;
     pairs.routed++;
@@ -146,19 +148,18 @@ int pair_use(struct pair *pair)
 void pair_spoil(struct pair *pair)
 {
     pair->is_bad = true;
-    pairs_flags.has_work = true;
+    route_set_busy(ROUTE_SHM, true);
 }
 
 /* ---- life ---- */
 
-void pairs_enrolled(struct client *client, uint32_t index)
+void pairs_enrolled(uint32_t index)
 {
-    pairs.client = client;
     /* Enrolled anew by a signal handler, below a wait of the life before: does without. */
     pairs.index = index < SHM_INDEX_MAX && !pairs.must_leave ? index : 0;
 }
 
-void pairs_leave(void)
+static void pairs_leave(void)
 {
     broker_clear();
     pairs_flags = (struct pairs_flags){.doorbell = -1};
@@ -176,8 +177,16 @@ void pairs_leave(void)
     pairs = (struct pairs){.own = {.fds = {-1, -1, -1}}};
 }
 
-void pairs_forked(void)
+/* Messages that were received stay readable. */
+static void pairs_close(void)
 {
+    barriers_leave();
+    pairs_leave();
+}
+
+static void pairs_forked(void)
+{
+    barriers_forked();
     broker_clear();
     for (size_t i = 0; i < pairs.by_tid.count; i++) {
         const struct pair *pair = pairs.by_tid.entries[i].value;
@@ -243,7 +252,7 @@ static struct buf *route_room(void *context, size_t wanted)
 {
     (void)context;
     struct buf *buf = pairs_room(wanted);
-    return buf || !direct_flags.has_fabric ? buf : buf_create(wanted);
+    return buf || !ROUTE_IS_OPEN(ROUTE_FABRIC) ? buf : buf_create(wanted);
 }
 
 static void route_wanted(void *context, int tid)
@@ -255,7 +264,7 @@ static void route_wanted(void *context, int tid)
         0)
         return;
     pairs.wants[pairs.want_count++] = tid;
-    pairs_flags.has_work = true;
+    route_set_busy(ROUTE_SHM, true);
 }
 
 static void wake(struct pair *pair)
@@ -267,7 +276,7 @@ static void wake(struct pair *pair)
         return;
     }
     pair->must_wake = true;
-    pairs_flags.has_work = true;
+    route_set_busy(ROUTE_SHM, true);
 }
 
 static bool is_behind(const struct pair *pair)
@@ -308,10 +317,9 @@ static int send_short_of_memory(struct pair *pair, const struct msg_desc *desc)
     return result == SHM_OK ? 1 : result == SHM_NO_MEMORY ? PvmNoMem : 0;
 }
 
-static int route_send(void *context, void *route, const struct msg_desc *desc)
+static int pair_send(struct client_route *route, const struct msg_desc *desc)
 {
-    (void)context;
-    struct pair *pair = route;
+    struct pair *pair = CONTAINER_OF(route, struct pair, route);
     struct msg_desc stamped = *desc;
     stamped.time = share_ticks();
     int status = 1;
@@ -329,11 +337,22 @@ static int route_send(void *context, void *route, const struct msg_desc *desc)
         pace(pair);
     /* By the daemon, while a shorter way is being made: task_flush() is to look whether it is. */
     if (pair == pairs.daemon && pairs.routed < pairs.by_tid.count)
-        pairs_flags.has_work = true;
+        route_set_busy(ROUTE_SHM, true);
     return status;
 }
 
-struct client_routes pairs_routes(void)
+void pairs_callbacks(struct client_routes *callbacks)
 {
-    return (struct client_routes){.room = route_room, .send = route_send, .wanted = route_wanted};
+    callbacks->room = route_room;
+    callbacks->wanted = route_wanted;
 }
+
+const struct route_ops shm_route = {.send = pair_send,
+                                    .poll = news_poll,
+                                    .wants_poll = news_wants_poll,
+                                    .flush = conn_flush,
+                                    .arm = news_arm,
+                                    .disarm = news_disarm,
+                                    .idle = news_idle,
+                                    .close = pairs_close,
+                                    .forked = pairs_forked};

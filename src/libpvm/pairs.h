@@ -15,7 +15,7 @@
 #ifndef LIBPVM_PAIRS_H
 #define LIBPVM_PAIRS_H
 
-#include "client/client.h"
+#include "libpvm/route.h"
 #include "libpvm/xport.h"
 
 #include <stdbool.h>
@@ -25,8 +25,6 @@
 
 /* What inline functions and waiting need at a glance. */
 struct pairs_flags {
-    bool is_open;      /* there is a segment: news may come by memory */
-    bool has_work;     /* pairs_work() has something to do */
     bool hears_socket; /* memory tells when the daemon has written to the socket */
     int doorbell;          /* eventfd of the own segment; -1 without */
 };
@@ -35,18 +33,14 @@ extern struct pairs_flags pairs_flags;
 /* ---- pairs.c ---- */
 
 /* The callbacks for client_create(). */
-struct client_routes pairs_routes(void);
+void pairs_callbacks(struct client_routes *callbacks);
 /* Memory is shared with |tid|, or it is not known yet that it cannot be. */
 bool pairs_may_share(int tid);
 /* A buffer in the segment, of |wanted| bytes or of the largest size there is. NULL: none there, or
  * no memory. */
 struct buf *pairs_room(size_t wanted);
 /* The daemon gave this task |index|; 0 = it cannot share. */
-void pairs_enrolled(struct client *client, uint32_t index);
-/* The connection is gone: everything is closed. What is queued and kept stays readable. */
-void pairs_leave(void);
-/* In the child of a fork: descriptors are closed, everything else is forgotten. */
-void pairs_forked(void);
+void pairs_enrolled(uint32_t index);
 /* A wait that looks at pairs begins, and ends. */
 void pairs_watch_begin(void);
 void pairs_watch_end(void);
@@ -79,12 +73,13 @@ int news_drain_daemon(void);
 /* Gives back what is done with and says that this task sleeps; then news_exist() is to be asked
  * once more. */
 void news_sleep(void);
-void news_awake(void);
-/* Some tenths of a second went by in sleep: memory is returned to the system, and to its owners.
- * True: call again, as long later. */
-bool news_idle(void);
-/* Whether news_idle() would have something to do. */
-bool news_has_idle_work(void);
+
+/* Slots of shm_route. */
+int news_poll(bool will_sleep);
+bool news_wants_poll(void);
+int64_t news_arm(void);
+void news_disarm(void);
+void news_idle(void);
 
 #pragma GCC visibility pop
 

@@ -10,6 +10,7 @@
 #pragma GCC visibility push(hidden)
 
 struct pair {
+    struct client_route route;
     struct shm_pair *shm;
     struct share_peer peer; /* when joined */
     int tid;
@@ -30,7 +31,6 @@ struct pair {
 };
 
 struct pairs {
-    struct client *client;
     uint32_t index; /* own; 0 = no sharing */
     struct share_own own;
     struct shm_ready_set ready;

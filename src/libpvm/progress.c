@@ -43,14 +43,14 @@ static bool move(const struct progress *progress, bool *is_busy)
 {
     lock_enter();
     const bool is_open = moving.current == progress;
-    const bool came = is_open && direct_pump(false) != 0;
+    const bool came = is_open && routes_poll(ROUTES_DIRECT, true) != 0;
     if (came)
         lock_news();
     if (is_open && task_conn.xport)
-        conn_push(books.client);
-    bool must_look = true;
+        conn_flush();
+    bool must_poll = true;
     /* A descriptor that is readable and brings nothing is not to be asked again at once. */
-    *is_busy = is_open && (!direct_may_sleep(&must_look) || must_look || !(came || *is_busy));
+    *is_busy = is_open && (!network_may_sleep(&must_poll) || must_poll || !(came || *is_busy));
     lock_leave();
     return is_open;
 }

@@ -2,9 +2,14 @@
 /* Descriptors beside bytes: see the header. */
 #include "libpvm/scm.h"
 
+#include "base/check.h"
+#include "base/platform.h"
+
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#if HAVE_SHARE
 
 /* Room and alignment for the descriptors of one message. */
 union control {
@@ -59,6 +64,26 @@ ssize_t scm_write(int fd, struct iovec *vectors, int count, const int *fds, size
     }
     return sendmsg(fd, &message, MSG_NOSIGNAL);
 }
+
+#else
+
+ssize_t scm_read(int fd, struct iovec *vectors, int count, uint64_t position,
+                 struct scm_queue *queue)
+{
+    (void)position;
+    (void)queue;
+    return readv(fd, vectors, count);
+}
+
+ssize_t scm_write(int fd, struct iovec *vectors, int count, const int *fds, size_t fd_count)
+{
+    const struct msghdr message = {.msg_iov = vectors, .msg_iovlen = count};
+    (void)fds;
+    CHECK(fd_count == 0);
+    return sendmsg(fd, &message, MSG_NOSIGNAL);
+}
+
+#endif
 
 int scm_take(struct scm_queue *queue, int *fds, size_t count)
 {

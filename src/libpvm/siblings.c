@@ -40,7 +40,7 @@ static bool hook(void *argument, int mid, int tag)
         output_message(client);
     else if (tag == TAG_CONTROL_SIBLINGS)
         siblings_message(client);
-    else if (tag == TAG_CONTROL_DIRECT)
+    else if (HAVE_SHARE && tag == TAG_CONTROL_DIRECT)
         direct_message(client, source);
     else if (tag >= TAG_CONTROL_SETTRACE && tag <= TAG_CONTROL_SETTRCOPT)
         trace_control(client, tag);

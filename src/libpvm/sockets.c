@@ -3,7 +3,7 @@
 #include "libpvm/sockets.h"
 
 #include "base/check.h"
-#include "libpvm/direct.h"
+#include "libpvm/route.h"
 #include "libpvm/wait.h"
 
 #include <errno.h>
@@ -44,7 +44,7 @@ int socket_add(struct socket *socket)
         socket->wants_write = false;
         sockets.at[slot] = socket;
         sockets.count++;
-        direct_flags.is_open = true;
+        route_set_open(ROUTE_TCP, true);
         return 0;
     }
     close(socket->fd);
@@ -58,7 +58,7 @@ int socket_release(struct socket *socket)
     wait_drop(fd);
     sockets.at[socket->slot] = NULL;
     sockets.count--;
-    direct_flags.is_open = sockets.count > 0;
+    route_set_open(ROUTE_TCP, sockets.count > 0);
     socket->fd = -1;
     return fd;
 }

@@ -35,7 +35,7 @@ static void check(struct direct *route, int64_t now_ns)
         progress->since_ns = 0;
     } else if (now_ns - progress->since_ns >= STALL_NS) {
         progress->is_stalled = true;
-        direct_flags.has_work = true; /* frames for the daemon */
+        route_set_busy(ROUTES_DIRECT, true); /* frames for the daemon */
         if (route->carrier->rescue(route, true) == 0)
             progress->since_ns = 0;
     }
@@ -84,7 +84,7 @@ void stall_watch(struct direct *route)
     if (!books.stall_check_ns)
         timer_set(true);
     else if (now_ns >= books.stall_check_ns)
-        direct_flags.has_work = true; /* a task that only sends would not see the timer */
+        route_set_busy(ROUTES_DIRECT, true); /* a task that only sends would not see the timer */
 }
 
 bool stall_lasts(struct direct *route)

@@ -320,9 +320,9 @@ static bool is_there(void)
     struct find find;
     find_daemon(&find);
     for (size_t i = 0; i < find.count; i++) {
-        struct xport *xport = xport_unix_connect(find.paths[i]);
+        struct xport *xport = xport_connect(find.paths[i]);
         if (xport) {
-            xport->ops->close(xport);
+            xport_close(xport);
             return true;
         }
     }

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "libpvm/pairs_state.h"
+#include "libpvm/wait.h"
 
 #include "pvm3.h"
 
@@ -31,7 +32,7 @@ struct buf *direct_room(size_t wanted)
 static void out_lost(struct direct *route)
 {
     route->is_out_lost = true;
-    direct_flags.has_work = true;
+    route_set_busy(ROUTES_DIRECT, true);
 }
 
 void stream_push(struct direct *route)
@@ -71,8 +72,9 @@ static void tell(struct direct *route, bool at_once)
         stream_push(route);
 }
 
-static int stream_send(struct direct *route, const struct msg_desc *desc)
+static int stream_send(struct client_route *base, const struct msg_desc *desc)
 {
+    struct direct *route = CONTAINER_OF(base, struct direct, base);
     if (route->is_out_lost || direct_out_is_stuck(&route->out) ||
         route->out.unacked_bytes > UNACKED_BYTES_MAX || stall_lasts(route)) {
         if (route->progress.since_ns)
@@ -84,7 +86,8 @@ static int stream_send(struct direct *route, const struct msg_desc *desc)
         return PvmNoMem;
     stream_push(route);
     stall_watch(route);
-    direct_flags.has_work |= route->out.unacked_bytes > UNACKED_LOOK_BYTES;
+    if (route->out.unacked_bytes > UNACKED_LOOK_BYTES)
+        route_set_busy(ROUTES_DIRECT, true);
     return 1;
 }
 
@@ -123,7 +126,7 @@ static void stream_close_out(struct direct *route)
 /* 0 or PvmNoMem. */
 static int take_message(struct direct *route)
 {
-    const int status = client_input_desc(books.client, route->tid, &route->in.desc);
+    const int status = client_input_desc(routes.client, route->tid, &route->in.desc);
     if (status < 0)
         return status;
     books.taken++;
@@ -161,7 +164,7 @@ static int take(struct direct *route, enum direct_in_result result)
             tell(route, true);
         break;
     case DIRECT_IN_TOLD:
-        if (direct_flags.aim && direct_in_begins(&route->in))
+        if (routes.posted && direct_in_begins(&route->in))
             aim(route);
         break;
     case DIRECT_IN_NO_MEMORY:
@@ -227,7 +230,7 @@ void stream_reclaim(void)
 /* With |was_read| what has come is here, and what comes now the set says again. */
 static void stream_read(struct direct *route, bool was_read)
 {
-    if (route->in.target && !direct_flags.aim) {
+    if (route->in.target && !routes.posted) {
         stream_drop_target();
         return;
     }
@@ -344,11 +347,11 @@ static bool farewell(struct direct *route)
     return true;
 }
 
-const struct carrier by_stream = {.invite = connect_invite,
+const struct carrier by_stream = {.row = &tcp_route,
+                                  .invite = connect_invite,
                                   .can_answer = connect_can_answer,
                                   .call = connect_call,
                                   .greet = greet,
-                                  .send = stream_send,
                                   .rescue = stream_rescue,
                                   .read = read_last,
                                   .is_heard = is_heard,
@@ -357,3 +360,19 @@ const struct carrier by_stream = {.invite = connect_invite,
                                   .has_untold = has_untold,
                                   .tell = tell_at_once,
                                   .farewell = farewell};
+
+static int stream_poll(bool will_sleep)
+{
+    if (!will_sleep && !sockets_have_news())
+        wait_look();
+    return direct_poll(sockets_serve);
+}
+
+const struct route_ops tcp_route = {.send = stream_send,
+                                    .poll = stream_poll,
+                                    .flush = direct_flush,
+                                    .drain = direct_drain,
+                                    .arm = direct_arm,
+                                    .idle = direct_idle,
+                                    .close = direct_close,
+                                    .forked = direct_forked};

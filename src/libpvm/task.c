@@ -5,7 +5,6 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "client/timeout.h"
-#include "libpvm/direct.h"
 #include "libpvm/error.h"
 #include "libpvm/find.h"
 #include "libpvm/barrier.h"
@@ -14,6 +13,7 @@
 #include "libpvm/conn.h"
 #include "libpvm/lock.h"
 #include "libpvm/pairs.h"
+#include "libpvm/route.h"
 #include "libpvm/trace.h"
 #include "libpvm/wait.h"
 #include "libpvm/want.h"
@@ -32,15 +32,8 @@
 
 enum {
     ENROL_WAIT_S = 30,
-    LOOKS_PER_PUMP = 256,           /* looks at shared memory alone */
-    LOOKS_AT_DAEMON = 16,           /* sends by the daemon, likewise */
-    LOOK_QUEUED_MAX = 64,           /* who has so many messages waiting does not look for more */
-    PUMP_EACH_MAX = 64,             /* messages of one pair before the next has its turn */
-    PUMP_MAX = 4096,                /* in one go: a caller may have found its own long since */
-    PATIENCE_NS = 50 * 1000 * 1000, /* with one that reads nothing of a direct route */
-    FAREWELL_NS = 50 * 1000 * 1000,
-    LOOK_NS = 1000 * 1000,      /* between two looks, where nothing tells of news */
-    IDLE_NS = 200 * 1000 * 1000 /* of sleep, after which memory is given back */
+    LOOKS_PER_PUMP = 256, /* receives that check only shared memory, between two full polls */
+    LOOK_QUEUED_MAX = 64  /* with so many messages queued, task_look() fetches no more */
 };
 
 static struct {
@@ -91,11 +84,10 @@ static void environment_inherit(void)
 struct client *task_client(void)
 {
     if (!task.client) {
-        struct client_config config = {.routes = pairs_routes(),
+        struct client_config config = {.routes = routes_callbacks(),
                                        .signature = client_signature_native(),
                                        .wants_reasons = true};
-        direct_routes(&config.routes);
-        task.client = client_create(&config);
+        routes.client = task.client = client_create(&config);
         if (!task.client)
             return NULL;
         environment_inherit();
@@ -113,10 +105,10 @@ int task_tid(void)
 
 int task_descriptor(void)
 {
-    const int shown = task_conn.xport ? wait_show() : -1;
+    const int shown = HAVE_SHARE && task_conn.xport ? wait_show() : -1;
     if (shown < 0)
         return conn_descriptor();
-    if (pairs_flags.is_open)
+    if (ROUTE_IS_OPEN(ROUTE_SHM))
         news_sleep();
     task_show();
     return shown;
@@ -139,18 +131,15 @@ int task_set_name(const char *name)
 static void disconnect(void)
 {
     struct xport *xport = task_conn.xport;
-    task_conn.xport = NULL;
-    direct_leave(false);
+    routes_close();
     const struct wait_fds fds = wait_end();
-    barriers_leave();
-    pairs_leave();
     if (task.client)
         client_leave(task.client);
     internal_reset();
     data_refresh();
     lock_wait_out();
     wait_fds_close(fds);
-    conn_close(xport);
+    xport_close(xport);
 }
 
 /* ---- taking in, sending ---- */
@@ -168,62 +157,16 @@ bool task_was_lost(void)
     return task.was_lost;
 }
 
-/* 1, 0, or an error. */
-static int pump_pairs(void)
-{
-    int came = 0, taken;
-    do {
-        taken = news_look(PUMP_EACH_MAX);
-        if (taken < 0)
-            return came ? 1 : taken;
-        came += taken;
-    } while (taken > 0 && came < PUMP_MAX);
-    return came > 0;
-}
-
-/* With shared memory the socket has something only when it is said to. The word may be lost: some
- * looks are made for nothing. */
-static bool is_socket_due(void)
-{
-    const bool is_said = pairs_flags.is_open && news_of_socket();
-    return wait_socket_came() || is_said || !pairs_flags.hears_socket || wait_is_shown() ||
-           ++task.looks % LOOKS_PER_PUMP == 0;
-}
-
-/* What the books of direct routes put off; a connection that is lost is found by the next who
- * looks. */
-static void work_directly(void)
-{
-    if (!direct_flags.has_work || !task_conn.xport || task_tid() == 0)
-        return;
-    direct_work(task.client);
-    conn_push(task.client);
-}
-
 /* With |is_waiting| the caller sleeps next if nothing is found: the system is then asked once. */
 static int pump(bool is_waiting)
 {
     if (!task_conn.xport)
         return PvmSysErr;
-    int came = pairs_flags.is_open ? pump_pairs() : 0;
+    int came = routes_poll(ROUTES_BUILT, is_waiting);
     if (came < 0)
-        return came;
-    if (is_socket_due()) {
-        const int status = conn_pump(task.client);
-        if (status < 0)
-            return status == PvmSysErr ? lost() : status;
-        came |= status;
-        /* A task that only polls must answer an offer of shared memory too. */
-        if (pairs_flags.has_work)
-            conn_push(task.client);
-    }
-    if (direct_flags.is_open) {
-        const int status = direct_pump(!is_waiting);
-        if (status < 0 && !came)
-            return status;
-        came |= status > 0;
-    }
-    work_directly();
+        return came == PvmSysErr ? lost() : came;
+    if (routes.busy)
+        routes_flush();
     if (client_is_lacking(task.client) && client_skip_missing(task.client, (uint64_t)task_now_ns()))
         came = 1;
     if (came)
@@ -244,7 +187,8 @@ int task_pump_before_wait(void)
 
 int task_look(int tid)
 {
-    if (!pairs_flags.hears_socket || wait_is_shown() || ++task.looks % LOOKS_PER_PUMP == 0)
+    if (!HAVE_SHARE || !pairs_flags.hears_socket || wait_is_shown() ||
+        ++task.looks % LOOKS_PER_PUMP == 0)
         return MIN_OF(task_pump(), 0);
     int taken = tid > 0 ? news_look_at(tid, 1) : -1;
     if (taken < 0 && client_stats(task.client).messages_queued < LOOK_QUEUED_MAX) {
@@ -262,7 +206,7 @@ int task_look(int tid)
 /* After an answer of the daemon, polls can find every message that has come. No handler runs. */
 static void catch_up(void)
 {
-    if (pairs_flags.is_open && pump_pairs() > 0)
+    if (routes_poll(ROUTE_SHM, false) > 0)
         lock_news();
     client_see_all(task.client);
 }
@@ -272,7 +216,7 @@ static int push(void)
 {
     if (!task_conn.xport)
         return PvmSysErr;
-    const int status = conn_push(task.client);
+    const int status = conn_flush();
     if (status == 0)
         return 0;
     /* The daemon may have said more before it closed; then it is gone. */
@@ -280,48 +224,20 @@ static int push(void)
     return pumped < 0 ? pumped : lost();
 }
 
-/* Waits while the other sides read; what they do not read goes by the daemon. */
-static int flush_directly(void)
-{
-    int status = 0;
-    int64_t deadline_ns = task_now_ns() + PATIENCE_NS;
-    uint64_t sent_bytes = direct_sent_bytes();
-    work_directly();
-    while (status >= 0 && task_conn.xport && direct_flags.unsent > 0) {
-        status = task_wait(deadline_ns);
-        const bool is_late = task_now_ns() >= deadline_ns && direct_sent_bytes() == sent_bytes;
-        if (status >= 0 && is_late)
-            status = direct_divert();
-        if (is_late || direct_sent_bytes() != sent_bytes)
-            deadline_ns = task_now_ns() + PATIENCE_NS;
-        sent_bytes = direct_sent_bytes();
-    }
-    return MIN_OF(status, 0);
-}
-
-/* Nodes that still send by the daemon: what makes their own way comes by it, or by the network. */
-static bool is_network_due(void)
-{
-    return direct_flags.has_fabric &&
-           (++task.looks % LOOKS_AT_DAEMON == 0 || direct_has_stray() || direct_has_fabric_news());
-}
-
 int task_flush(void)
 {
-    if (client_out_is_empty(task.client) && !pairs_flags.has_work && !direct_flags.has_work &&
-        direct_flags.unsent == 0 && task_conn.xport)
+    if (client_out_is_empty(task.client) && !(routes.busy | routes.unsent) && task_conn.xport)
         return 0;
-    const bool has_waited = direct_flags.unsent > 0;
-    int status = has_waited ? flush_directly() : 0;
-    if (status >= 0 && direct_flags.has_work)
+    const bool has_waited = routes.unsent > 0;
+    int status = has_waited ? routes_drain(false) : 0;
+    if (status >= 0 && (routes.busy & ROUTES_DIRECT))
         status = task_pump();
     if (status >= 0)
         status = push();
     while (status >= 0 && task_conn.xport && !client_out_is_empty(task.client))
         status = task_wait(TASK_FOREVER);
     /* Who only sends would never learn that there is a better way. */
-    if (status >= 0 &&
-        ((pairs_flags.is_open && news_exist(-1)) || (!has_waited && is_network_due())))
+    if (status >= 0 && routes_want_poll(has_waited ? ROUTE_SHM : ROUTES_BUILT))
         status = task_pump();
     task_show();
     return status < 0 ? status : task_conn.xport ? 0 : PvmSysErr;
@@ -329,10 +245,10 @@ int task_flush(void)
 
 void task_show(void)
 {
-    while (wait_is_shown()) {
+    while (HAVE_SHARE && wait_is_shown()) {
         const bool is_waiting = client_stats(task.client).messages_queued > 0;
         wait_show_waiting(is_waiting);
-        if (is_waiting || !pairs_flags.is_open)
+        if (is_waiting || !ROUTE_IS_OPEN(ROUTE_SHM))
             return;
         /* A ring that was forgotten just now may have been for something not seen yet. */
         news_sleep();
@@ -344,29 +260,21 @@ void task_show(void)
 /* ---- waiting ---- */
 
 /* What other threads sleep on stays armed: senders ring as long as anybody sleeps. */
-static void awake(void)
+static void disarm(void)
 {
-    if (pairs_flags.is_open && !lock_is_polled())
-        news_awake();
+    if (!lock_is_polled())
+        routes_disarm();
 }
 
-/* Everything is ready for a sleep, and nothing came while it was made so. *must_look: as
- * direct_may_sleep(). */
-static bool may_sleep(bool *must_look)
+/* Prepares a sleep. Returns its limit in nanoseconds, as route_ops.arm does. */
+static int64_t arm(void)
 {
-    if (wait_is_shown())
+    if (HAVE_SHARE && wait_is_shown())
         wait_show_waiting(false);
-    *must_look = false;
-    if (direct_flags.has_fabric && !direct_may_sleep(must_look))
-        return false;
-    if (!pairs_flags.is_open)
-        return true;
-    news_sleep();
-    barrier_arm();
-    if (!news_exist(-1) && !barrier_is_over())
-        return true;
-    awake();
-    return false;
+    const int64_t sleep_ns = routes_arm();
+    if (sleep_ns == 0)
+        disarm();
+    return client_is_lacking(task.client) ? MIN_OF(sleep_ns, ROUTE_IDLE_NS) : sleep_ns;
 }
 
 /* Sleeps for all threads, without the lock: 1; 0 = |deadline_ns| has come; -1 = what is done in
@@ -386,12 +294,10 @@ static bool is_same(unsigned enrolment)
 /* What a sleep was followed by: 1 = something may have come, 0, or an error. */
 static int after_sleep(int ready, uint64_t began)
 {
-    awake();
-    if (ready < 0 && pairs_flags.is_open)
-        news_idle();
-    if (ready < 0 && direct_flags.is_open)
-        direct_idle();
-    if (ready > 0)
+    disarm();
+    if (ready < 0)
+        routes_idle();
+    if (HAVE_SHARE && ready > 0)
         wait_learn(began);
     const int status = push();
     return status < 0 ? status : task_pump();
@@ -403,10 +309,10 @@ static int after_spin(int tid)
     if (barrier_is_over())
         return 1;
     int taken = 0; /* by memory or the network of nodes; a connection is the pump's */
-    if (pairs_flags.is_open)
+    if (ROUTE_IS_OPEN(ROUTE_SHM))
         taken = tid > 0 ? news_look_at(tid, 1) : news_look(1);
-    if (taken <= 0 && direct_flags.has_fabric)
-        taken = direct_pump(false);
+    if (taken <= 0 && ROUTE_IS_OPEN(ROUTE_FABRIC))
+        taken = routes_poll(ROUTE_FABRIC, true);
     if (taken <= 0) {
         const int status = task_pump();
         return status < 0 ? status : 1;
@@ -431,24 +337,22 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
     if (want_flags.is_asked && tell_want(want, deadline_ns) < 0)
         return PvmSysErr;
     const bool wants_write = !client_out_is_empty(task.client);
-    const uint64_t began = wait_moment();
+    const uint64_t began = HAVE_SHARE ? wait_moment() : 0;
     /* Meanwhile the handler of a signal may look: nothing lands in memory of this call. */
-    const struct want *aim = direct_aim(NULL);
-    const bool has_spun = !wants_write && (pairs_flags.is_open || direct_flags.is_open) &&
+    const struct want *posted = routes.posted;
+    routes.posted = NULL;
+    const bool has_spun = ROUTE_IS_OPEN(ROUTE_SHM | ROUTES_DIRECT) && !wants_write &&
                           wait_spin(want->tid);
-    direct_aim(aim);
+    routes.posted = posted;
     if (has_spun)
         return after_spin(want->tid);
-    bool must_look;
-    if (!may_sleep(&must_look)) {
+    const int64_t sleep_ns = arm();
+    if (sleep_ns == 0) {
         const int status = task_pump();
         return status < 0 ? status : 1;
     }
     want_note(want, deadline_ns);
-    const bool may_idle = (pairs_flags.is_open && news_has_idle_work()) ||
-                          (direct_flags.is_open && direct_has_idle_work()) ||
-                          client_is_lacking(task.client);
-    const int64_t idle_ns = may_idle ? task_now_ns() + IDLE_NS : INT64_MAX;
+    const int64_t idle_ns = sleep_ns == INT64_MAX ? INT64_MAX : task_now_ns() + sleep_ns;
     const unsigned enrolment = task.enrolments;
     struct wait_for wait = {.wants_write = wants_write};
     wait_prepare(&wait);
@@ -457,12 +361,10 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
     if (lock_wait_begin(&lock, deadline_ns, wants_write)) {
         wait.kick = lock.kick;
         wait.deadline_ns = MIN_OF(lock.deadline_ns, idle_ns);
-        if (must_look)
-            wait.deadline_ns = MIN_OF(wait.deadline_ns, task_now_ns() + LOOK_NS);
-        direct_aim(NULL); /* as above */
+        routes.posted = NULL; /* as above */
         const int ready = sleep_as(&wait, lock.deadline_ns);
         lock_wait_end(&lock);
-        direct_aim(aim);
+        routes.posted = posted;
         status = is_same(enrolment) ? after_sleep(ready, began) : PvmSysErr;
         lock_wait_done(&lock);
     }
@@ -530,13 +432,8 @@ int task_done(int wait)
  * touched. */
 static void forked(void)
 {
-    if (task_conn.xport)
-        close(conn_descriptor());
-    task_conn = (struct daemon_conn){0};
     wait_fds_close(wait_end());
-    barriers_forked();
-    pairs_forked();
-    direct_forked();
+    routes_forked();
     task.client = NULL;
     pvmmytid = -1;
     pvmmyupid = -1;
@@ -582,7 +479,7 @@ static int connect_daemon(void)
     if (find.count == 0)
         return explain(PvmSysErr, "%s; mend that, or set PVM_TMP to another folder", find.error);
     for (size_t i = 0; i < find.count; i++) {
-        struct xport *xport = xport_unix_connect(find.paths[i]);
+        struct xport *xport = xport_connect(find.paths[i]);
         if (!xport) {
             const int error = errno;
             if (i + 1 < find.count)
@@ -592,12 +489,12 @@ static int connect_daemon(void)
                 return explain_absence(find.error);
             return explain(PvmSysErr, "cannot connect to the daemon at %s", find.error);
         }
-        if (check_peer(xport->ops->descriptor(xport)) < 0) {
+        if (check_peer(xport_descriptor(xport)) < 0) {
             explain(PvmSysErr, "%s: the daemon there belongs to another user", find.paths[i]);
-            xport->ops->close(xport);
+            xport_close(xport);
             continue;
         }
-        task_conn.xport = xport;
+        conn_open(xport);
         task.enrolments++;
         wait_begin(conn_descriptor());
         return 0;
@@ -664,24 +561,13 @@ int task_enrol(void)
     return 0;
 }
 
-/* What the others have not taken in a moment is sent by the daemon, too: connections of a process
- * that is gone live on for minutes only. */
-static void leave_directly(void)
-{
-    const int64_t deadline_ns = task_now_ns() + FAREWELL_NS;
-    while (direct_flags.is_open && direct_farewell() && task_wait(deadline_ns) > 0)
-        continue;
-    if (direct_flags.is_open)
-        direct_leave(true);
-}
-
 /* A handler that interrupted a call in its middle can only hang up; the call finds the connection
  * lost. */
 void task_part(void)
 {
     lock_enter();
     if (task_conn.xport && task_tid() != 0 && !lock_is_nested()) {
-        leave_directly();
+        routes_drain(true);
         task_flush();
     }
     lock_leave();
@@ -695,7 +581,7 @@ void task_leave(void)
         shutdown(conn_descriptor(), SHUT_RDWR);
         return;
     }
-    leave_directly();
+    routes_drain(true);
     client_own_bodies(task.client);
     const unsigned enrolment = task.enrolments;
     struct message request = {.type = TM_EXIT};

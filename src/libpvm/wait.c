@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Spinning and sleeping: see the header. Linux; elsewhere absent_share.c polls the socket. */
+/* Spinning and sleeping: see the header. Linux; elsewhere wait_poll.c polls the socket. */
 #include "libpvm/wait.h"
 
 #include "base/check.h"
@@ -219,12 +219,12 @@ uint64_t wait_moment_ticks(unsigned count)
 /* False also when a signal handler left the machine. */
 static bool is_open(void)
 {
-    return pairs_flags.is_open || direct_flags.is_open;
+    return ROUTE_IS_OPEN(ROUTE_SHM | ROUTES_DIRECT);
 }
 
 static bool news_by_memory(int tid)
 {
-    return pairs_flags.is_open && (news_exist(tid) || barrier_is_over());
+    return ROUTE_IS_OPEN(ROUTE_SHM) && (news_exist(tid) || barrier_is_over());
 }
 
 /* Who looks counts as inside: the handler of a signal may not come between. */
@@ -247,9 +247,9 @@ static bool news_of(int tid)
 /* A call of the system, and so only where something could come that way. */
 static bool news_by_socket(int tid)
 {
-    if (direct_flags.has_fabric && news_by_network())
+    if (ROUTE_IS_OPEN(ROUTE_FABRIC) && news_by_network())
         return true;
-    if (!direct_flags.is_open || !direct_may_hear(tid))
+    if (!ROUTE_IS_OPEN(ROUTES_DIRECT) || !direct_may_hear(tid))
         return false;
     if (tid > 0)
         return sockets_have_news() || news_of(tid);

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The transport contract: how frames move between this task and one peer (its daemon today).
+ * Frames over a UNIX stream socket: whole, in order and exactly once, until the socket is lost.
  *
- * A transport moves whole frames in order, each exactly once, until it is lost. It never blocks,
- * never calls back, prints nothing and raises no signal; waiting is the caller's, by poll() on the
- * descriptor. It is used by one thread at a time. tests/xport runs the same battery over every
- * transport.
+ * Only connecting blocks; the caller waits with poll() on the descriptor. No call prints or raises
+ * a signal. One thread at a time may use a struct xport.
  */
 #ifndef LIBPVM_XPORT_H
 #define LIBPVM_XPORT_H
@@ -24,51 +22,32 @@ enum { XPORT_FDS_MAX = 3 };
 
 struct xport;
 
-struct xport_ops {
-    const char *name; /* for messages: "unix" */
-
-    /* The descriptor to poll for reading (and, after XPORT_AGAIN of send, for writing); stays
-     * the same until close. Readable whenever receive() would not say AGAIN, except for what it
-     * has read ahead: call receive() until AGAIN before waiting. */
-    int (*descriptor)(const struct xport *xport);
-
-    /* Sends from the front of |pieces|; *sent says how many bytes, 0 unless XPORT_OK. Less than
-     * all is fine: the caller comes back with the rest first. The pieces are borrowed for the
-     * call. XPORT_OK, AGAIN or LOST; what was received before the loss can still be had by
-     * receive(). */
-    enum xport_result (*send)(struct xport *xport, const struct client_piece *pieces, size_t count,
-                              size_t *sent);
-
-    /* The next whole frame. XPORT_OK: |frame| holds references of its own (frame_drop() is the
-     * caller's); frame->raw is empty. AGAIN, LOST (after all whole frames; a torn one is
-     * dropped), BAD, NO_MEMORY: |frame| is untouched. */
-    enum xport_result (*receive)(struct xport *xport, struct frame *frame);
-
-    /* |count| descriptors go with the first byte that is sent next: of a frame, if the peer is to
-     * find them. They stay the caller's, open until that byte is gone. At most XPORT_FDS_MAX. */
-    void (*give)(struct xport *xport, const int *fds, size_t count);
-    /* The |count| descriptors that came with the last frame received, the caller's from now on; 0,
-     * or -1: there are not so many. Those that nobody took are closed when the frame after it is
-     * received. */
-    int (*take)(struct xport *xport, int *fds, size_t count);
-
-    /* Ends it and frees |xport|. What was sent is still delivered. NULL is fine. */
-    void (*close)(struct xport *xport);
-};
-
-/* First member of every transport. */
-struct xport {
-    const struct xport_ops *ops;
-};
-
-/* ---- transports ---- */
-
-/* A connected stream socket |fd| (UNIX or other), made non-blocking and close-on-exec; owned
- * from now on, also on failure (then closed, NULL returned: no memory). */
-struct xport *xport_unix_create(int fd);
-/* A socket connected to the one at |path|, below any limit on its length. -1 and errno. */
+/* Takes over the connected socket |fd| and makes it non-blocking and close-on-exec. On failure it
+ * closes |fd| and returns NULL. */
+struct xport *xport_create(int fd);
+/* Connects to |path|, which on Linux may be longer than a socket address. Returns the socket, or -1
+ * and errno. */
 int unix_connect(const char *path);
-/* The same as a transport. NULL and errno. */
-struct xport *xport_unix_connect(const char *path);
+/* Both of the above. Returns NULL and errno on failure. */
+struct xport *xport_connect(const char *path);
+/* Closes and frees |xport|, which may be NULL. Bytes already sent still arrive. */
+void xport_close(struct xport *xport);
+
+/* The socket. Frames may be buffered, so receive until XPORT_AGAIN before waiting on it. */
+int xport_descriptor(const struct xport *xport);
+/* Writes the first *sent bytes of |pieces|; the caller sends the rest next. Returns XPORT_OK, or
+ * XPORT_AGAIN or XPORT_LOST with *sent 0. Frames that arrived before a loss can be received. */
+enum xport_result xport_send(struct xport *xport, const struct client_piece *pieces, size_t count,
+                             size_t *sent);
+/* Gets the next whole frame, which the caller releases with frame_drop(); frame->raw is empty. Any
+ * other result than XPORT_OK leaves |frame| untouched. An incomplete last frame is dropped. */
+enum xport_result xport_receive(struct xport *xport, struct frame *frame);
+
+/* Attaches up to XPORT_FDS_MAX descriptors to the next byte sent, which must begin a frame. The
+ * caller owns them and keeps them open until then. */
+void xport_give(struct xport *xport, const int *fds, size_t count);
+/* Hands the caller |count| descriptors that came with the last frame. Returns 0, or -1 if there are
+ * fewer. The next xport_receive() closes those that remain. */
+int xport_take(struct xport *xport, int *fds, size_t count);
 
 #endif

@@ -37,7 +37,7 @@ static void close_pair(void)
 {
     for (int i = 0; i < 2; i++)
         if (ends[i])
-            ends[i]->ops->close(ends[i]);
+            xport_close(ends[i]);
     ends[0] = ends[1] = NULL;
 }
 
@@ -71,7 +71,7 @@ static int frame_is(const struct frame *frame, uint32_t seed, size_t length)
 
 static int wait_for(struct xport *end, short events)
 {
-    struct pollfd poller = {.fd = end->ops->descriptor(end), .events = events};
+    struct pollfd poller = {.fd = xport_descriptor(end), .events = events};
     return poll(&poller, 1, 10000) == 1;
 }
 
@@ -86,12 +86,12 @@ static int pump(const uint8_t *bytes, size_t length, size_t step, uint32_t *seed
         const struct client_piece pieces[2] = {{bytes + done, MIN_OF(step, length - done)},
                                                {NULL, 0}};
         size_t sent = 0;
-        const enum xport_result result = ends[0]->ops->send(ends[0], pieces, 1, &sent);
+        const enum xport_result result = xport_send(ends[0], pieces, 1, &sent);
         done += sent;
         wrong += result != XPORT_OK && result != XPORT_AGAIN;
         struct frame frame;
         int got = 0;
-        while (ends[1]->ops->receive(ends[1], &frame) == XPORT_OK) {
+        while (xport_receive(ends[1], &frame) == XPORT_OK) {
             wrong += !frame_is(&frame, (*seed)++, frame_length) || frame.raw.buf;
             frame_drop(&frame);
             got++;
@@ -108,7 +108,7 @@ static int drain(uint32_t *seed, uint32_t until, size_t frame_length)
     int wrong = 0;
     struct frame frame;
     while (*seed < until && !wrong) {
-        const enum xport_result result = ends[1]->ops->receive(ends[1], &frame);
+        const enum xport_result result = xport_receive(ends[1], &frame);
         if (result == XPORT_OK) {
             wrong += !frame_is(&frame, (*seed)++, frame_length);
             frame_drop(&frame);
@@ -135,7 +135,7 @@ static void stream(uint32_t count, size_t length, size_t step, const char *what)
     wrong += drain(&seed, count + 1, length);
     EQUAL(wrong, 0, what);
     struct frame frame;
-    EQUAL(ends[1]->ops->receive(ends[1], &frame), XPORT_AGAIN, "and nothing after it");
+    EQUAL(xport_receive(ends[1], &frame), XPORT_AGAIN, "and nothing after it");
     free(bytes);
     close_pair();
 }
@@ -163,8 +163,8 @@ static void kept_frames(void)
         uint8_t *bytes = frame_bytes(i, length);
         const struct client_piece piece = {bytes, FRAME_HEADER_BYTES + length};
         size_t sent = 0;
-        wrong += ends[0]->ops->send(ends[0], &piece, 1, &sent) != XPORT_OK || sent != piece.length;
-        while (ends[1]->ops->receive(ends[1], &kept[i]) != XPORT_OK)
+        wrong += xport_send(ends[0], &piece, 1, &sent) != XPORT_OK || sent != piece.length;
+        while (xport_receive(ends[1], &kept[i]) != XPORT_OK)
             wrong += !wait_for(ends[1], POLLIN);
         free(bytes);
     }
@@ -188,7 +188,7 @@ static void full(void)
     for (int i = 0; i < 10000 && result == XPORT_OK; i++) {
         size_t sent;
         const struct client_piece piece = {bytes + total % size, size - total % size};
-        result = ends[0]->ops->send(ends[0], &piece, 1, &sent);
+        result = xport_send(ends[0], &piece, 1, &sent);
         total += sent;
     }
     EQUAL(result, XPORT_AGAIN, "a peer that does not read stops the sender");
@@ -198,10 +198,10 @@ static void full(void)
         size_t sent = 0;
         if (total < FRAMES * size) {
             const struct client_piece piece = {bytes + total % size, size - total % size};
-            ends[0]->ops->send(ends[0], &piece, 1, &sent);
+            xport_send(ends[0], &piece, 1, &sent);
             total += sent;
         }
-        const enum xport_result received = ends[1]->ops->receive(ends[1], &frame);
+        const enum xport_result received = xport_receive(ends[1], &frame);
         if (received == XPORT_OK) {
             wrong += !frame_is(&frame, 1, 50000);
             got++;
@@ -226,9 +226,9 @@ static void both_ways(void)
         const struct client_piece pieces[] = {{bytes, 10},
                                               {bytes + 10, FRAME_HEADER_BYTES + i * 10 - 10}};
         size_t sent;
-        wrong += ends[from]->ops->send(ends[from], pieces, 2, &sent) != XPORT_OK;
+        wrong += xport_send(ends[from], pieces, 2, &sent) != XPORT_OK;
         struct frame frame;
-        while (ends[!from]->ops->receive(ends[!from], &frame) != XPORT_OK)
+        while (xport_receive(ends[!from], &frame) != XPORT_OK)
             wrong += !wait_for(ends[!from], POLLIN);
         wrong += !frame_is(&frame, i, i * 10);
         frame_drop(&frame);
@@ -245,22 +245,22 @@ static void loss(void)
     uint8_t *bytes = frame_bytes(3, 100);
     size_t sent;
     const struct client_piece whole = {bytes, FRAME_HEADER_BYTES + 100}, part = {bytes, 60};
-    ends[0]->ops->send(ends[0], &whole, 1, &sent);
-    ends[0]->ops->send(ends[0], &part, 1, &sent);
-    ends[0]->ops->close(ends[0]);
+    xport_send(ends[0], &whole, 1, &sent);
+    xport_send(ends[0], &part, 1, &sent);
+    xport_close(ends[0]);
     ends[0] = NULL;
     enum xport_result result = XPORT_OK;
     for (int i = 0; i < 1000 && result == XPORT_OK; i++)
-        result = ends[1]->ops->send(ends[1], &whole, 1, &sent);
+        result = xport_send(ends[1], &whole, 1, &sent);
     EQUAL(result, XPORT_LOST, "sending to nobody is a loss, and no signal");
-    EQUAL(ends[1]->ops->receive(ends[1], &frame), XPORT_OK, "what came before the loss can be had");
+    EQUAL(xport_receive(ends[1], &frame), XPORT_OK, "what came before the loss can be had");
     OK(frame_is(&frame, 3, 100), "whole");
     frame_drop(&frame);
-    while ((result = ends[1]->ops->receive(ends[1], &frame)) == XPORT_AGAIN)
+    while ((result = xport_receive(ends[1], &frame)) == XPORT_AGAIN)
         if (!wait_for(ends[1], POLLIN))
             break;
     EQUAL(result, XPORT_LOST, "the torn frame cannot");
-    EQUAL(ends[1]->ops->receive(ends[1], &frame), XPORT_LOST, "lost stays lost");
+    EQUAL(xport_receive(ends[1], &frame), XPORT_LOST, "lost stays lost");
     free(bytes);
     close_pair();
 }
@@ -283,11 +283,11 @@ static void nonsense(void)
         open_pair();
         tested->inject(ends[0], rows[i].header, FRAME_HEADER_BYTES);
         enum xport_result result;
-        while ((result = ends[1]->ops->receive(ends[1], &frame)) == XPORT_AGAIN)
+        while ((result = xport_receive(ends[1], &frame)) == XPORT_AGAIN)
             if (!wait_for(ends[1], POLLIN))
                 break;
         EQUAL(result, XPORT_BAD, rows[i].what);
-        EQUAL(ends[1]->ops->receive(ends[1], &frame), XPORT_BAD, "stays so");
+        EQUAL(xport_receive(ends[1], &frame), XPORT_BAD, "stays so");
         close_pair();
     }
 }
@@ -307,14 +307,14 @@ static void no_memory(void)
             size_t sent = 0;
             const struct client_piece piece = {bytes + done, FRAME_HEADER_BYTES + length - done};
             if (piece.length)
-                wrong += ends[0]->ops->send(ends[0], &piece, 1, &sent) == XPORT_LOST;
+                wrong += xport_send(ends[0], &piece, 1, &sent) == XPORT_LOST;
             done += sent;
             mem_fail_at(1, 0);
-            result = ends[1]->ops->receive(ends[1], &frame);
+            result = xport_receive(ends[1], &frame);
             mem_fail_at(0, 0);
             failures += result == XPORT_NO_MEMORY;
             if (result == XPORT_NO_MEMORY)
-                result = ends[1]->ops->receive(ends[1], &frame);
+                result = xport_receive(ends[1], &frame);
         }
         wrong += !frame_is(&frame, i, length);
         frame_drop(&frame);
@@ -331,12 +331,12 @@ static int send_frames(uint32_t seed, uint32_t count, const int *fds, size_t fd_
 {
     int wrong = 0;
     if (fd_count)
-        ends[0]->ops->give(ends[0], fds, fd_count);
+        xport_give(ends[0], fds, fd_count);
     for (uint32_t i = 0; i < count; i++) {
         uint8_t *bytes = frame_bytes(seed + i, 30);
         size_t sent;
         const struct client_piece piece = {bytes, FRAME_HEADER_BYTES + 30};
-        wrong += ends[0]->ops->send(ends[0], &piece, 1, &sent) != XPORT_OK || sent != piece.length;
+        wrong += xport_send(ends[0], &piece, 1, &sent) != XPORT_OK || sent != piece.length;
         free(bytes);
     }
     return wrong;
@@ -346,7 +346,7 @@ static int receive_frame(uint32_t seed)
 {
     struct frame frame;
     enum xport_result result;
-    while ((result = ends[1]->ops->receive(ends[1], &frame)) == XPORT_AGAIN)
+    while ((result = xport_receive(ends[1], &frame)) == XPORT_AGAIN)
         if (!wait_for(ends[1], POLLIN))
             break;
     if (result != XPORT_OK)
@@ -385,11 +385,11 @@ static void descriptors(void)
           "frames, two of them after descriptors");
     OK(receive_frame(1) && receive_frame(2), "those before");
     OK(receive_frame(3), "the one with descriptors");
-    OK(ends[1]->ops->take(ends[1], fds, 3) == 0, "which are there");
+    OK(xport_take(ends[1], fds, 3) == 0, "which are there");
     for (int i = 0; i < 3; i++)
         right &= fd_reads(fds[i], "abc"[i]);
     OK(right, "in their order");
-    OK(ends[1]->ops->take(ends[1], fds, 1) < 0, "once");
+    OK(xport_take(ends[1], fds, 1) < 0, "once");
     OK(receive_frame(4) && receive_frame(5) && receive_frame(6), "the frames after");
     for (int i = 0; i < 3; i++)
         close(fds[i]);

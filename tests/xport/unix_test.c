@@ -22,15 +22,14 @@ static int unix_pair(struct xport *pair[2])
     int sockets[2];
     if (socketpair(AF_UNIX, SOCK_STREAM, 0, sockets) < 0)
         return -1;
-    pair[0] = xport_unix_create(sockets[0]);
-    pair[1] = xport_unix_create(sockets[1]);
+    pair[0] = xport_create(sockets[0]);
+    pair[1] = xport_create(sockets[1]);
     return pair[0] && pair[1] ? 0 : -1;
 }
 
 static void unix_inject(struct xport *from, const void *bytes, size_t length)
 {
-    OK(write(from->ops->descriptor(from), bytes, length) == (ssize_t)length,
-       "bytes of a peer gone mad");
+    OK(write(xport_descriptor(from), bytes, length) == (ssize_t)length, "bytes of a peer gone mad");
 }
 
 /* Listens at |path|, which may be long: bound by a relative name. */
@@ -58,28 +57,28 @@ static void paths(void)
     const size_t base = strlen(directory);
     int fd = listen_at(directory, "sock");
     snprintf(path, sizeof(path), "%s/sock", directory);
-    struct xport *xport = xport_unix_connect(path);
+    struct xport *xport = xport_connect(path);
     OK(xport != NULL, "a short path");
     if (xport) {
-        OK(fcntl(xport->ops->descriptor(xport), F_GETFD) & FD_CLOEXEC, "closed on exec");
-        OK(fcntl(xport->ops->descriptor(xport), F_GETFL) & O_NONBLOCK, "does not block");
-        xport->ops->close(xport);
+        OK(fcntl(xport_descriptor(xport), F_GETFD) & FD_CLOEXEC, "closed on exec");
+        OK(fcntl(xport_descriptor(xport), F_GETFL) & O_NONBLOCK, "does not block");
+        xport_close(xport);
     }
     close(fd);
-    OK(!xport_unix_connect(path) && errno == ECONNREFUSED, "nobody listens");
+    OK(!xport_connect(path) && errno == ECONNREFUSED, "nobody listens");
     unlink(path);
-    OK(!xport_unix_connect(path) && errno == ENOENT, "nothing is there");
+    OK(!xport_connect(path) && errno == ENOENT, "nothing is there");
     snprintf(directory + base, sizeof(directory) - base, "/%0200d", 1);
     mkdir(directory, 0700);
     fd = listen_at(directory, "sock");
     snprintf(path, sizeof(path), "%s/sock", directory);
 #ifdef PLATFORM_LINUX
-    xport = xport_unix_connect(path);
+    xport = xport_connect(path);
     OK(xport != NULL, "a path longer than an address");
     if (xport)
-        xport->ops->close(xport);
+        xport_close(xport);
 #else
-    OK(!xport_unix_connect(path) && errno == ENAMETOOLONG, "a path too long is said");
+    OK(!xport_connect(path) && errno == ENAMETOOLONG, "a path too long is said");
 #endif
     close(fd);
     unlink(path);

@@ -14,9 +14,8 @@ static struct {
     int ended_tid;
 } shell;
 
-static int send_direct(void *context, void *route, const struct msg_desc *desc)
+static int send_direct(struct client_route *route, const struct msg_desc *desc)
 {
-    (void)context;
     (void)route;
     if (shell.answer != 1)
         return shell.answer;
@@ -26,6 +25,8 @@ static int send_direct(void *context, void *route, const struct msg_desc *desc)
     shell.count++;
     return 1;
 }
+
+static struct client_route direct = {.send = send_direct};
 
 static void want_direct(void *context, int tid)
 {
@@ -44,7 +45,7 @@ static struct client *far_task(int tid)
 {
     const struct client_config config = {
         .signature = client_signature_native(),
-        .routes = {.send_direct = send_direct, .want_direct = want_direct, .ended = ended}};
+        .routes = {.want_direct = want_direct, .ended = ended}};
     struct client *client = client_create(&config);
     enrol(client, tid, 0);
     return client;
@@ -99,7 +100,7 @@ static void wanted(void)
     EQUAL(shell.wanted, 1, "asked once");
     client_psend(a, ROOM_TID + 1, 1, much, sizeof(much), 1);
     EQUAL(shell.wanted, 1, "nobody of this host");
-    client_set_direct(a, FAR_TID, &shell);
+    client_set_direct(a, FAR_TID, &direct);
     client_set_direct(a, FAR_TID, NULL);
     client_psend(a, FAR_TID, 1, much, sizeof(much), 1);
     EQUAL(shell.wanted, 1, "one that was lost is not wanted again so soon");
@@ -118,9 +119,8 @@ static void wanted(void)
 
 static int memory;
 
-static int send_by_memory(void *context, void *route, const struct msg_desc *desc)
+static int send_by_memory(struct client_route *route, const struct msg_desc *desc)
 {
-    (void)context;
     (void)route;
     (void)desc;
     return ++memory > 0;
@@ -132,7 +132,7 @@ static void nodes(void)
     enum { NODE = 0x60000, OTHER_NODE = 0x60001, THIRD_NODE = 0x60002, NOT_NODE = 0x40009 };
     const struct client_config config = {
         .signature = client_signature_native(),
-        .routes = {.send = send_by_memory, .send_direct = send_direct, .want_direct = want_direct}};
+        .routes = {.want_direct = want_direct}};
     client_destroy(begin());
     struct client *a = client_create(&config);
     enrol(a, NODE, 0);
@@ -149,13 +149,17 @@ static void nodes(void)
     EQUAL(shell.wanted, 0, "memory is asked for first");
     send_number(a, OTHER_NODE, 3);
     OK(shell.wanted == 1 && shell.wanted_tid == OTHER_NODE, "then the network, whatever PvmRoute");
-    client_set_direct(a, OTHER_NODE, &shell);
+    client_set_direct(a, OTHER_NODE, &direct);
     const int all[] = {OTHER_NODE, THIRD_NODE};
     client_mcast(a, all, 2, 1);
     EQUAL(shell.count, 1, "a multicast goes that way, too");
-    client_set_route(a, OTHER_NODE, &memory);
+    struct client_route pair = {.send = send_by_memory};
+    client_set_route(a, OTHER_NODE, &pair);
     send_number(a, OTHER_NODE, 4);
     OK(shell.count == 1 && memory == 1, "who shares memory uses that");
+    client_set_route(a, OTHER_NODE, NULL);
+    send_number(a, OTHER_NODE, 5);
+    OK(shell.count == 2 && memory == 1, "the fabric takes over when the pair closes");
     client_destroy(a);
 }
 
@@ -165,7 +169,7 @@ static void routes_change(void)
 {
     struct client *a = begin(), *b = far_task(FAR_TID);
     send_number(a, FAR_TID, 10);
-    client_set_direct(a, FAR_TID, &shell);
+    client_set_direct(a, FAR_TID, &direct);
     send_number(a, FAR_TID, 11);
     shell.answer = 0;
     send_number(a, FAR_TID, 12);
@@ -220,7 +224,7 @@ static void input_notice(struct client *client, int subject, uint64_t after)
 static void notice_waits(void)
 {
     struct client *a = begin(), *b = far_task(FAR_TID);
-    client_set_direct(a, FAR_TID, &shell);
+    client_set_direct(a, FAR_TID, &direct);
     send_number(a, FAR_TID, 1);
     client_hear(b, ROOM_TID);
     input_notice(b, ROOM_TID, 0);
@@ -274,7 +278,7 @@ static void called_off_but_there(void)
 {
     static uint8_t much[200000];
     struct client *a = begin(), *b = far_task(FAR_TID);
-    client_set_direct(a, FAR_TID, &shell);
+    client_set_direct(a, FAR_TID, &direct);
     send_number(a, FAR_TID, 1);
     const struct frame torn = {.kind = FRAME_ABORT, .source = ROOM_TID, .sequence = 1};
     client_hear(b, ROOM_TID);
@@ -321,7 +325,7 @@ static void program_is_told(void)
     client_notify(a, DELETE, 61, 1, far);
     OK(route_notice(a, 61, body) && body[0] == FAR_TID && body[1] == -1,
        "without a route the end is told at once");
-    client_set_direct(a, FAR_TID, &shell);
+    client_set_direct(a, FAR_TID, &direct);
     client_route_changed(a, FAR_TID, 9);
     OK(route_notice(a, 60, body) && body[0] == FAR_TID && body[1] == 9, "a route, its descriptor");
     client_route_changed(a, FAR_TID, 9);

@@ -31,9 +31,8 @@ static struct buf *room_get(void *context, size_t wanted)
     return buf_create(wanted);
 }
 
-static int route_send(void *context, void *route, const struct msg_desc *desc)
+static int route_send(struct client_route *route, const struct msg_desc *desc)
 {
-    (void)context;
     if (shell.answer != 1)
         return shell.answer;
     struct held *held = &shell.held[shell.count++];
@@ -57,6 +56,8 @@ static int route_send(void *context, void *route, const struct msg_desc *desc)
     return 1;
 }
 
+static struct client_route to_task = {.send = route_send}, to_daemon = {.send = route_send};
+
 static void route_wanted(void *context, int tid)
 {
     (void)context;
@@ -75,7 +76,7 @@ static struct client *routed_task(int tid)
 {
     const struct client_config config = {
         .signature = client_signature_native(),
-        .routes = {.room = room_get, .send = route_send, .wanted = route_wanted}};
+        .routes = {.room = room_get, .wanted = route_wanted}};
     struct client *client = client_create(&config);
     enrol(client, tid, 0);
     return client;
@@ -147,7 +148,7 @@ static void one_body(int length, int piece, int encoding)
         bytes[i] = (uint8_t)(i * 7 + i / 255);
     shell_reset();
     struct client *a = routed_task(room_tid(0)), *b = routed_task(room_tid(1));
-    client_set_route(a, room_tid(1), &shell);
+    client_set_route(a, room_tid(1), &to_task);
     client_initsend(a, encoding);
     for (int done = 0; done < length; done += piece)
         client_pack(a, CLIENT_BYTE, bytes + done, length - done < piece ? length - done : piece, 1);
@@ -186,7 +187,7 @@ static void small_then_large(void)
 {
     shell_reset();
     struct client *a = routed_task(room_tid(0));
-    client_set_route(a, room_tid(1), &shell);
+    client_set_route(a, room_tid(1), &to_task);
     static int numbers[1000];
     client_initsend(a, 1);
     client_pack(a, CLIENT_INT, numbers, 1, 1);
@@ -203,7 +204,7 @@ static void routes_change(void)
     struct client *a = routed_task(room_tid(0)), *b = routed_task(room_tid(1));
     struct frame frame;
     send_number(a, room_tid(1), 1, 10);
-    client_set_route(a, room_tid(1), &shell);
+    client_set_route(a, room_tid(1), &to_task);
     send_number(a, room_tid(1), 1, 11);
     shell.answer = 0;
     send_number(a, room_tid(1), 1, 12);
@@ -212,10 +213,10 @@ static void routes_change(void)
     shell.answer = 1;
     send_number(a, room_tid(1), 1, 13);
     client_set_route(a, room_tid(1), NULL);
-    client_set_route(a, daemon_tid, &frame);
+    client_set_route(a, daemon_tid, &to_daemon);
     send_number(a, room_tid(1), 1, 14);
     EQUAL(shell.count, 3, "three by routes");
-    OK(shell.held[2].route == &frame, "the last by the daemon's");
+    OK(shell.held[2].route == &to_daemon, "the last by the daemon's");
     EQUAL(shell.held[2].desc.other_tid, room_tid(1), "which is told for whom");
     for (int i = 2; i >= 0; i--)
         client_input_desc(b, room_tid(0), &shell.held[i].desc);
@@ -245,7 +246,7 @@ static void near(void)
     const char sent[] = "eight..and more";
     char got[8] = "";
     EQUAL(client_send_near(a, room_tid(1), 5, 9, sent, 8), 0, "not without a route");
-    client_set_route(a, room_tid(1), &shell);
+    client_set_route(a, room_tid(1), &to_task);
     shell.answer = CLIENT_PvmNoMem;
     EQUAL(client_send_near(a, room_tid(1), 5, 9, sent, 8), CLIENT_PvmNoMem, "an error is told");
     shell.answer = 1;
@@ -275,14 +276,14 @@ static void multicast(void)
     shell_reset();
     struct client *a = routed_task(room_tid(0));
     const int tids[] = {room_tid(1), room_tid(2), room_tid(3)};
-    client_set_route(a, room_tid(2), &shell);
+    client_set_route(a, room_tid(2), &to_task);
     int number = 7;
     client_initsend(a, 1);
     client_pack(a, CLIENT_INT, &number, 1, 1);
     EQUAL(client_mcast(a, tids, 3, 9), 0, "to three");
     EQUAL(shell.count, 1, "one has a route");
     EQUAL(frames_count(a), 1, "a frame for the others");
-    client_set_route(a, daemon_tid, &number);
+    client_set_route(a, daemon_tid, &to_daemon);
     EQUAL(client_mcast(a, tids, 3, 9), 0, "again");
     EQUAL(shell.count, 3, "all by routes");
     EQUAL(shell.held[1].desc.sequence, 2, "the second to that task");
@@ -301,7 +302,7 @@ static void notice_after(void)
 {
     shell_reset();
     struct client *a = routed_task(room_tid(0)), *b = routed_task(room_tid(1));
-    client_set_route(a, room_tid(1), &shell);
+    client_set_route(a, room_tid(1), &to_task);
     send_number(a, room_tid(1), 1, 1);
     send_number(a, room_tid(1), 1, 2);
     struct wr wr;
@@ -331,7 +332,7 @@ static void no_memory(void)
     for (uint64_t nth = 1; nth < 40; nth++) {
         shell_reset();
         struct client *a = routed_task(room_tid(0)), *b = routed_task(room_tid(1));
-        client_set_route(a, room_tid(1), &shell);
+        client_set_route(a, room_tid(1), &to_task);
         static uint8_t bytes[200000];
         client_initsend(a, 2);
         for (int i = 0; i < 20; i++)

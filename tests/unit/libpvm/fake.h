@@ -44,11 +44,11 @@ static inline void fake_write(struct fake_conn *conn, const struct frame *frame)
                 ? (struct client_piece){header + done, sizeof(header) - done}
                 : (struct client_piece){frame->body.data + (done - sizeof(header)), total - done};
         size_t sent;
-        const enum xport_result result = conn->xport->ops->send(conn->xport, &rest, 1, &sent);
+        const enum xport_result result = xport_send(conn->xport, &rest, 1, &sent);
         if (result == XPORT_LOST)
             return;
         done += sent;
-        struct pollfd poller = {.fd = conn->xport->ops->descriptor(conn->xport), .events = POLLOUT};
+        struct pollfd poller = {.fd = xport_descriptor(conn->xport), .events = POLLOUT};
         if (!sent)
             poll(&poller, 1, 10000);
     }
@@ -76,10 +76,10 @@ static inline void fake_done(struct fake_conn *conn, uint32_t wait, int status)
 static inline int fake_read(struct fake_conn *conn, struct frame *frame)
 {
     for (;;) {
-        const enum xport_result result = conn->xport->ops->receive(conn->xport, frame);
+        const enum xport_result result = xport_receive(conn->xport, frame);
         if (result == XPORT_OK)
             return 1;
-        struct pollfd poller = {.fd = conn->xport->ops->descriptor(conn->xport), .events = POLLIN};
+        struct pollfd poller = {.fd = xport_descriptor(conn->xport), .events = POLLIN};
         if (result != XPORT_AGAIN || poll(&poller, 1, 20000) <= 0)
             return 0;
     }
@@ -139,11 +139,11 @@ static inline void fake_start(struct fake *fake, void (*serve)(struct fake_conn 
         alarm(120);
         for (;;) {
             const int fd = accept(listener, NULL, NULL);
-            conn.xport = fd < 0 ? NULL : xport_unix_create(fd);
+            conn.xport = fd < 0 ? NULL : xport_create(fd);
             conn.tid++;
             if (conn.xport) {
                 serve(&conn);
-                conn.xport->ops->close(conn.xport);
+                xport_close(conn.xport);
             }
         }
     }

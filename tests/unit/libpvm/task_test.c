@@ -92,7 +92,7 @@ static void serve_nonsense(struct fake_conn *conn)
     static const char garbage[64] =
         "this is no frame at all, nor is it the beginning of one.......";
     fake_hear(conn);
-    if (write(conn->xport->ops->descriptor(conn->xport), garbage, sizeof(garbage)) < 0)
+    if (write(xport_descriptor(conn->xport), garbage, sizeof(garbage)) < 0)
         return;
 }
 

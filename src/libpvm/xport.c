@@ -26,8 +26,7 @@ enum {
     PIECES_MAX = 64
 };
 
-struct xport_unix {
-    struct xport base;
+struct xport {
     int fd;
     enum xport_result ended; /* XPORT_OK while it lives */
 
@@ -47,9 +46,9 @@ struct xport_unix {
     size_t given_count;
 };
 
-static int unix_descriptor(const struct xport *xport)
+int xport_descriptor(const struct xport *xport)
 {
-    return ((const struct xport_unix *)xport)->fd;
+    return xport->fd;
 }
 
 static bool is_temporary(int error)
@@ -57,10 +56,9 @@ static bool is_temporary(int error)
     return error == EAGAIN || error == EWOULDBLOCK || error == ENOBUFS || error == ENOMEM;
 }
 
-static enum xport_result unix_send(struct xport *base, const struct client_piece *pieces,
-                                   size_t count, size_t *sent)
+enum xport_result xport_send(struct xport *xport, const struct client_piece *pieces,
+                             size_t count, size_t *sent)
 {
-    struct xport_unix *xport = (struct xport_unix *)base;
     struct iovec vectors[PIECES_MAX];
     *sent = 0;
     if (xport->ended != XPORT_OK)
@@ -81,21 +79,20 @@ static enum xport_result unix_send(struct xport *base, const struct client_piece
     return XPORT_OK;
 }
 
-static void unix_give(struct xport *base, const int *fds, size_t count)
+void xport_give(struct xport *xport, const int *fds, size_t count)
 {
-    struct xport_unix *xport = (struct xport_unix *)base;
     CHECK(count <= XPORT_FDS_MAX);
     memcpy(xport->given, fds, count * sizeof(*fds));
     xport->given_count = count;
 }
 
-static int unix_take(struct xport *base, int *fds, size_t count)
+int xport_take(struct xport *xport, int *fds, size_t count)
 {
-    return scm_take(&((struct xport_unix *)base)->came, fds, count);
+    return scm_take(&xport->came, fds, count);
 }
 
 /* Makes room behind the bytes read ahead; a buffer that frames still point into is left to them. */
-static int buffer_room(struct xport_unix *xport)
+static int buffer_room(struct xport *xport)
 {
     struct buf *buffer = xport->buffer;
     const size_t length = xport->end - xport->start;
@@ -120,7 +117,7 @@ static int buffer_room(struct xport_unix *xport)
 }
 
 /* One read: into the large body first, then ahead. */
-static enum xport_result fill(struct xport_unix *xport)
+static enum xport_result fill(struct xport *xport)
 {
     if (xport->ended != XPORT_OK)
         return xport->ended;
@@ -169,7 +166,7 @@ static void frame_fill(struct frame *frame, const struct frame_header *header, s
 }
 
 /* The large body, when it is all there. */
-static enum xport_result take_large(struct xport_unix *xport, struct frame *frame)
+static enum xport_result take_large(struct xport *xport, struct frame *frame)
 {
     if (xport->body_length < xport->header.length)
         return XPORT_AGAIN;
@@ -181,7 +178,7 @@ static enum xport_result take_large(struct xport_unix *xport, struct frame *fram
 }
 
 /* The head of a large frame is in the buffer and its end is not: its body gets its own place. */
-static enum xport_result begin_large(struct xport_unix *xport, const struct frame_header *header,
+static enum xport_result begin_large(struct xport *xport, const struct frame_header *header,
                                      size_t available)
 {
     struct buf *body = buf_create(header->length);
@@ -196,7 +193,7 @@ static enum xport_result begin_large(struct xport_unix *xport, const struct fram
 }
 
 /* A frame out of what was read ahead; AGAIN = more must be read. */
-static enum xport_result take(struct xport_unix *xport, struct frame *frame)
+static enum xport_result take(struct xport *xport, struct frame *frame)
 {
     if (xport->body)
         return take_large(xport, frame);
@@ -219,9 +216,8 @@ static enum xport_result take(struct xport_unix *xport, struct frame *frame)
     return XPORT_OK;
 }
 
-static enum xport_result unix_receive(struct xport *base, struct frame *frame)
+enum xport_result xport_receive(struct xport *xport, struct frame *frame)
 {
-    struct xport_unix *xport = (struct xport_unix *)base;
     if (xport->ended == XPORT_BAD)
         return XPORT_BAD;
     /* What came with frames that are all handed out was not wanted. */
@@ -243,9 +239,8 @@ static enum xport_result unix_receive(struct xport *base, struct frame *frame)
     }
 }
 
-static void unix_close(struct xport *base)
+void xport_close(struct xport *xport)
 {
-    struct xport_unix *xport = (struct xport_unix *)base;
     if (!xport)
         return;
     close(xport->fd);
@@ -255,19 +250,9 @@ static void unix_close(struct xport *base)
     mem_free(xport);
 }
 
-static const struct xport_ops unix_ops = {
-    .name = "unix",
-    .descriptor = unix_descriptor,
-    .send = unix_send,
-    .receive = unix_receive,
-    .give = unix_give,
-    .take = unix_take,
-    .close = unix_close,
-};
-
-struct xport *xport_unix_create(int fd)
+struct xport *xport_create(int fd)
 {
-    struct xport_unix *xport = mem_calloc(1, sizeof(*xport));
+    struct xport *xport = mem_calloc(1, sizeof(*xport));
     const int flags = fcntl(fd, F_GETFL);
     if (!xport || flags < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) < 0 ||
         fcntl(fd, F_SETFD, FD_CLOEXEC) < 0) {
@@ -275,10 +260,9 @@ struct xport *xport_unix_create(int fd)
         close(fd);
         return NULL;
     }
-    xport->base.ops = &unix_ops;
     xport->fd = fd;
     xport->ended = XPORT_OK;
-    return &xport->base;
+    return xport;
 }
 
 /* A path too long for an address is reached through a descriptor of its directory (Linux), or
@@ -338,10 +322,10 @@ int unix_connect(const char *path)
     return -1;
 }
 
-struct xport *xport_unix_connect(const char *path)
+struct xport *xport_connect(const char *path)
 {
     const int fd = unix_connect(path);
-    struct xport *xport = fd < 0 ? NULL : xport_unix_create(fd);
+    struct xport *xport = fd < 0 ? NULL : xport_create(fd);
     if (fd >= 0 && !xport)
         errno = ENOMEM;
     return xport;
