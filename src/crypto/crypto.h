@@ -11,12 +11,12 @@
  * instructions or libcrypto has no other, else ChaCha20-Poly1305. It lives as long as the process;
  * NULL when libcrypto refuses SHA-256 or AES-GCM. Not for use by several threads at once. */
 const struct seal_crypto *crypto_openssl(void);
-/* For much data: AES-128-GCM, of the first half of each key, in place of AES-256-GCM. */
+/* For bulk data: uses AES-128-GCM with the first half of each key instead of AES-256-GCM. */
 const struct seal_crypto *crypto_openssl_bulk(void);
 /* The same with a given cipher: "AESGCM", "ChaChaPoly" or "AESGCM128". */
 const struct seal_crypto *crypto_openssl_with(const char *cipher_name);
-/* NULL when libcrypto has all that links need, the key exchange too. Else what it refuses and the
- * remedy, for the user. */
+/* Returns NULL if libcrypto provides all that links need, including the key exchange. Otherwise
+ * returns a static message that names the missing algorithm and the remedy. */
 const char *crypto_openssl_refusal(void);
 
 #endif

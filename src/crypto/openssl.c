@@ -44,7 +44,7 @@ static struct crypto_suite suites[SUITES];
 
 static void openssl_random_bytes(void *context, uint8_t *bytes, size_t length)
 {
-    /* Without randomness no key may be made; there is nothing sensible to go on with. */
+    /* Abort rather than make a key without randomness. */
     CHECK(length <= INT_MAX && RAND_priv_bytes(bytes, (int)length) == 1);
 }
 
@@ -58,8 +58,7 @@ static int openssl_public_key(void *context, const uint8_t *private_key, uint8_t
     return result;
 }
 
-/* With both halves: from the private one alone OpenSSL would make the other first, which takes as
- * long as the exchange. */
+/* Passes both keys. Deriving the public one would take OpenSSL as long as the exchange. */
 static EVP_PKEY *openssl_pair(const uint8_t *private_key, const uint8_t *public_key)
 {
     EVP_PKEY *pair = NULL;
@@ -105,7 +104,7 @@ static void openssl_digest(const struct part *parts, size_t count, uint8_t *dige
         if (parts[i].length)
             ok = EVP_DigestUpdate(digest_context, parts[i].bytes, parts[i].length);
     }
-    /* SHA-256 in memory does not fail; a wrong digest would be worse than an end. */
+    /* SHA-256 in memory does not fail; a wrong digest would be worse than an abort. */
     CHECK(ok == 1 && EVP_DigestFinal_ex(digest_context, digest, NULL) == 1);
 }
 
@@ -242,7 +241,7 @@ static int suite_init(struct crypto_suite *suite, const char *cipher_name, const
     return suite->cipher ? 0 : -1;
 }
 
-/* Once per process; what was fetched stays. ChaCha20 may be missing, as it is in FIPS mode. */
+/* Fetches the algorithms once per process. ChaCha20 may be missing, as in FIPS mode. */
 static bool openssl_prepare(void)
 {
     static bool tried, ready;
@@ -289,7 +288,7 @@ const struct seal_crypto *crypto_openssl_with(const char *cipher_name)
     return NULL;
 }
 
-/* A provider may know the keys and refuse the exchange, so one is tried. */
+/* A provider may accept the keys but refuse the exchange, so try one. */
 static bool has_key_exchange(void)
 {
     static bool works;

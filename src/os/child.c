@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tasks a daemon starts: see the header. */
+/* Starts the processes of tasks, reads their output and reaps them. */
 #include "os/child.h"
 
 #include "base/check.h"
@@ -21,14 +21,14 @@ enum {
     OUTPUT_PIECE_BYTES = 16 * 1024,
     OUTPUT_BYTES_PER_TURN = 64 * 1024,
     OUTPUT_BYTES_AFTER_END =
-        1024 * 1024 /* no pipe holds more, pipe(7): what comes later is not its own */
+        1024 * 1024 /* a full pipe, pipe(7); more is from other writers */
 };
 
 struct child {
     struct children *children;
     uint64_t ticket;
     pid_t pid;
-    int output_fd; /* -1 once at its end */
+    int output_fd; /* -1 after end of file */
     struct loop_watch *output_watch;
     struct pid_watch *end_watch; /* NULL once reaped */
     bool paused;
@@ -42,8 +42,9 @@ struct children {
     struct child_handler handler;
     struct map by_ticket;
     struct map by_pid;       /* those not reaped */
-    struct loop_timer *kick; /* goes on with children that ended while paused */
-    bool needs_sessions;     /* ours has a terminal or is the starter's: each child gets its own */
+    struct loop_timer *kick; /* finishes children that ended while paused */
+    /* our session has a terminal or is the starter's: children get their own */
+    bool needs_sessions;
 };
 
 static void finish_resumed(void *context);
@@ -129,7 +130,7 @@ static enum read_result child_read(struct child *child, size_t *total)
         return READ_END;
     struct slice piece = slice_copy(bytes, (size_t)got);
     if (!piece.buf)
-        return READ_NOTHING_NOW; /* no memory: a piece is lost, the child is not */
+        return READ_NOTHING_NOW; /* out of memory: lose this piece, keep the child */
     *total += (size_t)got;
     struct children *children = child->children;
     children->handler.output(children->handler.context, child->ticket, piece);
@@ -137,7 +138,7 @@ static enum read_result child_read(struct child *child, size_t *total)
     return READ_SOME;
 }
 
-/* Reads until nothing is there, the limit, a pause or the end. */
+/* Reads until the pipe is empty or closed, the child is paused, or |bytes_max| is reached. */
 static enum read_result child_read_turn(struct child *child, size_t bytes_max)
 {
     size_t total = 0;
@@ -149,7 +150,7 @@ static enum read_result child_read_turn(struct child *child, size_t bytes_max)
     return result;
 }
 
-/* Says the end once all output is out. The child is freed then. */
+/* Reports the exit once all output is delivered, and frees the child. */
 static void child_finish(struct child *child)
 {
     if (child->output_fd >= 0 && !child->paused) {
@@ -158,7 +159,7 @@ static void child_finish(struct child *child)
             child_end_output(child);
     }
     if (child->output_fd >= 0)
-        return; /* paused: goes on when resumed */
+        return; /* paused: finish_resumed() continues */
     struct children *children = child->children;
     uint64_t ticket = child->ticket;
     const struct child_end end = child->end;
@@ -260,7 +261,7 @@ static int spawn_with_pipe(const struct children *children, const struct child_r
     return failure;
 }
 
-/* Begins to watch a process that runs. 0, or -1 without memory (then nothing is kept). */
+/* Starts watching the process. Returns 0, or -1 after killing it and freeing |child|. */
 static int child_adopt(struct child *child)
 {
     struct children *children = child->children;
@@ -277,8 +278,8 @@ static int child_adopt(struct child *child)
     return -1;
 }
 
-/* What the system's words leave out: which limit it is, and where it is set. */
-static const char *limit_words(int failure)
+/* Adds to strerror() which limit was hit and where it is set. */
+static const char *limit_hint(int failure)
 {
     switch (failure) {
     case EAGAIN:
@@ -351,7 +352,7 @@ enum child_result child_start(struct children *children, uint64_t ticket,
         mem_free(child);
         str_format(error, CHILD_ERROR_BYTES, "%s: cannot start: %s%s",
                    request->debugger ? request->debugger : path, strerror(failure),
-                   limit_words(failure));
+                   limit_hint(failure));
         return CHILD_NO_RESOURCES;
     }
     *pid = (uint32_t)child->pid;
@@ -369,7 +370,7 @@ bool child_signal(struct children *children, uint32_t pid, int number)
     struct child *child = map_get(&children->by_pid, pid);
     if (!child)
         return false;
-    kill(child->pid, number); /* not reaped yet, so the number is still its own */
+    kill(child->pid, number); /* not reaped yet, so the pid cannot have been reused */
     return true;
 }
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The tasks a daemon starts: their start, their output, their end (items API-30, API-31, DMN-22).
+/* Starts the processes of tasks and reports their output and exit (API-30, API-31, DMN-22).
+ * Callbacks come from the event loop.
  *
- * Standard output and error of a child are one pipe. The end of a child is reported after the last
- * of its output; what its own background children might still print afterwards is not read.
- */
+ * A child's stdout and stderr share one pipe. Its exit is reported after the last of its output.
+ * Later output of its background processes is not read. */
 #ifndef OS_CHILD_H
 #define OS_CHILD_H
 
@@ -27,12 +26,12 @@ struct child_handler {
     void *context;
     /* Length 0 = end of file. The slice is borrowed. Never from inside child_start(). */
     void (*output)(void *context, uint64_t ticket, struct slice bytes);
-    /* Once, last. */
+    /* The last callback for |ticket|. */
     void (*exited)(void *context, uint64_t ticket, const struct child_end *end);
 };
 
 struct child_request {
-    const char *file; /* with a '/' as it stands, else searched along |search| */
+    const char *file; /* used as is if it has a '/', else searched in |search| */
     const char *search;
     const char *directory;          /* NULL or "" = ours */
     const char *debugger;           /* not NULL: run this with the path found and the arguments */
@@ -47,22 +46,22 @@ struct children;
 
 struct children *children_create(struct loop *loop, struct pid_watcher *watcher,
                                  const struct child_handler *handler);
-/* Forgets all; those that still run go on. */
+/* Frees all records. Running children continue. */
 void children_destroy(struct children *children);
-/* CHILD_STARTED and *pid, or words at |error|. A file that is found and cannot be executed starts,
- * says so in its output and ends with 127: the answer to a spawn does not wait for exec (API-26).
- * |ticket| is the caller's name for it, not in use. */
+/* Starts a child under the unused |ticket|. Returns CHILD_STARTED and sets *pid, or writes a
+ * message to |error|. A file that is found but cannot be executed counts as started (API-26): the
+ * child prints the reason and exits with 127. */
 enum child_result child_start(struct children *children, uint64_t ticket,
                               const struct child_request *request, uint32_t *pid,
                               char error[CHILD_ERROR_BYTES]);
-/* Only looks for the program: its path, or the words of child_start(). */
+/* Only searches for the program and writes its |path|. Returns as child_start(). */
 enum child_result child_find(const struct child_request *request, char *path, size_t size_bytes,
                              char error[CHILD_ERROR_BYTES]);
 /* Stops and resumes reading its output. */
 void child_pause(struct children *children, uint64_t ticket, bool paused);
-/* Sends |number| if |pid| is a child that was not reaped yet; false when it is none of ours. */
+/* Sends signal |number| to |pid|. Returns false if that is not an unreaped child. */
 bool child_signal(struct children *children, uint32_t pid, int number);
-/* Sends |number| to all that run; returns how many. */
+/* Sends signal |number| to all unreaped children and returns their count. */
 size_t children_signal_all(struct children *children, int number);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The clocks: see the header. */
+/* Chooses and reads the system's clocks. */
 #include "os/clock.h"
 
 #include "base/check.h"
@@ -23,7 +23,7 @@ static uint64_t clock_read(clockid_t id, uint64_t units_per_s)
            (uint64_t)now.tv_nsec / (UINT64_C(1000000000) / units_per_s);
 }
 
-/* One clock for reading and for timers, so that a timer that fired is never early by the other. */
+/* Reads and timers use the same clock, so that a timer never appears to fire early. */
 static clockid_t clock_choose(void)
 {
 #ifdef PLATFORM_LINUX

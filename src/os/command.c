@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One command beside the daemon: see the header. */
+/* Runs a helper command and splits its output into lines. */
 #include "os/command.h"
 
 #include "base/mem.h"
@@ -17,7 +17,7 @@
 struct line_reader {
     struct command *command;
     enum command_stream stream;
-    int fd; /* -1 at its end */
+    int fd; /* -1 after end of file */
     struct loop_watch *watch;
     size_t length;
     char line[COMMAND_LINE_BYTES_MAX];
@@ -53,7 +53,7 @@ static void command_free(struct command *command)
     mem_free(command);
 }
 
-static void reader_say_line(struct line_reader *reader)
+static void reader_emit_line(struct line_reader *reader)
 {
     struct command *command = reader->command;
     size_t length = reader->length;
@@ -69,13 +69,13 @@ static void reader_take(struct line_reader *reader, const char *bytes, size_t co
 {
     for (size_t i = 0; i < count; i++) {
         if (bytes[i] == '\n')
-            reader_say_line(reader);
+            reader_emit_line(reader);
         else if (bytes[i] != '\0' && reader->length + 1 < sizeof(reader->line))
             reader->line[reader->length++] = bytes[i];
     }
 }
 
-/* Reads what is there. */
+/* Reads until the pipe is empty or closed. */
 static void reader_read(struct line_reader *reader)
 {
     char bytes[4096];
@@ -88,7 +88,7 @@ static void reader_read(struct line_reader *reader)
         else if (errno != EINTR)
             break;
     }
-    reader_say_line(reader);
+    reader_emit_line(reader);
     reader_close(reader);
 }
 
@@ -105,7 +105,7 @@ static void command_ended(void *context, int wait_status)
     for (int i = 0; i < 2; i++)
         if (command->readers[i].fd >= 0) {
             reader_read(&command->readers[i]);
-            reader_say_line(&command->readers[i]); /* some process may still hold the pipe */
+            reader_emit_line(&command->readers[i]); /* some process may still hold the pipe */
         }
     command->handler.ended(command->handler.context, wait_status, command->timed_out);
     command_free(command);
@@ -216,7 +216,7 @@ void command_no_limit(struct command *command)
 void command_kill(struct command *command)
 {
     if (!command->reaped)
-        kill(-command->pid, SIGKILL); /* its session: what it started too */
+        kill(-command->pid, SIGKILL); /* the whole process group */
 }
 
 void command_destroy(struct command *command)

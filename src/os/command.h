@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * One command run beside the daemon, such as ssh: its lines of output and error, its end, its time
- * limit.
- */
+/* Runs a helper command, such as ssh, in the background with a time limit. The event loop reports
+ * its output line by line, and then its exit. */
 #ifndef OS_COMMAND_H
 #define OS_COMMAND_H
 
@@ -21,27 +19,27 @@ struct command_handler {
     void *context;
     /* One line without its newline; over-long ones are cut. */
     void (*line)(void *context, enum command_stream stream, const char *line);
-    /* Once, last: reaped, and what it printed was reported. |timed_out|: it was killed for that.
-     * The command is freed after this returns. */
+    /* The last callback, after all output. |timed_out|: the command was killed at its time limit.
+     * The command is freed when this returns. */
     void (*ended)(void *context, int wait_status, bool timed_out);
 };
 
 struct command;
 
-/* Runs argv[0] (a path, or a name searched along PATH) with stdin from |input|, which stays the
- * caller's, -1 = /dev/null, in a session of its own, so that it cannot ask for passwords on the
- * daemon's terminal. NULL with an errno value at *failure. */
+/* Runs argv[0], searched in PATH, in its own session, so that it cannot ask for a password on the
+ * daemon's terminal. Its stdin is |input|, which the caller still owns, or /dev/null for -1.
+ * |limit_ns| 0 means no limit. Returns NULL with an errno value in *failure. */
 struct command *command_start(struct loop *loop, struct pid_watcher *watcher, char *const *argv,
                               char *const *environment, int input, uint64_t limit_ns,
                               const struct command_handler *handler, int *failure);
 pid_t command_pid(const struct command *command);
-/* From now on it may take as long as it pleases. */
+/* Removes the time limit. */
 void command_no_limit(struct command *command);
-/* Kills it; |ended| will come. */
+/* Kills the command; |ended| is still called. */
 void command_kill(struct command *command);
-/* Kills and frees at once, without a word; the process is left to be reaped by the system. */
+/* Kills and frees the command without calling |ended| or reaping it. Accepts NULL. */
 void command_destroy(struct command *command);
-/* The same, but it goes on. */
+/* Frees the command likewise, but lets its process run on. */
 void command_release(struct command *command);
 
 /* "exited with 255", "was ended by signal 9": for messages. */

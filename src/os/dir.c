@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The daemon's directory: see the header. */
+/* Creates, locks and removes the daemon's directory, and maintains the link `here`. */
 #include "os/dir.h"
 
 #include "base/str.h"
@@ -33,7 +33,7 @@ bool dir_vmid_is_sane(const char *vmid)
     return strspn(vmid, allowed) == length;
 }
 
-/* A host name as a file name; "here" would be taken for the link. */
+/* Escapes a host name for use as a file name. "here" is reserved for the link. */
 static void host_file_name(char *dst, size_t size_bytes, const char *host)
 {
     static const char plain[] =
@@ -54,7 +54,7 @@ static int fail(char *error, const char *path, const char *what)
     return -1;
 }
 
-/* Makes |path| or finds it: ours, a real directory, closed to others. */
+/* Creates |path|, or checks that it is a real directory that only this user can access. */
 static int ensure_private(const char *path, char *error)
 {
     struct stat st;
@@ -101,7 +101,7 @@ int dir_locate(struct host_dir *dir, const char *tmp, const char *vmid, const ch
     return 0;
 }
 
-/* The process that wrote itself into the lock file, 0 = none. */
+/* Returns the pid in the lock file, or 0. */
 static long lock_owner(int fd)
 {
     char text[32];
@@ -137,7 +137,7 @@ static int ensure_directories(const struct host_dir *dir, char *error)
 
 enum lock_result { LOCK_GOT, LOCK_RETRY, LOCK_HELD, LOCK_FAILED };
 
-/* One attempt at the lock of the directory; |owner|: who holds it. */
+/* Tries once to lock the directory. Sets *owner to the holder's pid if it is held. */
 static enum lock_result lock_try(struct host_dir *dir, const char *lock_path, long *owner)
 {
     *owner = 0;
@@ -151,7 +151,7 @@ static enum lock_result lock_try(struct host_dir *dir, const char *lock_path, lo
         errno = saved;
         return saved == EWOULDBLOCK ? LOCK_HELD : LOCK_FAILED;
     }
-    /* The former holder may have removed the name before it let go: then this is no lock at all. */
+    /* The former holder may have unlinked the file first. A lock on that file excludes nobody. */
     if (!is_the_lock(dir, fd)) {
         close(fd);
         return LOCK_RETRY;
@@ -205,7 +205,7 @@ static enum dir_result lock_take(struct host_dir *dir, char *error)
             break;
         }
     }
-    str_format(error, DIR_ERROR_BYTES, "%s: stays locked by what is left of a former pvmd",
+    str_format(error, DIR_ERROR_BYTES, "%s: is still locked by a process of a former pvmd",
                lock_path);
     return DIR_TAKEN;
 }
@@ -217,7 +217,7 @@ static void remove_file(const struct host_dir *dir, const char *name)
     unlink(path);
 }
 
-/* Files with secrets in them: none stays when its daemon is gone. */
+/* Tokens contain secrets, so none may outlive its daemon. */
 void dir_remove_token(const struct host_dir *dir, uint64_t number)
 {
     char prefix[32] = "join-";
@@ -243,8 +243,8 @@ static void keep_cleaners_out(struct host_dir *dir)
         (void)flock(dir->user_fd, LOCK_SH | LOCK_NB);
 }
 
-/* With a new lock: socket and log may be those of a dead daemon. */
-static void move_in(struct host_dir *dir)
+/* Called with a new lock, when socket and log file may be those of a dead daemon. */
+static void remove_stale_files(struct host_dir *dir)
 {
     keep_cleaners_out(dir);
     remove_file(dir, "sock");
@@ -258,7 +258,7 @@ enum dir_result dir_open(struct host_dir *dir, const char *tmp, const char *vmid
         return DIR_ERROR;
     enum dir_result result = lock_take(dir, error);
     if (result == DIR_OK) {
-        move_in(dir);
+        remove_stale_files(dir);
         dir_remove_token(dir, 0);
     }
     return result;
@@ -280,7 +280,7 @@ int dir_restore(struct host_dir *dir, char error[DIR_ERROR_BYTES])
     if (result != LOCK_GOT)
         return fail(error, lock_path,
                     result == LOCK_HELD ? "another pvmd holds it now" : strerror(errno));
-    move_in(dir);
+    remove_stale_files(dir);
     dir_set_owner(dir, (long)getpid());
     return 1;
 }
@@ -289,7 +289,7 @@ void dir_set_owner(const struct host_dir *dir, long pid)
 {
     char text[32];
     size_t length = str_format(text, sizeof(text), "%ld\n", pid);
-    /* Only for a message: a full disk here is not worth a word. */
+    /* The pid only appears in a message, so ignore a full disk. */
     if (ftruncate(dir->lock_fd, 0) == 0)
         (void)!pwrite(dir->lock_fd, text, length, 0);
 }
@@ -303,8 +303,8 @@ int dir_open_log(const struct host_dir *dir)
 
 /* ---- here ---- */
 
-/* Changes of `here` are serialised by a lock on the directory itself, which needs no further name.
- * Waiting has an end: who holds it may have been stopped. */
+/* A lock on the directory itself serialises changes of `here`. The wait is bounded, because the
+ * holder may be stopped. */
 static int vm_lock(const struct host_dir *dir)
 {
     int fd = open(dir->vm_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
@@ -330,7 +330,7 @@ static bool host_is_alive(const char *vm_path, const char *host)
     bool alive = flock(fd, LOCK_SH | LOCK_NB) < 0;
     close(fd);
     str_format(path, sizeof(path), "%s/%s/sock", vm_path, host);
-    return alive && access(path, F_OK) == 0; /* else it begins or ends */
+    return alive && access(path, F_OK) == 0; /* without a socket it is starting or ending */
 }
 
 static const char *last_name(const char *path)
@@ -354,7 +354,7 @@ static int here_set(const struct host_dir *dir, const char *host)
     return -1;
 }
 
-/* Where `here` points; "" = nowhere. */
+/* Reads the target of `here`; "" if there is none. */
 static void here_get(const struct host_dir *dir, char *host, size_t size_bytes)
 {
     char here[DIR_PATH_BYTES_MAX + 8];
@@ -372,7 +372,7 @@ bool dir_is_here(const struct host_dir *dir)
     return str_equal(host, last_name(dir->path));
 }
 
-/* `here` names another daemon, and that one lives. */
+/* True if `here` points to another live daemon. */
 static bool here_is_good(const struct host_dir *dir)
 {
     char host[512];

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The directory of one daemon on this machine: all the names it has (decision D7).
+/* A daemon's directory, which holds all its files. Each host has its own, so that one computer can
+ * run several hosts and virtual machines.
  *
  *   ${PVM_TMP:-/tmp}/pvm-<uid>/<vmid>/<host>/  lock sock log join-*
  *   ${PVM_TMP:-/tmp}/pvm-<uid>/<vmid>/here     link to the <host> that other programs connect to
  *
- * Every level is 0700, ours, and no symbolic link, or it is refused. The lock is held by flock() as
- * long as the daemon or its watchdog lives; who gets it removes what a dead daemon left. A daemon
- * that programs can connect to has both a lock that is held and a sock; changes of `here` are made
- * under a lock on <vmid> itself, so that daemons that come and go together leave it right.
+ * Every level must be a real directory of this user with mode 0700. The daemon and its watchdog
+ * hold `lock` with flock() while they live. The next holder removes the files of a dead daemon, so
+ * a crash never blocks a start. A daemon accepts connections if its lock is held and `sock` exists.
+ * A lock on <vmid> serialises changes of `here`; a function that changes it may wait 0.5 s.
  *
- * A shared flock() on pvm-<uid> makes systemd-tmpfiles skip everything below it, tmpfiles.d(5).
- */
+ * A shared flock() on pvm-<uid> makes systemd-tmpfiles skip everything below it, tmpfiles.d(5). */
 #ifndef OS_DIR_H
 #define OS_DIR_H
 
@@ -36,9 +35,9 @@ enum dir_result { DIR_OK, DIR_ERROR, DIR_TAKEN /* another daemon serves this hos
 /* True when |vmid| can be a name in the directory: letters, digits, '.', '_', '-', not starting
  * with a dot, at most DIR_VMID_BYTES_MAX. */
 bool dir_vmid_is_sane(const char *vmid);
-/* Makes the directories, takes the lock, removes what a dead daemon left. |tmp| NULL or "" = /tmp;
- * |vmid| NULL or "" = "default"; bytes of |host| that are no good in a file name are written %XX.
- * Otherwise one line of words at |error| and nothing is held. */
+/* Creates the directories, takes the lock and removes stale files. Waits up to 4 s for the watchdog
+ * of a dead daemon. NULL or "" means /tmp for |tmp| and "default" for |vmid|. Unsafe bytes of
+ * |host| are written as %XX. On failure it holds nothing and writes a message to |error|. */
 enum dir_result dir_open(struct host_dir *dir, const char *tmp, const char *vmid, const char *host,
                          char error[DIR_ERROR_BYTES]);
 /* Fills in the paths as dir_open() does, and touches no file. 0, or -1 with |error|. */
@@ -51,24 +50,23 @@ int dir_restore(struct host_dir *dir, char error[DIR_ERROR_BYTES]);
 bool dir_lacks(const struct host_dir *dir, const char *name);
 /* True if `here` points to this host. */
 bool dir_is_here(const struct host_dir *dir);
-/* Writes the process number of the daemon into the lock file, for the message of a second one. */
+/* Writes |pid| into the lock file, so that a second daemon can name it in its error. */
 void dir_set_owner(const struct host_dir *dir, long pid);
-/* A new log file, or -1 with errno. */
+/* Creates an empty log file. Returns its descriptor, or -1 with errno. */
 int dir_open_log(const struct host_dir *dir);
-/* Removes the files join-<number>-* (join tokens, pvmd/token.h), of 0 all join-*. */
+/* Removes the join tokens (pvmd/token.h) join-<number>-*, or all of them if |number| is 0. */
 void dir_remove_token(const struct host_dir *dir, uint64_t number);
-/* The socket of some other daemon of this virtual machine that lives on this machine. */
+/* Finds the socket of another live daemon of this virtual machine on this computer. */
 bool dir_find_living(const struct host_dir *dir, char sock_path[DIR_PATH_BYTES_MAX]);
-/* Makes `here` point to this host unless it points to another living daemon; with |take_over| even
- * then: who starts a master wants to talk to that one. 0 or -1 with errno: EBUSY when others keep
- * the directory of the virtual machine locked for long, of whom one may be stopped. */
+/* Points `here` to this host unless it points to another live daemon. |take_over| does so even
+ * then, because a user who starts a master expects to reach it. Returns 0, or -1 with errno: EBUSY
+ * if another process, perhaps a stopped one, keeps <vmid> locked. */
 int dir_claim_here(const struct host_dir *dir, bool take_over);
-/* Nobody answers here any more: the socket goes, and `here` goes to another living daemon when it
- * was ours. What else there is stays until dir_remove(). */
+/* Removes the socket and, if `here` points to us, passes it to another live daemon. */
 void dir_abandon(const struct host_dir *dir);
-/* Removes socket, lock, directory, `here` when it was ours (and gives it to another living daemon),
- * and the log unless |keep_log|. The lock stays held until dir_close(). Like dir_abandon(), it does
- * nothing if our lock was removed and another daemon has moved in. */
+/* Does as dir_abandon(), and removes lock file, directory and, unless |keep_log|, the log file. The
+ * lock stays held until dir_close(). Neither function does anything if our lock file was removed
+ * and another daemon has taken over the directory. */
 void dir_remove(const struct host_dir *dir, bool keep_log);
 void dir_close(struct host_dir *dir);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Noticing removed names: see the header. */
+/* Detects removed files with F_NOTIFY and a timer. */
 #include "os/dirwatch.h"
 
 #include "base/check.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Variables in host options: see the header. */
+/* Expands environment variables in the options of a host. */
 #include "os/expand.h"
 
 #include "base/mem.h"

@@ -5,8 +5,8 @@
 #ifndef OS_EXPAND_H
 #define OS_EXPAND_H
 
-/* A new string (mem_free) with each known variable replaced; names the environment lacks stay as
- * they stand. |lookup| is getenv() in life. NULL without memory. */
+/* Returns a copy of |text| with known variables expanded and unknown ones left as they are, or NULL
+ * if out of memory. Free it with mem_free(). |lookup| behaves like getenv(). */
 char *expand_variables(const char *text, char *(*lookup)(const char *name));
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Descriptors that are held and passed on: see the header. */
+/* Counts references to descriptors and passes them through UNIX sockets. */
 #include "os/fds.h"
 
 #include "base/check.h"
@@ -79,7 +79,7 @@ ssize_t fds_send(int socket, struct msghdr *message, const struct fds *fds)
     }
     ssize_t sent = sendmsg(socket, message, MSG_NOSIGNAL);
     if (sent < 0 && errno == ETOOMANYREFS && message->msg_control) {
-        /* Too many are on their way to tasks that do not read: this one does without. */
+        /* Too many descriptors are in flight to tasks that do not read. Send without them. */
         message->msg_control = NULL;
         message->msg_controllen = 0;
         sent = sendmsg(socket, message, MSG_NOSIGNAL);
@@ -113,7 +113,7 @@ ssize_t fds_receive(int socket, void *bytes, size_t length, int items[FDS_MAX], 
     const ssize_t got = recvmsg(socket, &message, MSG_CMSG_CLOEXEC);
     if (got < 0)
         return got;
-    /* The system closes what there was no room for. */
+    /* The kernel closes descriptors that did not fit. */
     for (struct cmsghdr *header = CMSG_FIRSTHDR(&message); header;
          header = CMSG_NXTHDR(&message, header))
         keep(header, items, count);

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A few descriptors with one owner count: they are open until the last who holds them lets go, so
- * that a frame that still waits to be written may carry those of a task that has gone. And passing
- * them through a socket (unix(7), SCM_RIGHTS); where the platform does not share memory nothing is
- * passed and nothing is taken.
- */
+/* Reference-counted sets of descriptors, and their transfer through a socket (SCM_RIGHTS, unix(7)).
+ * The count lets a queued frame carry the descriptors of a task that has already ended. Platforms
+ * without shared memory transfer only the bytes. For one thread. */
 #ifndef OS_FDS_H
 #define OS_FDS_H
 
@@ -22,23 +19,23 @@ struct fds {
     int items[FDS_MAX];
 };
 
-/* Non-blocking, and not for programs that we start. */
+/* Sets O_NONBLOCK and FD_CLOEXEC. */
 void fd_prepare(int fd);
-/* Did accept(2) fail with |error| for want of descriptors or memory? Who waits in the queue stays
- * there, so the socket is to be left alone for a while. */
+/* True if accept(2) failed with |error| for lack of descriptors or memory. The connection then
+ * stays queued, so the caller must stop polling the socket for a while. */
 bool fd_is_wanting(int error);
-/* Takes over |count| descriptors, at most FDS_MAX, also when it fails (then they are closed). One
- * reference, or NULL without memory. */
+/* Takes over |count| descriptors, at most FDS_MAX. Returns a set with one reference, or closes them
+ * and returns NULL if out of memory. */
 struct fds *fds_create(const int *items, size_t count);
 struct fds *fds_hold(struct fds *fds);
-/* The last one closes. NULL is fine. */
+/* Closes the descriptors with the last reference. Accepts NULL. */
 void fds_drop(struct fds *fds);
 void fds_close(const int *items, size_t count);
 
-/* sendmsg(2) with |fds| beside the first byte; NULL = none. As its result. */
+/* Like sendmsg(2), attaching |fds| (may be NULL) to the first byte. */
 ssize_t fds_send(int socket, struct msghdr *message, const struct fds *fds);
-/* One read. Descriptors that came go behind the *count that are in |items| already; those above
- * FDS_MAX are closed. As read(2). */
+/* Like read(2). Appends received descriptors to the *count in |items|; closes any beyond
+ * FDS_MAX. */
 ssize_t fds_receive(int socket, void *bytes, size_t length, int items[FDS_MAX], size_t *count);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Stopping families of processes: see the header. */
+/* Finds the descendants of tasks in /proc, stops them and continues them. */
 #include "os/freezer.h"
 
 #include "base/map.h"

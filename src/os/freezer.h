@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Stops tasks with all that they started, by SIGSTOP, and lets exactly those processes go on later.
+/* Stops tasks and their descendants with SIGSTOP, and later continues exactly those processes. The
+ * watchdog and node agents use it to enforce the lease. It skips:
  *
- * Three kinds of process are left alone. One that is stopped already was stopped by its user, and
- * stays so afterwards. One under a debugger would stop at the debugger's prompt, where no signal
- * lets it go on. A pvmd that a task has started, as a hoster does, is another host, whose vote may
- * be the one that is waited for.
+ * - a process that is already stopped, because its user wants it to stay so;
+ * - a process under a debugger, which would stop at the prompt, where no signal continues it;
+ * - a pvmd that a task such as a hoster started: it is another host, and we may need its vote.
  *
- * A freezer holds no pointers and is whole at any moment, so it may lie in shared memory and be
- * taken over when its process is killed. Zeros are an empty one. Without /proc only the tasks
- * themselves are found, and all of them go on afterwards.
- */
+ * A freezer holds no pointers and is always consistent, so it can live in shared memory and be
+ * taken over when its process is killed. A zeroed one is empty. Without /proc it finds only the
+ * tasks themselves, and continues all of them. */
 #ifndef OS_FREEZER_H
 #define OS_FREEZER_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Limits of the machine: see the header. */
+/* Tunes the daemon's allocator, time slice and limit of open files. */
 #include "os/limits.h"
 
 #include <stdbool.h>
@@ -17,7 +17,7 @@
 enum {
     MEMORY_GUESS_BYTES = 1 << 30,
     HEAP_KEPT_BYTES = 16 << 20,
-    HEAP_STEP_BYTES = 1 << 20, /* taken at a time; what is larger is mapped by itself */
+    HEAP_STEP_BYTES = 1 << 20, /* the heap's growth; larger blocks get their own mapping */
     TURN_NS = 100000,          /* the shortest that Linux gives */
     RESET_ON_FORK = 1          /* SCHED_FLAG_RESET_ON_FORK */
 };
@@ -56,7 +56,7 @@ void limits_short_turns(void)
         return; /* the call would replace the policy that the user chose */
     turns.nice = getpriority(PRIO_PROCESS, 0);
     if (turns.nice < 0)
-        return; /* what tasks do not inherit is this too, sched(7) */
+        return; /* RESET_ON_FORK would also take a negative nice value from tasks, sched(7) */
     (void)syscall(SYS_sched_setattr, 0, &turns, 0);
 #endif
 }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What this machine allows one daemon: memory and open descriptors.
- */
+/* Process-wide limits and tuning of the daemon. A refusal by the system is ignored. */
 #ifndef OS_LIMITS_H
 #define OS_LIMITS_H
 
@@ -9,16 +7,15 @@
 
 /* Bytes of memory that the machine has. share/machine.h also knows the limits of cgroups. */
 uint64_t limits_physical_bytes(void);
-/* Lets the allocator keep what a burst of datagrams needed (up to 16 MiB): the buffers of the next
- * one would else cost a page fault for each of their pages, a fifth of what moving their bytes
- * costs. */
+/* Lets the allocator keep up to 16 MiB after a burst of datagrams. Otherwise the next burst takes a
+ * page fault for each page, which adds a fifth to the cost of moving its bytes. */
 void limits_keep_heap(void);
-/* Gives back what the allocator keeps and nobody uses: to be called now and then. After hundreds of
- * hosts were added that is three quarters of a master's memory. */
+/* Returns the allocator's free memory to the system; call it now and then. After adding hundreds of
+ * hosts, that is three quarters of a master's memory. */
 void limits_trim_heap(void);
-/* Asks the scheduler for short turns, which come the sooner: a daemon has little to do, and the
- * leases of others hang on when it does it. Its children are not concerned. Where the system does
- * not know this (Linux does from 6.12 on) nothing changes, nor under a policy set by chrt(1). */
+/* Requests short time slices, which the kernel schedules sooner: other hosts' leases depend on this
+ * daemon's latency. Children do not inherit the setting. It has no effect before Linux 6.12, or
+ * under a policy set with chrt(1). */
 void limits_short_turns(void);
 /* Raises the soft limit of open files to the hard one. Returns the new limit. */
 uint64_t limits_raise_files(void);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The daemon's log: see the header. */
+/* Writes the daemon's log file and keeps it within its size limit. */
 #include "os/logfile.h"
 
 #include "base/logtext.h"
@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Writes all, or says why not; a partial line counts as failed. */
+/* Returns 0, or -1 with errno, also after a partial write. */
 static int write_all(int fd, const char *text, size_t length)
 {
     while (length > 0) {
@@ -27,9 +27,9 @@ static int write_all(int fd, const char *text, size_t length)
     return 0;
 }
 
-static void say_on_stderr(const char *text, size_t length)
+static void write_stderr(const char *text, size_t length)
 {
-    (void)!write_all(STDERR_FILENO, text, length); /* nobody is left to be told */
+    (void)!write_all(STDERR_FILENO, text, length); /* there is nowhere to report a failure */
 }
 
 static void logfile_put(struct logfile *logfile, const char *line, size_t length)
@@ -47,7 +47,7 @@ static void logfile_put(struct logfile *logfile, const char *line, size_t length
     size_t text_length = str_format(text, sizeof(text),
                                     "pvmd: cannot write the log: %s; going on without it\n",
                                     strerror(errno));
-    say_on_stderr(text, text_length);
+    write_stderr(text, text_length);
 }
 
 static size_t line_format(const struct logfile *logfile, char *line, size_t size_bytes,
@@ -57,7 +57,7 @@ static size_t line_format(const struct logfile *logfile, char *line, size_t size
     clock_stamp(stamp, sizeof(stamp));
     size_t length = str_format(line, size_bytes - 1, "[%s] %s %s", logfile->who, stamp, text);
     for (size_t i = 0; i < length; i++)
-        if (line[i] == '\n') /* one event is one line, whatever a task or a network said */
+        if (line[i] == '\n') /* one event is one line, whatever text it quotes */
             line[i] = ' ';
     line[length++] = '\n';
     return length;
@@ -119,7 +119,7 @@ static void logfile_write(void *context, enum log_level level, const char *text)
     char line[LOG_LINE_BYTES_MAX + 64];
     size_t length = line_format(logfile, line, sizeof(line), text);
     if (logfile->echo && level <= LOG_LEVEL_WARN)
-        say_on_stderr(line, length);
+        write_stderr(line, length);
     if (level == LOG_LEVEL_ERROR)
         str_copy(logfile->last_error, sizeof(logfile->last_error), text);
     if (logfile->fd >= 0 && make_room(logfile, length))

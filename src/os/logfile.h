@@ -17,7 +17,7 @@
 
 enum {
     LOGFILE_BYTES_MAX_DEFAULT = 1024 * 1024,
-    LOGFILE_KEPT_BYTES_MAX = 16 * 1024 * 1024 /* the daemon stands still while it copies them */
+    LOGFILE_KEPT_BYTES_MAX = 16 * 1024 * 1024 /* the daemon blocks while it copies them */
 };
 
 struct logfile {
@@ -26,21 +26,21 @@ struct logfile {
     uint64_t bytes; /* in the file */
     uint64_t bytes_max;
     uint64_t lines_lost;  /* could not be written, or longer than the limit */
-    bool failing;         /* a write failed and was said; cleared by the next that works */
+    bool failing;         /* a failed write was reported; the next success clears it */
     bool echo;            /* errors and warnings to stderr too */
-    struct log_sink sink; /* give &logfile.sink to whoever logs */
+    struct log_sink sink; /* pass its address to code that logs */
     char last_error[LOG_LINE_BYTES_MAX];
 };
 
-/* Not open yet: what is logged until logfile_open() goes to stderr if |echo|. */
+/* Starts without a file. Until logfile_attach(), only |echo| produces output. */
 void logfile_init(struct logfile *logfile, enum log_level level, uint64_t bytes_max, bool echo);
 /* Takes over |fd|, an empty file open for reading and appending. The lines of the file that was
  * attached before are copied to it. */
 void logfile_attach(struct logfile *logfile, int fd);
 void logfile_set_tid(struct logfile *logfile, uint32_t tid);
 void logfile_fini(struct logfile *logfile);
-/* The last |lines| lines of the log at |path| (0 = all), whole ones, at most |bytes_max| bytes. 0,
- * or -1 with errno. */
+/* Appends to |text| the last |lines| whole lines (0 = all) of the file at |path|, at most
+ * |bytes_max| bytes. Returns 0, or -1 with errno. */
 int logfile_tail(const char *path, uint64_t lines, size_t bytes_max, struct strbuf *text);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The event loop over libuv: see the header. */
+/* Implements the event loop with libuv and, on Linux, timerfd. */
 #include "os/loop.h"
 
 #include "base/check.h"
@@ -14,10 +14,10 @@
 #include <sys/timerfd.h>
 #endif
 
-/* One in 4 ms in the long run, 16 at once. */
-#define PUT_OFF_EACH_NS UINT64_C(4000000)
-#define PUT_OFF_BURST_NS (16 * PUT_OFF_EACH_NS)
-#define PUT_OFF_LEAST_NS UINT64_C(2000000)
+/* A timer may be postponed once in 4 ms on average, in bursts of 16. */
+#define POSTPONE_EACH_NS UINT64_C(4000000)
+#define POSTPONE_BURST_NS (16 * POSTPONE_EACH_NS)
+#define POSTPONE_LEAST_NS UINT64_C(2000000)
 
 struct loop {
     uv_loop_t uv;
@@ -41,7 +41,7 @@ struct loop_timer {
     struct loop_watch *watch; /* of fd */
     uv_timer_t timer;         /* without timerfd */
     uint64_t armed_ns;        /* when it will fire; UINT64_MAX = not armed */
-    uint64_t put_off_at_ns;   /* when it may be armed for later once more: see loop_timer_set() */
+    uint64_t postpone_at_ns;   /* when it may next be postponed: may_postpone() */
     void (*callback)(void *context);
     void *context;
 };
@@ -59,7 +59,7 @@ static void free_handle_data(uv_handle_t *handle)
 
 static void idle_run(uv_idle_t *idle)
 {
-    (void)idle; /* its being active is what matters */
+    (void)idle; /* an active idle handle keeps the loop from sleeping */
 }
 
 static void prepare_run(uv_prepare_t *prepare)
@@ -91,7 +91,7 @@ struct loop *loop_create(void)
     return loop;
 }
 
-static void close_what_is_left(uv_handle_t *handle, void *context)
+static void close_leftover(uv_handle_t *handle, void *context)
 {
     struct loop *loop = context;
     if (uv_is_closing(handle))
@@ -104,7 +104,7 @@ void loop_destroy(struct loop *loop)
 {
     if (!loop)
         return;
-    uv_walk(&loop->uv, close_what_is_left, loop);
+    uv_walk(&loop->uv, close_leftover, loop);
     while (uv_run(&loop->uv, UV_RUN_DEFAULT) != 0)
         continue;
     uv_loop_close(&loop->uv);
@@ -272,24 +272,23 @@ struct loop_timer *loop_timer_open(struct loop *loop, void (*callback)(void *con
     return timer;
 }
 
-/* A timer that is armed for earlier than asked would fire for nothing: a wake-up of an idle
- * process, which costs more than the call that puts it off. But while much goes on the time asked
- * for moves with every packet, and most of these calls would be for nothing. So a few may come at
- * once, and then one in a while. */
-static bool may_put_off(struct loop_timer *timer, uint64_t at_ns)
+/* Rate-limits moving a timer to a later time. For an idle process the system call is cheaper than a
+ * needless wake-up. In a busy one the deadline moves with every packet, and most calls would be
+ * wasted. */
+static bool may_postpone(struct loop_timer *timer, uint64_t at_ns)
 {
     uint64_t now_ns = clock_now_ns();
-    if (timer->armed_ns <= now_ns || at_ns - timer->armed_ns < PUT_OFF_LEAST_NS ||
-        timer->put_off_at_ns > now_ns)
+    if (timer->armed_ns <= now_ns || at_ns - timer->armed_ns < POSTPONE_LEAST_NS ||
+        timer->postpone_at_ns > now_ns)
         return false;
-    uint64_t since_ns = now_ns > PUT_OFF_BURST_NS ? now_ns - PUT_OFF_BURST_NS : 0;
-    timer->put_off_at_ns = MAX_OF(timer->put_off_at_ns, since_ns) + PUT_OFF_EACH_NS;
+    uint64_t since_ns = now_ns > POSTPONE_BURST_NS ? now_ns - POSTPONE_BURST_NS : 0;
+    timer->postpone_at_ns = MAX_OF(timer->postpone_at_ns, since_ns) + POSTPONE_EACH_NS;
     return true;
 }
 
 void loop_timer_set(struct loop_timer *timer, uint64_t at_ns)
 {
-    if (timer->armed_ns == at_ns || (timer->armed_ns < at_ns && !may_put_off(timer, at_ns)))
+    if (timer->armed_ns == at_ns || (timer->armed_ns < at_ns && !may_postpone(timer, at_ns)))
         return;
     timer->armed_ns = at_ns;
     if (timer->fd >= 0) {

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The event loop: descriptors to watch, timers, signals, and one call before each sleep. libuv
- * stands behind it and is seen nowhere else but in resolve.c.
+/* The event loop: descriptors, timers, signals, and a callback before each sleep. Only loop.c and
+ * resolve.c use libuv. We avoid its process and stream handles, which hide when reading stops and
+ * which state a child inherits. libpvm3 does not use this loop, so it needs only the C library.
  *
- * Everything runs in one thread. Callbacks may open, change and close anything, themselves
- * included; after a close no callback of that object comes any more.
- */
+ * Everything runs in one thread. A callback may open, change and close any object, including its
+ * own. A closed object gets no further callback. */
 #ifndef OS_LOOP_H
 #define OS_LOOP_H
 
@@ -18,9 +17,9 @@ struct loop_timer;
 
 enum { LOOP_READABLE = 1, LOOP_WRITABLE = 2 };
 
-/* NULL when the system gives no loop (errno tells). */
+/* Returns NULL with errno on failure. */
 struct loop *loop_create(void);
-/* Everything else of the loop must have been closed. */
+/* Close all watches and timers first. */
 void loop_destroy(struct loop *loop);
 /* Runs until loop_stop(). */
 void loop_run(struct loop *loop);
@@ -28,21 +27,20 @@ void loop_stop(struct loop *loop);
 /* |callback| runs before each sleep; true = there is more to do, do not sleep. */
 void loop_before_sleep(struct loop *loop, bool (*callback)(void *context), void *context);
 
-/* Watches |fd|, which stays the caller's; nothing is reported before loop_watch_set(). On an error
- * of the descriptor all that was asked for is reported. NULL: cannot be watched (errno). */
+/* Watches |fd|, which the caller still owns, from the first loop_watch_set() on. An error on the
+ * descriptor is reported as all requested events. Returns NULL with errno on failure. */
 struct loop_watch *loop_watch_open(struct loop *loop, int fd,
                                    void (*callback)(void *context, int events), void *context);
-/* |events| 0 = silence. Cheap when nothing changes. */
+/* Selects the |events| to report; 0 = none. Cheap if they do not change. */
 void loop_watch_set(struct loop_watch *watch, int events);
-/* To be called before the descriptor is closed. NULL is fine. */
+/* Call before closing the descriptor. Accepts NULL. */
 void loop_watch_close(struct loop_watch *watch);
 
-/* A timer as fine as the system has it (timerfd on Linux; else a millisecond). NULL: no memory, no
- * descriptor. */
+/* Creates a timer: a timerfd on Linux, else one with millisecond steps. NULL if out of memory. */
 struct loop_timer *loop_timer_open(struct loop *loop, void (*callback)(void *context),
                                    void *context);
-/* Fires once at |at_ns| (os/clock.h); UINT64_MAX = never. One that is put off again and again may
- * fire early, none is late by design: the callback looks at the clock. */
+/* Fires once at |at_ns| (os/clock.h); UINT64_MAX = never. A postponed timer may still fire at its
+ * earlier time, so the callback must check the clock. */
 void loop_timer_set(struct loop_timer *timer, uint64_t at_ns);
 void loop_timer_close(struct loop_timer *timer);
 
@@ -50,7 +48,7 @@ void loop_timer_close(struct loop_timer *timer);
 int loop_signal(struct loop *loop, int number, void (*callback)(void *context, int number),
                 void *context);
 
-/* The uv_loop_t behind, for os/resolve.c. */
+/* Returns the uv_loop_t, for os/resolve.c. */
 void *loop_native(struct loop *loop);
 
 #endif

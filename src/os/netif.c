@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Addresses of this machine: see the header. getifaddrs(3) is on every system we know. */
+/* Converts addresses, and lists those of this machine with getifaddrs(3). */
 #include "os/netif.h"
 
 #include "base/str.h"
@@ -110,7 +110,7 @@ size_t netif_list(struct net_address *addresses, size_t count_max)
     if (getifaddrs(&list) < 0)
         return 0;
     for (int rank = 0; rank <= 3; rank++) {
-        /* One place is kept for loopback: two daemons of one machine always have that. */
+        /* Reserve one entry for loopback, which always connects two daemons of one machine. */
         size_t limit = rank < 2 && count_max > 1 ? count_max - 1 : count_max;
         count = collect_rank(list, rank, addresses, count, limit);
     }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Network addresses: the shape the os layer uses, the addresses of this machine, names looked up.
- */
+/* The address type of the os layer, and the addresses of this machine. */
 #ifndef OS_NETIF_H
 #define OS_NETIF_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What waits to be written to a task: see the header. */
+/* A ring of frames that are written to a socket in batches. */
 #include "os/outqueue.h"
 
 #include "base/check.h"
@@ -158,7 +158,7 @@ static size_t gather(const struct outqueue *queue, struct iovec parts[2 * ITEMS_
     for (size_t i = 0; i < queue->count && i < ITEMS_PER_WRITE; i++) {
         const struct outqueue_item *item = item_at(queue, i);
         if (i > 0 && item->fds)
-            break; /* they go with the first byte of a call */
+            break; /* descriptors must go with the first byte of a sendmsg() */
         count = add_part(parts, count, item->header, item->header_bytes, &skip);
         count = add_part(parts, count, item->body.data, item->body.length, &skip);
     }
@@ -179,8 +179,7 @@ static void advance(struct outqueue *queue, size_t bytes, struct report *report)
     }
 }
 
-/* What has to wait gives back the big buffers it is a small part of. Without memory it just stays.
- */
+/* Copies small waiting bodies, so that they do not pin large buffers. Stops if out of memory. */
 static void compact(struct outqueue *queue)
 {
     for (; queue->compacted < queue->count; queue->compacted++) {

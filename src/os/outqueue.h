@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Frames waiting to be written to one task, in order, and their writing many at a time.
+/* The ordered queue of frames for one task's socket, used by os/stream.c. It writes many frames per
+ * system call and never blocks.
  *
- * A queued frame is a slice of the buffer it was read into. If it has to wait and is but a small
- * part of that buffer it is copied, so that what waits for a sleeping task costs its own bytes and
- * little more.
- */
+ * A queued frame is a slice of the buffer it was read into. If it must wait and is a small part of
+ * that buffer, the queue copies it. So a sleeping task's backlog costs little more than its
+ * bytes. */
 #ifndef OS_OUTQUEUE_H
 #define OS_OUTQUEUE_H
 
@@ -24,8 +23,8 @@ struct outqueue {
     size_t capacity;             /* power of two */
     size_t first;
     size_t count;
-    size_t compacted; /* the first so many were looked at while waiting */
-    size_t written;   /* bytes of the first item that are out */
+    size_t compacted; /* leading items already checked for copying */
+    size_t written;   /* bytes of the first item already written */
     uint64_t bytes;   /* queued and not written */
     uint64_t written_total;
 };
@@ -35,13 +34,13 @@ typedef void (*outqueue_taken_f)(void *context, uint64_t bytes, struct stream_ma
 
 void outqueue_init(struct outqueue *queue);
 void outqueue_fini(struct outqueue *queue);
-/* Holds |body| and |fds| (NULL = none). 0, or -1 without memory. */
+/* Takes references to |body| and |fds| (may be NULL). Returns 0, or -1 if out of memory. */
 int outqueue_add(struct outqueue *queue, const uint8_t *header, size_t header_bytes,
                  struct slice body, struct fds *fds, struct stream_mark mark);
-/* Writes up to about |bytes_max|; says |taken| for each run of whole frames with the same mark. */
+/* Writes up to about |bytes_max|. Calls |taken| for each run of whole frames with one mark. */
 enum outqueue_result outqueue_write(struct outqueue *queue, int fd, size_t bytes_max,
                                     outqueue_taken_f taken, void *context);
-/* Drops everything, saying |taken| for it. */
+/* Drops all frames and calls |taken| for them. */
 void outqueue_drop_all(struct outqueue *queue, outqueue_taken_f taken, void *context);
 bool outqueue_is_empty(const struct outqueue *queue);
 uint64_t outqueue_bytes(const struct outqueue *queue);

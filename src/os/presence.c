@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Daemons that exist on this computer: see the header. */
+/* Marks a daemon's presence with a byte-range lock on PVM_TMP. */
 #include "os/presence.h"
 
 #include <fcntl.h>

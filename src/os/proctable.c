@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The table of processes: see the header. proc(5). */
+/* Reads the process table from /proc, proc(5). */
 #include "os/proctable.h"
 
 #include "base/str.h"

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The processes of this machine, as far as the descendants of tasks have to be found among them.
- * Only where there is a /proc to read; elsewhere nothing is found.
- */
+/* Reads this machine's process table, to find the descendants of tasks. A search blocks while it
+ * reads all of /proc. Without /proc it finds nothing. */
 #ifndef OS_PROCTABLE_H
 #define OS_PROCTABLE_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Random bytes: see the header. getrandom(2) where the platform has it, else /dev/urandom. */
+/* Reads random bytes with getrandom(2), or else from /dev/urandom. */
 #include "os/rand.h"
 
 #include "base/check.h"

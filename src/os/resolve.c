@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Names to addresses by libuv's threads: see the header. */
+/* Calls getaddrinfo() in libuv's thread pool. */
 #include "os/resolve.h"
 
 #include "base/mem.h"
@@ -44,7 +44,7 @@ int resolve_start(struct loop *loop, const char *name,
     resolve->context = context;
     struct addrinfo hints = {
         .ai_family = AF_UNSPEC, .ai_socktype = SOCK_DGRAM, .ai_flags = AI_ADDRCONFIG};
-    /* Names of the loopback address must do on a machine without a network. */
+    /* "localhost" must resolve on a machine without a network. */
     if (strcmp(name, "localhost") == 0)
         hints.ai_flags = 0;
     if (uv_getaddrinfo(loop_native(loop), &resolve->request, resolved, name, NULL, &hints) == 0)

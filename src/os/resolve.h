@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Host names to addresses without stopping the loop.
- */
+/* Resolves host names without blocking the event loop. */
 #ifndef OS_RESOLVE_H
 #define OS_RESOLVE_H
 
@@ -12,8 +10,8 @@
 
 enum { RESOLVE_ADDRESSES_MAX = 8 };
 
-/* Looks |name| up and calls |done| once, later: addresses with port 0, or count 0 and words. 0, or
- * -1 when it could not begin (then |done| does not come). */
+/* Starts resolving |name|. The loop later calls |done| once, with borrowed addresses (port 0), or
+ * with count 0 and a static |error|. Returns 0, or -1 and never calls |done|. */
 int resolve_start(struct loop *loop, const char *name,
                   void (*done)(void *context, const struct net_address *addresses, size_t count,
                                const char *error),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The session of a daemon: see the header. */
+/* Detaches the daemon from its terminal, and reads the settings of systemd-logind. */
 #include "os/session.h"
 
 #include "base/str.h"

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Signals that a process does not want to hear of. Those it wants: loop_signal() in os/loop.h.
- */
+/* Ignores and blocks signals. To handle one, use loop_signal() of os/loop.h. */
 #ifndef OS_SIGNALS_H
 #define OS_SIGNALS_H
 
@@ -14,7 +12,7 @@ static inline void signal_ignore(int number)
     sigaction(number, &ignore, NULL);
 }
 
-/* Until there is somebody to handle them, SIGTERM and SIGINT wait. */
+/* Blocks SIGTERM and SIGINT. Call signals_release() once their handlers exist. */
 static inline void signals_hold(void)
 {
     sigset_t ends;

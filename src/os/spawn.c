@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Starting a process: see the header. On Linux by clone(2) as vfork() does it, and without a copy
- * of the table of descriptors: the cost is the same however large the daemon is and however many
- * tasks it has. Elsewhere, and where the system refuses such a child (an emulator of another
- * processor does), by fork() and a close-on-exec pipe that carries the errno of a failed exec.
- *
- * posix_spawn() would do neither the change of directory nor "close everything" in POSIX 2008.
- */
+/* Starts processes. On Linux it uses clone(2) like vfork(), but without copying the descriptor
+ * table, so the cost does not grow with the daemon's size or number of tasks. Elsewhere, and where
+ * that is refused (as in emulators), it uses fork() and a close-on-exec pipe that carries the errno
+ * of a failed exec. posix_spawn() of POSIX 2008 can neither change directory nor close all
+ * descriptors. */
 #include "os/spawn.h"
 
 #include "base/check.h"
@@ -30,16 +27,16 @@
 
 enum { SIGNALS_MAX = 65, CLOSE_MAX_FALLBACK = 65536 };
 
-/* What the child needs to know beside its plan; the parent's, looked at in both. */
+/* State that the parent prepares for the child, and the child's result. */
 struct launch {
     const struct spawn_plan *plan;
     const sigset_t *mask;    /* of the program */
-    const sigset_t *ignored; /* signals that are to be as a program expects them */
-    int files[3];            /* as in the plan, or where they were put for the child */
+    const sigset_t *ignored; /* signals to reset to their default */
+    int files[3];            /* the plan's descriptors, or their slots */
     int keep_fd;             /* not closed; -1 = none */
-    int shared_above;        /* the table of descriptors is the parent's: away with all above; -1 */
+    int shared_above;        /* the highest descriptor to keep when unsharing, or -1 */
     volatile int refusal;    /* errno: the child could not get a table of its own */
-    volatile int failure;    /* errno of what went wrong before the program ran */
+    volatile int failure;    /* errno of a failure up to and including exec */
 };
 
 static bool clone_is_refused;
@@ -57,7 +54,7 @@ void spawn_refuse_clone(void)
 
 /* ---- in the child: async-signal-safe calls only ---- */
 
-/* Handlers go with the old program, execve(2); what is ignored would stay ignored. */
+/* execve(2) resets handlers, but ignored signals would stay ignored. */
 static void child_reset_signals(const struct launch *launch)
 {
     struct sigaction standard = {.sa_handler = SIG_DFL};
@@ -99,12 +96,12 @@ static int child_set_files(const struct launch *launch)
     return 0;
 }
 
-static void child_say(const char *text)
+static void child_print(const char *text)
 {
     (void)!write(STDERR_FILENO, text, strlen(text));
 }
 
-/* The file was found, so the system's own words mislead. */
+/* The file exists, so strerror() alone would mislead. */
 static const char *exec_remedy(int failure)
 {
     switch (failure) {
@@ -119,7 +116,7 @@ static const char *exec_remedy(int failure)
     }
 }
 
-/* Returns only on failure: its errno, or 0 when it is to count as the end of a process that ran. */
+/* Returns only on failure: errno, or 0 if the failure should count as the child's exit. */
 static int child_exec(const struct launch *launch)
 {
     const struct spawn_plan *plan = launch->plan;
@@ -139,17 +136,17 @@ static int child_exec(const struct launch *launch)
     int failure = errno;
     if (!plan->exec_failure_is_exit || failure == E2BIG)
         return failure;
-    child_say(plan->argv[0]);
-    child_say(": cannot execute: ");
-    child_say(strerror(failure)); /* a look into a table: no locale was ever set */
-    child_say(exec_remedy(failure));
-    child_say("\n");
+    child_print(plan->argv[0]);
+    child_print(": cannot execute: ");
+    child_print(strerror(failure)); /* only a table lookup, as no locale is set */
+    child_print(exec_remedy(failure));
+    child_print("\n");
     return 0;
 }
 
 /* ---- in the parent ---- */
 
-/* A process says what it ignores when it begins: asked once, since 64 questions for every child
+/* The daemon ignores signals only at its start, so query them once. 64 system calls for each child
  * would be a good part of its start. */
 static const sigset_t *ignored_signals(void)
 {
@@ -168,7 +165,7 @@ static const sigset_t *ignored_signals(void)
     return &ignored;
 }
 
-/* What the child said through the pipe before it ended, or 0 when the pipe closed by exec. */
+/* Returns the errno that the child wrote, or 0 if exec closed the pipe. */
 static int read_failure(int fd)
 {
     int failure = 0;
@@ -206,18 +203,16 @@ static int start_by_fork(struct launch *launch, pid_t *pid)
 
 #ifdef PLATFORM_LINUX
 
-/*
- * The child begins in our table of descriptors (CLONE_FILES) and lets go of it by close_range(2)
- * with CLOSE_RANGE_UNSHARE, which copies only what is below the range. A copy of all, as vfork()
- * makes it and exec closes it again, takes 100 us with 2,000 descriptors. So that what the child
- * keeps has low numbers, three are set aside when the first is started; the fourth is what stands
- * in them in between. Without them (no descriptor was left): the copy.
- */
+/* The child starts in our descriptor table (CLONE_FILES) and leaves it with CLOSE_RANGE_UNSHARE,
+ * close_range(2), which copies only the descriptors below the range. A full copy, as vfork() makes,
+ * takes 100 us with 2,000 descriptors. To give the child's descriptors low numbers, we reserve
+ * three slots at the first start; a fourth descriptor fills them between starts. If the slots
+ * cannot be opened we use vfork(). */
 enum { SLOTS = 4, SLOT_PARKED = 3 };
 static int slots[SLOTS];
-static bool slots_stand;
+static bool slots_are_open;
 
-/* Their run-time libraries believe that they know every stack. */
+/* Sanitizers must know every stack, so they cannot follow clone(). */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 enum { CAN_CLONE = 0 };
 #elif defined(__has_feature)
@@ -233,8 +228,8 @@ enum { CAN_CLONE = 1 };
 
 static bool slots_prepare(void)
 {
-    if (slots_stand || !CAN_CLONE)
-        return slots_stand;
+    if (slots_are_open || !CAN_CLONE)
+        return slots_are_open;
     int count = 0;
     while (count < SLOTS) {
         slots[count] = open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -242,14 +237,13 @@ static bool slots_prepare(void)
             break;
         count++;
     }
-    slots_stand = count == SLOTS;
-    while (!slots_stand && count > 0)
+    slots_are_open = count == SLOTS;
+    while (!slots_are_open && count > 0)
         close(slots[--count]);
-    return slots_stand;
+    return slots_are_open;
 }
 
-/* Fails for nothing: both descriptors stand. A number that is being given out by another thread
- * just now (EBUSY, dup(2)) is none of ours. */
+/* Cannot fail: both descriptors are open, which also rules out the EBUSY of dup(2). */
 static void slot_set(int slot, int fd)
 {
     CHECK(dup3(fd, slots[slot], O_CLOEXEC) == slots[slot]);
@@ -279,7 +273,7 @@ static void slots_empty(const struct launch *launch)
             slot_set(i, slots[SLOT_PARKED]);
 }
 
-/* From here on the table of descriptors is the child's own. */
+/* Gives the child its own descriptor table. */
 static int child_own_files(const struct launch *launch)
 {
 #ifdef SYS_close_range
@@ -292,7 +286,7 @@ static int child_own_files(const struct launch *launch)
     return unshare(CLONE_FILES); /* before Linux 5.9: a copy of all */
 }
 
-/* In memory that is ours until it executes: what it writes here we can read, vfork(2). */
+/* The child shares our memory until exec, so the parent can read its result, vfork(2). */
 static int child_main(void *context)
 {
     struct launch *launch = context;
@@ -303,7 +297,7 @@ static int child_main(void *context)
     _exit(127);
 }
 
-/* clone() wants a stack; we sleep until the child has let go of it. */
+/* A static stack suffices, because the parent sleeps until the child execs or exits. */
 static pid_t clone_child(struct launch *launch)
 {
     static _Alignas(64) char stack[64 * 1024];
@@ -338,7 +332,7 @@ static pid_t start_in_our_memory(struct launch *launch)
     return child;
 }
 
-/* No lack of anything, but a kind of child that is not to be had here. */
+/* True if the system forbids this kind of clone, as opposed to lacking resources. */
 static bool is_refusal(int failure)
 {
     return failure == EINVAL || failure == ENOSYS || failure == EPERM;

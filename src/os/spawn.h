@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Starting one process so that a failing exec is known to the caller, and finding its file
- * (API-30).
- */
+/* Finds a program (API-30) and starts it, reporting a failed exec to the caller. */
 #ifndef OS_SPAWN_H
 #define OS_SPAWN_H
 
@@ -16,43 +13,42 @@ struct spawn_plan {
     const char *path;         /* file to execute, no search */
     char *const *argv;        /* argv[0] included, NULL-terminated */
     char *const *environment; /* whole environment, NULL-terminated */
-    const char *directory;    /* NULL = ours; one that cannot be entered is silently not entered */
+    const char *directory;    /* NULL = ours, as also if it cannot be entered */
     int stdin_fd;             /* -1 = /dev/null; else above 2 */
     int stdout_fd;            /* -1 = /dev/null */
     int stderr_fd;
     bool new_session; /* setsid(): no terminal */
-    /* SIGKILL for it when the thread that starts it ends, however that was. Linux alone has it. */
+    /* The child gets SIGKILL when the calling thread ends. Linux only. */
     bool dies_with_us;
-    /* A file that cannot be executed is no failure of the start: the process says why on its stderr
-     * and ends with 127. Arguments that are too long are a failure all the same. */
+    /* If exec fails, the start still succeeds: the child prints the reason on its stderr and exits
+     * with 127. E2BIG remains a failure of the start. */
     bool exec_failure_is_exit;
 };
 
-/* 0 and *pid, or an errno value. Given descriptors are above 2, and our own 0, 1, 2 open. Every
- * descriptor but 0, 1, 2 is closed in the child; signals are as a program expects them (which we
- * ignore is looked up at the first start); the limit of files is what the daemon was given. One
- * thread starts processes. */
+/* Starts a process and blocks until its exec. Returns 0 and sets *pid, or returns an errno value.
+ * The plan's descriptors must be above 2 and remain the caller's; our own 0 to 2 must be open. The
+ * child gets no other descriptor, the daemon's original limit of open files, and the default action
+ * for signals that we ignored at the first call. Only one thread may call this. */
 int spawn_process(const struct spawn_plan *plan, pid_t *pid);
 
-/* Who is told, once, that the system refuses the quick way to start a process. */
+/* Sets the log for the single warning that clone(2) is refused and fork() is used. */
 void spawn_log_refusal(const struct log_sink *log);
-/* Behaves from here on as if it did, for tests. */
+/* For tests: use fork() from now on. */
 void spawn_refuse_clone(void);
 
 /* A pipe whose ends are close-on-exec; the read end non-blocking. 0 or errno. */
 int spawn_pipe(int *read_fd, int *write_fd);
 
-/* The path of |file|: with a '/' itself, made absolute from the working directory; else the first
- * place in the ':'-separated |search| where it is a regular file that its owner may execute. 0, or
- * -1: nowhere. */
+/* Writes the absolute path of |file|, which must be a regular file that its owner may execute. A
+ * name without '/' is searched in the ':'-separated |search|. Returns 0, or -1 if not found. */
 int spawn_find(const char *file, const char *search, char *path, size_t size_bytes);
 
 /* The same for any file of that name, to say why spawn_find() did not take it. */
 int spawn_find_any(const char *file, const char *search, char *path, size_t size_bytes);
 
-/* A new environment: |base| with each NAME=value of the |count| lists added or replacing, without
- * those named in |without| (NULL-terminated; may be NULL). The array is freed by mem_free(); the
- * strings are the ones given. NULL without memory. */
+/* Returns |base| minus the variables in |without| (NULL-terminated, may be NULL), overridden by the
+ * NAME=value entries of |count| |lists|. Free the array with mem_free(); the strings are not
+ * copied. Returns NULL if out of memory. */
 char **spawn_environment(char *const *base, const char *const *const *lists, size_t count,
                          const char *const *without);
 

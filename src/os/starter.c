@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Daemons being started elsewhere: see the header. */
+/* Queues and runs the commands that start daemons. */
 #include "os/starter.h"
 
 #include "base/check.h"
@@ -22,9 +22,9 @@ struct job {
     char **argv;
     char **environment;
     struct command *command; /* NULL while pending */
-    bool done;               /* answered, failed or cancelled: nothing more is said */
-    bool is_counted;         /* among those that are waited for */
-    uint64_t slow_at_ns;     /* then it gives its place to the next */
+    bool done;               /* answered, failed or cancelled: no further result */
+    bool is_counted;         /* in |waited_count| */
+    uint64_t slow_at_ns;     /* when it releases its slot to the next job */
     char last_error[512];    /* last line of stderr */
 };
 
@@ -35,7 +35,7 @@ struct starters {
     struct starter_handler handler;
     struct list pending;
     struct list running;
-    size_t waited_count; /* of those running: without an answer so far */
+    size_t waited_count; /* running jobs that occupy a slot */
     struct loop_timer *kick; /* begins jobs from the loop, never from inside a caller */
 };
 
@@ -66,7 +66,7 @@ static void kick(struct starters *starters)
     loop_timer_set(starters->kick, 0);
 }
 
-static void job_give_place(struct job *job)
+static void job_release_slot(struct job *job)
 {
     if (job->is_counted) {
         job->is_counted = false;
@@ -75,11 +75,11 @@ static void job_give_place(struct job *job)
     }
 }
 
-/* The command may run on: as long as its daemon is held. */
+/* The command may keep running until its daemon has joined (pvmd -w). */
 static void job_done(struct job *job)
 {
     job->done = true;
-    job_give_place(job);
+    job_release_slot(job);
 }
 
 static void job_free(struct job *job)
@@ -170,7 +170,7 @@ static void begin_pending(void *context)
     LIST_EACH(pos, following, &starters->running) {
         struct job *job = LIST_ENTRY(pos, struct job, link);
         if (now_ns >= job->slow_at_ns)
-            job_give_place(job);
+            job_release_slot(job);
     }
     while (!list_is_empty(&starters->pending) && starters->waited_count < STARTERS_AT_ONCE_MAX)
         job_begin(LIST_ENTRY(list_first(&starters->pending), struct job, link));

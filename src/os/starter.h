@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Daemons being started elsewhere by commands: a few at a time, each with a limit, each ends once
- * with an answer line or with words (decision D13, item DMN-6). What command: starter_ssh.h.
+/* Runs the commands that start daemons (starter_ssh.h), STARTERS_AT_ONCE_MAX at a time and each
+ * within STARTER_LIMIT_NS. Each ticket ends once, with the daemon's answer line or an error message
+ * (DMN-6). Callbacks come from the event loop.
  *
- * A command may run on after its answer (pvmd -w does, until its daemon is a host): it has no limit
- * then and no place among the few; what matters is that its stdout stays open as long as we live.
- */
+ * A command may keep running after its answer, as pvmd -w does until it has joined. It then has no
+ * time limit and occupies no slot. We keep its stdout open, which shows it that we are alive. */
 #ifndef OS_STARTER_H
 #define OS_STARTER_H
 
@@ -19,16 +18,16 @@
 
 enum { STARTERS_AT_ONCE_MAX = 5, STARTER_WORDS_BYTES = 1024 };
 #define STARTER_LIMIT_NS (UINT64_C(60) * 1000000000)
-/* A command without an answer for so long no longer counts among the few. */
+/* A command that is silent for this long releases its slot. */
 #define STARTER_SLOW_NS (UINT64_C(2) * 1000000000)
 
 struct starter_handler {
     void *context;
-    /* One line the command printed. True: this was the answer, the ticket is done. */
+    /* Receives a line of stdout. Return true if it is the answer, which ends the ticket. */
     bool (*line)(void *context, uint64_t ticket, const char *line);
-    /* It ended or could not be started, without an answer: the ticket is done. */
+    /* The command could not start, or ended without an answer. This ends the ticket. */
     void (*failed)(void *context, uint64_t ticket, const char *words);
-    /* A process runs / runs no longer: for the watchdog. */
+    /* Reports that a process started or ended, for the watchdog. */
     void (*process)(void *context, pid_t pid, bool runs);
 };
 
@@ -36,15 +35,13 @@ struct starters;
 
 struct starters *starters_create(struct loop *loop, struct pid_watcher *watcher,
                                  const struct log_sink *log, const struct starter_handler *handler);
-/* Kills what runs. */
+/* Kills all running commands. */
 void starters_destroy(struct starters *starters);
-/* Queues a command for |host| (its name in messages); |argv| and |environment| (NULL = ours) are
- * taken over with all their strings. 0, or -1 without memory (then they are freed). No callback
- * from inside. */
+/* Queues a command; |host| names it in messages. Takes over |argv| and |environment| (NULL = ours)
+ * with their strings, even on failure. Returns 0, or -1 if out of memory. Never calls back. */
 int starters_add(struct starters *starters, uint64_t ticket, const char *host, char **argv,
                  char **environment);
-/* Nobody wants the answer, or the daemon that gave it, any more: no callback of this ticket comes,
- * and the command is killed if it still runs. */
+/* Kills the command of |ticket|, even after its answer. Neither |line| nor |failed| follows. */
 void starters_cancel(struct starters *starters, uint64_t ticket);
 
 /* A growing argv: each function returns 0, or -1 without memory (the list stays valid). */

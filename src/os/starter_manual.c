@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Starting by hand: see the header. */
+/* Prompts for the answer lines of daemons that a person starts. */
 #include "os/starter_manual.h"
 
 #include "base/list.h"
@@ -23,7 +23,7 @@ struct manual_job {
 struct manual {
     struct loop *loop;
     struct manual_handler handler;
-    struct list jobs; /* the first is being asked for */
+    struct list jobs; /* the first has the prompt */
     struct loop_timer *kick;
     struct loop_watch *watch; /* of stdin while a question is open */
     size_t length;

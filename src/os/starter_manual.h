@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * `so=ms`: a person starts the daemon and types what it answered (item DMN-7). One at a time.
- */
+/* `so=ms`: a person starts the daemon and types its answer line (DMN-7), one host at a time. The
+ * event loop calls either |line| or |failed| for each ticket that is not cancelled. */
 #ifndef OS_STARTER_MANUAL_H
 #define OS_STARTER_MANUAL_H
 
@@ -20,8 +19,7 @@ struct manual;
 
 struct manual *manual_create(struct loop *loop, const struct manual_handler *handler);
 void manual_destroy(struct manual *manual);
-/* Asks on stderr, then reads a line from stdin; others wait for their turn. 0 or -1 without memory.
- */
+/* Queues a prompt on stderr, to be answered on stdin. Returns 0, or -1 if out of memory. */
 int manual_add(struct manual *manual, uint64_t ticket, const char *host, const char *command);
 void manual_cancel(struct manual *manual, uint64_t ticket);
 

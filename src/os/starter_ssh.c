@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Command lines that start a daemon elsewhere: see the header. The remote login shell may be
- * anything that knows single quotes, so what needs a Bourne shell is handed to `sh -c`.
- */
+/* Builds the command lines that start a daemon. We assume only that the remote login shell
+ * understands single quotes, so Bourne shell syntax goes through `sh -c`. */
 #include "os/starter_ssh.h"
 
 #include "base/mem.h"
@@ -35,7 +33,7 @@ void starter_remote_command(struct strbuf *text, const struct starter_target *ta
         strbuf_addf(text, "%s%s", target->daemon, target->arguments);
         return;
     }
-    /* The same place as here first: clusters mostly have the same files everywhere; then PATH. */
+    /* Try our own path first, as most clusters share their files; then PATH. */
     struct strbuf script;
     strbuf_init(&script);
     strbuf_addf(&script, "p=");
@@ -80,7 +78,7 @@ static int add_login(struct word_list *list, const struct starter_target *target
 static int build_ssh(struct word_list *list, const struct starter_target *target, const char *rsh,
                      const char *command)
 {
-    if (rsh && *rsh) /* rsh and its kin: host first, as ever (DMN-6) */
+    if (rsh && *rsh) /* rsh and similar programs take the host first (DMN-6) */
         return add_words(list, rsh) < 0 || word_list_add(list, target->address) < 0 ||
                        add_login(list, target) < 0 || word_list_add(list, command) < 0
                    ? -1
@@ -153,7 +151,7 @@ char **starter_ssh_settings_argv(const char *name, const char *rsh)
     "install this PVM there in the same folder as here, or write dx=PATH behind the host's "       \
     "name; if PVM_DPATH is set, correct it or remove its line from your shell's start-up file)"
 
-const char *starter_advice(const char *last_words)
+const char *starter_advice(const char *last_error)
 {
     static const char *const advice[][2] = {
         {"pvmbailout", " (that is the pvmd of PVM 3.4, which cannot join: " WHICH_PVMD},
@@ -167,7 +165,7 @@ const char *starter_advice(const char *last_words)
         {"No route to host", " (see whether it is up, and whether a firewall rejects ssh)"},
     };
     for (size_t i = 0; i < ARRAY_LEN(advice); i++) {
-        if (strstr(last_words, advice[i][0]))
+        if (strstr(last_error, advice[i][0]))
             return advice[i][1];
     }
     return "";

@@ -9,7 +9,7 @@
 
 struct starter_target {
     const char *address;  /* where to log in */
-    const char *login;    /* NULL = as here */
+    const char *login;    /* NULL = ssh's default */
     const char *port;     /* NULL = the usual one */
     const char *daemon;   /* dx= or PVM_DPATH: a command for the shell there; NULL = look for it */
     const char *own_path; /* absolute path of this daemon's program */
@@ -22,9 +22,9 @@ char **starter_ssh_argv(const struct starter_target *target, const char *rsh);
 /* argv that prints ssh's settings for |name|, without connecting. NULL when |rsh| is another
  * program than ssh, or without memory. */
 char **starter_ssh_settings_argv(const char *name, const char *rsh);
-/* Returns advice for the last words of a failed start, so the user can act: " (...)", or "". */
-const char *starter_advice(const char *last_words);
-/* The command for the remote shell alone: what a person would type (so=ms). */
+/* Returns static advice for the last error line of a failed start: " (...)", or "". */
+const char *starter_advice(const char *last_error);
+/* Appends only the remote shell's command, as a person would type it (so=ms). */
 void starter_remote_command(struct strbuf *text, const struct starter_target *target);
 /* argv that starts another daemon on this machine, from the same program when |daemon| is NULL. */
 char **starter_local_argv(const struct starter_target *target);

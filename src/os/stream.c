@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reading and state of a task's connection: see the header. The queue of what is to be written:
- * outqueue.c. */
+/* Reads frames from a task's socket and tracks its state. outqueue.c does the writing. */
 #include "os/stream.h"
 
 #include "base/check.h"
@@ -22,13 +21,13 @@ struct stream {
     size_t parsed;     /* bytes of it handed out as frames */
     size_t filled;     /* bytes of it read */
     struct outqueue out;
-    int fds[FDS_MAX]; /* came and were not taken yet */
+    int fds[FDS_MAX]; /* received and not taken yet */
     size_t fd_count;
     bool readable; /* the system may have bytes for us */
-    bool blocked;  /* it takes no more from us for now */
+    bool blocked;  /* the last write would have blocked */
     bool paused;
-    bool ended; /* end of file or error was read: parse what is there, then say closed */
-    bool said_closed;
+    bool ended; /* end of file or error: parse the rest, then report the close */
+    bool reported_closed;
     bool closing; /* finished once the queue is empty */
     bool broken;  /* nobody reads the other end */
     char why[128];
@@ -95,8 +94,7 @@ static void stream_end(struct stream *stream, const char *why)
 
 /* ---- reading ---- */
 
-/* Bytes that the frame at the parse position needs in all; header_bytes while its header is not
- * complete; 0 = no frame. */
+/* Returns the length of the next frame: header_bytes until its header is complete, 0 if invalid. */
 static size_t frame_need(const struct stream *stream)
 {
     if (stream->filled - stream->parsed < stream->handler.header_bytes)
@@ -112,7 +110,7 @@ static void parse(struct stream *stream)
         size_t need = frame_need(stream);
         if (need == 0) {
             stream->parsed = stream->filled; /* nothing after this can be trusted */
-            stream_end(stream, "sent bytes that are no frame");
+            stream_end(stream, "sent an invalid frame");
             return;
         }
         if (stream->filled - stream->parsed < need)
@@ -165,8 +163,8 @@ static size_t read_once(struct stream *stream)
                               &stream->fd_count);
     if (got > 0) {
         stream->filled += (size_t)got;
-        /* Level-triggered: if more comes we are told again. A read ends behind descriptors,
-         * whatever follows them. */
+        /* Polling is level-triggered, so a short read may stop here. But the kernel also ends a
+         * read after descriptors, even if more data follows. */
         if ((size_t)got < room && stream->fd_count == fds_before)
             stream->readable = false;
         return (size_t)got;
@@ -183,7 +181,7 @@ static size_t read_once(struct stream *stream)
 static void read_turn(struct stream *stream)
 {
     size_t total = 0;
-    parse(stream); /* what was left when it was paused */
+    parse(stream); /* frames left over from a pause */
     while (stream->readable && !stream->paused && !stream->closing && !stream->ended &&
            total < STREAM_READ_BYTES_PER_TURN) {
         total += read_once(stream);
@@ -217,8 +215,7 @@ static void write_turn(struct stream *stream)
         stream->blocked = true;
         break;
     case OUTQUEUE_BROKEN:
-        /* What the task sent before it went is still to be read; the end of file will be seen
-         * there. */
+        /* Keep reading the task's last frames. The reader will see the end of file. */
         stream->broken = true;
         outqueue_drop_all(&stream->out, report_taken, stream);
         break;
@@ -230,8 +227,8 @@ bool stream_turn(struct stream *stream)
     read_turn(stream);
     if (!outqueue_is_empty(&stream->out) && !stream->blocked)
         write_turn(stream);
-    if (stream->ended && !stream->said_closed && !stream->paused && !stream->closing) {
-        stream->said_closed = true;
+    if (stream->ended && !stream->reported_closed && !stream->paused && !stream->closing) {
+        stream->reported_closed = true;
         stream->handler.closed(stream->handler.context, stream->why);
     }
     set_watch(stream);

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * One connection of a task: frames in, frames out, over a non-blocking stream socket.
+/* Carries frames both ways over a task's non-blocking socket, for the daemon's event loop.
  *
- * In: bytes are read in big pieces into counted buffers and whole frames are handed out as slices
- * of them, so a frame is copied once, by the system. Out: frames are queued as slices and written
- * many at a time. What a frame is, its owner says by |frame_bytes|: this file knows nothing of
- * their contents.
+ * Input is read in large pieces into reference-counted buffers, and whole frames are handed out as
+ * slices of them, so only the kernel copies a frame. Output is queued as slices and written in
+ * batches. The owner defines the framing with |frame_bytes|.
  *
- * Descriptors that come with frames wait here until the owner takes them: as many as FDS_MAX,
- * others are closed. Which frame they came with the owner must know from its contents.
+ * Up to FDS_MAX received descriptors wait for stream_take_fds(); further ones are closed. The owner
+ * must know from a frame's contents whether descriptors belong to it.
  *
- * Nothing here calls back from inside stream_send(), stream_pause() or stream_close_after_flush().
- */
+ * stream_send(), stream_pause() and stream_close_after_flush() never call back. */
 #ifndef OS_STREAM_H
 #define OS_STREAM_H
 
@@ -30,7 +27,7 @@ enum {
     STREAM_HEADER_BYTES_MAX = 32
 };
 
-/* What the owner of a queued frame wants back when it was written. */
+/* An opaque value that |taken| returns to the owner when the frame has been written. */
 struct stream_mark {
     uint64_t a;
     uint64_t b;
@@ -39,12 +36,11 @@ struct stream_mark {
 struct stream_handler {
     void *context;
     size_t header_bytes;
-    /* Length of the frame that starts with this header, header included; 0 = no frame starts so. */
+    /* Returns the length of the frame including this header, or 0 if the header is invalid. */
     size_t (*frame_bytes)(const uint8_t *header);
     /* One whole frame; the slice is borrowed. */
     void (*frame)(void *context, struct slice raw);
-    /* The other side is gone, or sent what cannot be a frame. Comes once, last, never from inside
-     * another call than stream_turn(). */
+    /* The peer closed the socket or sent an invalid frame. Called once, from stream_turn(). */
     void (*closed)(void *context, const char *why);
     /* |bytes| of queued frames with this mark were written (or can never be). From stream_turn().
      */
@@ -61,8 +57,7 @@ struct stream;
 struct stream *stream_create(struct loop *loop, int fd, const struct stream_handler *handler);
 /* Closes at once and drops what is queued. Not from inside a callback of this stream. */
 void stream_destroy(struct stream *stream);
-/* Reads if there is something to read, writes if there is something to write, as much as one turn
- * allows. True = there is more to do now. */
+/* Reads and writes up to the limits of one turn. Returns true if more work is ready. */
 bool stream_turn(struct stream *stream);
 /* Queues a frame: |header| (0..STREAM_HEADER_BYTES_MAX bytes, copied), then |body| (held). 0, or -1
  * without memory. */
@@ -71,15 +66,15 @@ int stream_send(struct stream *stream, const uint8_t *header, size_t header_byte
 /* The same with |fds|, held until it is written. */
 int stream_send_fds(struct stream *stream, const uint8_t *header, size_t header_bytes,
                     struct slice body, struct fds *fds, struct stream_mark mark);
-/* The descriptors that came with what was read until now, taken over by the caller: how many. */
+/* Moves the descriptors received so far to the caller, and returns their number. */
 size_t stream_take_fds(struct stream *stream, int items[FDS_MAX]);
 /* Stops and resumes handing out frames and reading. */
 void stream_pause(struct stream *stream, bool paused);
-/* No more frames are handed out; when what is queued has been written, the socket is closed and
- * stream_is_finished() says so. */
+/* Stops handing out frames. stream_is_finished() becomes true once the queue is written; the owner
+ * then destroys the stream. */
 void stream_close_after_flush(struct stream *stream);
 bool stream_is_finished(const struct stream *stream);
-/* Another descriptor of the socket: the other side sees no end until that is closed too. Or -1. */
+/* Returns a duplicate of the socket, or -1. The peer sees no close while it is open. */
 int stream_duplicate(const struct stream *stream);
 /* Bytes queued and not written. */
 uint64_t stream_queued_bytes(const struct stream *stream);

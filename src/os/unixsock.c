@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tasks' socket: see the header. */
+/* Listens on UNIX sockets and checks the credentials of their peers. */
 #include "os/unixsock.h"
 
 #include "base/str.h"
@@ -122,7 +122,7 @@ enum unixsock_result unixsock_accept(int listener, int *fd, uint32_t *pid, uint3
         close(got);
         return UNIXSOCK_STRANGER;
     }
-    int wanted = SEND_BUFFER_BYTES; /* the system cuts to its limit */
+    int wanted = SEND_BUFFER_BYTES; /* the kernel caps it */
     setsockopt(got, SOL_SOCKET, SO_SNDBUF, &wanted, sizeof(wanted));
     *fd = got;
     return UNIXSOCK_ACCEPTED;

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The socket that tasks connect to: listening, accepting, and who is at the other end.
- */
+/* The UNIX socket that tasks connect to. It accepts only processes of our own user. */
 #ifndef OS_UNIXSOCK_H
 #define OS_UNIXSOCK_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* Listens on |directory|/|name|, 0600, however long the path is: sun_path holds only some 100
- * bytes, so the name is bound from inside the directory. The descriptor is non-blocking and
- * close-on-exec; -1 with words at |error|. It changes the working directory and back, so no other
- * thread may use relative paths. */
+/* Listens on |directory|/|name| with mode 0600. Returns a non-blocking, close-on-exec descriptor,
+ * or -1 with a message in |error|. Because sun_path holds only about 100 bytes, it binds from
+ * inside the directory; no other thread may use relative paths meanwhile. */
 int unixsock_listen(const char *directory, const char *name, char *error, size_t error_bytes);
 
 /* Connects to |directory|/sock, without waiting. The descriptor is non-blocking and close-on-exec;
@@ -20,11 +17,11 @@ int unixsock_connect(const char *directory);
 
 enum unixsock_result {
     UNIXSOCK_ACCEPTED,
-    UNIXSOCK_NONE,     /* nobody waits */
-    UNIXSOCK_STRANGER, /* another user: refused and closed; *uid says whose */
+    UNIXSOCK_NONE,     /* no connection is pending */
+    UNIXSOCK_STRANGER, /* from another user, *uid: refused and closed */
     UNIXSOCK_EXHAUSTED /* no descriptors or memory: try again when some are free */
 };
-/* Takes one connection. *pid 0 where the system does not tell. */
+/* Accepts one connection without blocking; the caller owns *fd. *pid is 0 if unknown. */
 enum unixsock_result unixsock_accept(int listener, int *fd, uint32_t *pid, uint32_t *uid);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The end of a child: see the header. */
+/* Reaps child processes, by pidfd or SIGCHLD. */
 #include "os/watchpid.h"
 
 #include "base/list.h"
@@ -26,7 +26,7 @@ struct pid_watcher {
 
 struct pid_watch {
     struct pid_watcher *watcher;
-    struct list link; /* in by_signal; alone otherwise */
+    struct list link; /* in by_signal, or unlinked */
     pid_t pid;
     int pidfd; /* -1 = by signal */
     struct loop_watch *watch;
@@ -69,7 +69,7 @@ const struct pid_usage *pid_watch_usage(const struct pid_watch *watch)
     return &watch->usage;
 }
 
-/* Reaps |watch| if its process ended, and says so. */
+/* Reaps the process if it has ended, and calls |ended|. */
 static void try_reap(struct pid_watch *watch)
 {
     int status;
@@ -80,7 +80,7 @@ static void try_reap(struct pid_watch *watch)
     while (got < 0 && errno == EINTR);
     if (got == 0)
         return;
-    if (got < 0) /* somebody else reaped it: how it ended is not known */
+    if (got < 0) /* reaped elsewhere: the status is unknown */
         status = 0;
     watch->usage = (struct pid_usage){microseconds(&used.ru_utime), microseconds(&used.ru_stime),
                                       (uint64_t)used.ru_maxrss};
@@ -95,11 +95,11 @@ static void child_signal(void *context, int number)
     struct pid_watcher *watcher = context;
     (void)number;
     /* |ended| may close any watch: walk a list of our own, from which a close also unlinks. */
-    struct list look;
-    list_init(&look);
-    list_splice_back(&look, &watcher->by_signal);
-    while (!list_is_empty(&look)) {
-        struct pid_watch *watch = LIST_ENTRY(list_first(&look), struct pid_watch, link);
+    struct list unchecked;
+    list_init(&unchecked);
+    list_splice_back(&unchecked, &watcher->by_signal);
+    while (!list_is_empty(&unchecked)) {
+        struct pid_watch *watch = LIST_ENTRY(list_first(&unchecked), struct pid_watch, link);
         list_remove(&watch->link);
         list_push_back(&watcher->by_signal, &watch->link);
         try_reap(watch);
@@ -165,8 +165,7 @@ struct pid_watch *pid_watch_open(struct pid_watcher *watcher, pid_t pid,
     }
     watcher->signal_on = true;
     list_push_back(&watcher->by_signal, &watch->link);
-    /* It may have ended before the handler stood: the signal is then made by hand, once the loop
-     * runs. */
+    /* The child may have ended before the handler was installed, so force one check. */
     raise(SIGCHLD);
     return watch;
 }

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The end of a child process: by a descriptor of the process (pidfd) where Linux gives one, else by
- * SIGCHLD and a look at each known child. Other people's children are never waited for.
- */
+/* Reports the exit of child processes from the event loop. It uses a pidfd where Linux provides
+ * one, else SIGCHLD and a check of each watched child. It never reaps other children. */
 #ifndef OS_WATCHPID_H
 #define OS_WATCHPID_H
 
@@ -14,11 +12,11 @@
 struct pid_watcher;
 struct pid_watch;
 
-/* What a process and the children it waited for used. */
+/* The resources used by a process and the children that it waited for. */
 struct pid_usage {
     uint64_t user_us;
     uint64_t system_us;
-    uint64_t memory_kib; /* the most that was resident */
+    uint64_t memory_kib; /* peak resident size */
 };
 
 /* NULL without memory. */
@@ -27,9 +25,9 @@ void pid_watcher_destroy(struct pid_watcher *watcher);
 /* Calls |ended| once, when |pid| has been reaped, with its wait status. NULL without memory. */
 struct pid_watch *pid_watch_open(struct pid_watcher *watcher, pid_t pid,
                                  void (*ended)(void *context, int wait_status), void *context);
-/* Inside |ended| and until it is closed. */
+/* Valid from the call of |ended| until the watch is closed. */
 const struct pid_usage *pid_watch_usage(const struct pid_watch *watch);
-/* Also from inside |ended|. NULL is fine. A child that still runs is left unreaped. */
+/* May be called from |ended|. Accepts NULL. A running child is left unreaped. */
 void pid_watch_close(struct pid_watch *watch);
 /* For tests: use SIGCHLD from now on. */
 void pid_watcher_refuse_pidfd(struct pid_watcher *watcher);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Making and closing barriers: see the header. */
+/* Creates, opens and closes the shared-memory barriers of this host. */
 #include "pvmd/barrier.h"
 
 #include "base/mem.h"
@@ -16,8 +16,8 @@ _Static_assert((int)SHM_BARRIER_PARTICIPANTS_MAX == (int)SHM_BARRIER_SEATS_MAX +
 
 struct barrier_here {
     struct share_barrier shared;
-    struct shm_participant participant; /* this daemon, for members on other hosts */
-    struct fds *fds;        /* to pass on */
+    struct shm_participant participant; /* this daemon, on behalf of remote members */
+    struct fds *fds;        /* copies for the participants */
 };
 
 static void barrier_destroy(struct barrier_here *barrier)
@@ -29,7 +29,7 @@ static void barrier_destroy(struct barrier_here *barrier)
     mem_free(barrier);
 }
 
-/* Without it the members get no descriptors, and go on calling the daemon. */
+/* On failure the members get no descriptors and keep using the daemon for their barriers. */
 void perform_shm_barrier_make(struct daemon *daemon, struct effect *effect)
 {
     struct barrier_here *barrier = mem_calloc(1, sizeof(*barrier));

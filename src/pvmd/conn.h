@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * One connection of a task, for the two sides of it: its socket (conns.c) and the memory it shares
- * with us (share*.c).
- */
+/* The state of one task's connection, private to conns.c (its socket) and share*.c (its shared
+ * memory). conns.c creates and frees it. */
 #ifndef PVMD_CONN_H
 #define PVMD_CONN_H
 
@@ -12,28 +10,28 @@
 struct share;
 
 struct conn {
-    struct list ready; /* in daemon->ready_conns; alone when it needs no turn */
+    struct list ready; /* in daemon->ready_conns while it has work */
     struct daemon *daemon;
     uint64_t number;
     uint32_t pid;
     struct stream *stream;
-    struct share *share;  /* NULL: it has shown no memory */
-    struct slice held;    /* a control frame that waits for what was published before it */
+    struct share *share;  /* NULL = the task has offered no shared memory */
+    struct slice held;    /* a control frame that waits for earlier messages in the pair */
     uint32_t held_turns;
     bool is_paused;       /* by the core */
-    bool is_cut;          /* by the core: nothing more is read from it */
-    bool has_ended;       /* its socket is at its end; the core hears of it when all was read */
+    bool is_cut;          /* closed by the core: read no more from it */
+    bool has_ended;       /* the socket is closed; the core learns it once all input is read */
     bool asked_halt;
     bool dead;            /* to be destroyed at its next turn */
-    char why[128];        /* has_ended */
+    char why[128];        /* the reason for |has_ended| */
 };
 
-/* The mark of bytes that the core does not count: it has been told that they are taken. */
+/* Marks queued bytes that were already reported to the core as taken. */
 #define CONN_MARK_UNCOUNTED ((struct stream_mark){.a = UINT64_MAX})
 
-/* It needs a turn. */
+/* Schedules a turn for the connection |context|. */
 void conn_make_ready(void *context);
-/* Nothing more can be written to it in order: it ends, as if the task had. */
+/* Ends a connection that can no longer deliver in order, as if the task had closed it. */
 void conn_lost(struct conn *conn, const char *why);
 
 #endif

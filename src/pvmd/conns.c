@@ -15,8 +15,8 @@
 
 enum {
     ACCEPTS_PER_TURN = 64,
-    TURNS_PER_LOOK = 16, /* at the clock */
-    HELD_TURNS_MAX = 16 /* a task that never stops publishing is heard all the same */
+    TURNS_PER_CLOCK_READ = 16,
+    HELD_TURNS_MAX = 16 /* so that constant publishing cannot starve a control frame */
 };
 #define ACCEPT_RETRY_NS UINT64_C(100000000)
 
@@ -51,8 +51,8 @@ static bool is_message(const struct frame *frame, enum message_type type)
     return frame->kind == FRAME_CONTROL && rd_u16(&rd) == type;
 }
 
-/* What a task says comes after what it published before, and its leaving must: nothing is read
- * afterwards. */
+/* A control frame should follow the messages that the task published before it. TM_EXIT must,
+ * because nothing is read after it. */
 static bool must_wait(const struct conn *conn, const struct frame *frame)
 {
     if (frame->kind != FRAME_CONTROL || share_is_read(conn))
@@ -81,7 +81,7 @@ static void got_frame(void *context, struct slice raw)
     struct conn *conn = context;
     struct frame frame;
     if (frame_from_raw(raw, &frame) < 0)
-        return; /* cannot be: frame_bytes() has looked at the header */
+        return; /* unreachable: frame_bytes() has checked the header */
     if (must_wait(conn, &frame))
         share_turn(conn);
     if (must_wait(conn, &frame)) {
@@ -126,8 +126,8 @@ static void got_closed(void *context, const char *why)
     conn_lost(context, why);
 }
 
-/* The end is told when all was read that came before it. */
-static void tell_end(struct conn *conn)
+/* Called once all earlier input has been read. */
+static void report_closed(struct conn *conn)
 {
     struct event event = {.kind = EVENT_CONN_CLOSED, .conn = conn->number, .text = conn->why};
     conn->dead = true;
@@ -216,7 +216,7 @@ static void listener_ready(void *context, int events)
                      pid);
             break;
         case UNIXSOCK_EXHAUSTED:
-            log_line(daemon->log, LOG_LEVEL_WARN, "cannot take a connection: %s; trying again",
+            log_line(daemon->log, LOG_LEVEL_WARN, "cannot accept a connection: %s; trying again",
                      strerror(errno));
             loop_watch_set(daemon->listener_watch, 0);
             loop_timer_set(daemon->listener_retry, clock_now_ns() + ACCEPT_RETRY_NS);
@@ -270,7 +270,7 @@ static bool conn_turn(struct conn *conn)
         deliver_held(conn);
     more = stream_turn(conn->stream) || more;
     if (conn->has_ended && !conn->dead && !conn->held.buf && share_is_read(conn))
-        tell_end(conn);
+        report_closed(conn);
     return more;
 }
 
@@ -280,8 +280,8 @@ bool conns_turn(struct daemon *daemon)
     list_init(&now);
     list_splice_back(&now, &daemon->ready_conns);
     for (unsigned turns = 1; !list_is_empty(&now); turns++) {
-        if (turns % TURNS_PER_LOOK == 0 && peers_are_overdue(daemon)) {
-            list_splice_back(&now, &daemon->ready_conns); /* those left keep their places */
+        if (turns % TURNS_PER_CLOCK_READ == 0 && peers_are_overdue(daemon)) {
+            list_splice_back(&now, &daemon->ready_conns); /* keep the order of the rest */
             list_splice_back(&daemon->ready_conns, &now);
             break;
         }
@@ -358,7 +358,7 @@ void perform_conn_send(struct daemon *daemon, struct effect *effect)
     }
     conn_make_ready(conn);
     if (result < 0)
-        conn_lost(conn, "no memory for what is sent to it"); /* a gap would break the order */
+        conn_lost(conn, "no memory to queue a message for it"); /* a gap would break the order */
 }
 
 void perform_conn_pause(struct daemon *daemon, struct effect *effect)

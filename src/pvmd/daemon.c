@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Events, effects and the turn of the loop: see the header. */
+/* The daemon's event loop: passes events to the core and dispatches its effects. */
 #include "pvmd/daemon.h"
 
 #include "base/mem.h"
@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 enum {
-    TURN_ROUNDS_MAX = 8 /* of conns and peers before the loop looks at its descriptors again */
+    TURN_ROUNDS_MAX = 8 /* over connections and peers before the loop polls again */
 };
 #define STOP_LIMIT_NS UINT64_C(1000000000)
 #define LATE_NS UINT64_C(2000000)
@@ -123,7 +123,7 @@ static void step(struct daemon *daemon, const struct event *happened)
     event.now_ns = clock_now_ns();
     event.wall_clock_us = clock_wall_us();
     if (supervise_lease_is_over(daemon, event.now_ns)) {
-        /* Stopped until now: the node must not act on what came meanwhile as if it had a lease. */
+        /* The daemon may have been stopped. The core must see the expiry before any other event. */
         struct event deadline = {.kind = EVENT_DEADLINE};
         deadline.now_ns = event.now_ns;
         deadline.wall_clock_us = event.wall_clock_us;
@@ -148,7 +148,7 @@ void daemon_forget_posted(struct daemon *daemon)
 void daemon_event(struct daemon *daemon, const struct event *event)
 {
     if (daemon->stopping)
-        return; /* the node has said its last word */
+        return; /* the core accepts no more events */
     if (daemon->rejoin != REJOIN_NONE) {
         if (event->kind == EVENT_STOP)
             perform_stop(daemon, &(struct effect){.kind = EFFECT_STOP});
@@ -196,7 +196,7 @@ void daemon_give_up(struct daemon *daemon, const char *why)
 
 /* ---- the turn of the loop ---- */
 
-/* Memory goes back soon after a burst has drained. Otherwise the daemon does not wake for that. */
+/* Schedules a heap trim soon after a burst has drained. No other trim wakes the daemon. */
 static uint64_t plan_trim(struct daemon *daemon)
 {
     const uint64_t bytes =
@@ -239,7 +239,7 @@ static void log_tid(struct daemon *daemon)
     logfile_set_tid(daemon->logfile, tid);
 }
 
-/* Before each sleep: everything that was caused is carried out. */
+/* Does all pending work before the loop sleeps. Returns true if more remains. */
 static bool turn(void *context)
 {
     struct daemon *daemon = context;
@@ -273,7 +273,7 @@ static void timer_ready(void *context)
     struct daemon *daemon = context;
     uint64_t now_ns = clock_now_ns();
     if (mesh_deadline(daemon->mesh) + LATE_NS <= now_ns) {
-        udp_read(daemon->udp); /* the answers that the timers miss may have come meanwhile */
+        udp_read(daemon->udp); /* we are late: read waiting answers before timers expire */
         peers_events(daemon);
     }
     if (mesh_deadline(daemon->mesh) <= now_ns) {
@@ -302,18 +302,19 @@ static void user_signal(void *context, int number)
     daemon_event(daemon, &event);
 }
 
-/* ---- life ---- */
+/* ---- start and end ---- */
 
 static int watch_signals(struct daemon *daemon)
 {
     struct sigaction now;
-    /* Started in the background by a shell without job control, SIGINT is not for us (DMN-11). */
+    /* A shell without job control starts background jobs with SIGINT ignored: keep that
+     * (DMN-11). */
     bool int_is_ignored = sigaction(SIGINT, NULL, &now) == 0 && now.sa_handler == SIG_IGN;
     if (!int_is_ignored && loop_signal(daemon->loop, SIGINT, user_signal, daemon) < 0)
         return -1;
     if (loop_signal(daemon->loop, SIGTERM, user_signal, daemon) < 0)
         return -1;
-    signals_release(); /* those that came since main() are reported by the loop */
+    signals_release(); /* the loop reports signals that arrived since main() */
     return 0;
 }
 
@@ -323,14 +324,14 @@ static int daemon_start(struct daemon *daemon, const struct daemon_parts *parts)
     daemon->timer = daemon->loop ? loop_timer_open(daemon->loop, timer_ready, daemon) : NULL;
     daemon->pids = daemon->timer ? pid_watcher_create(daemon->loop, daemon->log) : NULL;
     if (!daemon->pids || watch_signals(daemon) < 0) {
-        log_line(daemon->log, LOG_LEVEL_ERROR, "cannot start: the system gives no event loop");
+        log_line(daemon->log, LOG_LEVEL_ERROR, "cannot start: cannot create an event loop");
         return -1;
     }
     spawn_log_refusal(daemon->log);
     daemon->node = node_create(parts->node_config);
     if (!daemon->node) {
         log_line(daemon->log, LOG_LEVEL_ERROR,
-                 "cannot start: no memory, or a setting that cannot be");
+                 "cannot start: no memory, or an invalid setting");
         return -1;
     }
     if (supervise_start(daemon) < 0 || tasks_start(daemon) < 0 || hosts_start(daemon) < 0 ||
@@ -357,8 +358,7 @@ static void daemon_fini(struct daemon *daemon)
     effects_fini(&daemon->effects);
     map_fini(&daemon->peers);
     loop_timer_close(daemon->timer);
-    /* A name still being looked up holds a thread of the loop for as long as it pleases: do not
-     * wait. */
+    /* A pending name lookup can block a thread of the loop indefinitely. Do not wait for it. */
     if (daemon->lookups == 0) {
         udp_close(daemon->udp);
         loop_destroy(daemon->loop);

@@ -1,23 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The watchdog: a small process beside each daemon that outlives it by a moment (decisions D11 and
- * D12, docs/faults.md).
+/* The watchdog is a small process beside each daemon that briefly outlives it (docs/faults.md,
+ * docs/decisions/0023). This is the daemon's interface to it; watchdog_process.c is the process.
  *
- * What it needs to know stands in memory that it shares with the daemon: which processes belong to
- * that, what to tell which other daemons, until when anything may act here. So telling it costs no
- * call of the system and does not wake it, and it has all of it whenever the daemon stops, in the
- * middle of whatever.
+ * The daemon writes its tasks' pids, its death notices and its lease into memory that both share.
+ * An update normally needs no system call, and the data is consistent wherever the daemon dies. The
+ * watchdog acts on the tasks and their descendants:
  *
- * - The daemon is gone without having said so: its processes and their descendants are killed, the
- *   death notices go out, `here` goes to another daemon, the files go. Nothing of this host acts
- *   any more when the others hear of it, so nobody gets a last word.
- * - The lease is over and no later one was told: its processes and their descendants are stopped
- *   (os/freezer.h) until one is. The daemon plays no part in that, for it may be stopped itself.
- * - The daemon ended in order: what still runs gets SIGTERM and SIGKILL a second later.
+ * - If the daemon crashes, it kills them, sends the death notices, passes the link `here` to
+ *   another daemon and removes the files. Tasks get no grace period, because none may still act
+ *   when other hosts learn of the death.
+ * - If the lease expires, it stops them (os/freezer.h) until the lease is renewed. It needs no help
+ *   from the daemon, which may be stopped itself.
+ * - If the daemon ends in order, it sends them SIGTERM, and SIGKILL a second later.
  *
- * It shares the lock of the directory, so that nobody moves in before it is done. The inside of the
- * process: pvmd/watchdog_process.c.
- */
+ * The watchdog shares the directory's lock, so no new daemon starts there before it is done. Only
+ * watchdog_finish() blocks. */
 #ifndef PVMD_WATCHDOG_H
 #define PVMD_WATCHDOG_H
 

@@ -398,7 +398,7 @@ def wrong_slots(tap, machine):
                     assert task.is_served()
                 assert other.is_served()
     with tap.story("the log says so"):
-        assert "it has the socket" in machine.log(), machine.log()
+        assert "using its socket" in machine.log(), machine.log()
     with tap.story("a message of 2 GiB made of one block many times over is refused"):
         with tasks(machine, 2) as (task, other):
             task.share().peer()

@@ -30,7 +30,7 @@ def run_seed(build, seed):
         assert len(hosts) == 2, hosts
         for host in hosts:
             # t0 is a task that has already left by pvm_exit().
-            closed = re.findall(r".*(?:(?<!t0): closed, |it has the socket).*", machine.log(host))
+            closed = re.findall(r".*(?:(?<!t0): closed, |using its socket).*", machine.log(host))
             assert not closed, closed
 
 

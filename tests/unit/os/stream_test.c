@@ -203,7 +203,7 @@ static void test_bad_frame(void)
     OK(write(owner.peer, bytes, sizeof(bytes)) == sizeof(bytes), "a frame, then rubbish");
     OK(until(loop, is_closed, &owner), "the connection is given up");
     EQUAL(owner.frames, 1, "after the good frame");
-    SAME_TEXT(owner.why, "sent bytes that are no frame", "with words");
+    SAME_TEXT(owner.why, "sent an invalid frame", "with words");
     owner_close(&owner);
 }
 
