@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Long answers in pieces: see the header. */
+/* Sends a long answer piece by piece. */
 #include "core/download.h"
 
 #include "base/mem.h"
@@ -8,8 +8,8 @@ enum { PIECE_BYTES = 256 * 1024 };
 
 struct download {
     struct slices answer;
-    size_t next;   /* of its slices */
-    size_t offset; /* in that */
+    size_t next;   /* index of the slice being sent */
+    size_t offset; /* within that slice */
     uint64_t sent_bytes;
 };
 

@@ -1,22 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Long answers, which a task fetches in pieces. The daemon holds the encoded answer by reference
- * and sends one TM_PIECE; the library asks for each further one by TM_MORE. So no step copies much,
- * and a task that does not read has one piece in its queue.
- */
+/* Long answers, which a task fetches in pieces. The daemon holds the encoded answer by reference
+ * and sends one TM_PIECE; the library asks for each further one with TM_MORE. So no step copies
+ * much, and a task that stops reading has only one piece queued. */
 #ifndef CORE_DOWNLOAD_H
 #define CORE_DOWNLOAD_H
 
 #include "core/state.h"
 
-/* The library that chose this wait number takes pieces. */
+/* True if the library that chose this wait number understands pieces. */
 static inline bool download_is_possible(uint32_t wait)
 {
     return wait & WIRE_WAIT_WANTS_REASONS;
 }
 
-/* Answers |wait| with the bytes of |head| and then of |rest| (NULL = none); takes references of its
- * own. Without memory the daemon stops, as for any answer. */
+/* Answers request |wait| with |head| followed by |rest| (may be NULL). Takes its own references.
+ * Without memory the daemon stops. */
 void download_begin(struct node *node, struct conn *conn, uint32_t wait, struct slice head,
                     const struct slices *rest);
 /* TM_MORE. */

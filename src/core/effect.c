@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The list of effects of one step: see the header. */
+/* The list of effects of one step. */
 #include "core/effect.h"
 
 #include "base/check.h"
@@ -43,7 +43,7 @@ void effects_reset(struct effects *effects)
     arena_reset(&effects->arena);
 }
 
-/* One place is always kept for EFFECT_STOP, so that a daemon without memory can still say that. */
+/* Reserves one slot for EFFECT_STOP, so that a daemon without memory can still stop. */
 struct effect *effects_add(struct effects *effects, enum effect_kind kind)
 {
     size_t need = effects->count + (kind == EFFECT_STOP ? 1 : 2);

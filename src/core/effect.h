@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a daemon wants done: the output vocabulary of core/node.h. Effects are data; the shell
- * performs them in list order after node_step() returned, and never calls the node from inside.
+/* Effects: the actions that a node (core/node.h) asks of its shell. The shell performs them in list
+ * order after node_step() has returned, and does not call the node meanwhile. The comment on each
+ * kind lists the fields of struct effect that it uses; core/event.h explains peer, conn and ticket.
  *
- * Memory: everything an effect points to lives until effects_reset(); the slices and frames in it
- * belong to the list (the shell holds what it keeps).
- */
+ * The list owns everything that its effects point to, until effects_reset(). The shell takes its
+ * own reference to a slice or frame that it keeps. */
 #ifndef CORE_EFFECT_H
 #define CORE_EFFECT_H
 
@@ -14,55 +13,60 @@
 #include "core/hosts/hostspec.h"
 
 enum effect_kind {
-    EFFECT_PEER_ADD,     /* peer, self, addresses, public_key, psk, psk_epoch: a link may be
-                              needed */
+    EFFECT_PEER_ADD,     /* peer, self, addresses, public_key, psk, psk_epoch: allow a link */
     EFFECT_PEER_PSK,     /* peer, psk, psk_epoch */
-    EFFECT_PEER_BARE,    /* peer; flag = take a link to it without the key of the virtual machine,
-                              too: it may have removed us (core/hosts/suspend.h) */
-    EFFECT_PEER_REMOVE,  /* peer; flag = say goodbye */
+    /* peer; flag = also accept a link without the virtual machine's key, because the peer may have
+     * removed this host (core/hosts/suspend.h) */
+    EFFECT_PEER_BARE,
+    EFFECT_PEER_REMOVE,  /* peer; flag = send a goodbye */
     EFFECT_PEER_SEND,    /* peer, bytes: one control message */
     EFFECT_PEER_NOTE,    /* peer, bytes: sent once, may be lost */
     EFFECT_PEER_FRAME,   /* peer, frame: over flow (frame.source, frame.destination) */
-    EFFECT_PEER_CONSUME, /* origin, count: credit back to the sender */
-    EFFECT_PEER_RESET,   /* origin: nobody here will take more of this flow */
-    EFFECT_CONN_SEND,    /* conn, frame, origin, ticket: write it; EVENT_CONN_TAKEN when written.
-                              fds_of: and the descriptors of that connection with it */
+    EFFECT_PEER_CONSUME, /* origin, count: return credit to the sender */
+    EFFECT_PEER_RESET,   /* origin: this flow has no receiver any more */
+    /* conn, frame, origin, ticket: write the frame, then report EVENT_CONN_TAKEN. fds_of: also pass
+     * the descriptors of that connection */
+    EFFECT_CONN_SEND,
     EFFECT_CONN_PAUSE,   /* conn; flag true = stop reading from the task, false = read again */
-    EFFECT_CONN_CLOSE,   /* conn: after what was sent before has been written */
-    EFFECT_SHARE_ATTACH, /* conn, offer, count = its index: make the daemon's side of a pair
-                              with it; EVENT_SHARE_ATTACHED */
-    EFFECT_SHARE_PAUSE,  /* conn; flag true = take nothing more from the pair with it */
+    EFFECT_CONN_CLOSE,   /* conn: close after writing all earlier frames */
+    /* conn, offer, count = its index: create the daemon's side of a pair, then report
+     * EVENT_SHARE_ATTACHED */
+    EFFECT_SHARE_ATTACH,
+    EFFECT_SHARE_PAUSE,  /* conn; flag = stop reading its pair */
     EFFECT_SHARE_WAKE,   /* conn: ring its doorbell */
-    EFFECT_SHARE_END,    /* conn: it left; its pair is done with */
-    EFFECT_SHM_BARRIER_MAKE, /* ticket, count = seats: memory for the members of a group
-                              (shm/barrier.h); what cannot be is not there to be passed on */
-    EFFECT_SHM_BARRIER_OPEN, /* ticket, count = generation: those on other hosts have come for it */
-    EFFECT_SHM_BARRIER_CLOSE, /* ticket: nobody meets there any more; tells those who wait */
+    EFFECT_SHARE_END,    /* conn: the task has left; close its pair */
+    /* ticket, count = participants (shm/barrier.h). If this fails, the invitations go without
+     * descriptors */
+    EFFECT_SHM_BARRIER_MAKE,
+    EFFECT_SHM_BARRIER_OPEN, /* ticket, count = generation: remote members have arrived */
+    EFFECT_SHM_BARRIER_CLOSE, /* ticket: close it and wake the participants */
     EFFECT_CHILD_START,       /* ticket, child */
     EFFECT_CHILD_SIGNAL,      /* pid, signal: to a process of this host, child or not */
     EFFECT_CHILD_PAUSE,       /* ticket; flag true = stop reading its output, false = read again */
     EFFECT_RESOLVE,           /* ticket, text = name */
     EFFECT_HOST_START,        /* ticket, start */
-    EFFECT_HOST_CANCEL,       /* ticket: nobody waits any more */
-    EFFECT_CONFIGURE,         /* text = search path, text2 = directory, text3 = debugger ("" = the
-                              default): how children are started here; the shell expands variables
-                              (HF-5) */
-    /* peers, peer_count: who is to be told by the watchdog when this daemon is dead; replaces the
-     * list before */
+    EFFECT_HOST_CANCEL,       /* ticket: abandon that start */
+    /* text = search path, text2 = directory, text3 = debugger ("" = default) for children. The
+     * shell expands variables (HF-5) */
+    EFFECT_CONFIGURE,
+    /* peers, peer_count: the new recipients of the watchdog's death notice */
     EFFECT_DEATH_NOTICES,
-    EFFECT_LEASE,         /* until_ns: the watchdog stops the tasks when this passes, and lets them
-                              go on when a later one is told; UINT64_MAX = never */
-    EFFECT_REJOIN,        /* this daemon is no host any more: end all children, drop all
-                              connections and links, then node_rejoin() (D12) */
-    EFFECT_STOP,          /* status: flush, end children that are left, remove files, leave with
-                              it */
-    EFFECT_CHILD_FIND,    /* ticket, child.file: where is it? EVENT_CHILD_FOUND */
-    EFFECT_POOL_OPEN,     /* which compute nodes are there? EVENT_POOL_OPENED */
-    EFFECT_POOL_ALLOCATE, /* ticket, count, text = names of those that are meant, "" = any;
-                              flag = fewer will do; EVENT_POOL_ALLOCATED */
+    /* until_ns: the watchdog stops the tasks at this time (UINT64_MAX = never) and resumes them
+     * when it receives a later one */
+    EFFECT_LEASE,
+    /* this host was removed: end all children, drop all connections and links, then call
+     * node_rejoin() */
+    EFFECT_REJOIN,
+    EFFECT_STOP,          /* status: flush, end the remaining children, remove files, exit */
+    EFFECT_CHILD_FIND,    /* ticket, child.file: search the path; EVENT_CHILD_FOUND */
+    EFFECT_POOL_OPEN,     /* list the compute nodes; EVENT_POOL_OPENED */
+    /* ticket, count, text = names of the nodes wanted ("" = any); flag = accept fewer;
+     * EVENT_POOL_ALLOCATED */
+    EFFECT_POOL_ALLOCATE,
     EFFECT_POOL_FREE,     /* ticket: of the allocation */
-    EFFECT_LOOK,          /* ticket, text = topic, count = limit, pid: for people, what only the
-                              shell can see (core/inquiry.h); EVENT_LOOKED */
+    /* ticket, text = topic, count = limit, pid: answer an inquiry that needs system calls
+     * (core/inquiry.h); EVENT_LOOKED */
+    EFFECT_LOOK,
     EFFECT_KINDS
 };
 
@@ -76,7 +80,7 @@ enum {
     SHM_BARRIER_SEATS_MAX = 4096
 };
 
-/* fds_of: the daemon's own; or, with a ticket, of a shared-memory barrier. */
+/* Special values of fds_of: the daemon's descriptors; ORed with a ticket, those of a barrier. */
 #define EFFECT_FDS_DAEMON UINT64_MAX
 #define EFFECT_FDS_SHM_BARRIER (UINT64_C(1) << 63)
 
@@ -87,22 +91,22 @@ struct child_start {
     bool debug;              /* PvmTaskDebug: run the debugger with file and argv */
     const char *const *argv; /* without the program's name; NULL-terminated */
     const char *const *environment; /* NAME=value, NULL-terminated: added to the daemon's own */
-    const char *compute_node;       /* where it is loaded; NULL = on this machine */
-    uint64_t allocation;            /* that the compute node came with */
+    const char *compute_node;       /* NULL = this machine */
+    uint64_t allocation;            /* ticket of the allocation that holds the compute node */
     uint64_t proxy;                 /* ticket of the proxy it connects to; 0 = to the daemon */
-    bool is_proxy;                  /* it is one: the shell knows its program */
+    bool is_proxy;                  /* start a proxy; the shell supplies the program */
 };
 
-/* A daemon to start elsewhere (D13). */
+/* A daemon to start for a new host. */
 struct host_start {
     enum host_starter starter;
     const struct host_spec *spec; /* name, login, daemon path and so on as the user gave them */
-    const struct wire_address *addresses; /* resolved; the first is where to go */
+    const struct wire_address *addresses; /* resolved; use the first */
     size_t address_count;
     uint32_t number;
     uint64_t epoch;
-    uint64_t token;    /* HOST_STARTER_TOKEN: what the link by its key is called, */
-    uint32_t token_life_s; /* and how long it is good */
+    uint64_t token;    /* HOST_STARTER_TOKEN: peer id of the link that uses the token */
+    uint32_t token_life_s;
     uint64_t master_epoch;
     uint8_t master_key[WIRE_KEY_BYTES];
     const struct wire_address *master_addresses;
@@ -112,7 +116,7 @@ struct host_start {
 struct effect {
     enum effect_kind kind;
     uint64_t peer;
-    uint64_t self;           /* what the peer calls us: our epoch, or the one of before */
+    uint64_t self;           /* our id at that peer: the current epoch or the previous one */
     uint64_t conn;
     uint64_t ticket;
     uint64_t count;

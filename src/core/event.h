@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What can happen to a daemon: the input vocabulary of core/node.h. A shell (pvmd in life, sim in
- * tests) turns happenings into these and nothing else.
+/* Events: the only input of a node (core/node.h). A shell, pvmd or the simulator, creates them. The
+ * comment on each kind lists the fields of struct event that it uses.
  *
- * Memory: an event is borrowed for the length of node_step(); slices that the node keeps it holds.
- * Names: a |peer| is the epoch of another daemon (the id its link has in the mesh); a |conn| is a
- * number the shell gives to one connection of a task, never used again; a |ticket| is the number
- * the node gave in the effect that this event answers.
- */
+ * The node borrows an event during node_step() and takes its own reference to slices that it keeps.
+ *
+ * A |peer| is the epoch of another daemon, which is also its id in the mesh. A |conn| is the
+ * shell's number for a task's connection and is never reused. A |ticket| is the number that the
+ * node put in the effect that this event answers. */
 #ifndef CORE_EVENT_H
 #define CORE_EVENT_H
 
@@ -19,60 +18,60 @@
 #include <stdint.h>
 
 enum event_kind {
-    EVENT_START,         /* once, first: the master begins with its hostfile, a new host waits */
-    EVENT_PEER_UP,       /* peer: the link stands */
-    EVENT_PEER_DOWN,     /* peer, text: no sign of life, or it said goodbye */
+    EVENT_START,         /* exactly once, before all others */
+    EVENT_PEER_UP,       /* peer: the link is established */
+    EVENT_PEER_DOWN,     /* peer, text: the link timed out or the peer closed it */
     EVENT_PEER_MESSAGE,  /* peer, bytes: one control message */
-    EVENT_PEER_FRAME,    /* peer, frame: came over the flow (frame.source, frame.destination);
-                            frame.raw is set; in time EFFECT_PEER_CONSUME of its raw length comes */
-    EVENT_PEER_ACKED,    /* peer, source, destination, count: so many bytes have arrived there */
-    EVENT_PEER_RESET,    /* peer, source, destination: it will take no more of this flow */
+    /* peer, frame with .raw set: from the flow (frame.source, frame.destination). The node later
+     * returns the raw length as credit by EFFECT_PEER_CONSUME */
+    EVENT_PEER_FRAME,
+    EVENT_PEER_ACKED,    /* peer, source, destination, count: bytes acknowledged */
+    EVENT_PEER_RESET,    /* peer, source, destination: the peer refuses this flow */
     EVENT_PEER_NOTE,     /* peer, bytes: one note, see EFFECT_PEER_NOTE */
-    EVENT_PEER_DEATH_NOTICE, /* peer: its watchdog says that the daemon is dead */
-    EVENT_PEER_SESSION,  /* peer: its death notice here has to be made anew */
-    EVENT_CONN_OPENED,   /* conn, pid, is_far: a process of this user connected (the shell checked
-                            whose it is) */
-    EVENT_CONN_FRAME,    /* conn, frame: control or data from the task; fds: descriptors of its
-                            shared memory that came with it, tried and kept for others */
-    EVENT_CONN_TAKEN,    /* conn, count: so many bytes of EFFECT_CONN_SEND were written, headers
-                            included, in the order they were given; or ticket: that one was, whole,
-                            out of the order */
-    EVENT_CONN_CLOSED,   /* conn, text: the task closed, died, or sent what cannot be a frame */
+    EVENT_PEER_DEATH_NOTICE, /* peer: its watchdog reports that it is dead */
+    EVENT_PEER_SESSION,  /* peer: new session keys; our death notice must be sealed again */
+    EVENT_CONN_OPENED,   /* conn, pid, is_far: a process connected; the shell checked its user */
+    /* conn, frame: from the task. fds: how many descriptors of shared memory came with it; the
+     * shell has checked and stored them */
+    EVENT_CONN_FRAME,
+    /* conn, count: bytes of EFFECT_CONN_SEND written in order, headers included. Or conn, ticket:
+     * that one frame was written out of order */
+    EVENT_CONN_TAKEN,
+    EVENT_CONN_CLOSED,   /* conn, text: the task closed, died, or sent an invalid frame */
     EVENT_SHARE_ATTACHED, /* conn, offer: the daemon's side of a pair, or status */
     EVENT_CHILD_STARTED, /* ticket; pid, is_far, or status (PVM error code) and text */
-    EVENT_CHILD_OUTPUT,  /* ticket, bytes: what the child printed; length 0 = end of file */
-    EVENT_CHILD_EXITED,  /* ticket, usage, wait_status as of waitpid(); comes after the last
-                            output */
+    EVENT_CHILD_OUTPUT,  /* ticket, bytes: the child's output; length 0 = end of file */
+    EVENT_CHILD_EXITED,  /* ticket, usage, wait_status of waitpid(); after the last output */
     EVENT_RESOLVED,      /* ticket; addresses and is_own, or status and text */
-    EVENT_HOST_STARTED,  /* ticket; started, or status and text */
-    EVENT_HOST_TOKEN,    /* ticket; answer.public_key of the token, text = the file it is in; then
-                            EVENT_HOST_STARTED comes only when it could not be made */
-    EVENT_DEADLINE,      /* the time node_deadline() named has come */
+    EVENT_HOST_STARTED,  /* ticket; answer, or status and text */
+    /* ticket, answer.public_key of the token, text = its file. With a token, EVENT_HOST_STARTED
+     * reports only failure */
+    EVENT_HOST_TOKEN,
+    EVENT_DEADLINE,      /* node_deadline() has passed */
     EVENT_STOP,          /* signal: the user wants this daemon to end (SIGTERM, SIGINT) */
-    EVENT_CHILD_FOUND,   /* ticket, text = the path of the program; when there is none
-                            EVENT_CHILD_STARTED says so */
-    EVENT_HOST_COMMAND,  /* ticket, text = what to run there */
+    EVENT_CHILD_FOUND,   /* ticket, text = path; failure comes as EVENT_CHILD_STARTED */
+    EVENT_HOST_COMMAND,  /* ticket, text = the command line for a hoster */
     EVENT_LOOKED,        /* ticket; text, or status and text */
-    EVENT_POOL_OPENED,   /* count: compute nodes there are; text = their names, by blanks, or "";
-                            or status and text */
+    /* count of compute nodes, text = their names separated by blanks, or ""; or status and text */
+    EVENT_POOL_OPENED,
     EVENT_POOL_ALLOCATED, /* ticket, count; text = their names, "" = the ones asked for; or status
                              and text */
-    EVENT_POOL_LOST,     /* ticket, text = the node that is dead; "" = all of the allocation */
+    EVENT_POOL_LOST,     /* ticket, text = the dead node; "" = the whole allocation */
     EVENT_KINDS
 };
 
-/* Whose bytes these were, so that credit goes back to the right flow; peer 0 = not from a flow. */
+/* The flow that gets credit back for some bytes; peer 0 = none. */
 struct origin {
     uint64_t peer;
     uint32_t source;
     uint32_t destination;
 };
 
-/* What a process used until its end. */
+/* Resource usage of a process that has ended. */
 struct usage {
     uint64_t user_us;
     uint64_t system_us;
-    uint64_t memory_kib; /* the most it had; 0 = unknown */
+    uint64_t memory_kib; /* peak; 0 = unknown */
 };
 
 /* Where one side of a pair lies in its owner's segment: shm/pair.h, TM_ATTACH and TM_PEER. */
@@ -111,7 +110,7 @@ struct event {
     struct share_offer offer;
     bool is_own;           /* EVENT_RESOLVED: one of this machine's own addresses */
     bool is_far;           /* on another machine: it shares no memory */
-    const char *text;      /* why, in words; may be NULL */
+    const char *text;      /* may be NULL */
     struct slice bytes;
     struct frame frame;
     struct origin origin;

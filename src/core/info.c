@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Questions about hosts and tasks: see the header. */
+/* Answers queries about hosts and tasks, and forwards signals. */
 #include "core/info.h"
 
 #include "core/messages/unknown_host.h"
@@ -8,7 +8,7 @@
 
 enum { MICROSECONDS = 1000000 };
 
-/* A question for one other host: the wait, or NULL after PvmNoMem was answered with |type|. */
+/* Creates a wait for one host. Without memory, answers PvmNoMem as a |type| and returns NULL. */
 static struct wait *ask_one(struct node *node, enum wait_kind kind, struct conn *conn,
                             uint32_t number, const struct host *host, enum message_type type)
 {
@@ -44,8 +44,7 @@ void config_request(struct node *node, struct conn *conn, const struct message *
     node_answer(node, conn, &answer);
 }
 
-/* A range of ports follows the addresses as two entries without an ip, which libraries that know
- * nothing of ranges pass over. */
+/* Appends the port range as two entries without an ip, which older libraries skip. */
 static struct wire_address_list with_ports(struct node *node, struct wire_address_list list)
 {
     const struct ports ports = node->config.ports;
@@ -110,7 +109,7 @@ static void refuse_tasks(struct node *node, struct conn *conn, uint32_t number, 
     node_answer(node, conn, &answer);
 }
 
-/* Names live as long as the tasks they belong to; the answer may be made later. */
+/* Copies the names, because a task may end before the answer is sent. */
 static int keep_own_tasks(struct node *node, struct wait *wait, struct wait_part *part,
                           uint32_t where)
 {
@@ -218,7 +217,7 @@ void tasklist_finish(struct node *node, struct wait *wait)
     node_answer(node, wait->asker.conn, &answer);
 }
 
-/* ---- does it live? ---- */
+/* ---- status of a task or host ---- */
 
 void status_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
 {
@@ -252,7 +251,7 @@ static void ask_pstat(struct node *node, struct conn *conn, uint32_t number, uin
     wait_start(node, wait);
 }
 
-/* Whatever host could have been meant is in the table by now. */
+/* The log has caught up: if the host exists, it is in the table now. */
 static void pstat_again(struct node *node, struct command *command, struct message *answer)
 {
     struct message barrier;
@@ -399,7 +398,7 @@ static void signal_own(struct node *node, uint32_t tid, int32_t number)
     effect->signal = number;
 }
 
-/* Who is not there gets nothing, and nobody is told (API-34). */
+/* A signal to a task that does not exist is dropped silently (API-34). */
 void signal_request(struct node *node, struct conn *conn, const struct message *message)
 {
     uint32_t tid = message->tm_signal.tid;

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Questions about hosts and tasks: the table, lists of tasks, who lives, what time it is there.
- * Each is answered here, or asked of the daemons that know and gathered (core/wait.h).
- */
+/* Queries about hosts and tasks (pvm_config, pvm_tasks, pvm_pstat, pvm_mstat, pvm_hostsync, this
+ * host's addresses), and pvm_sendsig. The daemon answers from its own tables, or asks the daemons
+ * concerned and collects their answers (core/wait.h).
+ *
+ * A *_request handles a task's message, a *_question that of another daemon, and an *_answer the
+ * reply to it. */
 #ifndef CORE_INFO_H
 #define CORE_INFO_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Questions of people: see the header. */
+/* Routes inquiries to the hosts concerned and writes the report for each topic. */
 #include "core/inquiry.h"
 
 #include "base/report.h"
@@ -8,10 +8,10 @@
 
 #include <string.h>
 
-/* A task that waits answers at once; who has not by then runs code of its own. */
+/* A blocked task replies at once. One that has not replied after this time is running. */
 #define ASK_NS (NODE_SECOND / 2)
 
-enum { MISSING_SHOWN = 16 }; /* members at a barrier, by name */
+enum { MISSING_SHOWN = 16 }; /* missing members listed for one barrier */
 
 struct question {
     const char *topic;
@@ -21,7 +21,7 @@ struct question {
 
 /* ---- answers ---- */
 
-/* |part| is answered by |text|, which may be NULL. */
+/* Completes |part| with |text|, which may be NULL. */
 static void answer_part(struct node *node, struct wait *wait, struct wait_part *part,
                         int32_t status, const char *text)
 {
@@ -92,7 +92,7 @@ static void report_host(const struct node *node, const char *seen, struct strbuf
     report_end(report);
 }
 
-/* The shell looks, then looked() goes on. */
+/* Asks the shell; inquiry_looked() continues. */
 static void look(struct node *node, struct wait *wait, struct wait_part *part,
                  const struct question *question)
 {
@@ -112,7 +112,7 @@ void looked(struct node *node, const struct event *event)
                                   &part);
     const char *text = event->text ? event->text : "";
     if (!wait)
-        return; /* who asked is gone */
+        return; /* the requester is gone */
     if (!part->wants_host) {
         answer_part(node, wait, part, event->status, text);
         return;
@@ -173,7 +173,7 @@ static void nodes_look(struct node *node, struct wait *wait, struct wait_part *p
     answer_report(node, wait, part, &report);
 }
 
-/* ---- what a task waits for ---- */
+/* ---- blocked tasks ---- */
 
 static void report_state(const struct node *node, const struct task *task, const char *state,
                          struct strbuf *report)
@@ -184,14 +184,14 @@ static void report_state(const struct node *node, const struct task *task, const
     report_text(report, "state", state);
 }
 
-/* "TM_SPAWN" is said as "spawn". */
+/* Reports TM_SPAWN as "spawn". */
 static void report_call(struct strbuf *report, enum message_type type)
 {
     char name[REPORT_NAME_BYTES_MAX];
     const char *full = message_name(type);
     str_copy(name, sizeof(name), strchr(full, '_') ? strchr(full, '_') + 1 : full);
     for (char *at = name; *at; at++)
-        *at |= 0x20; /* letters and '_' alone: see MSG_TABLE */
+        *at |= 0x20; /* lower case; see MSG_TABLE for the names */
     report_text(report, "call", name);
 }
 
@@ -255,12 +255,12 @@ static void report_want(const struct node *node, const struct conn *conn,
         report_number(report, "context", want->context);
     }
     report_us(report, "for", want->waited_ns / 1000);
-    if (want->left_ns && want->request != TM_BARRIER) /* which is over when all are there */
+    if (want->left_ns && want->request != TM_BARRIER) /* a barrier has no timeout */
         report_us(report, "left", want->left_ns / 1000);
 }
 
-/* The inquiry that put |question| to the task of |conn|; NULL if it is over. A wait number may have
- * the bit of the flag by itself. */
+/* The inquiry that sent |question| to the task of |conn|, or NULL. It takes two lookups, because
+ * the wait number itself may contain the flag bit. */
 static struct wait *asked(struct node *node, const struct conn *conn, uint32_t question,
                           struct wait_part **part)
 {
@@ -290,7 +290,7 @@ static void describe_unread(const struct wire_tm_unread *unread, struct strbuf *
         strbuf_addf(text, " and %u more", rest);
 }
 
-/* The lines wait in the part until TM_WANTS comes. */
+/* Stores the lines in the part until TM_WANTS arrives. */
 void unread_request(struct node *node, struct conn *conn, const struct message *message)
 {
     struct wait_part *part;
@@ -356,7 +356,7 @@ static void wait_look(struct node *node, struct wait *wait, struct wait_part *pa
     }
 }
 
-/* ---- who is missing at a barrier ---- */
+/* ---- pending barriers ---- */
 
 static bool has_come(const struct pending_barrier *pending, size_t seat)
 {
@@ -402,8 +402,8 @@ static void pending_barriers_look(struct node *node, struct wait *wait, struct w
     answer_report(node, wait, part, &report);
 }
 
-/* A host that is gone says nothing more; a task that does not answer does not wait, or its daemon
- * reads nothing from it because too much waits to be taken. */
+/* A host was removed, or a local task did not reply in time. Such a task is running, or blocked in
+ * a send because its connection is paused. */
 void inquiry_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
 {
     const struct task *task = task_find(&node->tasks, part->first);
@@ -445,7 +445,7 @@ static const struct topic *topic_find(const char *name)
     return NULL;
 }
 
-/* 0, or why the question has no answer. */
+/* 0, or the error for this question. */
 static int32_t check(const struct node *node, const struct topic *topic, uint32_t tid)
 {
     if (!topic)
@@ -516,7 +516,7 @@ void inquire_request(struct node *node, struct conn *conn, const struct message 
     inquire(node, (struct asker){.conn = conn, .wait = inquiry->wait}, &question);
 }
 
-/* Only what is ours: a question is never passed on. */
+/* Answers only about this host; a question is never forwarded. */
 void inquire_question(struct node *node, uint64_t peer, const struct message *message)
 {
     const struct wire_dm_inquire *inquiry = &message->dm_inquire;

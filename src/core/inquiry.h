@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What people ask of daemons, each answered by the host it is about, as text:
+/* Diagnostics for users (pvm_inquire). The host concerned answers each topic with text:
  *
- *     host    this host: its part in the machine, how long it has been up, what it holds
- *     ended   its tasks that ended lately, and what they used
- *     log     the last lines of the daemon's log
- *     wait    what a task waits for: it is asked itself, and who does not wait does not answer
- *     stack   where a task is, by a debugger
- *     nodes   its compute nodes that are ours, and which tasks are there (core/tasks/mpp.h)
- *     gates   the barriers that are not full yet, and who is missing: the master counts
+ *     host    its role, uptime and counters
+ *     ended   its recently ended tasks and their resource usage
+ *     log     the last lines of its log file
+ *     wait    the call in which a task is blocked
+ *     stack   a task's stack, from a debugger
+ *     nodes   its allocated compute nodes and their tasks (core/tasks/mpp.h)
+ *     "gates" the pending barriers and their missing members, from the master
  *
- * All but log and stack are reports (base/report.h). What only the shell can look at it is asked
- * for by EFFECT_LOOK.
- */
+ * All but log and stack are reports (base/report.h). EFFECT_LOOK fetches facts from the shell.
+ *
+ * For "wait" the daemon asks the task itself (TM_ASK); a task that does not reply is running its
+ * own code. Publishing each wait in shared memory would cost every call time, and would miss tasks
+ * that share no memory yet. The answer may be out of date when it arrives. */
 #ifndef CORE_INQUIRY_H
 #define CORE_INQUIRY_H
 

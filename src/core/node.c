@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One event in, a list of effects out: tables of who handles what. See node.h, then state.h. */
+/* Creates and destroys a node, and dispatches events, messages and timers by tables. */
 #include "core/node.h"
 
 #include "base/hash.h"
@@ -44,7 +44,7 @@
 
 enum { MESSAGE_NUMBERS = 256 };
 
-/* What a task may say. Before it is enrolled, TM_ENROL alone. */
+/* Before a task is enrolled it may send only TM_ENROL. */
 static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_ENROL] = enrol_request,       [TM_EXIT] = exit_request,
     [TM_CONFIG] = config_request,     [TM_ADDHOSTS] = addhosts_request,
@@ -103,8 +103,8 @@ static void conn_frame(struct node *node, const struct event *event)
 
 /* ---- messages of daemons ---- */
 
-/* Who may say it, by what the peer is (core/hosts/member.h). The log judges itself what it is
- * told. */
+/* The peer roles (core/hosts/member.h) from which a message is accepted. The log makes further
+ * checks on its own messages. */
 enum {
     FROM_HOST = 1u << PEER_HOST,
     FROM_JOINER = 1u << PEER_JOINER,
@@ -119,7 +119,7 @@ static const struct peer_rule {
     unsigned from;
 } peer_rules[MESSAGE_NUMBERS] = {
     [DM_WELCOME] = {join_welcome, FROM_WELCOMER},
-    [DM_MEMBERS] = {join_members, FROM_WELCOMER | FROM_HOST}, /* late: we are a host */
+    [DM_MEMBERS] = {join_members, FROM_WELCOMER | FROM_HOST}, /* may arrive after the join */
     [DM_READY] = {ready_message, FROM_JOINER | FROM_HOST},
     [DM_REJOIN] = {rejoin_message, FROM_LOST | FROM_HOST | FROM_WELCOMER},
     [DM_ARRIVED] = {arrived_message, FROM_TOKEN},
@@ -170,7 +170,7 @@ static bool may_say(const struct node *node, uint64_t peer, unsigned from)
     return known && (from & 1u << known->role);
 }
 
-/* Bad bytes of a peer are counted and told; its link is kept, for its tasks have done nothing. */
+/* Counts and logs an invalid message but keeps the link, which the peer's tasks still need. */
 static void hear(struct node *node, uint64_t peer, struct slice bytes)
 {
     struct message message;
@@ -202,7 +202,7 @@ static void peer_message(struct node *node, const struct event *event)
     hear(node, event->peer, event->bytes);
 }
 
-/* What was said to this host before it knew that it is one. */
+/* Handles the messages that arrived before this host had joined. */
 static void hear_held(struct node *node)
 {
     uint64_t peer;
@@ -292,7 +292,7 @@ static void (*const handlers[EVENT_KINDS])(struct node *node, const struct event
     [EVENT_POOL_LOST] = mpp_lost,
 };
 
-/* A daemon that is called long after it wanted to be did not run since. */
+/* A step long after the deadline means that the daemon was not running in between. */
 static void time_goes(struct node *node, uint64_t now_ns)
 {
     const uint64_t due_ns = node_deadline(node);
@@ -318,7 +318,7 @@ void node_step(struct node *node, const struct event *event, struct effects *eff
     launch_run(node);
     halt_check(node);
     if (node->state == NODE_HALTING)
-        member_run_log(node); /* it may have given its place away */
+        member_run_log(node); /* it may have transferred leadership */
     if (node->suspension.was_removed)
         rejoin_lost(node);
     node_drop_lost(node);
@@ -447,7 +447,7 @@ struct node *node_create(const struct node_config *config)
     timer_init(&node->mpp.idle, TIMER_MPP);
     launches_init(&node->launches);
     suspension_init(&node->suspension);
-    /* Until the table says who we are (join_done()) there are no tasks and nothing is said. */
+    /* Host number 1 is a placeholder: there are no tasks before join_done() sets the real one. */
     task_table_init(&node->tasks, 1, config->tasks_max);
     node->own = sender_create(tid_of_daemon(1));
     if (!node->own || copy_config(node, config) < 0) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How a node speaks: effects, messages, log lines, and what becomes of them without memory. */
+/* Creates effects, encodes and sends messages, and writes log lines. */
 #include "core/state.h"
 
 #include "base/mem.h"
@@ -80,7 +80,7 @@ static void send_bytes(struct node *node, uint64_t peer, struct slice bytes)
 void node_send(struct node *node, uint64_t peer, const struct message *message)
 {
     const struct peer *to = peer_find(node, peer);
-    /* To a lost one only answers go: who is dead would never acknowledge anything. */
+    /* A removed host gets only replies: if it is dead, it would never acknowledge anything. */
     if (!to || (to->role == PEER_LOST && message->type != DM_REJOINED &&
                 message->type != DM_REMOVED && message->type != DM_HALT))
         return;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reasons on their way to the task that asked: see the header. */
+/* Sends the reason for a failure to the requester, through other daemons if necessary. */
 #include "core/reason.h"
 
 #include "base/hash.h"

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * struct node from inside: the tables of one daemon, each explained where it is used, and the few
- * helpers that all request files need to speak: effects, messages, log lines.
+/* The fields of struct node. Only the files of core/ include this header.
  *
- * Memory that runs out. A request that cannot be kept ends with PvmNoMem. What cannot be given up
- * without breaking a promise (an effect, an entry of the log) goes through node_effect() and
- * node_fatal(): the rest of the step is void, and the daemon stops.
- */
+ * All of core/ follows the same rules, which the other headers do not repeat:
+ * - Functions run inside node_step() (or while the node is created or destroyed) and never block.
+ * - A handler borrows its event or message for the call. node->scratch is freed after each step.
+ * - A request that runs out of memory ends with PvmNoMem. If an effect or a log entry would be
+ *   lost, node_fatal() stops the daemon instead. */
 #ifndef CORE_STATE_H
 #define CORE_STATE_H
 
@@ -40,35 +39,35 @@
 
 enum node_state {
     NODE_CREATED,  /* before EVENT_START */
-    NODE_JOINING,  /* until the log says that we are a host */
+    NODE_JOINING,  /* until the host table contains this daemon */
     NODE_RUNNING,
     NODE_HALTING,  /* ends its tasks */
-    NODE_LOST,     /* it was removed as failed: nothing happens until node_rejoin() */
-    NODE_STOPPED   /* EFFECT_STOP was given: nothing happens any more */
+    NODE_LOST,     /* removed as failed: ignores events until node_rejoin() */
+    NODE_STOPPED   /* after EFFECT_STOP: ignores events */
 };
 
 enum {
-    ENDED_SENDERS_MAX = 1024, /* ended tasks remembered beyond those with flows under way */
-    MCASTS_DONE = 256  /* multicasts remembered, in case one comes again by another way */
+    ENDED_SENDERS_MAX = 1024, /* exceeded only by senders that still have flows */
+    MCASTS_DONE = 256  /* finished multicasts remembered to detect duplicates */
 };
 
 #define NODE_SECOND UINT64_C(1000000000)
-#define STOOD_NS (NODE_SECOND / 2)           /* a deadline so late: the daemon did not run */
-#define HALT_TASKS_NS NODE_SECOND            /* tasks may take so long to follow SIGTERM */
-#define HALT_HOSTS_NS (2 * NODE_SECOND)      /* the master waits so long for the others */
+#define STOOD_NS (NODE_SECOND / 2)           /* a step this late: the daemon was not running */
+#define HALT_TASKS_NS NODE_SECOND            /* between SIGTERM and SIGKILL */
+#define HALT_HOSTS_NS (2 * NODE_SECOND)      /* for the other hosts to halt */
 #define ADD_ANSWER_NS (2 * NODE_SECOND)      /* for all hosts to apply the new table */
 #define ADD_ITEM_NS (90 * NODE_SECOND)       /* from the start of a host to its DM_READY */
-#define HOSTER_ITEM_NS (300 * NODE_SECOND)   /* the same by a hoster: a new daemon waits so long */
-#define PARTING_NS (2 * NODE_SECOND)         /* a deleted host may take so long to say goodbye */
-#define LINGER_NS NODE_SECOND                /* an open socket of a dead process */
-#define DEAD_AFTER_NS (20 * NODE_SECOND)     /* when the configuration does not say */
-#define MAJORITY_WAIT_NS (24 * 3600 * NODE_SECOND) /* likewise */
-#define HALT_ASK_NS NODE_SECOND              /* the master may take so long to say halt */
-#define READY_AGAIN_NS NODE_SECOND           /* a new host asks whether it is one */
-#define REJOIN_NS (60 * NODE_SECOND)         /* one that was removed seeks the others so long */
-#define REJOIN_AGAIN_NS NODE_SECOND          /* and asks so often */
+#define HOSTER_ITEM_NS (300 * NODE_SECOND)   /* the same through a hoster */
+#define PARTING_NS (2 * NODE_SECOND)         /* for a deleted host to send its goodbye */
+#define LINGER_NS NODE_SECOND                /* for the socket of a dead process to close */
+#define DEAD_AFTER_NS (20 * NODE_SECOND)     /* default of node_config.dead_after_ns */
+#define MAJORITY_WAIT_NS (24 * 3600 * NODE_SECOND) /* default of node_config.majority_wait_ns */
+#define HALT_ASK_NS NODE_SECOND              /* for the master to order a requested halt */
+#define READY_AGAIN_NS NODE_SECOND           /* between two DM_READY of a new host */
+#define REJOIN_NS (60 * NODE_SECOND)         /* for a removed host to be admitted again */
+#define REJOIN_AGAIN_NS NODE_SECOND          /* between two of its attempts */
 #define LOG_RESEND_NS (3 * NODE_SECOND)
-#define MPP_IDLE_NS (10 * NODE_SECOND)       /* compute nodes without tasks are kept so long */
+#define MPP_IDLE_NS (10 * NODE_SECOND)       /* before idle compute nodes are released */
 
 /* Exit statuses of the daemon besides a signal's number. */
 enum { EXIT_STATUS_OK = 0, EXIT_STATUS_FAILED = 1 };
@@ -93,7 +92,7 @@ struct mcast_name {
     uint64_t number;
 };
 
-/* Counted, never answered: shown by tickle 9. */
+/* Statistics, logged by tickle 9. */
 struct node_counters {
     uint64_t task_messages;
     uint64_t peer_messages;
@@ -104,7 +103,7 @@ struct node_counters {
 };
 
 struct node {
-    struct node_config config;  /* its pointers lead into |keep| */
+    struct node_config config;  /* points into |keep| */
     struct arena keep;
     struct arena scratch;       /* of one step */
     enum node_state state;
@@ -112,12 +111,12 @@ struct node {
     uint64_t wall_clock_us;
     uint64_t started_ns;        /* EVENT_START */
     struct effects *effects;    /* of this step */
-    struct effect lost_effect;  /* where an effect goes that had no memory */
-    bool is_broken;             /* a promise could not be kept: stop */
+    struct effect lost_effect;  /* dummy that node_effect() returns without memory */
+    bool is_broken;             /* node_fatal() was called */
     struct slice current;       /* the bytes of the message being handled */
 
     struct heap timers;         /* keys are in running time: core/timer.h */
-    uint64_t stood_ns;          /* the time in which this daemon did not run, in all */
+    uint64_t stood_ns;          /* total time in which this daemon was not running */
     uint64_t last_ticket;
     struct host_table hosts;
     struct log *log;
@@ -126,11 +125,11 @@ struct node {
     uint64_t master;            /* by the last CMD_NOOP applied; 0 = none yet */
     uint64_t master_term;
     struct lost lost;           /* failed hosts that may ask to rejoin */
-    char *hostfile_name;        /* of the founder, with its text: every master's defaults */
+    char *hostfile_name;        /* the founder's hostfile, from which every master takes defaults */
     struct slice hostfile_text;
     uint64_t applying;          /* index of the entry that is being applied */
     bool members_changed;       /* table or voters: core/hosts/master.h */
-    uint64_t voters_mark;       /* to see that the voters changed */
+    uint64_t voters_mark;       /* detects a change of voters */
     struct map peers;           /* epoch -> struct peer: core/hosts/member.h */
     struct map conns;           /* id -> struct conn */
     struct task_table tasks;
@@ -141,7 +140,7 @@ struct node {
     struct mboxes mboxes;       /* replicated */
     struct groups groups;       /* replicated */
     struct group_calls group_calls;
-    struct list shm_barriers;          /* struct shm_barrier_record: of groups on this host alone */
+    struct list shm_barriers;          /* struct shm_barrier_record */
     struct contexts contexts;   /* of this host */
     struct services services;   /* core/replicated/service.h */
     struct taskers taskers;     /* core/tasks/tasker.h */
@@ -156,16 +155,16 @@ struct node {
     struct map mcasts_in;       /* (source, number) -> struct mcast under way from another host */
     struct map mcasts_out;      /* the same for trees that begin here: core/messages/mcast.h */
     struct timer mcast_timer;
-    struct mcast_name mcasts_done[MCASTS_DONE]; /* the last from other hosts that were finished */
+    struct mcast_name mcasts_done[MCASTS_DONE]; /* a ring, of those from other hosts */
     size_t mcasts_done_next;
-    struct list unknown_host_frames; /* frames to hosts yet to come: core/messages/unknown_host.h */
+    struct list unknown_host_frames; /* core/messages/unknown_host.h */
     uint64_t unknown_host_bytes;
     uint64_t share_used[SHARE_INDEX_MAX / 64]; /* indexes in use: core/messages/share.h */
-    uint32_t fds_came;          /* with the frame being handled */
+    uint32_t fds_came;          /* descriptors received with the current frame */
     struct sender *own;         /* messages of this daemon itself: output of tasks */
     size_t conns_waiting;       /* for queued_bytes to shrink */
-    uint64_t queued_bytes;      /* in our memory: written to tasks or pending for them and not yet
-                                   taken; small and on their way to other hosts */
+    /* undelivered bytes in our memory: for local tasks, and copied ones for other hosts */
+    uint64_t queued_bytes;
     uint32_t placement_next;    /* host number where the next spawn begins (API-29) */
     uint32_t debug_mask;
 
@@ -174,7 +173,7 @@ struct node {
     struct suspension suspension; /* core/hosts/suspend.h */
     struct launches launches;   /* core/tasks/launch.h */
     struct joining joining;     /* core/hosts/join.h */
-    struct rejoin *rejoin;      /* core/hosts/rejoin.h; NULL: it was a host of no machine before */
+    struct rejoin *rejoin;      /* core/hosts/rejoin.h; NULL unless it was removed before */
     struct halting halting;     /* core/hosts/halt.h */
     struct timer timer;         /* JOIN, then HALT */
     struct node_counters counters;
@@ -182,22 +181,23 @@ struct node {
 
 /* ---- speaking ---- */
 
-/* A new effect; never NULL: without memory a place that leads nowhere, and the node stops. */
+/* Appends an effect. Never NULL: without memory it calls node_fatal() and returns a dummy. */
 struct effect *node_effect(struct node *node, enum effect_kind kind);
-/* Frees what the last effect without a place held. */
+/* Frees the buffers stored in that dummy. */
 void node_drop_lost(struct node *node);
-/* A promise cannot be kept. */
+/* Logs |why|, discards all further effects, and ends the step with EFFECT_STOP. */
 void node_fatal(struct node *node, const char *why);
-/* Copies that live as long as the effects of this step; "" and NULL without memory (then fatal). */
+/* Make copies that live as long as the effects of this step. Without memory they call node_fatal()
+ * and return "" or NULL. */
 const char *node_text(struct node *node, const char *text);
 struct wire_address *node_addresses(struct node *node, const struct wire_address *addresses,
                                     size_t count);
-/* |message| to another daemon; one that is not a peer is ignored. */
+/* Sends |message| to another daemon; does nothing if |peer| is unknown. */
 void node_send(struct node *node, uint64_t peer, const struct message *message);
-/* |message| to the task on |conn|; nothing when that is NULL. */
+/* Send |message|, or a TM_DONE, to the task on |conn|; do nothing if |conn| is NULL. */
 void node_answer(struct node *node, struct conn *conn, const struct message *message);
 void node_answer_done(struct node *node, struct conn *conn, uint32_t wait, int32_t status);
-/* An encoded message; .buf NULL without memory. */
+/* Encodes |message|. The caller drops the slice; its .buf is NULL without memory. */
 struct slice node_encode(const struct message *message);
 void node_log(const struct node *node, enum log_level level, const char *format, ...)
     PRINTF_LIKE(3, 4);
@@ -212,7 +212,7 @@ static inline bool node_is_own_tid(const struct node *node, uint32_t tid)
     return tid_host_number(tid) == node->config.number;
 }
 
-/* Messages and requests: one function for each, found by the tables in core/node.c. */
+/* Handlers of messages from tasks and from daemons. The tables are in core/node.c. */
 typedef void (*task_handler_f)(struct node *node, struct conn *conn, const struct message *message);
 typedef void (*peer_handler_f)(struct node *node, uint64_t peer, const struct message *message);
 

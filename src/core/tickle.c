@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The debugging interface: see the header. */
+/* The functions of pvm_tickle(). */
 #include "core/tickle.h"
 
 #include "core/hosts/member.h"
@@ -16,7 +16,7 @@ enum {
     TICKLE_SET_MASK = 6,
     TICKLE_FAIL_HOST = 8,
     TICKLE_COUNTERS = 9,
-    TICKLE_GROUPS = 10, /* not of the original */
+    TICKLE_GROUPS = 10, /* not in PVM 3.4 */
     TICKLE_SHARING = 100,
     TICKLE_RESULTS_MAX = 10
 };
@@ -186,7 +186,7 @@ static void perform(struct node *node, const struct wire_i32s *args, struct resu
     case TICKLE_SHARING:
         log_sharing(node);
         break;
-    default: /* 7 and 20 too: links know themselves how much goes and whom to probe */
+    default: /* includes 7 and 20: links tune their windows and probes themselves */
         break;
     }
 }

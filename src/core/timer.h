@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Deadlines of a node: each belongs to something and fires once. The table of what each kind does
- * is in core/node.c.
+/* One-shot timers. Each is embedded in the object that it serves, and core/node.c has the handler
+ * for each kind.
  *
- * They count the time in which the daemon runs. While its machine slept or it was stopped nobody
- * could answer it, so that time is held against nobody: after it every deadline is as far away as
- * before (node->stood_ns).
- */
+ * Timers count running time. A daemon cannot receive answers while it is stopped or its machine
+ * sleeps, so all deadlines move back by that time (node->stalled_ns). */
 #ifndef CORE_TIMER_H
 #define CORE_TIMER_H
 
@@ -14,17 +11,17 @@
 
 enum timer_kind {
     TIMER_WAIT,     /* a request gets no answer */
-    TIMER_JOIN,     /* the master did not call, or is to be asked again */
+    TIMER_JOIN,     /* give up joining, or repeat a request to join */
     TIMER_HALT,     /* tasks or hosts do not end */
-    TIMER_ADD,      /* hosts being added do not come, or not all have applied the table */
-    TIMER_PEER,     /* a host that was deleted has had its time to say goodbye */
-    TIMER_MASTER,   /* a master that gives its place away may try again */
+    TIMER_ADD,      /* a host being added is late */
+    TIMER_PEER,     /* a deleted host has sent no goodbye */
+    TIMER_MASTER,   /* retry a leadership transfer */
     TIMER_LINGER,   /* a task's socket is open though its process is gone */
-    TIMER_COMMANDS, /* the master had no room for a request */
-    TIMER_MCAST,    /* does everybody pass on what he is to? */
-    TIMER_BARRIERS,    /* a barrier has been hopeless for long enough */
-    TIMER_MPP,      /* compute nodes were idle for long enough */
-    TIMER_SUSPEND,  /* no majority was reached for so long */
+    TIMER_COMMANDS, /* retry requests that the master had no room for */
+    TIMER_MCAST,    /* check the progress of forwarders */
+    TIMER_BARRIERS,    /* send a batch of calls, or fail a barrier */
+    TIMER_MPP,      /* release idle compute nodes */
+    TIMER_SUSPEND,  /* the wait for a majority is over */
     TIMER_LAUNCH,   /* the next batch of processes may start */
     TIMER_KINDS
 };
@@ -42,7 +39,7 @@ static inline void timer_init(struct timer *timer, enum timer_kind kind)
     timer->kind = kind;
 }
 
-/* |at_ns| absolute. 0, or -1 without memory. */
+/* Sets or moves |timer| to the absolute time |at_ns|. Returns 0, or -1 without memory. */
 int timer_set(struct node *node, struct timer *timer, uint64_t at_ns);
 void timer_stop(struct node *node, struct timer *timer);
 

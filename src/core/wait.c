@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Requests under way: see the header. */
+/* Tracks open requests and ends each exactly once. */
 #include "core/wait.h"
 
 #include "base/mem.h"
 #include "core/tasks/manager.h"
 
-/* What the loss of one who owes means, and how the answer is made. */
+/* For each kind: how to handle a lost part (NULL = omit it), and how to answer. */
 static const struct {
     void (*part_lost)(struct node *node, struct wait *wait, struct wait_part *part);
     void (*finish)(struct node *node, struct wait *wait);
@@ -76,7 +76,6 @@ struct wait_part *wait_expect(struct node *node, struct wait *wait, uint64_t hos
     return part;
 }
 
-/* Ends the wait when nothing is missing any more. */
 static void finish_if_done(struct node *node, struct wait *wait)
 {
     if (!wait->is_started || wait->parts_open)
@@ -121,13 +120,13 @@ void wait_fail(struct node *node, struct wait *wait, int32_t status)
     wait_start(node, wait);
 }
 
-/* Ends all parts of |host| (0 = of everybody). The wait may be gone afterwards. */
+/* Closes the parts of |host| (0 = all) as lost. May free the wait. */
 static void lose_parts(struct node *node, struct wait *wait, uint64_t host)
 {
     bool lost = false;
     bool was_started = wait->is_started;
-    /* part_lost() may add parts (a part dealt again), which are of other hosts, and may find them
-     * answered at once: the wait must not end before the walk does. */
+    /* part_lost() may add parts for other hosts, and these may be answered at once. The wait must
+     * not end during this loop. */
     wait->is_started = false;
     for (size_t i = 0, count = wait->part_count; i < count; i++) {
         if (wait->parts[i].is_done || (host && wait->parts[i].host != host))
@@ -154,7 +153,7 @@ void wait_timer(struct node *node, struct timer *timer)
     struct wait *wait = CONTAINER_OF(timer, struct wait, timer);
     if (rules[wait->kind].has_timeout)
         node_log(node, LOG_LEVEL_WARN, "request %u: no answer in time", wait->number);
-    wait->request.type = MESSAGE_NONE; /* nothing is dealt again */
+    wait->request.type = MESSAGE_NONE; /* prevents a spawn from being placed again */
     lose_parts(node, wait, 0);
 }
 
