@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The table of aliases and their replacement; what they mean is in alias.h.
- */
+/* Stores aliases in a sorted list and expands them. */
 #include "console/alias.h"
 
 #include "base/mem.h"

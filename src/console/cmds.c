@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * From a line to a command: the table made of cmds.def, the search in it, aliases, the check of
- * counts, and the commands that are about commands (help, alias, unalias, echo).
- */
+/* Runs a command line: expands aliases, finds the command in the table of cmds.def and checks its
+ * argument count. Also has the commands help, alias, unalias and echo. */
 #include "console/cmds.h"
 
 #include "base/check.h"
@@ -35,7 +33,7 @@ const struct command *command_find(const char *name)
 
 void command_suggest(const char *word, const char *complaint)
 {
-    /* The words of other programs for the same thing. */
+    /* Names that other tools use for our commands. */
     static const char *const synonyms[][2] = {
         {"run", "spawn"},  {"exec", "spawn"}, {"stop", "halt"},     {"shutdown", "halt"},
         {"hosts", "conf"}, {"ls", "ps"},      {"remove", "delete"}, {"rm", "delete"}};
@@ -59,7 +57,7 @@ bool command_asks_help(int argc, char **argv)
            argc == 2 && str_equal(argv[1], "--help");
 }
 
-/* --json may be any word, but where words are the user's own only the first. */
+/* Returns the index of --json, or 0. If the arguments are free text it must come first. */
 static int json_find(const struct command *command, int argc, char **argv)
 {
     const int end = command->words == WORDS_OWN || command->words == WORDS_PLACES ? MIN_OF(argc, 2)
@@ -82,8 +80,8 @@ bool command_is_for_programs(int argc, char **argv)
     return command && json_find(command, argc, argv) > 0;
 }
 
-static int run_for_programs(struct console *console, const struct command *command, int argc,
-                            char **argv, int json)
+static int run_with_json(struct console *console, const struct command *command, int argc,
+                         char **argv, int json)
 {
     char **words = mem_calloc((size_t)argc, sizeof(*words));
     if (!words) {
@@ -115,9 +113,9 @@ int console_run_words(struct console *console, int argc, char **argv)
         out_explain("`help %s` shows the arguments that it takes", command->name);
         return 1;
     }
-    fflush(stdout); /* what the library says on stderr comes after what was said before */
+    fflush(stdout); /* keep earlier output ahead of the library's errors on stderr */
     const int json = json_find(command, argc, argv);
-    return json ? run_for_programs(console, command, argc, argv, json)
+    return json ? run_with_json(console, command, argc, argv, json)
                 : command->function(console, argc, argv);
 }
 

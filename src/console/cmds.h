@@ -17,13 +17,13 @@
 #include "console/cmds.def"
 #undef COMMAND
 
-/* Says on standard error that |word| |complaint|, and which command may have been meant. */
+/* Prints |word| and |complaint| on stderr, and suggests the nearest command. */
 void command_suggest(const char *word, const char *complaint);
-/* The words are "COMMAND --help". */
+/* True for "COMMAND --help". */
 bool command_asks_help(int argc, char **argv);
-/* The console begins with the usual trace events. */
+/* Sets the default trace mask for spawned tasks. */
 void trace_usual(void);
-/* For ps: tasks of the host |where|, 0 = of all, that ended lately. */
+/* Prints the recently ended tasks of host |where| (0 = all hosts). Returns as a command. */
 int ended_print(int where);
 /* The table of |jobs -l| and ps: one head, then rows. */
 void task_head_print(bool is_long);

@@ -121,7 +121,7 @@ const char *option_name(int index)
     return index < (int)ARRAY_LEN(option_table) ? option_table[index].name : NULL;
 }
 
-/* Index in option_table, or -1 after saying so. */
+/* Returns the index in option_table, or prints an error and returns -1. */
 static int option_find(const char *name)
 {
     for (size_t i = 0; i < ARRAY_LEN(option_table); i++) {
@@ -162,8 +162,7 @@ int command_setopt(struct console *console, int argc, char **argv)
         out_say("setopt: %s is not a number\n", argv[2]);
         return 1;
     }
-    /* Old values may be negative (no sink is -1), and so are errors: an old value is what was
-     * there. */
+    /* A negative result is an error unless it is the old value, such as -1 for "no sink". */
     const int before = pvm_getopt(option_table[index].number);
     const int result = pvm_setopt(option_table[index].number, (int)value);
     if (result < 0 && result != before) {

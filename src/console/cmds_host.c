@@ -109,7 +109,7 @@ static int list_add_word(struct host_list *list, const char *word)
     return 0;
 }
 
-/* A local host is called by the daemon, so its line says what it is called. */
+/* The daemon names local hosts, so show that name instead of "local". */
 static const char *name_shown(const struct host_list *list, size_t index,
                               const struct pvmhostinfo *hosts, int host_count)
 {
@@ -192,7 +192,7 @@ static int own_host_find(const struct console *console, char **names, int count)
     return i;
 }
 
-/* 0 or an error. The daemon answers by SIGTERM and the end of the connection (pvm_delhosts(3)). */
+/* Returns 0 or an error. On success the daemon sends SIGTERM and disconnects, pvm_delhosts(3). */
 static int own_host_delete(struct console *console, char *name)
 {
     int result = 0;

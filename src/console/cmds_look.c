@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Commands that ask daemons what they see: status, why, stack, log, and the tasks that ended for
- * ps. The daemons' side: core/inquiry.h.
- */
+/* Commands that query the daemons (core/inquiry.h): status, why, stack, log, nodes and ps -e. */
 #include "console/cmds.h"
 #include "console/inquire.h"
 #include "console/lastlog.h"
@@ -49,7 +46,7 @@ const char *duration_text(double seconds, char text[DURATION_BYTES])
 /* ---- status ---- */
 
 enum {
-    STATUS_HOSTS_MAX = 16, /* rows: it is to fit a screen */
+    STATUS_HOSTS_MAX = 16, /* rows, to fit one screen */
     STATUS_PROGRAMS_MAX = 8,
     STATUS_FAILURES_MAX = 4
 };
@@ -214,7 +211,8 @@ static void want_describe(struct facts *facts, char *text, size_t size_bytes)
     const char *mailbox = facts_text(facts, "mailbox", NULL);
     const char *group = facts_text(facts, "group", NULL);
     const double tag = facts_number(facts, "tag", -1);
-    const double context = facts_number(facts, "context", -1); /* a message has one */
+    /* only a wait for a message has one */
+    const double context = facts_number(facts, "context", -1);
     if (mailbox) {
         str_format(text, size_bytes, "waits for something in mailbox \"%s\"", mailbox);
     } else if (group) {
@@ -258,8 +256,8 @@ static void state_describe(struct facts *facts, char *text, size_t size_bytes)
 
 enum { GROUP_BYTES = 4097 }; /* the longest name of a group */
 
-/* Who has not come to the barrier, or whatever |call| is, of |group|. Returns the one who alone is
- * missing, or 0. */
+/* Prints the members of |group| that have not reached |call|. Returns the tid if exactly one is
+ * missing, else 0. */
 static int missing_print(const char *command, const char *group, const char *call)
 {
     struct facts facts;
@@ -294,8 +292,8 @@ static void unread_print(struct facts *facts)
         out_head("; %s wait%s unread", facts_text(facts, "unread_kinds", ""), count > 1 ? "" : "s");
 }
 
-/* All that is known of one task; returns for whom alone it waits, 0 = nobody alone, -1 = nothing is
- * known. */
+/* Prints the state of |tid|. Returns the one task that it waits for without a time limit, 0 if
+ * there is no such task, or -1 if the inquiry failed. */
 static int wait_print(const char *command, int tid)
 {
     struct facts facts;
@@ -336,7 +334,8 @@ static int wait_print(const char *command, int tid)
 
 enum { CHAIN_MAX = 32 };
 
-/* Who waits for one who waits ... until one does not, or it goes in a circle. */
+/* Follows the chain of waiting tasks until it ends or forms a cycle, which is a deadlock. Each task
+ * is asked separately, so a message may arrive between two answers. */
 static int chain_print(const char *command, int tid)
 {
     int chain[CHAIN_MAX];

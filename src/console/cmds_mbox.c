@@ -8,7 +8,7 @@
 
 int pvmreset(int mytid, int kill_tasks, char *class_name, int index);
 
-/* Numbers are read as the original does: up to what is none, cut to an int. */
+/* Like the original, parses the leading digits and truncates to an int. */
 static int number_of(const char *word)
 {
     return (int)strtol(word, NULL, 10);

@@ -29,7 +29,7 @@ static int file_close(void *context)
     return outfile_close(context);
 }
 
-/* Output is among the events of a traced job. */
+/* Discards output, which a traced job already shows among its events. */
 static void nothing_write(void *context, const char *text, size_t length)
 {
     (void)context;
@@ -37,7 +37,7 @@ static void nothing_write(void *context, const char *text, size_t length)
     (void)length;
 }
 
-/* |sink| for what the options ask: 0, or -1 when the file cannot be written, said on stdout. */
+/* Opens the sink that |options| name. Returns 0, or prints an error and returns -1. */
 static int sink_open(struct console *console, const struct spawn_options *options,
                      struct job_sink *sink)
 {
@@ -49,9 +49,9 @@ static int sink_open(struct console *console, const struct spawn_options *option
         *sink = (struct job_sink){nothing_write, NULL, NULL};
         return 0;
     }
-    const bool is_anew = options->output == SPAWN_OUTPUT_FILE;
+    const bool truncates = options->output == SPAWN_OUTPUT_FILE;
     struct outfile *file =
-        outfile_open("pvm", options->output_file, is_anew ? OUTFILE_LIVE : OUTFILE_APPEND);
+        outfile_open("pvm", options->output_file, truncates ? OUTFILE_LIVE : OUTFILE_APPEND);
     if (!file) {
         out_say("%s: %s\n", options->output_file, strerror(errno));
         return -1;
@@ -62,27 +62,28 @@ static int sink_open(struct console *console, const struct spawn_options *option
 
 /* ---- spawn ---- */
 
-/* Options that say where something of tasks spawned from now on goes, and their values. */
-struct route {
+/* The three options that name the output sink or trace sink of new tasks. */
+struct redirect {
     int options[3]; /* task, context, code */
     int values[3];
 };
-static const struct route output_route = {{PvmOutputTid, PvmOutputContext, PvmOutputCode}, {0}};
-static const struct route event_route = {{PvmTraceTid, PvmTraceContext, PvmTraceCode}, {0}};
+static const struct redirect output_redirect = {{PvmOutputTid, PvmOutputContext, PvmOutputCode},
+                                                {0}};
+static const struct redirect event_redirect = {{PvmTraceTid, PvmTraceContext, PvmTraceCode}, {0}};
 
-/* To this console, with |code|: |route| has what was before. */
-static void route_set(const struct console *console, int code, struct route *route)
+/* Makes this console the sink, with tag |code|, and saves the old values in |redirect|. */
+static void redirect_set(const struct console *console, int code, struct redirect *redirect)
 {
     const int values[] = {console->tid, 0, code};
     for (int i = 0; i < 3; i++)
-        route->values[i] = pvm_setopt(route->options[i], values[i]);
+        redirect->values[i] = pvm_setopt(redirect->options[i], values[i]);
 }
 
-static void route_restore(const struct route *route)
+static void redirect_restore(const struct redirect *redirect)
 {
-    /* Back to front: the code of a foreign sink may only be set while the sink is one's own. */
+    /* In reverse order, because code and context can be set only while we are the sink. */
     for (int i = 3; i-- > 0;)
-        pvm_setopt(route->options[i], route->values[i]);
+        pvm_setopt(redirect->options[i], redirect->values[i]);
 }
 
 /* The library has printed the reasons of the daemons; this adds what only the console knows. */
@@ -97,20 +98,20 @@ static void failure_explain(const struct spawn_options *options, const char *pro
 static int tasks_start(struct console *console, struct spawn_options *options, char **argv,
                        struct job *job, int *tids)
 {
-    struct route output = output_route, events = event_route;
+    struct redirect output = output_redirect, events = event_redirect;
     struct paths paths;
     paths_resolve(&paths, argv[options->first], options);
     if (job)
-        route_set(console, CONSOLE_TAG_JOB + job->number, &output);
+        redirect_set(console, CONSOLE_TAG_JOB + job->number, &output);
     if (job && job->events)
-        route_set(console, CONSOLE_TAG_EVENTS + job->number, &events);
+        redirect_set(console, CONSOLE_TAG_EVENTS + job->number, &events);
     const int started = pvm_spawn(paths.program, argv + options->first + 1,
                                   options->flags | PvmNoSpawnParent, paths.where, options->count,
                                   tids);
     if (job && job->events)
-        route_restore(&events);
+        redirect_restore(&events);
     if (job)
-        route_restore(&output);
+        redirect_restore(&output);
     if (started >= 0 && started < options->count)
         failure_explain(options, argv[options->first], tids[started]);
     return started;
@@ -140,7 +141,7 @@ static void job_began(struct job *job, const struct spawn_options *options, cons
                       int count)
 {
     for (int i = 0; i < count; i++)
-        (void)job_add_task(job, tids[i]); /* if not now, then with its first message */
+        (void)job_add_task(job, tids[i]); /* on failure its first message adds it */
     job->spawned_count = job->task_count;
     if (options->output_file)
         outfile_begin(job->sink.context);
@@ -182,7 +183,7 @@ static int job_start(struct console *console, struct spawn_options *options, cha
 }
 
 /* A shell reads `pvm spawn -> prog arg` as `pvm spawn - arg >prog`, and has emptied prog before we
- * start. Says so. True if the file was a program: then "arg" must not run in its place. */
+ * start. Warns about that. Returns true if the file was a program: "arg" must not run instead. */
 static bool redirection_hit_program(const struct console *console,
                                     const struct spawn_options *options)
 {

@@ -90,8 +90,8 @@ static void place_option_read(struct ps_options *options, const struct pvmhostin
         options->status = 1;
 }
 
-/* Letters of one word; h and n take the rest of it, or |next| when there is no rest. Returns
- * whether |next| was taken. */
+/* Parses one group of flags. The value of h or n is the rest of |word|, or else |next|. Returns
+ * true if it consumed |next|. */
 static bool letters_read(struct ps_options *options, const struct pvmhostinfo *hosts,
                          int host_count, const char *word, const char *next)
 {
@@ -181,7 +181,7 @@ int command_pstat(struct console *console, int argc, char **argv)
     return status;
 }
 
-/* pvm_sendsig() gets no answer, so we ask before. */
+/* pvm_sendsig() does not report a missing task, so check first. */
 static bool task_exists(int tid)
 {
     const int report = pvm_setopt(PvmAutoErr, 0);
@@ -190,7 +190,7 @@ static bool task_exists(int tid)
     return result >= 0;
 }
 
-/* One signal to one task, given by its word. */
+/* Sends signal |number| to the task that |word| names. */
 static int signal_send(const struct console *console, const char *command, const char *word,
                        int number)
 {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * trace: which events the tasks that are spawned here report, how much they gather before they do,
- * and in what detail (CON-22). The library keeps all three and hands them to children.
- */
+/* The command trace: sets the event mask, buffer size and level of detail for tasks spawned here
+ * (CON-22). The library stores all three and passes them to children. */
 #include "console/cmds.h"
 
 #include "base/check.h"
@@ -20,7 +18,7 @@ extern struct Pvmtevinfo pvmtevinfo[];
 
 enum { EVENTS = TEV_MAX + 1, COLUMNS = 4 };
 
-/* What is worth seeing of a program as a whole, and what XPVM draws from. */
+/* The default mask: the events that outline a program, which XPVM draws. */
 static const int usual[] = {
     TEV_BARRIER,  TEV_BCAST, TEV_JOINGROUP, TEV_LVGROUP, TEV_MYTID,      TEV_PARENT,
     TEV_SIBLINGS, TEV_SPAWN, TEV_SENDSIG,   TEV_KILL,    TEV_EXIT,       TEV_MCAST,
@@ -95,7 +93,7 @@ static void mask_print(void)
     out_list_end();
 }
 
-/* ---- the words ---- */
+/* ---- arguments ---- */
 
 static const struct {
     const char *name;

@@ -24,8 +24,8 @@ int command_version(struct console *console, int argc, char **argv)
 
 int command_halt(struct console *console, int argc, char **argv)
 {
-    /* Comes back when the daemon has closed the connection: SIGTERM, which it sends to all its
-     * tasks, is only noted here (wait.c). */
+    /* pvm_halt() returns when the daemon closes the connection. Before that the daemon sends
+     * SIGTERM to all tasks, which must not end this one (wait.c). */
     signals_expect_end(true);
     const int result = pvm_halt();
     if (result < 0) {
@@ -75,7 +75,7 @@ int command_tickle(struct console *console, int argc, char **argv)
     return 0;
 }
 
-/* The original told what its own allocator had given out. */
+/* The original printed its allocator's statistics. We print the peak resident size. */
 int command_idump(struct console *console, int argc, char **argv)
 {
     struct rusage usage;

@@ -36,8 +36,8 @@ static int await(struct console *console, int limit_s)
     return result != WAIT_IDLE;
 }
 
-/* Those started by daemons: consoles and the like are not waited for. */
-static int take_all(struct console *console)
+/* Selects the tasks that daemons started, which excludes consoles. */
+static int select_all(struct console *console)
 {
     struct pvmtaskinfo *tasks;
     int count;
@@ -50,7 +50,7 @@ static int take_all(struct console *console)
     return console->awaited ? 0 : -1;
 }
 
-static int take_named(struct console *console, char *const *words)
+static int select_named(struct console *console, char *const *words)
 {
     int count = 0;
     while (words[count])
@@ -81,7 +81,7 @@ int command_wait(struct console *console, int argc, char **argv)
     }
     bool again;
     do {
-        status = *words ? take_named(console, words) : take_all(console);
+        status = *words ? select_named(console, words) : select_all(console);
         again = !*words && console->awaited_count > 0; /* they may have started others */
         if (status == 0)
             status = await(console, (int)limit_s);

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Completion: the first word is a command or an alias, later ones are what cmds.def says of the
- * command.
- */
+/* Completes the first word as a command or alias, and later ones by their kind in cmds.def. */
 #include "console/complete.h"
 
 #include "console/cmds.h"
@@ -12,7 +9,7 @@
 
 #include <string.h>
 
-/* No memory: one candidate less. */
+/* Skips the candidate if out of memory. */
 static void candidate_add(struct candidates *candidates, const char *typed, const char *word)
 {
     if (!str_has_prefix(word, typed))
@@ -95,7 +92,7 @@ static void places_add(struct candidates *candidates, const char *typed)
     }
 }
 
-/* With the t in front when it was typed. */
+/* Adds the prefix t if the user typed it. */
 static void tasks_add(const struct console *console, struct candidates *candidates,
                       const char *typed)
 {
@@ -184,7 +181,7 @@ int command_complete(struct console *console, int argc, char **argv)
     struct candidates candidates;
     struct strbuf line;
     size_t typed;
-    pvm_setopt(PvmAutoErr, 0); /* nobody wants errors in the middle of a line */
+    pvm_setopt(PvmAutoErr, 0); /* errors would garble the line being typed */
     strbuf_init(&line);
     for (int i = 1; i < argc; i++)
         strbuf_addf(&line, "%s%s", i > 1 ? " " : "", argv[i]);

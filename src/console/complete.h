@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What the word being typed could become. Pure but for asking the machine for its hosts and tasks.
- */
+/* Word completion for the line editor and for shells. It may block to ask the daemon for hosts and
+ * tasks. */
 #ifndef CONSOLE_COMPLETE_H
 #define CONSOLE_COMPLETE_H
 
@@ -12,15 +11,15 @@ enum { COMPLETE_WORD_BYTES_MAX = 256 };
 struct candidates {
     size_t count;
     size_t capacity;
-    char **words; /* owned; those that begin with what is typed */
+    char **words; /* owned; each begins with the typed prefix */
 };
 
-/* The candidates for the last word of |line|, which ends at the cursor; *typed gets the length of
- * the part of it that is there. A line inside quotes has none. */
+/* Finds the candidates for the last word of |line|, which ends at the cursor, and sets *typed to
+ * that word's length. A line with quotes or backslashes has none. Free with candidates_fini(). */
 void complete(const struct console *console, const char *line, struct candidates *candidates,
               size_t *typed);
 void candidates_fini(struct candidates *candidates);
-/* Length of the longest beginning that all have in common. */
+/* Returns the length of the longest common prefix. */
 size_t candidates_common(const struct candidates *candidates);
 
 #endif

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What all parts of the console share: its state, the commands' shape, waiting and printing.
+/* The console's state, and its interfaces for commands, waiting and printing.
  *
- * The console is an ordinary task: it knows pvm3.h and nothing else of PVM. Reading order: cmds.def
- * (every command), cmds.c (how a line becomes a call), main.c (how it starts and ends), wait.c.
- */
+ * The console is an ordinary single-threaded task that uses PVM through pvm3.h. Reading order:
+ * cmds.def (every command), cmds.c (from a line to a call), main.c (start and end), wait.c. */
 #ifndef CONSOLE_CONSOLE_H
 #define CONSOLE_CONSOLE_H
 
@@ -15,8 +13,8 @@
 #include <pvmproto.h>
 #include <stdbool.h>
 
-/* Message tags of the console's own; the output of job n has CONSOLE_TAG_JOB + n, what its tasks
- * tell CONSOLE_TAG_EVENTS + n. */
+/* The console's message tags. Job n uses CONSOLE_TAG_JOB + n for output and CONSOLE_TAG_EVENTS + n
+ * for trace events. */
 enum {
     CONSOLE_TAG_HOST_ADDED = 1,
     CONSOLE_TAG_HOST_GONE = 2,
@@ -33,13 +31,13 @@ struct known_host {
 struct console {
     int tid;
     bool is_interactive; /* it reads commands; else it runs the one on its command line */
-    bool terminal;   /* a person is there: the line editor or the terminal shows what is typed */
-    bool leaving;    /* the command was the last: quit, halt, or no daemon any more */
+    bool terminal;   /* stdin is a terminal, so input is already echoed */
+    bool leaving;    /* exit after this command: quit, halt, or the daemon is gone */
     int exit_status; /* of the program, when leaving */
-    bool json_lines; /* the one command was for programs: so is the output of its job */
+    bool json_lines; /* the single command had --json, which also applies to its job's output */
     struct alias_set aliases;
     struct job_set jobs;
-    struct known_host *hosts; /* in the machine as far as was told, so that only news is told */
+    struct known_host *hosts; /* known hosts, so that only changes are announced */
     size_t host_count;
     int *awaited; /* tasks that `wait` waits for; 0 in the place of those that ended */
     int awaited_count;
@@ -53,19 +51,19 @@ struct console {
 
 /* ---- commands (cmds.def, cmds_*.c) ---- */
 
-/* argv[0] is the command, argv[argc] NULL, the count has been checked. 0 = done as asked, 1 = not,
- * or not wholly; why was printed. */
+/* argv[0] is the command, argv[argc] is NULL, and the count has been checked. Returns 0, or prints
+ * the reason and returns 1 if the command failed in whole or in part. */
 typedef int (*command_f)(struct console *console, int argc, char **argv);
 
-/* What `pvm COMMAND` needs before it runs; a console that is open has a daemon anyway. */
+/* Whether `pvm COMMAND` needs a daemon. An interactive console always has one. */
 enum command_need {
     COMMAND_ALONE,  /* works without a daemon */
-    COMMAND_TRY,    /* the same, and better with one */
+    COMMAND_TRY,    /* uses a daemon if one runs */
     COMMAND_DAEMON, /* a daemon must be there */
     COMMAND_START   /* a daemon is started when there is none */
 };
 
-/* What the words after the command are, for the completion of the line editor. */
+/* The kind of a command's arguments, for completion. */
 enum command_words {
     WORDS_PLAIN,
     WORDS_COMMANDS,
@@ -74,14 +72,14 @@ enum command_words {
     WORDS_OPTIONS,
     WORDS_ALIASES,
     WORDS_EVENTS,
-    WORDS_OWN,   /* whatever the user likes */
+    WORDS_OWN,   /* free text */
     WORDS_PLACES /* -host and -ARCH of spawn */
 };
 
 struct command {
     const char *name;
     command_f function;
-    int words_min; /* the command itself counted */
+    int words_min; /* including the command itself */
     int words_max;
     bool hidden; /* not in the list that help prints */
     enum command_need need;
@@ -95,11 +93,11 @@ extern const size_t command_count;
 
 /* NULL when there is no such command. */
 const struct command *command_find(const char *name);
-/* The number of words is one that |command| takes. */
+/* True if |command| accepts this number of arguments. */
 bool command_fits(const struct command *command, int argc, char **argv);
-/* --json is among the words. */
+/* True if the arguments include --json. */
 bool command_is_for_programs(int argc, char **argv);
-/* Splits, replaces aliases, runs. 0 or 1 as a command; an empty line is 0. */
+/* Splits |line|, expands aliases and runs it. Returns as a command; 0 for an empty line. */
 int console_run_line(struct console *console, const char *line);
 /* Runs words that are split already. */
 int console_run_words(struct console *console, int argc, char **argv);
@@ -108,66 +106,66 @@ int console_run_words(struct console *console, int argc, char **argv);
 
 enum wait_result {
     WAIT_READABLE,    /* the descriptor has something to read, or is at its end */
-    WAIT_IDLE,        /* what was waited for instead of a descriptor is so */
+    WAIT_IDLE,        /* the awaited condition holds */
     WAIT_LATE,        /* the deadline has come */
     WAIT_INTERRUPTED, /* SIGINT */
     WAIT_TERMINATED,  /* SIGTERM, SIGHUP: signal_pending() says which */
     WAIT_LOST         /* the daemon is gone */
 };
 
-/* Signals are noted and end a wait. |interactive|: SIGINT is, too; otherwise it stays as it is. If
- * the console is blocked in the library, SIGTERM, SIGHUP and a second SIGINT end it a second later.
- * 0 or -1. */
+/* Installs handlers that record SIGTERM, SIGHUP and, if |interactive|, SIGINT, and so end a wait.
+ * If the console is blocked in the library, SIGTERM, SIGHUP or a second SIGINT end it a second
+ * later. Returns 0 or -1. */
 int signals_init(bool interactive);
-/* |handler| NULL: the signal is noted. SIGHUP stays ignored under nohup(1). */
+/* Installs |handler|, or for NULL the recording one. SIGHUP stays ignored under nohup(1). */
 void signal_catch(int number, void (*handler)(int));
-/* While set, the first SIGTERM is the daemon's answer to a command, which may take its time. */
+/* While set, the first SIGTERM is the daemon's answer to a command and forces no exit. */
 void signals_expect_end(bool is_expected);
 /* From now on SIGINT counts as a signal that asks the program to end, unless it is ignored. */
 void signals_end_on_interrupt(void);
 /* The signal that asks the program to end, or 0. */
 int signal_pending(void);
-/* Deals with messages until |fd| is readable. */
+/* Handles messages until |fd| is readable. */
 enum wait_result console_wait(struct console *console, int fd);
-/* Deals with messages until |is_done|, at most |limit_s| seconds, 0 = for ever. */
+/* Handles messages until |is_done|, for at most |limit_s| seconds (0 = no limit). */
 enum wait_result console_wait_until(struct console *console,
                                     bool (*is_done)(const struct console *console), int limit_s);
 /* The same until all jobs have finished. */
 enum wait_result console_wait_for_jobs(struct console *console, int limit_s);
-/* Deals with the messages that are there: 0, or -1 when the daemon is gone. */
+/* Handles pending messages without waiting. Returns 0, or -1 if the daemon is gone. */
 int console_drain(struct console *console);
 
 /* ---- messages (notice.c) ---- */
 
-/* Asks to be told of hosts that come and go. */
+/* Subscribes to notices of added and deleted hosts. */
 void notice_init(struct console *console);
 void notice_fini(struct console *console);
-/* The hosts that are there now are no news. */
+/* Marks the current hosts as known, so that they are not announced. */
 void notice_hosts_known(struct console *console);
-/* That the host |name| goes will be no news. */
+/* Forgets host |name|, so that its deletion is not announced. */
 void notice_host_deleted(struct console *console, const char *name);
-/* Sees to it that the loss of the host of task |tid| is told, even if it is gone already. */
+/* Requests a notice for the loss of the host of task |tid|, even if it is gone already. */
 void notice_watch_host(struct console *console, int tid);
 /* The name of the host of task |tid|; "" if it is not known. */
 const char *notice_host_name(const struct console *console, int tid);
-/* Message |mid| with |tag| from |source|, the active receive buffer. */
+/* Handles the message in the active receive buffer. */
 void notice_handle(struct console *console, int tag, int source);
 
 /* ---- printing ---- */
 
-/* Text that comes while a line may be being typed. */
+/* Prints |text|, first erasing any line that is being typed. */
 void console_announce(struct console *console, const char *text, size_t length);
-/* After console_announce(): lets the text out and puts back the typed line. */
+/* Call after console_announce(): flushes the text and redraws the typed line. */
 void console_announced(struct console *console);
 /* Text of a PVM result: "No such host". */
 const char *pvm_text(int result);
 /* pvm_reason(3), or "" with a library that has no such call. */
 const char *reason_lines(void);
-/* The same on standard error, after a call that fails without printing. */
+/* Prints those lines on stderr, for a call that failed silently. */
 void reasons_explain(void);
-/* Says on standard error that there is no task |tid|. Returns 1, as a command that fails. */
+/* Prints on stderr that task |tid| does not exist. Returns 1, like a failed command. */
 int explain_no_task(int tid);
-/* The number of a task in hex, with or without t or 0x in front. -1 when |text| is no task id. */
+/* Parses a hex tid with an optional prefix t or 0x. Returns -1 if |text| is invalid. */
 int tid_parse(const char *text);
 /* The name of the host of |host_tid| in |hosts|, "-" when it is not there. */
 const char *host_name(const struct pvmhostinfo *hosts, int count, int host_tid);

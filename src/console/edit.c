@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The line editor by libedit. libedit asks for each character through edit_getc(), which waits for
- * messages and signals as well; text that comes meanwhile takes the line off the screen and
- * libedit is told to draw it anew. Completion: complete.h. Keys of one's own: ~/.editrc, program
- * name "pvm".
- */
+/* The line editor, using libedit. libedit reads each character through edit_getc(), which also
+ * waits for messages and signals. To print meanwhile, we erase the line and have libedit redraw it.
+ * Completion is in complete.h. Users bind keys in ~/.editrc under the program name "pvm". */
 #if !defined(_GNU_SOURCE)
 #define _XOPEN_SOURCE 700 /* wcwidth() is not in POSIX proper */
 #endif
@@ -32,7 +29,7 @@ struct editor {
     EditLine *edit;
     History *history;
     const char *prompt;
-    char *line; /* the last one given out */
+    char *line; /* the last line returned */
     int columns; /* of the screen, as libedit knows it */
     enum wait_result result;
 };
@@ -103,7 +100,7 @@ static void line_show(void *context)
 
 /* ---- characters ---- */
 
-/* One character of one or more bytes: 1, 0 at the end of input, -1 when there is none for now. */
+/* Reads one multibyte character. Returns 1, 0 at end of input, or -1 if the wait was ended. */
 static int edit_getc(EditLine *edit, wchar_t *character)
 {
     struct editor *editor = editor_of(edit);
@@ -136,7 +133,7 @@ static int edit_getc(EditLine *edit, wchar_t *character)
         if (used == (size_t)-2)
             continue;
         if (used == (size_t)-1)
-            *character = (unsigned char)byte; /* not of this locale: taken as it is */
+            *character = (unsigned char)byte; /* invalid in this locale: pass the byte on */
         return 1;
     }
 }
@@ -253,11 +250,11 @@ enum wait_result editor_line(struct editor *editor, const char **line)
     editor->result = WAIT_IDLE;
     fflush(stdout);
     size_update(editor);
-    /* Before the prompt: libedit does it after, and keys typed in between would be shown twice. */
+    /* libedit prepares the terminal only after the prompt; keys typed between would echo twice. */
     el_set(editor->edit, EL_PREP_TERM, 1);
     const char *text = el_gets(editor->edit, &count);
     if (!text || count <= 0) {
-        /* libedit ends without a line at the end of the file too, where the last wait saw a key. */
+        /* Ctrl-D also yields no line, although the last wait returned a key. */
         if (editor->result == WAIT_READABLE)
             editor->result = WAIT_IDLE;
         if (editor->result != WAIT_IDLE)

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The line editor of a terminal: editing, history, completion, and text that appears above the
- * line being typed. edit.c does it by libedit; without libedit edit_none.c says that there is
- * none, and lines are read as the terminal gives them (reader.h).
- */
+/* The line editor: editing, history, completion, and output above the line being typed. edit.c uses
+ * libedit. Builds without it use edit_none.c, and the console reads plain lines (reader.h). */
 #ifndef CONSOLE_EDIT_H
 #define CONSOLE_EDIT_H
 
@@ -11,12 +8,12 @@
 
 struct editor;
 
-/* NULL when there is no editor, or the terminal is none that it can work with. */
+/* Returns NULL without libedit or a suitable terminal. |prompt| is not copied. */
 struct editor *editor_create(struct console *console, const char *prompt);
 void editor_destroy(struct editor *editor);
-/* Prompts and reads a line. WAIT_READABLE: *line is set, without newline, valid until the next
- * call. WAIT_IDLE: end of input. Else why there is no line; after WAIT_INTERRUPTED what was typed
- * is gone. */
+/* Prompts and blocks for a line, handling messages meanwhile. WAIT_READABLE sets *line, without
+ * newline and valid until the next call. WAIT_IDLE means end of input. Other results are those of
+ * console_wait(); WAIT_INTERRUPTED discards the typed text. */
 enum wait_result editor_line(struct editor *editor, const char **line);
 
 #endif

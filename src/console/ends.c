@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How tasks ended: see the header. */
+/* Prints why a task failed, and which tasks still run after an interrupt. */
 #include "console/ends.h"
 
 #include "console/console.h"
@@ -37,8 +37,9 @@ void ends_tell(void *context, int tid, int how)
     str_format(task, sizeof(task), "task t%x%s%s", (unsigned)tid, *host ? " on " : "", host);
     console_announce(console, "", 0); /* takes the typed line off the screen */
     if (how == JOB_END_HOST_LOST)
-        out_explain("%s was lost with its host; `pvm log` says why the host went, `pvm add` "
-                    "brings it back", task);
+        out_explain("%s was lost with its host; `pvm log` shows why it failed, `pvm add` "
+                    "brings it back",
+                    task);
     else if (WIFSIGNALED(how))
         out_explain("%s ended by signal %d (%s)%s", task, WTERMSIG(how), strsignal(WTERMSIG(how)),
                     signal_remedy(WTERMSIG(how)));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Events of traced jobs: see the header. */
+/* Prints the events of a traced job, or writes them to a trace file. */
 #include "console/events.h"
 
 #include "base/mem.h"
@@ -20,7 +20,7 @@ struct events {
     struct job *job;
     struct trc_reader *reader;
     struct job_sink screen;
-    long long first_us; /* 0 = nothing was told yet */
+    long long first_us; /* time of the first event; 0 = none yet */
     struct trc_writer *writer; /* of |file|; both NULL for the terminal */
     struct outfile *file;
     bool has_begun;
@@ -28,8 +28,8 @@ struct events {
 
 /* ---- lines ---- */
 
-/* Tasks have names in hex everywhere in the console. */
-static bool is_of_tasks(const struct trc_field *field)
+/* The console always shows tids in hex. */
+static bool holds_tids(const struct trc_field *field)
 {
     return strstr(field->text, "Task ID") || strstr(field->text, "Source Task");
 }
@@ -40,7 +40,7 @@ static void describe_value(const struct trc_field *field, int i, struct strbuf *
         strbuf_addf(text, "\"%s\"", field->texts[i]);
     else if (field->type == TRC_FLOAT || field->type == TRC_DOUBLE)
         strbuf_addf(text, "%g", field->reals[i]);
-    else if (is_of_tasks(field) && field->ints[i] > 0)
+    else if (holds_tids(field) && field->ints[i] > 0)
         strbuf_addf(text, "t%llx", field->ints[i]);
     else
         strbuf_addf(text, "%lld", field->ints[i]);
@@ -76,10 +76,9 @@ static void show(struct events *events, const struct trc_event *event)
     strbuf_fini(&line);
 }
 
-/* ---- what was told ---- */
+/* ---- incoming events ---- */
 
-/* A trc_event_f. */
-static void take(void *argument, const struct trc_event *event)
+static void on_event(void *argument, const struct trc_event *event)
 {
     struct events *events = argument;
     if (str_equal(event->name, "newtask"))
@@ -92,7 +91,7 @@ static void take(void *argument, const struct trc_event *event)
         show(events, event);
 }
 
-/* Somebody may be following the file. */
+/* Writes at once, because a reader may be following the file. */
 static void write_out(struct events *events)
 {
     size_t length = 0;
@@ -103,7 +102,7 @@ static void write_out(struct events *events)
 
 void events_message(struct events *events, int source, const void *body, size_t length)
 {
-    (void)trc_read_message(events->reader, source, body, length); /* what can be read of it */
+    (void)trc_read_message(events->reader, source, body, length); /* keep the valid part */
     write_out(events);
 }
 
@@ -143,7 +142,7 @@ struct events *events_open(struct job *job, const char *path, struct job_sink sc
     struct events *events = mem_calloc(1, sizeof(*events));
     if (events) {
         *events = (struct events){.job = job, .screen = screen};
-        events->reader = trc_reader_create(take, events);
+        events->reader = trc_reader_create(on_event, events);
     }
     const int status = events && path ? file_open(events, path) : 0;
     if (events && events->reader && status == 0 && (events->writer || !path))

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What the tasks of a traced job tell (`spawn -@`, CON-21): written to a trace file as tracer(1)
- * does, or, for people, a line for each event on the terminal:
+/* The events of a traced job (`spawn -@`, CON-21). They go to a trace file like that of tracer(1),
+ * or to the terminal, one line each:
  *
  *     [T1:t40002] +0.000213 s  send begins DST=t40003 MC=11
  *
- * Times are since the first event. Which events there are the command trace says.
- */
+ * Times count from the first event. The command trace selects the events. */
 #ifndef CONSOLE_EVENTS_H
 #define CONSOLE_EVENTS_H
 
@@ -15,20 +13,20 @@
 struct events;
 struct trc_event;
 
-/* For |job|; |path| NULL: to |screen|. NULL: it was said why. */
+/* Writes to |path|, or to |screen| if that is NULL. On failure prints why and returns NULL. */
 struct events *events_open(struct job *job, const char *path, struct job_sink screen);
-/* Tells which hosts there are, and how far their clocks are from ours: before the job starts. */
+/* Records the hosts and their clock offsets. Call before the job starts; it blocks to ask them. */
 void events_prepare(struct events *events);
 /* The job has started: from now on the file is written. */
 void events_begin(struct events *events);
-/* 0, or -1 if the file is incomplete. NULL is fine. */
+/* Frees |events|, which may be NULL. Returns 0, or -1 if the file is incomplete. */
 int events_close(struct events *events);
-/* The |length| bytes of a message to the trace sink; then |job| may have come to its end. */
+/* Decodes a trace message. Call job_settle() afterwards, because the job may have ended. */
 void events_message(struct events *events, int source, const void *body, size_t length);
-/* What job_output() is told, as events. */
+/* Turns the arguments of job_output() into events. */
 void events_output(struct events *events, int tid, int op, const char *bytes);
 
-/* The words of a line behind its time, "send begins DST=t40003 MC=11". */
+/* Appends the text that follows the time: "send begins DST=t40003 MC=11". */
 void event_describe(const struct trc_event *event, struct strbuf *text);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Records of reports: see the header. */
+/* Splits a report into records and looks up their fields. */
 #include "console/facts.h"
 
 #include "base/json.h"
@@ -41,24 +41,24 @@ static const struct report_line *line_find(const struct facts *facts, const char
     return NULL;
 }
 
-const char *facts_text(struct facts *facts, const char *name, const char *standard)
+const char *facts_text(struct facts *facts, const char *name, const char *fallback)
 {
     const struct report_line *line = line_find(facts, name);
     struct strbuf value;
     if (!line)
-        return standard;
+        return fallback;
     strbuf_init(&value);
     const char *text = json_read_text(line->value, &value)
                            ? arena_strndup(&facts->texts, strbuf_text(&value), value.length)
                            : NULL;
     strbuf_fini(&value);
-    return text ? text : standard;
+    return text ? text : fallback;
 }
 
-double facts_number(const struct facts *facts, const char *name, double standard)
+double facts_number(const struct facts *facts, const char *name, double fallback)
 {
     const struct report_line *line = line_find(facts, name);
-    return line && *line->value != '"' ? strtod(line->value, NULL) : standard;
+    return line && *line->value != '"' ? strtod(line->value, NULL) : fallback;
 }
 
 void facts_out(const struct facts *facts)

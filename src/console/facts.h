@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * One record of a report (base/report.h) by the names of its lines. What a record has and this
- * console does not know still reaches scripts: facts_out().
- */
+/* Reads one record of a daemon's report (base/report.h) by field name. The record points into the
+ * report's text. facts_out() passes on even fields that this console does not know. */
 #ifndef CONSOLE_FACTS_H
 #define CONSOLE_FACTS_H
 
@@ -14,19 +12,18 @@ enum { FACTS_MAX = 32 };
 struct facts {
     struct report_line lines[FACTS_MAX];
     size_t count;
-    struct arena texts; /* the strings asked for */
+    struct arena texts; /* the results of facts_text() */
 };
 
 void facts_init(struct facts *facts);
 void facts_fini(struct facts *facts);
-/* The record at *|at|, which moves on; false when there is none left. Texts given out before are
- * gone. */
+/* Reads the record at *|at| and advances the pointer. Returns false at the end. */
 bool facts_next(struct facts *facts, const char **at);
-/* The string |name|, or |standard|; valid until the next record. */
-const char *facts_text(struct facts *facts, const char *name, const char *standard);
-/* The number |name|, or |standard|. */
-double facts_number(const struct facts *facts, const char *name, double standard);
-/* As a row of console/out.h, every line as it is. */
+/* Returns the string |name|, valid until the next record, or |fallback|. */
+const char *facts_text(struct facts *facts, const char *name, const char *fallback);
+/* Returns the number |name|, or |fallback|. */
+double facts_number(const struct facts *facts, const char *name, double fallback);
+/* Writes all fields as one JSON row (console/out.h). */
 void facts_out(const struct facts *facts);
 
 #endif

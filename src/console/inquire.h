@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* pvm_inquire(3) for commands: errors in words, and a library that has no such call. */
+/* Wraps pvm_inquire(3) for commands: prints errors, and copes with a library that lacks the
+ * call. */
 #ifndef CONSOLE_INQUIRE_H
 #define CONSOLE_INQUIRE_H
 
-/* What daemons say of |tid| (0 = of all hosts) about |topic|: the text, valid until the next call;
- * or NULL, and |command| has said why not. |shown| is how the user named it. */
+/* Asks the daemon of |tid| (0 = all daemons) about |topic| and waits. Returns the report, valid
+ * until the next call. On failure prints an error with |command| and |shown|, the user's name for
+ * |tid|, and returns NULL. */
 const char *inquire(const char *command, const char *topic, int tid, int limit, const char *shown);
 /* Seconds for people: "0.4 s", "3 min 12 s", "2 h 5 min", "4 d 3 h". */
 enum { DURATION_BYTES = 32 };

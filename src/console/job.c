@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The jobs of the console and the shape of their lines; see job.h. A job ends when every task in
- * it has reached the end of its output. The daemon tells of a new task before its parent's end of
- * file, so a job with a living descendant is never taken for finished.
- */
+/* Tracks the console's jobs and formats their output. A job ends when the output of all its tasks
+ * has ended. The daemon announces a new task before its parent's end of file, so a job with a live
+ * descendant never appears finished. */
 #include "console/job.h"
 
 #include "base/check.h"
@@ -77,7 +75,7 @@ int job_add_task(struct job *job, int tid)
     return 0;
 }
 
-/* One line, in one piece, so that a file opened for appending keeps lines whole. */
+/* Writes the line in one call, so that it stays whole in a file that others append to. */
 static int line_write(struct job *job, int tid, const char *text, size_t length)
 {
     struct strbuf line;

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Jobs: what was spawned with its output redirected, and the lines it prints (CON-4, CON-16,
- * CON-21). Pure: pieces of output go in, whole lines `[job:t<tid>] text` come out through a sink.
- * Whether that is the screen or a file is decided by who made the job (cmds_spawn.c); where
- * messages come from: notice.c.
+/* A job is the tasks of one spawn with redirected output, and their descendants (CON-4, CON-16,
+ * CON-21).
  *
- * The tasks of a traced job also tell what they do (console/events.h); it lasts until their ends
- * have been told.
- */
+ * This file does no I/O. notice.c passes in pieces of output, and whole lines `[job:t<tid>] text`
+ * go to a sink, the screen or a file, that cmds_spawn.c chose. A traced job (console/events.h)
+ * lasts until the end events of its tasks have arrived too. */
 #ifndef CONSOLE_JOB_H
 #define CONSOLE_JOB_H
 
@@ -22,10 +19,10 @@ enum {
     JOB_LINE_BYTES_MAX = 65536 /* a longer line of a task comes out in pieces of this size */
 };
 
-/* What the daemon says of a task's output: a positive number is a count of bytes (pvmproto.h). */
+/* The codes in a daemon's output message. A positive number is a byte count (pvmproto.h). */
 enum job_output { JOB_OUTPUT_EOF = 0, JOB_OUTPUT_SPAWNED = -1, JOB_OUTPUT_NEW = -2 };
 
-/* How a task ended, if not with a status as of waitpid(). */
+/* Values of |how| other than a status of waitpid(). */
 enum { JOB_END_UNKNOWN = -1, JOB_END_HOST_LOST = -2 };
 
 /* Takes whole lines. |close| (may be NULL) is called once, when the job ends; it returns 0, or -1
@@ -39,7 +36,7 @@ struct job_sink {
 struct job_task {
     int tid;
     bool ended;            /* its end of file was seen */
-    bool traced;           /* its end is yet to be told by an event */
+    bool traced;           /* its end event has not arrived yet */
     struct strbuf partial; /* text after the last newline */
 };
 
@@ -58,7 +55,7 @@ struct job {
 struct job_set {
     struct list list;
     int last_number;
-    struct job_sink screen; /* says when a job has finished */
+    struct job_sink screen; /* gets the line "[n] finished" */
     /* May be NULL. Called with the context of |screen| after the last line of each task. */
     void (*task_ended)(void *context, int tid, int how);
     /* job_exit_status() of the first task that failed among those the console spawned; 1 if a file
@@ -69,27 +66,27 @@ struct job_set {
 void job_set_init(struct job_set *set, struct job_sink screen);
 /* Forgets all jobs; partial lines are written out. */
 void job_set_fini(struct job_set *set);
-/* A job without tasks, owned by the set; |number| 0 is the next free one. NULL without memory (the
- * sink is not closed then). */
+/* Creates an empty job that the set owns; |number| 0 takes the next one. If out of memory, returns
+ * NULL without closing the sink. */
 struct job *job_create(struct job_set *set, int number, struct job_sink sink);
 struct job *job_find(const struct job_set *set, int number);
-/* Ends |job| without a word: nothing was started. -1 if one of its files is incomplete. */
+/* Closes and frees |job| without printing. Returns -1 if one of its files is incomplete. */
 int job_discard(struct job *job);
 /* Makes |tid| a task of |job|; known ones stay as they are. 0, or -1 without memory. */
 int job_add_task(struct job *job, int tid);
-/* One message about the output of |tid|: |op| as above, |bytes| for a positive one. A task not
- * heard of before joins the job: it was spawned by one of its tasks. Ends the job when all its
- * tasks have. Returns 0, or -1 without memory (output may be missing then). */
+/* Handles one output message of |tid|. |op| is an enum job_output or the length of |bytes|. An
+ * unknown task joins the job as a descendant. Frees the job once all its tasks have ended. Returns
+ * 0, or -1 if memory ran out and output may be missing. */
 int job_output(struct job_set *set, struct job *job, int tid, int op, const char *bytes);
-/* JOB_OUTPUT_EOF, when it is known |how| the task ended. */
+/* Like JOB_OUTPUT_EOF, and records |how| the task ended. */
 int job_task_ended(struct job_set *set, struct job *job, int tid, int how);
-/* As a shell has it: the exit status, or 128 and the signal. 1 for a lost host. */
+/* Returns the exit status as a shell would, with 128 + n for signal n; 1 for a lost host. */
 int job_exit_status(int how);
-/* An event told that |tid| began, or ended; job_settle() is to follow. 0, or -1 without memory. */
+/* Records a start or end event of |tid|; call job_settle() next. Returns -1 if out of memory. */
 int job_trace_task(struct job *job, int tid, bool began);
-/* Ends |job| when all its tasks have. */
+/* Finishes and frees |job| if all its tasks have ended. */
 void job_settle(struct job_set *set, struct job *job);
-/* The tasks for which |gone| is true have no daemon any more: no end of file will come. */
+/* Ends the tasks for which |gone| is true: their host is lost, so no end of file will come. */
 void job_set_forget(struct job_set *set, bool (*gone)(int tid, int host_tid), int host_tid);
 bool job_set_is_empty(const struct job_set *set);
 

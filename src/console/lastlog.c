@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The log of a daemon that gave up: see the header. */
+/* Reads the log file that a failed daemon left behind. */
 #include "console/lastlog.h"
 
 #include "base/logtext.h"

@@ -10,7 +10,7 @@
 /* Its last |lines| lines, or with 0 its last 256 KiB; valid until the next call. NULL if there is
  * no such log. */
 const char *lastlog_text(uint64_t lines);
-/* Says in one line on stderr why the daemon gave up, if one did. */
+/* Prints one line on stderr with the reason, if a daemon gave up. */
 void lastlog_explain(void);
 /* The same after a new daemon has set that log aside. */
 void lastlog_explain_previous(void);

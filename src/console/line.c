@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Splitting of command lines; the rules are in line.h. No expansion of any kind happens here:
- * aliases are words for words (alias.c), variables do not exist.
- */
+/* Splits command lines by the rules in line.h. It expands neither aliases nor variables. */
 #include "console/line.h"
 
 #include "base/check.h"
@@ -62,8 +59,8 @@ static int is_blank(char c)
     return c == ' ' || c == '\t' || c == '\r' || c == '\n' || c == '\f' || c == '\v';
 }
 
-/* Reads one word at *at into |word| (room for the rest of the line) and moves *at behind it.
- * Returns the lonely mark, or 0. */
+/* Reads the word at *at into |word|, which has room for the rest of the line, and advances *at.
+ * Returns an unmatched quote or backslash, or 0. */
 static char word_read(const char **at, char *word)
 {
     const char *from = *at;

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * One line of text to words, by the console's rules (CON-2): words are separated by blanks; " and
- * ' keep everything up to the same mark, backslashes too; elsewhere a backslash keeps the next
- * character; # at the start of a word begins a comment. Pure: no input or output. Aliases:
- * console/alias.h.
- */
+/* Splits a line into words, without I/O (CON-2). Blanks separate words. " and ' quote everything up
+ * to the matching mark, including backslashes. Elsewhere a backslash quotes the next character. #
+ * at the start of a word begins a comment. Aliases are in console/alias.h. */
 #ifndef CONSOLE_LINE_H
 #define CONSOLE_LINE_H
 
@@ -28,14 +25,14 @@ struct words {
 
 void words_init(struct words *words);
 void words_fini(struct words *words);
-/* Copies |text| to the end. LINE_OK, or LINE_NO_MEMORY and nothing changed. */
+/* Appends a copy of |text|. Returns LINE_OK, or LINE_NO_MEMORY with |words| unchanged. */
 enum line_result words_add(struct words *words, const char *text);
 /* The words from |first| on, with one blank between them; owned by the caller (mem_free), NULL
  * without memory. */
 char *words_join(const struct words *words, int first);
 
-/* Splits |line| into |words|, which is initialised here and left empty unless the result is
- * LINE_OK. *unmatched becomes the lonely mark for LINE_UNMATCHED. */
+/* Initialises |words| and splits |line| into it; on failure it stays empty. For LINE_UNMATCHED,
+ * *unmatched is the offending character. */
 enum line_result line_split(const char *line, struct words *words, char *unmatched);
 
 #endif

@@ -76,7 +76,7 @@ static void rc_run(struct console *console)
     fclose(file);
 }
 
-/* Why there are no more lines: what to do about it. True when the loop goes on. */
+/* Handles a wait that ended without a line. Returns true if the loop should continue. */
 static bool interruption_handle(struct console *console, enum wait_result result)
 {
     static char quit[] = "quit";
@@ -143,7 +143,7 @@ static void loop_plain(struct console *console, struct reader *reader)
         char *line = NULL;
         printf("%s", prompt);
         fflush(stdout);
-        (void)console_drain(console); /* its loss shows when the next command or wait fails */
+        (void)console_drain(console); /* the next command or wait detects a lost daemon */
         const enum wait_result result = plain_line(console, reader, &line);
         if (result != WAIT_READABLE) {
             if (result == WAIT_INTERRUPTED)
@@ -163,7 +163,7 @@ static void loop(struct console *console)
     struct editor *editor = editor_create(console, prompt);
     if (editor) {
         loop_editor(console, editor);
-        editor_destroy(editor); /* the terminal is as it was */
+        editor_destroy(editor); /* restores the terminal */
         return;
     }
     struct reader *reader = mem_alloc(sizeof(*reader));
@@ -203,7 +203,7 @@ static void jobs_follow(struct console *console)
         console->exit_status = console->jobs.exit_status;
 }
 
-/* `pvm COMMAND ARGUMENT...`: one command; output that was asked for is waited for. */
+/* `pvm COMMAND ARGUMENT...`: runs one command, then waits for the output of its job. */
 static void single(struct console *console, const struct startup *startup)
 {
     console->json_lines = command_is_for_programs(startup->command_argc, startup->command_argv);

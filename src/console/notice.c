@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Messages to the console: hosts that came or went, and the output of its jobs. Declared in
- * console.h.
- */
+/* Handles the console's messages: notices about hosts and tasks, and the output of jobs. */
 #include "console/console.h"
 
 #include "base/mem.h"
@@ -28,7 +25,7 @@ void console_announce(struct console *console, const char *text, size_t length)
 
 void console_announced(struct console *console)
 {
-    fflush(stdout); /* who reads us is to see it now, not with the next prompt */
+    fflush(stdout); /* show it now, not with the next prompt */
     if (!console->line_hidden)
         return;
     console->line_show(console->editor);
@@ -52,7 +49,7 @@ static void host_forget(struct console *console, struct known_host *host)
     *host = console->hosts[--console->host_count];
 }
 
-/* Without memory the host stays unknown: it may be told of once more, nothing worse. */
+/* If memory runs out the host stays unknown, and may be announced twice. */
 static void host_learn(struct console *console, const struct pvmhostinfo *info)
 {
     struct known_host *hosts = mem_realloc(console->hosts,
@@ -119,8 +116,7 @@ void notice_fini(struct console *console)
     console->hosts = NULL;
 }
 
-/* Layout: CON-4. The message names the new hosts; those not known yet are the same, seen in the
- * table. */
+/* Announces new hosts (CON-4). It finds them in the host table and ignores the message's list. */
 static void hosts_added(struct console *console)
 {
     struct pvmhostinfo *hosts;
@@ -150,7 +146,7 @@ static void hosts_added(struct console *console)
     strbuf_fini(&rows);
 }
 
-/* A person at a terminal is told; scripts get what they always got, which is nothing. */
+/* Announces the loss on a terminal only. Scripts see no line, as with the original. */
 static void host_gone(struct console *console)
 {
     int tid;
@@ -183,7 +179,7 @@ static void task_gone(struct console *console)
 
 /* ---- output ---- */
 
-/* The rest of the message is still to be unpacked. 0, or -1 without memory. */
+/* Unpacks the exit status, if any. Returns 0, or -1 if out of memory. */
 static int output_apply(struct console *console, struct job *job, int tid, int op,
                         const char *bytes)
 {
@@ -195,7 +191,7 @@ static int output_apply(struct console *console, struct job *job, int tid, int o
     return job_output(&console->jobs, job, tid, op, bytes);
 }
 
-/* Layout of the message: task, count of bytes or what happened (pvmproto.h, TO_*), bytes. */
+/* The message holds a tid, then a byte count and the bytes, or a TO_* code of pvmproto.h. */
 static void output_take(struct console *console, int number)
 {
     int tid;
@@ -213,7 +209,7 @@ static void output_take(struct console *console, int number)
         }
     }
     struct job *job = job_find(&console->jobs, number);
-    if (!job && op > 0) /* of a job thought to have finished: better shown than lost */
+    if (!job && op > 0) /* late output of a finished job: show it anyway */
         job = job_create(&console->jobs, number, console->jobs.screen);
     if (job && job->events)
         events_output(job->events, tid, op, bytes);
@@ -240,7 +236,7 @@ void notice_handle(struct console *console, int tag, int source)
     if (tag > CONSOLE_TAG_EVENTS)
         events_take(console, tag - CONSOLE_TAG_EVENTS, source);
     if (source > 0 || tag > CONSOLE_TAG_EVENTS)
-        return; /* from a task; all else that is meant for the console comes from daemons */
+        return; /* only daemons may send the other tags */
     if (tag == CONSOLE_TAG_HOST_ADDED)
         hosts_added(console);
     else if (tag == CONSOLE_TAG_HOST_GONE)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Text or JSON: see the header. */
+/* Prints a command's results as text, or collects them into a JSON object. */
 #include "console/out.h"
 
 #include "base/json.h"
@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The object being made. A comma goes before whatever is not the first in what encloses it. */
+/* The JSON object being built. */
 static struct {
     bool is_json;
     bool needs_comma;
@@ -135,7 +135,7 @@ void out_head(const char *format, ...)
     va_end(args);
 }
 
-/* ---- rows and pieces ---- */
+/* ---- rows and fields ---- */
 
 void out_list(const char *name)
 {

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a command says, written once for both readers. For people it is text, laid out by the
- * formats given with each piece. After out_begin(), for programs, it is one JSON object in one
- * line:
+/* Command output as text or JSON, from the same calls. By default each field is printed with its
+ * format. Between out_begin() and out_end() the calls build one JSON object on one line:
  *
  *     {"command":"conf","hosts":[{"host":"vm","tid":"t40000"}],"text":["2 hosts"],"status":0}
  *
- * Pieces inside of a row belong to the row, others to the object; sentences are gathered in "text".
- * Names of pieces are part of what scripts rely on: see pvm(1).
- */
+ * A field belongs to the current row, or else to the object. Messages are collected in "text".
+ * Scripts rely on the field names: see pvm(1). */
 #ifndef CONSOLE_OUT_H
 #define CONSOLE_OUT_H
 
@@ -18,37 +15,37 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* From here to out_end() JSON is made. */
+/* Switches to JSON until out_end(). */
 void out_begin(const char *command);
-/* Writes the object and returns |status|; nothing but that when text was written. */
+/* Prints the JSON object, if one was begun. Returns |status|. */
 int out_end(int status);
 bool out_is_json(void);
 
-/* A sentence, or several lines; with its newline. */
+/* Prints a message of one or more lines; |format| includes the final newline. */
 void out_say(const char *format, ...) PRINTF_LIKE(1, 2);
 /* A cause and its remedy, as one line "pvm: ..." on standard error. Scripts parse standard output,
  * so all new explanations go this way. */
 void out_explain(const char *format, ...) PRINTF_LIKE(1, 2);
-/* For people only: heads of tables, blanks between things. */
+/* Text only: table headings and spacing. */
 void out_head(const char *format, ...) PRINTF_LIKE(1, 2);
 
-/* For programs, the following rows are the list |name|. */
+/* JSON only: the following rows form the list |name|. */
 void out_list(const char *name);
 void out_list_end(void);
 void out_row(void);
-/* For people: ends the line. */
+/* In text, ends the line. */
 void out_row_end(void);
 
-/* |format| has one conversion, for the type of |value|, or none: then people do not see it. |name|
- * NULL: an item of a list without rows. */
+/* Writes a field. |format| has one conversion for |value|, or none to omit it from the text. |name|
+ * is NULL for an item of a list without rows. */
 void out_text(const char *name, const char *format, const char *value);
 void out_number(const char *name, const char *format, int value);
-/* |value| in hex, without a sign; programs get "t40002", which every command takes. */
+/* format| takes an unsigned. JSON gets the form "t40002", which every command accepts. */
 void out_tid(const char *name, const char *format, int value);
-/* For programs only: |json| as it is. */
+/* JSON only: inserts |json| verbatim. */
 void out_raw(const char *name, const char *json, size_t length);
 
-/* An object of its own, {"output":"..."}, for one line: what comes after the command. */
+/* Prints one line of a job's output, after the command, as the object {"output":"..."}. */
 void out_line(const char *text, size_t length);
 
 #endif

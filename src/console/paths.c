@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Relative paths in a spawn command: see the header. */
+/* Makes the relative paths of a spawn command absolute, and suggests paths after a failure. */
 #include "console/paths.h"
 
 #include "base/str.h"

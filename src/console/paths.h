@@ -17,7 +17,7 @@ struct paths {
  * found so runs here unless a directory is given. Nothing changes if the console is in the default
  * directory of daemons, whose name may differ from host to host. */
 void paths_resolve(struct paths *paths, const char *program, const struct spawn_options *options);
-/* No daemon found |program|: says how to name it if it is here or in PATH. */
+/* Call if no daemon found |program|: prints its path if it is here or in PATH. */
 void paths_suggest(const char *program);
 
 #endif

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Lines from a descriptor, without ever blocking between the parts of one: the caller waits, then
- * fills.
- */
+/* Reads lines from a descriptor that the caller polls, so that a partial line never blocks. */
 #ifndef CONSOLE_READER_H
 #define CONSOLE_READER_H
 
@@ -22,7 +19,7 @@ struct reader {
 
 enum reader_result {
     READER_LINE,
-    READER_MORE,     /* nothing whole is there: wait until |fd| is readable, then reader_fill() */
+    READER_MORE,     /* no complete line: wait until |fd| is readable, then call reader_fill() */
     READER_TOO_LONG, /* a line over LINE_BYTES_MAX was dropped */
     READER_END
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A program's run as a timeline: see the header. */
+/* Runs a program with tracing on and writes its events as a timeline. */
 #include "console/record.h"
 
 #include "base/mem.h"
@@ -26,9 +26,9 @@ enum {
     TAG_TRACE = 5,
     TAG_OUTPUT,
     TAG_ENDED,
-    GATHER_BYTES = 8192, /* that a task keeps before it sends, so that it runs nearly as ever */
-    LOOK_MS = 1000,      /* a signal may come just before a wait begins */
-    LAST_WORDS_MS = 2000 /* for how the program ended, after it did */
+    TRACE_BUFFER_BYTES = 8192, /* per task, so that tracing hardly slows it */
+    SIGNAL_POLL_MS = 1000,      /* a signal may come just before a wait begins */
+    STATUS_WAIT_MS = 2000 /* for the exit status, after the last task has ended */
 };
 
 struct recording {
@@ -37,7 +37,7 @@ struct recording {
     struct trc_writer *writer;
     int root;        /* the program */
     int status;      /* of its process, as of waitpid(), or JOB_END_UNKNOWN */
-    int *tasks;      /* all that ever were */
+    int *tasks;      /* including those that have ended */
     size_t count, capacity;
     size_t living;
     bool failed;
@@ -61,7 +61,7 @@ static void signals_catch(void (*handler)(int))
 
 /* ---- tasks ---- */
 
-static void meet(struct recording *recording, int tid)
+static void track_task(struct recording *recording, int tid)
 {
     for (size_t i = 0; i < recording->count; i++)
         if (recording->tasks[i] == tid)
@@ -84,15 +84,15 @@ static const struct trc_field *field_of(const struct trc_event *event, const cha
     return NULL;
 }
 
-/* Whom a task started is met before that task is said to have ended. */
-static void take(void *argument, const struct trc_event *event)
+/* We learn of a task's children before its exit notice, so |living| never drops to 0 early. */
+static void on_event(void *argument, const struct trc_event *event)
 {
     struct recording *recording = argument;
     const struct trc_field *started = field_of(event, "STL"), *status = field_of(event, "TST");
     for (int i = 0; started && i < started->count; i++)
-        meet(recording, (int)started->ints[i]);
+        track_task(recording, (int)started->ints[i]);
     if (str_equal(event->name, "newtask"))
-        meet(recording, event->tid);
+        track_task(recording, event->tid);
     if (str_equal(event->name, "endtask") && event->tid == recording->root && status)
         recording->status = (int)status->ints[0];
     if (!str_equal(event->name, "output"))
@@ -153,14 +153,14 @@ static void follow(struct recording *recording)
     while (recording->living > 0 && mid >= 0) {
         while (recording->living > 0 && (mid = pvm_nrecv(-1, -1)) > 0)
             handle(recording, mid);
-        if (interrupts > passed_on) /* Ctrl-C is for the program; the second one is meant */
+        if (interrupts > passed_on) /* pass Ctrl-C on; the second one kills */
             signal_all(recording, passed_on++ ? SIGKILL : SIGTERM);
         if (mid < 0 || recording->living == 0 || pvm_getfds(&fds) < 1)
             break;
         struct pollfd wait = {.fd = fds[0], .events = POLLIN};
-        poll(&wait, 1, LOOK_MS);
+        poll(&wait, 1, SIGNAL_POLL_MS);
     }
-    struct timeval last = {.tv_sec = LAST_WORDS_MS / 1000};
+    struct timeval last = {.tv_sec = STATUS_WAIT_MS / 1000};
     while (recording->status < 0 && (mid = pvm_trecv(-1, TAG_TRACE, &last)) > 0)
         handle(recording, mid);
 }
@@ -185,13 +185,13 @@ static void options_set(const struct console *console)
     pvm_settmask(PvmTaskChild, mask);
     pvm_setopt(PvmTraceTid, console->tid);
     pvm_setopt(PvmTraceCode, TAG_TRACE);
-    pvm_setopt(PvmTraceBuffer, GATHER_BYTES);
+    pvm_setopt(PvmTraceBuffer, TRACE_BUFFER_BYTES);
     pvm_setopt(PvmTraceOptions, PvmTraceFull);
     pvm_setopt(PvmOutputTid, console->tid);
     pvm_setopt(PvmOutputCode, TAG_OUTPUT);
 }
 
-/* On this host and in this directory, as a shell would; a path is one from here. */
+/* Spawns the program on this host and in this directory, as a shell would. */
 static int start(struct recording *recording, char **argv)
 {
     char directory[4096], where[sizeof(directory) + 4];
@@ -203,7 +203,7 @@ static int start(struct recording *recording, char **argv)
                                   PvmTaskHost | PvmNoSpawnParent, where, 1, &recording->root);
     free(path);
     if (started == 1) {
-        meet(recording, recording->root);
+        track_task(recording, recording->root);
         return 0;
     }
     fprintf(stderr, "pvm trace: %s: %s\n", argv[0],
@@ -215,7 +215,7 @@ static int start(struct recording *recording, char **argv)
 
 static int record(struct recording *recording, struct console *console, char **argv)
 {
-    recording->reader = trc_reader_create(take, recording);
+    recording->reader = trc_reader_create(on_event, recording);
     recording->writer = trc_writer_create(TRC_TIMELINE, "", "");
     if (!recording->reader || !recording->writer) {
         fprintf(stderr, "pvm trace: no memory\n");
@@ -235,7 +235,7 @@ static int record(struct recording *recording, struct console *console, char **a
     return recording->status == JOB_END_UNKNOWN ? 1 : job_exit_status(recording->status);
 }
 
-/* trace --out FILE [--] PROGRAM ...: where the file and the program stand; 0 = nowhere. */
+/* Returns the index of FILE in `trace --out FILE [--] PROGRAM ...`, or 0 for other commands. */
 static int file_index(int argc, char **argv)
 {
     return argc > 2 && str_equal(argv[0], "trace") && str_equal(argv[1], "--out") ? 2 : 0;
@@ -264,7 +264,7 @@ int record_run(struct console *console, int argc, char **argv)
     if (outfile_close(recording.file) < 0 && status == 0)
         status = 1;
     if (recording.failed)
-        fprintf(stderr, "pvm trace: %s: something is missing in it\n", path);
+        fprintf(stderr, "pvm trace: %s: some events are missing\n", path);
     trc_reader_destroy(recording.reader);
     trc_writer_destroy(recording.writer);
     mem_free(recording.tasks);

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * pvm trace --out FILE -- PROGRAM ARGUMENT...: runs a program as a task, and writes what it and all
- * it spawns call as a timeline (include/pvmtrc.h), for Perfetto or Chrome. Ends when they have, as
- * the program did.
- */
+/* `pvm trace --out FILE -- PROGRAM ARGUMENT...` runs a program as a task. It writes the PVM calls
+ * of that task and its descendants as a timeline (include/pvmtrc.h) for Perfetto or Chrome. */
 #ifndef CONSOLE_RECORD_H
 #define CONSOLE_RECORD_H
 
@@ -11,9 +8,10 @@
 
 struct console;
 
-/* The words are such a command. */
+/* True if the arguments are such a command. */
 bool record_is_meant(int argc, char **argv);
-/* The exit status of the program; 1 when it could not be run, which was said. */
+/* Blocks until all those tasks have ended. Returns the program's exit status, or 1 after printing
+ * why it could not run or the file is incomplete. */
 int record_run(struct console *console, int argc, char **argv);
 
 #endif

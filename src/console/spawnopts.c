@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Reads the options of spawn. Stricter than the original where it guessed: `-10.0.0.1` is no count
- * of 10 and an option nobody knows is an error, not nothing. A bare `-` or `--` means nothing, as
- * ever.
- */
+/* Parses the options of spawn, more strictly than the original: `-10.0.0.1` is not a count of 10,
+ * and an unknown option is an error. A bare `-` or `--` is ignored, as in the original. */
 #include "console/spawnopts.h"
 
 #include "base/str.h"
@@ -11,7 +8,7 @@
 #include <pvm3.h>
 #include <string.h>
 
-/* The whole of |error| is written each time; -1 makes failing one statement. */
+/* Writes the message to |error| and evaluates to -1. */
 #define FAIL(...) (str_format(error, SPAWN_ERROR_BYTES_MAX, __VA_ARGS__), -1)
 
 static int is_digit(char c)

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The options of the spawn command (CON-21), read into what pvm_spawn() wants. Pure: opening the
- * files of `->file` and `-@file` and starting anything is the command's work (cmds_spawn.c).
- */
+/* Parses the options of the command spawn (CON-21) into arguments for pvm_spawn(). It does no I/O:
+ * cmds_spawn.c opens the files and starts the tasks. */
 #ifndef CONSOLE_SPAWNOPTS_H
 #define CONSOLE_SPAWNOPTS_H
 
@@ -11,13 +9,13 @@
 enum {
     SPAWN_WHERE_BYTES_MAX = 4096,
     SPAWN_ERROR_BYTES_MAX = 256,
-    SPAWN_COUNT_MAX = 1 << 20 /* four full hosts; what a daemon takes is less */
+    SPAWN_COUNT_MAX = 1 << 20 /* the tids of four hosts; a daemon's own limit is lower */
 };
 
 enum spawn_output {
     SPAWN_OUTPUT_NONE,    /* no option: output goes where the daemon puts it, the master's log */
     SPAWN_OUTPUT_CONSOLE, /* ->       */
-    SPAWN_OUTPUT_FILE,    /* ->file   a file of that name is written anew */
+    SPAWN_OUTPUT_FILE,    /* ->file, which is truncated */
     SPAWN_OUTPUT_APPEND   /* ->>file  */
 };
 
@@ -28,13 +26,13 @@ struct spawn_options {
     int place_length;                  /* of the part before the colon */
     enum spawn_output output;
     const char *output_file; /* points into |argv|; NULL unless FILE or APPEND */
-    bool traced;             /* -@      what the tasks do is told on the terminal */
-    const char *trace_file;  /* -@file  or there: as output_file */
-    bool has_lone_dash;      /* a shell leaves that of an unquoted -> */
+    bool traced;             /* -@: show trace events on the terminal */
+    const char *trace_file;  /* -@file: write them there; points into |argv| */
+    bool has_lone_dash;      /* a bare -, which a shell leaves of an unquoted -> */
     int first;               /* argv[first] is the program; argc when there is none */
 };
 
-/* Reads argv[1..]. 0; -1 with one line of words at |error| (SPAWN_ERROR_BYTES_MAX). */
+/* Parses argv[1..]. Returns 0, or -1 with a message in |error| (SPAWN_ERROR_BYTES_MAX). */
 int spawn_options_parse(int argc, char *const *argv, struct spawn_options *options, char *error);
 
 #endif

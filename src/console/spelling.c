@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The nearest word: see the header. */
+/* Finds the nearest word by edit distance. */
 #include "console/spelling.h"
 
 #include "base/check.h"

@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-/* Begins as {.typed = word}. */
+/* Initialise as {.typed = word}. */
 struct spelling {
     const char *typed;
     const char *nearest; /* of the words offered, the first among equals; NULL = none is near */

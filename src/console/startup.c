@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Start of the console; see startup.h.
- */
+/* Parses the console's arguments, finds or starts a daemon, and enrols. */
 #include "console/startup.h"
 
 #include "base/str.h"
@@ -31,7 +29,7 @@ static const char usage[] =
 
 /* ---- arguments ---- */
 
-/* Words for the daemon whose value is the next word: pvmd/poolconf.h. */
+/* True for daemon options whose value is the next argument (pvmd/poolconf.h). */
 static bool has_value(const char *word)
 {
     static const char *const words[] = {"-n", "-sz", "-pn", "-pool", "-policy", "--slurm"};
@@ -41,7 +39,7 @@ static bool has_value(const char *word)
     return i < ARRAY_LEN(words);
 }
 
-/* |word| is no command. False, with words on stderr, if it is no hostfile either. */
+/* Checks a |word| that is not a command. Prints an error if it is not a hostfile either. */
 static bool is_hostfile(const char *word)
 {
     struct stat status;
@@ -61,7 +59,7 @@ static bool is_hostfile(const char *word)
     return false;
 }
 
-/* False, with words on stderr, if they make no sense. */
+/* Prints an error and returns false if the arguments are invalid. */
 static bool arguments_read(struct startup *startup, int argc, char **argv)
 {
     memset(startup, 0, sizeof(*startup));
@@ -89,7 +87,7 @@ static bool word_asked(int argc, char **argv, const char *word)
     return argc == 2 && strcmp(argv[1], word) == 0;
 }
 
-/* Words given on the command line, wrong count and all, before any daemon is started for them. */
+/* Checks the argument count before a daemon is started for the command. */
 static bool count_is_right(const struct startup *startup)
 {
     const struct command *command = command_find(startup->command_argv[0]);
@@ -101,7 +99,7 @@ static bool count_is_right(const struct startup *startup)
 
 /* ---- the daemon ---- */
 
-/* Before there is a daemon: no trace of ours goes anywhere, and nobody opens a connection to us. */
+/* Called before enrolling: the console is not traced and accepts no direct routes. */
 static void options_set(void)
 {
     pvm_setopt(PvmResvTids, 1);
@@ -110,7 +108,7 @@ static void options_set(void)
     trace_usual();
 }
 
-static void reasons_say(void)
+static void print_reasons(void)
 {
     for (const char *line = reason_lines(), *end; (end = strchr(line, '\n')); line = end + 1)
         out_explain("%.*s", (int)(end - line), line);
@@ -124,7 +122,7 @@ static void hostfile_add(const char *path)
 {
     const int report = pvm_setopt(PvmAutoErr, 0);
     const int added = pvmi_hostfile ? pvmi_hostfile(path) : PvmNotImpl;
-    reasons_say();
+    print_reasons();
     pvm_setopt(PvmAutoErr, report);
     if (added < 0)
         out_explain("%s: not added to the running virtual machine: %s", path, pvm_text(added));
@@ -133,8 +131,8 @@ static void hostfile_add(const char *path)
                     added == 1 ? "" : "s");
 }
 
-/* 0; 1 = one runs already; else a PVM error, said on stderr. */
-static int daemon_start(const struct startup *startup, bool is_told)
+/* Returns 0, 1 if a daemon already runs, or a PVM error after printing it. */
+static int daemon_start(const struct startup *startup, bool is_verbose)
 {
     const int report = pvm_setopt(PvmAutoErr, 0);
     const bool has_failed = lastlog_text(1) != NULL;
@@ -143,7 +141,7 @@ static int daemon_start(const struct startup *startup, bool is_told)
     if (has_failed && !lastlog_text(1))
         lastlog_explain_previous();
     if (result == PvmDupHost) {
-        if (is_told)
+        if (is_verbose)
             printf("pvmd already running.\n");
         fflush(stdout);
         return 1;
@@ -151,7 +149,7 @@ static int daemon_start(const struct startup *startup, bool is_told)
     if (result < 0)
         pvm_perror((char *)"Console");
     else
-        reasons_say();
+        print_reasons();
     return result < 0 ? result : 0;
 }
 
@@ -161,7 +159,7 @@ static int enrol(struct console *console, bool is_quiet)
     console->tid = pvm_mytid();
     if (console->tid < 0 && !is_quiet)
         pvm_perror((char *)"Console");
-    /* Our own output stays ours. NoReset keeps us alive through somebody's reset. */
+    /* Do not redirect our own output. PvmNoReset lets us survive another console's reset. */
     if (console->tid > 0) {
         pvm_setopt(PvmSelfOutputTid, -1);
         pvm_setopt(PvmSelfTraceTid, -1);
@@ -172,14 +170,13 @@ static int enrol(struct console *console, bool is_quiet)
     return console->tid > 0 ? 0 : -1;
 }
 
-/* Starts a daemon if none runs, and enrols. One that was there a moment ago may be dying: then
- * another one of this machine will be found in its place, or a new one is started. */
-static int connect_anyhow(const struct startup *startup, struct console *console, bool is_told)
+/* Starts a daemon if none runs, and enrols. Retries, because the daemon found may be ending. */
+static int start_and_enrol(const struct startup *startup, struct console *console, bool is_verbose)
 {
     const struct timespec wait = {.tv_nsec = ENROL_WAIT_NS};
     for (int tries = 1;; tries++) {
         const bool is_last = tries == ENROL_TRIES;
-        const int was_running = daemon_start(startup, is_told && tries == 1);
+        const int was_running = daemon_start(startup, is_verbose && tries == 1);
         if (was_running < 0)
             return -1;
         if (enrol(console, !is_last) == 0) {
@@ -230,7 +227,7 @@ static enum startup_result command_start(const struct startup *startup, struct c
         return STARTUP_FAILED;
     options_set();
     if (need == COMMAND_START)
-        return connect_anyhow(startup, console, false) == 0 ? STARTUP_READY : STARTUP_FAILED;
+        return start_and_enrol(startup, console, false) == 0 ? STARTUP_READY : STARTUP_FAILED;
     if (enrol(console, need == COMMAND_DAEMON) == 0)
         return STARTUP_READY;
     out_explain("no daemon is running");
@@ -238,7 +235,7 @@ static enum startup_result command_start(const struct startup *startup, struct c
         return STARTUP_READY;
     lastlog_explain();
     if (str_equal(command->name, "halt"))
-        return STARTUP_DONE; /* nothing runs: just what halt is to achieve */
+        return STARTUP_DONE; /* halt has nothing to do */
     reasons_explain();
     return STARTUP_FAILED;
 }
@@ -249,7 +246,7 @@ static enum startup_result console_start(const struct startup *startup, struct c
     if (is_unwanted_root())
         return STARTUP_FAILED;
     options_set();
-    if (connect_anyhow(startup, console, true))
+    if (start_and_enrol(startup, console, true))
         return STARTUP_FAILED;
     if (signals_init(true)) {
         perror("pvm");

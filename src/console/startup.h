@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How the console begins: its arguments, a daemon (started or found), its own settings as a task
- * (CON-1).
- */
+/* Starts the console: parses its arguments, finds or starts a daemon, and enrols (CON-1). */
 #ifndef CONSOLE_STARTUP_H
 #define CONSOLE_STARTUP_H
 
@@ -18,13 +15,13 @@ struct startup {
 
 enum startup_result {
     STARTUP_READY,
-    STARTUP_DONE,  /* all that was asked for has been done */
-    STARTUP_FAILED /* why was said on stderr */
+    STARTUP_DONE,  /* nothing is left to do */
+    STARTUP_FAILED /* the reason was printed on stderr */
 };
 
-/* The first argument that is no option is a command, or, if none has that name, a hostfile.
- * Fills |startup|, which points into |argv|, and makes |console| a task where the command needs
- * it. */
+/* The first argument that is not an option names a command, or else a hostfile. Fills |startup|
+ * with pointers into |argv|. Enrols |console| if the command needs that, and may block while a
+ * daemon starts. */
 enum startup_result startup_run(struct startup *startup, struct console *console, int argc,
                                 char **argv);
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Waiting: for the person or the script, for messages, for signals, all at once. Nothing else in
- * the console blocks, except inside a command, in the library.
- */
+/* Waits for input, messages and signals at once. Otherwise the console blocks only in the library
+ * calls of a command. */
 #include "console/console.h"
 
 #include <errno.h>
@@ -12,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { PVM_SOCKETS_MAX = 64 }; /* the console takes part in no direct links, so there is one */
+enum { PVM_SOCKETS_MAX = 64 }; /* without direct routes the console has just one */
 enum { SIGNAL_GRACE_S = 1 };
 
 static int signal_pipe[2] = {-1, -1};
@@ -21,7 +19,7 @@ static volatile sig_atomic_t signal_end;
 static volatile sig_atomic_t interrupt_ends;
 static volatile sig_atomic_t end_is_expected;
 
-/* SIGALRM: a signal was noted and nobody acted on it, because a call of the library waits. */
+/* Handles SIGALRM: an earlier signal is still pending, because a library call is blocked. */
 static void signal_overdue(int alarm_number)
 {
     static const char text[] =
@@ -101,7 +99,7 @@ int signal_pending(void)
     return signal_end;
 }
 
-/* Empties the pipe; the flags say what came. */
+/* Empties the pipe. The flags record which signals arrived. */
 static void signals_read(void)
 {
     char bytes[64];
@@ -118,7 +116,7 @@ int console_drain(struct console *console)
 {
     int tag;
     int source;
-    /* The loss of the daemon is said once, by us. */
+    /* The caller reports a lost daemon, so the library must not. */
     const int report = pvm_setopt(PvmAutoErr, 0);
     int mid = 0;
     /* A job may print without a pause: signals must be seen all the same. */
@@ -151,14 +149,14 @@ static int64_t now_ms(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* What else ends a wait. */
+/* The conditions that end a wait, besides signals and the loss of the daemon. */
 struct until {
     int fd;                                          /* -1 = none */
     bool (*is_done)(const struct console *console);  /* NULL = nothing */
     int64_t deadline_ms;                             /* 0 = none */
 };
 
-/* Milliseconds for poll(2): -1 = for ever, 0 = it is late. */
+/* Returns the timeout for poll(2): -1 without a deadline, 0 if it has passed. */
 static int time_left_ms(const struct until *until)
 {
     if (!until->deadline_ms)
