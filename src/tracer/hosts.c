@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Hosts and their clocks: see the header. */
+/* Measures the clock offsets of hosts for a trace reader. */
 #include "tracer/hosts.h"
 
 #include "pvm3.h"
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <sys/time.h>
 
-enum { LOOKS = 8 };
+enum { SAMPLES = 8 };
 
 static long long microseconds(const struct timeval *time)
 {
@@ -23,12 +23,12 @@ static long long now_us(void)
     return microseconds(&now);
 }
 
-/* How far behind ours the clock of |host| is. The quickest of some answers tells best, and cannot
- * be more wrong than half the time it took: what is less than that is no difference. */
+/* Returns how far the clock of |host| is behind ours. The sample with the shortest round trip is
+ * off by at most half of it, so a smaller offset counts as 0. */
 static long long clock_delta_us(int host)
 {
     long long quickest_us = LLONG_MAX, best_us = 0;
-    for (int look = 0; look < LOOKS; look++) {
+    for (int sample = 0; sample < SAMPLES; sample++) {
         struct timeval delta;
         const long long begin_us = now_us();
         if (pvm_hostsync(host, NULL, &delta) < 0)

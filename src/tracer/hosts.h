@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Tells a reader of traces which hosts there are, and how far their clocks are from ours.
- */
+/* Adds hosts and their clock offsets to a trace reader, for the tracer and the console. */
 #ifndef TRACER_HOSTS_H
 #define TRACER_HOSTS_H
 
 #include "pvmtrc.h"
 
-/* Those of the virtual machine that are in |tids|; all with |count| 0. */
+/* Adds the hosts in |tids|, or all if |count| is 0. Blocks for eight round trips to each. */
 void hosts_tell(struct trc_reader *reader, const int *tids, int count);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Files for results: see the header. */
+/* Writes result files without destroying old ones by accident. */
 #include "tracer/outfile.h"
 
 #include "base/mem.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Files of the tracer: see the header. */
+/* Decodes the tracer's messages and writes them to its files. */
 #include "tracer/sink.h"
 
 #include "base/str.h"
@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-/* To the trace file, and what was printed to the other one. */
-static void take(void *argument, const struct trc_event *event)
+/* Writes the event to the trace file, and a task's output to the output file as well. */
+static void on_event(void *argument, const struct trc_event *event)
 {
     struct sink *sink = argument;
     trc_write(sink->writer, event);
@@ -47,7 +47,7 @@ int sink_open(struct sink *sink, const char *trace_path, const char *output_path
     if (output_path && !(sink->output = outfile_open("tracer", output_path, OUTFILE_NEW)))
         return -1;
     sink->writer = trc_writer_create(TRC_FILE, date, "Tracer (PVM " PVM_VER ")");
-    sink->reader = trc_reader_create(take, sink);
+    sink->reader = trc_reader_create(on_event, sink);
     if (sink->writer && sink->reader)
         return 0;
     fprintf(stderr, "tracer: no memory\n");
@@ -71,7 +71,7 @@ void sink_message(struct sink *sink, int source, int length, bool is_output)
                            : trc_read_message(sink->reader, source, body, (size_t)length);
     free(body);
     if (status < 0)
-        fprintf(stderr, "tracer: a message of t%x makes no sense\n", (unsigned)source);
+        fprintf(stderr, "tracer: invalid trace message from t%x\n", (unsigned)source);
     sink_write(sink);
 }
 

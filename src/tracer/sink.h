@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What tracer writes to: the trace file, and the file of what tasks print. Both are written as
- * things happen, so that somebody can read along.
- */
+/* The tracer's two files: the trace, and the output of tasks. Both are written as messages arrive,
+ * so that a reader can follow them. Errors are printed on stderr. */
 #ifndef TRACER_SINK_H
 #define TRACER_SINK_H
 
@@ -22,16 +20,16 @@ struct sink {
     bool has_begun;
 };
 
-/* Opens |trace_path|, which must not exist yet, and |output_path| unless NULL. 0, or -1: told on
- * stderr. sink_close() follows in both cases. */
+/* Creates |trace_path| and, unless NULL, |output_path|; neither may exist. Returns 0 or -1. Call
+ * sink_close() in both cases. */
 int sink_open(struct sink *sink, const char *trace_path, const char *output_path);
 /* Tracing begins. Without this call sink_close() leaves no file. */
 void sink_begin(struct sink *sink);
-/* The active receive buffer, sent by |source|: |is_output| or events. */
+/* Decodes the active receive buffer from |source|, as output or as events. */
 void sink_message(struct sink *sink, int source, int length, bool is_output);
-/* Events that |reader| was told otherwise go to the files. */
+/* Writes pending events, such as those that the caller passed to |reader| directly. */
 void sink_write(struct sink *sink);
-/* 0, or -1 when something is missing in a file: told on stderr. */
+/* Returns 0, or -1 if a file is incomplete. */
 int sink_close(struct sink *sink);
 
 #endif

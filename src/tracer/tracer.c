@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The program tracer: registers as the tracer of the virtual machine, and writes what all tasks
- * tell to a trace file. Its commands change what they tell, while they run. Manual page tracer(1).
- */
+/* tracer(1) registers as the tracer of the virtual machine and writes the events of all tasks to a
+ * trace file. Its commands change the trace settings of running tasks. */
 #include "base/str.h"
 #include "base/tid.h"
 #include "base/version.h"
@@ -22,7 +20,7 @@
 #include <unistd.h>
 
 enum { TAG_EVENT = 1, TAG_OUTPUT, TAG_HOST_ADDED, TAG_TASK_ENDED };
-enum { SIGNAL_LOOK_MS = 1000 }; /* a signal may come just before a wait begins */
+enum { SIGNAL_POLL_MS = 1000 }; /* a signal may come just before a wait begins */
 
 static struct {
     struct sink sink;
@@ -30,7 +28,7 @@ static struct {
     Pvmtmask mask;
     int buffer;
     int options;
-    int *tasks; /* that trace to us */
+    int *tasks; /* the tasks that send us events */
     int task_count, task_capacity;
     bool is_verbose;
     bool has_commands; /* stdin is read */
@@ -46,7 +44,7 @@ static void on_signal(int number)
 
 /* ---- the mask ---- */
 
-/* What shows who works with whom: the usual choice of XPVM (CON-22). */
+/* The default mask, as in XPVM: the events that show how tasks interact (CON-22). */
 static const int usual[] = {
     TEV_BARRIER, TEV_BCAST,  TEV_JOINGROUP, TEV_LVGROUP, TEV_MYTID, TEV_PARENT, TEV_SIBLINGS,
     TEV_SPAWN,   TEV_SENDSIG, TEV_KILL,     TEV_EXIT,    TEV_MCAST, TEV_SEND,   TEV_RECV,
@@ -92,13 +90,13 @@ static bool mask_change(const char *name, bool on)
 
 /* ---- registration ---- */
 
-static int registration(void)
+static int toggle_registration(void)
 {
     return pvm_reg_tracer(tracer.context, TAG_EVENT, tracer.context, TAG_OUTPUT, tracer.mask,
                           tracer.buffer, tracer.options);
 }
 
-/* Tells |tid| to trace as is wanted now (PLG-5). */
+/* Sends the current trace settings to |tid| (PLG-5). */
 static void adjust(int tid)
 {
     const int context = pvm_setcontext(0x7ffff); /* of messages between libraries */
@@ -116,18 +114,18 @@ static void adjust(int tid)
     pvm_setcontext(context);
 }
 
-/* New tasks learn it from the registration, which is there or not: it ends and begins again. */
+/* New tasks get the settings from the registration, so unregister and register again. */
 static void adjust_all(void)
 {
-    registration();
-    registration();
+    toggle_registration();
+    toggle_registration();
     for (int i = 0; i < tracer.task_count; i++)
         adjust(tracer.tasks[i]);
 }
 
 /* ---- tasks and hosts ---- */
 
-static void meet(int tid)
+static void track_task(int tid)
 {
     for (int i = 0; i < tracer.task_count; i++)
         if (tracer.tasks[i] == tid)
@@ -136,7 +134,7 @@ static void meet(int tid)
         const int capacity = tracer.task_capacity ? tracer.task_capacity * 2 : 64;
         int *tasks = realloc(tracer.tasks, (size_t)capacity * sizeof(*tasks));
         if (!tasks)
-            return; /* it is traced as it was told when it began */
+            return; /* the task keeps its initial settings */
         tracer.tasks = tasks;
         tracer.task_capacity = capacity;
     }
@@ -146,7 +144,7 @@ static void meet(int tid)
         printf("t%x is traced\n", (unsigned)tid);
 }
 
-static void part(int tid)
+static void forget_task(int tid)
 {
     for (int i = 0; i < tracer.task_count; i++)
         if (tracer.tasks[i] == tid)
@@ -176,10 +174,10 @@ static void handle(int mid)
         hosts_added(tids, count);
     } else if (tag == TAG_TASK_ENDED) {
         if (pvm_upkint(&tid, 1, 1) == 0)
-            part(tid);
+            forget_task(tid);
     } else {
         if (tag == TAG_EVENT && tid_is_task(source))
-            meet(source);
+            track_task(source);
         sink_message(&tracer.sink, source, length, tag == TAG_OUTPUT);
     }
 }
@@ -187,9 +185,9 @@ static void handle(int mid)
 /* ---- commands ---- */
 
 static const char help[] =
-    "mask [ + | - ] [ event ... | * ]   which events tasks tell; xpvm = the usual ones\n"
+    "mask [ + | - ] [ event ... | * ]   select the traced events; xpvm = the usual ones\n"
     "trace                              the same\n"
-    "buffer [ bytes ]                   so much a task gathers before it tells\n"
+    "buffer [ bytes ]                   size of each task's event buffer\n"
     "options [ full | time | count ]    every event, or at the end times or counts\n"
     "help                               this\n"
     "quit                               ends the trace file, and the tracer\n";
@@ -241,7 +239,7 @@ static void command_buffer(const char *word)
 {
     int64_t bytes;
     if (word && (str_to_i64(word, &bytes) < 0 || bytes < 0 || bytes > INT32_MAX)) {
-        printf("\"%s\" is no number of bytes\n", word);
+        printf("\"%s\" is not a number of bytes\n", word);
         return;
     }
     if (word) {
@@ -254,7 +252,7 @@ static void command_buffer(const char *word)
 static void command_options(const char *word)
 {
     if (word && !options_set(word)) {
-        printf("\"%s\" is none of full, time, count\n", word);
+        printf("\"%s\" is not full, time or count\n", word);
         return;
     }
     if (word)
@@ -288,7 +286,7 @@ static void prompt(void)
     fflush(stdout);
 }
 
-/* At the end of its input a tracer that nobody sits at goes on until a signal comes. */
+/* At the end of input the tracer exits only if that is a terminal; else it runs until a signal. */
 static void read_commands(void)
 {
     static char line[4096];
@@ -331,7 +329,7 @@ static void run(void)
             break;
         struct pollfd polls[] = {{.fd = fds[0], .events = POLLIN},
                                  {.fd = tracer.has_commands ? STDIN_FILENO : -1, .events = POLLIN}};
-        if (poll(polls, ARRAY_LEN(polls), SIGNAL_LOOK_MS) > 0 && polls[1].revents)
+        if (poll(polls, ARRAY_LEN(polls), SIGNAL_POLL_MS) > 0 && polls[1].revents)
             read_commands();
     }
 }
@@ -339,10 +337,10 @@ static void run(void)
 static const char usage[] =
     "usage: tracer [-T tracefile] [-O outfile] [-B bytes] [full | time | count] [-ev]\n"
     "  -T FILE   the trace file, instead of tracefile.USER in PVM_TMP\n"
-    "  -O FILE   what tasks print, too\n"
-    "  -B BYTES  so much each task gathers before it tells\n"
+    "  -O FILE   also write the output of tasks to FILE\n"
+    "  -B BYTES  size of each task's event buffer\n"
     "  -e        show events here as well\n"
-    "  -v        say which tasks come and go\n";
+    "  -v        report tasks that start and end\n";
 
 static int parse(int argc, char **argv, const char **trace, const char **output)
 {
@@ -366,7 +364,7 @@ static int parse(int argc, char **argv, const char **trace, const char **output)
             break;
         case 'B':
             if (str_to_i64(optarg, &bytes) < 0 || bytes < 0 || bytes > INT32_MAX) {
-                fprintf(stderr, "tracer: \"%s\" is no number of bytes\n", optarg);
+                fprintf(stderr, "tracer: \"%s\" is not a number of bytes\n", optarg);
                 return -1;
             }
             tracer.buffer = (int)bytes;
@@ -413,7 +411,7 @@ int main(int argc, char **argv)
         return EXIT_FAILURE;
     mask_usual();
     tracer.context = pvm_getcontext();
-    if (sink_open(&tracer.sink, trace, output) < 0 || registration() < 0) {
+    if (sink_open(&tracer.sink, trace, output) < 0 || toggle_registration() < 0) {
         sink_close(&tracer.sink);
         pvm_exit();
         return EXIT_FAILURE;
@@ -426,7 +424,7 @@ int main(int argc, char **argv)
     hosts_added(NULL, 0);
     printf("t%x writes %s\n", (unsigned)pvm_mytid(), trace);
     run();
-    registration();
+    toggle_registration();
     pvm_exit();
     free(tracer.tasks);
     return sink_close(&tracer.sink) < 0 ? EXIT_FAILURE : EXIT_SUCCESS;

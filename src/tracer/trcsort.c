@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The program trcsort: a trace file in the order of time. Tasks tell in handfuls, so their events
- * lie behind each other in the file that a tracer writes. Manual page trcsort(1).
+/* trcsort(1) sorts a trace file by time. Tasks send their events in batches, so the tracer's file
+ * is out of order.
  *
- * Each event is written again at once, and the texts are sorted: all descriptions of fields come
- * first, the records behind them.
- */
+ * Each event is formatted again as it is read, and the texts are sorted. All field descriptions
+ * come before the records. */
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/version.h"
@@ -23,7 +21,7 @@
 
 struct record {
     long long time_us;
-    size_t number; /* in the file read: equal times keep their order */
+    size_t number; /* position in the input, for a stable sort */
     char *text;
 };
 
@@ -106,7 +104,7 @@ static void write_all(void)
     }
 }
 
-/* The two lines at the head of the file read, for that of the other. */
+/* Copies the value of the header line |name| from the input. */
 static void head_of(const char *text, const char *name, char *value, size_t size_bytes)
 {
     const char *found = strstr(text, name);

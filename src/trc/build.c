@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Events from fields: see the header. */
+/* Assembles an event from its fields. */
 #include "trc/build.h"
 
 #include "base/mem.h"
@@ -58,8 +58,8 @@ struct trc_field *build_field(struct build *build, const char *name, const char 
     return &build->fields[at];
 }
 
-/* Takes the field |name| out and returns its number, 0 when there is none. */
-static long long take(struct build *build, const char *name)
+/* Removes the integer field |name| and returns its value, or 0 if it is missing. */
+static long long remove_int(struct build *build, const char *name)
 {
     struct trc_event *event = &build->event;
     for (int i = 0; i < event->field_count; i++) {
@@ -76,9 +76,9 @@ static long long take(struct build *build, const char *name)
 
 const struct trc_event *build_end(struct build *build)
 {
-    build->event.time_us = take(build, "TS") * 1000000;
-    build->event.time_us += take(build, "TU");
-    build->event.tid = (int)take(build, "TID");
+    build->event.time_us = remove_int(build, "TS") * 1000000;
+    build->event.time_us += remove_int(build, "TU");
+    build->event.tid = (int)remove_int(build, "TID");
     build->event.fields = build->fields;
     return build->failed ? NULL : &build->event;
 }

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * An event as it is put together from what is read, message or file: its fields grow one by one;
- * time and task, wherever they stand among them, go to their places.
- */
+/* Assembles one event, field by field, for the readers of messages and files. The builder owns all
+ * memory, which stays valid until the next build_begin(). */
 #ifndef TRC_BUILD_H
 #define TRC_BUILD_H
 
@@ -22,14 +20,15 @@ struct build {
 
 void build_init(struct build *build);
 void build_fini(struct build *build);
-/* Another event, without fields. |name| is copied. */
+/* Starts a new event without fields. Copies |name|. */
 void build_begin(struct build *build, const char *name, int number, enum trc_step step);
-/* A field with room for |count| values, to be filled by the caller; NULL without memory. */
+/* Adds a field with room for |count| values, which the caller fills. NULL if out of memory. */
 struct trc_field *build_field(struct build *build, const char *name, const char *text,
                               enum trc_type type, bool is_array, size_t count);
-/* A copy of |length| bytes as a text; "" without memory. */
+/* Copies |length| bytes into a string. Returns "" if out of memory. */
 const char *build_text(struct build *build, const void *bytes, size_t length);
-/* The event, whole; NULL when there was no memory for it. */
+/* Moves the fields TS, TU and TID into the event's time and tid. Returns the event, or NULL if
+ * memory ran out at any step. */
 const struct trc_event *build_end(struct build *build);
 
 #endif

@@ -84,8 +84,8 @@ static void describe(struct strbuf *text, const struct trc_event *event, int ind
     strbuf_addf(text, "};;\n\n");
 }
 
-/* Which description records like |event| go by; it is written when it is the first. Without memory
- * all go by the first. */
+/* Returns the index of the description for |event|, and writes the description on first use.
+ * Returns 0 if out of memory. */
 static int index_of(struct trc_writer *writer, const struct trc_event *event)
 {
     int *described = map_make(&writer->seen, kind_of(event), sizeof(*described)); /* plus one */
@@ -100,7 +100,7 @@ static int index_of(struct trc_writer *writer, const struct trc_event *event)
 
 /* ---- records ---- */
 
-/* The format knows no way to write a quote or two semicolons in a text: something like them. */
+/* The format cannot escape a double quote or ";;", so write ' and ";:" instead. */
 static void write_quoted(struct strbuf *text, const char *value)
 {
     strbuf_add(text, "\"", 1);
@@ -111,7 +111,7 @@ static void write_quoted(struct strbuf *text, const char *value)
     strbuf_add(text, "\"", 1);
 }
 
-/* Nor one for a character that cannot be seen. */
+/* The format cannot escape invisible characters either. */
 static void write_character(struct strbuf *text, int value)
 {
     strbuf_addf(text, "%c", value > 0 && value < 0x7f && isgraph(value) ? value : '?');

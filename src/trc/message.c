@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Trace messages (wire/trace.h) and messages with output, as events. */
+/* Decodes trace messages (wire/trace.h) and output messages into events. */
 #include "trc/reader.h"
 
 #include "base/mem.h"
@@ -12,7 +12,7 @@
 
 enum { FIELDS_MAX = 64, VALUE_BYTES = 4, REAL_BYTES = 8 };
 
-/* What a source told of the fields of an event. */
+/* The fields of an event, as its source described them. */
 struct known {
     size_t count;
     struct {
@@ -82,7 +82,7 @@ static void text(struct trc_reader *reader, const char *name, const char *meanin
             build_text(&reader->build, value, strlen(value));
 }
 
-/* By the clock of the task's host, as all times that are read. */
+/* Converts |time_us| to the clock of the task's host, as reader_tell() expects. */
 static void time_and_task(struct trc_reader *reader, long long time_us, int tid)
 {
     const long long *clock = map_get(&reader->clocks, host_of(tid));
@@ -142,7 +142,7 @@ static double read_real(struct rd *rd, enum trc_type type)
     return value;
 }
 
-/* |length| bytes that the library padded; they may end with a NUL or not. */
+/* Reads |length| bytes and their padding. A final NUL is optional. */
 static const char *read_text(struct trc_reader *reader, struct rd *rd, size_t length)
 {
     const char *bytes = (const char *)rd_bytes(rd, length);
@@ -166,7 +166,7 @@ static void read_values(struct trc_reader *reader, struct rd *rd, const struct t
             ((long long *)(size_t)field->ints)[i] = unpack_int(rd);
 }
 
-/* A field of |type|, as enum trace_type says it. */
+/* Reads a field whose |type| is an enum trace_type. */
 static void read_field(struct trc_reader *reader, struct rd *rd, const char *name,
                        const char *text, uint32_t type)
 {
@@ -250,7 +250,7 @@ static int read_record(struct trc_reader *reader, int source, struct rd *rd)
     return unpack_int(rd) == TRACE_MARK_RECORD - 1 && rd_ok(rd) ? reader_tell(reader) : -1;
 }
 
-/* What a program packed itself: fields get names in order. */
+/* Reads a user-defined event, naming its fields USR0, USR1 and so on. */
 static int read_user(struct trc_reader *reader, int source, struct rd *rd)
 {
     const uint32_t event = rd_u32(rd);
@@ -271,7 +271,7 @@ static int read_user(struct trc_reader *reader, int source, struct rd *rd)
     return rd_ok(rd) ? reader_tell(reader) : -1;
 }
 
-/* Names that we know by their numbers. */
+/* Skips the table of field names, which we already know. */
 static int skip_names(struct rd *rd)
 {
     while (rd_ok(rd) && unpack_int(rd) != TRACE_MARK_NAMES - 1) {
@@ -303,7 +303,7 @@ int trc_read_message(struct trc_reader *reader, int source, const void *body, si
 
 /* ---- output ---- */
 
-static int tell_output(struct trc_reader *reader, int tid, const char *line)
+static int emit_output(struct trc_reader *reader, int tid, const char *line)
 {
     build_begin(&reader->build, "output", EVENT_OUTPUT, TRC_HAPPENED);
     time_and_task(reader, reader->last_us, tid);
@@ -311,9 +311,9 @@ static int tell_output(struct trc_reader *reader, int tid, const char *line)
     return reader_tell(reader);
 }
 
-static int tell_line(struct trc_reader *reader, int tid, struct strbuf *line)
+static int emit_line(struct trc_reader *reader, int tid, struct strbuf *line)
 {
-    const int status = line->failed ? -1 : tell_output(reader, tid, strbuf_text(line));
+    const int status = line->failed ? -1 : emit_output(reader, tid, strbuf_text(line));
     strbuf_fini(line);
     strbuf_init(line);
     return status;
@@ -328,14 +328,14 @@ static int read_lines(struct trc_reader *reader, int tid, const char *text, size
         const size_t part = end ? (size_t)(end - text) : length;
         strbuf_add(line, text, part);
         if (end)
-            status = tell_line(reader, tid, line);
+            status = emit_line(reader, tid, line);
         text += part + (end != NULL);
         length -= part + (end != NULL);
     }
     return status;
 }
 
-/* Task, then how many bytes it printed and these; or what happened to it instead. */
+/* The message holds a tid, then a byte count and the bytes, or a code from 0 to -2. */
 int trc_read_output(struct trc_reader *reader, const void *body, size_t length)
 {
     static const char *const happenings[] = {"GOTEOF", "GOTSPAWN", "CREATION"}; /* 0, -1, -2 */
@@ -348,7 +348,7 @@ int trc_read_output(struct trc_reader *reader, const void *body, size_t length)
         return text ? read_lines(reader, tid, text, (size_t)bytes) : -1;
     }
     struct strbuf *line = map_get(&reader->lines, (uint32_t)tid);
-    if (line && line->length > 0 && tell_line(reader, tid, line) < 0)
+    if (line && line->length > 0 && emit_line(reader, tid, line) < 0)
         return -1;
-    return tell_output(reader, tid, happenings[-bytes]);
+    return emit_output(reader, tid, happenings[-bytes]);
 }

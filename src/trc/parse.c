@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reading of trace files, as src/trc/file.c says they are; those of PVM 3.4's tracer too. */
+/* Parses trace files in the format described in file.c, including those of PVM 3.4's tracer. */
 #include "trc/reader.h"
 
 #include "base/hash.h"
@@ -29,7 +29,7 @@ struct file_field {
     bool is_array;
 };
 
-/* What stands between # and ;; of one kind of record. */
+/* The fields of one kind of record, declared between # and ;;. */
 struct description {
     int count;
     struct file_field fields[FILE_FIELDS_MAX];
@@ -43,7 +43,7 @@ static void skip_space(struct cursor *cursor)
         cursor->at++;
 }
 
-/* |word| comes next and is passed over. */
+/* Consumes |word| if it comes next. */
 static bool take(struct cursor *cursor, const char *word)
 {
     const size_t length = strlen(word);
@@ -60,7 +60,7 @@ static void need(struct cursor *cursor, const char *word)
         cursor->bad = true;
 }
 
-/* The place behind the next |word|; the end of the text is bad. */
+/* Advances past the next |word|. Fails if there is none. */
 static void skip_past(struct cursor *cursor, const char *word)
 {
     const size_t length = strlen(word);
@@ -74,7 +74,7 @@ static void skip_past(struct cursor *cursor, const char *word)
     cursor->bad = true;
 }
 
-/* "name": what stands between the quotes. */
+/* Consumes a quoted string and returns its contents, which are not NUL-terminated. */
 static const char *quoted(struct cursor *cursor, size_t *length)
 {
     need(cursor, "\"");
@@ -90,8 +90,7 @@ static const char *quoted(struct cursor *cursor, size_t *length)
     return begin;
 }
 
-/* The next word as a text that ends with NUL, as strtod() wants it. PVM writes doubles with all
- * their digits. */
+/* PVM writes doubles with all their digits. */
 enum { NUMBER_BYTES = 400 };
 
 static void number_text(struct cursor *cursor, char text[NUMBER_BYTES])
@@ -106,7 +105,7 @@ static void number_text(struct cursor *cursor, char text[NUMBER_BYTES])
         cursor->bad = true;
 }
 
-static long long whole(struct cursor *cursor)
+static long long parse_integer(struct cursor *cursor)
 {
     char text[NUMBER_BYTES], *end;
     number_text(cursor, text);
@@ -116,7 +115,7 @@ static long long whole(struct cursor *cursor)
     return cursor->bad ? 0 : value;
 }
 
-static double real(struct cursor *cursor)
+static double parse_real(struct cursor *cursor)
 {
     char text[NUMBER_BYTES], *end;
     number_text(cursor, text);
@@ -130,7 +129,7 @@ static double real(struct cursor *cursor)
 static size_t bracketed(struct cursor *cursor)
 {
     need(cursor, "[");
-    const long long count = whole(cursor);
+    const long long count = parse_integer(cursor);
     need(cursor, "]");
     if (count < 0 || count > VALUES_MAX)
         cursor->bad = true;
@@ -181,7 +180,7 @@ static uint64_t name_hash(const char *name, size_t length)
 static void parse_description(struct cursor *cursor, struct map *known)
 {
     size_t length;
-    whole(cursor);
+    parse_integer(cursor);
     need(cursor, ":");
     const char *name = quoted(cursor, &length);
     need(cursor, "{");
@@ -207,8 +206,8 @@ static void parse_description(struct cursor *cursor, struct map *known)
 
 /* ---- records ---- */
 
-/* |size| bytes with their NUL, if that leads to a quote: PVM's tracer writes quotes inside as they
- * are. */
+/* Trusts the declared |size|, which counts the NUL, if it ends at a quote: PVM's tracer does not
+ * escape quotes inside a string. */
 static const char *parse_text(struct cursor *cursor, struct build *build, size_t size)
 {
     size_t length;
@@ -229,12 +228,12 @@ static void parse_value(struct cursor *cursor, struct build *build, const struct
     if (field->type == TRC_TEXT) {
         ((const char **)(size_t)field->texts)[i] = parse_text(cursor, build, size);
     } else if (field->type == TRC_FLOAT || field->type == TRC_DOUBLE) {
-        ((double *)(size_t)field->reals)[i] = real(cursor);
+        ((double *)(size_t)field->reals)[i] = parse_real(cursor);
     } else if (field->type == TRC_CHAR) {
         skip_space(cursor);
         ((long long *)(size_t)field->ints)[i] = cursor->at < cursor->end ? *cursor->at++ : 0;
     } else {
-        ((long long *)(size_t)field->ints)[i] = whole(cursor);
+        ((long long *)(size_t)field->ints)[i] = parse_integer(cursor);
     }
 }
 
@@ -251,7 +250,7 @@ static void parse_values(struct cursor *cursor, struct build *build, const struc
     const size_t size = is_text ? bracketed(cursor) : 0;
     if (has_braces)
         need(cursor, "{");
-    if (count > (size_t)(cursor->end - cursor->at)) /* a value has a byte at least */
+    if (count > (size_t)(cursor->end - cursor->at)) /* each value takes at least a byte */
         cursor->bad = true;
     if (cursor->bad)
         return;
@@ -287,7 +286,7 @@ static void begin_event(struct build *build, const char *name, size_t length)
                 step);
 }
 
-/* 0, -1 when it cannot be read. */
+/* Returns 0, or -1 if the record is invalid. */
 static int parse_record(struct trc_reader *reader, struct cursor *cursor, const struct map *known)
 {
     size_t length;
@@ -317,8 +316,8 @@ static int line_of(const struct cursor *cursor)
     return line;
 }
 
-/* A record that makes no sense is one event less. Returns the line of the first such. */
-static int pass_over(struct cursor *cursor, int first_bad)
+/* Skips an invalid record. Returns the line of the first invalid one. */
+static int skip_record(struct cursor *cursor, int first_bad)
 {
     const int line = line_of(cursor);
     cursor->bad = false;
@@ -339,7 +338,7 @@ int trc_read_file(struct trc_reader *reader, const char *text, size_t length)
         else if (take(&cursor, "#"))
             parse_description(&cursor, &known);
         else if (parse_record(reader, &cursor, &known) < 0)
-            first_bad = pass_over(&cursor, first_bad);
+            first_bad = skip_record(&cursor, first_bad);
         skip_space(&cursor);
     }
     map_free_values(&known);

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Events as a timeline: the JSON of Chrome's trace viewer ("Trace Event Format"), which Perfetto
- * shows too. A host is a process there, a task a thread, a call a slice; an arrow leads from each
- * call that sent a message to the one that got it.
+/* Writes events as a timeline in Chrome's "Trace Event Format", which Perfetto reads too. A host is
+ * a process there, a task a thread, and a call a slice. An arrow leads from each send to its
+ * receive.
  *
- * Nothing in a trace says which message was received. But those of one sender, receiver, context
- * and tag are received in the order in which they were sent: both ends count them, and what the two
- * count is the name of the arrow. So it does not matter which end is read first.
- */
+ * PVM's records do not identify messages, and we keep their format for PVM's tools. But messages
+ * with the same sender, receiver, context and tag arrive in order. So we count them at both ends
+ * and derive the arrow's id from the count; either end may be read first. Arrows are wrong if a
+ * pvm_recvf() matcher reorders such messages, or if one is sent or received with its event off. */
 #include "trc/writer.h"
 
 #include "base/hash.h"
@@ -31,7 +30,7 @@ static void end(struct trc_writer *writer)
 
 /* ---- JSON ---- */
 
-/* Bytes of the UTF-8 character at |at|; 0 = it is none. */
+/* Returns the length of the UTF-8 character at |at|, or 0 if it is invalid. */
 static size_t character_bytes(const unsigned char *at)
 {
     const size_t length = *at < 0x80 ? 1 : *at >= 0xc2 && *at < 0xe0 ? 2
@@ -88,7 +87,7 @@ static void write_arguments(struct strbuf *text, const struct trc_event *event)
     strbuf_addf(text, "}");
 }
 
-/* What every entry begins with; the caller writes the rest and the brace. */
+/* Begins an entry. The caller writes the remaining members and the closing brace. */
 static void entry(struct trc_writer *writer, const char *phase, const char *name, int tid)
 {
     struct strbuf *text = &writer->text;
@@ -109,7 +108,7 @@ static uint64_t arrow(struct trc_writer *writer, bool is_end, const struct pair 
     const int names[] = {pair->from, pair->to, pair->context, pair->tag};
     const uint64_t kind = hash_bytes(HASH_BEGIN, names, sizeof(names));
     const uint64_t key = hash_number(kind, is_end);
-    uint64_t *seen = map_make(&writer->seen, key, sizeof(*seen)); /* by that end */
+    uint64_t *seen = map_make(&writer->seen, key, sizeof(*seen)); /* count at that end */
     return hash_number(kind, seen ? ++*seen : 0) >> 12; /* fits a double */
 }
 
@@ -160,7 +159,7 @@ static void write_received(struct trc_writer *writer, const struct trc_event *ev
 
 /* ---- events ---- */
 
-/* Metadata: what a host or a task is called. */
+/* Writes the metadata entry that names a host or a task. */
 static void write_label(struct trc_writer *writer, const char *what, int tid, const char *label,
                         bool has_tid)
 {
@@ -200,12 +199,12 @@ static void write_event(struct trc_writer *writer, const struct trc_event *event
     if (str_equal(event->name, "newtask"))
         write_label(writer, "thread_name", event->tid, first_text(event), true);
     if (event->step == TRC_LEFT) {
-        if (str_equal(event->name, "bcast")) /* who is in the group is known now */
+        if (str_equal(event->name, "bcast")) /* only its exit lists the receivers */
             write_sent(writer, event);
-        write_received(writer, event); /* before the end: the arrow ends inside */
+        write_received(writer, event); /* first, so that the arrow ends inside the slice */
         write_slice(writer, event, "E", "");
     } else if (is_handler) {
-        write_slice(writer, event, "X", ",\"dur\":1"); /* nobody tells when it ends */
+        write_slice(writer, event, "X", ",\"dur\":1"); /* a handler has no exit event */
         write_received(writer, event);
     } else if (event->step == TRC_ENTERED && !str_equal(event->name, "exit")) {
         write_slice(writer, event, "B", "");

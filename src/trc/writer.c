@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What both formats share: see the header. */
+/* Buffers a writer's text and dispatches to its format. */
 #include "trc/writer.h"
 
 #include "base/mem.h"

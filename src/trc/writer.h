@@ -25,9 +25,9 @@ extern const struct writer_format file_format, timeline_format;
 struct trc_writer {
     const struct writer_format *format;
     struct strbuf text;
-    bool was_taken;     /* |text| was given out: it is cleared first */
+    bool was_taken;     /* the caller has taken |text|: clear it before the next write */
     struct map seen;    /* file: descriptions; timeline: tasks, and messages by pair */
-    bool is_begun;      /* timeline: something stands there already */
+    bool is_begun;      /* timeline: the next entry needs a comma */
 };
 
 #endif
