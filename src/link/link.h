@@ -294,6 +294,7 @@ struct mesh {
     struct heap timers;
     struct heap_node credit_timer;
     struct list ready, events, partings, relayed;
+    size_t turn_bytes;    /* pulled since a link last went to the back of |ready| */
     size_t passing_bytes; /* of all links */
     struct credit credit;
     uint64_t hello_tokens, hello_tokens_ns; /* bounds the work that callers can cause */

@@ -502,6 +502,20 @@ static size_t mesh_pull_parting(struct mesh *mesh, struct mesh_address *to, uint
     return length;
 }
 
+/* Links take turns. A turn lasts for as many datagrams as one segmented send carries, because a
+ * system call for each datagram costs several times as much as sealing it. */
+static void mesh_take_turn(struct mesh *mesh, struct link *link, size_t length)
+{
+    list_remove(&link->ready);
+    mesh->turn_bytes += length;
+    if (mesh->turn_bytes + length <= MESH_DATAGRAM_BYTES_MAX) {
+        list_push_front(&mesh->ready, &link->ready);
+        return;
+    }
+    mesh->turn_bytes = 0;
+    link_wake(link);
+}
+
 size_t mesh_pull(struct mesh *mesh, struct mesh_address *to, uint8_t *bytes, uint64_t now_ns)
 {
     struct list *node;
@@ -511,7 +525,7 @@ size_t mesh_pull(struct mesh *mesh, struct mesh_address *to, uint8_t *bytes, uin
         list_remove(node);
         length = link_pull(link, to, bytes, now_ns);
         if (length)
-            link_wake(link); /* one datagram each, in turn */
+            mesh_take_turn(mesh, link, length);
         else
             link_schedule(link);
         if (length && mesh_address_is_via(to)) {
@@ -522,6 +536,8 @@ size_t mesh_pull(struct mesh *mesh, struct mesh_address *to, uint8_t *bytes, uin
     if (length) {
         mesh->counters.datagrams_out++;
         mesh->counters.bytes_out += length;
+    } else {
+        mesh->turn_bytes = 0;
     }
     return length;
 }

@@ -136,7 +136,9 @@ static size_t outframe_fill(struct outframe *frame, struct wr *wr, struct sent_i
     if (overhead + data.part_length > room) {
         if (room <= FRAME_DATA_OVERHEAD_MAX)
             return 0;
-        data.part_length = MIN_OF(data.part_length, (uint64_t)(room - FRAME_DATA_OVERHEAD_MAX));
+        /* Fill the packet to its last byte: only datagrams of equal size share a system call. */
+        data.part_length = MIN_OF(data.part_length - 1, (uint64_t)room);
+        data.part_length = MIN_OF(data.part_length, (uint64_t)(room - frame_data_overhead(&data)));
     }
     point_to_bytes(frame, &data);
     uint64_t part_end = range.begin + data.part_length;

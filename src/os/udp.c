@@ -12,7 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { RECEIVE_ROUNDS_MAX = 4 /* batches per wake-up, so that tasks are served too */ };
+/* Limits of one wake-up. The daemon then serves its tasks and sends acknowledgements, so that the
+ * sender goes on while the rest of its window is read. */
+enum { RECEIVE_ROUNDS_MAX = 16, RECEIVE_BYTES_MAX = 256 * 1024 };
 
 static int bind_port(const struct udp *udp, uint16_t port, bool loopback_only)
 {
@@ -128,17 +130,24 @@ void udp_close(struct udp *udp)
     mem_free(udp);
 }
 
+static void read_up_to(struct udp *udp, size_t bytes)
+{
+    udp->in_length = 0;
+    for (int round = 0; round < RECEIVE_ROUNDS_MAX && udp->in_length < bytes; round++)
+        if (!udp_batch_receive(udp))
+            return;
+}
+
 void udp_read(struct udp *udp)
 {
-    for (int round = 0; round < RECEIVE_ROUNDS_MAX && udp_batch_receive(udp); round++)
-        continue;
+    read_up_to(udp, SIZE_MAX);
 }
 
 static void ready(void *context, int events)
 {
     struct udp *udp = context;
     if (events & LOOP_READABLE)
-        udp_read(udp);
+        read_up_to(udp, RECEIVE_BYTES_MAX);
     if (events & LOOP_WRITABLE) {
         udp->blocked = false;
         udp_flush(udp);
@@ -177,11 +186,15 @@ size_t udp_receive_buffer_bytes(const struct udp *udp)
     return (size_t)bytes;
 }
 
+/* A batch ends where one segmented send does: its bytes are still in the cache when the kernel
+ * copies them, and the receiver opens them while the next batch is sealed. */
 uint8_t *udp_place(struct udp *udp)
 {
-    if (udp->blocked || udp->out_count == UDP_BATCH_MAX)
+    const size_t last_length = udp->out_count ? udp->out[udp->out_count - 1].length : 0;
+    if (udp->blocked || udp->out_count == UDP_BATCH_MAX ||
+        udp->out_length + last_length > UDP_DATAGRAM_BYTES_MAX)
         return NULL;
-    return udp->out_bytes + (size_t)udp->out_count * UDP_SLOT_BYTES;
+    return udp->out_bytes + udp->out_length;
 }
 
 void udp_add(struct udp *udp, const struct net_address *to, size_t length)
@@ -190,8 +203,10 @@ void udp_add(struct udp *udp, const struct net_address *to, size_t length)
     struct udp_out *out = &udp->out[udp->out_count];
     out->address_length = net_address_to_socket(to, udp->family, &out->address);
     out->length = length;
-    if (out->address_length != 0) /* an IPv6 address on a machine without: nothing to try */
-        udp->out_count++;
+    if (out->address_length == 0) /* an IPv6 address, and this machine has no IPv6 */
+        return;
+    udp->out_count++;
+    udp->out_length += length;
 }
 
 bool udp_flush(struct udp *udp)

@@ -20,7 +20,7 @@
 
 enum {
     UDP_DATAGRAM_BYTES_MAX = 65507,
-    UDP_BATCH_MAX = 32,
+    UDP_BATCH_MAX = 64, /* datagrams; Linux makes no more segments of one send */
     UDP_BUFFER_BYTES_WANTED = 8 * 1024 * 1024
 };
 

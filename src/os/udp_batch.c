@@ -20,8 +20,8 @@
 
 int udp_batch_init(struct udp *udp)
 {
-    udp->out_bytes = mem_alloc((size_t)UDP_BATCH_MAX * UDP_SLOT_BYTES);
-    udp->in_bytes = mem_alloc((size_t)UDP_BATCH_MAX * UDP_SLOT_BYTES);
+    udp->out_bytes = mem_alloc((size_t)2 * UDP_SLOT_BYTES);
+    udp->in_bytes = mem_alloc((size_t)UDP_IN_SLOTS * UDP_SLOT_BYTES);
     if (udp->out_bytes && udp->in_bytes)
         return 0;
     udp_batch_fini(udp);
@@ -35,25 +35,39 @@ void udp_batch_fini(struct udp *udp)
     udp->out_bytes = udp->in_bytes = NULL;
 }
 
+/* Passes |length| bytes to the handler as datagrams of |segment_bytes|; the last may be shorter. */
 static void hand_in(struct udp *udp, const struct sockaddr_storage *from, uint8_t *bytes,
-                    size_t length)
+                    size_t length, size_t segment_bytes)
 {
     struct net_address address;
-    if (net_address_from_socket(&address, (const struct sockaddr *)from) == 0)
-        udp->handler.datagram(udp->handler.context, &address, bytes, length);
+    size_t done = 0;
+    udp->in_length += length;
+    if (net_address_from_socket(&address, (const struct sockaddr *)from) < 0)
+        return;
+    do {
+        const size_t part = MIN_OF(segment_bytes, length - done);
+        udp->handler.datagram(udp->handler.context, &address, bytes + done, part);
+        done += part;
+    } while (done < length);
 }
 
-/* Forgets the first |count| of the batch. */
+/* The bytes of |count| queued datagrams from index |first| on. */
+static size_t out_span(const struct udp *udp, size_t first, size_t count)
+{
+    size_t length = 0;
+    for (size_t i = first; i < first + count; i++)
+        length += udp->out[i].length;
+    return length;
+}
+
+/* Removes the first |count| datagrams from the batch. */
 static void out_shift(struct udp *udp, size_t count)
 {
-    size_t rest = udp->out_count - count;
-    if (count > 0 && rest > 0) {
-        memmove(udp->out, udp->out + count, rest * sizeof(udp->out[0]));
-        for (size_t i = 0; i < rest; i++) /* slots do not overlap: each is moved whole, downwards */
-            memcpy(udp->out_bytes + i * UDP_SLOT_BYTES,
-                   udp->out_bytes + (i + count) * UDP_SLOT_BYTES, udp->out[i].length);
-    }
-    udp->out_count = rest;
+    const size_t length = out_span(udp, 0, count);
+    udp->out_count -= count;
+    udp->out_length -= length;
+    memmove(udp->out, udp->out + count, udp->out_count * sizeof(udp->out[0]));
+    memmove(udp->out_bytes, udp->out_bytes + length, udp->out_length);
 }
 
 /* ENOBUFS is not among them: the device has dropped the datagram, and may drop it every time (a
@@ -68,6 +82,14 @@ static bool is_full(int error)
 enum { ERRORS_MAX = 1024 /* more than the queue of a socket holds */, CONTROL_BYTES = 64 };
 enum { SINGLES_AFTER_REFUSAL = 256 };
 
+/* Older C libraries lack the names. offload_works() tests whether the kernel has the options. */
+#ifndef UDP_SEGMENT
+#define UDP_SEGMENT 103
+#endif
+#ifndef UDP_GRO
+#define UDP_GRO 104
+#endif
+
 struct control {
     _Alignas(max_align_t) uint8_t bytes[CONTROL_BYTES];
 };
@@ -75,8 +97,8 @@ struct control {
 /* Has the system cut |message| into datagrams of |segment_bytes|, udp(7). */
 static void ask_for_segments(struct msghdr *message, struct control *control, size_t segment_bytes)
 {
-#ifdef UDP_SEGMENT
     uint16_t size = (uint16_t)segment_bytes;
+    *control = (struct control){{0}};
     message->msg_control = control->bytes;
     message->msg_controllen = CMSG_SPACE(sizeof(size));
     struct cmsghdr *c = CMSG_FIRSTHDR(message);
@@ -84,35 +106,50 @@ static void ask_for_segments(struct msghdr *message, struct control *control, si
     c->cmsg_type = UDP_SEGMENT;
     c->cmsg_len = CMSG_LEN(sizeof(size));
     memcpy(CMSG_DATA(c), &size, sizeof(size));
-#else
-    (void)message;
-    (void)control;
-    (void)segment_bytes;
-#endif
 }
 
-/* Sends two bytes to itself as two datagrams. An old kernel refuses; an emulator of a processor of
- * the other byte order hands the size on as it is, and one datagram of two arrives. */
+/* Lets the kernel deliver a run of datagrams from one sender as one message, udp(7). */
+static bool ask_for_coalescing(int fd)
+{
+    const int on = 1;
+    return setsockopt(fd, IPPROTO_UDP, UDP_GRO, &on, sizeof(on)) == 0;
+}
+
+/* The size of the datagrams in a received |message| of |length| bytes. */
+static size_t segment_bytes_of(struct msghdr *message, size_t length)
+{
+    const struct cmsghdr *c = CMSG_FIRSTHDR(message); /* the socket asks for no other */
+    int size = 0;
+    if (c && c->cmsg_level == IPPROTO_UDP && c->cmsg_type == UDP_GRO)
+        memcpy(&size, CMSG_DATA(c), sizeof(size));
+    return size > 0 ? (size_t)size : length;
+}
+
+/* Sends two bytes to itself as two datagrams. An old kernel refuses that, and an emulator of the
+ * other byte order passes the size on unswapped. */
 static bool try_segments(int fd)
 {
     struct sockaddr_in self = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t length = sizeof(self);
     uint8_t bytes[2] = {0};
-    struct control control = {{0}};
+    struct control control;
     struct iovec part = {bytes, sizeof(bytes)};
     struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
     ask_for_segments(&message, &control, 1);
-    return message.msg_control && bind(fd, (struct sockaddr *)&self, sizeof(self)) == 0 &&
-           getsockname(fd, (struct sockaddr *)&self, &length) == 0 &&
-           connect(fd, (struct sockaddr *)&self, sizeof(self)) == 0 &&
-           sendmsg(fd, &message, MSG_DONTWAIT) == 2 &&
-           recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT) == 1;
+    if (bind(fd, (struct sockaddr *)&self, sizeof(self)) < 0 ||
+        getsockname(fd, (struct sockaddr *)&self, &length) < 0 ||
+        connect(fd, (struct sockaddr *)&self, sizeof(self)) < 0 ||
+        sendmsg(fd, &message, MSG_DONTWAIT) != 2)
+        return false;
+    message.msg_controllen = sizeof(control.bytes);
+    const ssize_t got = recvmsg(fd, &message, MSG_DONTWAIT);
+    return got > 0 && segment_bytes_of(&message, (size_t)got) == 1;
 }
 
-static bool has_segments(void)
+static bool offload_works(bool with_coalescing)
 {
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    bool works = fd >= 0 && try_segments(fd);
+    bool works = fd >= 0 && (!with_coalescing || ask_for_coalescing(fd)) && try_segments(fd);
     if (fd >= 0)
         close(fd);
     return works;
@@ -132,7 +169,10 @@ void udp_batch_prepare_socket(struct udp *udp, const struct log_sink *log)
         setsockopt(udp->fd, IPPROTO_IPV6, IPV6_RECVERR, &on, sizeof(on));
         setsockopt(udp->fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &probe6, sizeof(probe6));
     }
-    udp->no_segments = !has_segments();
+    if (offload_works(true))
+        (void)ask_for_coalescing(udp->fd);
+    else
+        udp->no_segments = !offload_works(false);
     if (udp->no_segments)
         log_line(log, LOG_LEVEL_WARN, "UDP segmentation does not work: datagrams go one by one");
 }
@@ -172,18 +212,21 @@ static void drain_errors(struct udp *udp)
 
 bool udp_batch_receive(struct udp *udp)
 {
-    struct mmsghdr messages[UDP_BATCH_MAX];
-    struct iovec parts[UDP_BATCH_MAX];
-    struct sockaddr_storage from[UDP_BATCH_MAX];
+    struct mmsghdr messages[UDP_IN_SLOTS];
+    struct iovec parts[UDP_IN_SLOTS];
+    struct sockaddr_storage from[UDP_IN_SLOTS];
+    struct control control[UDP_IN_SLOTS];
     memset(messages, 0, sizeof(messages));
-    for (size_t i = 0; i < UDP_BATCH_MAX; i++) {
+    for (size_t i = 0; i < UDP_IN_SLOTS; i++) {
         parts[i] = (struct iovec){udp->in_bytes + i * UDP_SLOT_BYTES, UDP_SLOT_BYTES};
         messages[i].msg_hdr.msg_iov = &parts[i];
         messages[i].msg_hdr.msg_iovlen = 1;
         messages[i].msg_hdr.msg_name = &from[i];
         messages[i].msg_hdr.msg_namelen = sizeof(from[i]);
+        messages[i].msg_hdr.msg_control = control[i].bytes;
+        messages[i].msg_hdr.msg_controllen = sizeof(control[i].bytes);
     }
-    int got = recvmmsg(udp->fd, messages, UDP_BATCH_MAX, MSG_DONTWAIT, NULL);
+    int got = recvmmsg(udp->fd, messages, UDP_IN_SLOTS, MSG_DONTWAIT, NULL);
     if (got < 0) {
         if (errno == EINTR)
             return true;
@@ -193,8 +236,9 @@ bool udp_batch_receive(struct udp *udp)
     }
     for (int i = 0; i < got; i++)
         if (!(messages[i].msg_hdr.msg_flags & MSG_TRUNC))
-            hand_in(udp, &from[i], parts[i].iov_base, messages[i].msg_len);
-    return got == UDP_BATCH_MAX;
+            hand_in(udp, &from[i], parts[i].iov_base, messages[i].msg_len,
+                    segment_bytes_of(&messages[i].msg_hdr, messages[i].msg_len));
+    return got == UDP_IN_SLOTS;
 }
 
 /* How many datagrams from |first| on can go as one call's segments: same place, same length but for
@@ -230,19 +274,17 @@ struct out_call {
 
 static void call_build(struct udp *udp, struct out_call *call)
 {
-    memset(call->messages, 0, sizeof(call->messages));
-    memset(call->control, 0, sizeof(call->control));
+    uint8_t *bytes = udp->out_bytes;
     call->message_count = 0;
     for (size_t first = 0; first < udp->out_count;) {
         size_t count = run_length(udp, first), index = call->message_count++;
         struct msghdr *message = &call->messages[index].msg_hdr;
-        for (size_t i = first; i < first + count; i++)
-            call->parts[i] = (struct iovec){udp->out_bytes + i * UDP_SLOT_BYTES,
-                                            udp->out[i].length};
-        message->msg_iov = &call->parts[first];
-        message->msg_iovlen = count;
-        message->msg_name = &udp->out[first].address;
-        message->msg_namelen = (socklen_t)udp->out[first].address_length;
+        call->parts[index] = (struct iovec){bytes, out_span(udp, first, count)};
+        bytes += call->parts[index].iov_len;
+        *message = (struct msghdr){.msg_name = &udp->out[first].address,
+                                   .msg_namelen = (socklen_t)udp->out[first].address_length,
+                                   .msg_iov = &call->parts[index],
+                                   .msg_iovlen = 1};
         if (count > 1)
             ask_for_segments(message, &call->control[index], udp->out[first].length);
         call->datagrams[index] = count;
@@ -303,7 +345,7 @@ void udp_batch_prepare_socket(struct udp *udp, const struct log_sink *log)
 
 bool udp_batch_receive(struct udp *udp)
 {
-    for (int i = 0; i < UDP_BATCH_MAX; i++) {
+    for (int i = 0; i < UDP_IN_SLOTS; i++) {
         struct sockaddr_storage from;
         socklen_t from_length = sizeof(from);
         ssize_t got = recvfrom(udp->fd, udp->in_bytes, UDP_SLOT_BYTES, 0, (struct sockaddr *)&from,
@@ -312,7 +354,7 @@ bool udp_batch_receive(struct udp *udp)
             continue;
         if (got < 0)
             return false;
-        hand_in(udp, &from, udp->in_bytes, (size_t)got);
+        hand_in(udp, &from, udp->in_bytes, (size_t)got, (size_t)got);
     }
     return true;
 }
@@ -322,7 +364,7 @@ void udp_batch_send(struct udp *udp)
     size_t done = 0;
     while (done < udp->out_count) {
         const struct udp_out *out = &udp->out[done];
-        ssize_t sent = sendto(udp->fd, udp->out_bytes + done * UDP_SLOT_BYTES, out->length, 0,
+        ssize_t sent = sendto(udp->fd, udp->out_bytes + out_span(udp, 0, done), out->length, 0,
                               (const struct sockaddr *)&out->address,
                               (socklen_t)out->address_length);
         if (sent < 0 && errno == EINTR)

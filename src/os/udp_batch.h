@@ -11,7 +11,7 @@
 
 #include <sys/socket.h>
 
-enum { UDP_SLOT_BYTES = 64 * 1024 };
+enum { UDP_SLOT_BYTES = 64 * 1024, UDP_IN_SLOTS = 8 };
 
 struct udp_out {
     struct sockaddr_storage address;
@@ -31,8 +31,10 @@ struct udp {
     void (*on_ready)(void *context);
     size_t out_count;
     struct udp_out out[UDP_BATCH_MAX];
-    uint8_t *out_bytes; /* UDP_BATCH_MAX slots */
-    uint8_t *in_bytes;  /* UDP_BATCH_MAX slots */
+    uint8_t *out_bytes; /* two slots; the queued datagrams lie end to end */
+    size_t out_length;
+    uint8_t *in_bytes; /* UDP_IN_SLOTS slots */
+    size_t in_length;  /* bytes received in this wake-up */
 };
 
 /* 0, or -1 without memory. */

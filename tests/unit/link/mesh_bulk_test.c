@@ -92,6 +92,42 @@ static void bulk_case(const char *what, uint64_t bytes, size_t datagram, size_t 
     EQUAL(buf_live_count(), 0, "no buffer is left");
 }
 
+static void write_to_all(struct net *net, unsigned frames)
+{
+    for (unsigned i = 0; i < frames; i++)
+        for (unsigned to = 1; to < net->count; to++)
+            net_write(net, 0, to, 1, 65536, i);
+}
+
+/* The shell sends a run of datagrams with one size and one destination by one system call. */
+static void test_runs(void)
+{
+    static uint8_t bytes[MESH_DATAGRAM_BYTES_MAX];
+    struct net net;
+    struct mesh_address to, before = {0};
+    size_t length, length_before = 0, datagrams = 0, runs = 0, run_bytes = 0, longest_bytes = 0;
+    net_init(&net, 4, 78);
+    net_start_all(&net);
+    for (unsigned i = 1; i < net.count; i++)
+        net_join(&net, 0, i);
+    write_to_all(&net, 32); /* opens the congestion windows */
+    net_run(&net, SECOND);
+    write_to_all(&net, 3);
+    while ((length = mesh_pull(net.nodes[0].mesh, &to, bytes, net.now_ns))) {
+        const bool is_new = length != length_before || to.port != before.port;
+        datagrams++;
+        runs += is_new;
+        run_bytes = (is_new ? 0 : run_bytes) + length;
+        longest_bytes = MAX_OF(longest_bytes, run_bytes);
+        before = to;
+        length_before = length;
+    }
+    printf("# %zu datagrams in %zu runs\n", datagrams, runs);
+    OK(datagrams > 400 && runs <= 16, "bulk data for three peers leaves in long runs");
+    OK(longest_bytes <= MESH_DATAGRAM_BYTES_MAX, "and the peers still take turns");
+    net_fini(&net);
+}
+
 int main(void)
 {
     const uint64_t gigabyte = 1000000000;
@@ -106,5 +142,6 @@ int main(void)
               200000, 50000, 25 * SECOND);
     bulk_case("20 MB in datagrams of 1452 bytes, 5 % loss", gigabyte / 50, 1452, 4 << 20, 50000, 0,
               0, 25 * SECOND);
+    TEST(test_runs);
     return tap_done();
 }

@@ -6,6 +6,9 @@
 #include "until.h"
 
 #include <errno.h>
+#include <netinet/in.h>
+#include <netinet/udp.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 static struct loop *loop;
@@ -119,6 +122,24 @@ static void test_full_batch(void)
     udp_close(two);
 }
 
+static void test_bulk_wakeups(void)
+{
+    enum { COUNT = 24 };
+    struct listener a, b;
+    struct udp *one = open_udp(&a, 0), *two = open_udp(&b, 0);
+    if (udp_receive_buffer_bytes(two) < 2 * COUNT * UDP_DATAGRAM_BYTES_MAX) {
+        SKIP("a backlog is read in parts", "net.core.rmem_max allows no backlog");
+    } else {
+        for (b.wanted = 0; b.wanted < COUNT; b.wanted++) {
+            send_one(one, udp_port(two), UDP_DATAGRAM_BYTES_MAX, 1);
+            udp_flush(one);
+        }
+        OK(until(loop, heard, &b) && b.turns >= 3, "a backlog is read in parts");
+    }
+    udp_close(one);
+    udp_close(two);
+}
+
 static void test_nobody_there(void)
 {
     struct listener a, b;
@@ -216,11 +237,14 @@ static size_t segmented_calls;
 int sendmmsg(int fd, struct mmsghdr *messages, unsigned count, int flags)
 {
     const struct msghdr *first = &messages[0].msg_hdr;
-    if (refusal && first->msg_iov[0].iov_len > 1472) {
+    uint16_t length = (uint16_t)first->msg_iov[0].iov_len;
+    if (first->msg_control)
+        memcpy(&length, CMSG_DATA((struct cmsghdr *)first->msg_control), sizeof(length));
+    if (refusal && length > 1472) {
         errno = refusal;
         return -1;
     }
-    segmented_calls += first->msg_iovlen > 1;
+    segmented_calls += first->msg_control != NULL;
     return sendmsg(fd, first, flags) < 0 ? -1 : 1;
 }
 
@@ -254,7 +278,43 @@ static void refused_with(int error)
     udp_close(one);
     udp_close(two);
 }
+
+/* False on a kernel before 5.0, and under an emulator, which keeps UDP options from getsockopt. */
+static bool has_coalescing(const struct udp *udp)
+{
+    int value;
+    socklen_t length = sizeof(value);
+    return getsockopt(udp_fd(udp), IPPROTO_UDP, UDP_GRO, &value, &length) == 0;
+}
+
+static void test_offload(void)
+{
+    enum { BYTES = 1452, RUN = UDP_DATAGRAM_BYTES_MAX / BYTES, TOTAL = (RUN - 1) * BYTES + 100 };
+    struct listener a, b;
+    struct udp *one = open_udp(&a, 0), *two = open_udp(&b, 0);
+    struct pollfd readable = {.fd = udp_fd(two), .events = POLLIN};
+    segmented_calls = 0;
+    for (int i = 0; i < RUN; i++)
+        send_one(one, udp_port(two), i < RUN - 1 ? BYTES : 100, (uint8_t)i);
+    OK(udp_flush(one) && poll(&readable, 1, 10000) == 1, "a run of datagrams is sent");
+    if (has_coalescing(two)) {
+        EQUAL(segmented_calls, 1, "as one message");
+        EQUAL(recv(udp_fd(two), NULL, 0, MSG_PEEK | MSG_TRUNC), TOTAL, "and received as one");
+    } else {
+        SKIP("as one message", "this system has no UDP offload");
+    }
+    b.wanted = RUN;
+    OK(until(loop, heard, &b) && b.count == RUN && b.bytes == TOTAL && b.intact,
+       "the handler gets each datagram by itself");
+    udp_close(one);
+    udp_close(two);
+}
 #else
+static void test_offload(void)
+{
+    SKIP("a run of datagrams is one message", "needs sendmmsg of glibc");
+}
+
 #define refused_with(error) SKIP("a device refuses datagrams", "needs sendmmsg of glibc")
 #endif
 
@@ -270,9 +330,11 @@ int main(void)
     loop = loop_create();
     TEST(test_sizes);
     TEST(test_full_batch);
+    TEST(test_bulk_wakeups);
     TEST(test_nobody_there);
     TEST(test_many_refusals);
     TEST(test_too_large);
+    TEST(test_offload);
     TEST(test_first_port);
     TEST(test_loopback_only);
     loop_destroy(loop);
