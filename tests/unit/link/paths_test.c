@@ -131,6 +131,18 @@ static void port_changes(void)
     net_fini(&net);
 }
 
+/* A peer learns a new address only from a packet, and must know it before it moves itself: two
+ * hosts without a third cannot find each other otherwise. */
+static bool move_and_be_followed(unsigned index, struct mesh_address address)
+{
+    const struct link *back = net.nodes[1 - index].mesh->links.entries[0].value;
+    net.nodes[index].address = address;
+    net_say(&net, index, 1 - index, "moved");
+    for (unsigned i = 0; i < 10 && back->live->path.port != address.port; i++)
+        net_run(&net, 100 * MS);
+    return back->live->path.port == address.port;
+}
+
 /* Keys change, addresses change, datagrams are lost, all at the same time. */
 static void everything_at_once(void)
 {
@@ -143,8 +155,7 @@ static void everything_at_once(void)
             uint8_t psk[SEAL_KEY_BYTES] = {(uint8_t)(i + 50)};
             mesh_peer_set_psk(net.nodes[0].mesh, 2, psk, 2 + i, net.now_ns);
             mesh_peer_set_psk(net.nodes[1].mesh, 1, psk, 2 + i, net.now_ns);
-            net.nodes[(seed + i) % 2].address = net_address(20 + i);
-            net_run(&net, 100 * MS);
+            all &= move_and_be_followed((unsigned)(seed + i) % 2, net_address(20 + i));
         }
         all &= all_arrive(20 * SECOND);
         net_fini(&net);
