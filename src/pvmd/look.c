@@ -31,6 +31,8 @@ static void look_at_host(struct daemon *daemon, const struct effect *effect)
     report_number(&text, "cpus", sysconf(_SC_NPROCESSORS_ONLN));
     if (getloadavg(&load, 1) == 1)
         strbuf_addf(&text, "load %.2f\n", load);
+    report_number(&text, "pid", getpid());
+    report_text(&text, "socket", daemon->dir->sock_path);
     report_result(daemon, effect->ticket, text.failed ? STATUS_NO_MEM : STATUS_OK,
                   strbuf_text(&text));
     strbuf_fini(&text);
