@@ -74,7 +74,7 @@ bool command_fits(const struct command *command, int argc, char **argv)
     return count >= command->words_min && count <= command->words_max;
 }
 
-bool command_is_for_programs(int argc, char **argv)
+bool command_has_json(int argc, char **argv)
 {
     const struct command *command = command_find(argv[0]);
     return command && json_find(command, argc, argv) > 0;

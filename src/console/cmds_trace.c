@@ -144,7 +144,7 @@ int command_trace(struct console *console, int argc, char **argv)
 {
     bool is_on = true;
     int status = 0;
-    if (record_is_meant(argc, argv))
+    if (record_is_command(argc, argv))
         return record_run(console, argc, argv);
     if (argc == 1)
         mask_print();

@@ -96,7 +96,7 @@ const struct command *command_find(const char *name);
 /* True if |command| accepts this number of arguments. */
 bool command_fits(const struct command *command, int argc, char **argv);
 /* True if the arguments include --json. */
-bool command_is_for_programs(int argc, char **argv);
+bool command_has_json(int argc, char **argv);
 /* Splits |line|, expands aliases and runs it. Returns as a command; 0 for an empty line. */
 int console_run_line(struct console *console, const char *line);
 /* Runs words that are split already. */

@@ -27,7 +27,7 @@ static const char *signal_remedy(int number)
     }
 }
 
-void ends_tell(void *context, int tid, int how)
+void ends_print(void *context, int tid, int how)
 {
     struct console *console = context;
     char task[320];
@@ -50,7 +50,7 @@ void ends_tell(void *context, int tid, int how)
                         : "");
 }
 
-void ends_tell_running(const struct console *console)
+void ends_print_running(const struct console *console)
 {
     char tids[TASKS_NAMED_MAX * sizeof(" t3fffffff")];
     size_t count = 0, used = 0;

@@ -7,8 +7,8 @@ struct console;
 
 /* Prints |how| (console/job.h) task |tid| ended, unless it succeeded. |context| is the console, so
  * that this can serve as job_set.task_ended. */
-void ends_tell(void *context, int tid, int how);
+void ends_print(void *context, int tid, int how);
 /* After an interrupt: names the tasks of jobs that still run, and how to end them. */
-void ends_tell_running(const struct console *console);
+void ends_print_running(const struct console *console);
 
 #endif

@@ -155,7 +155,7 @@ struct events *events_open(struct job *job, const char *path, struct job_sink sc
 
 void events_prepare(struct events *events)
 {
-    hosts_tell(events->reader, NULL, 0);
+    hosts_record(events->reader, NULL, 0);
 }
 
 void events_begin(struct events *events)

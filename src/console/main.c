@@ -37,7 +37,7 @@ static void console_init(struct console *console)
     memset(console, 0, sizeof(*console));
     alias_set_init(&console->aliases);
     job_set_init(&console->jobs, (struct job_sink){screen_write, NULL, console});
-    console->jobs.task_ended = ends_tell;
+    console->jobs.task_ended = ends_print;
 }
 
 static void console_fini(struct console *console)
@@ -85,7 +85,7 @@ static bool interruption_handle(struct console *console, enum wait_result result
     case WAIT_READABLE:
         return true;
     case WAIT_INTERRUPTED:
-        ends_tell_running(console);
+        ends_print_running(console);
         return true;
     case WAIT_LATE:
     case WAIT_IDLE:
@@ -195,7 +195,7 @@ static void jobs_follow(struct console *console)
     if (console_wait_for_jobs(console, 0) == WAIT_LOST)
         daemon_lost(console);
     else if (signal_pending() == SIGINT)
-        ends_tell_running(console);
+        ends_print_running(console);
     else if (signal_pending())
         out_explain("stopped by signal %d before the job finished; `pvm ps -a` shows whether its "
                     "tasks still run", signal_pending());
@@ -206,7 +206,7 @@ static void jobs_follow(struct console *console)
 /* `pvm COMMAND ARGUMENT...`: runs one command, then waits for the output of its job. */
 static void single(struct console *console, const struct startup *startup)
 {
-    console->json_lines = command_is_for_programs(startup->command_argc, startup->command_argv);
+    console->json_lines = command_has_json(startup->command_argc, startup->command_argv);
     console->exit_status = console_run_words(console, startup->command_argc, startup->command_argv);
     fflush(stdout);
     if (!console->leaving && !job_set_is_empty(&console->jobs))

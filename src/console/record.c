@@ -222,7 +222,7 @@ static int record(struct recording *recording, struct console *console, char **a
         return 1;
     }
     options_set(console);
-    hosts_tell(recording->reader, NULL, 0);
+    hosts_record(recording->reader, NULL, 0);
     if (start(recording, argv) < 0)
         return 1;
     outfile_begin(recording->file);
@@ -231,7 +231,7 @@ static int record(struct recording *recording, struct console *console, char **a
     signals_catch(NULL);
     trc_write_end(recording->writer);
     write_out(recording);
-    ends_tell(console, recording->root, recording->status);
+    ends_print(console, recording->root, recording->status);
     return recording->status == JOB_END_UNKNOWN ? 1 : job_exit_status(recording->status);
 }
 
@@ -241,7 +241,7 @@ static int file_index(int argc, char **argv)
     return argc > 2 && str_equal(argv[0], "trace") && str_equal(argv[1], "--out") ? 2 : 0;
 }
 
-bool record_is_meant(int argc, char **argv)
+bool record_is_command(int argc, char **argv)
 {
     return file_index(argc, argv) > 0;
 }

@@ -9,7 +9,7 @@
 struct console;
 
 /* True if the arguments are such a command. */
-bool record_is_meant(int argc, char **argv);
+bool record_is_command(int argc, char **argv);
 /* Blocks until all those tasks have ended. Returns the program's exit status, or 1 after printing
  * why it could not run or the file is incomplete. */
 int record_run(struct console *console, int argc, char **argv);

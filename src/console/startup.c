@@ -206,7 +206,7 @@ static enum startup_result command_start(const struct startup *startup, struct c
 {
     const struct command *command = command_find(startup->command_argv[0]);
     const enum command_need need =
-        record_is_meant(startup->command_argc, startup->command_argv) ? COMMAND_START
+        record_is_command(startup->command_argc, startup->command_argv) ? COMMAND_START
                                                                       : command->need;
     if (command_asks_help(startup->command_argc, startup->command_argv))
         return STARTUP_READY;

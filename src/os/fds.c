@@ -22,7 +22,7 @@ void fd_prepare(int fd)
     fcntl(fd, F_SETFL, O_NONBLOCK);
 }
 
-bool fd_is_wanting(int error)
+bool fd_is_exhausted(int error)
 {
     return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }

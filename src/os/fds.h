@@ -23,7 +23,7 @@ struct fds {
 void fd_prepare(int fd);
 /* True if accept(2) failed with |error| for lack of descriptors or memory. The connection then
  * stays queued, so the caller must stop polling the socket for a while. */
-bool fd_is_wanting(int error);
+bool fd_is_exhausted(int error);
 /* Takes over |count| descriptors, at most FDS_MAX. Returns a set with one reference, or closes them
  * and returns NULL if out of memory. */
 struct fds *fds_create(const int *items, size_t count);

@@ -41,7 +41,7 @@ void limits_trim_heap(void)
 #endif
 }
 
-void limits_short_turns(void)
+void limits_short_slices(void)
 {
 #if defined(PLATFORM_LINUX) && defined(SYS_sched_setattr)
     /* struct sched_attr of sched_setattr(2), first version: libc has no declaration of it. */

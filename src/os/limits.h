@@ -16,7 +16,7 @@ void limits_trim_heap(void);
 /* Requests short time slices, which the kernel schedules sooner: other hosts' leases depend on this
  * daemon's latency. Children do not inherit the setting. It has no effect before Linux 6.12, or
  * under a policy set with chrt(1). */
-void limits_short_turns(void);
+void limits_short_slices(void);
 /* Raises the soft limit of open files to the hard one. Returns the new limit. */
 uint64_t limits_raise_files(void);
 /* In a child before exec: the limit as it was before limits_raise_files(). Async-signal-safe. */

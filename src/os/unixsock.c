@@ -114,7 +114,7 @@ enum unixsock_result unixsock_accept(int listener, int *fd, uint32_t *pid, uint3
 {
     int got = accept(listener, NULL, NULL);
     if (got < 0)
-        return fd_is_wanting(errno) ? UNIXSOCK_EXHAUSTED : UNIXSOCK_NONE;
+        return fd_is_exhausted(errno) ? UNIXSOCK_EXHAUSTED : UNIXSOCK_NONE;
     fcntl(got, F_SETFD, FD_CLOEXEC);
     fcntl(got, F_SETFL, O_NONBLOCK);
     *uid = UINT32_MAX;

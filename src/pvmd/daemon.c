@@ -258,7 +258,7 @@ static bool turn(void *context)
     else
         supervise_step(daemon);
     if (is_done(daemon)) {
-        peers_say_goodbye(daemon);
+        peers_close(daemon);
         loop_stop(daemon->loop);
         return true;
     }

@@ -71,7 +71,7 @@ struct daemon {
     size_t recipient_count;
     bool death_notices_are_old;           /* seal them again before the loop sleeps */
     uint64_t lease_until_ns;           /* UINT64_MAX = never */
-    bool lease_end_is_told;            /* the core knows of the expiry */
+    bool expiry_is_reported;            /* the core knows of the expiry */
     int starter_fd;                    /* socket to the foreground process (daemonize.h), or -1 */
     struct loop_watch *starter_watch;
     enum rejoin rejoin;
@@ -141,7 +141,7 @@ bool peers_are_overdue(const struct daemon *daemon);
 /* True if all remaining peers have acknowledged everything. */
 bool peers_are_flushed(const struct daemon *daemon);
 /* Closes all links and notifies the peers, so that they do not wait for us. */
-void peers_say_goodbye(struct daemon *daemon);
+void peers_close(struct daemon *daemon);
 /* Drops all links without notifying the peers. */
 void peers_drop(struct daemon *daemon);
 void perform_peer_add(struct daemon *daemon, struct effect *effect);

@@ -508,7 +508,7 @@ int main(int argc, char **argv)
         return clean_up(&parts, 1);
     limits_raise_files();
     limits_keep_heap();
-    limits_short_turns();
+    limits_short_slices();
     log_start(&parts);
     return clean_up(&parts, run(&parts));
 }

@@ -394,7 +394,7 @@ static void node_listener_ready(void *context, int events)
     (void)events;
     while ((fd = accept(listener->fd, NULL, NULL)) >= 0)
         caller_create(listener, fd);
-    if (!fd_is_wanting(errno))
+    if (!fd_is_exhausted(errno))
         return;
     log_line(listener->daemon->log, LOG_LEVEL_WARN,
              "cannot accept a connection from a compute node: %s; trying again", strerror(errno));

@@ -132,7 +132,7 @@ bool peers_are_flushed(const struct daemon *daemon)
     return true;
 }
 
-void peers_say_goodbye(struct daemon *daemon)
+void peers_close(struct daemon *daemon)
 {
     for (size_t i = 0; i < daemon->peers.count; i++)
         mesh_peer_remove(daemon->mesh, daemon->peers.entries[i].key, true, clock_now_ns());

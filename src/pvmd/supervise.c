@@ -117,7 +117,7 @@ void supervise_destroy(struct daemon *daemon)
 
 void supervise_process(struct daemon *daemon, pid_t pid, bool runs)
 {
-    if (watchdog_tell(daemon->watchdog, pid, runs) < 0)
+    if (watchdog_track(daemon->watchdog, pid, runs) < 0)
         log_line(daemon->log, LOG_LEVEL_WARN,
                  "the watchdog can remember no more processes: if this pvmd is killed, some may "
                  "stay");
@@ -169,16 +169,16 @@ static void write_death_notices(struct daemon *daemon)
 void perform_lease(struct daemon *daemon, struct effect *effect)
 {
     daemon->lease_until_ns = effect->until_ns;
-    daemon->lease_end_is_told = false;
+    daemon->expiry_is_reported = false;
     watchdog_set_lease(daemon->watchdog, effect->until_ns);
     node_listener_send_lease(daemon);
 }
 
 bool supervise_lease_is_over(struct daemon *daemon, uint64_t now_ns)
 {
-    if (now_ns < daemon->lease_until_ns || daemon->lease_end_is_told)
+    if (now_ns < daemon->lease_until_ns || daemon->expiry_is_reported)
         return false;
-    daemon->lease_end_is_told = true;
+    daemon->expiry_is_reported = true;
     return true;
 }
 

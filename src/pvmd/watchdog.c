@@ -115,7 +115,7 @@ static void pid_remove(struct watchdog *watchdog, pid_t pid)
     }
 }
 
-int watchdog_tell(struct watchdog *watchdog, pid_t pid, bool runs)
+int watchdog_track(struct watchdog *watchdog, pid_t pid, bool runs)
 {
     if (!watchdog->shared)
         return 0; /* no watchdog; that was logged at the start */

@@ -58,7 +58,7 @@ int watchdog_start(struct watchdog *watchdog, const struct host_dir *dir, bool k
  * with errno, and may be retried. */
 int watchdog_restart(struct watchdog *watchdog);
 /* Registers |pid| if it |runs|, else unregisters it. Returns -1 if the list or memory is full. */
-int watchdog_tell(struct watchdog *watchdog, pid_t pid, bool runs);
+int watchdog_track(struct watchdog *watchdog, pid_t pid, bool runs);
 /* Replaces all death notices; those above the limit are left out. */
 void watchdog_set_death_notices(struct watchdog *watchdog,
                                 const struct watchdog_death_notice *death_notices, size_t count);

@@ -42,7 +42,7 @@ static long long clock_delta_us(int host)
     return llabs(best_us) * 2 <= quickest_us ? 0 : best_us;
 }
 
-void hosts_tell(struct trc_reader *reader, const int *tids, int count)
+void hosts_record(struct trc_reader *reader, const int *tids, int count)
 {
     int hosts = 0;
     struct pvmhostinfo *infos;

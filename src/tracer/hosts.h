@@ -6,6 +6,6 @@
 #include "pvmtrc.h"
 
 /* Adds the hosts in |tids|, or all if |count| is 0. Blocks for eight round trips to each. */
-void hosts_tell(struct trc_reader *reader, const int *tids, int count);
+void hosts_record(struct trc_reader *reader, const int *tids, int count);
 
 #endif

@@ -156,7 +156,7 @@ static void forget_task(int tid)
 /* Those of |tids|; all with |count| 0. */
 static void hosts_added(const int *tids, int count)
 {
-    hosts_tell(tracer.sink.reader, tids, count);
+    hosts_record(tracer.sink.reader, tids, count);
     sink_write(&tracer.sink);
 }
 

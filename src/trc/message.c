@@ -53,7 +53,7 @@ static uint64_t host_of(int tid)
     return (uint32_t)tid & TID_HOST;
 }
 
-int reader_tell(struct trc_reader *reader)
+int reader_emit(struct trc_reader *reader)
 {
     const struct trc_event *event = build_end(&reader->build);
     if (!event)
@@ -82,7 +82,7 @@ static void text(struct trc_reader *reader, const char *name, const char *meanin
             build_text(&reader->build, value, strlen(value));
 }
 
-/* Converts |time_us| to the clock of the task's host, as reader_tell() expects. */
+/* Converts |time_us| to the clock of the task's host, as reader_emit() expects. */
 static void time_and_task(struct trc_reader *reader, long long time_us, int tid)
 {
     const long long *clock = map_get(&reader->clocks, host_of(tid));
@@ -105,7 +105,7 @@ int trc_add_host(struct trc_reader *reader, int tid, const char *name, const cha
     text(reader, "HNA", "Host Name Alias", name);
     text(reader, "HA", "Host Architecture", arch);
     reader_int(reader, "HSP", "Host Speed", speed);
-    return reader_tell(reader);
+    return reader_emit(reader);
 }
 
 /* ---- values ---- */
@@ -236,7 +236,7 @@ static int read_described(struct trc_reader *reader, int source, struct rd *rd)
         known->fields[known->count++].type = type;
         read_known_field(reader, rd, id, type);
     }
-    return rd_ok(rd) ? reader_tell(reader) : -1;
+    return rd_ok(rd) ? reader_emit(reader) : -1;
 }
 
 static int read_record(struct trc_reader *reader, int source, struct rd *rd)
@@ -247,7 +247,7 @@ static int read_record(struct trc_reader *reader, int source, struct rd *rd)
         return -1;
     for (size_t i = 0; i < known->count; i++)
         read_known_field(reader, rd, known->fields[i].id, known->fields[i].type);
-    return unpack_int(rd) == TRACE_MARK_RECORD - 1 && rd_ok(rd) ? reader_tell(reader) : -1;
+    return unpack_int(rd) == TRACE_MARK_RECORD - 1 && rd_ok(rd) ? reader_emit(reader) : -1;
 }
 
 /* Reads a user-defined event, naming its fields USR0, USR1 and so on. */
@@ -268,7 +268,7 @@ static int read_user(struct trc_reader *reader, int source, struct rd *rd)
         str_format(text, sizeof(text), "User Defined Value #%d", number);
         read_field(reader, rd, name, text, type);
     }
-    return rd_ok(rd) ? reader_tell(reader) : -1;
+    return rd_ok(rd) ? reader_emit(reader) : -1;
 }
 
 /* Skips the table of field names, which we already know. */
@@ -308,7 +308,7 @@ static int emit_output(struct trc_reader *reader, int tid, const char *line)
     build_begin(&reader->build, "output", EVENT_OUTPUT, TRC_HAPPENED);
     time_and_task(reader, reader->last_us, tid);
     text(reader, "OS", "Output String", line);
-    return reader_tell(reader);
+    return reader_emit(reader);
 }
 
 static int emit_line(struct trc_reader *reader, int tid, struct strbuf *line)

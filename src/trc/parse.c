@@ -305,7 +305,7 @@ static int parse_record(struct trc_reader *reader, struct cursor *cursor, const 
     if (cursor->bad)
         return -1;
     need(cursor, ";;");
-    return cursor->bad ? -1 : reader_tell(reader);
+    return cursor->bad ? -1 : reader_emit(reader);
 }
 
 static int line_of(const struct cursor *cursor)

@@ -21,7 +21,7 @@ struct trc_reader {
 };
 
 /* Passes the built event, on our clock, to the callback. Returns 0, or -1 if out of memory. */
-int reader_tell(struct trc_reader *reader);
+int reader_emit(struct trc_reader *reader);
 /* Adds a field with one TRC_INT to the event being built. */
 void reader_int(struct trc_reader *reader, const char *name, const char *text, long long value);
 

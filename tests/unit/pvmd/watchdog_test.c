@@ -77,12 +77,12 @@ static void tell_all(struct watchdog *watchdog, pid_t task)
         death_notices[i].to.port = listener_port;
     }
     watchdog_set_death_notices(watchdog, death_notices, 2);
-    watchdog_tell(watchdog, task, true);
+    watchdog_track(watchdog, task, true);
 }
 
 static void end_in_order(struct watchdog *watchdog, const struct host_dir *dir, pid_t task)
 {
-    watchdog_tell(watchdog, task, false);
+    watchdog_track(watchdog, task, false);
     kill(task, SIGKILL);
     waitpid(task, NULL, 0);
     dir_remove(dir, false);
@@ -330,11 +330,11 @@ static void test_many_processes(void)
                 for (;;)
                     pause();
             }
-            watchdog_tell(&watchdog, tasks[i], true);
+            watchdog_track(&watchdog, tasks[i], true);
         }
         for (int i = 0; i < COUNT; i += 3) {
-            watchdog_tell(&watchdog, tasks[i], false);
-            watchdog_tell(&watchdog, tasks[i], false);
+            watchdog_track(&watchdog, tasks[i], false);
+            watchdog_track(&watchdog, tasks[i], false);
         }
         (void)!write(pipe_fds[1], tasks, sizeof(tasks));
         for (;;)
