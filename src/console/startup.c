@@ -108,12 +108,6 @@ static void options_set(void)
     trace_usual();
 }
 
-static void print_reasons(void)
-{
-    for (const char *line = reason_lines(), *end; (end = strchr(line, '\n')); line = end + 1)
-        out_explain("%.*s", (int)(end - line), line);
-}
-
 /* The original's library has no such function. */
 int pvmi_hostfile(const char *path);
 #pragma weak pvmi_hostfile
@@ -122,7 +116,7 @@ static void hostfile_add(const char *path)
 {
     const int report = pvm_setopt(PvmAutoErr, 0);
     const int added = pvmi_hostfile ? pvmi_hostfile(path) : PvmNotImpl;
-    print_reasons();
+    reasons_explain();
     pvm_setopt(PvmAutoErr, report);
     if (added < 0)
         out_explain("%s: not added to the running virtual machine: %s", path, pvm_text(added));
@@ -149,7 +143,7 @@ static int daemon_start(const struct startup *startup, bool is_verbose)
     if (result < 0)
         pvm_perror((char *)"Console");
     else
-        print_reasons();
+        reasons_explain();
     return result < 0 ? result : 0;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The daemon's directory (D7): who gets it, what is refused, what is left. */
+/* The daemon's directory: locking, refusals and cleanup. */
 #include "os/dir.h"
 
 #include "tap.h"
@@ -35,7 +35,7 @@ static void here_is(const struct host_dir *dir, const char *wanted, const char *
     SAME_TEXT(target, wanted, what);
 }
 
-/* What makes a daemon one that programs can connect to. */
+/* A daemon counts as reachable only with a socket. */
 static void make_socket(const struct host_dir *dir)
 {
     int fd = open(dir->sock_path, O_WRONLY | O_CREAT, 0600);
@@ -192,7 +192,7 @@ static void test_here_races(void)
     OK(!exists(stays.vm_path), "the last one takes everything away");
 }
 
-/* Whoever holds the lock of the machine's directory may have been stopped. */
+/* The process that holds the lock of the machine's directory may have been stopped. */
 static void test_locked_for_ever(void)
 {
     struct host_dir dir;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * 64 nodes, 1,000 spawns of random size under each policy, held to a model that knows only who is
- * where: no node is lost, no place used twice, and what each machine promised about its nodes.
+ * where: no node is lost, no place used twice, and the guarantees of each policy about its nodes.
  */
 #include "base/rng.h"
 #include "pool/pool.h"
@@ -123,7 +123,7 @@ static void check_nodes(struct model *model, const struct group *group)
             tasks += (uint32_t)model->users[i][place];
         least = model->owner[i] && tasks < least ? tasks : least;
     }
-    claim(model, most <= least + 1); /* nobody shares more than he must */
+    claim(model, most <= least + 1); /* the load is balanced */
 }
 
 /* Why a spawn may be refused: the model agrees that there is no room. */

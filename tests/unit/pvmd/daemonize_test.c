@@ -15,7 +15,7 @@ enum { WAIT_MS = 10000 };
 static int out[2];  /* stdout of what is started; we are the starter */
 static int told[2]; /* the daemon: 'b' = begins, 'e' = saw the end of who stood in front of it */
 
-/* What the daemon does behind it: says |words|, then waits for the end of the other side. */
+/* Starts a daemon that reports the stages in |words|, then waits for its parent to end. */
 static pid_t start(bool is_held, const char *words)
 {
     if (pipe(out) < 0 || pipe(told) < 0)

@@ -46,7 +46,7 @@ static int fds_of_agent(void)
     return count;
 }
 
-/* What was left under |tid| is the same files as |fds|. */
+/* True if the descriptors deposited for |tid| are the same files as |fds|. */
 static bool has(uint32_t tid, const int fds[SHARE_FDS])
 {
     int got[SHARE_FDS];

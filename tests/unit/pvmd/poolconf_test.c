@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What command line and environment say of compute nodes, and which goes first. */
+/* The pool's options and variables, and their precedence. */
 #include "pvmd/poolconf.h"
 
 #include "base/str.h"
@@ -59,7 +59,7 @@ static void test_in_a_job(void)
     OK(settings.is_given, "which need not be asked for");
     settings = (struct pool_settings){0};
     poolconf_option(&settings, "-pool", "none", error);
-    SAME_TEXT(provider(false), "none", "unless he wants none");
+    SAME_TEXT(provider(false), "none", "unless the user wants none");
 }
 
 static void test_variables(void)

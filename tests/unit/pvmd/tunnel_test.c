@@ -113,7 +113,7 @@ static void test_bytes_and_ends(void)
     fill_up();
 }
 
-/* Who has said something to a stranger goes when nobody is there any more. */
+/* The sender closes its socket once the other end has rejected it. */
 static bool leave(void *context)
 {
     (void)context;

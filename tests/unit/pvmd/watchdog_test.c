@@ -26,7 +26,7 @@ static char tmp[] = "/tmp/pvm-unit-XXXXXX";
 static int listener = -1; /* where death notices go */
 static uint16_t listener_port;
 
-/* What a stand-in for a daemon does once it has a watchdog and a task. */
+/* The behaviour of a fake daemon once it has a watchdog and a task. */
 enum behaviour {
     DAEMON_RUNS,
     DAEMON_ENDS_IN_ORDER,
@@ -152,7 +152,7 @@ static void begin(struct story *story)
     close(ends[1]);
 }
 
-/* ---- what is seen from outside ---- */
+/* ---- observations ---- */
 
 static bool is_zombie(pid_t pid)
 {
