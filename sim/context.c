@@ -4,8 +4,7 @@
 
 #include "base/mem.h"
 #include "sim/world.h"
-
-enum { NOT_FOUND = -32 };
+#include "wire/status.h"
 
 struct holder {
     uint32_t tid;
@@ -48,7 +47,7 @@ static struct wish draw_wish(struct sim_task *task, struct rng *rng)
         return wish;
     wish.context = (uint32_t)holders->entries[rng_below(rng, holders->count)].key;
     const struct holder *holder = map_get(holders, wish.context);
-    wish.expected = holder->tid == task->tid ? 0 : NOT_FOUND;
+    wish.expected = holder->tid == task->tid ? 0 : STATUS_NOT_FOUND;
     if (wish.expected == 0)
         mem_free(map_remove(holders, wish.context));
     return wish;

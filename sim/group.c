@@ -4,8 +4,9 @@
 
 #include "base/mem.h"
 #include "sim/world.h"
+#include "wire/status.h"
 
-enum { DUP_GROUP = -18, NO_GROUP = -19, NOT_IN_GROUP = -20, NO_TASK = -31, BARRIER_SIZE = 2 };
+enum { BARRIER_SIZE = 2 };
 
 struct request {
     enum sim_group_what what;
@@ -97,7 +98,7 @@ static void joined(struct sim_task *task, uint32_t group, struct member *member,
 {
     const struct sim_groups *groups = groups_of(world_of(task));
     const bool is_sound = sim_tid_is_sound(world_of(task), task->tid);
-    if (member->is_in ? instance != DUP_GROUP : instance < 0)
+    if (member->is_in ? instance != STATUS_DUP_GROUP : instance < 0)
         sim_promise_broken(world_of(task), "%s joins a group: %d", task->proc->name,
                            (int)instance);
     for (size_t i = 0; i < groups->members.count && instance >= 0; i++) {
@@ -146,7 +147,8 @@ static void was_read(struct sim_task *task, const struct request *request,
 static void passed(struct sim_task *task, uint32_t group, int32_t status)
 {
     struct sim_groups *groups = groups_of(world_of(task));
-    if (status != 0 && status != NO_TASK && status != NO_GROUP && status != NOT_IN_GROUP)
+    if (status != 0 && status != STATUS_NO_TASK && status != STATUS_NO_GROUP &&
+        status != STATUS_NOT_IN_GROUP)
         sim_promise_broken(world_of(task), "%s was at a barrier: %d", task->proc->name,
                            (int)status);
     if (status != 0) {

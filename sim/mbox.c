@@ -5,10 +5,11 @@
 #include "base/mem.h"
 #include "core/replicated/mbox.h"
 #include "sim/world.h"
+#include "wire/status.h"
 
 #include <string.h>
 
-enum { BODY_BYTES_MAX = 4096, ID_BYTES = 8, NOT_FOUND = -32, NO_MEM = -10 };
+enum { BODY_BYTES_MAX = 4096, ID_BYTES = 8 };
 
 struct request {
     enum sim_mbox_what what;
@@ -166,9 +167,9 @@ static void own_answered(struct sim_task *task, struct own *own, const struct re
                          int32_t status, uint64_t id)
 {
     struct sim_world *world = world_of(task);
-    const int32_t wanted = request->what == SIM_MBOX_OWN_PUT || own->id ? 0 : NOT_FOUND;
+    const int32_t wanted = request->what == SIM_MBOX_OWN_PUT || own->id ? 0 : STATUS_NOT_FOUND;
     own->asked--;
-    if (status == NO_MEM)
+    if (status == STATUS_NO_MEM)
         return;
     if (status != wanted)
         sim_promise_broken(world, "%s: its own mailbox says %d, wanted %d", task->proc->name,
@@ -205,7 +206,7 @@ static void bag_put(struct sim_task *task, uint64_t id, int32_t status)
         mboxes->items_put++;
     if (status >= 0 && item)
         item->is_put = true;
-    else if (status != NO_MEM)
+    else if (status != STATUS_NO_MEM)
         sim_promise_broken(world_of(task), "%s cannot put into the bag: %d", task->proc->name,
                            (int)status);
 }

@@ -2,8 +2,8 @@
 /* Compute nodes given and taken back: see the header. */
 #include "sim/pool.h"
 
-#include "core/status.h"
 #include "sim/shell.h"
+#include "wire/status.h"
 
 enum { OPEN_US = 300, ALLOCATE_US = 2000 };
 

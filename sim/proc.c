@@ -8,6 +8,7 @@
 #include "sim/shell.h"
 #include "sim/task.h"
 #include "sim/world.h"
+#include "wire/status.h"
 
 #include <string.h>
 
@@ -19,7 +20,6 @@ enum {
     BEGIN_US = 500,       /* until the program says its first word */
     REAP_US = 300         /* at most, from the end of a process to the daemon's knowing */
 };
-enum { PVM_NO_FILE = -7, PVM_OUT_OF_RES = -27 };
 enum { SIGNAL_KILL = 9, SIGNAL_TERM = 15 };
 
 /* ---- queues of frames ---- */
@@ -551,7 +551,7 @@ static void birth_run(struct sim_world *world, struct sim_event *event)
         return;
     }
     if (!birth->program || birth->fails) {
-        core.status = birth->program ? PVM_OUT_OF_RES : PVM_NO_FILE;
+        core.status = birth->program ? STATUS_OUT_OF_RES : STATUS_NO_FILE;
         core.text = birth->program ? "no process slots" : "no such file";
     } else {
         char name[64];

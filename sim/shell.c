@@ -4,11 +4,11 @@
 #include "sim/shell.h"
 
 #include "base/mem.h"
-#include "core/status.h"
 #include "sim/pool.h"
 #include "sim/proc.h"
 #include "sim/starter.h"
 #include "sim/world.h"
+#include "wire/status.h"
 
 #include <string.h>
 

@@ -5,11 +5,11 @@
 #include "base/mem.h"
 #include "sim/shell.h"
 #include "sim/world.h"
+#include "wire/status.h"
 
 #include <string.h>
 
 enum { RESOLVE_US = 500, START_MS = 20, START_JITTER_MS = 20, START_FAIL_MS = 30 };
-enum { PVM_NO_HOST = -6, PVM_CANT_START = -29 };
 
 /* ---- names ---- */
 
@@ -33,7 +33,7 @@ static void lookup_run(struct sim_world *world, struct sim_event *event)
     struct wire_address address = {.port = 0};
     uint8_t ip[16];
     if (str_has_prefix(lookup->name, "nowhere")) {
-        core.status = PVM_NO_HOST;
+        core.status = STATUS_NO_HOST;
         core.text = "no such host";
     } else {
         sim_net_address(sim_net_place(&world->net, lookup->name), ip);
@@ -126,7 +126,7 @@ static void start_run(struct sim_world *world, struct sim_event *event)
     struct strbuf line;
     strbuf_init(&line);
     if (start->fault == SIM_START_FAILS) {
-        core.status = PVM_CANT_START;
+        core.status = STATUS_CANT_START;
         core.text = "connection refused";
     } else {
         const struct sim_host *host = start_daemon(world, start);
@@ -134,7 +134,7 @@ static void start_run(struct sim_world *world, struct sim_event *event)
             write_answer(host, &line);
         if (answer_parse(strbuf_text(&line), &core.answer, addresses, ips, &core.status) < 0) {
             sim_promise_broken(world, "answer line is not understood: %s", strbuf_text(&line));
-            core.status = PVM_CANT_START;
+            core.status = STATUS_CANT_START;
         }
     }
     map_remove(&starter->starts, start->ticket);

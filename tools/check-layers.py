@@ -58,7 +58,7 @@ def problem_of(layer, path, quote, target, allowed, pure, public):
     other = target.split("/", 1)[0]
     if other not in allowed:
         return "unknown layer in \"%s\"" % target
-    if other not in allowed[layer]:
+    if not {other, target} & allowed[layer]:
         return "%s may not use %s" % (layer, other)
     if not any((folder_of(other).parent / (target + end)).exists() for end in ("", ".in")):
         return "no such header: %s" % target

@@ -17,12 +17,12 @@
 
 #include "base/arena.h"
 #include "base/buf.h"
-#include "client/errors.def"
 #include "client/reason.h"
-#include "client/tids.h"
+#include "wire/errors.def"
 #include "wire/frame.h"
 #include "wire/msg_desc.h"
 #include "wire/msgs.h"
+#include "wire/reserved.h"
 
 #include <stdarg.h>
 #include <stdbool.h>
@@ -30,7 +30,7 @@
 
 /* CLIENT_PvmBadParam and so on: the numbers of pvm3.h, which a pure layer does not include. */
 enum client_error {
-#define CLIENT_ERROR(name, code, text) CLIENT_##name = code,
+#define CLIENT_ERROR(name, status, code, text) CLIENT_##name = code,
     ERROR_TABLE(CLIENT_ERROR)
 #undef CLIENT_ERROR
 };

@@ -9,7 +9,7 @@
 const char *client_error_text(int code)
 {
     switch (code) {
-#define ERROR_CASE(name, number, text)                                                             \
+#define ERROR_CASE(name, status, number, text)                                                     \
     case number:                                                                                   \
         return text;
         ERROR_TABLE(ERROR_CASE)

@@ -157,8 +157,6 @@ static void read_spawned(struct rd *rd, struct arena *arena, struct message *ans
 
 /* ---- which ---- */
 
-#define SM_FIRST ((int)0x80040001u) /* SM_SPAWN, CST-17 */
-
 static const struct rule {
     enum message_type question;
     int tag;
@@ -166,11 +164,11 @@ static const struct rule {
     void (*write)(struct wr *wr, const struct message *request);
     void (*read)(struct rd *rd, struct arena *arena, struct message *answer);
 } rules[] = {
-    {TM_SPAWN, SM_FIRST + 0, TM_SPAWNED, write_spawn, read_spawned},
-    {TM_TASKS, SM_FIRST + 3, TM_TASKLIST, write_where, read_tasks},
-    {TM_CONFIG, SM_FIRST + 4, TM_HOSTS, write_nothing, read_hosts},
-    {TM_ADDHOSTS, SM_FIRST + 5, TM_ADDED, write_addhosts, read_added},
-    {TM_DELHOSTS, SM_FIRST + 6, TM_DELETED, write_delhosts, read_deleted},
+    {TM_SPAWN, TAG_SERVICE_FIRST + 0, TM_SPAWNED, write_spawn, read_spawned},
+    {TM_TASKS, TAG_SERVICE_FIRST + 3, TM_TASKLIST, write_where, read_tasks},
+    {TM_CONFIG, TAG_SERVICE_FIRST + 4, TM_HOSTS, write_nothing, read_hosts},
+    {TM_ADDHOSTS, TAG_SERVICE_FIRST + 5, TM_ADDED, write_addhosts, read_added},
+    {TM_DELHOSTS, TAG_SERVICE_FIRST + 6, TM_DELETED, write_delhosts, read_deleted},
 };
 
 static const struct rule *rule_of(int key, bool is_tag)

@@ -3,7 +3,7 @@
 #include "client/queue.h"
 
 #include "client/queue_index.h"
-#include "client/tids.h"
+#include "wire/reserved.h"
 
 void queue_init(struct queue *queue)
 {

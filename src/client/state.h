@@ -12,7 +12,6 @@
 #include "client/msg.h"
 #include "client/queue.h"
 
-enum { ENCODING_XDR = 0x10000000, ENCODING_IN_PLACE = 0x20000000, ENCODING_TRACE = 0x40000000 };
 enum { MSG_COPIED_BYTES = 2048 }; /* up to here a copy is cheaper than a frame or a pinned buffer */
 
 /* ---- seq.c: what is known of one other task (or a daemon) ---- */

@@ -3,7 +3,7 @@
 #include "console/console.h"
 
 #include "base/mem.h"
-#include "base/tid.h"
+#include "wire/tid.h"
 #include "console/events.h"
 
 #include <stdio.h>

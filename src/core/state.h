@@ -25,7 +25,6 @@
 #include "core/replicated/mbox.h"
 #include "core/replicated/service.h"
 #include "core/replicated/shm_barrier.h"
-#include "core/status.h"
 #include "core/tasks/context.h"
 #include "core/tasks/ended.h"
 #include "core/tasks/launch.h"
@@ -36,6 +35,7 @@
 #include "core/timer.h"
 #include "detect/detect.h"
 #include "log/log.h"
+#include "wire/status.h"
 
 enum node_state {
     NODE_CREATED,  /* before EVENT_START */

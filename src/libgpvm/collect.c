@@ -12,7 +12,7 @@
  */
 #include "libgpvm/plain.h"
 
-#include "base/tid.h"
+#include "wire/tid.h"
 #include "libpvm/error.h"
 #include "libpvm/group.h"
 

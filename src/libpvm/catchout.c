@@ -22,8 +22,6 @@
 /* pvm3.h says so only to those who included <stdio.h> before it. */
 int pvm_catchout(FILE *file);
 
-enum { OUTPUT_END = 0, OUTPUT_SPAWNED = -1, OUTPUT_NEW = -2 };
-
 /* One task whose output comes here. */
 struct source {
     int tid;
@@ -162,7 +160,7 @@ void output_message(struct client *client)
         return;
     if (head[1] > 0) {
         output_bytes(client, source, head[1]);
-    } else if (head[1] == OUTPUT_END) {
+    } else if (head[1] == OUTPUT_EOF) {
         if (source->line.length)
             write_line(source);
         source->has_ended = true;

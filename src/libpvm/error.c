@@ -26,7 +26,7 @@ char *pvm_errlist[ERROR_TEXTS] = {[1] = "Error 1",
                                   [9] = "Error 9",
                                   [11] = "Error 11",
                                   [13] = "Error 13",
-#define ERROR_ROW(name, code, text) [-(code)] = text,
+#define ERROR_ROW(name, status, code, text) [-(code)] = text,
                                   ERROR_TABLE(ERROR_ROW)
 #undef ERROR_ROW
 };

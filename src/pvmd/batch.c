@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
-#include "core/status.h"
+#include "wire/status.h"
 #include "os/command.h"
 
 #include <string.h>

@@ -3,7 +3,7 @@
 #include "pvmd/daemon.h"
 
 #include "base/str.h"
-#include "core/status.h"
+#include "wire/status.h"
 #include "crypto/crypto.h"
 #include "os/starter_ssh.h"
 #include "pvmd/batch.h"

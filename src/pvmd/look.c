@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/report.h"
-#include "core/status.h"
+#include "wire/status.h"
 #include "os/command.h"
 #include "os/spawn.h"
 

@@ -3,7 +3,7 @@
 #include "pvmd/share.h"
 
 #include "base/mem.h"
-#include "core/status.h"
+#include "wire/status.h"
 #include "os/clock.h"
 #include "pvmd/barrier.h"
 #include "pvmd/share_state.h"

@@ -6,7 +6,7 @@
 #include "pvmd/share_state.h"
 
 #include "base/mem.h"
-#include "base/tid.h"
+#include "wire/tid.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
-#include "core/status.h"
+#include "wire/status.h"
 #include "os/expand.h"
 #include "pvmd/arch.h"
 #include "pvmd/node_listener.h"

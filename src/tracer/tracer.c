@@ -2,8 +2,8 @@
 /* tracer(1) registers as the tracer of the virtual machine and writes the events of all tasks to a
  * trace file. Its commands change the trace settings of running tasks. */
 #include "base/str.h"
-#include "base/tid.h"
 #include "base/version.h"
+#include "wire/tid.h"
 #include "tracer/hosts.h"
 #include "tracer/sink.h"
 

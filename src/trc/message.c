@@ -4,8 +4,8 @@
 
 #include "base/mem.h"
 #include "base/str.h"
-#include "base/tid.h"
 #include "wire/packed.h"
+#include "wire/tid.h"
 #include "wire/trace.h"
 
 #include <string.h>

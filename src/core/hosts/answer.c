@@ -2,7 +2,7 @@
 /* The answer line of a new daemon and the arguments it was started with: see the header. */
 #include "core/hosts/answer.h"
 
-#include "core/status.h"
+#include "wire/status.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -10,8 +10,8 @@
 
 #include "base/list.h"
 #include "base/map.h"
-#include "base/tid.h"
 #include "wire/msgs.h"
+#include "wire/tid.h"
 
 struct host {
     struct list link;      /* in the table by number, or in hosts_change.removed */

@@ -8,8 +8,9 @@
 #include "core/messages/mcast.h"
 #include "core/messages/service_msg.h"
 #include "core/messages/unknown_host.h"
+#include "wire/reserved.h"
 
-enum { ENCODING_XDR = 0x10000000, INT_BYTES = 4 };
+enum { INT_BYTES = 4 };
 
 /* ---- to a task of this host ---- */
 

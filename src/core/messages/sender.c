@@ -3,7 +3,7 @@
 #include "core/messages/sender.h"
 
 #include "base/mem.h"
-#include "base/tid.h"
+#include "wire/tid.h"
 
 /* Maps hold pointers; sequences are 64 bits wide, so each gets a place of its own. */
 struct last_message {

@@ -10,8 +10,6 @@
 #include "core/tasks/manager.h"
 #include "core/tasks/tasker.h"
 
-enum { ENCODING_XDR = 0x10000000 };
-
 /* ---- read ---- */
 
 /* Who may say what, and who takes it. SERVICE_COUNT: whoever does, the taker judges. */

@@ -12,6 +12,7 @@
 #include "base/list.h"
 #include "wire/frame.h"
 #include "wire/packed.h"
+#include "wire/reserved.h"
 
 struct node;
 struct task;
@@ -23,7 +24,7 @@ enum {
 
 /* CST-17: the numbers of SM_SPAWN and so on, from 0x80040001 on. */
 enum service_msg_tag {
-    SM_SPAWN = -0x7ffbffff,
+    SM_SPAWN = TAG_SERVICE_FIRST,
     SM_EXEC,
     SM_EXECACK,
     SM_TASK,

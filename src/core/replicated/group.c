@@ -5,8 +5,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/mem.h"
-#include "base/tid.h"
-#include "core/status.h"
+#include "wire/status.h"
+#include "wire/tid.h"
 
 #include <string.h>
 

@@ -6,9 +6,9 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/mem.h"
-#include "base/tid.h"
 #include "core/replicated/mbox_state.h"
-#include "core/status.h"
+#include "wire/status.h"
+#include "wire/tid.h"
 
 #include <string.h>
 

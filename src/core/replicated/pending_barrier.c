@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "core/status.h"
+#include "wire/status.h"
 
 #define MILLISECOND_NS UINT64_C(1000000)
 

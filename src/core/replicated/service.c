@@ -9,11 +9,12 @@
 #include "core/tasks/place.h"
 #include "core/tasks/spawn.h"
 #include "wire/packed.h"
+#include "wire/reserved.h"
 
 #include <string.h>
 
 /* In a mailbox a message is: tid of who put it, message head, body (client/mbox.c). */
-enum { ENCODING_XDR = 0x10000000, BODY_HEAD_BYTES = 4 + MESSAGE_HEAD_BYTES };
+enum { BODY_HEAD_BYTES = 4 + MESSAGE_HEAD_BYTES };
 
 static const struct {
     const char *class; /* CST-11 */

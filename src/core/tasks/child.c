@@ -12,8 +12,6 @@
 
 #include <string.h>
 
-#define TAG_OUTPUT ((int32_t)UINT32_C(0x80030005)) /* TC_OUTPUT, CST-17 */
-
 struct child *child_create(struct node *node, struct task *task)
 {
     struct child *child = mem_calloc(1, sizeof(*child));

@@ -9,14 +9,13 @@
 #define CORE_TASKS_CHILD_H
 
 #include "core/state.h"
+#include "wire/reserved.h"
 
 enum {
     OUTPUT_PIECE_BYTES_MAX = 3999, /* in one message, as ever (INT-11) */
     OUTPUT_LINE_BYTES_MAX = 960    /* a longer line is cut for the log */
 };
 
-/* Second int of an output message. */
-enum { OUTPUT_EOF = 0, OUTPUT_SPAWNED = -1, OUTPUT_NEW = -2 };
 /* A sink with such a tag gets OUTPUT_EOF when the process has ended, with its wait status behind
  * (TO_STATUS_FIRST of pvmproto.h). The tag asks for it because descendants inherit the tag. */
 enum { OUTPUT_STATUS_TAG_FIRST = -0x60000000, OUTPUT_STATUS_TAG_LAST = -0x50000001 };

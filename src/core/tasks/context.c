@@ -3,8 +3,8 @@
 #include "core/tasks/context.h"
 
 #include "base/mem.h"
-#include "base/tid.h"
-#include "core/status.h"
+#include "wire/status.h"
+#include "wire/tid.h"
 
 enum { SYSTEM_CONTEXT_MIN = 0x7fff6 }; /* CST-12 */
 

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
-#include "core/status.h"
+#include "wire/status.h"
 
 /*
  * The life of a task. |bound|: it ends with its process, as a child does that enrolled itself; not

@@ -12,10 +12,10 @@
 
 #include "base/list.h"
 #include "base/map.h"
-#include "base/tid.h"
 #include "core/messages/sender.h"
 #include "core/timer.h"
 #include "wire/msgs.h"
+#include "wire/tid.h"
 
 struct conn;
 struct child;

@@ -12,7 +12,7 @@ static struct client *new_client(void)
 
 static void errors(void)
 {
-#define SAME_NUMBER(name, code, text) same &= name == CLIENT_##name;
+#define SAME_NUMBER(name, status, code, text) same &= name == CLIENT_##name;
     int same = 1;
     ERROR_TABLE(SAME_NUMBER)
     OK(same, "the numbers of errors are those of pvm3.h");

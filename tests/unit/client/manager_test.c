@@ -6,8 +6,8 @@
 #include "room.h"
 
 #include "base/rng.h"
-#include "client/tids.h"
 #include "wire/packed.h"
+#include "wire/reserved.h"
 
 #define SM_FIRST ((int)0x80040001u)
 enum { SPAWN, TASKS = 3, CONFIG, ADDHOST, DELHOST };

@@ -2,7 +2,7 @@
 /* Contexts that are given out: whose they are, how long, how many. */
 #include "core/tasks/context.h"
 
-#include "core/status.h"
+#include "wire/status.h"
 #include "tap.h"
 
 enum { ALICE = 0x40001, BOB = 0x40002 };

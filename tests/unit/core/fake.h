@@ -10,9 +10,9 @@
 #ifndef TESTS_UNIT_CORE_FAKE_H
 #define TESTS_UNIT_CORE_FAKE_H
 
-#include "base/tid.h"
 #include "core/node.h"
-#include "core/status.h"
+#include "wire/status.h"
+#include "wire/tid.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -7,8 +7,8 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "base/tid.h"
-#include "core/status.h"
+#include "wire/status.h"
+#include "wire/tid.h"
 #include "tap.h"
 
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "core/status.h"
+#include "wire/status.h"
 #include "tap.h"
 
 #include <stdlib.h>

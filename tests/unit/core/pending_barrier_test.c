@@ -2,7 +2,7 @@
 /* How the master counts who has called: first counts, repeated words, members that are lost. */
 #include "core/replicated/pending_barrier.h"
 
-#include "core/status.h"
+#include "wire/status.h"
 #include "tap.h"
 
 #define SECOND UINT64_C(1000000000)

@@ -2,8 +2,8 @@
 /* The table of tasks: tids, the life of a task, flags. */
 #include "core/tasks/task.h"
 
-#include "core/status.h"
 #include "core/tasks/child.h"
+#include "wire/status.h"
 #include "tap.h"
 
 static uint32_t taken;

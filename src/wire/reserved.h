@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The addresses that the library itself uses: its context (CST-12) and its tags (CST-17).
- */
-#ifndef CLIENT_TIDS_H
-#define CLIENT_TIDS_H
+/* Numbers that the interface reserves: encodings, the library's context (CST-12) and its tags
+ * (CST-17). Programs find them in pvm3.h and pvmproto.h, which pure layers do not include. */
+#ifndef WIRE_RESERVED_H
+#define WIRE_RESERVED_H
 
-#include "base/tid.h"
+#include "wire/tid.h"
+
+/* Any other encoding in a message head is the data signature of raw data. */
+enum { ENCODING_XDR = 0x10000000, ENCODING_IN_PLACE = 0x20000000, ENCODING_TRACE = 0x40000000 };
 
 enum { TID_CONTEXT_CONTROL = 0x7ffff }; /* TC: messages between libraries, output of tasks */
 
@@ -20,5 +22,10 @@ enum { TID_CONTEXT_CONTROL = 0x7ffff }; /* TC: messages between libraries, outpu
 #define TAG_CONTROL_SETTRCOPT (TAG_CONTROL_FIRST + 8)
 #define TAG_CONTROL_SIBLINGS (TAG_CONTROL_FIRST + 11)
 #define TAG_CONTROL_LAST (TAG_CONTROL_FIRST + 11)
+
+enum { TAG_SERVICE_FIRST = -0x7ffbffff }; /* 0x80040001: SM_SPAWN */
+
+/* The second int of an output message, unless it is a count of bytes. */
+enum { OUTPUT_EOF = 0, OUTPUT_SPAWNED = -1, OUTPUT_NEW = -2 };
 
 #endif

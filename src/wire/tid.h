@@ -4,8 +4,8 @@
  * these bit 17 says that the task is on a compute node of a multiprocessor: then three bits are its
  * place there and 14 its node (docs/mpp.md). Library and daemon both decide by this file.
  */
-#ifndef BASE_TID_H
-#define BASE_TID_H
+#ifndef WIRE_TID_H
+#define WIRE_TID_H
 
 #include <stdbool.h>
 #include <stdint.h>
