@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Who is measured and how each plays: this project, the original PVM, two MPIs, UCX, libfabric's
-own benchmark, the floors.
+"""Runs the measures for each contestant: this project, the original PVM, two MPIs, UCX, libfabric's
+own benchmark, and the floors.
 
-play(measure, scale) gives {metric: value}, or None where a contestant has no part in a measure; the
-method is the one named after the measure's kind. absent() says why somebody is not here. A virtual
-machine lives for one play and is gone after it; pvmtest.Machine sees to that.
+play(measure, scale) returns {metric: figure} from the method named after the measure's kind. It
+raises Lacking or Failed otherwise. Each call starts and removes its own virtual machine.
 """
 import contextlib
+import dataclasses
 import glob
+import math
 import os
 import pathlib
 import re
@@ -26,18 +27,19 @@ STEP_S = 150
 MEET_S = 20
 SETTLE_S = 1
 UCX_PORT = 13337
-# The network of the nodes, which all contestants are told to use, and where it is on this machine.
+# All contestants use this provider and this interface as the network of the compute nodes.
 FABRIC = "tcp;ofi_rxm"
 ON_LOOPBACK = {"FI_TCP_IFACE": "lo"}
 COMPILER = ["-D_GNU_SOURCE", "-std=c11", "-O2"]
+CORES = sorted(os.sched_getaffinity(0))
 
 
 class Failed(Exception):
-    """A contestant could not do what was asked; the text says what was seen."""
+    """A program of a contestant failed; the text has its last words."""
 
 
 class Lacking(Failed):
-    """A program of the rivals that a measure needs is not installed."""
+    """The contestant cannot run this measure here, mostly because a program is not installed."""
 
 
 def need(*programs):
@@ -45,18 +47,33 @@ def need(*programs):
         raise Lacking(missing(*programs))
 
 
-def run(command, **options):
-    """Standard output of a command that ended well."""
+def failure_of(name, status, text):
+    lines = [line for line in text.splitlines() if line.strip("-= ")]
+    return Failed(f"{name}: exit {status}: {lines[-1] if lines else 'no output'}")
+
+
+def stop(process):
+    """SIGTERM comes first, so that mpirun ends its ranks."""
+    process.terminate()
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        process.wait(MEET_S)
+    process.kill()
+
+
+def run(command, stdin=subprocess.DEVNULL, **options):
+    """Returns the standard output of a command, or raises Failed."""
     name = pathlib.Path(command[0]).name
-    try:
-        done = subprocess.run(command, timeout=STEP_S, text=True, stdin=subprocess.DEVNULL,
-                              capture_output=True, check=False, **options)
-    except subprocess.TimeoutExpired as late:
-        raise Failed(f"{name}: not done after {STEP_S} s") from late
-    if done.returncode != 0:
-        words = (done.stderr or done.stdout).strip().splitlines()
-        raise Failed(f"{name}: exit {done.returncode}: {words[-1] if words else 'no words'}")
-    return done.stdout
+    with subprocess.Popen(command, text=True, stdin=stdin, stdout=subprocess.PIPE,
+                          stderr=subprocess.PIPE, **options) as process:
+        try:
+            out, err = process.communicate(timeout=STEP_S)
+        except subprocess.TimeoutExpired as late:
+            raise Failed(f"{name}: not done after {STEP_S} s") from late
+        finally:
+            stop(process)
+    if process.returncode != 0:
+        raise failure_of(name, process.returncode, err or out)
+    return out
 
 
 def values(text):
@@ -71,7 +88,7 @@ def missing(*programs):
 
 
 def listens(port):
-    """Somebody does at that TCP port."""
+    """Returns whether a process listens on that TCP port."""
     ends = [pathlib.Path("/proc/net", name) for name in ("tcp", "tcp6")]
     return any(re.search(f":{port:04X} 0+:0000 0A", end.read_text()) for end in ends
                if end.exists())
@@ -95,17 +112,25 @@ def netpipe_arguments(chunk, out):
 
 
 def node_words(size, scale):
-    """A connection is made, and a library loaded, while it gets warm."""
+    """The long warm-up covers loading libfabric and connecting."""
     return [f"size={size}", "mode=psend", f"ms={scale['ms']}", f"warm={scale['meet_ms']}"]
 
 
 def netpipe_results(out):
-    """{size: µs} of a file that NetPIPE wrote: "bytes Mbit/s seconds"."""
+    """{size: µs} of a file that NetPIPE wrote: "bytes Mibit/s seconds". The rate has more digits
+    than the time."""
     rows = [line.split() for line in out.read_text().splitlines()] if out.exists() else []
-    found = {row[0]: float(row[2]) * 1e6 for row in rows if len(row) == 3}
+    found = {row[0]: int(row[0]) * 8e6 / (float(row[1]) * 2 ** 20) for row in rows
+             if len(row) == 3 and 0 < float(row[1]) < math.inf}
     if not found:
         raise Failed("NetPIPE wrote no result")
     return found
+
+
+def milliseconds(action):
+    begin = time.monotonic()
+    action()
+    return {"ms": (time.monotonic() - begin) * 1e3}
 
 
 class Contestant:
@@ -115,16 +140,34 @@ class Contestant:
         self.work.mkdir()
 
     def absent(self):
+        """Returns the reason why the contestant cannot run on this machine, or None."""
         return None
 
+    def takes_part(self, measure):
+        return self.name in measure.who
+
     def play(self, measure, scale):
-        method = getattr(self, "play_" + measure.kind, None)
-        if self.name not in measure.who or not method:
-            return None
+        if self.absent():
+            raise Lacking(self.absent())
         try:
-            return method(measure, scale)
+            if callable(measure.kind):
+                return measure.kind(self, measure, scale)
+            return self.play_kind(measure, scale)
         except pvmtest.Failure as failure:
             raise Failed(str(failure)) from failure
+
+    def play_kind(self, measure, scale):
+        return getattr(self, "play_" + measure.kind)(measure, scale)
+
+    def play_busy(self, measure, scale):
+        """Runs a pattern while one other process computes, for as long as this one lives."""
+        loop = f"while kill -0 {os.getpid()}; do :; done"
+        with subprocess.Popen(["/bin/sh", "-c", loop], start_new_session=True) as neighbour:
+            try:
+                words = f"{measure.words} neighbour={neighbour.pid}"
+                return self.play_patterns(dataclasses.replace(measure, words=words), scale)
+            finally:
+                neighbour.kill()
 
     def compile(self, target, sources, *more, compiler="cc"):
         path = self.work / target
@@ -134,12 +177,13 @@ class Contestant:
 
 
 class Floor(Contestant):
-    """What the machine itself needs."""
+    """The machine itself, without a library."""
 
-    def play(self, measure, scale):
-        if not measure.floor:
-            return None
-        program = self.compile("floor", ["floor.c"])
+    def takes_part(self, measure):
+        return bool(measure.floor) or super().takes_part(measure)
+
+    def play_kind(self, measure, scale):
+        program = self.compile("floor", ["floor.c"], "-pthread")
         ms = scale["asleep_ms" if measure.floor == "wake" else "ms"]
         words = measure.floor.format(**scale).split()
         return values(run([program, *words], env=dict(os.environ, MS=str(ms))))
@@ -151,9 +195,10 @@ class Ucx(Contestant):
     def absent(self):
         return missing("ucx_perftest")
 
-    def play(self, measure, scale):
-        if not measure.ucx:
-            return None
+    def takes_part(self, measure):
+        return bool(measure.ucx)
+
+    def play_kind(self, measure, scale):
         size = int(measure.ucx.split()[-1])
         repeats = max(20, min(scale["ucx"] // 20, scale["ucx"] * 50 // size))
         command = ["ucx_perftest", "-p", str(UCX_PORT)]
@@ -174,8 +219,8 @@ class Ucx(Contestant):
 
 
 class Pingpong(Contestant):
-    """fi_pingpong plays all of its sizes in a row: with the first it makes the connection."""
-    PORT = 47592  # its own
+    """fi_pingpong runs all of its sizes, because the first one includes the time to connect."""
+    PORT = 47592  # its default
 
     def absent(self):
         return missing("fi_pingpong")
@@ -200,13 +245,32 @@ class Pingpong(Contestant):
 
 
 class Mpi(Contestant):
-    def __init__(self, name, work, kind, netpipe, arguments, one_core):
+    """The launcher always gets |arguments|, inside one host also |local|, and |yielding| when ranks
+    share a core."""
+    BINDING = {"pin=spread": "core", "pin=none": "none", "pin=one": "none"}
+
+    def __init__(self, name, work, kind, netpipe, arguments=(), local=(), yielding=()):
         super().__init__(name, work)
         self.launcher, self.compiler, self.netpipe = f"mpirun.{kind}", f"mpicc.{kind}", netpipe
-        self.arguments, self.one_core = arguments, one_core
+        self.arguments, self.local, self.yielding = arguments, local, yielding
 
     def absent(self):
         return missing(self.launcher)
+
+    def patterns(self):
+        need(self.compiler)
+        return self.compile("patterns", ["patterns.c", "collectives.c", "world_mpi.c"],
+                            compiler=self.compiler)
+
+    def mpirun(self, words):
+        """Returns the launcher's command for the n= and pin= among |words|."""
+        count = next((word[2:] for word in words if word.startswith("n=")), "2")
+        more = next((["--bind-to", self.BINDING[w]] for w in words if w in self.BINDING), [])
+        if "pin=one" in words or int(count) > len(CORES):
+            if not self.yielding:
+                raise Lacking("it cannot yield to ranks on the same core")
+            more = ["--bind-to", "none", *self.yielding]
+        return [self.launcher, *self.arguments, *self.local, *more, "-np", count]
 
     def play_netpipe(self, measure, scale):
         need(self.netpipe)
@@ -214,25 +278,30 @@ class Mpi(Contestant):
         for chunk in scale["netpipe"]:
             out = self.work / "out"
             out.unlink(missing_ok=True)
-            run([self.launcher, *self.arguments, "-np", "2", self.netpipe,
+            run([*self.mpirun(measure.command(scale)), self.netpipe,
                  *netpipe_arguments(chunk, out)], cwd=self.work)
             found.update(netpipe_results(out))
         return found
 
     def play_patterns(self, measure, scale):
-        need(self.compiler)
-        program = self.compile("patterns", ["patterns.c", "world_mpi.c"], compiler=self.compiler)
-        command = measure.command(scale)
-        count = next(word[2:] for word in command if word.startswith("n="))
-        more = self.one_core if "pin=one" in command else []
-        return values(run([self.launcher, *self.arguments, *more, "-np", count, program, *command],
-                          cwd=self.work))
+        words = measure.command(scale)
+        return values(run([*self.mpirun(words), self.patterns(), *words], cwd=self.work))
 
-    play_eight = play_patterns  # it has one host here; PVM has eight
+    play_eight = play_patterns  # MPI has one host here; PVM has eight
+
+    def play_job(self, measure, scale):
+        self.patterns()
+        return milliseconds(lambda: self.play_patterns(measure, scale))
+
+    def play_spawn(self, measure, scale):
+        """Standard input stays open, so that the launcher forwards nothing to an ended rank."""
+        command = [self.launcher, *self.arguments, "-np", measure.command(scale)[1], "/bin/true"]
+        reader, writer = os.pipe()
+        with open(reader, "rb") as silent, open(writer, "wb"):
+            return milliseconds(lambda: run(command, silent))
 
     def play_nodes(self, measure, scale):
-        need(self.compiler)
-        program = self.compile("patterns", ["patterns.c", "world_mpi.c"], compiler=self.compiler)
+        program = self.patterns()
         command = [self.launcher, *self.arguments, "--mca", "pml", "cm", "--mca", "mtl", "ofi",
                    "--mca", "mtl_ofi_provider_include", FABRIC, "-np", "2", program]
         env = dict(os.environ, **ON_LOOPBACK)
@@ -241,14 +310,14 @@ class Mpi(Contestant):
 
 
 class Pvm(Contestant):
-    """NPpvm is Debian's unmodified binary; LD_LIBRARY_PATH says whose library it gets."""
+    """NPpvm is Debian's unmodified binary; LD_LIBRARY_PATH selects its library."""
 
     def __init__(self, name, work, build, tree):
         super().__init__(name, work)
         self.build, self.tree, self.more = build, tree, {}
 
     def machine(self, hosts=1):
-        """In a with statement: a running machine; tasks of its host i have environments[i]."""
+        """A context manager for a running machine. Tasks of host i use its environments[i]."""
         raise NotImplementedError
 
     def program(self, source, *more):
@@ -256,28 +325,44 @@ class Pvm(Contestant):
         return self.compile(source, [source + ".c", *more], f"-I{self.tree.include}", f"-L{lib}",
                             f"-L{lib.parent}/libgpvm", "-lgpvm3", "-lpvm3")
 
+    def patterns(self):
+        return self.program("patterns", "collectives.c", "world_pvm.c")
+
     def task(self, machine, command):
         outcome = machine.run(command, STEP_S, env=dict(machine.env, **self.more))
         if outcome.status != 0:
-            words = (outcome.err or outcome.out).strip().splitlines()
-            raise Failed(f"{pathlib.Path(command[0]).name}: exit {outcome.status}: "
-                         f"{words[-1] if words else 'no words'}")
+            raise failure_of(pathlib.Path(command[0]).name, outcome.status,
+                             outcome.err or outcome.out)
         return values(outcome.out)
 
-    def play_patterns(self, measure, scale):
-        program = self.program("patterns", "world_pvm.c")
-        with self.machine() as machine:
+    def run_program(self, program, measure, scale, hosts=1):
+        with self.machine(hosts) as machine:
             return self.task(machine, [program, *measure.command(scale)])
+
+    def play_patterns(self, measure, scale):
+        return self.run_program(self.patterns(), measure, scale)
 
     def play_eight(self, measure, scale):
-        program = self.program("patterns", "world_pvm.c")
-        with self.machine(8) as machine:
-            return self.task(machine, [program, *measure.command(scale)])
+        return self.run_program(self.patterns(), measure, scale, 8)
 
     def play_spawn(self, measure, scale):
-        program = self.program("spawner")
-        with self.machine() as machine:
-            return self.task(machine, [program, *measure.command(scale)])
+        return self.run_program(self.program("spawner"), measure, scale)
+
+    def play_growth(self, measure, scale):
+        return self.run_program(self.program("growth"), measure, scale)
+
+    def play_hosts(self, measure, scale):
+        return self.run_program(self.program("adder"), measure, scale)
+
+    def play_job(self, measure, scale):
+        """Includes the start and the halt of the daemon, as the time of mpirun does."""
+        program = self.patterns()
+
+        def job():
+            with self.machine() as machine:
+                self.task(machine, [program, *measure.command(scale)])
+                machine.halt()
+        return milliseconds(job)
 
     def play_old(self, measure, scale):
         program = self.program("old_ways")
@@ -286,45 +371,42 @@ class Pvm(Contestant):
             return self.task(machine, [program, *words])
 
     def play_direct(self, measure, scale):
-        program = self.program("patterns", "world_pvm.c")
+        program = self.patterns()
         with self.machine(2) as machine:
             machine.env["BENCH_DIRECT"] = "1"
             return self.task(machine, [program, *measure.command(scale)])
 
     def play_netpipe(self, measure, scale):
-        return self.netpipe(scale, 1, {})
+        return self.netpipe(measure, scale, 1, {})
 
     def play_across(self, measure, scale):
         shim = self.compile("route.so", ["route_shim.c"], "-shared", "-fPIC")
-        return self.netpipe(scale, 2, {"LD_PRELOAD": shim})
+        return self.netpipe(measure, scale, 2, {"LD_PRELOAD": shim})
 
-    def netpipe(self, scale, hosts, more):
+    def netpipe(self, measure, scale, hosts, more):
         need("NPpvm", "taskset")
+        bound = [["taskset", "-c", str(core)] if "pin=spread" in measure.words else []
+                 for core in (CORES[0], CORES[1 % len(CORES)])]
         found = {}
         for chunk in scale["netpipe"]:
             with self.machine(hosts) as machine:
                 out = self.work / "out"
                 out.unlink(missing_ok=True)
                 environments = [dict(one, **more) for one in machine.environments]
-                pvmtest.wait_until(lambda: self.game(machine, environments, chunk, out),
+                pvmtest.wait_until(lambda: self.game(machine, environments, bound, chunk, out),
                                    "the two NPpvm meet", MEET_S)
                 found.update(netpipe_results(out))
         return found
 
-    def game(self, machine, environments, chunk, out):
-        """
-        False when the two did not find each other among the tasks: each looks only once. Each is
-        bound to a core, as mpirun does by itself with those of MPI.
-        """
-        cores = sorted(os.sched_getaffinity(0))
-        bound = [["taskset", "-c", str(core)] for core in (cores[0], cores[-1])]
+    def game(self, machine, environments, bound, chunk, out):
+        """Returns False if the two NPpvm did not find each other: each looks only once."""
         receiver = machine.popen([*bound[0], "NPpvm",
                                   *netpipe_arguments(chunk, self.work / "receiver")],
                                  env=environments[-1], stdout=subprocess.DEVNULL,
                                  stderr=subprocess.DEVNULL)
         try:
             while receiver.poll() is None:
-                time.sleep(0.05)
+                time.sleep(0.02)
                 sender = machine.run([*bound[1], "NPpvm", "-h", "localhost",
                                       *netpipe_arguments(chunk, out)], STEP_S,
                                      env=environments[0])
@@ -341,14 +423,14 @@ class Pvm(Contestant):
 
 
 class OriginalBuild:
-    """What pvmtest.Machine wants to know, of Debian's packages."""
+    """The paths of Debian's packages, in the form of pvmtest.Build."""
     pvmd, pvm = pathlib.Path("/usr/bin/pvmd"), pathlib.Path("/usr/bin/pvm")
     helpers = examples = pathlib.Path("/nonexistent")
     lib = pathlib.Path((glob.glob("/usr/lib/*/libpvm3.so.3") + ["/usr/lib/none"])[0]).parent
 
 
 class Original(Pvm):
-    """Direct routes for its tasks, as a program that wants speed would ask for."""
+    """Its tasks ask for direct routes, as a program that wants speed would."""
     SPACE = ("ip link set lo up && for i in 1 2 3 4; do ip addr add 10.9.0.$i/32 dev lo; done && "
              "echo ready && exec cat")
 
@@ -373,8 +455,8 @@ class Original(Pvm):
 
     def start_several(self, machine, hosts):
         """
-        Each daemon needs an address, and it refuses those of loopback's own net: a network
-        namespace has others. A further daemon is told its own PVM_TMP by what stands for rsh.
+        Each daemon needs an address outside 127.0.0.0/8, so they run in a network namespace. The
+        stand-in for rsh gives each further daemon its own PVM_TMP.
         """
         space = machine.popen(["unshare", "-Urn", "sh", "-c", self.SPACE], stdin=subprocess.PIPE)
         if space.stdout.readline() != b"ready\n":
@@ -419,10 +501,10 @@ class Ours(Pvm):
         return sorted(found, key=lambda p: p.parent != own) if len(found) == hosts else None
 
     def play_nodes(self, measure, scale):
-        """Tasks on nodes as far ones are reached; proxies are the CM-5's way."""
+        """The nodes share no memory. The policy of the CM-5 adds a proxy to the route."""
         if measure.words == "native" and not (self.build.lib / "libpvm3fabric.so").exists():
             raise Lacking("built without libfabric")
-        program = self.program("patterns", "world_pvm.c")
+        program = self.patterns()
         settings = {"native": {"fabric": FABRIC}, "daemon": {"fabric": "off"},
                     "proxy": {"fabric": "off", "policy": "partition", "partition_min": 2}}
         more = mppbed.environment("far", **{"policy": "default", "size": 2,
@@ -435,13 +517,8 @@ class Ours(Pvm):
                 found[size] = self.task(machine, [program, *words])["us"]
         return found
 
-    def play_hosts(self, measure, scale):
-        program = self.program("adder")
-        with self.machine() as machine:
-            return self.task(machine, [program, *measure.command(scale)])
-
     def play_idle(self, measure, scale):
-        program = self.program("patterns", "world_pvm.c")
+        program = self.patterns()
         with self.machine(scale["idle_hosts"]) as machine:
             lead = machine.popen([program, *measure.command(scale)], stdin=subprocess.PIPE)
             if lead.stdout.readline() != b"ready\n":
@@ -470,15 +547,16 @@ def activity(pid):
 
 
 def make(build, work):
-    """All contestants in the order of the columns; the others are held against the first."""
+    """Returns all contestants in the order of the columns."""
     tree = pvmtest.Build(build)
     return [
         Ours("ours", work, tree),
         Original("PVM 3.4.6", work, tree),
         Mpi("Open MPI", work, "openmpi", "NPopenmpi",
             ["--allow-run-as-root", "--oversubscribe"],
-            ["--bind-to", "none", "--mca", "mpi_yield_when_idle", "1"]),
-        Mpi("MPICH", work, "mpich", "NPmpich2", [], []),
+            ["--mca", "pml", "ob1", "--mca", "btl", "self,vader"],
+            ["--mca", "mpi_yield_when_idle", "1"]),
+        Mpi("MPICH", work, "mpich", "NPmpich2"),
         Ucx("UCX", work),
         Pingpong("fi_pingpong", work),
         Floor("floor", work),

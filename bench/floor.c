@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The floors: what the machine itself needs, between two processes on two processors, with nothing
- * on top. Prints lines "name value", like patterns.c, so that they stand beside its results.
+ * Measures the floors: the time that the machine needs without any library. A pair of processes
+ * runs on two processors. Prints lines "name value" with the names of the other bench programs.
  *
  *   floor line                    a word handed over and back through one cache line each way
  *   floor wake                    from writing an eventfd to the other's return from epoll_wait,
@@ -9,13 +9,17 @@
  *   floor copy SIZE               memcpy by one process alone
  *   floor shared SIZE             ping-pong of two copies each way: into a shared mapping and out
  *   floor unix|udp|tcp SIZE       ping-pong over a socketpair, over UDP or TCP on loopback
+ *   floor spawn COUNT             posix_spawn of a program that ends at once, on all processors
+ *   floor barrier COUNT           pthread_barrier_wait between so many processes
  *
- * MS in the environment is how long to measure, 200 unless told.
+ * MS in the environment sets the milliseconds to measure; the default is 200.
  */
 #include "timing.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <pthread.h>
+#include <spawn.h>
 #include <stdatomic.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -27,7 +31,7 @@
 
 enum {
     SIZE_MAX_BYTES = 256 * 1024 * 1024, UDP_MAX_BYTES = 60000, BLOCK_TRIPS = 10, FAST_US = 5,
-    SLEEP_US = 6000, SLEEPS_MIN = 20, ASLEEP_NS = 5000000, LINE_BYTES = 128
+    SLEEP_US = 6000, SLEEPS_MIN = 20, ASLEEP_NS = 5000000, LINE_BYTES = 128, BARRIERS = 20
 };
 
 /* One direction of a shared mapping; the counter has its line to itself. */
@@ -60,7 +64,7 @@ static void *map_shared(size_t size)
     return memory == MAP_FAILED ? die("mmap"), NULL : memory;
 }
 
-/* A spinning pair needs two processors; with one it must give way. */
+/* A spinning pair needs two processors; with one it must yield. */
 static void line_wait(atomic_int *count, int value)
 {
     for (int spins = 0; atomic_load_explicit(count, memory_order_acquire) != value; spins++)
@@ -105,7 +109,7 @@ static int64_t trips_until(struct floor *floor, void (*pass)(struct floor *, int
                            int64_t end_ns)
 {
     int64_t trips = 0;
-    for (int64_t last = now_ns(); last < end_ns;) {
+    for (int64_t last = now_ns(); last < end_ns || trips == 0;) {
         for (int i = 0; i < block; i++)
             trip(floor, pass, 0);
         const int64_t now = now_ns();
@@ -118,9 +122,7 @@ static int64_t trips_until(struct floor *floor, void (*pass)(struct floor *, int
 
 static void ping(struct floor *floor, void (*pass)(struct floor *, int), int64_t ns)
 {
-    floor->bytes = calloc(1, floor->size);
-    if (!floor->bytes)
-        die("floor");
+    floor->bytes = touched_memory(floor->size);
     if (floor->side == 1) {
         do
             trip(floor, pass, 0);
@@ -209,23 +211,71 @@ static void wake(int side, int event_fd, _Atomic int64_t *stamp, int64_t ns)
 
 static void copy(size_t size, int64_t ns)
 {
-    char *const from = malloc(size);
-    char *const into = malloc(size);
-    if (!from || !into)
-        die("floor");
-    memset(from, 1, size);
-    memset(into, 2, size);
+    char *const from = touched_memory(size), *const into = touched_memory(size);
     int64_t copies = 0, begin_ns = now_ns();
     for (; now_ns() - begin_ns < ns || copies < 2; copies++) {
         memcpy(into, from, size);
-        __asm__ volatile("" : : "r"(into) : "memory"); /* each of them counts */
+        __asm__ volatile("" : : "r"(into) : "memory"); /* keeps every copy */
     }
     printf("us %.4f\n", (double)(now_ns() - begin_ns) / 1e3 / (double)copies);
 }
 
+/* Returns a number from 1 to |count| - 1 in each new process, and 0 in the caller. */
+static int fork_into(int count)
+{
+    for (int i = 1; i < count; i++) {
+        const pid_t child = fork();
+        if (child < 0)
+            die("fork");
+        if (child == 0)
+            return i;
+    }
+    return 0;
+}
+
+static void reap_all(void)
+{
+    while (wait(NULL) > 0)
+        ;
+}
+
+static void spawn(int count)
+{
+    char *const words[] = {"/bin/true", NULL};
+    cpu_set_t allowed;
+    const int cores = sched_getaffinity(0, sizeof(allowed), &allowed) ? 1 : CPU_COUNT(&allowed);
+    const int64_t begin_ns = now_ns();
+    const int number = fork_into(cores);
+    pin_to(number);
+    for (int i = number; i < count; i += cores)
+        if (posix_spawn(NULL, words[0], NULL, NULL, words, environ) != 0)
+            die(words[0]);
+    reap_all();
+    if (number == 0)
+        printf("ms %.3f\n", (double)(now_ns() - begin_ns) / 1e6);
+}
+
+static void barrier(int count)
+{
+    pthread_barrier_t *const shared = map_shared(sizeof(*shared));
+    pthread_barrierattr_t attributes;
+    pthread_barrierattr_init(&attributes);
+    pthread_barrierattr_setpshared(&attributes, PTHREAD_PROCESS_SHARED);
+    pthread_barrier_init(shared, &attributes, (unsigned)count);
+    const int number = fork_into(count);
+    pthread_barrier_wait(shared);
+    const int64_t begin_ns = now_ns();
+    for (int i = 0; i < BARRIERS; i++)
+        pthread_barrier_wait(shared);
+    if (number == 0)
+        printf("barrier %.4f\n", (double)(now_ns() - begin_ns) / 1e6 / BARRIERS);
+    pthread_barrier_wait(shared); /* no process ends while the clock runs */
+    reap_all();
+}
+
 static int usage(void)
 {
-    fputs("usage: floor line|wake, or copy|shared|unix|udp|tcp SIZE\n", stderr);
+    fputs("usage: floor line|wake, copy|shared|unix|udp|tcp SIZE, or spawn|barrier COUNT\n", stderr);
     return 2;
 }
 
@@ -246,6 +296,10 @@ int main(int argc, char **argv)
         return usage();
     if (strcmp(kind, "copy") == 0)
         return copy(floor.size, ns), 0;
+    if (strcmp(kind, "spawn") == 0)
+        return spawn((int)floor.size), 0;
+    if (strcmp(kind, "barrier") == 0)
+        return barrier((int)floor.size), 0;
     if (!is_line && !is_wake && !is_socket && strcmp(kind, "shared") != 0)
         return usage();
     for (int i = 0; i < 2; i++)
@@ -258,10 +312,7 @@ int main(int argc, char **argv)
         die("socketpair");
     if (is_wake && (fds[0] = fds[1] = eventfd(0, 0)) < 0)
         die("eventfd");
-    const pid_t child = fork();
-    if (child < 0)
-        die("fork");
-    floor.side = child == 0;
+    floor.side = fork_into(2);
     floor.fd = fds[floor.side];
     pin_to(floor.side);
     if (is_wake)
@@ -269,7 +320,6 @@ int main(int argc, char **argv)
     else
         ping(&floor, is_socket ? socket_pass : shared_pass, ns);
     fflush(stdout);
-    if (child)
-        waitpid(child, NULL, 0);
+    reap_all();
     return 0;
 }

@@ -1,333 +1,283 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What is measured and which bar it has to clear: one table of measures, one of bars.
+"""Lists the measures and their goals, topic by topic. goals.py explains the fields.
 
-A measure has a kind, which says how it is played (contestants.py), and words, which are the command
-line of the program that plays it; names in braces come from the scale. Each metric is a line that
-this program prints, or for NetPIPE a message size. A bar is calculated from the figures of a round.
+A metric is the name in a line "name value" that a bench program prints, or a message size.
 """
-import math
+from typing import Any, Iterator, Optional, Sequence
 
-MIB = 1 << 20
-# How much of everything: for results, and for proving that the benches run.
-FULL = {
-    "ms": 300, "asleep_ms": 600, "others": 9, "pairs": 32, "queue": 100000, "tasks": 1000,
-    "blocked": 201, "idle_hosts": 8, "idle_s": 30, "spawn": 50, "spawn_many": 1000, "exits": 2000,
-    "netpipe": ((1, 3072, 400), (4096, 49152, 100), (65536, 786432, 40), (MIB, 8 * MIB, 8)),
-    "ucx": 5000000, "large": 64 * MIB, "hosts_many": 64, "members": 64, "meet_ms": 1500,
-    "fi_trips": 300, "jobs": 2000, "flood": 10000, "forget": 100,
+from goals import (EVERYONE, FLOOR, KIB, MIB, MPIS, OPEN_MPI, ORIGINAL, OURS, PVMS, Base, Goal,
+                   Measure, Topic, size_name)
+
+# The scale: {name: (for figures, for --quick)}. --set changes the numbers.
+SCALE: dict[str, tuple[Any, Any]] = {
+    "ms": (100, 5), "data_ms": (40, 1), "busy_ms": (200, 5), "asleep_ms": (200, 40),
+    "others": (9, 3), "pairs": (32, 4), "queue": (100000, 100), "tasks": (1000, 5),
+    "blocked": (201, 5), "idle_hosts": (8, 2), "idle_s": (30, 0.2),
+    "spawn": (50, 4), "spawn_many": (1000, 6), "exits": (2000, 2), "hosts_many": (64, 8),
+    "large": (64 * MIB, 2 * MIB), "team": (16, 3), "members": (64, 4), "usual": (100, 2),
+    "usual_hosts": (6, 1), "ucx": (5000000, 2000), "meet_ms": (1500, 20), "fi_trips": (300, 2),
+    "jobs": (2000, 4), "flood": (10000, 8), "forget": (100, 4),
+    # Runs of NetPIPE: smallest size, largest size, repeats.
+    "netpipe": (((1, 3072, 1000), (4096, 49152, 100), (65536, 786432, 20), (MIB, 8 * MIB, 4)),
+                ((4096, 4096, 2),)),
 }
-QUICK = {
-    "ms": 5, "asleep_ms": 40, "others": 3, "pairs": 4, "queue": 100, "tasks": 5, "blocked": 5,
-    "idle_hosts": 2, "idle_s": 0.2, "spawn": 4, "spawn_many": 6, "exits": 2,
-    "netpipe": ((1, 2, 2), (4096, 4096, 2)), "ucx": 2000, "large": 2 * MIB, "hosts_many": 8,
-    "members": 4, "meet_ms": 20, "fi_trips": 2, "jobs": 4, "flood": 8, "forget": 4,
-}
+FULL = {name: values[0] for name, values in SCALE.items()}
+QUICK = {name: values[1] for name, values in SCALE.items()}
+
+US, MS = {"us": "µs"}, {"ms": "ms"}
 P50_P99 = {"p50_us": "p50, µs", "p99_us": "p99, µs"}
-MICROSECONDS = {"us": "µs"}
-RATE = {"per_s": "messages/s"}
-SHOWN_SIZES = (1, 8, 64, 1024, 4096, 65536, MIB, 8 * MIB)
-MPIS = ("Open MPI", "MPICH")
-PVMS = ("ours", "PVM 3.4.6")
-EVERYONE = PVMS + MPIS
+THREE_SIZES = (8, 64 * KIB, MIB)
+ONLY_OURS = (OURS,)
 
 
-class Measure:
-    """One line of the table below. What lasts long in itself is played once."""
-
-    def __init__(self, number, key, title, kind, words, metrics, who=EVERYONE, floor=None, ucx=None,
-                 rounds=None, rival_rounds=None):
-        self.number, self.key, self.title, self.kind = number, key, title, kind
-        self.words, self.metrics, self.who = words, metrics, who
-        self.floor, self.ucx = floor, ucx
-        self.rounds, self.rival_rounds = rounds, rival_rounds
-
-    def command(self, scale):
-        return self.words.format(**scale).split()
+def by_size(sizes: Sequence[int]) -> dict[int, str]:
+    return {size: size_name(size) + ", µs" for size in sizes}
 
 
-def ping(number, key, title, words, who=EVERYONE, floor=None, ucx=None, metrics=None):
-    return Measure(number, key, title, "patterns", "ping " + words + " ms={ms}",
-                   metrics or P50_P99, who, floor, ucx)
+def pattern(key: str, title: str, words: str, metrics: dict[str, str],
+            who: Sequence[str] = EVERYONE, **more: Any) -> Measure:
+    return Measure(key, title, "patterns", words + " ms={ms}", metrics, who, **more)
 
 
-def large(key, title, mode, size, who=PVMS, ucx=None):
-    return ping(5, key, title, f"n=2 size={size} mode={mode}", who, f"shared {size}", ucx,
-                MICROSECONDS)
+# ---- NetPIPE ----
+
+NETPIPE_SHOWN = by_size((1, 8, 64, KIB, 4 * KIB, 64 * KIB, MIB, 8 * MIB))
 
 
-def stream(key, title, words, ucx=None):
-    return Measure(4, key, title, "patterns", words + " ms={ms}", RATE, EVERYONE, None, ucx)
+def netpipe_goals(key: str, how: str) -> Iterator[Goal]:
+    for title, sizes in (("1 to 64 B", range(1, 68)), ("up to 16 KiB", range(68, 16 * KIB + 4)),
+                         ("up to 8 MiB", range(16 * KIB + 4, 8 * MIB + 4))):
+        yield Goal(f"{how}, {title}", key, sizes, 1, MPIS)
+    for size, limit in ((KIB, 1), (4 * KIB, 1), (64 * KIB, 0.6), (MIB, 0.7), (8 * MIB, 0.9)):
+        yield Goal(f"{how}, {size_name(size)}", key, size, limit, MPIS)
 
 
-def together(key, title, words, who=EVERYONE, kind="patterns"):
-    return Measure(13, key, title, kind, words + " ms={ms}", MICROSECONDS, who)
+NETPIPE = Topic("sizes", "NetPIPE, one way", (
+    Measure("netpipe", "NetPIPE, bound", "netpipe", "pin=spread", NETPIPE_SHOWN),
+    Measure("unbound", "NetPIPE, unbound", "netpipe", "pin=none", NETPIPE_SHOWN),
+), (*netpipe_goals("netpipe", "bound"), *netpipe_goals("unbound", "unbound")))
 
 
-def floor(key, title, words):
-    return Measure(0, key, title, "none", "", MICROSECONDS, (), words)
+# ---- messages inside a host ----
+
+def large(mode: str, mib: int, title: str, who: Sequence[str] = PVMS, ucx: str = "") -> Measure:
+    size = MIB if mib == 1 else "{large}"
+    return pattern(f"{mode}{mib}", f"{mib} MiB, {title}", f"ping n=2 size={size} mode={mode}", US,
+                   who, floor=f"shared {size}", ucx=ucx, is_extra=mode != "psend")
 
 
-def spawn(key, title, words, metrics, rounds=None, who=PVMS):
-    return Measure(8, key, title, "spawn", words, metrics, who, rounds=rounds)
+def stream(key: str, title: str, words: str, **more: Any) -> Measure:
+    return pattern(key, "rate of 8 B, " + title, words, {"per_s": "messages/s"}, **more)
 
 
-def direct(key, title, size, metrics):
-    return Measure(14, key, title, "direct", f"ping n=2 size={size} mode=psend ms={{ms}}", metrics,
-                   PVMS, f"tcp {size}")
-
-
-def nodes(way, title, who=("ours",)):
-    """|way| is how the tasks on the nodes reach each other."""
-    return Measure(15, "nodes_" + way, "between nodes, " + title, "nodes", way,
-                   {size: NETPIPE_SHOWN[size] for size in NODE_SIZES}, who)
-
-
-def old_ways(hosts, title):
-    return Measure(16, f"old{hosts}", "old ways, " + title, "old",
-                   f"{hosts} {{jobs}} {{flood}} {{forget}}", OLD_WAYS, PVMS)
-
-
-OLD_WAYS = {"empty_us": "a poll that finds nothing, µs",
-            "nrecv_us": "master polls by nrecv, µs a job",
-            "probe_us": "master polls by probe, µs a job",
-            "all_poll_us": "workers poll too, µs a job",
-            "flood_ms": "10,000 small messages to one, ms",
-            "forget_us": "spawn and forget, µs a task"}
-NODE_SIZES = (8, 65536, MIB)
-NETPIPE_SHOWN = {size: (f"{size} B" if size < 1024 else f"{size >> 10} KiB" if size < MIB else
-                        f"{size >> 20} MiB") + ", µs" for size in SHOWN_SIZES}
-MEASURES = (
-    Measure(1, "netpipe", "NetPIPE", "netpipe", "", NETPIPE_SHOWN),
-    ping(2, "psend", "8 B, psend / precv", "n=2 mode=psend", floor="line", ucx="tag_lat -s 8"),
-    ping(2, "pack", "8 B, initsend pkint send / recv upkint", "n=2 mode=xdr", PVMS, "line"),
-    Measure(3, "asleep", "8 B, receiver asleep", "patterns", "asleep n=2 pin=spread ms={asleep_ms}",
-            P50_P99, PVMS, "wake"),
-    stream("pair", "rate 8 B, one pair", "out n=2", "tag_bw -s 8"),
-    stream("out", "rate 8 B, 1 to 8", "out n={others}"),
-    stream("in", "rate 8 B, 8 to 1 by task", "in n={others}"),
-    stream("any", "rate 8 B, 8 to 1, wildcard", "any n={others}"),
-    large("psend1", "1 MiB, psend / precv", "psend", MIB, EVERYONE, f"tag_lat -s {MIB}"),
-    large("raw1", "1 MiB, packed raw", "raw", MIB),
-    large("inplace1", "1 MiB, in place", "inplace", MIB),
-    large("xdr1", "1 MiB, pkint in default encoding", "xdr", MIB),
-    large("psend64", "64 MiB, psend / precv", "psend", "{large}", EVERYONE),
-    large("raw64", "64 MiB, packed raw", "raw", "{large}"),
-    large("inplace64", "64 MiB, in place", "inplace", "{large}"),
-    ping(6, "alone", "one core, 1 pair, per message", "n=2 pin=one", metrics=MICROSECONDS),
-    ping(6, "crowd", "one core, 16 pairs, per message", "n={pairs} pin=one", metrics=MICROSECONDS),
-    Measure(7, "idle", "200 blocked tasks, 8 daemons", "idle", "idle n={blocked}",
-            {"task_wakeups": "wake-ups of tasks in all", "daemon_wakeups": "per daemon a second",
-             "cpu_percent": "% of a core in all"}, ("ours",), rounds=1),
-    spawn("true", "spawn 50 x true", "true {spawn} 1",
-          {"call_ms": "pvm_spawn, ms", "ms": "until all exits are told, ms"}),
-    spawn("answer", "spawn 50 that answer", "answer {spawn}", {"ms": "ms"}),
-    spawn("answer1000", "spawn 1,000 that answer", "answer {spawn_many}", {"ms": "ms"}),
-    spawn("exits", "2,000 times 50 x true", "true {spawn} {exits}",
-          {"ms": "each, ms", "lost": "exits lost"}, 1, ("ours",)),
-    Measure(9, "queue", "100,000 in reverse order of tag, each", "patterns",
-            "queue n=2 count={queue}", MICROSECONDS, rival_rounds=1),
-    Measure(10, "all", "1,000 tasks all to all", "patterns", "all n={tasks}",
+MESSAGES = Topic("messages", "Messages inside a host, one way", (
+    pattern("psend", "8 B, psend / precv", "ping n=2", P50_P99, floor="line", ucx="tag_lat -s 8"),
+    pattern("pack", "8 B, packed", "ping n=2 mode=xdr", P50_P99, PVMS, floor="line"),
+    large("psend", 1, "psend / precv", EVERYONE, f"tag_lat -s {MIB}"),
+    large("psend", 64, "psend / precv", EVERYONE),
+    *(large(mode, mib, title) for mib in (1, 64)
+      for mode, title in (("raw", "packed raw"), ("inplace", "in place"))),
+    large("xdr", 1, "pkint in the default encoding"),
+    stream("pair", "one pair", "out n=2", ucx="tag_bw -s 8"),
+    stream("out", "1 to 8", "out n={others}", is_extra=True),
+    stream("in", "8 to 1 by task", "in n={others}", is_extra=True),
+    stream("any", "8 to 1, wildcard", "any n={others}", is_extra=True),
+    pattern("queue", "100,000 in reverse order of tag, each", "queue n=2 count={queue}", US,
+            rival_rounds=1, is_extra=True),
+    pattern("all", "1,000 tasks all to all", "all n={tasks}",
             {"s": "s", "idle_kib": "Pss of an idle task, KiB", "pair_bytes": "B per active pair"},
-            ("ours",)),
-    Measure(12, "across", "NetPIPE through two daemons", "across", "", NETPIPE_SHOWN, PVMS),
-    direct("direct8", "direct route, 8 B, psend / precv", 8, P50_P99),
-    direct("direct1", "direct route, 1 MiB, psend / precv", MIB, MICROSECONDS),
-    direct("direct8m", "direct route, 8 MiB, psend / precv", 8 * MIB, MICROSECONDS),
-    nodes("native", "libfabric by TCP", ("ours", "Open MPI", "fi_pingpong")),
+            ONLY_OURS, is_extra=True),
+), (
+    Goal("8 B, pvm_psend / pvm_precv", "psend", "p50_us", 0.8, MPIS),
+    Goal("8 B, packed and unpacked", "pack", "p50_us", 0.25),
+    Goal("1 MiB, pvm_psend / pvm_precv", "psend1", "us", 1, MPIS),
+    Goal("64 MiB, pvm_psend / pvm_precv", "psend64", "us", 0.9, MPIS),
+    *(Goal(f"{mib} MiB, {title}", f"{mode}{mib}", "us", 1.67, (FLOOR,)) for mib in (1, 64)
+      for mode, title in (("raw", "packed raw"), ("inplace", "in place"))),
+    Goal("8 B messages a second, one pair", "pair", "per_s", 1.2, MPIS, "", at_least=True),
+    *(Goal("the same, " + title, key, "per_s", 0.5, Base("pair", "one pair"), "", at_least=True)
+      for key, title in (("out", "1 to 8"), ("in", "8 to 1"), ("any", "8 to 1, wildcard"))),
+    Goal("one of 100,000 queued messages", "queue", "us", 2),
+    Goal("1,000 tasks, all to all", "all", "s", 600, unit="s"),
+))
+
+
+# ---- waiting ----
+
+def busy(key: str, how: str, pin: str) -> Measure:
+    return Measure(key, "8 B beside a busy process, " + how, "busy",
+                   f"ping n=2 pin={pin} ms={{busy_ms}}",
+                   {**P50_P99, "us": "mean, µs", "neighbour": "that process gets, % of a core"})
+
+
+def busy_goals(key: str, how: str) -> Iterator[Goal]:
+    yield Goal(f"8 B beside a busy process, {how}", key, "p50_us", 1.5, MPIS)
+    yield Goal("the same, mean", key, "us", None, MPIS)
+    yield Goal("the busy process gets, of a core", key, "neighbour", None, MPIS, "%", at_least=True)
+
+
+WAITING = Topic("waiting", "Waiting, and a shared machine", (
+    busy("busy", "unbound", "none"),
+    busy("busy_bound", "bound", "spread"),
+    pattern("getfds", "8 B after pvm_getfds", "ping n=2 mode=getfds", P50_P99, ONLY_OURS),
+    pattern("poll", "8 B, both wait in poll()", "ping n=2 mode=poll pin=spread", P50_P99,
+            ONLY_OURS, floor="unix 8"),
+    Measure("asleep", "8 B, receiver asleep", "patterns", "asleep n=2 pin=spread ms={asleep_ms}",
+            P50_P99, PVMS, "wake"),
+    pattern("alone", "one core, 1 pair, per message", "ping n=2 pin=one", US),
+    pattern("crowd", "one core, 16 pairs, per message", "ping n={pairs} pin=one", US),
+    Measure("idle", "200 blocked tasks, 8 daemons", "idle", "idle n={blocked}",
+            {"task_wakeups": "wake-ups of tasks in all", "daemon_wakeups": "per daemon a second",
+             "cpu_percent": "% of a core in all"}, ONLY_OURS, rounds=1),
+), (
+    *busy_goals("busy", "unbound"), *busy_goals("busy_bound", "bound"),
+    Goal("8 B after pvm_getfds", "getfds", "p50_us", 1.5, Base("pack", "without")),
+    Goal("8 B to a task in its own poll()", "poll", "p50_us", None, (FLOOR,)),
+    Goal("8 B to a sleeping task", "asleep", "p50_us", 1.3, (FLOOR,)),
+    Goal("8 B, one pair on one core", "alone", "us", None, OPEN_MPI),
+    Goal("8 B, 16 pairs on one core", "crowd", "us", 2, Base("alone", "one pair")),
+    Goal("wake-ups of 200 blocked tasks in 30 s", "idle", "task_wakeups", 0, unit=""),
+    Goal("wake-ups of an idle daemon a second", "idle", "daemon_wakeups", 5, unit=""),
+    Goal("these tasks and 8 daemons use, of a core", "idle", "cpu_percent", 1, unit="%"),
+))
+
+
+# ---- collectives ----
+
+# The number of tasks: arguments, peers, limit for barrier and reduction.
+GROUPS = {2: ("n=2 pin=spread", MPIS, 0.9), 16: ("n={team}", OPEN_MPI, 1),
+          64: ("n={members}", OPEN_MPI, 1)}
+SYNCHRONISING = {"meet": "barrier", "sum": "reduction"}
+MOVING = {f"{name}{size}": f"{name} of {size_name(size)}"
+          for name in ("gather", "scatter", "broadcast") for size in THREE_SIZES}
+
+COLLECTIVES = Topic("collectives", "Collectives (2 tasks are bound to a core each)", (
+    *(pattern(f"{key}{count}", f"{title} of {count}", f"{key} {words}", US)
+      for count, (words, _, _) in GROUPS.items() for key, title in SYNCHRONISING.items()),
+    *(Measure(f"data{count}", f"{count} tasks", "patterns",
+              f"data {GROUPS[count][0]} ms={{data_ms}}",
+              {metric: title + ", µs" for metric, title in MOVING.items()}, (OURS, *MPIS))
+      for count in (2, 16)),
+    *(Measure(key + "8", title + " of 64 on 8 local hosts", "eight", key + " n={members} ms={ms}",
+              US, (OURS, *MPIS), is_extra=True) for key, title in SYNCHRONISING.items()),
+), (
+    *(Goal(f"{title}, {count} tasks", f"{key}{count}", "us", limit, peers)
+      for key, title in SYNCHRONISING.items() for count, (_, peers, limit) in GROUPS.items()),
+    *(Goal(f"{title}, {count} tasks", f"data{count}", metric, 1, OPEN_MPI)
+      for count in (2, 16) for metric, title in MOVING.items()),
+))
+
+
+# ---- starting ----
+
+SPAWN = Topic("spawn", "Spawn", (
+    Measure("true", "spawn 50 x true", "spawn", "true {spawn} 1",
+            {"call_ms": "pvm_spawn, ms", "ms": "until all exits are reported, ms"}),
+    Measure("answer", "spawn 50 that answer", "spawn", "answer {spawn}", MS, PVMS, "spawn {spawn}"),
+    Measure("answer1000", "spawn 1,000 that answer", "spawn", "answer {spawn_many}", MS, PVMS,
+            "spawn {spawn_many}"),
+    Measure("job", "a whole job of 50 tasks", "job", "hello n={spawn}", MS),
+    Measure("exits", "2,000 times 50 x true", "spawn", "true {spawn} {exits}",
+            {"ms": "each, ms", "lost": "exits lost"}, ONLY_OURS, rounds=1, is_extra=True),
+    Measure("hosts4", "add 4 local hosts", "hosts", "4", MS, ONLY_OURS, is_extra=True),
+    Measure("hosts64", "add 64 local hosts", "hosts", "{hosts_many}", MS, ONLY_OURS, is_extra=True),
+), (
+    Goal("50 tasks that answer", "answer", "ms", 60, unit="ms"),
+    Goal("1,000 tasks that answer", "answer1000", "ms", 400, unit="ms"),
+    Goal("50 times /bin/true; mpirun -n 50", "true", "ms", 1, MPIS, "ms"),
+    Goal("daemon, 50 tasks, halt; mpirun -n 50", "job", "ms", 1, OPEN_MPI, "ms"),
+    Goal("exits lost of 100,000", "exits", "lost", 0, unit=""),
+))
+
+
+# ---- growth ----
+
+# For each mode of growth.c: {metric: the job at ten times the usual size}.
+JOBS = {
+    "items": {
+        "messages": "1,000,000 messages", "queue": "100,000 queued, taken in reverse",
+        "names": "10,000 mailboxes", "entries": "10,000 entries of one mailbox",
+        "groups": "10,000 groups", "watches": "10,000 notices of one exit",
+        "output": "100,000 lines of output", "trace": "100,000 traced calls"},
+    "tasks": {
+        "spawn": "spawn of 1,000 tasks", "join": "1,000 tasks join a group",
+        "first_barrier": "their first barrier", "barrier": "a later barrier",
+        "reduce": "their reduction", "multicast": "multicast to 1,000, with answers",
+        "notices": "notices of 1,000 exits"},
+}
+GROWTH_LIMIT = 15
+
+
+def tenfold(name: str, kind: str, words: str, metrics: dict[str, str],
+            floor: Optional[str] = None) -> Iterator[Measure]:
+    """|words| and |floor| end with the usual size; a zero behind it makes ten times that."""
+    for key, title, zero in (("usual_", "a tenth of", ""), ("grow_", "growth", "0")):
+        yield Measure(key + name, title, kind, words + zero,
+                      {metric: job + ", ms" for metric, job in metrics.items()}, ONLY_OURS,
+                      floor + zero if floor else "")
+
+
+GROWTH = Topic("growth", "Growth: ten times the usual size", (
+    *tenfold("items", "growth", "items {usual}", JOBS["items"]),
+    *tenfold("tasks", "growth", "tasks {usual}", JOBS["tasks"], "barrier {usual}"),
+    *tenfold("hosts", "hosts", "{usual_hosts}", {"ms": "60 local hosts added"}),
+), [Goal(job, "grow_" + name, metric, GROWTH_LIMIT, Base("usual_" + name, "a tenth"), "ms")
+    for name, jobs in {**JOBS, "hosts": {"ms": "60 local hosts added"}}.items()
+    for metric, job in jobs.items()])
+
+
+# ---- local hosts and compute nodes ----
+
+def direct(key: str, size: int, metrics: dict[str, str]) -> Measure:
+    return Measure(key, f"direct route, {size_name(size)}", "direct",
+                   f"ping n=2 size={size} ms={{ms}}", metrics, PVMS, f"tcp {size}", is_extra=True)
+
+
+def nodes(route: str, title: str, who: Sequence[str] = ONLY_OURS) -> Measure:
+    return Measure("nodes_" + route, "between nodes, " + title, "nodes", route,
+                   by_size(THREE_SIZES), who, is_extra=True)
+
+
+LOOPBACK = Topic("loopback", "Hosts and compute nodes on loopback", (
+    Measure("across", "NetPIPE through two daemons", "across", "pin=spread", NETPIPE_SHOWN, PVMS,
+            is_extra=True),
+    direct("direct8", 8, P50_P99), direct("direct1", MIB, US), direct("direct8m", 8 * MIB, US),
+    nodes("native", "libfabric by TCP", (OURS, *OPEN_MPI, "fi_pingpong")),
     nodes("daemon", "through the daemon"),
-    nodes("proxy", "through proxy and daemon"),
-    together("meet2", "barrier of 2", "meet n=2"),
-    together("sum2", "reduction of 2", "sum n=2"),
-    together("meet64", "barrier of 64", "meet n={members}"),
-    together("sum64", "reduction of 64", "sum n={members}"),
-    together("meet8", "barrier of 64, 8 local hosts", "meet n={members}", ("ours", *MPIS), "eight"),
-    together("sum8", "reduction of 64, 8 local hosts", "sum n={members}", ("ours", *MPIS), "eight"),
-    old_ways(1, "one host"),
-    old_ways(4, "four hosts"),
-    Measure(0, "hosts4", "add 4 local hosts", "hosts", "4", {"ms": "ms"}, ("ours",)),
-    Measure(0, "hosts64", "add 64 local hosts", "hosts", "{hosts_many}", {"ms": "ms"}, ("ours",)),
-    floor("copy1", "memcpy 1 MiB, one process", f"copy {MIB}"),
-    floor("copy64", "memcpy 64 MiB, one process", f"copy {64 * MIB}"),
-    floor("unix", "UNIX socket, 8 B one way", "unix 8"),
-    floor("udp", "UDP on loopback, 8 B one way", "udp 8"),
-)
+    nodes("relay", "through proxy and daemon"),
+), (
+    Goal("through two daemons, 8 B", "across", 8, 1, (ORIGINAL,)),
+    Goal("through two daemons, 1 MiB", "across", MIB, 0.1, (ORIGINAL,)),
+    *(Goal("between nodes, " + size_name(size), "nodes_native", size, limit, ("fi_pingpong",))
+      for size, limit in zip(THREE_SIZES, (1.3, 1.11, 1.11))),
+))
 
 
-class Figures:
-    """Those of one round, as the bars ask for them."""
+# ---- old programs ----
 
-    def __init__(self, samples, number):
-        self.samples = samples
-        self.number = number
+OLD_WAYS = {"empty_us": ("a poll that finds nothing", "µs"),
+            "nrecv_us": ("a job, master polls by nrecv", "µs"),
+            "probe_us": ("a job, master polls by probe", "µs"),
+            "all_poll_us": ("a job, workers poll too", "µs"),
+            "flood_ms": ("10,000 small messages to one", "ms"),
+            "forget_us": ("spawn and forget a task", "µs")}
+OLD_HOSTS = {1: "one host", 4: "four hosts"}
 
-    def get(self, key, metric, who="ours"):
-        """KeyError when it was not measured."""
-        values = self.samples[key][str(metric)][who]
-        return values[self.number % len(values)]
+OLD = Topic("old", "Programs in the style of 1995", [
+    Measure(f"old{hosts}", "old ways, " + where, "old", f"{hosts} {{jobs}} {{flood}} {{forget}}",
+            {metric: ", ".join(label) for metric, label in OLD_WAYS.items()}, PVMS, is_extra=True)
+    for hosts, where in OLD_HOSTS.items()
+], [Goal(f"{where}, {title}", f"old{hosts}", metric, 1, (ORIGINAL,), unit)
+    for hosts, where in OLD_HOSTS.items() for metric, (title, unit) in OLD_WAYS.items()])
 
-    def series(self, key, who):
-        """{size: µs} of a NetPIPE measure."""
-        return {int(size): self.get(key, size, who) for size, cells in self.samples[key].items()
-                if who in cells}
+FLOORS = Topic("floors", "Floors", [
+    Measure(key, title, "none", "", US, (), words, is_extra=True) for key, title, words in (
+        ("copy1", "memcpy 1 MiB, one process", f"copy {MIB}"),
+        ("copy64", "memcpy 64 MiB, one process", f"copy {64 * MIB}"),
+        ("unix", "UNIX socket, 8 B one way", "unix 8"),
+        ("udp", "UDP on loopback, 8 B one way", "udp 8"))
+], ())
 
-
-def geometric_mean(values):
-    return math.exp(sum(math.log(value) for value in values) / len(values))
-
-
-def netpipe_against_mpi(figures, low, high):
-    """Geometric mean of ours / the better MPI over the sizes, and the worst size with its ratio."""
-    ours = figures.series("netpipe", "ours")
-    mpis = [figures.series("netpipe", who) for who in MPIS]
-    ratios = {}
-    for size, time in ours.items():
-        rivals = [series[size] for series in mpis if size in series]
-        if low <= size <= high and rivals:
-            ratios[size] = time / min(rivals)
-    if not ratios:
-        raise KeyError("no MPI")
-    worst = max(ratios, key=ratios.get)
-    return geometric_mean(list(ratios.values())), f"worst {ratios[worst]:.2f} at {worst} B"
-
-
-def worst_of(figures, keys, figure, pick):
-    found = {key: figure(figures, key) for key in keys}
-    key = pick(found, key=found.get)
-    return found[key], "the worst is " + key
-
-
-def gigabytes(figures, key):
-    return (64 if key.endswith("64") else 1) * MIB / figures.get(key, "us") / 1e3
-
-
-def of_floor(figures, key):
-    return 100 * figures.get(key, "us", "floor") / figures.get(key, "us")
-
-
-def of_pair(figures, key):
-    return 100 * figures.get(key, "per_s") / figures.get("pair", "per_s")
-
-
-def of_open_mpi(figures, key):
-    return figures.get(key, "us") / figures.get(key, "us", "Open MPI")
-
-
-def across_bandwidth(figures):
-    best = {who: max((size / time, size) for size, time in figures.series("across", who).items())
-            for who in PVMS}
-    return best["ours"][0] / best["PVM 3.4.6"][0], f"at best {best['ours'][0] / 1e3:.2f} GB/s"
-
-
-def across_latency(figures):
-    ours, original = (figures.series("across", who) for who in PVMS)
-    return geometric_mean([ours[size] / original[size] for size in ours
-                           if size <= 64 and size in original]), "geometric mean"
-
-
-def over_tcp(figures):
-    ours, floor_us = (figures.get("direct8", "p50_us", who) for who in ("ours", "floor"))
-    return 2 * (ours - floor_us), f"round trips of {2 * ours:.1f} and {2 * floor_us:.1f} µs"
-
-
-def direct_bandwidth(figures):
-    sizes = {"direct1": MIB, "direct8m": 8 * MIB}
-    rates = {key: size / figures.get(key, "us") / 1e3 for key, size in sizes.items()}
-    floors = {key: size / figures.get(key, "us", "floor") / 1e3 for key, size in sizes.items()}
-    best = max(rates, key=rates.get)
-    return rates[best], f"plain TCP {max(floors.values()):.2f} GB/s"
-
-
-def of_pingpong(figures, size):
-    """How many times the time of fi_pingpong."""
-    return figures.get("nodes_native", size) / figures.get("nodes_native", size, "fi_pingpong")
-
-
-def nodes_bandwidth(figures):
-    shares = {size: 100 / of_pingpong(figures, size) for size in NODE_SIZES if size >= 65536}
-    worst = min(shares, key=shares.get)
-    return shares[worst], "the worst is " + NETPIPE_SHOWN[worst].split(",")[0]
-
-
-def old_ways_worst(key):
-    def of_original(figures, metric):
-        return figures.get(key, metric) / figures.get(key, metric, "PVM 3.4.6")
-    return lambda m: worst_of(m, OLD_WAYS, of_original, max)
-
-
-def plain(key, metric, scale=1.0):
-    return lambda m: (m.get(key, metric) * scale, "")
-
-
-def ratio(key, metric, other_key, other):
-    return lambda m: (m.get(key, metric) / m.get(other_key, metric, other), "")
-
-
-LARGE = ("psend1", "raw1", "inplace1", "psend64", "raw64", "inplace64")
-# Number in the issue, what, sign and bar, unit, figure(figures) -> (value, words).
-BARS = (
-    (1, "NetPIPE up to 64 B, ours / better MPI", "<=", 1.5, "",
-     lambda m: netpipe_against_mpi(m, 1, 64)),
-    (1, "NetPIPE from 4 KiB, ours / better MPI", "<=", 1.0, "",
-     lambda m: netpipe_against_mpi(m, 4096, 1 << 30)),
-    (2, "8 B one way, psend / precv", "<=", 0.15, "µs", plain("psend", "p50_us")),
-    (2, "8 B one way, packed", "<=", 0.25, "µs", plain("pack", "p50_us")),
-    (3, "receiver asleep / bare wake-up", "<=", 1.3, "",
-     ratio("asleep", "p50_us", "asleep", "floor")),
-    (4, "8 B, one pair", ">=", 15, "M/s", plain("pair", "per_s", 1e-6)),
-    (4, "8 B, 1 to 8, 8 to 1, wildcard, of the pair's rate", ">=", 50, "%",
-     lambda m: worst_of(m, ("out", "in", "any"), of_pair, min)),
-    (5, "1 MiB", ">=", 10, "GB/s", lambda m: worst_of(m, LARGE[:3], gigabytes, min)),
-    (5, "64 MiB", ">=", 10, "GB/s", lambda m: worst_of(m, LARGE[3:], gigabytes, min)),
-    (5, "1 MiB, of two bare copies", ">=", 60, "%",
-     lambda m: worst_of(m, LARGE[:3], of_floor, min)),
-    (5, "64 MiB, of two bare copies", ">=", 60, "%",
-     lambda m: worst_of(m, LARGE[3:], of_floor, min)),
-    (6, "one core, 16 pairs / 1 pair", "<=", 2, "", ratio("crowd", "us", "alone", "ours")),
-    (7, "blocked tasks, wake-ups", "<=", 0, "", plain("idle", "task_wakeups")),
-    (7, "idle daemon, wake-ups a second", "<=", 5, "", plain("idle", "daemon_wakeups")),
-    (7, "all of them, of a core", "<=", 1, "%", plain("idle", "cpu_percent")),
-    (8, "spawn 50 x true, until all exits are told", "<=", 30, "ms", plain("true", "ms")),
-    (8, "spawn 50 that enrol and answer", "<=", 60, "ms", plain("answer", "ms")),
-    (8, "spawn 1,000 that enrol and answer", "<=", 800, "ms", plain("answer1000", "ms")),
-    (8, "100,000 spawned, exits lost", "<=", 0, "", plain("exits", "lost")),
-    (9, "100,000 queued, a message", "<=", 2, "µs", plain("queue", "us")),
-    (10, "1,000 tasks all to all finish in", "<=", 600, "s",
-     lambda m: (m.get("all", "s"), f"{m.get('all', 'pair_bytes'):.0f} B per active pair")),
-    (12, "bandwidth through daemons, ours / original", ">=", 10, "", across_bandwidth),
-    (12, "latency through daemons, ours / original", "<=", 1, "", across_latency),
-    (13, "barrier and reduction of 2, ours / Open MPI", "<=", 1.5, "",
-     lambda m: worst_of(m, ("meet2", "sum2"), of_open_mpi, max)),
-    (13, "the same of 64, on one host and on 8", "<=", 1, "",
-     lambda m: worst_of(m, ("meet64", "sum64", "meet8", "sum8"), of_open_mpi, max)),
-    (14, "direct route, sealed", ">=", 1.8, "GB/s", direct_bandwidth),
-    (14, "direct route, round trip of 8 B over that of plain TCP", "<=", 5, "µs", over_tcp),
-    (15, "between nodes, 8 B, ours / fi_pingpong", "<=", 1.3, "",
-     lambda m: (of_pingpong(m, 8), "")),
-    (15, "between nodes, bandwidth from 64 KiB, of fi_pingpong", ">=", 90, "%", nodes_bandwidth),
-    (16, "old ways on one host, ours / original", "<=", 1, "", old_ways_worst("old1")),
-    (16, "old ways on four hosts, ours / original", "<=", 1, "", old_ways_worst("old4")),
-)
-
-
-def rounds_of(samples):
-    return max((len(values) for metrics in samples.values() for cells in metrics.values()
-                for values in cells.values()), default=0)
-
-
-def judge(samples):
-    """A list of (number, what, bar, figure or None, words, whether it is met) for all bars. The
-    machine is faster in one minute than in the next, and contestants take turns in each round: so
-    rounds are judged, and the one in the middle counts; of two the worse."""
-    rows = []
-    for number, what, sign, bar, unit, figure in BARS:
-        bar_text = f"{'≤' if sign == '<=' else '≥'} {bar:g} {unit}".strip()
-        try:
-            found = sorted(figure(Figures(samples, i)) for i in range(rounds_of(samples)))
-            value, words = found[len(found) // 2 if sign == "<=" else (len(found) - 1) // 2]
-        except (KeyError, ValueError, ZeroDivisionError, IndexError):
-            rows.append((number, what, bar_text, None, "not measured", False))
-            continue
-        met = value <= bar if sign == "<=" else value >= bar
-        told = f"{value:.3g}" if value < 1000 else f"{value:.0f}"
-        rows.append((number, what, bar_text, f"{told} {unit}".strip(), words, met))
-    return rows
+TOPICS = (NETPIPE, MESSAGES, WAITING, COLLECTIVES, SPAWN, GROWTH, LOOPBACK, OLD, FLOORS)
+MEASURES = [measure for topic in TOPICS for measure in topic.measures]
+GOALS = [goal for topic in TOPICS for goal in topic.goals]

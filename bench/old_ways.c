@@ -2,7 +2,7 @@
 /*
  * This benchmark uses default routing and encoding, because old programs do. A master and four
  * workers poll in loops, the workers flood the master, and the master spawns tasks that it never
- * hears of again. It builds for the original and for this project, and prints lines "name value".
+ * contacts again. It builds for the original and for this project, and prints lines "name value".
  *
  *   old_ways JOBS MESSAGES TASKS
  */
@@ -15,7 +15,7 @@ enum { TAG_READY = 1, TAG_RESULT, TAG_JOB, TAG_POLL, TAG_FLOOD, TAG_END };
 
 static int workers[WORKERS];
 
-/* The library has said why. */
+/* The library has printed the reason. */
 static int checked(int status)
 {
     if (status < 0)

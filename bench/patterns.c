@@ -1,27 +1,30 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What is measured between tasks, written once against world.h for PVM and MPI. Rank 0 prints lines
+ * Measures patterns of communication, for PVM and MPI alike (world.h). Rank 0 prints lines
  * "name value".
  *
  *   patterns PATTERN n=RANKS [size=BYTES] [ms=HOW_LONG] [warm=MS] [count=N] [mode=MODE]
- *            [pin=none|one|spread]
+ *            [pin=none|one|spread] [neighbour=PID]
  *
  *   ping     ranks i and i + n/2 play ping-pong, all pairs at once
- *   aside    ranks 1 and 2 do, and rank 0 only prints: it cannot be where they are
+ *   aside    ranks 1 and 2 do, and rank 0 only prints: it does not run on a compute node
  *   asleep   one way to a receiver that has been blocked for 5 ms or more
  *   out      rank 0 sends windows to each of the others; with n=2 this is the rate of one pair
  *   in       each of the others sends windows to rank 0, which asks for them by rank
  *   any      the same, and rank 0 takes them as they come
  *   queue    count messages wait, then are received in the reverse order of their tags
- *   all      everyone sends one message to everyone, and what that costs in memory
- *   meet     barriers of all; sum: reductions, with a barrier after each tenth
- *   idle     everyone but rank 0 is blocked until rank 0's standard input ends
+ *   all      each rank sends one message to each other; also prints the memory that this takes
+ *   meet     barriers; sum: reductions; data: gather, scatter and broadcast
+ *   hello    each rank exchanges one message with rank 0; the caller times the whole job
+ *   idle     all other ranks block until rank 0's standard input ends
  *
- * Measured for ms milliseconds after a warm-up of |warm|, or a tenth of it: the first word of a
- * message says whether it is the last, so nobody needs to know beforehand how many there will be.
+ * A pattern runs for |ms| milliseconds after a warm-up of |warm|, by default a tenth of that. The
+ * first word of a message marks the last one. ping also prints how much of a core the process
+ * |neighbour| got meanwhile.
  */
 #include "world.h"
 
+#include "collectives.h"
 #include "timing.h"
 
 #include <string.h>
@@ -30,20 +33,20 @@
 enum {
     TAG = 1, TAG_ANSWER, TAG_READY, TAG_GO, TAG_DONE, TAG_QUEUE,
     SMALL = 8, WINDOW = 64, SLEEP_US = 6000, SLEEPS_MIN = 20, ASLEEP_NS = 5000000,
-    BLOCK_TRIPS = 10, FAST_US = 5
+    BLOCK_TRIPS = 10, WARM_TRIPS = 3, FAST_US = 5
 };
 
 static struct {
-    int n, count, pin;
+    int n, count, pin, neighbour;
     size_t size;
     int64_t ns, warm_ns;
     char mode[16];
-} options = {2, 1000, 0, SMALL, 200000000, 0, "psend"};
+} options = {2, 1000, 0, 0, SMALL, 200000000, 0, "psend"};
 
 static int rank;
 static struct samples samples;
 
-/* Everyone is there and waits; then rank 0 lets them go. */
+/* A barrier made of plain messages, so that it needs no group. */
 static void barrier(void)
 {
     int word[2] = {0, 0};
@@ -68,7 +71,7 @@ static void trip(int peer, int *bytes, int is_last)
 static int64_t trips_until(int peer, int *bytes, int block, int64_t end_ns)
 {
     int64_t trips = 0;
-    for (int64_t last = now_ns(); last < end_ns;) {
+    for (int64_t last = now_ns(); last < end_ns || trips == 0;) {
         for (int i = 0; i < block; i++)
             trip(peer, bytes, 0);
         const int64_t now = now_ns();
@@ -79,19 +82,34 @@ static int64_t trips_until(int peer, int *bytes, int block, int64_t end_ns)
     return trips;
 }
 
-struct lead { /* what one pair did: 8 bytes each */
+struct lead { /* the result of one pair */
     int64_t trips, begin_ns, end_ns;
 };
+
+static int64_t neighbour_cpu_ns(void)
+{
+    clockid_t clock;
+    struct timespec used = {0, 0};
+    if (options.neighbour && clock_getcpuclockid(options.neighbour, &clock) == 0)
+        clock_gettime(clock, &used);
+    return (int64_t)used.tv_sec * 1000000000 + used.tv_nsec;
+}
 
 static struct lead ping_lead(int peer, int *bytes)
 {
     const int64_t warm_ns = options.warm_ns ? options.warm_ns : options.ns / 10;
+    for (int i = 0; i < WARM_TRIPS; i++) /* one trip of a large message outlasts the warm-up */
+        trip(peer, bytes, 0);
     const int64_t warm_trips = trips_until(peer, bytes, 1, now_ns() + warm_ns);
     const int is_fast = warm_ns / warm_trips / 2 < FAST_US * 1000;
+    const int64_t neighbour_ns = neighbour_cpu_ns();
     struct lead lead = {0, now_ns(), 0};
     samples.count = 0;
     lead.trips = trips_until(peer, bytes, is_fast ? BLOCK_TRIPS : 1, lead.begin_ns + options.ns);
     lead.end_ns = now_ns();
+    if (options.neighbour)
+        printf("neighbour %.1f\n", 100.0 * (double)(neighbour_cpu_ns() - neighbour_ns) /
+                                       (double)(lead.end_ns - lead.begin_ns));
     trip(peer, bytes, 1);
     return lead;
 }
@@ -112,9 +130,7 @@ static void ping_follow(int peer, int *bytes)
 static void ping(void)
 {
     const int pairs = options.n / 2;
-    int *const bytes = calloc(1, options.size);
-    if (!bytes)
-        exit(1);
+    int *const bytes = touched_memory(options.size);
     barrier();
     if (rank >= pairs) {
         ping_follow(rank - pairs, bytes);
@@ -140,9 +156,7 @@ static void ping(void)
 static void aside(void)
 {
     struct lead lead;
-    int *const bytes = calloc(1, options.size);
-    if (!bytes)
-        exit(1);
+    int *const bytes = touched_memory(options.size);
     if (rank == 0) {
         world_get(1, TAG_DONE, &lead, sizeof(lead));
         printf("us %.4f\n", us_of(&lead));
@@ -179,7 +193,7 @@ static void asleep(void)
     world_put(0, TAG_DONE, &samples, sizeof(samples));
 }
 
-/* The side of a stream that the others answer: they hold their windows until it says to go on. */
+/* Rank 0's side of a stream. A sender waits for an answer after each window. */
 static void stream_lead(int is_sender, int is_any)
 {
     int word[2] = {0, 0};
@@ -254,7 +268,7 @@ static void queue(void)
             word[0] = i;
             world_put(0, TAG_QUEUE + i, word, SMALL);
         }
-        world_get(0, TAG_DONE, word, SMALL); /* stay: what a task sent may go with it elsewhere */
+        world_get(0, TAG_DONE, word, SMALL); /* stays until all are received */
         return;
     }
     world_get(1, tag_end, word, SMALL);
@@ -351,50 +365,19 @@ static void idle(void)
         world_put(i, TAG_GO, word, SMALL);
 }
 
-/* Rounds take turns of ten, so that nobody runs ahead of a reduction. */
-static void do_rounds(int rounds, int is_sum)
-{
-    for (int i = 0; i < rounds; i++) {
-        double value = 1;
-        if (is_sum)
-            world_sum(&value);
-        if (!is_sum || i % 10 == 9)
-            world_meet();
-        if (is_sum && rank == 0 && value != options.n)
-            fputs("a sum is wrong\n", stderr), exit(1);
-    }
-}
-
-/* How many rounds fit is tried first. */
-static void meet_all(int is_sum)
-{
-    enum { TRIED = 50 };
-    int word[2] = {TRIED, 0};
-    world_gather_all(options.n);
-    do_rounds(TRIED, is_sum);
-    int64_t begin_ns = now_ns();
-    do_rounds(TRIED, is_sum);
-    word[0] = (int)(options.ns * TRIED / (now_ns() - begin_ns + 1)) / 10 * 10 + 10;
-    for (int i = 1; i < options.n && rank == 0; i++)
-        world_put(i, TAG_GO, word, sizeof(word));
-    if (rank != 0)
-        world_get(0, TAG_GO, word, sizeof(word));
-    world_meet();
-    begin_ns = now_ns();
-    do_rounds(word[0], is_sum);
-    if (rank == 0)
-        printf("us %.3f\n", (double)(now_ns() - begin_ns) / 1e3 / word[0]);
-    world_meet();
-}
-
 static void meet(void)
 {
-    meet_all(0);
+    collectives_time(COLLECTIVE_BARRIER, rank, options.n, options.ns);
 }
 
 static void sum(void)
 {
-    meet_all(1);
+    collectives_time(COLLECTIVE_SUM, rank, options.n, options.ns);
+}
+
+static void data(void)
+{
+    collectives_time(COLLECTIVE_DATA, rank, options.n, options.ns);
 }
 
 static const struct {
@@ -403,7 +386,8 @@ static const struct {
 } patterns[] = {
     {"ping", ping},   {"aside", aside}, {"asleep", asleep}, {"out", out},
     {"in", in},       {"any", any},     {"queue", queue},   {"all", all},
-    {"idle", idle},   {"meet", meet},   {"sum", sum},
+    {"idle", idle},   {"meet", meet},   {"sum", sum},       {"data", data},
+    {"hello", barrier},
 };
 
 static int option_read(const char *word)
@@ -424,6 +408,8 @@ static int option_read(const char *word)
         options.warm_ns = number * 1000000;
     else if (strcmp(name, "count") == 0 && number > 0)
         options.count = (int)number;
+    else if (strcmp(name, "neighbour") == 0 && number > 0)
+        options.neighbour = (int)number;
     else if (strcmp(name, "mode") == 0)
         memcpy(options.mode, text, sizeof(text));
     else if (strcmp(name, "pin") == 0)
@@ -444,12 +430,10 @@ int main(int argc, char **argv)
             which = count;
     if (which == count)
         return fputs("usage: patterns PATTERN n=RANKS [NAME=VALUE...]\n", stderr), 2;
-    /* Before the library looks at how many processors there are. */
+    /* The library counts its processors when it starts. */
     if (options.pin == 'o')
         pin_to(0);
-    rank = world_open(argc, argv, options.n, options.mode);
-    if (options.pin == 's')
-        pin_to(rank);
+    rank = world_open(argc, argv, options.n, options.mode, options.pin == 's');
     patterns[which].play();
     world_close();
     return 0;

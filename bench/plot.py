@@ -1,18 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Draws series of NetPIPE, time against size, both axes logarithmic, as an SVG; nothing else."""
+"""Draws series of NetPIPE, time against size, both axes logarithmic, as an SVG."""
 import html
 import math
+
+from goals import size_name
 
 WIDTH, HEIGHT = 760, 470
 LEFT, RIGHT, TOP, BOTTOM = 62, 196, 44, 48
 COLOURS = ("#c02020", "#707070", "#1f6fb4", "#2e8b57", "#e08a1e", "#7b4fa3")
-
-
-def size_name(size):
-    for unit, name in ((1 << 20, "MiB"), (1 << 10, "KiB")):
-        if size >= unit:
-            return f"{size >> (20 if name == 'MiB' else 10)} {name}"
-    return f"{size} B"
 
 
 def scale(low, high, begin, end):
@@ -57,7 +52,7 @@ def curve(number, name, points, place_x, place_y, is_dashed):
     yield text(x + 28, end_y + 4, name, "start")
 
 
-def draw(title, series):
+def draw(title: str, series: dict[str, dict[int, float]]) -> str:
     """|series|: {name: {size: µs}}; names with a comma are dashed. Returns the text of an SVG."""
     series = {name: sorted(points.items()) for name, points in series.items() if points}
     every = [point for points in series.values() for point in points]

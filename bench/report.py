@@ -1,133 +1,105 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a run came to, for people: the table, the bars, the plot, and docs/performance.md.
+"""Presents the results of a run: the table of goals, the details, the plot and the page.
 
-Works on the dictionary that bench/run keeps as JSON, so stored results can be told again.
+It works on the dictionary that bench/run stores as JSON, so a stored run can be shown again.
 """
+import pathlib
 import statistics
+from typing import Any, Iterator, Mapping
 
+import goals
 import measures
+import page
 import plot
 
-BEGIN, END = "<!-- bench: begin -->", "<!-- bench: end -->"
-FASTER_IS_MORE = "per_s"
+Results = Mapping[str, Any]
 
 
-def medians_of(samples):
-    return {key: {metric: {who: statistics.median(values) for who, values in cells.items()}
+def medians_of(samples: goals.Samples) -> dict[str, dict[str, dict[str, float]]]:
+    return {key: {metric: {who: goals.median(series) for who, series in cells.items()}
                   for metric, cells in metrics.items()} for key, metrics in samples.items()}
 
 
-def number(value):
-    """Three digits that mean something."""
-    if value >= 1e6:
-        return f"{value / 1e6:.3g} M"
-    return f"{value:.0f}" if value >= 100 else f"{value:.3g}"
+def number(value: float, unit: str = "") -> str:
+    digits = (f"{value / 1e6:.3g} M" if value >= 1e6 else f"{value:,.0f}" if value >= 100 else
+              f"{value:.3g}")
+    return f"{digits} {unit}".strip()
 
 
-def spread(values):
-    """Half the distance of the quartiles, in % of the median; "" for a single value."""
-    middle = statistics.median(values)
-    if len(values) < 2 or not middle:
-        return ""
-    low, _, high = statistics.quantiles(values, n=4, method="inclusive")
-    return f" ±{50 * (high - low) / middle:.0f}%"
+def goal_row(goal: goals.Goal, samples: goals.Samples) -> list[str]:
+    result = goals.judge(goal, samples)
+    title, ours, other, floor, ratio, limit = goal.title, "", "", "", "", ""
+    if goal.limit is not None:
+        limit = "≥ " if goal.at_least else "≤ "
+        limit += number(goal.limit, "" if goal.against else goal.unit)
+    if result:
+        ours = number(result.ours, goal.unit)
+        cells = samples[goal.key][result.metric]
+        if isinstance(goal.metric, range):
+            where = "worst at" if result.other else "at"
+            title += f" ({where} {goals.size_name(int(result.metric))})"
+        if goals.FLOOR in cells and goals.FLOOR not in goal.peers():
+            floor = number(goals.median(cells[goals.FLOOR]), goal.unit)
+        if result.other and result.judged is not None:
+            other = f"{number(result.other[0], goal.unit)}, {result.other[1]}"
+            ratio = number(result.judged)
+    return [title, floor, ours, other, ratio, limit, goals.verdict(goal, result)]
 
 
-def rows(results):
-    """(number, title, {contestant: (median, spread, how much better ours is)}) of all that ran."""
-    medians = results["medians"]
+def goal_rows(results: Results) -> Iterator[list[str]]:
+    chosen = set(results.get("measures", results["samples"]))
+    yield ["", "floor", "ours", "compared with", "ratio", "goal", ""]
+    for topic in measures.TOPICS:
+        rows = [goal_row(goal, results["samples"]) for goal in topic.goals if goal.key in chosen]
+        if rows:
+            yield [topic.title]
+            yield from rows
+
+
+def detail(series: goals.Series) -> str:
+    """Returns the median, and half the distance of the quartiles in percent of it."""
+    figures, middle = goals.present(series), goals.median(series)
+    if len(figures) < 2 or not middle:
+        return number(middle)
+    low, _, high = statistics.quantiles(figures, n=4, method="inclusive")
+    return f"{number(middle)} ±{50 * (high - low) / middle:.0f}%"
+
+
+def detail_rows(results: Results) -> Iterator[list[str]]:
+    columns = results["contestants"]
+    yield ["median ± half the distance of the quartiles", *columns]
     for measure in measures.MEASURES:
         for metric, unit in measure.metrics.items():
-            cells = medians.get(measure.key, {}).get(str(metric))
-            if not cells:
-                continue
-            found = {}
-            for who, value in cells.items():
-                values = results["samples"][measure.key][str(metric)][who]
-                better = None
-                if who != "ours" and cells.get("ours") and value:
-                    better = value / cells["ours"]
-                    better = 1 / better if metric == FASTER_IS_MORE else better
-                found[who] = (number(value), spread(values), better)
-            yield measure.number, f"{measure.title}, {unit}", found
+            cells = results["samples"].get(measure.key, {}).get(str(metric))
+            if cells:
+                yield [f"{measure.title}, {unit}",
+                       *(detail(cells[who]) if who in cells else "-" for who in columns)]
 
 
-def head(results):
-    where = results["machine"]
-    quick = "; --quick: THE NUMBERS MEAN NOTHING" if results["quick"] else ""
-    load = f", load before {where['load']}" if "load" in where else ""
-    return (f"{results['when']}, commit {results['commit']}, {where['cores']} cores "
-            f"({where['processor']}), Linux {where['kernel']}{load}; "
-            f"rounds: {results['rounds']}{quick}")
+def summary(results: Results) -> list[str]:
+    verdicts = [row[-1] for row in goal_rows(results)]
+    quick = " With --quick THE NUMBERS MEAN NOTHING." if results["quick"] else ""
+    return ["", f"Goals: {verdicts.count('met')} met, {verdicts.count('MISSED')} missed, "
+            f"{verdicts.count('left out')} left out. Rounds: {results['rounds']}.{quick}",
+            *("- " + note for note in results["notes"])]
 
 
-LEGEND = ("Median of the rounds, ± half the distance of the quartiles. ×: how many times ours is "
-          "better (above 1) or worse.")
+def text(results: Results, with_details: bool) -> str:
+    details = [*page.text_table(list(detail_rows(results))), ""] if with_details else []
+    return "\n".join([page.describe(results), "", *details,
+                      *page.text_table(list(goal_rows(results))), *summary(results)])
 
 
-def write_table(results, out):
-    columns = results["contestants"]
-    table = [["", *columns]]
-    for _, title, cells in rows(results):
-        line = [title]
-        for who in columns:
-            value, about, better = cells.get(who, ("-", "", None))
-            line.append(value + about + (f" ×{better:.2g}" if better else ""))
-        table.append(line)
-    widths = [max(len(line[i]) for line in table) for i in range(len(table[0]))]
-    out.write(head(results) + "\n\n")
-    for line in table:
-        out.write(line[0].ljust(widths[0]) + "".join(
-            "  " + word.rjust(width) for word, width in zip(line[1:], widths[1:])) + "\n")
-    out.write(LEGEND + "\n\n")
-    for where, what, bar, figure, words, met in measures.judge(results["samples"]):
-        if figure:
-            state = "met" if met else "MISSED"
-            out.write(f"{where:>3} {what:54} {bar:>10}  {figure:>12}  {state:6} {words}".rstrip())
-            out.write("\n")
-    for words in results["notes"]:
-        out.write(words + "\n")
-
-
-def markdown(results):
-    """The part of docs/performance.md that a run writes."""
-    columns = results["contestants"]
-    yield head(results) + "."
-    yield ""
-    yield "| # | bar of the issue | bar | result | |"
-    yield "|---|---|---|---|---|"
-    for where, what, bar, figure, words, met in measures.judge(results["samples"]):
-        state = "" if figure is None else "met" if met else "**missed**"
-        told = f"{figure} ({words})" if figure and words else figure or words
-        yield f"| {where} | {what} | {bar} | {told} | {state} |"
-    yield ""
-    yield LEGEND
-    yield ""
-    yield "| # | | " + " | ".join(columns) + " |"
-    yield "|---" * (len(columns) + 2) + "|"
-    for where, title, cells in rows(results):
-        line = f"| {where or ''} | {title} |"
-        for who in columns:
-            value, about, better = cells.get(who, ("", "", None))
-            line += f" {value}{about}{f' (×{better:.2g})' if better else ''} |"
-        yield line
-    if results["notes"]:
-        yield ""
-        yield from ("- " + words for words in results["notes"])
-
-
-def write_plot(results, path):
-    series = {}
-    for key, ending in (("netpipe", ""), ("across", ", two daemons")):
-        for who in results["contestants"]:
-            series[who + ending] = {int(size): cells[who] for size, cells in
-                                    results["medians"].get(key, {}).items() if who in cells}
+def write_plot(results: Results, path: pathlib.Path) -> None:
+    series = {who + ending: {int(size): cells[who] for size, cells in
+                             results["medians"].get(key, {}).items() if who in cells}
+              for key, ending in (("netpipe", ""), ("unbound", ", unbound"),
+                                  ("across", ", two daemons"))
+              for who in results["contestants"]}
     path.write_text(plot.draw("NetPIPE: one-way time against message size", series))
 
 
-def write_docs(results, folder):
-    page = folder / "performance.md"
-    before, rest = page.read_text().split(BEGIN)
-    after = rest.split(END)[1]
-    page.write_text(before + BEGIN + "\n" + "\n".join(markdown(results)) + "\n" + END + after)
-    write_plot(results, folder / "performance.svg")
+def write_docs(results: Results, path: pathlib.Path = page.PAGE) -> None:
+    lines = page.markdown_table(list(goal_rows(results))) + summary(results)
+    page.write_section("bench", results.get("command", "make bench"), results, lines, path)
+    write_plot(results, path.with_suffix(".svg"))

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a bare pair (shm/pair.h) costs beside the bare hand-over of a cache line: two threads, each
- * on a processor of its own, over ordinary memory; no doorbells, no library, nothing but send,
- * receive and taken. One way latency by ping-pong, messages a second one way, and what each call
- * costs alone (ring filled without a reader, then emptied). In turns, medians of the rounds.
+ * Compares a bare pair (shm/pair.h) with the hand-over of a cache line. Two threads run on a
+ * processor each, over ordinary memory, without the library and without sleeping. It prints the
+ * medians of the one-way latency, of the message rate, and of the cost of each call alone (the ring
+ * is filled without a reader, then emptied).
  *
  *   ring [ROUNDS] [SIZE]
  */
@@ -14,7 +14,7 @@
 #include <pthread.h>
 #include <string.h>
 
-/* Short rounds, many of them: what others do on the machine spoils some, not the median. */
+/* Rounds are short and many, so that other load spoils some of them but not the median. */
 enum { TRIPS = 2000, STREAM = 50000, ALONE = 400, ALONE_TURNS = 100, ROUNDS_MAX = 1001 };
 
 static struct pair_pair both;
@@ -191,7 +191,7 @@ int main(int argc, char **argv)
     if (!pair_pair_open(&both, 32))
         return fputs("ring: no memory\n", stderr), 1;
     pthread_barrier_init(&barrier, NULL, 2);
-    /* The thread first: it would inherit the choice. */
+    /* The thread starts first, or it would inherit this binding. */
     if (pthread_create(&thread, NULL, other_side, NULL) != 0)
         return fputs("ring: no thread\n", stderr), 1;
     pin_to(0);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Preloaded into NPpvm, which asks for direct routes, where the way through the daemons is what is
- * measured: it turns that request, its only option, into its opposite, for either PVM alike.
+ * Forces the messages of NPpvm through the daemons. NPpvm sets one option, PvmRouteDirect; this
+ * preloaded library turns it into PvmDontRoute.
  */
 #include <dlfcn.h>
 #include <string.h>

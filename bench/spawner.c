@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How long it takes to start tasks. The same source and binary for the original and for this
- * project. Prints lines "name value".
+ * Times the start of tasks, with our library or the original's. Prints lines "name value".
  *
  *   spawner answer COUNT          copies of itself that enrol and answer: from pvm_spawn() to the
  *                                 last answer

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What every bench program needs and nothing more: the clock, samples with their percentiles, and a
- * processor to run on. Results are lines "name value", which contestants.py reads.
+ * Helpers for every bench program: the clock, samples with their percentiles, memory, and binding
+ * to a processor. The programs print lines "name value", which contestants.py reads.
  */
 #ifndef BENCH_TIMING_H
 #define BENCH_TIMING_H
@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 enum { SAMPLES_MAX = 1 << 17 };
@@ -32,7 +33,18 @@ static inline void sleep_us(long us)
     nanosleep(&time, NULL);
 }
 
-/* Those beyond the last are not kept. */
+/* Memory that was never written maps one page of zeros, which is too quick to read. */
+static inline void *touched_memory(size_t size)
+{
+    void *const memory = malloc(size);
+    if (!memory) {
+        perror("malloc");
+        exit(1);
+    }
+    return memset(memory, 1, size);
+}
+
+/* Drops the sample if the array is full. */
 static inline void samples_add(struct samples *samples, double us)
 {
     if (samples->count < SAMPLES_MAX)
@@ -54,7 +66,7 @@ static inline void samples_print(struct samples *samples)
     printf("p99_us %.4f\n", (double)samples->us[(int)(samples->count * 0.99)]);
 }
 
-/* Onto the |number|th processor of those allowed, counted round. */
+/* Binds the process to one of its allowed processors: |number| modulo their count. */
 static inline void pin_to(int number)
 {
     cpu_set_t allowed, one;

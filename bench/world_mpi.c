@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * world.h by MPI calls, compiled by the wrapper of whichever MPI is measured. Streams of messages
- * are posted as a window and waited for together, as MPI programs do it that want the rate.
+ * Implements world.h with MPI. A stream of messages is posted as a window and completed by one
+ * MPI_Waitall(), which gives MPI its best rate.
  */
 #include "world.h"
 
@@ -11,10 +11,11 @@
 
 enum { WINDOW_MAX = 1024 };
 
-int world_open(int argc, char **argv, int size, const char *mode)
+int world_open(int argc, char **argv, int size, const char *mode, int is_bound)
 {
     int rank, present;
     (void)mode;
+    (void)is_bound; /* mpirun binds */
     MPI_Init(&argc, &argv);
     MPI_Comm_rank(MPI_COMM_WORLD, &rank);
     MPI_Comm_size(MPI_COMM_WORLD, &present);
@@ -43,12 +44,12 @@ int world_get(int from, int tag, void *bytes, size_t size)
     return status.MPI_SOURCE;
 }
 
-void world_gather_all(int size)
+void world_form_group(int size)
 {
     (void)size;
 }
 
-void world_meet(void)
+void world_barrier(void)
 {
     MPI_Barrier(MPI_COMM_WORLD);
 }
@@ -57,6 +58,21 @@ void world_sum(double *value)
 {
     const double mine = *value;
     MPI_Reduce(&mine, value, 1, MPI_DOUBLE, MPI_SUM, 0, MPI_COMM_WORLD);
+}
+
+void world_gather(void *whole, void *part, size_t size)
+{
+    MPI_Gather(part, (int)size, MPI_BYTE, whole, (int)size, MPI_BYTE, 0, MPI_COMM_WORLD);
+}
+
+void world_scatter(void *part, void *whole, size_t size)
+{
+    MPI_Scatter(whole, (int)size, MPI_BYTE, part, (int)size, MPI_BYTE, 0, MPI_COMM_WORLD);
+}
+
+void world_broadcast(void *bytes, size_t size)
+{
+    MPI_Bcast(bytes, (int)size, MPI_BYTE, 0, MPI_COMM_WORLD);
 }
 
 void world_put_many(int to, int tag, const void *bytes, size_t size, int count)

@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * world.h by PVM calls, for this project and for the original alike: the same binary, and
- * LD_LIBRARY_PATH says whose library it gets. With BENCH_DIRECT in the environment it asks for
- * direct routes first, without which the original sends everything through its daemon.
+ * Implements world.h with PVM. LD_LIBRARY_PATH selects our library or the original's. With
+ * BENCH_DIRECT in the environment a task asks for direct routes; without them the original sends
+ * everything through its daemon.
  */
 #include "world.h"
 
+#include "timing.h"
+
+#include <poll.h>
 #include <pvm3.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-enum { TAG_TIDS = 1 << 20, PATH_BYTES = 4096, LOCAL_MASK = 0x3ffff };
+enum { TAG_TIDS = 1 << 20, TAG_GROUP, PATH_BYTES = 4096, LOCAL_MASK = 0x3ffff };
 
 static int tids[WORLD_MAX];
 static short rank_by_local[LOCAL_MASK + 1];
-static int is_psend, is_xdr, encoding;
+static int rank, is_psend, is_xdr, is_polling, encoding;
+static struct pollfd readable = {.events = POLLIN};
+static char group[] = "bench";
 
 static int must(int result, const char *call)
 {
@@ -30,13 +32,33 @@ static int must(int result, const char *call)
 static void mode_set(const char *mode)
 {
     is_psend = strcmp(mode, "psend") == 0;
-    is_xdr = strcmp(mode, "xdr") == 0;
+    is_polling = strcmp(mode, "poll") == 0;
     encoding = strcmp(mode, "raw") == 0       ? PvmDataRaw
                : strcmp(mode, "inplace") == 0 ? PvmDataInPlace
                                               : PvmDataDefault;
+    is_xdr = encoding == PvmDataDefault;
+    if (is_polling || strcmp(mode, "getfds") == 0) {
+        int *fds;
+        must(pvm_getfds(&fds), "pvm_getfds");
+        readable.fd = fds[0];
+    }
 }
 
-static void others_start(char **argv, int size)
+/* Each task finds the number of its core in BENCH_CORE. Returns how many were started. */
+static int spawn_bound(char *path, char **arguments, int size)
+{
+    int started = 0;
+    pvm_export("BENCH_CORE");
+    for (int i = 1; i < size; i++) {
+        char number[16];
+        snprintf(number, sizeof(number), "%d", i);
+        setenv("BENCH_CORE", number, 1);
+        started += pvm_spawn(path, arguments, PvmTaskDefault, "", 1, tids + i) == 1;
+    }
+    return started;
+}
+
+static void others_start(char **argv, int size, int is_bound)
 {
     char path[PATH_BYTES];
     const ssize_t length = readlink("/proc/self/exe", path, sizeof(path) - 1);
@@ -46,7 +68,9 @@ static void others_start(char **argv, int size)
     }
     path[length] = '\0';
     tids[0] = pvm_mytid();
-    const int started = pvm_spawn(path, argv + 1, PvmTaskDefault, "", size - 1, tids + 1);
+    const int started = is_bound
+                            ? spawn_bound(path, argv + 1, size)
+                            : pvm_spawn(path, argv + 1, PvmTaskDefault, "", size - 1, tids + 1);
     if (started < size - 1) {
         fprintf(stderr, "%d of %d tasks started\n", started, size - 1);
         exit(1);
@@ -56,21 +80,23 @@ static void others_start(char **argv, int size)
     must(pvm_mcast(tids + 1, size - 1, TAG_TIDS), "pvm_mcast");
 }
 
-int world_open(int argc, char **argv, int size, const char *mode)
+int world_open(int argc, char **argv, int size, const char *mode, int is_bound)
 {
+    const char *const core = getenv("BENCH_CORE");
     (void)argc;
-    mode_set(mode);
+    if (is_bound)
+        pin_to(core ? atoi(core) : 0);
     const int me = must(pvm_mytid(), "pvm_mytid");
     const int parent = pvm_parent();
+    mode_set(mode);
     if (getenv("BENCH_DIRECT"))
         pvm_setopt(PvmRoute, PvmRouteDirect);
     if (parent < 0) {
-        others_start(argv, size);
+        others_start(argv, size, is_bound);
     } else {
         must(pvm_recv(parent, TAG_TIDS), "pvm_recv");
         must(pvm_upkint(tids, size, 1), "pvm_upkint");
     }
-    int rank = 0;
     for (int i = 0; i < size; i++) {
         rank_by_local[tids[i] & LOCAL_MASK] = (short)i;
         if (tids[i] == me)
@@ -86,7 +112,7 @@ void world_close(void)
 
 void world_put(int to, int tag, const void *bytes, size_t size)
 {
-    void *const data = (void *)bytes; /* the interface knows no const */
+    void *const data = (void *)bytes; /* the original's pvm3.h has no const */
     if (is_psend) {
         must(pvm_psend(tids[to], tag, data, (int)size, PVM_BYTE), "pvm_psend");
         return;
@@ -99,6 +125,14 @@ void world_put(int to, int tag, const void *bytes, size_t size)
     must(pvm_send(tids[to], tag), "pvm_send");
 }
 
+static int receive_by_poll(int tid, int tag)
+{
+    int id;
+    while ((id = pvm_nrecv(tid, tag)) == 0)
+        poll(&readable, 1, -1);
+    return id;
+}
+
 int world_get(int from, int tag, void *bytes, size_t size)
 {
     const int tid = from == WORLD_ANY ? -1 : tids[from];
@@ -107,7 +141,7 @@ int world_get(int from, int tag, void *bytes, size_t size)
         must(pvm_precv(tid, tag, bytes, (int)size, PVM_BYTE, &source, NULL, NULL), "pvm_precv");
         return rank_by_local[source & LOCAL_MASK];
     }
-    const int id = must(pvm_recv(tid, tag), "pvm_recv");
+    const int id = must(is_polling ? receive_by_poll(tid, tag) : pvm_recv(tid, tag), "pvm_recv");
     if (is_xdr)
         must(pvm_upkint(bytes, (int)(size / sizeof(int)), 1), "pvm_upkint");
     else
@@ -117,12 +151,10 @@ int world_get(int from, int tag, void *bytes, size_t size)
     return rank_by_local[source & LOCAL_MASK];
 }
 
-/* Instances are given as tasks come, so rank 0 comes first. A frozen group is what a program that
- * reduces often would have. */
-void world_gather_all(int size)
+/* Rank 0 joins first, to get instance 0. A program that reduces often would freeze its group. */
+void world_form_group(int size)
 {
     const int parent = pvm_parent();
-    char *const group = "bench";
     if (parent >= 0)
         must(pvm_recv(parent, TAG_TIDS), "pvm_recv");
     must(pvm_joingroup(group), "pvm_joingroup");
@@ -134,14 +166,36 @@ void world_gather_all(int size)
     must(pvm_freezegroup(group, size), "pvm_freezegroup");
 }
 
-void world_meet(void)
+void world_barrier(void)
 {
-    must(pvm_barrier("bench", -1), "pvm_barrier");
+    must(pvm_barrier(group, -1), "pvm_barrier");
 }
 
 void world_sum(double *value)
 {
-    must(pvm_reduce(PvmSum, value, 1, PVM_DOUBLE, TAG_TIDS, "bench", 0), "pvm_reduce");
+    must(pvm_reduce(PvmSum, value, 1, PVM_DOUBLE, TAG_GROUP, group, 0), "pvm_reduce");
+}
+
+void world_gather(void *whole, void *part, size_t size)
+{
+    must(pvm_gather(whole, part, (int)size, PVM_BYTE, TAG_GROUP, group, 0), "pvm_gather");
+}
+
+void world_scatter(void *part, void *whole, size_t size)
+{
+    must(pvm_scatter(part, whole, (int)size, PVM_BYTE, TAG_GROUP, group, 0), "pvm_scatter");
+}
+
+void world_broadcast(void *bytes, size_t size)
+{
+    if (rank != 0) {
+        must(pvm_precv(tids[0], TAG_GROUP, bytes, (int)size, PVM_BYTE, NULL, NULL, NULL),
+             "pvm_precv");
+        return;
+    }
+    must(pvm_initsend(PvmDataRaw), "pvm_initsend");
+    must(pvm_pkbyte(bytes, (int)size, 1), "pvm_pkbyte");
+    must(pvm_bcast(group, TAG_GROUP), "pvm_bcast");
 }
 
 void world_put_many(int to, int tag, const void *bytes, size_t size, int count)

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""`bench/run --quick` plays every measure, and its JSON, table and plot come out whole. No time is
-judged: what the benches run as, not how fast. Rivals take part where they are installed."""
+"""`bench/run --quick` runs every measure, and its JSON, table, plot and page are complete. No time
+is judged. Peers take part where they are installed."""
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -14,20 +15,21 @@ SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(SOURCE / "tests" / "lib"))
 sys.path.insert(0, str(SOURCE / "bench"))
+import goals  # noqa: E402
 import measures  # noqa: E402
+import page  # noqa: E402
 import pvmtest  # noqa: E402
 import report  # noqa: E402
 
 LIMIT_S = 240  # 20 s on two idle cores
 NEEDS_NETPIPE = ("netpipe", "across")
-AGAINST_RIVALS = (1, 12, 13, 15, 16)  # bars that have no figure where no rival is installed
 
 
-def bench(build, out):
+def bench(build, out, *more, env=None):
     """Runs it as `make bench` would, and returns what it printed."""
     command = [sys.executable, SOURCE / "bench" / "run", build.folder, "--quick", "--out", out]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                          text=True) as process:
+    with subprocess.Popen([*command, *more], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                          text=True, env=env) as process:
         try:
             text, errors = process.communicate(timeout=LIMIT_S)
         except subprocess.TimeoutExpired:
@@ -55,14 +57,40 @@ def expect_samples(results):
         for who in players:
             assert any(who in metric for metric in cells.values()), \
                 "%s: nothing from %s" % (measure.key, who)
-            if measure.kind in ("patterns", "spawn", "idle", "old") and who == "ours":
+            if measure.kind in ("patterns", "spawn", "idle", "old", "growth") and who == "ours":
                 missing = [m for m in measure.metrics if who not in cells.get(m, {})]
                 assert not missing, "%s: no %s" % (measure.key, missing)
 
 
-def expect_bars(results):
-    for number, what, _, figure, _, _ in measures.judge(results["samples"]):
-        assert figure or number in AGAINST_RIVALS, "no figure for " + what
+def expect_goals(results):
+    """The quick run of NetPIPE leaves out the large sizes."""
+    keys = {measure.key for measure in expected() if measure.kind not in NEEDS_NETPIPE}
+    for goal in measures.GOALS:
+        if goal.key in keys:
+            result = goals.judge(goal, results["samples"])
+            assert result and (goal.peers() or result.judged is not None), goal.title
+
+
+def expect_ratios_within_rounds():
+    """The ratio of the medians would be above 2 for 8 B. A failed round does not count."""
+    samples = {"m": {"8": {"ours": [1, None, 8, 9], "a": [2, 1, 4, 18], "b": [4, 1, 16]},
+                     "16": {"ours": [3], "a": [9], "b": [2]}}}
+    for metric, at_least, judged, verdict in ((8, False, 0.5, "met"), (16, True, 1 / 3, "MISSED"),
+                                              (range(1, 17), False, 1.5, "MISSED")):
+        goal = goals.Goal("", "m", metric, 1, ("a", "b"), at_least=at_least)
+        result = goals.judge(goal, samples)
+        assert (result.judged, goals.verdict(goal, result)) == (judged, verdict), result
+
+
+def expect_run_without_peers(build, out):
+    tools = out / "bin"
+    tools.mkdir()
+    for name in ("cc", "as", "ld"):
+        (tools / name).symlink_to(shutil.which(name, path=os.defpath))
+    text = bench(build, out, "--only", "netpipe", "true", "--with", "ours", "MPI",
+                 env=dict(os.environ, PATH=str(tools)))
+    for words in ("Open MPI left out (no mpirun.openmpi): netpipe, true", "no NPpvm", "0 missed"):
+        assert words in text, text
 
 
 def expect_table(text):
@@ -77,10 +105,15 @@ def expect_plot(path):
     assert all(len(node.get("points").split()) >= 2 for node in curves), "a curve without points"
 
 
-def expect_page(results):
-    rows = [line for line in report.markdown(results) if line.startswith("|")]
-    for head in (5, len(results["contestants"]) + 2):
-        assert any(row.count("|") == head + 1 for row in rows), "no table of %d columns" % head
+def expect_page(results, out):
+    path = out / "page.md"
+    other = "<!-- other: begin -->\nkept\n<!-- other: end -->\n"
+    path.write_text(other + "<!-- bench: begin -->\nstale\n<!-- bench: end -->\nlast\n")
+    report.write_docs(results, path)
+    text = path.read_text()
+    assert text.startswith(other) and text.endswith("\n<!-- bench: end -->\nlast\n"), text
+    assert "stale" not in text and page.describe(results) in text, text
+    assert all("| " + goal.title in text for goal in measures.GOALS), text
 
 
 def main():
@@ -96,10 +129,12 @@ def main():
             for name, check in (
                     ("the JSON has samples of ours and of the floors",
                      lambda: expect_samples(results)),
-                    ("every bar has a figure", lambda: expect_bars(results)),
+                    ("every goal has a figure", lambda: expect_goals(results)),
+                    ("ratios come from within a round", expect_ratios_within_rounds),
                     ("the table names every measure", lambda: expect_table(text)),
                     ("the plot has curves", lambda: expect_plot(out / "bench.svg")),
-                    ("the page has its tables", lambda: expect_page(results))):
+                    ("a run rewrites only its section", lambda: expect_page(results, out)),
+                    ("absent peers are named", lambda: expect_run_without_peers(build, out))):
                 with tap.story(name):
                     check()
     return tap.done()

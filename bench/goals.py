@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Defines measures and goals, and judges a goal from the samples of a run.
+
+A machine is faster in one minute than in the next. So a ratio is formed from two figures of the
+same round, and the median of those ratios is judged.
+"""
+import dataclasses
+import math
+import statistics
+from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence, Union
+
+OURS, ORIGINAL, FLOOR = "ours", "PVM 3.4.6", "floor"
+OPEN_MPI = ("Open MPI",)
+MPIS = (*OPEN_MPI, "MPICH")
+PVMS = (OURS, ORIGINAL)
+EVERYONE = PVMS + MPIS
+KIB, MIB = 1 << 10, 1 << 20
+
+Scale = Mapping[str, Any]
+# By measure, metric and contestant: one figure a round, None for a round that failed.
+Series = Sequence[Optional[float]]
+Samples = Mapping[str, Mapping[str, Mapping[str, Series]]]
+
+
+@dataclasses.dataclass(frozen=True)
+class Measure:
+    """One experiment, which each contestant runs once a round."""
+    key: str
+    title: str
+    # X for the contestants' method play_X, or a function of the same form:
+    # (contestant, measure, scale) -> {metric: figure}.
+    kind: Union[str, Callable[[Any, "Measure", Scale], Mapping[Any, float]]]
+    words: str                    # the program's arguments; names in braces come from the scale
+    metrics: Mapping[Any, str]    # {metric: "unit" or "label, unit"}
+    who: Sequence[str] = EVERYONE
+    floor: str = ""               # arguments of floor.c
+    ucx: str = ""                 # arguments of ucx_perftest
+    rounds: Optional[int] = None  # a limit, for a long measure that counts instead of timing
+    rival_rounds: Optional[int] = None
+    is_extra: bool = False        # runs only with --all or by its key
+
+    def command(self, scale: Scale) -> list[str]:
+        return self.words.format(**scale).split()
+
+
+class Base(NamedTuple):
+    """Another measure of ours, with the name that the table gives it."""
+    key: str
+    name: str
+
+
+@dataclasses.dataclass(frozen=True)
+class Goal:
+    """One row of the table."""
+    title: str
+    key: str                          # of the measure
+    metric: Union[str, int, range]    # in a range of message sizes the worst size counts
+    limit: Optional[float]            # None: the row only informs
+    # The limit applies to ours divided by the best of these contestants, or by a Base.
+    # Without either it applies to our figure itself.
+    against: Union[Base, Sequence[str]] = ()
+    unit: str = "µs"
+    at_least: bool = False            # more is better
+
+    def peers(self) -> Sequence[str]:
+        return () if isinstance(self.against, Base) else self.against
+
+    def keys(self) -> set[str]:
+        return {self.key, self.against.key} if isinstance(self.against, Base) else {self.key}
+
+
+class Topic(NamedTuple):
+    """The rows under one heading. --only accepts its key."""
+    key: str
+    title: str
+    measures: Sequence[Measure]
+    goals: Sequence[Goal]
+
+
+class Result(NamedTuple):
+    metric: str
+    ours: float
+    other: Optional[tuple[float, str]]  # the median and the name of the best reference
+    judged: Optional[float]             # the ratio, or our figure; None if the reference is missing
+
+
+def size_name(size: int) -> str:
+    for unit, name in ((MIB, "MiB"), (KIB, "KiB")):
+        if size % unit == 0:
+            return f"{size // unit} {name}"
+    return f"{size:,} B"
+
+
+def present(series: Series) -> list[float]:
+    return [figure for figure in series if figure is not None]
+
+
+def median(series: Series) -> float:
+    return statistics.median(present(series))
+
+
+def references(goal: Goal, metric: str, samples: Samples) -> dict[str, Series]:
+    if isinstance(goal.against, Base):
+        series = samples.get(goal.against.key, {}).get(metric, {}).get(OURS)
+        return {goal.against.name: series} if series else {}
+    return {who: series for who, series in samples[goal.key][metric].items() if who in goal.against}
+
+
+def judge_metric(goal: Goal, metric: str, samples: Samples) -> Result:
+    ours = samples[goal.key][metric][OURS]
+    if not goal.against:
+        return Result(metric, median(ours), None, median(ours))
+    others = references(goal, metric, samples)
+    best = max if goal.at_least else min
+    ratios = []
+    for number, figure in enumerate(ours):
+        rivals = present([series[number] for series in others.values() if number < len(series)])
+        if figure is not None and rivals and best(rivals) > 0:
+            ratios.append(figure / best(rivals))
+    if not ratios:
+        return Result(metric, median(ours), None, None)
+    other = best((median(series), who) for who, series in others.items())
+    return Result(metric, median(ours), other, median(ratios))
+
+
+def judge(goal: Goal, samples: Samples) -> Optional[Result]:
+    """Returns None if we have no figure of our own."""
+    def is_wanted(metric: str) -> bool:
+        if isinstance(goal.metric, range):
+            return int(metric) in goal.metric
+        return metric == str(goal.metric)
+
+    def badness(result: Result) -> float:
+        if result.judged is None:
+            return -math.inf
+        return -result.judged if goal.at_least else result.judged
+
+    results = [judge_metric(goal, metric, samples) for metric, cells in
+               samples.get(goal.key, {}).items() if is_wanted(metric) and OURS in cells]
+    return max(results, key=badness) if results else None
+
+
+def verdict(goal: Goal, result: Optional[Result]) -> str:
+    if result is None or result.judged is None:
+        return "left out"
+    if goal.limit is None:
+        return ""
+    is_met = result.judged >= goal.limit if goal.at_least else result.judged <= goal.limit
+    return "met" if is_met else "MISSED"
