@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What was received and when to acknowledge it: see the header. */
+/* Records received packet numbers and encodes ACK frames. */
 #include "link/acks.h"
 
 enum { UNACKED_COUNT_MAX = 2, UNACKED_BYTES_MAX = 12000 };
@@ -99,7 +99,7 @@ uint64_t acks_encode(struct acks *acks, struct wr *wr, size_t room, uint64_t now
 
 void acks_confirmed(struct acks *acks, uint64_t largest)
 {
-    /* The range that holds |largest| stays, so that what comes late is still in its place. */
+    /* Keep the newest range, so that a late packet is still recognised as out of order. */
     while (acks->received.count > 1 && ranges_at(&acks->received, 0).end <= largest)
         ranges_drop_first(&acks->received);
 }

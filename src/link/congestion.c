@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* NewReno: see the header. */
+/* NewReno congestion control. */
 #include "link/congestion.h"
 
 #include "base/check.h"
@@ -12,8 +12,8 @@ static uint64_t congestion_minimum(const struct congestion *congestion)
     return 2 * congestion->datagram_bytes;
 }
 
-/* RFC 9002 section 7.2 says 10 datagrams; ours may be large, and two of those are always
- * allowed. */
+/* The initial window is 10 datagrams (RFC 9002 section 7.2). Ours may be large, so it is capped at
+ * WINDOW_START_BYTES or two datagrams, whichever is more. */
 void congestion_init(struct congestion *congestion, size_t datagram_bytes)
 {
     *congestion = (struct congestion){.slow_start_below_bytes = UINT64_MAX,

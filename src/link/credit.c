@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Receive credit: see the header.
+/* Divides the socket's receive buffer among the peers.
  *
- * The charges follow what Linux counts against SO_RCVBUF (skb->truesize, net/core/skbuff.c): a
- * small datagram takes one 512 or 1024 byte block plus a struct sk_buff, an Ethernet frame a 2 KiB
- * block, and a large one, reassembled or of page fragments, up to twice its bytes. Only three
- * quarters of the buffer are given out: the kernel gives memory back in lumps of up to a quarter
- * (udp_rmem_release), and acknowledgements and handshakes need no credit.
- */
+ * Charges follow Linux's accounting against SO_RCVBUF (skb->truesize, net/core/skbuff.c). A small
+ * datagram takes a block of 512 or 1024 bytes plus a struct sk_buff, an Ethernet frame a 2 KiB
+ * block, and a large datagram up to twice its bytes. The budget is three quarters of the buffer,
+ * because the kernel releases memory in steps of up to a quarter (udp_rmem_release), and because
+ * ACKs and handshakes need no credit. */
 #include "link/credit.h"
 
 #define QUANTUM_NS UINT64_C(5000000)      /* a turn while others wait */
-#define IDLE_NS UINT64_C(20000000)        /* without data: the grant is taken back */
-#define RETURN_NS_MAX UINT64_C(200000000) /* unconfirmed that long: the peer is gone or silent */
+#define IDLE_NS UINT64_C(20000000)        /* an unused grant is then revoked */
+#define RETURN_NS_MAX UINT64_C(200000000) /* longest wait for the ACK of a revocation */
 
-/* Sizes of datagrams, and what they cost. */
 static const struct {
     size_t bytes;
     uint64_t charge;
@@ -55,14 +52,14 @@ void credit_init(struct credit *credit, size_t receive_buffer_bytes)
     (void)credit_set_peers(credit, 1);
 }
 
-/* Steps, so that one peer more or less seldom changes every share. */
+/* Rounded to steps, so that adding or removing a peer seldom changes every quota. */
 static uint64_t standing_of(uint64_t budget, size_t count)
 {
     if (count <= 1)
         return budget;
     uint64_t share = budget / 2 / count;
     if (share < 4096) {
-        /* Small datagrams are what such a share is for: it may take the whole budget. */
+        /* Such a quota only serves small datagrams, so it may use the whole budget. */
         share = budget / count;
         return share >= 2560 ? 2560 : share >= 1280 ? 1280 : CREDIT_FLOOR;
     }
@@ -78,7 +75,7 @@ bool credit_set_peers(struct credit *credit, size_t count)
     credit->standing = standing_of(credit->budget, count);
     uint64_t given = credit->standing * MAX_OF(count, (size_t)1);
     uint64_t pool = given < credit->budget ? credit->budget - given : 0;
-    /* Not all of very many peers speak at once: a quarter is for those who do. */
+    /* Very many peers do not all send at once: keep a pool for those that do. */
     if (count > 1)
         pool = MAX_OF(pool, credit->budget / 4);
     credit->available += (int64_t)pool - (int64_t)credit->pool;
@@ -128,7 +125,7 @@ void credit_share_fini(struct credit *credit, struct credit_share *share)
     list_remove(&share->changed);
 }
 
-/* Leaves the holder |keep| of its grant; it is free once the peer has confirmed. */
+/* Reduces the grant to |keep|. The difference is free once the peer acknowledges it. */
 static void share_reduce(struct credit *credit, struct credit_share *share, uint64_t keep,
                          uint64_t now_ns)
 {
@@ -199,7 +196,7 @@ static size_t list_count(const struct list *head)
     return count;
 }
 
-/* What each of those who hold or wait may keep: 0 = they take turns. */
+/* The fair grant for each holding or waiting peer; 0 if it is so small that they take turns. */
 static uint64_t credit_fair(const struct credit *credit)
 {
     size_t count = list_count(&credit->holding) + list_count(&credit->waiting);
@@ -222,7 +219,7 @@ static void credit_take_back(struct credit *credit, uint64_t fair, uint64_t now_
             continue;
         share_reduce(credit, share, fair, now_ns);
         if (share->used_ns <= share->since_ns)
-            share->wanted = 0; /* its turn came when it had no use for it any more */
+            share->wanted = 0; /* it did not use its turn */
         if (!share->is_holding && share->wanted)
             list_push_back(&credit->waiting, &share->node);
     }
@@ -240,7 +237,7 @@ static void credit_hand_out(struct credit *credit, uint64_t fair, uint64_t now_n
             return;
         share_give(credit, share, amount, now_ns);
     }
-    /* Nobody waits: what is left goes to those who can use it. */
+    /* No peer waits: give the remainder to holders that requested more. */
     LIST_EACH(holder, next, &credit->holding)
     {
         struct credit_share *share = LIST_ENTRY(holder, struct credit_share, node);
@@ -252,7 +249,7 @@ static void credit_hand_out(struct credit *credit, uint64_t fair, uint64_t now_n
     }
 }
 
-/* A peer that does not confirm: its packets have long arrived or never will. */
+/* Frees revoked credit that was never acknowledged: by now the packets have arrived or are lost. */
 static void credit_expire_returns(struct credit *credit, uint64_t now_ns)
 {
     LIST_EACH(node, next, &credit->returns)

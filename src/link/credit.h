@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What peers may have in flight towards this daemon, so that its socket's receive buffer never
- * overflows: 200 hosts that answer a broadcast at once share 208 KiB.
+/* Limits the data that peers have in flight towards this daemon, so that its socket's receive
+ * buffer does not overflow. For example, 200 hosts may answer a broadcast at once into 208 KiB.
  *
- * Counted in charges: about what a datagram costs in the kernel, which is much more than its
- * bytes. Every peer has a standing share: a part of half the buffer, at least one small datagram.
- * The other half is a pool: a peer that has more to send asks (WANT), is granted a part (GRANT),
- * and loses it again when it is idle or when others wait and its turn is over. What was taken back
- * is free again when the peer has acknowledged the smaller grant, or when it has had ample time
- * to.
+ * The unit is the charge: roughly the kernel memory that a datagram takes, which is much more than
+ * its bytes. Half of the budget is divided into a standing quota for each peer, at least one small
+ * datagram. The other half is a pool. A peer that has more to send requests a part of it (WANT) and
+ * is granted one (GRANT). The grant is revoked when the peer is idle, or when its turn is over and
+ * others wait. Revoked credit is free again once the peer acknowledges the smaller grant, or after
+ * a timeout.
  *
- * No frame is built here: shares whose peer must be told are in |changed|, see
- * credit_next_changed().
- */
+ * This file builds no frames and allocates nothing. The mesh calls credit_next_changed() to find
+ * the peers that need a GRANT. */
 #ifndef LINK_CREDIT_H
 #define LINK_CREDIT_H
 
@@ -29,29 +27,28 @@ enum {
     CREDIT_BUDGET_MIN = 65536 /* a smaller socket buffer is treated as this one */
 };
 
-/* What a datagram of that many bytes costs in a receive buffer, and the largest datagram that
- * costs at most |charge| (0: none). */
+/* The charge of a datagram, and the size of the largest datagram within |charge| (0 if none). */
 uint64_t credit_charge(size_t datagram_bytes);
 size_t credit_room(uint64_t charge);
 
-/* One peer's share. */
+/* One peer's quota. */
 struct credit_share {
-    struct list node;    /* in credit.waiting or credit.holding, or alone */
-    struct list changed; /* in credit.changed while its peer is to be told */
+    struct list node;    /* in credit.waiting, in credit.holding, or unlinked */
+    struct list changed; /* in credit.changed while a GRANT is due */
     struct list returns; /* in credit.returns while |returning| is not 0 */
     bool is_holding;
-    uint64_t limit;    /* what the peer may have in flight: standing plus granted */
+    uint64_t limit;    /* the standing quota plus |granted| */
     uint64_t sequence; /* of |limit| */
-    uint64_t wanted;   /* what it asked for; 0 = nothing */
+    uint64_t wanted;   /* requested beyond the standing quota */
     uint64_t granted;  /* from the pool */
-    uint64_t returning, returning_sequence, returning_ns; /* taken back, not yet confirmed */
-    uint64_t since_ns;                                    /* holding since */
-    uint64_t used_ns;                                     /* last data */
+    uint64_t returning, returning_sequence, returning_ns; /* revoked, not yet acknowledged */
+    uint64_t since_ns;                                    /* time of the last grant */
+    uint64_t used_ns;                                     /* time of the last data received */
 };
 
 struct credit {
     uint64_t budget;
-    uint64_t standing; /* of every peer */
+    uint64_t standing; /* quota of each peer */
     uint64_t pool;
     int64_t available; /* of |pool|; below 0 for a while after peers were added */
     struct list waiting, holding, changed;
@@ -59,25 +56,25 @@ struct credit {
 };
 
 void credit_init(struct credit *credit, size_t receive_buffer_bytes);
-/* The number of peers changed. True when the standing share did: then call
- * credit_share_refresh() for every share in use. */
+/* Sets the number of peers. If it returns true, the standing quota changed: call
+ * credit_share_refresh() for every quota in use. */
 bool credit_set_peers(struct credit *credit, size_t count);
 void credit_share_init(struct credit_share *share, const struct credit *credit);
-/* The share's peer is gone, all its credit is free. */
+/* Frees all credit of a peer that is gone. */
 void credit_share_fini(struct credit *credit, struct credit_share *share);
 void credit_share_refresh(struct credit *credit, struct credit_share *share);
-/* The peer asks for |amount| (a charge); 0 gives the grant back. */
+/* The peer requests a charge of |amount|; 0 returns its grant. */
 void credit_want(struct credit *credit, struct credit_share *share, uint64_t amount,
                  uint64_t now_ns);
-/* Data of the peer came. */
+/* Data arrived from the peer. */
 void credit_used(struct credit_share *share, uint64_t now_ns);
 /* The peer acknowledged the grant with that sequence. */
 void credit_confirmed(struct credit *credit, struct credit_share *share, uint64_t sequence,
                       uint64_t now_ns);
-/* Takes back and hands out. Call it at credit_deadline_ns() and after credit_want(). */
+/* Revokes and grants credit. Call it at credit_deadline_ns() and after credit_want(). */
 void credit_run(struct credit *credit, uint64_t now_ns);
 uint64_t credit_deadline_ns(const struct credit *credit);
-/* Takes one share out of |changed|; NULL when none is there. */
+/* Removes one quota from |changed| and returns it; NULL if the list is empty. */
 struct credit_share *credit_next_changed(struct credit *credit);
 
 #endif

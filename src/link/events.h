@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Queued events of a mesh, each embedded in what it tells about: queueing one cannot fail.
- */
+/* Queued events of a mesh. Each is embedded in the object it reports on, so queueing cannot
+ * fail. */
 #ifndef LINK_EVENTS_H
 #define LINK_EVENTS_H
 
@@ -11,12 +10,12 @@
 struct link;
 
 struct event_node {
-    struct list node; /* in mesh.events; on its own when not queued */
+    struct list node; /* in mesh.events, or unlinked */
     enum mesh_event_kind kind;
     struct link *link;
-    void *owner; /* struct inframe, outflow, or NULL: by |kind| */
+    void *owner; /* struct inframe, struct outflow or NULL, depending on |kind| */
     uint32_t source, destination;
-    bool is_orphan; /* what it was counted in is gone: taking it gives no credit back */
+    bool is_orphan; /* its lane is gone, so taking the event returns no credit */
     const char *reason;
 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Encoding and decoding of frames: see the header. */
+/* Encodes and decodes the frames of sealed packets. */
 #include "link/frame.h"
 
 #include "base/check.h"
@@ -100,7 +100,7 @@ static void decode_data(struct rd *rd, enum frame_type type, struct frame_data *
     data->bytes = rd_bytes(rd, (size_t)data->part_length);
 }
 
-/* A run of zeros: a probe of 64 KiB is nearly all padding, so no frame per byte. */
+/* A run of zeros is one frame, because a probe may hold 64 KiB of padding. */
 static size_t decode_padding(struct rd *rd)
 {
     const uint8_t *start = rd->at;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Frames: what a sealed packet carries. Encoding and decoding only; docs/protocol-link.md has every
- * byte. A frame is a type byte and fields, all integers as RFC 9000 section 16 varints.
- */
+/* Encodes and decodes frames, the contents of a sealed packet (docs/protocol-link.md). A frame is a
+ * type byte and fields; integers are varints (RFC 9000 section 16). A decoded frame points into the
+ * packet and is valid as long as the packet is. */
 #ifndef LINK_FRAME_H
 #define LINK_FRAME_H
 
@@ -11,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* X(name, type byte, asks for an acknowledgement) */
+/* X(name, type byte, is ack-eliciting) */
 #define FRAME_TYPES(X)                                                                             \
     X(PADDING, 0x00, false)                                                                        \
     X(PING, 0x01, true)                                                                            \
@@ -46,7 +45,8 @@ enum {
     FRAME_FLAG_OPEN = 1, /* of FLOW: source and destination follow */
     FRAME_FLAG_PART = 2, /* of FLOW: not the whole frame */
     FRAME_DATA_OVERHEAD_MAX = 1 + 8 + 8 + 8 + 4 + 4 + 4, /* header of a CONTROL or FLOW frame */
-    FRAME_NAME_BYTES = 8,                                /* of a public key, its first */
+    /* a peer's name is this prefix of its public key */
+    FRAME_NAME_BYTES = 8,
     FRAME_RELAY_OVERHEAD_MAX = 1 + FRAME_NAME_BYTES + 4, /* header of a RELAY or RELAYED frame */
     FRAME_ACK_RANGES_MAX = 64,
     FRAME_ACK_BYTES_MAX = 1 + 8 + 8 + 8 + 8 + (FRAME_ACK_RANGES_MAX - 1) * 16
@@ -60,21 +60,21 @@ struct frame_data {
     uint64_t start;               /* offset of the unit in its lane */
     uint64_t length;              /* of the whole unit */
     uint64_t part_offset, part_length;
-    const uint8_t *head; /* to send: the first |head_length| bytes of the part lie here, */
+    const uint8_t *head; /* for encoding: the first |head_length| bytes of the part */
     size_t head_length;
-    const uint8_t *bytes; /* the others here */
+    const uint8_t *bytes; /* the rest of the part */
 };
 
 struct frame_ack {
     uint64_t largest;
     uint64_t delay_us;
     uint64_t first_length; /* how many numbers before |largest| without a gap */
-    uint64_t range_count;  /* further ranges: */
-    struct rd ranges;      /* pairs of gap and length, checked: frame_ack_next() */
+    uint64_t range_count;  /* number of further ranges */
+    struct rd ranges;      /* their gaps and lengths, validated; see frame_ack_next() */
 };
 
 struct frame_relay {
-    const uint8_t *name; /* FRAME_NAME_BYTES of the key of whom it is for, or from */
+    const uint8_t *name; /* the destination in RELAY, the origin in RELAYED */
     uint64_t length;
     const uint8_t *bytes; /* one datagram */
 };
@@ -100,8 +100,8 @@ struct frame {
     };
 };
 
-/* Reads the next frame. False at the end, and when the bytes are no frame: then rd_ok() is
- * false. */
+/* Reads the next frame. Returns false at the end, and for an invalid frame, which also makes
+ * rd_ok() false. */
 bool frame_decode(struct rd *rd, struct frame *frame);
 bool frame_asks_for_ack(enum frame_type type);
 /* Walks the ranges of an ACK from the largest down: [*first, *last]. Start with *last =

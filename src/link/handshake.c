@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* HELLO and ANSWER: see the header. */
+/* Encodes and decodes HELLO and ANSWER. */
 #include "link/handshake.h"
 
 #include "base/check.h"
@@ -84,7 +84,7 @@ int hello_write(struct noise *noise, uint32_t sender_index, const struct hello *
     return 0;
 }
 
-/* Without an early end: the time taken must not tell how many bytes were right. */
+/* Compares in constant time. */
 static bool mac_is_same(const uint8_t *a, const uint8_t *b)
 {
     uint8_t difference = 0;

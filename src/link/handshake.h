@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The two packets of a handshake: HELLO and ANSWER. Bytes only: who calls whom, when and how often
- * is link_handshake.c; the cryptography is noise.h.
+/* Encodes and decodes the two handshake packets: the initiator's HELLO and the responder's ANSWER.
+ * link_handshake.c decides when they are sent, and noise.h does the cryptography. Functions that
+ * return int give 0, or -1 for an invalid packet or lack of memory.
  *
- * A HELLO ends with a keyed hash that only somebody who knows our public key can make (as in
- * WireGuard, section 5.4.4 of its paper): noise from strangers costs one hash, not a key exchange.
- */
+ * A HELLO ends with a MAC keyed by the responder's public key, as in WireGuard (section 5.4.4 of
+ * its paper). A packet from a stranger therefore costs one hash and no key exchange. */
 #ifndef LINK_HANDSHAKE_H
 #define LINK_HANDSHAKE_H
 
@@ -23,16 +22,16 @@ enum {
     ANSWER_BYTES = ANSWER_HEADER_BYTES + NOISE_SECOND_OVERHEAD + ANSWER_PAYLOAD_BYTES
 };
 
-/* What the caller says, sealed to the called side. */
+/* The payload of a HELLO, sealed for the responder. */
 struct hello {
-    uint64_t from; /* the caller, as the called side names it */
-    uint64_t to;   /* the called side, as the caller names it */
+    uint64_t from; /* the responder's id for the initiator */
+    uint64_t to;   /* the initiator's id for the responder */
     uint64_t
-        instance;    /* random, of the caller's state of this link: another one = state was lost */
+        instance;    /* random; changes when the initiator has lost its state of this link */
     uint64_t number; /* rises with every HELLO of the instance: an old one is a replay */
     uint8_t mode;    /* enum seal_mode */
-    uint32_t credit; /* what the called side may have in flight towards the caller */
-    uint8_t epoch_count; /* 1 or 2: the psks the caller would take, newest first */
+    uint32_t credit; /* the charge that the responder may have in flight */
+    uint8_t epoch_count; /* 1 or 2 psks that the initiator accepts, newest first */
     uint32_t epochs[HANDSHAKE_EPOCHS_MAX];
 };
 
@@ -40,35 +39,36 @@ struct answer {
     uint64_t instance;
     uint8_t mode;
     uint32_t credit;
-    uint32_t index; /* how the caller is to name the session; sealed, for a changed bit of it would
-                       make a session that only one side has */
+    /* The responder's session index. It is sealed because one changed bit would create a session
+     * that only one side has. */
+    uint32_t index;
 };
 
-/* The table for the suite byte of a received packet, or NULL; and the byte of a table. */
+/* Maps a packet's suite byte to its primitives (NULL if unsupported), and back. */
 const struct seal_crypto *handshake_crypto(const struct seal_crypto *crypto, uint8_t suite);
 uint8_t handshake_suite(const struct seal_crypto *crypto);
 
-/* Begins a handshake of this program's protocol. As noise_init(). */
+/* noise_init() with this protocol's prologue. |is_caller| is true for the initiator. */
 void handshake_init(struct noise *noise, const struct seal_crypto *crypto, bool is_caller,
                     const uint8_t *static_private, const uint8_t *static_public,
                     const uint8_t *remote_static);
 
-/* Caller: writes HELLO_BYTES. 0 or -1. */
+/* Initiator: writes HELLO_BYTES. */
 int hello_write(struct noise *noise, uint32_t sender_index, const struct hello *hello,
                 uint8_t *packet);
-/* Called side, in this order. Cheap: length, version, the keyed hash under |own_public|; gives the
- * suite and the caller's session index. */
+/* Responder, step 1 (cheap): checks length, version and MAC. Returns the suite and the initiator's
+ * session index. */
 int hello_check(const struct seal_crypto *crypto, const uint8_t *own_public, const uint8_t *packet,
                 size_t length, uint8_t *suite, uint32_t *sender_index);
-/* One key exchange: who it claims to be from is then in noise->remote_static. */
+/* Step 2 (one X25519): puts the initiator's claimed key into noise->remote_static. */
 int hello_read_key(struct noise *noise, const uint8_t *packet);
-/* Another one, and it is from who it claims to be. */
+/* Step 3 (another X25519): authenticates that key and reads the payload. */
 int hello_read(struct noise *noise, const uint8_t *packet, struct hello *hello);
 
-/* Called side: writes ANSWER_BYTES. */
+/* Responder: writes ANSWER_BYTES. */
 int answer_packet_write(struct noise *noise, const uint8_t *psk, uint32_t epoch,
                         uint32_t receiver_index, const struct answer *answer, uint8_t *packet);
-/* Caller: what an ANSWER says in clear. 0, or -1 when it is none. */
+/* Initiator: reads the unencrypted fields of an ANSWER. */
 int answer_peek(const uint8_t *packet, size_t length, uint32_t *receiver_index, uint32_t *epoch);
 int answer_read(struct noise *noise, const uint8_t *psk, const uint8_t *packet,
                 struct answer *answer);

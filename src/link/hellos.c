@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* HELLOs that came before: see the header. */
+/* A set-associative cache of recent HELLOs. */
 #include "link/hellos.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The receiving half of a lane: see the header. */
+/* Reassembles the units of a lane. */
 #include "link/inlane.h"
 
 #include "base/mem.h"
@@ -125,7 +125,7 @@ enum inlane_result inlane_take(struct inlane *lane, const struct frame_data *dat
     if (ranges_contains(&frame->received, data->part_offset, part_end))
         return INLANE_REPEATED;
     if (ranges_add(&frame->received, data->part_offset, part_end) < 0)
-        return INLANE_NO_MEMORY; /* it cannot be the first part, which needs none */
+        return INLANE_NO_MEMORY; /* no leak: the first part of a unit cannot fail here */
     memcpy(frame->buf->data + data->part_offset, data->bytes, (size_t)data->part_length);
     if (!exists) {
         list_insert_between(&frame->node, place, place->next);

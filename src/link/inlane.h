@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The receiving half of a lane: parts of units go straight into the unit's own buffer, in any
- * order, twice or thrice; complete units come out in order, once.
+/* The receiving half of a lane, which is an ordered stream of units (control messages, or the
+ * frames of one flow). Parts of a unit are copied into its buffer in any order and may be
+ * duplicated. Complete units are delivered once and in order.
  *
- * A unit whose start is at or behind the next one to deliver is new, all before it is a
- * repetition. What is held never exceeds the credit given (|limit|): a part beyond it is refused
- * before any memory is taken.
- */
+ * Memory is bounded by the credit given (|limit|): a part beyond it is refused before anything is
+ * allocated. */
 #ifndef LINK_INLANE_H
 #define LINK_INLANE_H
 
@@ -17,7 +15,7 @@
 #include "link/ranges.h"
 
 struct inframe {
-    struct list node; /* in inlane.frames, by start; on its own once delivered */
+    struct list node; /* in inlane.frames, sorted by start; unlinked once delivered */
     struct event_node event;
     uint64_t start;
     uint32_t length;
@@ -30,7 +28,7 @@ struct inlane {
     uint32_t source, destination;
     struct list frames; /* incomplete, or behind an incomplete one */
     struct list *hint;  /* where the last part went; NULL = unknown */
-    uint64_t delivered; /* all before it came out */
+    uint64_t delivered; /* offset of the next unit to deliver */
     uint64_t highest;   /* end of the farthest unit seen */
     uint64_t consumed;
     uint64_t limit;        /* credit the peer was given */
@@ -42,18 +40,17 @@ enum inlane_result { INLANE_TAKEN, INLANE_REPEATED, INLANE_BAD, INLANE_NO_MEMORY
 
 void inlane_init(struct inlane *lane, uint64_t id, uint32_t source, uint32_t destination,
                  uint64_t window_bytes);
-/* After inlane_init(): goes on behind |end|, where all before was delivered and consumed. */
+/* After inlane_init(): continues at offset |end|, up to which all was delivered and consumed. */
 void inlane_resume(struct inlane *lane, uint64_t end, uint64_t limit);
-/* Forgets what was not delivered. */
+/* Frees the undelivered units. */
 void inlane_discard(struct inlane *lane);
-/* INLANE_TAKEN when the part may be taken, without any effect. |unit_bytes_max| is the largest
- * unit. */
+/* Validates a part without storing it: INLANE_TAKEN or INLANE_BAD. */
 enum inlane_result inlane_check(struct inlane *lane, const struct frame_data *data,
                                 uint64_t unit_bytes_max);
-/* Takes a part. */
+/* Validates a part and copies it into its unit. */
 enum inlane_result inlane_take(struct inlane *lane, const struct frame_data *data,
                                uint64_t unit_bytes_max);
-/* The next unit in order if it is complete, now the caller's (inframe_destroy), else NULL. */
+/* Returns the next unit if it is complete, else NULL. The caller frees it by inframe_destroy(). */
 struct inframe *inlane_next(struct inlane *lane);
 void inframe_destroy(struct inframe *frame);
 

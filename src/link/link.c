@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A link's life, its states and its timers: see link.h. */
+/* Creates and destroys links, and runs their state table and timers. */
 #include "link/link.h"
 
 #include "base/mem.h"
@@ -7,10 +7,10 @@
 #include <string.h>
 
 enum { PROBES_BEFORE_PATHS = 3, PROBES_PER_CALL = 4 };
-#define LINK_SLEPT_NS UINT64_C(1000000000) /* a timer later than that: the machine slept */
+#define LINK_SLEPT_NS UINT64_C(1000000000) /* a timer this late means we were suspended */
 
-/* What the caller is told when. A closed link stays closed until the peer begins anew; a dead one
- * for good: its keys died with the daemon. */
+/* Transitions and the events that they queue. A closed link reopens with a new handshake by the
+ * peer. A dead link never does, because its keys died with the daemon. */
 static const struct {
     enum link_state next;
     bool tells_up, tells_down, tells_death;
@@ -60,8 +60,8 @@ void event_queue(struct event_node *event)
         list_push_back(&event->link->mesh->events, &event->node);
 }
 
-/* An event that was not taken yet and is no longer true is taken back, so that UP and DOWN always
- * reach the caller in turn. */
+/* If both events are still queued, cancels the opposite one, so that the caller always sees UP and
+ * DOWN alternate. */
 static void link_tell(struct event_node *event, struct event_node *opposite)
 {
     if (!list_is_empty(&event->node) && !list_is_empty(&opposite->node))
@@ -110,7 +110,7 @@ struct link *link_create(struct mesh *mesh, const struct mesh_peer_config *confi
         if (link->address_count < MESH_ADDRESSES_MAX && !mesh_address_is_via(&config->addresses[i]))
             link->addresses[link->address_count++] = config->addresses[i];
     }
-    /* Its place in the heap is taken now, so that setting the timer never fails. */
+    /* Reserve the heap entry now, so that setting the timer never fails. */
     if (!link->addresses || heap_set(&mesh->timers, &link->timer, UINT64_MAX) < 0) {
         link_destroy(link);
         return NULL;
@@ -220,7 +220,7 @@ static void link_orphan_events(struct link *link)
     }
 }
 
-/* All but sessions and handshakes. */
+/* Frees everything except sessions and handshakes. */
 static void live_fini(struct link *link)
 {
     struct live *live = link->live;
@@ -254,7 +254,7 @@ void link_live_destroy(struct link *link)
 void link_close(struct link *link, uint64_t now_ns)
 {
     link_live_destroy(link);
-    credit_run(&link->mesh->credit, now_ns); /* its credit is for others now */
+    credit_run(&link->mesh->credit, now_ns); /* redistribute its credit */
     link_schedule(link);
 }
 
@@ -342,7 +342,7 @@ void link_schedule(struct link *link)
     const struct live *live = link->live;
     uint64_t at_ns = UINT64_MAX;
     if (live && !link_is_over(link)) {
-        /* Who is in the queue to send needs no timer to be asked. */
+        /* A link in the ready queue sends its ACK without a timer. */
         bool is_ready = !list_is_empty(&link->ready);
         const uint64_t due_ns[] = {
             live->current && !is_ready ? live->acks.due_ns : UINT64_MAX,
@@ -364,7 +364,7 @@ void link_schedule(struct link *link)
         (void)heap_set(&link->mesh->timers, &link->timer, at_ns); /* moving never fails */
 }
 
-/* RFC 9002 section 6.2.4: send something that asks for an answer, best what may be lost. */
+/* Probe timeout (RFC 9002 section 6.2.4): sends ack-eliciting packets with the oldest data. */
 static void link_probe(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -377,7 +377,7 @@ static void link_probe(struct link *link, uint64_t now_ns)
         link_items_lost(link, oldest->items, oldest->item_count);
     if (live->loss.probe_count >= PROBES_BEFORE_PATHS)
         link_search_path(link, now_ns);
-    /* The peer may be there and have forgotten the keys. */
+    /* The peer may be alive but have dropped the keys. */
     bool is_turn = live->loss.probe_count % PROBES_PER_CALL == PROBES_BEFORE_PATHS;
     if (live->current && (is_turn || link->state == LINK_SILENT))
         link_call(link, now_ns);
@@ -395,7 +395,7 @@ void link_expire(struct link *link, uint64_t now_ns)
     }
     uint64_t dead_ns = link_dead_ns(link);
     if (now_ns >= dead_ns && now_ns - dead_ns > LINK_SLEPT_NS)
-        live->asking_ns = now_ns; /* it is we who were away: the peer gets its time again */
+        live->asking_ns = now_ns; /* we were suspended: restart the peer's timeout */
     else if (now_ns >= dead_ns)
         link_input(link, LINK_SILENCE, "no sign of life");
     if (live->loss.loss_ns <= now_ns && live->loss.in_flight_count)

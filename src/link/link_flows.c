@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Flows of both directions, and what becomes of what a packet carried: see link.h.
+/* Manages the flows of both directions, and the contents of acknowledged and lost packets.
  *
- * A flow's state lives from its first frame until it was idle for LINK_FLOW_IDLE_NS and the sender
- * said FLOW_END: the sender forgets it when that is acknowledged, the receiver when it comes. Ids
- * rise and are never used again, so that a late repetition of an old flow is known for what it is.
- * The next frame between the same two tasks opens a new flow.
- */
+ * The first frame opens a flow. After LINK_FLOW_IDLE_NS without data the sender sends FLOW_END. The
+ * receiver frees the flow when that arrives, the sender when it is acknowledged. Ids are never
+ * reused, so a late duplicate of an old flow is recognised. The next frame between the same two
+ * tasks opens a new flow. */
 #include "link/link.h"
 
 #include "base/mem.h"
@@ -145,8 +143,8 @@ void link_flows_retire(struct link *link, unsigned most, uint64_t now_ns)
         struct outflow *flow = LIST_ENTRY(node, struct outflow, idle);
         if (left-- == 0 || now_ns - flow->idle_since_ns < LINK_FLOW_IDLE_NS)
             return;
-        /* The peer must have said that all was consumed: else a new flow between the same two tasks
-         * would start with more credit than is free. */
+        /* Wait until the peer has consumed everything. Otherwise a new flow between the same two
+         * tasks would start with more credit than is free. */
         if (flow->lane.limit != flow->lane.end + MESH_FLOW_WINDOW_BYTES) {
             list_remove(node);
             list_push_back(&link->live->idle, node);
@@ -202,7 +200,7 @@ static bool inflow_is_ended(const struct live *live, uint64_t lane)
     return ranges_contains(&live->inflows_ended, lane, lane + 1);
 }
 
-/* Credit of the whole peer is told in steps of a quarter. */
+/* MAX_PEER is sent each time a quarter of the window was consumed. */
 static void link_peer_consumed(struct link *link, uint64_t bytes)
 {
     struct live *live = link->live;
@@ -213,7 +211,7 @@ static void link_peer_consumed(struct link *link, uint64_t bytes)
     }
 }
 
-/* Nobody will read it: what comes is consumed as it comes. */
+/* Counts data of a reset flow as consumed on arrival. */
 static void inflow_swallow(struct link *link, struct inflow *flow, uint64_t end)
 {
     if (end <= flow->lane.highest)
@@ -251,7 +249,7 @@ static void inframe_deliver(struct link *link, struct inframe *frame, enum mesh_
     event_queue(&frame->event);
 }
 
-/* A part for the control lane or a flow's; complete units become events. */
+/* Stores a part in its lane and queues an event for each complete unit. */
 static int lane_take(struct link *link, struct inlane *lane, const struct frame_data *data)
 {
     bool is_control = lane->id == 0;
@@ -283,7 +281,7 @@ int link_flow_data_take(struct link *link, const struct frame_data *data)
         flow = inflow_create(link, data);
     if (!flow)
         return -1;
-    /* Checked again: several frames of one packet may share the last of the credit. */
+    /* Check again: earlier frames of this packet may have used up the credit. */
     uint64_t end = data->start + data->length;
     if (end > flow->lane.highest && end - flow->lane.highest > live->in_limit - live->in_started) {
         link->mesh->counters.dropped_malformed++;
@@ -323,7 +321,8 @@ int link_flow_end(struct link *link, uint64_t lane, uint64_t end)
     return 0;
 }
 
-/* A quarter of the window is worth a packet; the last of it goes with the next one. */
+/* Sends MAX_FLOW when a quarter of the window was consumed. The remainder of a drained flow waits
+ * for the next packet that is sent anyway. */
 static void inflow_notice(struct link *link, struct inflow *flow)
 {
     struct live *live = link->live;
@@ -396,7 +395,7 @@ void link_flows_fini(struct link *link)
     map_fini(&live->inflow_pairs);
 }
 
-/* ---- what packets carried ---- */
+/* ---- contents of sent packets ---- */
 
 void link_items_release(const struct sent_item *items, uint32_t count)
 {
@@ -481,7 +480,7 @@ static void notice_lost(struct link *link, uint64_t lane)
 void link_items_lost(struct link *link, const struct sent_item *items, uint32_t count)
 {
     struct live *live = link->live;
-    for (uint32_t i = count; i-- > 0;) { /* backwards: each goes before the others */
+    for (uint32_t i = count; i-- > 0;) { /* backwards, since each is queued at the front */
         const struct sent_item *item = &items[i];
         struct outflow *flow;
         switch (item->kind) {

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Calling and answering, and the sessions that come of it: see link.h.
+/* Initiates handshakes ("calls"), answers them, and installs the resulting sessions.
  *
- * Both sides may call at once. Then the call of the side with the smaller public key stands: that
- * side ignores the other's HELLO, the other drops its own and answers. The called side uses the
- * new session only after a packet in it proved that the caller has the answer (key confirmation,
- * as WireGuard does). The session before stays for receiving until three probe timeouts after the
- * peer was seen to use the new one.
- */
+ * If both sides call at once, the side with the smaller public key wins: it ignores the other's
+ * HELLO, and the other abandons its call and answers. The responder sends in the new session only
+ * after it has received a packet in it (key confirmation, as in WireGuard). The previous session
+ * still receives for three probe timeouts after the peer first used the new one. */
 #include "link/link.h"
 
 #include "base/mem.h"
@@ -142,7 +139,7 @@ void link_call(struct link *link, uint64_t now_ns)
     link_wake(link);
 }
 
-/* The direct way may be dead: from now on the call goes through others too. */
+/* An unanswered call adds relays to its candidates, since the direct path may be dead. */
 static void calling_pick_relays(struct link *link, const struct calling *calling, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -156,14 +153,14 @@ static void calling_pick_relays(struct link *link, const struct calling *calling
         live->relay_count++;
 }
 
-/* Round the candidates with a short stagger, then again with backoff; a little apart for each
- * link, so that a hundred hosts started at once do not stay in step. */
+/* The candidates of one round are tried in quick succession, and rounds back off. Each link adds
+ * its own jitter, so that hosts that start together do not stay in step. */
 static uint64_t calling_interval_ns(const struct link *link, const struct calling *calling)
 {
     const uint64_t patience_ns = mesh_patience_ns(link->mesh);
     if (calling->candidate != 0)
         return CALL_STAGGER_NS + patience_ns;
-    /* Each interval twice: losses come in bursts. */
+    /* Use each interval twice, because losses come in bursts. */
     unsigned backoff = MIN_OF((calling->round - 1) / 2, (unsigned)CALL_BACKOFF_MAX);
     unsigned rounds_soon = link->accepts_bare ? CALL_ROUNDS_SOON_BARE : CALL_ROUNDS_SOON;
     uint64_t interval_ns = MIN_OF(CALL_INTERVAL_NS << backoff, calling->round < rounds_soon
@@ -182,8 +179,8 @@ static void calling_next(struct calling *calling, size_t candidate_count)
     calling->round++;
 }
 
-/* The called side may have forgotten that it answered this HELLO, which is old to it then. Or it
- * may lack the cipher. */
+/* Builds a new HELLO when the responder may treat the old one as a replay, or may lack its
+ * cipher. */
 static void calling_renew(struct link *link, struct calling *calling, uint64_t now_ns)
 {
     const bool falls_back = calling->crypto->fallback && !link->live->current &&
@@ -245,7 +242,7 @@ size_t link_pull_handshake(struct link *link, struct mesh_address *to, uint8_t *
     return 0;
 }
 
-/* A note that waited long for its session is of no use any more. */
+/* Drops notes that have waited too long for a session. */
 static void link_drop_old_notes(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -255,9 +252,8 @@ static void link_drop_old_notes(struct link *link, uint64_t now_ns)
         link_note_drop(live);
 }
 
-/* What the call was for is too old by now. It is not repeated, but an answer may yet come: where
- * everybody has too much to do it comes late, and a call that was given up meanwhile has cost both
- * sides a key exchange for nothing. */
+/* The data that started the call has expired. Stops repeating the HELLO but keeps waiting: under
+ * overload the ANSWER comes late, and giving up would waste a key exchange on both sides. */
 static bool calling_listens(struct calling *calling, uint64_t now_ns)
 {
     if (!calling->sent || now_ns - calling->made_ns >= CALL_RENEW_NS)
@@ -325,7 +321,7 @@ static void link_install(struct link *link, const struct agreement *agreed,
     if (link->state == LINK_CLOSED) {
         link_input(link, LINK_RENEWAL, NULL);
     } else if (live->remote_instance && live->remote_instance != agreed->remote_instance) {
-        /* Packets of the old state must never meet the new one. */
+        /* Packets of the old instance must not reach the new state. */
         link_session_destroy(link, &live->previous);
         link_session_destroy(link, &live->current);
         link_renew(link, now_ns);
@@ -382,7 +378,7 @@ static const uint8_t *link_psk(const struct link *link, uint32_t epoch)
         return bare;
     if (link->previous_psk && epoch == link->previous_psk_epoch)
         return link->previous_psk;
-    /* Not while joining: then there is no psk yet, and no other will do. */
+    /* A joining host has no psk yet and accepts no earlier one. */
     const struct known_psk *known = &link->mesh->psks[epoch % PSKS_KNOWN];
     return link->psk_epoch && epoch && known->epoch == epoch ? known->psk : NULL;
 }
@@ -418,24 +414,24 @@ void mesh_receive_answer(struct mesh *mesh, const struct mesh_address *from, con
     uint64_t trip_ns = calling->sent == 1 ? now_ns - calling->first_sent_ns : 0;
     uint64_t crossed = answer.instance == calling->crossed_instance ? calling->crossed_number : 0;
     noise_wipe(&calling->noise);
-    mem_free(calling); /* its index is the session's now */
+    mem_free(calling); /* the session takes over its index */
     link->live->calling = NULL;
     struct agreement agreed = {session, answer.instance, answer.credit, epoch};
     link_install(link, &agreed, from, now_ns);
-    if (crossed) { /* who answered has given that call up: what still comes of it is old */
+    if (crossed) { /* the peer abandoned its own call: treat further copies as replays */
         link->live->hello_instance = answer.instance;
         link->live->hello_seen = crossed;
     }
     if (trip_ns && !link->live->rtt.has_sample)
         rtt_sample(&link->live->rtt, trip_ns, 0);
-    link->live->ping_now = true; /* the proof that the other side waits for */
+    link->live->ping_now = true; /* key confirmation */
     link_answering_stop(link);
 }
 
 /* ---- answering ---- */
 
-/* The newest of the caller's psks that we know. One who is behind, because nobody could tell him
- * that hosts were removed, calls with what was in force before. */
+/* The newest of the initiator's psks that we know. An initiator that missed the removal of hosts
+ * offers an older psk. */
 static const uint8_t *link_common_psk(const struct link *link, const struct hello *hello,
                                       uint32_t *epoch)
 {
@@ -489,7 +485,7 @@ failed:
     return -1;
 }
 
-/* Our call offers no psk that this caller knows: it cannot answer. */
+/* True if our own call offers no psk that the peer knows, so that it cannot answer. */
 static bool link_is_ahead(const struct link *link, const struct hello *hello)
 {
     const struct calling *calling = link->live->calling;
@@ -500,7 +496,7 @@ static bool link_is_ahead(const struct link *link, const struct hello *hello)
     return true;
 }
 
-/* Calls cross: true when ours stands. Then the caller gets it at the address it called from. */
+/* Resolves simultaneous calls. If ours wins, repeats our HELLO to |from| and returns true. */
 static bool link_call_stands(struct link *link, const struct mesh_address *from)
 {
     struct calling *calling = link->live->calling;
@@ -518,7 +514,7 @@ static bool link_call_stands(struct link *link, const struct mesh_address *from)
     return true;
 }
 
-/* HELLO |number| came again, from the instance that is known. */
+/* Handles a duplicate HELLO of the known instance. */
 static void link_hello_again(struct link *link, uint64_t number, const struct mesh_address *from)
 {
     struct answering *answering = link->live->answering;
@@ -546,7 +542,7 @@ static void link_receive_hello(struct link *link, struct noise *noise, const str
     uint32_t epoch;
     if (!link_common_psk(link, hello, &epoch)) {
         mesh->counters.dropped_unknown++;
-        link_call(link, now_ns); /* it is ahead of us, and knows what we would offer */
+        link_call(link, now_ns); /* the peer has a newer psk and still knows ours */
         return;
     }
     if (live->calling && link_is_ahead(link, hello))
@@ -579,7 +575,7 @@ static bool mesh_knows_key(const struct mesh *mesh, const uint8_t *public_key)
     return link && memcmp(link->public_key, public_key, SEAL_KEY_BYTES) == 0;
 }
 
-/* True when the HELLO came before and all that follows from it is done without a key exchange. */
+/* Handles a cached HELLO without a key exchange. False if it needs the full processing. */
 static bool mesh_hello_again(struct mesh *mesh, const uint8_t *packet,
                              const struct mesh_address *from)
 {

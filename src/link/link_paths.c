@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Where the peer is: addresses of it, proved by a challenge before they are used (RFC 9000 section
- * 8.2), followed when the peer moves, searched when the one in use seems dead. "Through that relay"
- * is an address too (link_relay.c). Direct ones are always better: a relayed path is left as soon
- * as a direct one works, and taken only when the peer keeps coming that way or our own search found
- * nothing else.
- */
+/* Chooses the path to a peer. An address is validated by a challenge before use (RFC 9000 section
+ * 8.2). The link follows a peer that moves, and searches when the current path seems dead.
+ *
+ * A relay counts as an address (link_relay.c). Direct addresses are preferred: the link takes a
+ * relay only if the peer keeps using one or the search finds nothing else, and leaves it as soon as
+ * a direct address works. */
 #include "link/link.h"
 
 #include <string.h>
@@ -31,7 +30,7 @@ static void candidate_add(const struct mesh_address **candidates, size_t *count,
     candidates[(*count)++] = address;
 }
 
-/* The path in use, if it is direct; where the peer was last; what the caller named. */
+/* In this order: the current path if direct, the last direct path, the configured addresses. */
 static size_t direct_candidates(const struct link *link, const struct mesh_address **candidates)
 {
     const struct live *live = link->live;
@@ -61,7 +60,7 @@ size_t link_candidates(const struct link *link, const struct mesh_address **cand
     return count;
 }
 
-/* A direct path ends all that is being tried, a relayed one only what is relayed. */
+/* Stops the validation of relays, and with |all| that of direct addresses too. */
 static void checks_stop(struct live *live, bool all)
 {
     for (size_t i = 0; i < LINK_CHECKS_MAX; i++) {
@@ -70,7 +69,7 @@ static void checks_stop(struct live *live, bool all)
     }
 }
 
-/* RFC 9000 section 9.4: another path, other properties. */
+/* A new path starts with fresh estimates (RFC 9000 section 9.4). */
 static void path_properties_init(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -81,7 +80,7 @@ static void path_properties_init(struct link *link, uint64_t now_ns)
     pacer_init(&live->pacer, now_ns);
 }
 
-/* What is in flight went the other way, perhaps nowhere. */
+/* Packets in flight took the old path and may be lost, so probe at once. */
 static void path_retry_in_flight(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -114,7 +113,7 @@ void link_set_path(struct link *link, const struct mesh_address *path, uint64_t 
     live->moves_ns = MAX_OF(live->moves_ns, now_ns) + MOVE_INTERVAL_NS;
     list_remove(&live->relay_wait);
     live->direct_ns = now_ns + DIRECT_INTERVAL_NS;
-    if (!is_same_host || is_via) /* only the port: RFC 9000 section 9.4 lets us keep all */
+    if (!is_same_host || is_via) /* a new port alone keeps the estimates */
         path_properties_init(link, now_ns);
     if (is_first)
         return;
@@ -168,7 +167,7 @@ void link_path_proved(struct link *link, const uint8_t *token, uint64_t now_ns)
             memcmp(check->token, token, sizeof(check->token)) != 0)
             continue;
         struct mesh_address proved = check->address;
-        /* A relay that answers late, after the direct way has worked, is of no use. */
+        /* Ignore a relay's late response if the direct path works again. */
         if (mesh_address_is_via(&proved) && !mesh_address_is_via(&live->path) &&
             live->search_ns == UINT64_MAX && live->elsewhere_ns == 0)
             return;
@@ -201,14 +200,10 @@ size_t link_pull_path(struct link *link, struct mesh_address *to, uint8_t *bytes
 
 /* ---- the peer moves ---- */
 
-/*
- * Where two can reach each other in more than one way (two daemons of one machine always can),
- * both may have looked for another way at the same time and found different ones; if both followed
- * at once, each would go to where the other has just left, for ever. So when it has moved several
- * times in short order the one with the greater key follows late: by then the other has come, or
- * really is elsewhere. From a relayed path to a direct one both follow at once, the other way
- * round both late: the peer may be about to come back.
- */
+/* Two daemons with several paths between them (always so on one computer) may switch to different
+ * ones at the same time. If both followed at once, they would chase each other for ever. So after
+ * several quick moves the side with the greater key follows late. Both follow at once from a
+ * relayed to a direct path, and late in the other direction, since the peer may soon return. */
 static bool follows_at_once(const struct link *link, const struct mesh_address *from,
                             uint64_t now_ns)
 {
@@ -241,7 +236,7 @@ void link_follow_path(struct link *link, const struct mesh_address *from, uint64
 
 /* ---- the path seems dead ---- */
 
-/* Direct addresses and relays in turn; the relay that the peer uses first. */
+/* Tries direct addresses and relays in turn, starting with the relay that the peer uses. */
 static void search_next(struct link *link, uint64_t now_ns)
 {
     const struct mesh_address *candidates[LINK_CANDIDATES_MAX];
@@ -250,7 +245,7 @@ static void search_next(struct link *link, uint64_t now_ns)
     unsigned try = live->search_count++;
     size_t count = direct_candidates(link, candidates);
     bool relays = now_ns - live->received_ns >= SEARCH_RELAYS_AFTER_NS;
-    /* Of the direct ones the first is the path itself, which probes are sent on anyway. */
+    /* Skip the current path, which gets probes anyway. */
     size_t first = count && mesh_address_is_same(candidates[0], &live->path) ? 1 : 0;
     bool has_direct = count > first;
     if (has_direct && (!relays || try % 2 == 0))
@@ -286,7 +281,7 @@ void link_try_direct(struct link *link, uint64_t now_ns)
 {
     const struct mesh_address *candidates[LINK_CANDIDATES_MAX];
     struct live *live = link->live;
-    if (!link_relay_works(link)) { /* it went away itself: no need to wait for time-outs */
+    if (!link_relay_works(link)) { /* the relay is gone: do not wait for timeouts */
         live->ping_now |= live->loss.in_flight_count == 0;
         link_search_path(link, now_ns);
     }

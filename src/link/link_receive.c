@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A sealed packet comes in: opened, checked as a whole, then applied: see link.h.
+/* Opens a sealed packet, validates all its frames, and only then applies them.
  *
- * Nothing has an effect before everything was found in order. A packet for whose content there is
- * no memory is not recorded as received, so that its content comes again; what of it was applied
- * before may safely be applied twice.
- */
+ * If memory runs out, the packet is not acknowledged, so the peer retransmits its contents.
+ * Applying a frame twice is safe. */
 #include "link/link.h"
 
 #include "base/mem.h"
 
 #include <string.h>
 
-/* Opened packets: used within one call, so one for each thread is enough. */
+/* The decrypted payload. It is used within one call, so one buffer for each thread is enough. */
 static _Thread_local uint8_t opened[MESH_DATAGRAM_BYTES_MAX];
 
 static struct session *link_session(const struct link *link, uint32_t index)
@@ -27,7 +24,7 @@ static struct session *link_session(const struct link *link, uint32_t index)
     return NULL;
 }
 
-/* An answered session may be with a new instance of the peer, which counts its packets anew. */
+/* The replay check. A new instance of the peer restarts its packet numbers and so skips it. */
 static bool link_saw(const struct link *link, const struct session *session, uint64_t number)
 {
     const struct live *live = link->live;
@@ -37,7 +34,7 @@ static bool link_saw(const struct link *link, const struct session *session, uin
     return !is_new && replay_was_seen(&live->replay, number);
 }
 
-/* What a packet is, all in all. */
+/* Summary of a packet's frames. */
 struct received {
     uint64_t number;
     bool asks, is_probing, goodbye;
@@ -80,7 +77,7 @@ static bool frame_is_fine(struct link *link, const struct frame *frame)
     return false;
 }
 
-/* Only about paths: it does not tell where the peer is (RFC 9000 section 9.1). */
+/* A probing frame does not mean that the peer has moved (RFC 9000 section 9.1). */
 static bool frame_is_probing(enum frame_type type)
 {
     return type == FRAME_PADDING || type == FRAME_PATH_CHALLENGE || type == FRAME_PATH_RESPONSE;
@@ -128,7 +125,7 @@ void link_detect_losses(struct link *link, uint64_t now_ns)
     struct list lost;
     list_init(&lost);
     bool collapse = loss_detect(&live->loss, &live->rtt, now_ns, &lost);
-    /* From the newest to the oldest, so that the oldest data come to stand first. */
+    /* Newest first, so that the oldest data ends up at the front of the queue. */
     while (!list_is_empty(&lost)) {
         struct sent_packet *packet = LIST_ENTRY(lost.prev, struct sent_packet, node);
         list_remove(&packet->node);
@@ -173,7 +170,7 @@ static void link_take_ack(struct link *link, const struct frame_ack *ack, uint64
         link_packet_free(packet);
     }
     link_detect_losses(link, now_ns);
-    /* Whatever was late has come by now. */
+    /* Free lost packets that are too old to be acknowledged late. */
     uint64_t memory_ns = 3 * rtt_probe_timeout_ns(&live->rtt);
     while (now_ns > memory_ns && (old = loss_take(&live->loss, now_ns - memory_ns, false)))
         link_packet_free(old);
@@ -186,12 +183,12 @@ static void link_take_grant(struct link *link, uint64_t sequence, uint64_t limit
         return;
     credit->sequence = sequence;
     if (limit < credit->limit)
-        credit->want_told = 0; /* taken back: who still needs it asks anew */
+        credit->want_told = 0; /* revoked: request it again if needed */
     credit->has_more = limit > credit->limit;
     credit->limit = MAX_OF(limit, (uint64_t)CREDIT_FLOOR);
 }
 
-/* Without memory it is lost: it would not come again if we said so. */
+/* Without memory the note is dropped, since notes are never retransmitted. */
 static void link_take_note(struct link *link, const uint8_t *bytes, size_t length)
 {
     struct inframe *frame = mem_calloc(1, sizeof(*frame));
@@ -280,7 +277,7 @@ static int link_take_frames(struct link *link, const uint8_t *payload, size_t le
     return 0;
 }
 
-/* The packet is genuine and was taken. */
+/* Updates the link after an authentic packet was applied. */
 static void link_was_heard(struct link *link, const struct session *session,
                            const struct mesh_address *from, const struct received *received,
                            uint64_t now_ns)
@@ -294,7 +291,7 @@ static void link_was_heard(struct link *link, const struct session *session,
     link_input(link, LINK_LIFE, NULL);
     if (session == live->current && live->previous && live->previous_until_ns == UINT64_MAX)
         live->previous_until_ns = now_ns + link_previous_ns(live);
-    /* RFC 9000 section 9.3: only the newest packet tells where the peer is. */
+    /* Only the newest packet can move the path (RFC 9000 section 9.3). */
     if (is_newest && !received->is_probing)
         link_follow_path(link, from, now_ns);
     link_wake(link);
@@ -306,7 +303,7 @@ static void link_receive(struct link *link, struct session *session,
 {
     struct mesh_counters *counters = &link->mesh->counters;
     struct received received = {.number = number};
-    /* A packet of the answered session is proof that the caller has our answer. */
+    /* A packet in the new session confirms that the initiator has our ANSWER. */
     if (link->live->answering && session == link->live->answering->session)
         link_confirm(link, from, now_ns);
     struct live *live = link->live;
@@ -328,7 +325,7 @@ static void link_receive(struct link *link, struct session *session,
     }
 }
 
-/* Made in advance by a daemon that has died since. All its keys go, so that it counts once. */
+/* Closing the link drops its keys, so a replayed death notice has no effect. */
 static void link_receive_death_notice(struct link *link, const uint8_t *payload, size_t length,
                                       uint64_t now_ns)
 {

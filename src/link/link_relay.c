@@ -1,19 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Reaching a peer through another: see "Paths" in mesh.h. Three roles meet here.
+/* Reaches a peer through a relay, so that a firewall or a broken route between two hosts removes
+ * neither of them.
  *
- * The one whose direct way fails puts its sealed datagrams into RELAY frames to a relay, naming
- * the peer by its key. The relay passes each on in a RELAYED frame, naming the sender, and cannot
- * read it. The peer takes it as a datagram that came from the address "through the relay" and
- * answers to there. So a relayed path is an address like any other, and is checked, followed and
- * left like one.
+ * The sender wraps its sealed datagrams in RELAY frames, which name the destination by its key. The
+ * relay passes each on in a RELAYED frame, which names the sender. The destination treats the relay
+ * as the datagram's source address and replies there. Handshakes, loss recovery and path changes
+ * therefore work as for any address, and the relay can neither read nor forge the data.
  *
- * The frames ask for acknowledgement and are never sent again: the congestion control of the
- * relay's own links bounds what is passed on, the two ends repeat what is lost (as RFC 9221 does).
- * What waits is little and soon too old. A datagram is relayed once: frames of either kind that
- * come through a relay are dropped, and a relay passes on over direct paths only, so nothing can
- * go round.
- */
+ * These frames are ack-eliciting but never retransmitted, as in RFC 9221: the relay's congestion
+ * control bounds the traffic, and the two ends repair losses. Queues are short and expire quickly.
+ * One hop is enough, since the master reaches every member. Loops are impossible: a relay uses only
+ * direct paths, and relay frames that arrive through a relay are dropped. */
 #include "link/link.h"
 
 #include "base/mem.h"
@@ -39,7 +36,7 @@ struct relayed {
 
 /* ---- addresses that are relays ---- */
 
-/* RFC 6666: the discard prefix, where no datagram ever comes from; and the relay's id. */
+/* A relay's address is the discard prefix (RFC 6666) followed by the relay's id. */
 static const uint8_t via_prefix[8] = {1};
 
 struct mesh_address mesh_address_via(const struct link *relay)
@@ -67,7 +64,7 @@ struct link *link_relay(const struct link *link)
     return mesh_relay(link->mesh, &live->path);
 }
 
-/* Only a member passes on, only for a member, and only over a direct path. */
+/* Relayed traffic uses only direct, responsive links between members. */
 static bool link_may_pass(const struct link *link)
 {
     const struct live *live = link->live;
@@ -254,7 +251,7 @@ void link_relay_fini(struct live *live)
     list_remove(&live->relay_wait);
 }
 
-/* ---- what comes ---- */
+/* ---- receiving ---- */
 
 static bool looks_like_packet(const uint8_t *bytes, uint64_t length)
 {
@@ -302,8 +299,8 @@ void link_take_relay(struct link *link, enum frame_type type, const struct frame
         relayed_queue(link, frame);
 }
 
-/* The relay says whose it is; who sealed it shows when it is opened. A HELLO names its sender only
- * inside. */
+/* True if the packet's session belongs to the sender that the relay named. A HELLO has no session
+ * yet. Authentication follows when the packet is opened. */
 static bool relayed_is_of(const struct mesh *mesh, const struct relayed *relayed)
 {
     if (relayed->bytes[0] == PACKET_HELLO)

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A link that nobody uses goes to rest: keys, windows and all that a conversation needs are freed,
- * and what must not be forgotten stays in struct rest (numbers, offsets, the address). The next
- * word begins with a handshake, and everything goes on where it stopped: the user notices nothing.
+/* An unused link becomes dormant: its keys, windows and buffers are freed, and only counters,
+ * offsets and the address remain. The next send starts a handshake and continues from them.
  *
- * Both sides rest by themselves, without a word about it. The side that has something to say again
- * treats its keys as gone a while before the other one may have dropped them: LINK_STALE_NS after
- * it last heard the peer, which is less than LINK_REST_NS after the peer last spoke.
+ * Each side becomes dormant on its own, without a message. A sender stops using its keys
+ * LINK_STALE_NS after the last packet it received. That is before the peer can have dropped them,
+ * at LINK_REST_NS.
  *
- * Before that the link is tidied once: flows that are drained are ended, credit that was held back
- * for the next packet is told. That costs a packet or two after half a minute, and then none.
- */
+ * After LINK_TIDY_NS the link ends drained flows and sends deferred credit, which costs a packet or
+ * two, once. */
 #include "link/link.h"
 
 #include "base/mem.h"
@@ -41,7 +38,7 @@ static uint64_t used_ns(const struct live *live)
     return MAX_OF(live->received_ns, live->sent_ns);
 }
 
-/* Nothing is under way, in either direction, and nobody here holds what came. */
+/* True if nothing is in flight in either direction and all received data was consumed. */
 static bool may_rest(struct link *link)
 {
     const struct live *live = link->live;
@@ -94,7 +91,7 @@ static void rest_fill(struct rest *rest, struct live *live)
                           .credit = live->credit,
                           .share_limit = live->share.limit,
                           .share_sequence = live->share.sequence};
-    ranges_init(&live->inflows_ended); /* they are the rest's now */
+    ranges_init(&live->inflows_ended); /* ownership has moved */
 }
 
 void link_rest_restore(struct link *link)
@@ -124,7 +121,7 @@ void link_rest_restore(struct link *link)
     live->in_consumed = rest->in_consumed;
     live->in_limit = rest->in_limit;
     live->credit = rest->credit;
-    /* The peer knows the old share, by its number. */
+    /* The peer still has the old quota: send a GRANT if it has changed. */
     live->grant_now = live->share.limit != rest->share_limit;
     live->share.sequence = rest->share_sequence + live->grant_now;
     mem_free(rest);
@@ -149,7 +146,7 @@ static void link_rest(struct link *link, uint64_t now_ns)
 {
     struct rest *rest = mem_alloc(sizeof(*rest));
     if (!rest) {
-        link->live->sent_ns = now_ns; /* another time */
+        link->live->sent_ns = now_ns; /* retry later */
         return;
     }
     rest_fill(rest, link->live);
@@ -158,7 +155,7 @@ static void link_rest(struct link *link, uint64_t now_ns)
     credit_run(&link->mesh->credit, now_ns);
 }
 
-/* Ends what is drained, tells what waited for a packet to go along with. */
+/* Ends drained flows and sends deferred credit. */
 static void link_tidy(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;

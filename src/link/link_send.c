@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A packet goes out: what is most urgent first, as much as the windows allow: see link.h.
+/* Builds outgoing packets. The order within one is ACK, credit, control, then flows in turn.
  *
- * Three windows: congestion (the path), credit (the peer's receive buffer), and per lane (the
- * peer's memory; outlane.h). An acknowledgement alone is under none of them; a probe after a
- * timeout is under none of the first two. Order in a packet: ACK, credit for the peer, control,
- * flows in turn.
- */
+ * Three windows limit sending: the congestion window (the path), credit (the peer's socket buffer),
+ * and each lane's limit (the peer's memory, outlane.h). A pure ACK ignores all three, and a probe
+ * after a timeout ignores the first two. */
 #include "link/link.h"
 
 #include "base/mem.h"
@@ -55,8 +52,7 @@ static void build_init(struct build *build, const struct link *link, uint8_t *by
     wr_init_fixed(&build->wr, bytes + PACKET_SEALED_HEADER_BYTES, room - overhead);
 }
 
-/* Memory is short or the cipher failed: what was taken goes back, and we try again a little
- * later. */
+/* An allocation or the cipher failed: queues the contents again and retries later. */
 static size_t build_undo(struct build *build, struct link *link, uint64_t now_ns)
 {
     link_items_lost(link, build->items.items, build->items.count);
@@ -79,7 +75,7 @@ static struct sent_packet *build_record(const struct build *build, uint64_t now_
     return packet;
 }
 
-/* Seals, numbers and remembers the packet. Returns its length, 0 when it could not be. */
+/* Numbers, seals and records the packet. Returns its length, or 0 on failure. */
 static size_t build_finish(struct build *build, struct link *link, uint8_t *bytes, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -111,7 +107,7 @@ static size_t build_finish(struct build *build, struct link *link, uint8_t *byte
     return length;
 }
 
-/* ---- what goes in ---- */
+/* ---- filling a packet ---- */
 
 static void fill_ack(struct link *link, struct build *build, uint64_t now_ns)
 {
@@ -179,8 +175,8 @@ static void fill_endings(struct link *link, struct build *build)
     }
 }
 
-/* The next flow in turn that may send, at the head of |active|; NULL when none may. Flows that
- * wait for nothing but the peer's credit stay in the list, others leave it. */
+/* Moves the next flow that may send to the head of |active| and returns it, or NULL. Flows blocked
+ * only by MAX_PEER stay in the list; other blocked flows leave it. */
 static struct outflow *next_flow(struct live *live)
 {
     struct list *stalled = NULL, *node;
@@ -229,7 +225,7 @@ static void fill_data(struct link *link, struct build *build, uint64_t now_ns)
     fill_notices(&live->notices, build);
     if (outlane_fill(&live->control, NULL, &build->wr, &build->items, SIZE_MAX))
         build->asks = true;
-    /* What is passed on and what is our own go first in turn. */
+    /* Relayed datagrams and our own flows take turns at going first. */
     if (live->passing_first)
         build->asks |= link_fill_passings(link, &build->wr, now_ns);
     fill_flows(link, build);
@@ -249,7 +245,7 @@ static void fill_data(struct link *link, struct build *build, uint64_t now_ns)
     }
 }
 
-/* ---- whether it may go ---- */
+/* ---- windows ---- */
 
 bool link_has_news(struct link *link)
 {
@@ -260,7 +256,7 @@ bool link_has_news(struct link *link)
            outlane_may_send(&live->control, NULL, NULL) || next_flow(live);
 }
 
-/* Asks for more credit when what is queued exceeds it, and gives it back when all is through. */
+/* Requests more credit when the queue exceeds it, and returns it when all is acknowledged. */
 static void link_ask_credit(struct link *link)
 {
     struct live *live = link->live;
@@ -303,7 +299,7 @@ static size_t link_room(struct link *link, uint64_t now_ns)
                             ? live->credit.limit - loss->in_flight_charge
                             : 0;
         room = MIN_OF(room, credit_room(left));
-        /* The rest of the credit is worth a smaller datagram, unless it is very small. */
+        /* Use the remaining credit for a smaller datagram, down to half the size. */
         if (room >= cap / 2)
             want = MIN_OF(want, room);
     }
@@ -332,10 +328,10 @@ size_t link_pull_token(struct link *link, enum frame_type type, const uint8_t *t
     build_init(&build, link, bytes, CREDIT_FLOOR_BYTES);
     frame_encode_token(&build.wr, type, token);
     return build_finish(&build, link, bytes,
-                        now_ns); /* not remembered: it has its own repetition */
+                        now_ns); /* link_paths.c retransmits it */
 }
 
-/* Notes, and an ACK that is due: under no window and not remembered. */
+/* A packet of notes and any pending ACK. It ignores the windows and is not tracked. */
 static size_t pull_notes(struct link *link, uint8_t *bytes, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -355,7 +351,7 @@ static size_t pull_notes(struct link *link, uint8_t *bytes, uint64_t now_ns)
     return build_finish(&build, link, bytes, now_ns);
 }
 
-/* A larger datagram, to see whether the path carries it: only while there is bulk to send. */
+/* A path MTU probe, sent only while bulk data is queued. */
 static size_t pull_size_probe(struct link *link, uint8_t *bytes, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -398,7 +394,7 @@ static size_t pull_data(struct link *link, bool has_news, uint8_t *bytes, uint64
     if (room)
         fill_data(link, &build, now_ns);
     if (build.wr.length == 0 && live->passing_count && live->loss.in_flight_count)
-        return 0; /* there is no room for what is passed on; an acknowledgement makes some */
+        return 0; /* the relayed datagram does not fit the window until an ACK arrives */
     if (build.wr.length == 0) {
         live->retry_ns = now_ns + LINK_RETRY_NS;
         return 0;
@@ -440,7 +436,7 @@ static size_t pull_sealed(struct link *link, struct mesh_address *to, uint8_t *b
     if (mesh_address_is_via(&live->path)) {
         link_try_direct(link, now_ns);
         *to = live->path;
-        if (link_relay_is_full(link)) /* acknowledgements and probes go all the same */
+        if (link_relay_is_full(link)) /* still send ACKs and probes */
             return pull_data(link, false, bytes, now_ns);
     }
     *to = live->path;

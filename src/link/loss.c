@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Loss detection: see the header. */
+/* Tracks sent packets and detects losses. */
 #include "link/loss.h"
 
 #include "base/mem.h"
@@ -83,7 +83,7 @@ static void loss_left_flight(struct loss *loss, const struct sent_packet *packet
     loss->in_flight_count--;
 }
 
-/* It was late, not lost: next time wait that long. */
+/* A packet declared lost was only late: raises the thresholds to tolerate that delay. */
 static void loss_learn(struct loss *loss, const struct sent_packet *packet, const struct rtt *rtt,
                        uint64_t now_ns)
 {

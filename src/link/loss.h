@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The sender's side of acknowledgement: what is in flight, what arrived, what is lost, when to
- * probe. RFC 9002 sections 5 and 6, with both reordering thresholds adaptive (6.1.1, 6.1.2): a
- * packet that was taken for lost and then acknowledged raises them.
+/* The sender's side of acknowledgement: tracks packets in flight, detects losses and times probes
+ * (RFC 9002 sections 5 and 6). Both reordering thresholds adapt (6.1.1, 6.1.2): they rise when a
+ * packet that was declared lost is acknowledged.
  *
- * Packet numbers are given here, for all packets of a link and through all its sessions. Only
- * packets that ask for acknowledgement are remembered. A lost packet is remembered a while longer,
- * to learn whether it was only late. What the items of a packet mean is the owner's business
- * (outlane.h, link_frames.c).
- */
+ * This file assigns the packet numbers of a link, across all its sessions. It tracks only
+ * ack-eliciting packets, and keeps a lost one for a while to learn whether it was only late.
+ * link_flows.c interprets the items of a packet. */
 #ifndef LINK_LOSS_H
 #define LINK_LOSS_H
 
@@ -37,12 +34,12 @@ struct sent_item {
 };
 
 struct sent_packet {
-    struct list node; /* in a result list, else on its own */
+    struct list node; /* in a result list, or unlinked */
     uint64_t number;
     uint64_t sent_ns;
     uint32_t bytes;
     uint32_t charge;      /* against the peer's receive credit */
-    bool is_lost;         /* taken for lost, perhaps wrongly */
+    bool is_lost;         /* declared lost, perhaps wrongly */
     bool is_size_probe;   /* its loss says nothing about congestion (RFC 9000 section 14.4) */
     bool window_was_full; /* the congestion window held the sender back when it was sent */
     uint32_t item_count;
@@ -65,7 +62,7 @@ struct loss {
 };
 
 void loss_init(struct loss *loss);
-/* After loss_init(): goes on with number |next|. */
+/* After loss_init(): continues with number |next|. */
 void loss_resume(struct loss *loss, uint64_t next);
 /* All packets must have been taken out by loss_take(). */
 void loss_fini(struct loss *loss);
@@ -75,19 +72,18 @@ static inline uint64_t loss_next_number(const struct loss *loss)
 {
     return loss->next;
 }
-/* After loss_reserve(): the packet with the next number was sent; |packet| NULL when it asks for no
- * acknowledgement. Takes the packet over. */
+/* After loss_reserve(): records the packet with the next number and takes ownership of it. |packet|
+ * is NULL if it is not ack-eliciting. */
 void loss_sent(struct loss *loss, struct sent_packet *packet);
-/* Moves the packets that |ack| names to |acked|, for the caller to handle and free; those with
- * is_lost set were counted as lost before. |ack| names no number that was not sent. Samples
- * |rtt|. */
+/* Moves the packets that |ack| names to |acked|, for the caller to handle and free, and samples
+ * |rtt|. Packets with is_lost were declared lost before. |ack| must name only sent numbers. */
 void loss_acknowledge(struct loss *loss, const struct frame_ack *ack, struct rtt *rtt,
                       uint64_t now_ns, struct list *acked);
-/* Finds what is lost by now. Links the packets to |lost|; they stay in the ring. Returns true when
- * they amount to persistent congestion (RFC 9002 section 7.6). */
+/* Links newly lost packets into |lost|; the ring still owns them. Returns true on persistent
+ * congestion (RFC 9002 section 7.6). */
 bool loss_detect(struct loss *loss, const struct rtt *rtt, uint64_t now_ns, struct list *lost);
-/* Takes out the oldest packet: of lost ones only, and sent before |before_ns|; or any (|all|). NULL
- * when there is none. The caller frees it. */
+/* Removes the oldest packet if it is lost and was sent before |before_ns|, or in any case with
+ * |all|. Returns it for the caller to free, or NULL. */
 struct sent_packet *loss_take(struct loss *loss, uint64_t before_ns, bool all);
 /* When loss_detect() or a probe is due. */
 uint64_t loss_deadline_ns(const struct loss *loss, const struct rtt *rtt, uint64_t interval_max_ns);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* All links of a daemon, as its users see them: mesh.h. What one link does is in link.h. */
+/* The layer's public functions: they find the link, and keep the queues and timers of all links. */
 #include "link/link.h"
 
 #include "base/mem.h"
@@ -9,7 +9,7 @@
 #define LATE_MAX_NS UINT64_C(500000000)
 #define LATE_MEMORY_NS UINT64_C(1000000000)
 #define BARE_CALL_NS UINT64_C(1000000000)       /* silence before a peer is called anew */
-#define NEW_PSK_SPREAD_NS UINT64_C(60000000000) /* within it all links have the new one */
+#define NEW_PSK_SPREAD_NS UINT64_C(60000000000) /* links rekey for a new psk within this time */
 
 static void wipe(void *bytes, size_t length)
 {
@@ -76,7 +76,7 @@ static void event_done(struct event_node *event)
     }
 }
 
-/* |link| NULL: of all. */
+/* Drops the events of |link|, or all events if it is NULL. */
 static void mesh_drop_events(struct mesh *mesh, const struct link *link)
 {
     LIST_EACH(node, next, &mesh->events)
@@ -129,7 +129,7 @@ static struct link *mesh_link(const struct mesh *mesh, uint64_t peer)
     return map_get(&mesh->links, peer);
 }
 
-/* Tells the peers whose share of the receive buffer changed. */
+/* Queues a GRANT for each peer whose quota has changed. */
 static void mesh_tell_credit(struct mesh *mesh)
 {
     struct credit_share *share;
@@ -164,7 +164,8 @@ static void mesh_forget_key(struct mesh *mesh, const struct link *gone)
     for (size_t i = 0; i < mesh->links.count; i++) {
         struct link *link = mesh->links.entries[i].value;
         if (link != gone && mesh_key_prefix(link->public_key) == prefix) {
-            (void)map_put(&mesh->keys, prefix, link); /* in the place just left: needs no memory */
+            /* reuses the freed entry, so it cannot fail */
+            (void)map_put(&mesh->keys, prefix, link);
             return;
         }
     }
@@ -190,7 +191,7 @@ int mesh_peer_add(struct mesh *mesh, const struct mesh_peer_config *config, uint
     return 0;
 }
 
-/* It has a psk at last: only with it is it one who may ask others to pass on what it says. */
+/* The first psk: rekeys at once, because only a member with a psk may use relays. */
 static void link_joined(struct link *link, uint64_t now_ns)
 {
     bool was_calling = link->live->calling;
@@ -200,9 +201,9 @@ static void link_joined(struct link *link, uint64_t now_ns)
         link_call(link, now_ns);
 }
 
-/* Not all links at once: when hosts are lost in numbers, those that remain have no time for a key
- * exchange with everybody for each of them, and whoever takes it falls silent himself. Who was
- * removed knows no session but his own. */
+/* Spreads the rekeying over time. When many hosts are lost, a key exchange with every peer for each
+ * loss would make the survivors unresponsive too. The delay is safe: a removed host knows only its
+ * own sessions. */
 static void link_psk_changed(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
@@ -217,7 +218,7 @@ void mesh_peer_set_psk(struct mesh *mesh, uint64_t peer, const uint8_t *psk, uin
     if (!link || (epoch == link->psk_epoch && memcmp(psk, link->psk, SEAL_KEY_BYTES) == 0))
         return;
     if (!link->previous_psk)
-        link->previous_psk = mem_alloc(SEAL_KEY_BYTES); /* without memory it is not accepted */
+        link->previous_psk = mem_alloc(SEAL_KEY_BYTES); /* on failure the old psk is dropped */
     if (link->previous_psk)
         memcpy(link->previous_psk, link->psk, SEAL_KEY_BYTES);
     link->previous_psk_epoch = link->psk_epoch;
@@ -241,7 +242,7 @@ void mesh_peer_accept_bare(struct mesh *mesh, uint64_t peer, bool accepts)
         link->accepts_bare = accepts;
 }
 
-/* A peer that dropped us has forgotten the keys, and answers to nothing but a new call. */
+/* A peer that removed us has dropped the keys and responds only to a new handshake. */
 static void call_if_forgotten(struct link *link, uint64_t now_ns)
 {
     const struct live *live = link->live;
@@ -341,7 +342,7 @@ uint64_t mesh_peer_unacked_bytes(const struct mesh *mesh, uint64_t peer)
     return link && link->live ? link->live->out_bytes : 0;
 }
 
-/* ---- saying ---- */
+/* ---- sending ---- */
 
 int mesh_send_control(struct mesh *mesh, uint64_t peer, const void *bytes, size_t length,
                       uint64_t now_ns)
@@ -350,7 +351,7 @@ int mesh_send_control(struct mesh *mesh, uint64_t peer, const void *bytes, size_
     if (!link || length > MESH_CONTROL_BYTES_MAX)
         return -1;
     if (link_is_over(link))
-        return 0; /* who has left does not hear it; the caller has its MESH_DOWN */
+        return 0; /* the peer is gone, and an event has reported that */
     struct buf *buf = link_live(link, now_ns) ? buf_create(length + 1) : NULL;
     if (!buf)
         return -1;
@@ -462,7 +463,7 @@ void mesh_receive(struct mesh *mesh, const struct mesh_address *from, const uint
 {
     mesh->counters.datagrams_in++;
     mesh->counters.bytes_in += length;
-    if (mesh_address_is_via(from)) { /* nobody sends from port 0 */
+    if (mesh_address_is_via(from)) { /* port 0 is reserved for relays */
         mesh->counters.dropped_malformed++;
         return;
     }
@@ -482,7 +483,7 @@ void mesh_unreachable(struct mesh *mesh, const struct mesh_address *to, uint64_t
         struct live *live = link->live;
         if (!live || !live->current || !live->has_path || live->ping_now ||
             live->loss.in_flight_count || !mesh_address_is_same(&live->path, to))
-            continue; /* what is in flight is a probe already */
+            continue; /* a packet in flight already serves as a probe */
         live->ping_now = true;
         link_wake(link);
     }
@@ -570,7 +571,7 @@ void mesh_expire(struct mesh *mesh, uint64_t now_ns)
             link_expire(link, now_ns);
             link_schedule(link);
         }
-        if (first->key <= now_ns) /* whatever is due again at once waits for the next tick */
+        if (first->key <= now_ns) /* a timer that is still due waits for the next tick */
             (void)heap_set(&mesh->timers, first, now_ns + RTT_GRANULARITY_NS);
     }
 }

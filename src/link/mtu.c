@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Path MTU discovery: see the header. */
+/* Discovers the path MTU by probes. */
 #include "link/mtu.h"
 
 #include "base/check.h"
@@ -27,7 +27,7 @@ size_t mtu_probe_size(const struct mtu *mtu, size_t size_max, uint64_t now_ns)
         if (ladder[i] > mtu->current && ladder[i] <= size_max)
             return ladder[i];
     }
-    /* Between two steps only the very end is worth a probe. */
+    /* Between two steps of the ladder, probe only the configured maximum. */
     return size_max == mtu->max ? mtu->max : 0;
 }
 
@@ -71,7 +71,7 @@ bool mtu_lost(struct mtu *mtu, size_t bytes, uint64_t now_ns)
         return false;
     mtu->lost_in_row = 0;
     mtu->current = mtu->base;
-    /* Something on the path changed: look again soon, it may have been for a moment. */
+    /* The change of the path may be temporary, so search again soon. */
     mtu->search_after_ns = now_ns + SEARCH_PAUSE_NS / 60;
     return true;
 }

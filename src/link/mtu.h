@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How large a datagram the path carries: DPLPMTUD (RFC 8899) with a fixed ladder of sizes.
+/* Path MTU discovery: DPLPMTUD (RFC 8899) with a fixed ladder of sizes.
  *
- * A probe is a packet of padding, sent while there is bulk to send. The first is as large as may
- * be: between two daemons of one machine that is all it takes, and elsewhere the system does not
- * even send it. Then it goes one step up at a time; three lost ones end the search for a while.
- * Large packets lost in a row, while small ones get through, are a black hole: back to the base.
- */
+ * A probe is a padded packet, sent only while bulk data is queued. The first probe has the largest
+ * allowed size: on loopback it succeeds, and elsewhere the kernel refuses it at no cost. Later
+ * probes climb the ladder, and three lost ones pause the search. If several large packets are lost
+ * in a row, the path is a black hole for them and the size returns to the base. */
 #ifndef LINK_MTU_H
 #define LINK_MTU_H
 
@@ -17,13 +15,13 @@
 enum { MTU_BASE = 1200 };
 
 struct mtu {
-    size_t base; /* what every path carries: MTU_BASE, a little less through a relay */
+    size_t base; /* MTU_BASE, a little less through a relay */
     size_t current;
     size_t max;
     size_t probing; /* size of the probe in flight; 0 = none */
-    bool has_leapt; /* the first probe is over */
+    bool has_leapt; /* the first probe was acknowledged or lost */
     unsigned probes_lost;
-    unsigned lost_in_row; /* large packets, none as large arrived in between */
+    unsigned lost_in_row; /* large packets lost since one as large arrived */
     size_t lost_bytes_min; /* the smallest of them */
     uint64_t search_after_ns;
 };

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Noise IKpsk2: see the header. Section numbers are those of the Noise specification, revision
- * 34. */
+/* The Noise IKpsk2 handshake. Section numbers refer to the Noise specification, revision 34. */
 #include "link/noise.h"
 
 #include "base/str.h"
@@ -9,7 +8,7 @@
 
 enum { SEALED_KEY_BYTES = SEAL_KEY_BYTES + SEAL_TAG_BYTES };
 
-/* A plain memset of memory that dies may be left out by the compiler. */
+/* The compiler may remove a plain memset of memory that is not read again. */
 static void wipe(void *bytes, size_t length)
 {
     volatile uint8_t *at = bytes;
@@ -130,7 +129,7 @@ void noise_set_ephemeral(struct noise *noise, const uint8_t *ephemeral_private)
     memcpy(noise->ephemeral.private_key, ephemeral_private, SEAL_KEY_BYTES);
 }
 
-/* The token e of an own message. Only now: many a HELLO is read that gets no answer. */
+/* Writes the token e. The public key is computed only now, because many HELLOs get no answer. */
 static int noise_write_ephemeral(struct noise *noise, uint8_t *message)
 {
     struct noise_pair *pair = &noise->ephemeral;

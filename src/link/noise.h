@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The handshake Noise_IKpsk2_25519_<cipher>_SHA256 of the Noise Protocol Framework, revision 34:
+/* The handshake Noise_IKpsk2_25519_<cipher>_SHA256 of the Noise Protocol Framework, revision 34:
  *
  *     <- s
  *     -> e, es, s, ss
  *     <- e, ee, se, psk
  *
- * Only this pattern, only these two messages; what is inside their payloads is handshake.h. All
- * functions returning int give 0, or -1 when the message is not genuine or memory is short: then
- * the handshake is over and only noise_wipe() may follow.
- */
+ * handshake.h defines the payloads. Functions that return int give 0, or -1 if the message is not
+ * authentic or memory is short. After a failure only noise_wipe() may be called. */
 #ifndef LINK_NOISE_H
 #define LINK_NOISE_H
 
@@ -23,7 +20,7 @@ enum {
     NOISE_PAYLOAD_MAX = 128
 };
 
-/* An X25519 key, both halves. */
+/* An X25519 key pair. */
 struct noise_pair {
     uint8_t private_key[SEAL_KEY_BYTES];
     uint8_t public_key[SEAL_KEY_BYTES];
@@ -38,13 +35,13 @@ struct noise {
     uint8_t hash[SEAL_HASH_BYTES];
     uint8_t key[SEAL_KEY_BYTES];
     struct noise_pair own;       /* the static key */
-    struct noise_pair ephemeral; /* its public half is made when the first own message is written */
+    struct noise_pair ephemeral; /* its public key is computed when we write our message */
     uint8_t remote_static[SEAL_KEY_BYTES];
     uint8_t remote_ephemeral[SEAL_KEY_BYTES];
 };
 
-/* Begins. The initiator names the responder by |remote_static|; the responder passes NULL.
- * Draws the ephemeral key. */
+/* Starts a handshake and draws the ephemeral key. The initiator passes the responder's key as
+ * |remote_static|; the responder passes NULL. */
 void noise_init(struct noise *noise, const struct seal_crypto *crypto, bool initiator,
                const uint8_t *static_private, const uint8_t *static_public,
                const uint8_t *remote_static, const void *prologue, size_t prologue_length);

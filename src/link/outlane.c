@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The sending half of a lane: see the header. */
+/* Cuts the units of a lane into parts and retransmits lost ones. */
 #include "link/outlane.h"
 
 #include "base/mem.h"
@@ -30,7 +30,7 @@ static void outframe_free_if_unused(struct outframe *frame)
     mem_free(frame);
 }
 
-/* Off its lane: acknowledged or discarded. */
+/* Removes an acknowledged or discarded unit from its lane. */
 static void outframe_detach(struct outframe *frame)
 {
     frame->lane->unacked_bytes -= frame->length;
@@ -117,7 +117,7 @@ static void point_to_bytes(const struct outframe *frame, struct frame_data *data
     data->bytes = frame->data.data;
 }
 
-/* One part of |frame| into the packet; 0 when there is no room for a sensible one. */
+/* Writes one part of |frame| into the packet. Returns its length; 0 if too little room is left. */
 static size_t outframe_fill(struct outframe *frame, struct wr *wr, struct sent_items *items)
 {
     struct range range = ranges_at(&frame->to_send, 0);
@@ -176,11 +176,11 @@ uint32_t outframe_acked(struct outframe *frame, uint64_t offset, uint32_t length
         return 0;
     frame->lane->opened = true;
     if (ranges_add(&frame->acked, offset, offset + length) < 0) {
-        /* What cannot be noted as arrived must be sent again. */
+        /* No memory to record the acknowledgement: treat the part as lost. */
         (void)outframe_lost(frame, offset, length);
         return 0;
     }
-    /* Fails only for lack of memory: then it is sent once more for nothing. */
+    /* Without memory this fails, which only causes a needless retransmission. */
     (void)ranges_remove(&frame->to_send, offset, offset + length);
     if (ranges_is_empty(&frame->to_send))
         list_remove(&frame->pending);

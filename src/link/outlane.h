@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The sending half of a lane: units (control messages, or frames of a flow) in order, cut into
- * parts that fit packets, sent again when lost, forgotten when acknowledged.
+/* The sending half of a lane, which is an ordered stream of units (control messages, or the frames
+ * of one flow). It cuts units into parts that fit packets, retransmits lost parts and frees
+ * acknowledged units.
  *
- * A lane is limited by the peer's credit in bytes of units; a unit is started only when all of it
- * fits. Parts already started are free to go again. Which lane sends next is link_send.c's
- * business.
- */
+ * A unit is started only if all of it fits the peer's credit; retransmissions need no credit.
+ * link_send.c chooses the lane that sends next. */
 #ifndef LINK_OUTLANE_H
 #define LINK_OUTLANE_H
 
@@ -44,12 +42,12 @@ struct outlane {
     uint64_t unacked_bytes; /* of units written and not completely acknowledged */
 };
 
-/* What the peer lets all flows together start; NULL where the control lane is meant. */
+/* The peer's limit for all flows together (MAX_PEER). The control lane passes NULL for it. */
 struct outcredit {
     uint64_t started, limit;
 };
 
-/* Where outlane_fill() notes what went into the packet. */
+/* outlane_fill() records the packet's contents here. */
 struct sent_items {
     struct sent_item *items;
     uint32_t count, capacity;
@@ -57,14 +55,15 @@ struct sent_items {
 
 void outlane_init(struct outlane *lane, uint64_t id, uint32_t source, uint32_t destination,
                   uint64_t limit);
-/* After outlane_init(): goes on behind |end|, where all before was acknowledged. */
+/* After outlane_init(): continues at offset |end|, up to which all was acknowledged. */
 void outlane_resume(struct outlane *lane, uint64_t end, uint64_t limit);
 /* Forgets all units: those not yet acknowledged are lost. */
 void outlane_discard(struct outlane *lane);
 /* Queues a unit: |head_length| bytes at |head|, copied, then |data|, taking a reference to it. 0 or
  * -1 without memory. */
 int outlane_write(struct outlane *lane, const void *head, size_t head_length, struct slice data);
-/* Something may be sent now. |blocked_by_peer| (may be NULL): false only for lack of |credit|. */
+/* True if a part may be sent now. Sets |blocked_by_peer| (may be NULL) if only |credit| is
+ * lacking. */
 bool outlane_may_send(const struct outlane *lane, const struct outcredit *credit,
                       bool *blocked_by_peer);
 /* Encodes parts until |wr| has no room, |items| are full, |budget| bytes are spent or nothing
@@ -75,10 +74,10 @@ size_t outlane_fill(struct outlane *lane, struct outcredit *credit, struct wr *w
 /* The part [offset, offset + length) arrived. Returns the length of the unit if that completes
  * it (its data are dropped then), else 0. */
 uint32_t outframe_acked(struct outframe *frame, uint64_t offset, uint32_t length);
-/* The part is lost: what is not known to have arrived goes again, before newer data. True when the
- * lane has something to send through it. */
+/* Queues the unacknowledged bytes of a lost part again, before newer data. True if the unit now has
+ * bytes to send. */
 bool outframe_lost(struct outframe *frame, uint64_t offset, uint32_t length);
-/* One packet less refers to it. */
+/* Drops one packet's reference. */
 void outframe_release(struct outframe *frame);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Token bucket: see the header. */
+/* Paces packets with a token bucket. */
 #include "link/pacer.h"
 
 #include "base/check.h"

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Spreads a window over a round trip (RFC 9002 section 7.7) as a token bucket.
- *
- * The bucket holds what one tick of the shell's timer lets through, so that on short round trips
- * nothing waits for a timer that is coarser than the trip itself.
- */
+/* A token bucket that spreads a window over a round trip (RFC 9002 section 7.7). It holds the
+ * tokens of one timer tick, so that a short round trip never waits for a coarser timer. */
 #ifndef LINK_PACER_H
 #define LINK_PACER_H
 

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a datagram begins with: three kinds of packets, docs/protocol-link.md has every byte.
- */
+/* The three packet types and their common header (docs/protocol-link.md). */
 #ifndef LINK_PACKET_H
 #define LINK_PACKET_H
 
@@ -10,11 +8,8 @@
 #include <stdint.h>
 
 #define PACKET_NUMBER_END ((uint64_t)1 << 62) /* an ACK must be able to name it */
-/*
- * The number of the one death notice of a session, made in advance. It is a nonce like all others:
- * no other packet ever has it (a session is worn out long before), and a death notice made twice
- * for one session is the same packet twice.
- */
+/* The packet number, and so the nonce, of a death notice. It is safe to use in advance: ordinary
+ * packets never reach it, and two notices of one session are identical. */
 #define PACKET_NUMBER_DEATH_NOTICE (PACKET_NUMBER_END - 1)
 
 enum packet_type { PACKET_HELLO = 1, PACKET_ANSWER = 2, PACKET_SEALED = 3 };

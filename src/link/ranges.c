@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sorted disjoint ranges: see the header. */
+/* Sets of numbers as sorted arrays of disjoint ranges. */
 #include "link/ranges.h"
 
 #include "base/mem.h"

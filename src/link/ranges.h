@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A set of 64-bit numbers kept as sorted, disjoint, half-open ranges: packet numbers received,
- * bytes of a frame sent or acknowledged. One range needs no memory beyond the struct.
- *
- * Reading in the tree: acks.h, outflow.h and inflow.h use it.
- */
+/* A set of 64-bit numbers as sorted, disjoint, half-open ranges. It holds received packet numbers
+ * (acks.h) and byte offsets (inlane.h, outlane.h). A single range needs no allocation. */
 #ifndef LINK_RANGES_H
 #define LINK_RANGES_H
 

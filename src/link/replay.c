@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sliding bitmap of seen packet numbers: see the header. */
+/* A sliding bitmap of received packet numbers. */
 #include "link/replay.h"
 
 #include <string.h>

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Which packet numbers were seen: a bitmap that slides behind the largest one (RFC 6479).
- *
- * A number that is too far behind counts as seen. Packets are checked before they are opened and
- * recorded only after they proved genuine.
- */
+/* Replay protection: a sliding bitmap of received packet numbers (RFC 6479). A number behind the
+ * window counts as seen. Check a packet before opening it; record it only if it is authentic. */
 #ifndef LINK_REPLAY_H
 #define LINK_REPLAY_H
 

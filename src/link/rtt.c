@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Round trip time: see the header. */
+/* Estimates the round trip time. */
 #include "link/rtt.h"
 
 #include "base/check.h"

@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What seals a link: the primitives it needs, as a table the program supplies.
- *
- * Two tables exist: OpenSSL's libcrypto (crypto/crypto.h), and a toy for simulations that is fast,
- * repeats by its seed, and protects nothing (link/toycrypto.h). The handshake itself is
- * link/noise.h.
- */
+/* The cryptographic primitives that seal a link, as a table that the program supplies. There are
+ * two: OpenSSL's (crypto/crypto.h), and an insecure, repeatable one for simulations
+ * (link/toycrypto.h). */
 #ifndef LINK_SEAL_H
 #define LINK_SEAL_H
 
@@ -14,7 +10,7 @@
 
 enum { SEAL_KEY_BYTES = 32, SEAL_HASH_BYTES = 32, SEAL_TAG_BYTES = 16 };
 
-/* What protects packets: encryption; a tag over plain text; nothing (loopback only). */
+/* Packets are encrypted and authenticated, only authenticated, or unprotected (loopback only). */
 enum seal_mode { SEAL_ENCRYPT, SEAL_INTEGRITY, SEAL_OFF };
 
 /* An AEAD with its key prepared (key schedule done once per session). */
@@ -25,8 +21,8 @@ struct seal_cipher;
 struct seal_crypto {
     void *context;
     const char *cipher_name; /* "AESGCM" or "ChaChaPoly": goes into the Noise protocol name */
-    /* The same primitives with the other cipher, for peers whose CPU prefers that one; or NULL. The
-     * caller of a handshake chooses, the called side follows if it has the cipher. */
+    /* The same primitives with the other cipher, for peers whose CPU prefers it; or NULL. The
+     * initiator of a handshake chooses, and the responder follows if it has that cipher. */
     const struct seal_crypto *alternative;
     /* Fills |bytes| with random bytes fit for keys. */
     void (*random_bytes)(void *context, uint8_t *bytes, size_t length);
@@ -55,8 +51,8 @@ struct seal_crypto {
      * place). -1 when it was not sealed with this key, nonce and ad. */
     int (*open)(struct seal_cipher *cipher, uint64_t nonce, const void *ad, size_t ad_length,
                 const uint8_t *sealed, size_t length, uint8_t *plain);
-    /* Some peers lack this cipher (FIPS mode): a call that gets no answer goes on with that one.
-     * NULL for a cipher that all have. */
+    /* The cipher to try when a handshake gets no answer, since peers in FIPS mode may lack this
+     * one. NULL for a cipher that all peers have. */
     const struct seal_crypto *fallback;
 };
 

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Sealing with one pair of keys: see the header.
+/* Seals and opens packets with one pair of keys.
  *
- * Limits: RFC 9001 appendix B.1.1 allows AES-GCM 2^23 packets of 2^14 bytes under one key. Ours
- * may be four times as long, so packets and bytes are both counted; new keys are asked for at half
- * of each. Against forgery the limit is 2^52 (B.1.2): out of reach for datagrams within the life
- * of a key.
- */
+ * RFC 9001 appendix B.1.1 allows AES-GCM 2^23 packets of 2^14 bytes under one key. Ours may be four
+ * times as long, so both packets and bytes are counted, and the link rekeys at half of either
+ * limit. The limit on forgery attempts, 2^52 (B.1.2), is out of reach within a key's lifetime. */
 #include "link/session.h"
 
 #include "base/mem.h"
@@ -96,7 +93,7 @@ size_t session_open(struct session *session, uint64_t number, const uint8_t *pac
 
 bool session_is_worn(const struct session *session, uint64_t rekey_after_ns, uint64_t now_ns)
 {
-    /* The called side waits a little longer, so that both do not begin at once. */
+    /* The responder waits a little longer, so that the two sides do not start at once. */
     uint64_t after_ns = rekey_after_ns;
     if (!session->is_caller)
         after_ns += rekey_after_ns / 8;

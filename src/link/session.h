@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * One agreed pair of keys of a link: seals and opens packets. Which session is used when is
- * link_handshake.c's business; packet numbers are the link's (one space through all its sessions).
- */
+/* A session is the pair of keys from one handshake; it seals and opens packets. link_handshake.c
+ * chooses the session to use. Packet numbers belong to the link and continue across sessions. */
 #ifndef LINK_SESSION_H
 #define LINK_SESSION_H
 
@@ -13,8 +11,8 @@ struct session {
     const struct seal_crypto *crypto;
     enum seal_mode mode;
     struct seal_cipher *send, *receive;
-    uint32_t local_index;  /* how the peer names it to us */
-    uint32_t remote_index; /* how we name it to the peer */
+    uint32_t local_index;  /* names the session in packets we receive */
+    uint32_t remote_index; /* names it in packets we send */
     bool is_caller;        /* we began the handshake */
     uint64_t created_ns;
     uint64_t sealed_packets, sealed_bytes;
@@ -29,13 +27,13 @@ size_t session_tag_bytes(const struct session *session);
 /* Seals in place: |packet| has room for the header, then |length| bytes of payload, then the tag.
  * Returns the length of the packet, 0 when it failed. */
 size_t session_seal(struct session *session, uint64_t number, uint8_t *packet, size_t length);
-/* Opens a sealed packet; the payload is at |*payload|, in |plain| (as large as the packet) or
- * in the packet itself. Returns its length, or SIZE_MAX when it is not genuine. */
+/* Opens a sealed packet and returns the payload's length, or SIZE_MAX if it is not authentic.
+ * |*payload| then points into the packet or into |plain|, which must be as large as the packet. */
 size_t session_open(struct session *session, uint64_t number, const uint8_t *packet, size_t length,
                     uint8_t *plain, const uint8_t **payload);
-/* Time for new keys: by age, or well before the cipher's limit. */
+/* True when it is time to rekey: by age, or at half of the cipher's limit. */
 bool session_is_worn(const struct session *session, uint64_t rekey_after_ns, uint64_t now_ns);
-/* Beyond the limit: nothing may be sealed any more. */
+/* True at the cipher's limit: nothing more may be sealed. */
 bool session_is_spent(const struct session *session);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Toy primitives for simulations: see the header. */
+/* Insecure, repeatable primitives for simulations. */
 #include "link/toycrypto.h"
 
 #include "base/mem.h"
@@ -63,7 +63,7 @@ static void toy_absorb(uint64_t lanes[LANES], const void *data, size_t length)
         lanes[i] = toy_step(lanes[i], length + i);
 }
 
-/* Every lane into every other. */
+/* Mixes every lane into every other. */
 static void toy_finish(uint64_t lanes[LANES])
 {
     for (unsigned round = 0; round < 3; round++) {
@@ -82,8 +82,8 @@ static void toy_random_bytes(void *context, uint8_t *bytes, size_t length)
     }
 }
 
-/* (a * G) * b = (b * G) * a modulo 2^64: all a key exchange must do here. Odd numbers only, so that
- * the product never vanishes and different keys stay different. */
+/* The exchange only needs (a * G) * b = (b * G) * a modulo 2^64. The factors are odd, so the
+ * product is never zero and different keys stay different. */
 static int toy_dh(void *context, const uint8_t *private_key, const uint8_t *own_public,
                   const uint8_t *other_public, uint8_t *shared)
 {

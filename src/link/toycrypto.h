@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Primitives for simulations: fast, repeatable by seed, and protecting nothing.
+/* Primitives for simulations: fast, repeatable from a seed, and insecure. Never use them on a
+ * network.
  *
- * They behave like real ones where the protocol can tell: a wrong key, nonce, header or a changed
- * bit does not open; both sides of a key exchange agree; different private keys give different
- * public keys. Never use them on a network.
- */
+ * They behave like real ones as far as the protocol can observe. A wrong key, nonce, header or bit
+ * fails authentication, both sides of a key exchange agree, and different private keys give
+ * different public keys. */
 #ifndef LINK_TOYCRYPTO_H
 #define LINK_TOYCRYPTO_H
 
