@@ -57,14 +57,14 @@ static uint64_t standing_of(uint64_t budget, size_t count)
 {
     if (count <= 1)
         return budget;
-    uint64_t share = budget / 2 / count;
-    if (share < 4096) {
+    uint64_t quota = budget / 2 / count;
+    if (quota < 4096) {
         /* Such a quota only serves small datagrams, so it may use the whole budget. */
-        share = budget / count;
-        return share >= 2560 ? 2560 : share >= 1280 ? 1280 : CREDIT_FLOOR;
+        quota = budget / count;
+        return quota >= 2560 ? 2560 : quota >= 1280 ? 1280 : CREDIT_FLOOR;
     }
     uint64_t standing = 4096;
-    while (standing * 2 <= share)
+    while (standing * 2 <= quota)
         standing *= 2;
     return standing;
 }
@@ -83,107 +83,107 @@ bool credit_set_peers(struct credit *credit, size_t count)
     return credit->standing != before;
 }
 
-void credit_share_init(struct credit_share *share, const struct credit *credit)
+void credit_quota_init(struct credit_quota *quota, const struct credit *credit)
 {
-    *share = (struct credit_share){.limit = credit->standing, .sequence = 1};
-    list_init(&share->node);
-    list_init(&share->changed);
-    list_init(&share->returns);
+    *quota = (struct credit_quota){.limit = credit->standing, .sequence = 1};
+    list_init(&quota->node);
+    list_init(&quota->changed);
+    list_init(&quota->returns);
 }
 
-static void share_tell(struct credit *credit, struct credit_share *share)
+static void quota_tell(struct credit *credit, struct credit_quota *quota)
 {
-    uint64_t limit = credit->standing + share->granted;
-    if (limit == share->limit)
+    uint64_t limit = credit->standing + quota->granted;
+    if (limit == quota->limit)
         return;
-    share->limit = limit;
-    share->sequence++;
-    list_remove(&share->changed);
-    list_push_back(&credit->changed, &share->changed);
+    quota->limit = limit;
+    quota->sequence++;
+    list_remove(&quota->changed);
+    list_push_back(&credit->changed, &quota->changed);
 }
 
-void credit_share_refresh(struct credit *credit, struct credit_share *share)
+void credit_quota_refresh(struct credit *credit, struct credit_quota *quota)
 {
-    share_tell(credit, share);
+    quota_tell(credit, quota);
 }
 
-static void share_returned(struct credit *credit, struct credit_share *share)
+static void quota_returned(struct credit *credit, struct credit_quota *quota)
 {
-    if (share->returning == 0)
+    if (quota->returning == 0)
         return;
-    credit->available += (int64_t)share->returning;
-    share->returning = 0;
-    list_remove(&share->returns);
+    credit->available += (int64_t)quota->returning;
+    quota->returning = 0;
+    list_remove(&quota->returns);
 }
 
-void credit_share_fini(struct credit *credit, struct credit_share *share)
+void credit_quota_fini(struct credit *credit, struct credit_quota *quota)
 {
-    share_returned(credit, share);
-    credit->available += (int64_t)share->granted;
-    share->granted = 0;
-    list_remove(&share->node);
-    list_remove(&share->changed);
+    quota_returned(credit, quota);
+    credit->available += (int64_t)quota->granted;
+    quota->granted = 0;
+    list_remove(&quota->node);
+    list_remove(&quota->changed);
 }
 
 /* Reduces the grant to |keep|. The difference is free once the peer acknowledges it. */
-static void share_reduce(struct credit *credit, struct credit_share *share, uint64_t keep,
+static void quota_reduce(struct credit *credit, struct credit_quota *quota, uint64_t keep,
                          uint64_t now_ns)
 {
-    if (share->granted <= keep)
+    if (quota->granted <= keep)
         return;
-    list_remove(&share->returns);
-    list_push_back(&credit->returns, &share->returns);
-    share->returning += share->granted - keep;
-    share->granted = keep;
-    share_tell(credit, share);
-    share->returning_sequence = share->sequence;
-    share->returning_ns = now_ns;
+    list_remove(&quota->returns);
+    list_push_back(&credit->returns, &quota->returns);
+    quota->returning += quota->granted - keep;
+    quota->granted = keep;
+    quota_tell(credit, quota);
+    quota->returning_sequence = quota->sequence;
+    quota->returning_ns = now_ns;
     if (keep == 0) {
-        list_remove(&share->node);
-        share->is_holding = false;
+        list_remove(&quota->node);
+        quota->is_holding = false;
     }
 }
 
-static void share_give(struct credit *credit, struct credit_share *share, uint64_t amount,
+static void quota_give(struct credit *credit, struct credit_quota *quota, uint64_t amount,
                        uint64_t now_ns)
 {
     credit->available -= (int64_t)amount;
-    share->granted += amount;
-    if (!share->is_holding) {
-        list_remove(&share->node);
-        list_push_back(&credit->holding, &share->node);
-        share->is_holding = true;
-        share->used_ns = now_ns;
+    quota->granted += amount;
+    if (!quota->is_holding) {
+        list_remove(&quota->node);
+        list_push_back(&credit->holding, &quota->node);
+        quota->is_holding = true;
+        quota->used_ns = now_ns;
     }
-    share->since_ns = now_ns;
-    share_tell(credit, share);
+    quota->since_ns = now_ns;
+    quota_tell(credit, quota);
 }
 
-void credit_want(struct credit *credit, struct credit_share *share, uint64_t amount,
+void credit_want(struct credit *credit, struct credit_quota *quota, uint64_t amount,
                  uint64_t now_ns)
 {
-    share->wanted = amount > credit->standing ? amount - credit->standing : 0;
-    if (share->wanted == 0) {
-        if (share->is_holding)
-            share_reduce(credit, share, 0, now_ns);
+    quota->wanted = amount > credit->standing ? amount - credit->standing : 0;
+    if (quota->wanted == 0) {
+        if (quota->is_holding)
+            quota_reduce(credit, quota, 0, now_ns);
         else
-            list_remove(&share->node);
+            list_remove(&quota->node);
         return;
     }
-    if (!share->is_holding && list_is_empty(&share->node) && credit->pool > 0)
-        list_push_back(&credit->waiting, &share->node);
+    if (!quota->is_holding && list_is_empty(&quota->node) && credit->pool > 0)
+        list_push_back(&credit->waiting, &quota->node);
 }
 
-void credit_used(struct credit_share *share, uint64_t now_ns)
+void credit_used(struct credit_quota *quota, uint64_t now_ns)
 {
-    share->used_ns = now_ns;
+    quota->used_ns = now_ns;
 }
 
-void credit_confirmed(struct credit *credit, struct credit_share *share, uint64_t sequence,
+void credit_confirmed(struct credit *credit, struct credit_quota *quota, uint64_t sequence,
                       uint64_t now_ns)
 {
-    if (share->returning && sequence >= share->returning_sequence) {
-        share_returned(credit, share);
+    if (quota->returning && sequence >= quota->returning_sequence) {
+        quota_returned(credit, quota);
         credit_run(credit, now_ns);
     }
 }
@@ -208,20 +208,20 @@ static void credit_take_back(struct credit *credit, uint64_t fair, uint64_t now_
 {
     LIST_EACH(node, next, &credit->holding)
     {
-        struct credit_share *share = LIST_ENTRY(node, struct credit_share, node);
-        if (now_ns - share->used_ns >= IDLE_NS) {
-            share->wanted = 0;
-            share_reduce(credit, share, 0, now_ns);
+        struct credit_quota *quota = LIST_ENTRY(node, struct credit_quota, node);
+        if (now_ns - quota->used_ns >= IDLE_NS) {
+            quota->wanted = 0;
+            quota_reduce(credit, quota, 0, now_ns);
             continue;
         }
-        if (list_is_empty(&credit->waiting) || share->granted <= fair ||
-            now_ns - share->since_ns < QUANTUM_NS)
+        if (list_is_empty(&credit->waiting) || quota->granted <= fair ||
+            now_ns - quota->since_ns < QUANTUM_NS)
             continue;
-        share_reduce(credit, share, fair, now_ns);
-        if (share->used_ns <= share->since_ns)
-            share->wanted = 0; /* it did not use its turn */
-        if (!share->is_holding && share->wanted)
-            list_push_back(&credit->waiting, &share->node);
+        quota_reduce(credit, quota, fair, now_ns);
+        if (quota->used_ns <= quota->since_ns)
+            quota->wanted = 0; /* it did not use its turn */
+        if (!quota->is_holding && quota->wanted)
+            list_push_back(&credit->waiting, &quota->node);
     }
 }
 
@@ -230,22 +230,22 @@ static void credit_hand_out(struct credit *credit, uint64_t fair, uint64_t now_n
     uint64_t most = MAX_OF(fair, (uint64_t)CREDIT_GRANT_MIN);
     struct list *node;
     while ((node = list_first(&credit->waiting)) && credit->available > 0) {
-        struct credit_share *share = LIST_ENTRY(node, struct credit_share, node);
-        uint64_t amount = MIN_OF(MAX_OF(share->wanted, (uint64_t)CREDIT_GRANT_MIN), most);
+        struct credit_quota *quota = LIST_ENTRY(node, struct credit_quota, node);
+        uint64_t amount = MIN_OF(MAX_OF(quota->wanted, (uint64_t)CREDIT_GRANT_MIN), most);
         amount = MIN_OF(amount, credit->pool);
         if ((int64_t)amount > credit->available)
             return;
-        share_give(credit, share, amount, now_ns);
+        quota_give(credit, quota, amount, now_ns);
     }
     /* No peer waits: give the remainder to holders that requested more. */
     LIST_EACH(holder, next, &credit->holding)
     {
-        struct credit_share *share = LIST_ENTRY(holder, struct credit_share, node);
+        struct credit_quota *quota = LIST_ENTRY(holder, struct credit_quota, node);
         if (credit->available < CREDIT_GRANT_MIN)
             return;
-        if (share->wanted >= share->granted + CREDIT_GRANT_MIN)
-            share_give(credit, share,
-                       MIN_OF(share->wanted - share->granted, (uint64_t)credit->available), now_ns);
+        if (quota->wanted >= quota->granted + CREDIT_GRANT_MIN)
+            quota_give(credit, quota,
+                       MIN_OF(quota->wanted - quota->granted, (uint64_t)credit->available), now_ns);
     }
 }
 
@@ -254,10 +254,10 @@ static void credit_expire_returns(struct credit *credit, uint64_t now_ns)
 {
     LIST_EACH(node, next, &credit->returns)
     {
-        struct credit_share *share = LIST_ENTRY(node, struct credit_share, returns);
-        if (now_ns - share->returning_ns < RETURN_NS_MAX)
+        struct credit_quota *quota = LIST_ENTRY(node, struct credit_quota, returns);
+        if (now_ns - quota->returning_ns < RETURN_NS_MAX)
             return;
-        share_returned(credit, share);
+        quota_returned(credit, quota);
     }
 }
 
@@ -276,24 +276,24 @@ uint64_t credit_deadline_ns(const struct credit *credit)
     uint64_t fair = credit_fair(credit);
     if (!list_is_empty(&credit->returns)) {
         const struct list *oldest = credit->returns.next;
-        deadline_ns = LIST_ENTRY(oldest, struct credit_share, returns)->returning_ns +
+        deadline_ns = LIST_ENTRY(oldest, struct credit_quota, returns)->returning_ns +
                       RETURN_NS_MAX;
     }
     for (const struct list *node = credit->holding.next; node != &credit->holding;
          node = node->next) {
-        const struct credit_share *share = LIST_ENTRY(node, struct credit_share, node);
-        deadline_ns = MIN_OF(deadline_ns, share->used_ns + IDLE_NS);
-        if (others_wait && share->granted > fair)
-            deadline_ns = MIN_OF(deadline_ns, share->since_ns + QUANTUM_NS);
+        const struct credit_quota *quota = LIST_ENTRY(node, struct credit_quota, node);
+        deadline_ns = MIN_OF(deadline_ns, quota->used_ns + IDLE_NS);
+        if (others_wait && quota->granted > fair)
+            deadline_ns = MIN_OF(deadline_ns, quota->since_ns + QUANTUM_NS);
     }
     return deadline_ns;
 }
 
-struct credit_share *credit_next_changed(struct credit *credit)
+struct credit_quota *credit_next_changed(struct credit *credit)
 {
     struct list *node = list_first(&credit->changed);
     if (!node)
         return NULL;
     list_remove(node);
-    return LIST_ENTRY(node, struct credit_share, changed);
+    return LIST_ENTRY(node, struct credit_quota, changed);
 }

@@ -32,7 +32,7 @@ uint64_t credit_charge(size_t datagram_bytes);
 size_t credit_room(uint64_t charge);
 
 /* One peer's quota. */
-struct credit_share {
+struct credit_quota {
     struct list node;    /* in credit.waiting, in credit.holding, or unlinked */
     struct list changed; /* in credit.changed while a GRANT is due */
     struct list returns; /* in credit.returns while |returning| is not 0 */
@@ -57,24 +57,24 @@ struct credit {
 
 void credit_init(struct credit *credit, size_t receive_buffer_bytes);
 /* Sets the number of peers. If it returns true, the standing quota changed: call
- * credit_share_refresh() for every quota in use. */
+ * credit_quota_refresh() for every quota in use. */
 bool credit_set_peers(struct credit *credit, size_t count);
-void credit_share_init(struct credit_share *share, const struct credit *credit);
+void credit_quota_init(struct credit_quota *quota, const struct credit *credit);
 /* Frees all credit of a peer that is gone. */
-void credit_share_fini(struct credit *credit, struct credit_share *share);
-void credit_share_refresh(struct credit *credit, struct credit_share *share);
+void credit_quota_fini(struct credit *credit, struct credit_quota *quota);
+void credit_quota_refresh(struct credit *credit, struct credit_quota *quota);
 /* The peer requests a charge of |amount|; 0 returns its grant. */
-void credit_want(struct credit *credit, struct credit_share *share, uint64_t amount,
+void credit_want(struct credit *credit, struct credit_quota *quota, uint64_t amount,
                  uint64_t now_ns);
 /* Data arrived from the peer. */
-void credit_used(struct credit_share *share, uint64_t now_ns);
+void credit_used(struct credit_quota *quota, uint64_t now_ns);
 /* The peer acknowledged the grant with that sequence. */
-void credit_confirmed(struct credit *credit, struct credit_share *share, uint64_t sequence,
+void credit_confirmed(struct credit *credit, struct credit_quota *quota, uint64_t sequence,
                       uint64_t now_ns);
 /* Revokes and grants credit. Call it at credit_deadline_ns() and after credit_want(). */
 void credit_run(struct credit *credit, uint64_t now_ns);
 uint64_t credit_deadline_ns(const struct credit *credit);
 /* Removes one quota from |changed| and returns it; NULL if the list is empty. */
-struct credit_share *credit_next_changed(struct credit *credit);
+struct credit_quota *credit_next_changed(struct credit *credit);
 
 #endif

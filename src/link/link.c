@@ -149,7 +149,7 @@ static void live_init(struct live *live, const struct mesh *mesh, uint64_t now_n
     live->search_ns = UINT64_MAX;
     link_relay_init(live);
     live->received_ns = now_ns;
-    credit_share_init(&live->share, &mesh->credit);
+    credit_quota_init(&live->quota, &mesh->credit);
 }
 
 struct live *link_live(struct link *link, uint64_t now_ns)
@@ -162,8 +162,8 @@ struct live *link_live(struct link *link, uint64_t now_ns)
         return NULL;
     link->live->link = link;
     live_init(link->live, mesh, now_ns);
-    if (link->rest)
-        link_rest_restore(link);
+    if (link->dormant)
+        link_dormant_restore(link);
     while (link->live->instance == 0)
         mesh->config.crypto->random_bytes(mesh->config.crypto->context,
                                           (uint8_t *)&link->live->instance,
@@ -235,7 +235,7 @@ static void live_fini(struct link *link)
     inlane_discard(&live->control_in);
     link_flows_fini(link);
     link_hold(link, 0, live->held_bytes);
-    credit_share_fini(&link->mesh->credit, &live->share);
+    credit_quota_fini(&link->mesh->credit, &live->quota);
     ranges_fini(&live->inflows_ended);
     acks_fini(&live->acks);
     loss_fini(&live->loss);
@@ -263,7 +263,7 @@ void link_destroy(struct link *link)
     if (!link)
         return;
     link_live_destroy(link);
-    link_rest_fini(link);
+    link_dormant_fini(link);
     heap_remove(&link->mesh->timers, &link->timer);
     list_remove(&link->ready);
     list_remove(&link->up_event.node);
@@ -334,7 +334,7 @@ static uint64_t link_probe_deadline_ns(const struct link *link)
     const struct live *live = link->live;
     const uint64_t at_ns = loss_deadline_ns(&live->loss, &live->rtt,
                                             link_probe_interval_max_ns(link));
-    return at_ns == UINT64_MAX ? at_ns : at_ns + mesh_patience_ns(link->mesh);
+    return at_ns == UINT64_MAX ? at_ns : at_ns + mesh_timer_lag_ns(link->mesh);
 }
 
 void link_schedule(struct link *link)
@@ -350,7 +350,7 @@ void link_schedule(struct link *link)
             live->pace_ns,
             live->retry_ns,
             live->previous ? live->previous_until_ns : UINT64_MAX,
-            link_rest_deadline_ns(link),
+            link_dormant_deadline_ns(link),
             link_dead_ns(link),
             link_handshake_deadline_ns(link),
             link_paths_deadline_ns(link),
@@ -386,7 +386,7 @@ static void link_probe(struct link *link, uint64_t now_ns)
 void link_expire(struct link *link, uint64_t now_ns)
 {
     struct live *live = link->live;
-    if (!live || link_is_over(link) || link_rest_expire(link, now_ns))
+    if (!live || link_is_over(link) || link_dormant_expire(link, now_ns))
         return;
     if (live->previous && now_ns >= live->previous_until_ns) {
         map_remove(&link->mesh->sessions, live->previous->local_index);

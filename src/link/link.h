@@ -12,7 +12,7 @@
  *   link_send.c       outgoing packets
  *   link_paths.c      validating and switching the peer's addresses
  *   link_relay.c      reaching a peer through a relay
- *   link_rest.c    shrinking an unused link
+ *   link_dormant.c    shrinking an unused link
  *   link_flows.c      flows; acknowledged and lost packet contents */
 #ifndef LINK_LINK_H
 #define LINK_LINK_H
@@ -48,10 +48,10 @@ enum {
 #define LINK_PREVIOUS_MIN_NS UINT64_C(1000000000)
 #define LINK_FLOW_IDLE_NS UINT64_C(5000000000) /* then a drained flow is ended */
 /* Idle times after which drained flows are ended, the keys are not used for new data, and the live
- * state is freed (link_rest.c). */
+ * state is freed (link_dormant.c). */
 #define LINK_TIDY_NS UINT64_C(30000000000)
 #define LINK_STALE_NS UINT64_C(50000000000)
-#define LINK_REST_NS UINT64_C(60000000000)
+#define LINK_DORMANT_NS UINT64_C(60000000000)
 #define LINK_NOTE_AGE_NS UINT64_C(2000000000) /* longest wait of a note for a session */
 #define LINK_PROBE_INTERVAL_MAX_NS UINT64_C(1250000000)
 #define LINK_RETRY_NS UINT64_C(10000000) /* after a failed allocation */
@@ -236,7 +236,7 @@ struct live {
     uint64_t out_bytes;  /* written and not acknowledged */
 
     struct link_credit credit;
-    struct credit_share share;
+    struct credit_quota quota;
     bool grant_now;
 
     unsigned probes; /* packets to send regardless of the windows */
@@ -262,14 +262,14 @@ struct link {
     size_t address_count;
     enum link_state state;
     struct live *live; /* NULL before the first packet and while dormant */
-    struct rest *rest; /* the remains of |live| while dormant, else NULL */
+    struct dormant *dormant; /* the remains of |live| while dormant, else NULL */
     struct list ready; /* in mesh.ready while it may have a packet to send */
     struct heap_node timer;
     struct event_node up_event, down_event, session_event, death_notice_event;
 };
 
 /* A GOODBYE packet that outlives its link. */
-struct parting {
+struct goodbye {
     struct list node;
     struct mesh_address to;
     size_t length;
@@ -292,12 +292,12 @@ struct mesh {
     struct map sessions; /* by local index */
     struct heap timers;
     struct heap_node credit_timer;
-    struct list ready, events, partings, relayed;
+    struct list ready, events, goodbyes, relayed;
     size_t turn_bytes;    /* pulled since a link last went to the back of |ready| */
     size_t passing_bytes; /* of all links */
     struct credit credit;
     uint64_t hello_tokens, hello_tokens_ns; /* token bucket that limits key exchanges */
-    uint64_t late_ns, late_at_ns;           /* see mesh_patience_ns() */
+    uint64_t late_ns, late_at_ns;           /* see mesh_timer_lag_ns() */
     struct hellos hellos;
     struct known_psk psks[PSKS_KNOWN];       /* indexed by epoch modulo PSKS_KNOWN */
 };
@@ -305,7 +305,7 @@ struct mesh {
 /* mesh.c */
 /* The worst lateness of this daemon's timers in about the last second. It is added to retry
  * intervals: on an overloaded machine replies are just as late, and early retries add load. */
-static inline uint64_t mesh_patience_ns(const struct mesh *mesh)
+static inline uint64_t mesh_timer_lag_ns(const struct mesh *mesh)
 {
     return mesh->late_ns;
 }
@@ -442,16 +442,16 @@ size_t link_goodbye(struct link *link, uint8_t *bytes);
 /* Our own sealed DEATH_NOTICE. The link must have a session. */
 size_t link_death_notice(struct link *link, uint8_t *bytes);
 
-bool link_has_news(struct link *link);
+bool link_has_pending(struct link *link);
 
-/* link_rest.c */
-uint64_t link_rest_deadline_ns(struct link *link);
+/* link_dormant.c */
+uint64_t link_dormant_deadline_ns(struct link *link);
 /* True if the link became dormant; link->live is then NULL. */
-bool link_rest_expire(struct link *link, uint64_t now_ns);
+bool link_dormant_expire(struct link *link, uint64_t now_ns);
 /* Fills a new live state from the dormant state, and frees the latter. */
-void link_rest_restore(struct link *link);
-void link_rest_fini(struct link *link);
-uint64_t link_rest_rtt_ns(const struct link *link);
+void link_dormant_restore(struct link *link);
+void link_dormant_fini(struct link *link);
+uint64_t link_dormant_rtt_ns(const struct link *link);
 /* True if the peer may have dropped the keys, so new data needs a handshake. */
 bool link_is_stale(const struct link *link, uint64_t now_ns);
 

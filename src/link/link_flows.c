@@ -83,7 +83,7 @@ void outflow_wake(struct outflow *flow)
     link_wake(flow->link);
 }
 
-static void outflow_rest_if_idle(struct outflow *flow, uint64_t now_ns)
+static void outflow_mark_if_idle(struct outflow *flow, uint64_t now_ns)
 {
     if (flow->lane.unacked_bytes || flow->is_ended)
         return;
@@ -431,7 +431,7 @@ static void data_acked(struct link *link, const struct sent_item *item, uint64_t
             struct outflow *flow = CONTAINER_OF(lane, struct outflow, lane);
             flow->acked_bytes += done;
             event_queue(&flow->acked_event);
-            outflow_rest_if_idle(flow, now_ns);
+            outflow_mark_if_idle(flow, now_ns);
         }
     }
     if (!list_is_empty(&lane->pending))
@@ -457,7 +457,7 @@ void link_packet_acked(struct link *link, struct sent_packet *packet, uint64_t n
                 outflow_destroy(flow);
             break;
         case SENT_GRANT:
-            credit_confirmed(&link->mesh->credit, &live->share, item->value, now_ns);
+            credit_confirmed(&link->mesh->credit, &live->quota, item->value, now_ns);
             break;
         case SENT_MAX_FLOW:
         case SENT_MAX_PEER:
@@ -506,7 +506,7 @@ void link_items_lost(struct link *link, const struct sent_item *items, uint32_t 
             live->peer_notice = true;
             break;
         case SENT_GRANT:
-            live->grant_now |= item->value == live->share.sequence;
+            live->grant_now |= item->value == live->quota.sequence;
             break;
         case SENT_WANT:
             live->credit.want_now |= item->value == live->credit.want_sequence;

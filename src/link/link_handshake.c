@@ -90,15 +90,15 @@ void link_sessions_fini(struct link *link)
 static int calling_prepare(struct link *link, struct calling *calling)
 {
     const struct mesh *mesh = link->mesh;
-    struct hello hello = {.from = link->self,
-                          .to = link->peer,
-                          .instance = link->live->instance,
-                          .number = ++link->live->hello_number,
-                          .mode = (uint8_t)mesh->config.mode,
-                          .credit = (uint32_t)MIN_OF(link->live->share.limit, (uint64_t)UINT32_MAX),
-                          .epoch_count = link->previous_psk || link->accepts_bare ? 2 : 1,
-                          .epochs = {link->psk_epoch,
-                                     link->accepts_bare ? 0 : link->previous_psk_epoch}};
+    struct hello hello = {
+        .from = link->self,
+        .to = link->peer,
+        .instance = link->live->instance,
+        .number = ++link->live->hello_number,
+        .mode = (uint8_t)mesh->config.mode,
+        .credit = (uint32_t)MIN_OF(link->live->quota.limit, (uint64_t)UINT32_MAX),
+        .epoch_count = link->previous_psk || link->accepts_bare ? 2 : 1,
+        .epochs = {link->psk_epoch, link->accepts_bare ? 0 : link->previous_psk_epoch}};
     memcpy(calling->epochs, hello.epochs, sizeof(calling->epochs));
     calling->epoch_count = hello.epoch_count;
     handshake_init(&calling->noise, calling->crypto, true, mesh->config.private_key,
@@ -144,7 +144,7 @@ static void calling_pick_relays(struct link *link, const struct calling *calling
 {
     struct live *live = link->live;
     live->relay_count = 0;
-    const uint64_t after_ns = CALL_RELAYS_AFTER_NS + 2 * mesh_patience_ns(link->mesh);
+    const uint64_t after_ns = CALL_RELAYS_AFTER_NS + 2 * mesh_timer_lag_ns(link->mesh);
     if (now_ns - calling->first_sent_ns < after_ns ||
         (live->current && live->search_ns == UINT64_MAX))
         return;
@@ -157,7 +157,7 @@ static void calling_pick_relays(struct link *link, const struct calling *calling
  * its own jitter, so that hosts that start together do not stay in step. */
 static uint64_t calling_interval_ns(const struct link *link, const struct calling *calling)
 {
-    const uint64_t patience_ns = mesh_patience_ns(link->mesh);
+    const uint64_t patience_ns = mesh_timer_lag_ns(link->mesh);
     if (calling->candidate != 0)
         return CALL_STAGGER_NS + patience_ns;
     /* Use each interval twice, because losses come in bursts. */
@@ -278,7 +278,7 @@ void link_expire_handshake(struct link *link, uint64_t now_ns)
         link_drop_old_notes(link, now_ns);
         link_drop_old_passings(link, now_ns);
     }
-    if (live->calling && !live->current && !link_has_news(link) &&
+    if (live->calling && !live->current && !link_has_pending(link) &&
         !calling_listens(live->calling, now_ns))
         link_calling_stop(link);
     if (live->calling && now_ns >= live->calling->next_ns) {
@@ -348,8 +348,8 @@ static void link_install(struct link *link, const struct agreement *agreed,
     link_input(link, LINK_LIFE, NULL);
     event_queue(&link->session_event);
     log_line(link->mesh->config.log, LOG_LEVEL_DEBUG,
-             "link %llx: keys agreed, psk %u, called by %s", (unsigned long long)link->peer,
-             (unsigned)agreed->epoch, agreed->session->is_caller ? "us" : "them");
+             "link %llx: keys agreed, psk %u, initiated by %s", (unsigned long long)link->peer,
+             (unsigned)agreed->epoch, agreed->session->is_caller ? "us" : "the peer");
     link_wake(link);
 }
 
@@ -456,7 +456,7 @@ static int link_answer(struct link *link, struct noise *noise, const struct hell
     struct answering *answering = mem_calloc(1, sizeof(*answering));
     uint32_t index = answering ? session_index(link) : 0;
     struct answer answer = {live->instance, (uint8_t)mesh->config.mode,
-                            (uint32_t)MIN_OF(live->share.limit, (uint64_t)UINT32_MAX), index};
+                            (uint32_t)MIN_OF(live->quota.limit, (uint64_t)UINT32_MAX), index};
     if (!index ||
         answer_packet_write(noise, psk, epoch, caller_index, &answer, answering->packet) < 0)
         goto failed;
@@ -497,7 +497,7 @@ static bool link_is_ahead(const struct link *link, const struct hello *hello)
 }
 
 /* Resolves simultaneous calls. If ours wins, repeats our HELLO to |from| and returns true. */
-static bool link_call_stands(struct link *link, const struct mesh_address *from)
+static bool link_call_wins(struct link *link, const struct mesh_address *from)
 {
     struct calling *calling = link->live->calling;
     if (!calling)
@@ -547,7 +547,7 @@ static void link_receive_hello(struct link *link, struct noise *noise, const str
     }
     if (live->calling && link_is_ahead(link, hello))
         link_calling_stop(link);
-    if (link_call_stands(link, from)) {
+    if (link_call_wins(link, from)) {
         live->calling->crossed_instance = hello->instance;
         live->calling->crossed_number = hello->number;
         return;
@@ -593,7 +593,7 @@ static bool mesh_hello_again(struct mesh *mesh, const uint8_t *packet,
         return true;
     }
     return known->lost_to && link->live->calling &&
-           link->live->calling->local_index == known->lost_to && link_call_stands(link, from);
+           link->live->calling->local_index == known->lost_to && link_call_wins(link, from);
 }
 
 static void mesh_take_hello(struct mesh *mesh, struct noise *noise, const struct hello *hello,

@@ -190,7 +190,7 @@ size_t link_pull_path(struct link *link, struct mesh_address *to, uint8_t *bytes
             continue;
         check->send_now = false;
         check->sent++;
-        check->next_ns = now_ns + mesh_patience_ns(link->mesh) +
+        check->next_ns = now_ns + mesh_timer_lag_ns(link->mesh) +
                          MAX_OF(rtt_probe_timeout_ns(&live->rtt), CHECK_INTERVAL_MIN_NS);
         *to = check->address;
         return link_pull_token(link, FRAME_PATH_CHALLENGE, check->token, bytes, now_ns);

@@ -42,7 +42,7 @@ struct received {
 
 /* ---- checking ---- */
 
-static bool frame_is_fine(struct link *link, const struct frame *frame)
+static bool frame_is_valid(struct link *link, const struct frame *frame)
 {
     struct live *live = link->live;
     switch (frame->type) {
@@ -83,14 +83,14 @@ static bool frame_is_probing(enum frame_type type)
     return type == FRAME_PADDING || type == FRAME_PATH_CHALLENGE || type == FRAME_PATH_RESPONSE;
 }
 
-static bool frames_are_fine(struct link *link, const uint8_t *payload, size_t length,
-                            struct received *received)
+static bool frames_are_valid(struct link *link, const uint8_t *payload, size_t length,
+                             struct received *received)
 {
     struct rd rd = rd_init(payload, length);
     struct frame frame;
     received->is_probing = true;
     while (frame_decode(&rd, &frame)) {
-        if (!frame_is_fine(link, &frame))
+        if (!frame_is_valid(link, &frame))
             return false;
         received->asks |= frame_asks_for_ack(frame.type);
         received->is_probing &= frame_is_probing(frame.type);
@@ -114,7 +114,7 @@ static void link_lost(struct link *link, struct sent_packet *packet, uint64_t no
     if (mtu_lost(&live->mtu, packet->bytes, now_ns)) {
         congestion_set_datagram(&live->congestion, live->mtu.current);
         log_line(link->mesh->config.log, LOG_LEVEL_INFO,
-                 "link %llx: large packets vanish, back to %zu bytes",
+                 "link %llx: large packets are lost, reducing them to %zu bytes",
                  (unsigned long long)link->peer, live->mtu.current);
     }
 }
@@ -239,7 +239,7 @@ static int frame_take(struct link *link, const struct frame *frame, const struct
         link_take_grant(link, frame->credit.sequence, frame->credit.amount);
         break;
     case FRAME_WANT:
-        credit_want(&link->mesh->credit, &live->share, frame->credit.amount, now_ns);
+        credit_want(&link->mesh->credit, &live->quota, frame->credit.amount, now_ns);
         credit_run(&link->mesh->credit, now_ns);
         break;
     case FRAME_MAX_FLOW:
@@ -307,7 +307,7 @@ static void link_receive(struct link *link, struct session *session,
     if (link->live->answering && session == link->live->answering->session)
         link_confirm(link, from, now_ns);
     struct live *live = link->live;
-    if (!frames_are_fine(link, payload, length, &received)) {
+    if (!frames_are_valid(link, payload, length, &received)) {
         counters->dropped_malformed++;
         return;
     }
@@ -317,7 +317,7 @@ static void link_receive(struct link *link, struct session *session,
         return;
     }
     if (received.asks)
-        credit_used(&live->share, now_ns);
+        credit_used(&live->quota, now_ns);
     link_was_heard(link, session, from, &received, now_ns);
     if (received.goodbye) {
         link_input(link, LINK_GOODBYE, "the peer said goodbye");

@@ -124,8 +124,8 @@ static void fill_credit(struct link *link, struct build *build)
     struct live *live = link->live;
     if (live->grant_now && build_fits_notice(build)) {
         live->grant_now = false;
-        frame_encode_credit(&build->wr, FRAME_GRANT, live->share.sequence, live->share.limit);
-        build_note(build, SENT_GRANT, live->share.sequence, true);
+        frame_encode_credit(&build->wr, FRAME_GRANT, live->quota.sequence, live->quota.limit);
+        build_note(build, SENT_GRANT, live->quota.sequence, true);
     }
     if (live->credit.want_now && build_fits_notice(build)) {
         live->credit.want_now = false;
@@ -247,7 +247,7 @@ static void fill_data(struct link *link, struct build *build, uint64_t now_ns)
 
 /* ---- windows ---- */
 
-bool link_has_news(struct link *link)
+bool link_has_pending(struct link *link)
 {
     struct live *live = link->live;
     return live->note_count || live->passing_count || live->ping_now || live->grant_now ||
@@ -377,16 +377,16 @@ static size_t pull_size_probe(struct link *link, uint8_t *bytes, uint64_t now_ns
     return length;
 }
 
-static size_t pull_data(struct link *link, bool has_news, uint8_t *bytes, uint64_t now_ns)
+static size_t pull_data(struct link *link, bool has_pending, uint8_t *bytes, uint64_t now_ns)
 {
     struct live *live = link->live;
     struct build build;
     bool ack_due = live->acks.due_ns <= now_ns;
     if (ack_due && live->acks.received.count > RANGES_FOR_PING && !live->loss.in_flight_count) {
         live->ping_now = true; /* so that the peer's answer lets us forget old ranges */
-        has_news = true;
+        has_pending = true;
     }
-    size_t room = has_news || live->probes ? link_room(link, now_ns) : 0;
+    size_t room = has_pending || live->probes ? link_room(link, now_ns) : 0;
     if (!room && !ack_due)
         return 0;
     build_init(&build, link, bytes, room ? room : live->mtu.base);
@@ -409,7 +409,7 @@ static bool link_wants_keys(const struct link *link, uint64_t now_ns)
 {
     const struct live *live = link->live;
     return (live->new_psk_ns && now_ns >= live->new_psk_ns) ||
-           session_is_worn(live->current, link->mesh->config.rekey_after_ns, now_ns);
+           session_needs_rekey(live->current, link->mesh->config.rekey_after_ns, now_ns);
 }
 
 static size_t pull_sealed(struct link *link, struct mesh_address *to, uint8_t *bytes,
@@ -418,8 +418,8 @@ static size_t pull_sealed(struct link *link, struct mesh_address *to, uint8_t *b
     struct live *live = link->live;
     size_t length = 0;
     link_ask_credit(link);
-    bool has_news = link_has_news(link);
-    if (has_news && link_wants_keys(link, now_ns)) {
+    bool has_pending = link_has_pending(link);
+    if (has_pending && link_wants_keys(link, now_ns)) {
         link_call(link, now_ns);
         length = link_pull_handshake(link, to, bytes, now_ns);
         if (length)
@@ -441,7 +441,7 @@ static size_t pull_sealed(struct link *link, struct mesh_address *to, uint8_t *b
     }
     *to = live->path;
     length = pull_size_probe(link, bytes, now_ns);
-    return length ? length : pull_data(link, has_news, bytes, now_ns);
+    return length ? length : pull_data(link, has_pending, bytes, now_ns);
 }
 
 size_t link_pull(struct link *link, struct mesh_address *to, uint8_t *bytes, uint64_t now_ns)
@@ -449,14 +449,14 @@ size_t link_pull(struct link *link, struct mesh_address *to, uint8_t *bytes, uin
     struct live *live = link->live;
     if (!live || now_ns < (live->retry_ns == UINT64_MAX ? 0 : live->retry_ns))
         return 0;
-    if (live->current && link_is_stale(link, now_ns) && link_has_news(link))
+    if (live->current && link_is_stale(link, now_ns) && link_has_pending(link))
         link_sessions_drop(link);
     size_t length = link_pull_handshake(link, to, bytes, now_ns);
     if (length)
         return length;
     if (live->current)
         return pull_sealed(link, to, bytes, now_ns);
-    if (link_is_over(link) || !link_has_news(link))
+    if (link_is_over(link) || !link_has_pending(link))
         return 0;
     link_call(link, now_ns);
     return link_pull_handshake(link, to, bytes, now_ns);
@@ -468,7 +468,7 @@ size_t link_goodbye(struct link *link, uint8_t *bytes)
     struct build build;
     if (!live || !live->current || loss_reserve(&live->loss) < 0)
         return 0;
-    build_init(&build, link, bytes, sizeof(((struct parting *)0)->packet));
+    build_init(&build, link, bytes, sizeof(((struct goodbye *)0)->packet));
     frame_encode_empty(&build.wr, FRAME_GOODBYE);
     return session_seal(live->current, loss_next_number(&live->loss), bytes, build.wr.length);
 }

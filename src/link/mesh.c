@@ -40,7 +40,7 @@ struct mesh *mesh_create(const struct mesh_config *config, uint64_t now_ns)
     heap_node_init(&mesh->credit_timer);
     list_init(&mesh->ready);
     list_init(&mesh->events);
-    list_init(&mesh->partings);
+    list_init(&mesh->goodbyes);
     list_init(&mesh->relayed);
     credit_init(&mesh->credit, config->receive_buffer_bytes);
     const struct seal_crypto *crypto = config->crypto;
@@ -132,9 +132,9 @@ static struct link *mesh_link(const struct mesh *mesh, uint64_t peer)
 /* Queues a GRANT for each peer whose quota has changed. */
 static void mesh_tell_credit(struct mesh *mesh)
 {
-    struct credit_share *share;
-    while ((share = credit_next_changed(&mesh->credit))) {
-        struct live *live = CONTAINER_OF(share, struct live, share);
+    struct credit_quota *quota;
+    while ((quota = credit_next_changed(&mesh->credit))) {
+        struct live *live = CONTAINER_OF(quota, struct live, quota);
         live->grant_now = true;
         link_wake(live->link);
     }
@@ -150,7 +150,7 @@ static void mesh_count_peers(struct mesh *mesh)
     for (size_t i = 0; i < mesh->links.count; i++) {
         struct link *link = mesh->links.entries[i].value;
         if (link->live)
-            credit_share_refresh(&mesh->credit, &link->live->share);
+            credit_quota_refresh(&mesh->credit, &link->live->quota);
     }
     mesh_tell_credit(mesh);
 }
@@ -250,23 +250,23 @@ static void call_if_forgotten(struct link *link, uint64_t now_ns)
         link_call(link, now_ns);
 }
 
-static void mesh_part(struct mesh *mesh, struct link *link, uint64_t now_ns)
+static void mesh_queue_goodbye(struct mesh *mesh, struct link *link, uint64_t now_ns)
 {
-    struct parting *parting = link->live ? mem_alloc(sizeof(*parting)) : NULL;
-    if (!parting)
+    struct goodbye *goodbye = link->live ? mem_alloc(sizeof(*goodbye)) : NULL;
+    if (!goodbye)
         return;
-    parting->length = link_goodbye(link, parting->packet);
-    if (parting->length == 0) {
-        mem_free(parting);
-        return;
-    }
-    parting->to = link->live->path;
-    if (mesh_address_is_via(&parting->to)) {
-        link_relay_send(link, &parting->to, parting->packet, parting->length, now_ns);
-        mem_free(parting);
+    goodbye->length = link_goodbye(link, goodbye->packet);
+    if (goodbye->length == 0) {
+        mem_free(goodbye);
         return;
     }
-    list_push_back(&mesh->partings, &parting->node);
+    goodbye->to = link->live->path;
+    if (mesh_address_is_via(&goodbye->to)) {
+        link_relay_send(link, &goodbye->to, goodbye->packet, goodbye->length, now_ns);
+        mem_free(goodbye);
+        return;
+    }
+    list_push_back(&mesh->goodbyes, &goodbye->node);
 }
 
 void mesh_peer_remove(struct mesh *mesh, uint64_t peer, bool say_goodbye, uint64_t now_ns)
@@ -275,7 +275,7 @@ void mesh_peer_remove(struct mesh *mesh, uint64_t peer, bool say_goodbye, uint64
     if (!link)
         return;
     if (say_goodbye)
-        mesh_part(mesh, link, now_ns);
+        mesh_queue_goodbye(mesh, link, now_ns);
     mesh_drop_events(mesh, link);
     map_remove(&mesh->links, peer);
     mesh_forget_key(mesh, link);
@@ -292,8 +292,8 @@ void mesh_destroy(struct mesh *mesh)
     mesh_drop_events(mesh, NULL);
     for (size_t i = 0; i < mesh->links.count; i++)
         link_destroy(mesh->links.entries[i].value);
-    LIST_EACH(node, next, &mesh->partings)
-    mem_free(LIST_ENTRY(node, struct parting, node));
+    LIST_EACH(node, next, &mesh->goodbyes)
+        mem_free(LIST_ENTRY(node, struct goodbye, node));
     map_fini(&mesh->links);
     map_fini(&mesh->keys);
     map_fini(&mesh->sessions);
@@ -323,7 +323,7 @@ uint64_t mesh_peer_rtt_ns(const struct mesh *mesh, uint64_t peer)
 {
     const struct link *link = mesh_link(mesh, peer);
     if (!link || !link->live)
-        return link ? link_rest_rtt_ns(link) : 0;
+        return link ? link_dormant_rtt_ns(link) : 0;
     return link->live->rtt.has_sample ? link->live->rtt.smoothed_ns : 0;
 }
 
@@ -489,17 +489,17 @@ void mesh_unreachable(struct mesh *mesh, const struct mesh_address *to, uint64_t
     }
 }
 
-static size_t mesh_pull_parting(struct mesh *mesh, struct mesh_address *to, uint8_t *bytes)
+static size_t mesh_pull_goodbye(struct mesh *mesh, struct mesh_address *to, uint8_t *bytes)
 {
-    struct list *node = list_first(&mesh->partings);
+    struct list *node = list_first(&mesh->goodbyes);
     if (!node)
         return 0;
-    struct parting *parting = LIST_ENTRY(node, struct parting, node);
-    size_t length = parting->length;
-    *to = parting->to;
-    memcpy(bytes, parting->packet, length);
+    struct goodbye *goodbye = LIST_ENTRY(node, struct goodbye, node);
+    size_t length = goodbye->length;
+    *to = goodbye->to;
+    memcpy(bytes, goodbye->packet, length);
     list_remove(node);
-    mem_free(parting);
+    mem_free(goodbye);
     return length;
 }
 
@@ -520,7 +520,7 @@ static void mesh_take_turn(struct mesh *mesh, struct link *link, size_t length)
 size_t mesh_pull(struct mesh *mesh, struct mesh_address *to, uint8_t *bytes, uint64_t now_ns)
 {
     struct list *node;
-    size_t length = mesh_pull_parting(mesh, to, bytes);
+    size_t length = mesh_pull_goodbye(mesh, to, bytes);
     while (length == 0 && (node = list_first(&mesh->ready))) {
         struct link *link = LIST_ENTRY(node, struct link, ready);
         list_remove(node);

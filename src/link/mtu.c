@@ -21,7 +21,7 @@ size_t mtu_probe_size(const struct mtu *mtu, size_t size_max, uint64_t now_ns)
     size_max = MIN_OF(size_max, mtu->max);
     if (mtu->probing || now_ns < mtu->search_after_ns || size_max <= mtu->current)
         return 0;
-    if (!mtu->has_leapt)
+    if (!mtu->tried_max)
         return size_max;
     for (size_t i = 0; i < ARRAY_LEN(ladder); i++) {
         if (ladder[i] > mtu->current && ladder[i] <= size_max)
@@ -39,7 +39,7 @@ void mtu_probe_sent(struct mtu *mtu, size_t bytes)
 void mtu_probe_acked(struct mtu *mtu, size_t bytes)
 {
     mtu->probing = 0;
-    mtu->has_leapt = true;
+    mtu->tried_max = true;
     mtu->probes_lost = 0;
     mtu->lost_in_row = 0;
     mtu->current = MAX_OF(mtu->current, bytes);
@@ -47,10 +47,10 @@ void mtu_probe_acked(struct mtu *mtu, size_t bytes)
 
 void mtu_probe_lost(struct mtu *mtu, uint64_t now_ns)
 {
-    const bool is_leap = !mtu->has_leapt;
+    const bool is_first = !mtu->tried_max;
     mtu->probing = 0;
-    mtu->has_leapt = true;
-    if (is_leap || ++mtu->probes_lost < PROBES_LOST_MAX)
+    mtu->tried_max = true;
+    if (is_first || ++mtu->probes_lost < PROBES_LOST_MAX)
         return;
     mtu->probes_lost = 0;
     mtu->search_after_ns = now_ns + SEARCH_PAUSE_NS;

@@ -19,7 +19,7 @@ struct mtu {
     size_t current;
     size_t max;
     size_t probing; /* size of the probe in flight; 0 = none */
-    bool has_leapt; /* the first probe was acknowledged or lost */
+    bool tried_max; /* the first probe was acknowledged or lost */
     unsigned probes_lost;
     unsigned lost_in_row; /* large packets lost since one as large arrived */
     size_t lost_bytes_min; /* the smallest of them */

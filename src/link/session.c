@@ -91,7 +91,7 @@ size_t session_open(struct session *session, uint64_t number, const uint8_t *pac
     return result < 0 ? SIZE_MAX : payload_length;
 }
 
-bool session_is_worn(const struct session *session, uint64_t rekey_after_ns, uint64_t now_ns)
+bool session_needs_rekey(const struct session *session, uint64_t rekey_after_ns, uint64_t now_ns)
 {
     /* The responder waits a little longer, so that the two sides do not start at once. */
     uint64_t after_ns = rekey_after_ns;

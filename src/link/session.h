@@ -32,7 +32,7 @@ size_t session_seal(struct session *session, uint64_t number, uint8_t *packet, s
 size_t session_open(struct session *session, uint64_t number, const uint8_t *packet, size_t length,
                     uint8_t *plain, const uint8_t **payload);
 /* True when it is time to rekey: by age, or at half of the cipher's limit. */
-bool session_is_worn(const struct session *session, uint64_t rekey_after_ns, uint64_t now_ns);
+bool session_needs_rekey(const struct session *session, uint64_t rekey_after_ns, uint64_t now_ns);
 /* True at the cipher's limit: nothing more may be sealed. */
 bool session_is_spent(const struct session *session);
 

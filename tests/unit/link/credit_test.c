@@ -6,7 +6,7 @@
 #define MS UINT64_C(1000000)
 enum { BUFFER = 212992, PEERS = 200 };
 
-static uint64_t total(const struct credit_share *shares, size_t count)
+static uint64_t total(const struct credit_quota *shares, size_t count)
 {
     uint64_t sum = 0;
     for (size_t i = 0; i < count; i++)
@@ -30,35 +30,35 @@ static void charges(void)
 static void few_peers(void)
 {
     struct credit credit;
-    struct credit_share share;
+    struct credit_quota share;
     credit_init(&credit, BUFFER);
-    credit_share_init(&share, &credit);
+    credit_quota_init(&share, &credit);
     EQUAL(share.limit, BUFFER - BUFFER / 4, "one peer has it all");
     OK(credit_set_peers(&credit, 3), "with three peers");
-    credit_share_refresh(&credit, &share);
+    credit_quota_refresh(&credit, &share);
     OK(share.limit >= 16384 && share.limit <= BUFFER / 6, "each has a standing share");
     OK(credit_next_changed(&credit) == &share && !credit_next_changed(&credit), "and is told");
     credit_want(&credit, &share, 1 << 20, 0);
     credit_run(&credit, 0);
     OK(share.limit > 80000 && share.limit <= BUFFER - BUFFER / 4, "who asks alone gets the rest");
-    credit_share_fini(&credit, &share);
+    credit_quota_fini(&credit, &share);
     OK(credit.available == (int64_t)credit.pool, "and leaves it behind");
 }
 
 static void many_peers(void)
 {
     struct credit credit;
-    static struct credit_share shares[PEERS];
+    static struct credit_quota shares[PEERS];
     static uint64_t turns[PEERS];
     bool bounded = true;
     credit_init(&credit, BUFFER);
     credit_set_peers(&credit, PEERS);
     for (size_t i = 0; i < PEERS; i++) {
-        credit_share_init(&shares[i], &credit);
+        credit_quota_init(&shares[i], &credit);
         credit_want(&credit, &shares[i], 1 << 20, 0);
     }
     for (uint64_t now_ns = 0; now_ns < 4000 * MS; now_ns += MS) {
-        struct credit_share *changed;
+        struct credit_quota *changed;
         credit_run(&credit, now_ns);
         while ((changed = credit_next_changed(&credit)))
             credit_confirmed(&credit, changed, changed->sequence, now_ns);
@@ -77,7 +77,7 @@ static void many_peers(void)
     }
     OK(least > 0 && most <= 3 * least, "all have their turns");
     for (size_t i = 0; i < PEERS; i++)
-        credit_share_fini(&credit, &shares[i]);
+        credit_quota_fini(&credit, &shares[i]);
     EQUAL(credit.available, credit.pool, "nothing is lost");
     EQUAL(credit_deadline_ns(&credit), UINT64_MAX, "and no timer runs");
 }
@@ -85,10 +85,10 @@ static void many_peers(void)
 static void idle_and_silent(void)
 {
     struct credit credit;
-    struct credit_share share;
+    struct credit_quota share;
     credit_init(&credit, BUFFER);
     credit_set_peers(&credit, 100);
-    credit_share_init(&share, &credit);
+    credit_quota_init(&share, &credit);
     uint64_t standing = share.limit;
     credit_want(&credit, &share, 1 << 20, 0);
     credit_run(&credit, 0);
@@ -109,7 +109,7 @@ static void idle_and_silent(void)
     OK(credit.available < (int64_t)credit.pool, "an old confirmation is none");
     credit_confirmed(&credit, &share, share.sequence, 312 * MS);
     EQUAL(credit.available, credit.pool, "confirmed, it is free");
-    credit_share_fini(&credit, &share);
+    credit_quota_fini(&credit, &share);
 }
 
 int main(void)

@@ -74,7 +74,7 @@ static void bad_frames(void)
     REFUSED("PATH_CHALLENGE: cut short", 4, 1, 2, 3);
 }
 
-/* What acks.c writes is what frame.c reads. */
+/* frame.c decodes the ranges that acks.c encodes. */
 static void acknowledgements(void)
 {
     static const uint64_t numbers[] = {0, 1, 2, 5, 6, 9, 100, 101, 102};

@@ -8,7 +8,7 @@
 
 enum { FLOWS = 4, STORY_ALLOCATIONS = 2000 };
 
-/* What the receivers expect next, by node and flow. */
+/* The next expected frame, by node and flow. */
 struct expected {
     uint64_t frame[2][FLOWS];
     uint64_t control[2];
@@ -210,7 +210,7 @@ static void hostile_bytes(void)
     EQUAL(buf_live_count(), 0, "no buffer is left");
 }
 
-/* One whole story, with the n-th allocation failing: who cannot go on says so or tries again. */
+/* One whole story with the n-th allocation failing: each call reports the failure or retries. */
 static bool story_with_failure(uint64_t nth, int repeat)
 {
     struct net net;

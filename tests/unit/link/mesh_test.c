@@ -393,7 +393,7 @@ static unsigned hellos_of_late(uint64_t late_ns)
 static void late_caller(void)
 {
     const unsigned on_time = hellos_of_late(0), late = hellos_of_late(400 * MS);
-    OK(late >= 5 && late * 2 <= on_time, "who is late himself asks others less often");
+    OK(late >= 5 && late * 2 <= on_time, "an overloaded daemon retries less often");
     printf("# %u HELLOs in 10 s, %u by one who is late\n", on_time, late);
 }
 

@@ -69,7 +69,7 @@ struct net {
     uint64_t delay_ns, jitter_ns;
     uint64_t socket_bytes;     /* 0 = no model: delivered at once */
     uint64_t line_bytes_per_s; /* of the line towards each node, 0 = without end; */
-    uint64_t line_queue_ns;    /* what would wait longer for it is dropped */
+    uint64_t line_queue_ns;    /* a packet that would wait longer is dropped */
     size_t path_bytes_max;     /* larger datagrams vanish; 0 = none do */
     bool consume;              /* frames are consumed as they come */
     uint64_t sent, lost;
@@ -92,8 +92,7 @@ static inline struct mesh_address net_address(unsigned index)
     return address;
 }
 
-/* What a datagram costs in a Linux receive buffer, a little differently computed than credit.c
- * does. */
+/* The cost of a datagram in a Linux receive buffer, computed independently of credit.c. */
 static inline uint64_t net_true_size(size_t length)
 {
     if (length > 1452)

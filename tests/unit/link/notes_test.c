@@ -216,7 +216,7 @@ static void nothing_revives(void)
     net_fini(&net);
 }
 
-/* What arrived before is delivered before. */
+/* Earlier data is delivered first. */
 static unsigned order_seen;
 static bool data_first;
 static void order(struct net *net_, struct net_node *node, struct mesh_event *event)

@@ -35,7 +35,7 @@ static void start(uint64_t seed, uint64_t round_trip_ns)
     net.on_event = check_order;
 }
 
-/* ---- what happens to the network ---- */
+/* ---- faults of the network ---- */
 
 static unsigned burst_left[2];
 

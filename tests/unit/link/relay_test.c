@@ -407,7 +407,7 @@ static void not_passed_on(void)
     EQUAL(counters->relay_dropped, 3, "no packet of ours: dropped");
     net_run(&net, SECOND);
     EQUAL(counters->forwarded_datagrams, 1, "none of these was passed on");
-    /* What came through a relay goes to no other. */
+    /* A relayed datagram is not relayed again. */
     struct mesh_address via = mesh_address_via(link_of(1, 3));
     inner[0] = PACKET_SEALED;
     struct frame_relay again = {mesh_public_key(net.nodes[2].mesh), 100, inner};
@@ -422,7 +422,7 @@ static void not_passed_on(void)
     finish();
 }
 
-/* Who joins, or was removed, is not passed on for, and passes nothing on. */
+/* A joining or removed host can neither use a relay nor be one. */
 static void members_only(void)
 {
     for (unsigned stranger = 0; stranger < 3; stranger++) {

@@ -28,7 +28,7 @@ static struct link *link_of(unsigned index)
 
 static bool is_at_rest(unsigned index)
 {
-    return !link_of(index)->live && link_of(index)->rest &&
+    return !link_of(index)->live && link_of(index)->dormant &&
            net.nodes[index].mesh->sessions.count == 0 &&
            mesh_deadline(net.nodes[index].mesh) == UINT64_MAX;
 }
@@ -89,7 +89,7 @@ static void flows_go_on(void)
     net_fini(&net);
 }
 
-/* Who has not read what came cannot rest, nor can the sender. */
+/* Unread data keeps both sides from becoming dormant. */
 static void unread_data(void)
 {
     start_pair(3);
