@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Adding hosts, the master's side: see the header. The requests: addhosts.c. */
+/* Takes each new host from its name to an entry in the host table. */
 #include "core/hosts/add.h"
 
 #include "base/mem.h"
@@ -12,14 +12,12 @@
 
 #include <string.h>
 
-/* A host of a hostfile that is ready waits so long for the others: while all are prompt, they get
- * their numbers in the order of the file. */
+/* A ready host of a hostfile waits this long for the others, so that prompt hosts are numbered in
+ * the order of the file. */
 #define GATHER_NS (2 * NODE_SECOND)
-/* A daemon that has just answered its starter, and sends no packet for so long, is cut off. */
+/* A daemon that has answered its starter but sends no packet within this time is unreachable. */
 #define FIRST_PACKET_NS (8 * NODE_SECOND)
 
-/* What an item is waiting for, by state; a happening that its state does not wait for is late and
- * ignored. */
 static const char *const state_names[ADD_STATES] = {
     [ADD_NEW] = "new",           [ADD_RESOLVING] = "resolving", [ADD_STARTING] = "starting",
     [ADD_WELCOMED] = "welcomed", [ADD_READY] = "ready",         [ADD_PROPOSED] = "proposed",
@@ -85,7 +83,7 @@ static struct add_item *item_by_epoch(const struct node *node, uint64_t epoch)
     return NULL;
 }
 
-/* Hosts that are there or coming. */
+/* Counts the hosts in the table and those being started. */
 static size_t hosts_expected(const struct node *node)
 {
     size_t count = node->hosts.count;
@@ -145,7 +143,7 @@ void add_item_start(struct node *node, struct add_item *item)
 void add_item_begin(struct node *node, struct add_item *item)
 {
     enum host_starter starter = host_spec_starter(&item->spec);
-    /* Who has a token comes from wherever it is. */
+    /* These starters need no address. */
     if (starter == HOST_STARTER_LOCAL || starter == HOST_STARTER_TOKEN ||
         starter == HOST_STARTER_SLURM) {
         add_item_start(node, item);
@@ -175,7 +173,7 @@ static bool share_an_ip(const struct wire_address *a, size_t a_count, const stru
     return false;
 }
 
-/* Another daemon on this address is there, or being added. */
+/* True if a host with one of these addresses exists or is being added. */
 static bool is_duplicate(const struct node *node, const struct add_item *item,
                          const struct event *event)
 {
@@ -197,7 +195,7 @@ static bool is_duplicate(const struct node *node, const struct add_item *item,
     return false;
 }
 
-/* Of an item with an address of this computer. Hostfiles often list it, by any of its names. */
+/* For an item with an address of this computer: hostfiles often list the master, under any name. */
 static bool names_the_master(const struct add_item *item)
 {
     const struct host_spec *spec = &item->spec;
@@ -305,7 +303,7 @@ void add_started(struct node *node, const struct event *event)
     }
 }
 
-/* ---- by a token: who has it calls us ---- */
+/* ---- join tokens ---- */
 
 void add_token_made(struct node *node, const struct event *event)
 {
@@ -344,7 +342,7 @@ static int fill_answer(struct host_answer *answer, const struct wire_dm_arrived 
     return *arrived->arch ? str_copy(answer->arch, sizeof(answer->arch), arrived->arch) : -1;
 }
 
-/* Good once, whatever comes of it: its file goes, and its key opens nothing any more. */
+/* A token works once, even if the attempt fails: its file is removed and its key revoked. */
 void arrived_message(struct node *node, uint64_t peer, const struct message *message)
 {
     const struct wire_dm_arrived *arrived = &message->dm_arrived;
@@ -373,7 +371,7 @@ void ready_message(struct node *node, uint64_t peer, const struct message *messa
     if (host_by_epoch(&node->hosts, peer))
         replicate_announce_parents(node, &peer, 1);
     if (!item || item->state != ADD_WELCOMED)
-        return; /* it says so again and again */
+        return; /* DM_READY is repeated */
     if (ready->status < 0 || ready->version != PROTOCOL_DAEMON_VERSION) {
         bool says_why = ready->status < 0 && *ready->error;
         add_item_fail(node, item, ready->status < 0 ? ready->status : STATUS_BAD_VERSION,
@@ -435,7 +433,7 @@ static struct wire_host_list ready_hosts(struct node *node, const struct add_job
     return (struct wire_host_list){.count = count, .items = hosts};
 }
 
-/* Of a task: the command is its answer too; when no host came, an answer without a command. */
+/* For a task's request the entry also carries the answer, even if no host is ready. */
 static uint64_t append(struct node *node, struct add_job *job, struct wire_host_list hosts,
                        const struct wire_added *results)
 {
@@ -453,7 +451,7 @@ static uint64_t append(struct node *node, struct add_job *job, struct wire_host_
     return command_append(node, &job->id, NULL, &answer);
 }
 
-/* Without memory, or not the master any more: whoever asked asks again. */
+/* Abandons |job| without memory or leadership. The requester asks again. */
 static void give_up(struct node *node, struct add_job *job);
 
 static void propose(struct node *node, struct add_job *job)
@@ -494,7 +492,7 @@ void add_begin(struct node *node, struct add_job *job)
     node->lead.is_stirred = true;
 }
 
-/* It is a host now, or will never be. True: it has just become one. */
+/* Completes |item|, or fails it if it is not in the table. True if it has just been added. */
 static bool settle(struct node *node, struct add_item *item, const char *why)
 {
     if (!host_by_epoch(&node->hosts, item->epoch))
@@ -515,7 +513,7 @@ static void finish(struct node *node, struct add_job *job, const char *why)
     addjob_destroy(node, job);
 }
 
-/* The new hosts are in the table, of which they have not heard. */
+/* The new hosts are in the table, but do not know it yet. */
 static void applied(struct node *node, struct add_job *job)
 {
     uint64_t *epochs = arena_calloc(&node->scratch, job->count, sizeof(*epochs));
@@ -528,7 +526,7 @@ static void applied(struct node *node, struct add_job *job)
             epochs[count++] = item->epoch;
         has_more |= !add_item_is_over(item);
     }
-    replicate_announce_parents(node, epochs, count); /* without memory: when they ask */
+    replicate_announce_parents(node, epochs, count); /* without memory: at the next DM_READY */
     job->is_proposed = false;
     if (has_more && node_is_master(node))
         node->lead.is_stirred = true;
@@ -553,7 +551,7 @@ void add_run(struct node *node)
     hoster_run(node);
 }
 
-/* What was proposed may yet be decided, by the next master: until its term begins here. */
+/* Proposed jobs stay, because the next master may still commit them. */
 void add_master_ended(struct node *node)
 {
     LIST_EACH(pos, following, &node->lead.jobs) {
@@ -597,7 +595,7 @@ void add_cancel(struct node *node)
         finish(node, ADD_JOB_OF(pos), "this host is halting");
 }
 
-/* ---- one that comes back ---- */
+/* ---- rejoining hosts ---- */
 
 static int fill_rejoined(struct node *node, struct add_job *job,
                          const struct wire_dm_rejoin *request, const struct wire_key *key)

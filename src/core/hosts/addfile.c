@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The hosts of a hostfile: see the header. */
+/* Turns a hostfile into a job at the master and reports its failures. */
 #include "core/hosts/addfile.h"
 
 #include "core/reason.h"
 
 #include <string.h>
 
-/* A file with more bad lines is hardly a hostfile. */
+/* A file with more invalid lines is probably not a hostfile. */
 enum { BAD_LINES_TOLD_MAX = 20 };
 
 /* ---- reasons ---- */

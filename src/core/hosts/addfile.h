@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Adding the hosts of a hostfile: the founder's, or one that a task brings while the machine runs.
+/* Adds the hosts of a hostfile: the founder's, or one that a task submits later.
  *
- * A hostfile says which hosts are to be there. Hosts that are there already are passed over, so the
- * same file can be given again. That is why its hosts may join in several commands of the log, the
- * prompt ones without the slow ones, and why the request simply fails when the master is lost.
+ * Hosts that are already present are skipped, so the same file can be submitted twice. Its hosts
+ * may therefore join in several log commands, without waiting for slow ones, and the request simply
+ * fails with PvmHostFail if the master is lost.
  *
- * Each line that is left out and each host that does not come is a reason (core/reason.h). Those of
- * the founder's file are kept for the task that asks TM_STARTING.
- */
+ * Each invalid line and each failed host produces a reason (core/reason.h). Those of the founder's
+ * file are stored until a task sends TM_STARTING. */
 #ifndef CORE_HOSTS_ADDFILE_H
 #define CORE_HOSTS_ADDFILE_H
 
@@ -19,7 +17,7 @@ void addfile_request(struct node *node, struct conn *conn, const struct message 
 void addfile_question(struct node *node, uint64_t peer, const struct message *message);
 void addfile_done(struct node *node, uint64_t peer, const struct message *message);
 
-/* For core/hosts/add.c. |result|: how many hosts came, or an error. */
+/* Called by core/hosts/add.c. |result| is the number of hosts added, or an error. */
 void addfile_host_failed(struct node *node, const struct add_item *item, const char *why);
 void addfile_answer(struct node *node, const struct asker *asker, int32_t result);
 

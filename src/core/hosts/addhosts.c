@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Requests to add hosts, where they are asked, where they are worked on, and their answers: see
- * add.h. */
+/* Carries pvm_addhosts() to the master and builds its answer. */
 #include "core/hosts/add.h"
 
 #include "core/hosts/addjob.h"
 #include "core/hosts/member.h"
 #include "core/replicated/all_applied.h"
 
-/* ---- at the daemon of who asks ---- */
+/* ---- at the requester's daemon ---- */
 
 static void refuse(struct node *node, struct conn *conn, uint32_t number, int32_t status)
 {
@@ -24,7 +23,6 @@ static bool has_success(const struct wire_added_list *results)
     return false;
 }
 
-/* The hosts are in our table; the answer waits until they are in everybody's, but not long. */
 static void added_finish(struct node *node, struct command *command, struct message *answer)
 {
     all_applied_answer(node, command, answer,
@@ -63,7 +61,7 @@ void addhosts_for(struct node *node, uint32_t service, uint32_t wait,
     asker_answer(node, &asker, &refusal);
 }
 
-/* ---- where it is applied ---- */
+/* ---- on every host ---- */
 
 int added_answer(struct node *node, struct command_origin *origin,
                  const struct wire_cmd_hosts_add *add)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A request to add hosts, from the names in it to the answer: see the header. */
+/* Builds the items of a job from host names, and its results from the items. */
 #include "core/hosts/addjob.h"
 
 #include "base/mem.h"
@@ -73,9 +73,9 @@ static bool names(const struct add_job *job, const char *name)
     return false;
 }
 
-/* Hosts of this machine are called <host>-1, <host>-2 ..., Slurm's slurm-1 and so on: the next that
- * is free; the new daemon is started under that name. A hostfile counts those that are there, so
- * that it can be given twice. 0, or -1 without memory. */
+/* Picks the next free name: <host>-1, <host>-2 for local hosts, slurm-1 and so on for Slurm's. A
+ * hostfile reuses the names of existing hosts, so that submitting it twice adds nothing. Returns 0,
+ * or -1 without memory. */
 static int name_local(const struct node *node, struct add_item *item)
 {
     char name[sizeof(item->name)];

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A request to add hosts that is under way at the master: its hosts, who asked, its answer. There
- * is one of a task at a time (DMN-8), and any number of hostfiles (core/hosts/addfile.h) and of
- * hosts that come back (core/hosts/rejoin.h). What moves it: core/hosts/add.c.
- */
+/* The master's record of a request to add hosts: a job with one item for each host. Only one job
+ * for pvm_addhosts() exists at a time (DMN-8), but any number for hostfiles and rejoining hosts.
+ * This file builds and frees jobs; core/hosts/add.h runs them. A job owns its items and their
+ * strings. */
 #ifndef CORE_HOSTS_ADDJOB_H
 #define CORE_HOSTS_ADDJOB_H
 
@@ -11,11 +10,11 @@
 
 enum add_state {
     ADD_NEW,
-    ADD_RESOLVING, /* EFFECT_RESOLVE is under way */
-    ADD_STARTING,  /* EFFECT_HOST_START is */
-    ADD_WELCOMED,  /* its daemon was told who it is; it gets the table */
-    ADD_READY,     /* it has the table: the next command makes it a host */
-    ADD_PROPOSED,  /* that command is under way */
+    ADD_RESOLVING, /* waits for EVENT_RESOLVED */
+    ADD_STARTING,  /* waits for EVENT_HOST_STARTED, or for the token's use */
+    ADD_WELCOMED,  /* DM_WELCOME is sent */
+    ADD_READY,     /* DM_READY has arrived */
+    ADD_PROPOSED,  /* CMD_HOSTS_ADD is proposed */
     ADD_DONE,      /* it became a host, or was one before */
     ADD_FAILED,
     ADD_STATES
@@ -25,20 +24,20 @@ struct add_item {
     struct add_job *job;
     enum add_state state;
     struct host_spec spec;
-    char name[HOST_NAME_BYTES_MAX + 1]; /* as it will stand in the table */
-    size_t asked;                  /* which name of the request it came from */
+    char name[HOST_NAME_BYTES_MAX + 1]; /* for the host table */
+    size_t asked;                  /* index of its name in the request */
     int32_t status;                /* an error, or 0 */
     const char *error;
     uint64_t ticket;
     uint64_t epoch;
-    uint64_t token;                /* the peer that its token is, 0 = none */
-    uint32_t hoster;               /* who starts it, 0 = this daemon: core/hosts/hoster.h */
+    uint64_t token;                /* peer id of its join token; 0 = none */
+    uint32_t hoster;               /* tid of the hoster that starts it; 0 = none */
     const char *command;           /* for the hoster; NULL = not known yet */
-    uint32_t service_msg;               /* by which the hoster was asked, 0 = it was not */
-    uint32_t host_tid;             /* what it is called there */
+    uint32_t service_msg;               /* id of the message to the hoster; 0 = not sent */
+    uint32_t host_tid;             /* identifies the host in that message */
     bool is_peer;                  /* the mesh knows it */
     bool awaits_link;              /* |timer| is the short one for its first packet */
-    struct wire_address_list addresses; /* resolved, then those it named itself */
+    struct wire_address_list addresses; /* resolved; later those that its daemon reports */
     const char *arch;
     uint32_t signature;
     struct wire_key public_key;
@@ -48,10 +47,10 @@ struct add_item {
 enum add_kind { ADD_ASKED, ADD_HOSTFILE, ADD_REJOIN };
 
 struct add_job {
-    struct list link;              /* in node->lead.jobs */
+    struct list link;              /* in node->adding.jobs */
     enum add_kind kind;
-    struct command_id id;          /* ADD_ASKED: who */
-    struct asker asker;            /* ADD_HOSTFILE: who; nobody for the founder's file */
+    struct command_id id;          /* ADD_ASKED: the request */
+    struct asker asker;            /* ADD_HOSTFILE: the requester; zero for the founder's file */
     const char *file_name;         /* ADD_HOSTFILE */
     int32_t added_count;
     struct arena arena;
@@ -59,9 +58,9 @@ struct add_job {
     size_t count;
     size_t capacity;
     size_t asked_count;            /* names in the request */
-    uint32_t local_last;           /* of local hosts: numbers up to it are taken */
-    bool is_begun;                 /* all items are made */
-    bool is_due;                   /* those that are ready wait for the others no longer */
+    uint32_t local_last;           /* last suffix tried for the name of a local host */
+    bool is_begun;                 /* the list of items is complete */
+    bool is_due;                   /* propose the ready hosts without waiting for the rest */
     bool is_proposed;
     uint64_t index;                /* of the command, 0 = none was needed */
     uint64_t term;                 /* in which it was proposed */
@@ -74,22 +73,23 @@ static inline bool add_item_is_over(const struct add_item *item)
     return item->state == ADD_DONE || item->state == ADD_FAILED;
 }
 
-/* NULL without memory. */
+/* Adds an empty job to the node. |id| may be NULL. Returns NULL without memory. */
 struct add_job *addjob_create(struct node *node, enum add_kind kind, const struct command_id *id);
-/* Adds what one name stands for (several hosts for local:N; a failed one when it cannot be). */
+/* Append the items for one name: several for local:N, a failed one for an invalid or duplicate
+ * name. Call before add_begin(). Both return 0, or -1 without memory. */
 int addjob_add_name(struct node *node, struct add_job *job, const char *text);
 int addjob_add_spec(struct node *node, struct add_job *job, const struct host_spec *spec);
-/* By a host, or by one that is coming. */
+/* True if a host of this name exists or is being added. */
 bool addjob_name_is_taken(const struct node *node, const char *name);
-/* One result for each name asked: of several hosts the first that came (1), else the first error;
- * in |arena|, NULL without memory. */
+/* One result for each requested name: 1 with its first ready host, else its first error. Allocates
+ * in |arena|; NULL without memory. */
 const struct wire_added *addjob_results(const struct add_job *job, struct arena *arena);
 void addjob_destroy(struct node *node, struct add_job *job);
 
-/* In add.c. */
+/* Starts work on all items of |job|. */
 void add_begin(struct node *node, struct add_job *job);
 void add_item_begin(struct node *node, struct add_item *item);
-/* Has its daemon started, by whoever does that now. */
+/* Starts the daemon of |item|, through the hoster if one applies. */
 void add_item_start(struct node *node, struct add_item *item);
 void add_item_fail(struct node *node, struct add_item *item, int32_t status, const char *why);
 

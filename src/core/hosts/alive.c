@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The failure detector in the node: see the header. */
+/* Passes input to the failure detector and acts on its output. */
 #include "core/hosts/alive.h"
 
 #include "core/hosts/master.h"
@@ -26,7 +26,7 @@ void alive_fini(struct node *node)
     node->detect = NULL;
 }
 
-/* ---- what it is told ---- */
+/* ---- input ---- */
 
 static uint32_t weight(const uint64_t *ids, size_t count, uint64_t tie, uint64_t id)
 {
@@ -37,7 +37,7 @@ static uint32_t weight(const uint64_t *ids, size_t count, uint64_t tie, uint64_t
     return 0;
 }
 
-/* Those of both sets, each once. */
+/* Lists the union of the old and the new voters. */
 static size_t list_voters(const struct log_voters *now, struct detect_voter *list)
 {
     size_t count = 0;
@@ -65,7 +65,7 @@ static int tell_members(struct node *node)
     return detect_set_members(node->detect, members, count, node->now_ns);
 }
 
-/* A voter hears of elections, the others of who came out of them. */
+/* A voter follows elections; other hosts only learn the result from the log. */
 static uint64_t leader_here(const struct node *node)
 {
     /* A master that gave up its vote is named in the table until another is elected. If it claimed
@@ -93,7 +93,7 @@ void alive_members_changed(struct node *node)
     struct detect_voter voters[2 * LOG_VOTERS_MAX];
     if (!node->detect)
         return;
-    tell_log(node); /* first: it is from there that a voter has the new configuration */
+    tell_log(node); /* first, because the new configuration came from this leader */
     size_t count = list_voters(log_voters(node->log), voters);
     if (detect_set_voters(node->detect, voters, count, log_voters_index(node->log),
                           node->now_ns) < 0 ||
@@ -140,7 +140,7 @@ void alive_death_notice(struct node *node, const struct event *event)
     alive_dead(node, event->peer, "its watchdog says that it is dead");
 }
 
-/* ---- what it finds ---- */
+/* ---- findings ---- */
 
 static void hear(struct node *node, const struct detect_news *news)
 {
@@ -196,7 +196,7 @@ void alive_listen(struct node *node)
         hear(node, &news);
 }
 
-/* ---- what it says ---- */
+/* ---- output ---- */
 
 void alive_send_note(struct node *node, uint64_t to, const struct message *message)
 {
@@ -233,9 +233,9 @@ static size_t add_death_notice(const struct node *node, uint64_t *peers, size_t 
     return count;
 }
 
-/* Who is to be told by the watchdog: the master and the voters, who can act on it, and those who
- * would find out. The shell makes death notices for those with whom a session stands; that the last
- * do is what counts, for they pass it on (docs/faults.md). */
+/* The recipients are the master and the voters, which can act on the notice, and the hosts that
+ * watch this one. The shell can seal a notice only for a peer with a session. The watchers matter
+ * most, because they forward it (docs/faults.md). */
 static void tell_death_notices(struct node *node)
 {
     uint64_t peers[DEATH_NOTICES_MAX];

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The failure detector (detect/detect.h) as a part of the node: what comes from other daemons is
- * told to it, what it wants said goes out as notes, and what it finds is carried to whom it
- * concerns: the log, the master's list of hosts to remove, and, when this host's own lease is over,
- * everything here (core/hosts/rejoin.h). The watchdog is told the lease, and whom to tell when this
- * daemon dies.
- */
+/* Connects the failure detector (detect/detect.h) to the node. It passes in traffic from other
+ * daemons and sends the detector's notes. The detector's findings go to the log, to the master,
+ * which removes hosts, and to core/hosts/suspend.h when this host's lease expires. It also gives
+ * the watchdog the lease and the recipients of the death notice. */
 #ifndef CORE_HOSTS_ALIVE_H
 #define CORE_HOSTS_ALIVE_H
 
@@ -19,38 +16,39 @@ struct message;
 
 enum { DEATH_NOTICES_MAX = 12 };
 
-/* What was told last: a part of struct node. */
+/* A part of struct node: the values last given to the detector and the watchdog. */
 struct alive {
-    bool is_due;              /* something happened that the detector has not seen */
+    bool is_due;              /* the detector must run in this step */
     uint64_t leader;
     uint64_t term;
     uint64_t lease_until_ns;
-    bool may_act;             /* as the detector last had it */
-    bool has_new_members;     /* so others may have to get death notices */
+    bool may_act;             /* held spawns have been released */
+    bool has_new_members;     /* the recipients may have changed */
     uint64_t death_notices[DEATH_NOTICES_MAX];
     size_t death_notice_count;
 };
 
-/* This daemon is a host from now on. 0, -1 without memory. */
+/* Creates the detector when this daemon has joined. Returns 0, or -1 without memory. */
 int alive_begin(struct node *node);
 void alive_fini(struct node *node);
-/* The table, the voters or the master changed. */
+/* Call when the host table, the voters or the master change. */
 void alive_members_changed(struct node *node);
-/* Something genuine came from |peer|. */
+/* Records an authenticated message from |peer| as a sign of life. */
 void alive_heard(struct node *node, uint64_t peer);
-/* Takes in what the detector found: before the log is looked at, in every step. */
+/* Acts on the detector's findings. Call in every step, before running the log. */
 void alive_listen(struct node *node);
-/* A note of the detector's kind: sent once, may be lost. */
+/* Sends |message| to a host as a note, which may be lost. */
 void alive_send_note(struct node *node, uint64_t to, const struct message *message);
-/* Lets it speak: after the log, in every step. */
+/* Sends the detector's notes and updates the watchdog. Call in every step, after running the
+ * log. */
 void alive_speak(struct node *node);
-/* |epoch| acts no more for certain. */
+/* Reports that host |epoch| is certainly dead, and logs |why|. */
 void alive_dead(struct node *node, uint64_t epoch, const char *why);
-/* UINT64_MAX = not before something else happens. */
+/* Both return UINT64_MAX for "never". */
 uint64_t alive_deadline(const struct node *node);
 uint64_t alive_lease_until(const struct node *node);
-/* A majority knows that this host is one. Before that, some milliseconds after it was added, it
- * starts no task: perhaps it was removed again, and nobody would end what it starts. */
+/* True while a majority has confirmed this host and it is not suspended. A new host starts no task
+ * before that: it might have been removed already, and nothing would end such a task. */
 bool alive_may_act(const struct node *node);
 
 /* EVENT_PEER_NOTE, EVENT_PEER_DEATH_NOTICE. */

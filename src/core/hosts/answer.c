@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The answer line of a new daemon and the arguments it was started with: see the header. */
+/* Text forms of addresses, of a new daemon's answer line and of its arguments. */
 #include "core/hosts/answer.h"
 
 #include "wire/status.h"
@@ -33,7 +33,7 @@ void address_write(struct strbuf *text, const struct wire_address *address)
     strbuf_addf(text, "]:%u", (unsigned)address->port);
 }
 
-/* Digits of |base| at *at, up to |end|; moves *at behind them. -1: none, or too big. */
+/* Reads digits of |base| and advances |*at|. Returns -1 if there are none or they exceed |max|. */
 static int read_number(const char **at, const char *end, unsigned base, uint64_t max,
                        uint64_t *value)
 {
@@ -223,7 +223,7 @@ static bool is_arch(const char *text, size_t length)
     return length > 0 && strspn(text, allowed) == length;
 }
 
-/* A newer protocol may have another rest of the line: its number alone is then the answer. */
+/* Only for our protocol version: another one may have other fields. */
 static int parse_rest(const char *line, struct host_answer *answer,
                       struct wire_address addresses[ANSWER_ADDRESSES_MAX], uint8_t ips[][IP_BYTES])
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Deleting hosts: see the header. */
+/* Checks the names of a request to delete hosts. */
 #include "core/hosts/delete.h"
 
 #include "core/hosts/leave.h"
@@ -35,8 +35,8 @@ static bool is_named_before(const struct wire_texts *names, size_t index)
     return false;
 }
 
-/* "." is the master's own host, whoever asks, and that is refused as ever (API-11): by the time it
- * has given its place away the name means another one. By its name the master may be deleted. */
+/* "." means the master's host and is refused (API-11): after the leadership transfer it would mean
+ * another host. The master can be deleted by its name. */
 static int32_t judge(const struct node *node, const struct wire_texts *names, size_t index)
 {
     const char *name = names->items[index];
@@ -47,7 +47,7 @@ static int32_t judge(const struct node *node, const struct wire_texts *names, si
     return is_named_before(names, index) ? STATUS_DUP_HOST : STATUS_OK;
 }
 
-/* Somebody has to stay: then it is the master. */
+/* If the request names all hosts, the master stays. */
 static void keep_master(const struct node *node, const struct wire_texts *names, size_t count,
                         int32_t *results)
 {
@@ -57,7 +57,7 @@ static void keep_master(const struct node *node, const struct wire_texts *names,
     }
 }
 
-/* The epochs of those that go; how many. */
+/* Fills |results|, and |epochs| with the hosts to remove. Returns their number. */
 static size_t choose(const struct node *node, const struct wire_texts *names, int32_t *results,
                      uint64_t *epochs)
 {

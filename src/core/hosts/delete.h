@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Deleting hosts (API-11): the master decides name by name, and lets those go who may
- * (core/hosts/leave.h). The way of the request: core/replicated/command.h.
- */
+/* pvm_delhosts() (API-11). The request travels to the master (core/replicated/command.h), which
+ * checks each name and removes the valid hosts (core/hosts/leave.h). The result for a name is 0,
+ * PvmNoHost, PvmDupHost (named twice) or PvmBadParam ("." or the last host). */
 #ifndef CORE_HOSTS_DELETE_H
 #define CORE_HOSTS_DELETE_H
 

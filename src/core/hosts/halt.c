@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The end of this daemon, in order: see the header. */
+/* Ends the tasks, coordinates with the other hosts, and stops the daemon. */
 #include "core/hosts/halt.h"
 
 #include "core/hosts/add.h"
@@ -55,7 +55,7 @@ void halt_tell(struct node *node, uint64_t peer)
     node_send(node, peer, &halt);
 }
 
-/* Hosts that were lost are told when they ask to come back, and waited for only then. */
+/* A removed host counts only while it has a link, because it is asking to rejoin. */
 static bool is_there(const struct peer *peer)
 {
     return peer->role != PEER_LOST || (peer->was_up && !peer->is_down);
@@ -85,7 +85,7 @@ void halt_begin(struct node *node, enum halt_kind kind, int32_t status, const ch
     if (node->state == NODE_STOPPED || node->state == NODE_LOST)
         return;
     if (node->state == NODE_HALTING) {
-        /* The host that was to go alone is told that all go. */
+        /* A leaving host has received the order to halt. */
         if (halting->kind == HALT_LEAVES && kind == HALT_TOLD)
             halting->kind = HALT_TOLD;
         return;
@@ -112,14 +112,14 @@ bool halt_is_for_all(const struct node *node)
     return node->state == NODE_HALTING && node->halting.kind != HALT_LEAVES;
 }
 
-/* The master was to end all, and does not: it is dead, or there is none. */
+/* The master has not ordered the halt in time. */
 static void say_it_ourselves(struct node *node)
 {
     if (node->halting.is_asked)
         halt_begin(node, HALT_SAYS, EXIT_STATUS_OK, "a task asked for it, and no master answers");
 }
 
-/* Nobody waits for those who do not follow: the children are killed, here and by the shell. */
+/* The first expiry kills the remaining children; the second ends the wait for other hosts. */
 void halt_timer(struct node *node)
 {
     struct halting *halting = &node->halting;
@@ -137,7 +137,7 @@ void halt_timer(struct node *node)
     halting->until_ns = node->now_ns;
 }
 
-/* Only for children: the task that asked waits for the end of its connection, so for us. */
+/* Waits only for children: the caller of pvm_halt() is itself waiting for this daemon to end. */
 static bool tasks_are_done(const struct node *node)
 {
     return node->children.count == 0 || node->halting.tasks_are_killed;
@@ -174,7 +174,7 @@ void halt_check(struct node *node)
     set_timer(node, halting->until_ns);
 }
 
-/* There is no answer: whoever lives through the signal sees its connection end (API-16). */
+/* There is no answer. A task that survives the signal sees its connection close (API-16). */
 void halt_request(struct node *node, struct conn *conn, const struct message *message)
 {
     struct message halt = {.type = DM_HALT};
@@ -198,7 +198,7 @@ void halt_request(struct node *node, struct conn *conn, const struct message *me
 void halt_message(struct node *node, uint64_t peer, const struct message *message)
 {
     bool is_order = message->dm_halt.order != 0;
-    /* Two say so to each other: one of them waits for the other. */
+    /* If two daemons order each other to halt, only the one with the greater epoch waits. */
     if (node->state == NODE_HALTING && is_order && peer > rejoin_known_as(node))
         node->halting.kind = HALT_TOLD;
     halt_begin(node, is_order ? HALT_TOLD : HALT_SAYS, EXIT_STATUS_OK,

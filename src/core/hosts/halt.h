@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The end of this daemon, in order: its tasks get SIGTERM and a second, then SIGKILL; then it is
- * said to whom it concerns, then EFFECT_STOP (promise 7, DMN-14).
+/* Orderly shutdown of this daemon (promise 7, DMN-14). Its tasks get SIGTERM, and its children
+ * SIGKILL a second later. The daemon then notifies the hosts concerned and emits EFFECT_STOP.
  *
- * pvm_halt() ends all: the master says so to everybody and stops last. Without a master, or when it
- * does not say so, the daemon that was asked says so itself. A signal ends this host alone: the
- * machine goes on without it, also when it was the master (core/hosts/leave.h).
- */
+ * pvm_halt() ends all hosts: the master sends the order and stops last. If there is no master or it
+ * does not react, the daemon that was asked sends the order itself. A signal ends only this host,
+ * even if it is the master (core/hosts/leave.h). */
 #ifndef CORE_HOSTS_HALT_H
 #define CORE_HOSTS_HALT_H
 
@@ -20,31 +18,31 @@ struct message;
 struct timer;
 
 enum halt_kind {
-    HALT_TOLD,   /* somebody said so; or something went wrong */
-    HALT_SAYS,   /* says so to all others, and waits for them */
-    HALT_LEAVES  /* goes alone */
+    HALT_TOLD,   /* on another host's order, or after removal */
+    HALT_SAYS,   /* orders all other hosts to halt and waits for them */
+    HALT_LEAVES  /* only this host ends */
 };
 
 /* A part of struct node. */
 struct halting {
     enum halt_kind kind;
-    int32_t status;         /* to leave with */
-    uint64_t told;          /* TOLD: who said so; LEAVES: the master that was told */
-    uint64_t until_ns;      /* others are not waited for longer */
+    int32_t status;         /* exit status */
+    uint64_t told;          /* gets our goodbye: the sender of the order, or the master */
+    uint64_t until_ns;      /* end of the wait for other hosts */
     bool tasks_are_killed;  /* SIGKILL was sent */
-    bool is_asked;          /* the master was asked to halt all, and did not yet */
+    bool is_asked;          /* we have asked the master and await its order */
 };
 
-/* Begins; once is enough. */
+/* Starts the shutdown and logs |why|. Repeated calls are harmless. */
 void halt_begin(struct node *node, enum halt_kind kind, int32_t status, const char *why);
-/* Tells |peer| that all end: to be done while that goes on. */
+/* Orders |peer| to halt. */
 void halt_tell(struct node *node, uint64_t peer);
-/* It is not this host alone that goes. */
+/* True while this daemon halts for any reason other than HALT_LEAVES. */
 bool halt_is_for_all(const struct node *node);
-/* At the end of every step: is it time to stop? */
+/* Stops the node once tasks and peers are done. Call at the end of every step. */
 void halt_check(struct node *node);
 void halt_timer(struct node *node);
-/* EFFECT_STOP now. */
+/* Emits EFFECT_STOP without waiting for anything. */
 void node_stop(struct node *node, int32_t status);
 
 /* TM_HALT, DM_HALT, EVENT_STOP. */

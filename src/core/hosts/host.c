@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The replicated host table: see the header. */
+/* The host table: indexes, commands, snapshots and hash. */
 #include "core/hosts/host.h"
 
 #include "base/hash.h"
@@ -127,7 +127,7 @@ int wire_host_copy(struct arena *arena, struct wire_host *copy, const struct wir
 
 /* ---- changes ---- */
 
-/* From the end: numbers mostly grow. */
+/* Searches from the end, because numbers mostly grow. */
 static void insert_by_number(struct host_table *table, struct host *host)
 {
     struct list *after = table->hosts.prev;

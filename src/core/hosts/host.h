@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The host table: what all daemons agree on, made by the commands of the log and by nothing else.
+/* The host table. Only log commands change it, and the same commands give the same table and hash
+ * on all hosts. A daemon's private view of another, such as the state of their link, is in
+ * core/hosts/member.h.
  *
- * Applying is deterministic: the same commands give the same table, and the same hash, everywhere.
- * What one daemon alone knows of another (whether its link stands) is in core/hosts/member.h.
- */
+ * The table owns its hosts. Lookups return NULL if there is no such host. */
 #ifndef CORE_HOSTS_HOST_H
 #define CORE_HOSTS_HOST_H
 
@@ -15,7 +14,7 @@
 
 struct host {
     struct list link;      /* in the table by number, or in hosts_change.removed */
-    struct arena arena;    /* what |info| points to */
+    struct arena arena;    /* holds the strings and addresses of |info| */
     struct wire_host info;
     uint64_t hash;         /* over |info| */
     struct list added;     /* in hosts_change.added */
@@ -28,13 +27,14 @@ struct host_table {
     struct map by_number;
     struct map by_epoch;
     struct map by_name;    /* hash of the name -> one host of that hash */
-    bool names_collide;    /* two names had the same hash: the map is not to be trusted */
-    uint32_t last_number;  /* highest given since the last wrap: numbers are given increasing */
-    uint8_t psk[WIRE_KEY_BYTES]; /* of the virtual machine; changed when a host leaves (D6) */
+    bool names_collide;    /* two names had the same hash, so by_name is incomplete */
+    uint32_t last_number;  /* the last number assigned; numbers increase and wrap */
+    /* the virtual machine's key, replaced at each removal (docs/decisions/0003) */
+    uint8_t psk[WIRE_KEY_BYTES];
     uint32_t psk_epoch;
 };
 
-/* What one command did. */
+/* The effect of one command. hosts_change_fini() frees the removed hosts. */
 struct hosts_change {
     struct list added;   /* struct host of the table, in the order given */
     struct list removed; /* struct host, owned by the change */
@@ -61,12 +61,12 @@ struct host *host_by_name(const struct host_table *table, const char *name);
 
 /* The first free number above |after|, wrapping at 4095; 0 when there is none. */
 uint32_t hosts_free_number(const struct host_table *table, uint32_t after);
-/* Applies CMD_HOSTS_ADD or CMD_HOSTS_REMOVE. 0; -1 without memory (the table is then of no more
- * use). What cannot be (a number or a name twice, an unknown one) changes nothing, on every host
- * alike. A host without a number gets the next free one. */
+/* Applies CMD_HOSTS_ADD or CMD_HOSTS_REMOVE. A host without a number gets the next free one.
+ * Duplicate and unknown hosts are skipped. Returns 0, or -1 without memory; the table is then
+ * unusable. */
 int hosts_apply(struct host_table *table, const struct message *command,
                 struct hosts_change *change);
-/* Puts a whole state in the place of the table; |change| says the difference. */
+/* Replaces the table with a snapshot and records the difference. Returns as hosts_apply(). */
 int hosts_restore(struct host_table *table, const struct wire_cmd_state *state,
                   struct hosts_change *change);
 /* Writes the table into |state|, for hosts_restore(); points into |table| and |arena|. 0, -1

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The hoster: see the header. */
+/* Writes SM_STHOST and reads SM_STHOSTACK. */
 #include "core/hosts/hoster.h"
 
 #include "core/hosts/addjob.h"
@@ -48,7 +48,7 @@ static bool is_to_be_asked(const struct add_item *item)
     return item->state == ADD_STARTING && item->command && !item->service_msg;
 }
 
-/* Every host of the request that may be the hoster's has its command. */
+/* True if no item still waits for its address or command line. |*count|: items to send. */
 static bool is_complete(const struct add_job *job, size_t *count)
 {
     *count = 0;
@@ -77,7 +77,7 @@ static void write_host(struct wr *wr, const struct add_item *item)
     pack_text(wr, spec->vmid ? spec->vmid : "");
 }
 
-/* Each host is named by a tid that it may get; that all differ is what counts. */
+/* The tids only identify the hosts in this message; the hosts may get other numbers. */
 static void ask(struct node *node, struct add_job *job, size_t count)
 {
     const uint32_t service_msg = (uint32_t)node_ticket(node);
@@ -109,7 +109,7 @@ void hoster_run(struct node *node)
 
 /* ---- the answer ---- */
 
-/* What it says of a host counts as if a daemon had been started here. */
+/* Treats the hoster's line as an EVENT_HOST_STARTED. */
 static void take_line(struct node *node, const struct add_item *item, const char *line)
 {
     struct wire_address addresses[ANSWER_ADDRESSES_MAX];

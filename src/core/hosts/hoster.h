@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The hoster (PLG-1): a task anywhere that starts daemons on other hosts in the master's place. The
- * master works as ever (core/hosts/add.h), but that the command line for each host, which the shell
- * makes (EVENT_HOST_COMMAND), is sent to the hoster, all hosts of a request together; it answers
- * with the line that each new daemon printed, or the name of an error.
+/* The hoster (PLG-1): a task on any host that starts daemons for the master. Adding works as in
+ * core/hosts/add.h, except that the shell only builds each command line (EVENT_HOST_COMMAND). The
+ * master sends all those of a job to the hoster in one message. For each host the hoster returns
+ * the new daemon's answer line or an error name.
  *
- * `local`, so=ms and so=tk are none of its business. When it is gone, or another is there, what it
- * has not answered is started by the master itself.
- */
+ * It starts only the hosts that would otherwise use ssh. If it ends, unanswered hosts are started
+ * again; a surplus daemon gives up by itself, because no master contacts it. */
 #ifndef CORE_HOSTS_HOSTER_H
 #define CORE_HOSTS_HOSTER_H
 
@@ -18,15 +16,15 @@ struct event;
 struct service_msg;
 struct add_item;
 
-/* |item| is for the hoster. */
+/* True if a hoster is registered and should start |item|. */
 bool hoster_wants(const struct node *node, const struct add_item *item);
 /* EVENT_HOST_COMMAND. */
 void hoster_command(struct node *node, const struct event *event);
-/* The master's turn: asks for what can be asked for. */
+/* Sends the jobs whose command lines are complete. The master calls it in every step. */
 void hoster_run(struct node *node);
 /* SM_STHOSTACK. */
 void hoster_answer(struct node *node, struct service_msg *service_msg);
-/* Another one is registered, or none. */
+/* Restarts the unanswered hosts. Call when the registered hoster changes or ends. */
 void hoster_changed(struct node *node);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whole hostfiles: see the header. */
+/* Splits a hostfile into lines, and handles defaults and repeated hosts. */
 #include "core/hosts/hostfile.h"
 
 #include "base/check.h"
@@ -51,7 +51,7 @@ const char *hostfile_fault(const void *bytes, size_t length)
     return length > 0 && memchr(at, '\0', length) ? "is no text" : NULL;
 }
 
-/* A batch system lists a host once for each of its processors: that is no mistake. */
+/* An identical repetition is not an error: batch systems list a host once for each processor. */
 static bool is_named_above(struct hostfile *hostfile, const struct place *place,
                            const struct host_spec *spec)
 {

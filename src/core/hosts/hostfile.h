@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A whole hostfile (items HF-1..HF-8 of the surface): which hosts to start, what to remember of
- * others, and the defaults for all that is not in it. One line: core/hosts/hostline.h.
- */
+/* A parsed hostfile (HF-1 to HF-8): the hosts to start, options for hosts added later, and
+ * defaults. The struct owns its specs. core/hosts/hostline.h parses single lines. */
 #ifndef CORE_HOSTS_HOSTFILE_H
 #define CORE_HOSTS_HOSTFILE_H
 
@@ -27,13 +25,13 @@ struct hostfile {
 
 void hostfile_init(struct hostfile *hostfile);
 void hostfile_fini(struct hostfile *hostfile);
-/* Why these bytes are no hostfile at all, as in "is no text"; NULL when they may be one. */
+/* A static text that explains why these bytes are not a hostfile, or NULL if they may be one. */
 const char *hostfile_fault(const void *bytes, size_t length);
-/* Reads |text|; a line that cannot be is left out and logged as `name:line: why`. 0, or -1 without
- * memory (then |hostfile| is empty). */
+/* Parses |text|. Skips each invalid line and logs it as `name:line: why`. Returns 0, or -1 without
+ * memory; |hostfile| is then empty. */
 int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,
                   const struct log_sink *log);
-/* What the file says of |name|, or NULL. */
+/* The entry for |name|, or NULL. */
 const struct host_spec *hostfile_find(const struct hostfile *hostfile, const char *name);
 /* Completes a host that is added later: from its line when it has one, else from the defaults
  * (HF-3, HF-4). 0, or -1 without memory. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One line that names hosts: see the header. */
+/* The parser for one line of host names and options. */
 #include "core/hosts/hostline.h"
 
 #include "base/mem.h"
@@ -15,7 +15,7 @@ enum {
 struct reader {
     const char *at;
     char word[HOST_LINE_BYTES_MAX + 1];
-    bool follows_comma;       /* the word does */
+    bool follows_comma;       /* a comma precedes |word| */
     struct host_spec common;  /* prefixes and options: they hold for all names of the line */
     unsigned option_count;
     char *error;
@@ -33,7 +33,7 @@ static int refuse(struct reader *reader, const char *format, ...)
     return -1;
 }
 
-/* The first of two values holds (HF-2). */
+/* If an option is given twice, the first value counts (HF-2). */
 static int keep_first(struct reader *reader, char **place, const char *text, size_t length)
 {
     if (!*place)
@@ -58,8 +58,8 @@ static size_t prefix_length(const char *at, const char *const *texts, size_t cou
     return 0;
 }
 
-/* Editors and web pages leave characters that nobody sees: DOS's end of file, and in UTF-8 the
- * no-break space, the zero-width space and the byte order mark. */
+/* Editors and web pages leave invisible characters: DOS's end of file, and in UTF-8 the no-break
+ * space, the zero-width space and the byte order mark. */
 static size_t blank_length(const char *at)
 {
     static const char *const unseen[] = {"\x1a", "\xc2\xa0", "\xe2\x80\x8b", "\xef\xbb\xbf"};
@@ -92,7 +92,7 @@ static bool ends_word(struct reader *reader, bool in_value)
            host_spec_option(&reader->common, at);
 }
 
-/* Copies the next word without its quotes. 1; 0 at the end or at a comment; -1. */
+/* Copies the next word without its quotes. Returns 1, 0 at the end or a comment, -1 on error. */
 static int next_word(struct reader *reader)
 {
     reader->follows_comma = false;
@@ -150,7 +150,7 @@ static int refuse_option(struct reader *reader)
                           "port=", word);
 }
 
-/* An address in brackets is connected to without them. */
+/* Stores an address without its brackets. */
 static int keep_address(struct reader *reader, char **place, const char *text)
 {
     const size_t length = strlen(text);
@@ -251,7 +251,7 @@ static int split_port(struct reader *reader, struct host_spec *spec)
     return keep_first(reader, &spec->port, colon, strlen(colon));
 }
 
-/* The name is also what is connected to, so it has the form of an address. */
+/* Without ip= we connect to the name, so it must be a valid address. */
 static int take_as_address(struct reader *reader, struct host_spec *spec)
 {
     const char *name = spec->name;

@@ -18,10 +18,12 @@ struct host_line {
     size_t capacity;
 };
 
-/* A line of a file. 0; or -1 with words at |error|, and then |line| is empty. */
+/* Parses a line of a file; free it with host_line_fini(). Returns 0, or -1 with a message in
+ * |error| and |line| empty. */
 int host_line_parse(const char *text, struct host_line *line, char *error, size_t error_bytes);
 void host_line_fini(struct host_line *line);
-/* A string of pvm_addhosts(): exactly one name, without * & $. 0, or -1 with words at |error|. */
+/* Parses a string of pvm_addhosts(): exactly one name, without * & $. Free it with
+ * host_spec_fini(). Returns 0, or -1 with a message in |error|. */
 int host_spec_parse(const char *text, struct host_spec *spec, char *error, size_t error_bytes);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One host as a user names it: see the header. The words are those of HF-1 and HF-2. */
+/* Copies, compares and interprets host options (HF-1, HF-2). */
 #include "core/hosts/hostspec.h"
 
 #include "base/mem.h"

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * One host as a user names it: a line of a hostfile, or a string given to pvm_addhosts() or the
- * console (items HF-1..HF-8 of the surface). Reading them: core/hosts/hostline.h,
- * core/hosts/hostfile.h.
- */
+/* A host and its options as a user gives them in a hostfile, to pvm_addhosts() or to the console
+ * (HF-1 to HF-8). A spec owns its strings. The parsers are core/hosts/hostline.h and
+ * core/hosts/hostfile.h. */
 #ifndef CORE_HOSTS_HOSTSPEC_H
 #define CORE_HOSTS_HOSTSPEC_H
 
@@ -18,25 +16,24 @@ enum {
     HOST_NAME_BYTES_MAX = 255,
     HOST_LOCAL_MAX = 4094, /* N of local:N */
     HOST_TOKEN_LIFE_S = 300, /* of so=tk */
-    HOST_SLURM_LIFE_S = 90,  /* a node that is not free by then is not waited for */
+    HOST_SLURM_LIFE_S = 90,  /* longest wait for Slurm to grant a node */
     HOST_TOKEN_LIFE_MAX_S = 86400
 };
 
-/* How a daemon is started on the host (D13). `so=ms` is manual; `so=tk` and
- * `so=tk:SECONDS` write a token for whoever starts it; the name `local` is another host on
- * this machine, `slurm` a node that Slurm gives us; everything else goes by ssh or PVM_RSH. To a
- * registered hoster only the command is said. */
+/* How the host's daemon is started. `so=ms` is manual; `so=tk` and `so=tk:SECONDS` write a join
+ * token. The name `local` is another host on this machine, and `slurm` a node from Slurm. All
+ * others use ssh or PVM_RSH, or a registered hoster. */
 enum host_starter {
     HOST_STARTER_SSH,
     HOST_STARTER_LOCAL,
     HOST_STARTER_MANUAL,
     HOST_STARTER_TOKEN,
-    HOST_STARTER_SLURM, /* a token, and a batch job that comes with it */
+    HOST_STARTER_SLURM, /* a batch job that joins with a token */
     HOST_STARTER_HOSTER
 };
 
 struct host_spec {
-    char *name;      /* as it stands in the host table */
+    char *name;      /* for the host table */
     char *login;     /* lo=  */
     char *daemon;    /* dx=  */
     char *path;      /* ep=  */
@@ -50,7 +47,7 @@ struct host_spec {
     int32_t speed;   /* sp=, 1000 by default */
     bool speed_given;
     uint32_t local_count; /* local:N asks for N more hosts of this machine; 0 = an ordinary host */
-    bool by_slurm;        /* slurm:N for as many nodes: then |local_count| counts these */
+    bool by_slurm;        /* slurm:N; |local_count| is then N */
     bool deferred;   /* & : remember, do not start */
     bool duplicate_allowed; /* $ : a second daemon on an address already in the machine */
 };
@@ -62,15 +59,14 @@ void host_spec_fini(struct host_spec *spec);
 int host_spec_copy(struct host_spec *copy, const struct host_spec *spec);
 /* A copy that lives as long as |arena|; NULL without memory. */
 const struct host_spec *host_spec_keep(struct arena *arena, const struct host_spec *spec);
-/* Fills what |spec| does not say from |from|: options only, not the name. 0, or -1 without
- * memory. */
+/* Copies the options that |spec| lacks from |from|. Returns 0, or -1 without memory. */
 int host_spec_inherit(struct host_spec *spec, const struct host_spec *from);
 /* The same name and the same options. */
 bool host_spec_equal(const struct host_spec *a, const struct host_spec *b);
-/* Where the option with which |word| begins, such as "lo=me", is kept; NULL: it is no string. */
+/* The field for the option in |word|, such as "lo=me"; NULL unless it is a string option. */
 char **host_spec_option(struct host_spec *spec, const char *word);
 enum host_starter host_spec_starter(const struct host_spec *spec);
-/* How long a token of this host is good; 0 = it is started otherwise, or that is no life. */
+/* The lifetime of this host's join token; 0 if it uses none or the value is invalid. */
 uint32_t host_spec_token_life_s(const struct host_spec *spec);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How a new daemon becomes a host: see the header. */
+/* Joins a virtual machine, or founds one. */
 #include "core/hosts/join.h"
 
 #include "base/mem.h"
@@ -9,7 +9,7 @@
 #include "core/hosts/member.h"
 #include "core/hosts/rejoin.h"
 
-/* In hundredths of dead_after: docs/faults.md, "Who leads". */
+/* In percent of dead_after; docs/faults.md explains the values. */
 enum { ELECTION_PERCENT = 68, ELECTION_SPREAD_PERCENT = 8, RESEND_PERCENT = 60 };
 enum { HELD_BYTES_MAX = 16 * 1024 * 1024 };
 
@@ -80,7 +80,7 @@ static void give_up(struct node *node, const char *why)
     node_stop(node, EXIT_STATUS_FAILED);
 }
 
-/* What is said again keeps the link busy: so the death of the welcomer is noticed. */
+/* Repeating it keeps the link busy, so the link notices if the welcomer dies. */
 static void say_ready(struct node *node)
 {
     struct message ready = {.type = DM_READY, .dm_ready = {.version = PROTOCOL_DAEMON_VERSION}};
@@ -110,7 +110,7 @@ void join_peer_down(struct node *node, uint64_t peer)
     } else if (peer == (joining->welcomer ? joining->welcomer : node->config.master_epoch)) {
         if (!joining->has_members)
             give_up(node, "the master is gone");
-        else /* its last command may have made us a host: then another replicates to us soon */
+        else /* its last command may have added us; then another host sends us the log soon */
             joining->until_ns = MIN_OF(joining->until_ns,
                                        node->now_ns + node->config.dead_after_ns / 2);
     }
@@ -205,7 +205,7 @@ void join_fini(struct node *node)
     }
 }
 
-/* The number that the table gives. */
+/* Adopts the host number from the table. */
 static int take_number(struct node *node, uint32_t number)
 {
     struct sender *own = sender_create(tid_of_daemon(number));
@@ -237,7 +237,7 @@ void join_done(struct node *node, const struct wire_host *info)
 
 /* ---- the founder ---- */
 
-/* What the hostfile says of the founder itself (HF-6). */
+/* Applies the founder's own options (HF-6). */
 static void read_hostfile(struct node *node)
 {
     const struct node_config *config = &node->config;
@@ -269,7 +269,7 @@ static void propose_self(struct node *node)
         node_fatal(node, "no memory to begin");
 }
 
-/* What is set here and not by a command is in the first snapshot, and so known to whoever comes. */
+/* The key and the hostfile are not set by commands; other hosts get them in the first snapshot. */
 void join_begin_founder(struct node *node)
 {
     node->config.random_bytes(node->config.random_context, node->hosts.psk, WIRE_KEY_BYTES);

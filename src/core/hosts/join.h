@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How a daemon becomes a host. A new one waits for the host that had it started, is welcomed, says
- * that it is ready, and is a host when the log says so: then it learns its number. The log comes to
- * it as to everybody, from a host of which the welcomer tells it (core/replicated/replicate.h). It
- * does not wait for ever: not for a welcome, and not long when the welcomer goes before the log
- * spoke (another master may have finished the adding; if not, it starts another daemon). The
- * founder begins a log of its own. The master's side: core/hosts/add.h; who comes back:
- * core/hosts/rejoin.h.
- */
+/* How a daemon becomes a host. The founder starts a log of its own. Any other daemon waits for
+ * DM_WELCOME from the master (its welcomer) and replies with DM_READY. The welcomer names the
+ * parent that will replicate the log to it (core/replicated/replicate.h). The daemon is a host, and
+ * learns its number, when it applies the entry that adds it.
+ *
+ * It stops if that takes too long. If the welcomer disappears it waits only briefly: the next
+ * master either commits the entry or starts another daemon. See also core/hosts/add.h and
+ * core/hosts/rejoin.h. */
 #ifndef CORE_HOSTS_JOIN_H
 #define CORE_HOSTS_JOIN_H
 
@@ -23,11 +22,11 @@ struct message;
 
 /* A part of struct node. */
 struct joining {
-    uint64_t welcomer; /* epoch of who sent DM_WELCOME; 0 = nobody yet */
-    bool has_members;  /* DM_MEMBERS came: there are others than the welcomer */
-    struct list held;  /* what they said to the host that we are not yet: struct held_message */
+    uint64_t welcomer; /* epoch of the sender of DM_WELCOME; 0 = none yet */
+    bool has_members;  /* DM_MEMBERS has arrived */
+    struct list held;  /* struct held_message: see join_hold() */
     size_t held_bytes;
-    uint64_t until_ns; /* give up then */
+    uint64_t until_ns; /* when to give up */
 };
 
 /* EVENT_START of a new host, of a founder. */
@@ -37,17 +36,17 @@ void join_begin_founder(struct node *node);
 void join_welcome(struct node *node, uint64_t peer, const struct message *message);
 /* DM_MEMBERS. */
 void join_members(struct node *node, uint64_t peer, const struct message *message);
-/* |peer| may know before us that we are a host, and speak to us as to one: keeps what it said until
- * we know too. False: that is not so. */
+/* Stores a message from a peer that learned of our join before we did. Returns false if this daemon
+ * is not joining or does not expect |peer|. */
 bool join_hold(struct node *node, uint64_t peer, struct slice bytes);
-/* Takes the first that was kept, once we are a host; the caller drops it. False: none. */
+/* After the join, takes the oldest stored message; the caller drops it. False if there is none. */
 bool join_next_held(struct node *node, uint64_t *peer, struct slice *bytes);
 void join_fini(struct node *node);
-/* A command of the log made us a host. */
+/* Completes the join. Call when the log adds this host. */
 void join_done(struct node *node, const struct wire_host *info);
-/* A link that is needed for joining is dead. */
+/* Handles a lost link during the join. */
 void join_peer_down(struct node *node, uint64_t peer);
-/* Something is late. */
+/* Repeats DM_READY or DM_REJOIN, or gives up. */
 void join_timer(struct node *node);
 
 #endif

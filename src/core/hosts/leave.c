@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Hosts that go in order: see the header. */
+/* Removes hosts in an orderly way, and transfers leadership if the master is one of them. */
 #include "core/hosts/leave.h"
 
 #include "base/mem.h"
@@ -53,7 +53,7 @@ bool leave_wants(const struct node *node, uint64_t epoch)
     return false;
 }
 
-/* Those that are still in the table. */
+/* Lists the numbers of the hosts that are still in the table. */
 static size_t numbers_of(const struct node *node, const struct leave *leave, uint32_t *numbers)
 {
     size_t count = 0;
@@ -83,7 +83,7 @@ static bool somebody_stays(const struct node *node)
     return false;
 }
 
-/* This host is not deleted after all. Results that are good and epochs are in one order. */
+/* Takes this host out of |leave|. The epochs are in the order of the successful results. */
 static void refuse_own(const struct node *node, struct leave *leave)
 {
     size_t at = 0;
@@ -100,7 +100,7 @@ static void refuse_own(const struct node *node, struct leave *leave)
     }
 }
 
-/* To a voter that stays. Proposals fail until that is done or has failed. */
+/* Picks a voter that stays. Proposals fail until the transfer has succeeded or failed. */
 static void give_away(struct node *node)
 {
     const struct log_voters *voters = log_voters(node->log);
@@ -119,7 +119,7 @@ static void give_away(struct node *node)
     }
 }
 
-/* The transfer target is to go too, and does not take the place. */
+/* The transfer target is leaving too and will not take over. */
 static void keep_place(struct node *node)
 {
     log_transfer_cancel(node->log);
@@ -135,7 +135,7 @@ static void propose(struct node *node, struct leave *leave, const uint32_t *numb
         (struct wire_i32s){.count = leave->result_count, .items = leave->results};
     leave->index =
         member_propose_removal(node, numbers, count, leave->reason, id, id ? &answer : NULL);
-    if (!leave->index && id) /* the asker was told to ask again */
+    if (!leave->index && id) /* the requester has been told to retry */
         leave_destroy(leave);
 }
 
@@ -156,8 +156,8 @@ static void advance(struct node *node, struct leave *leave)
         propose(node, leave, numbers, count);
 }
 
-/* Several requests may delete all hosts together, or the others may have failed meanwhile. Then
- * this one is the last to go, if it says so itself; who asked for its deletion is refused. */
+/* No other host may stay, if several requests together delete all or the rest have failed. A
+ * request to delete this host is then refused; if it leaves by itself, it does so last. */
 void leave_run(struct node *node)
 {
     const bool is_to_go = leave_wants(node, node->config.epoch);
@@ -187,7 +187,7 @@ void leave_master_ended(struct node *node)
     node->lead.transfer_target = 0;
 }
 
-/* ---- at the one who goes ---- */
+/* ---- at the leaving host ---- */
 
 static void say_goodbye(struct node *node, uint64_t master)
 {
@@ -213,7 +213,7 @@ bool leave_is_done(struct node *node)
     if (!node->log || node->hosts.count <= 1 || !node->detect)
         return true;
     if (node->halting.told && !peer_find(node, node->halting.told))
-        return true; /* it let us go */
+        return true; /* the master has removed us */
     if (log_is_leader(node->log))
         hand_over(node);
     else if (master && master != node->halting.told)

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Hosts that go in order, because they were deleted (API-11) or say goodbye: the master takes their
- * vote first, so that those who stay can decide without them, then removes them by one command. The
- * master itself gives its place away before: to somebody who stays, and the next master, asked
- * again, removes it. When nobody stays the master does, and who deletes it is refused. A host that
- * is about to go takes no master's place; the master learns why by its goodbye, and looks further.
- */
+/* Orderly removal of hosts that are deleted (API-11) or send DM_GOODBYE. The master first takes
+ * them out of the voters, so that the rest keep a majority, and then removes them with one command.
+ *
+ * A master that must leave first transfers leadership to a voter that stays, and the next master
+ * removes it. If no other host stays, its deletion is refused. A host that is leaving ignores a
+ * transfer; its goodbye makes the master pick another target. */
 #ifndef CORE_HOSTS_LEAVE_H
 #define CORE_HOSTS_LEAVE_H
 
@@ -13,10 +12,10 @@
 
 struct message;
 
-/* A part of what the master has under way. */
+/* One removal in progress at the master. */
 struct leave {
-    struct list link;       /* in node->lead.leaving */
-    struct command_id id;   /* who asked; .asker 0 = they say so themselves */
+    struct list link;       /* in node->leaving.all */
+    struct command_id id;   /* the request; .asker is 0 after a goodbye */
     int32_t reason;
     uint64_t *epochs;
     size_t count;
@@ -25,22 +24,23 @@ struct leave {
     uint64_t index;         /* of the command, 0 = not yet */
 };
 
-/* These hosts are to go; |results| is the answer when |id| has an asker. 0, -1 without memory. */
+/* Starts removing the hosts |epochs|. |results| becomes the answer to request |id|, if it has an
+ * asker. Copies both arrays. Returns 0, or -1 without memory. */
 int leave_begin(struct node *node, const struct command_id *id, int32_t reason,
                 const uint64_t *epochs, size_t count, const int32_t *results, size_t result_count);
-/* |epoch| is among those who go. */
+/* True if |epoch| is being removed. */
 bool leave_wants(const struct node *node, uint64_t epoch);
-/* One step further with all of them. */
+/* Advances all removals. The master calls it in every step. */
 void leave_run(struct node *node);
 void leave_master_ended(struct node *node);
 void leave_fini(struct node *node);
 
-/* ---- at the one who goes by itself (core/hosts/halt.c) ---- */
+/* ---- at the leaving host (core/hosts/halt.c) ---- */
 
-/* Says goodbye to the master, gives the place away when it is one itself; true = nobody is left
- * to whom this host would have to say it, or it was let go. */
+/* Sends the goodbye, or transfers leadership first. Returns true once the master has dropped the
+ * link, or if there is no other host. */
 bool leave_is_done(struct node *node);
-/* There is another master: it is told again. */
+/* Makes leave_is_done() send the goodbye again, to the new master. */
 void leave_master_changed(struct node *node);
 
 #endif

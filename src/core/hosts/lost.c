@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Keys of removed hosts: see the header. */
+/* A bounded list of the keys of removed hosts. */
 #include "core/hosts/lost.h"
 
 #include <string.h>

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Hosts that were removed while they may have been out of reach: their public keys, by which they
- * may call again. One that failed may ask to join as a new host (decision D12,
- * core/hosts/rejoin.h), one that was deleted is told to end. Part of the state of the log. The
- * voters keep a link to each that carries nothing else (PEER_LOST in core/hosts/member.h).
- */
+/* The public keys of hosts that may have missed their removal. When such a host makes contact, a
+ * failed one may rejoin (core/hosts/rejoin.h) and a deleted one is ordered to halt. The list is
+ * replicated. Voters accept a link from each, for that purpose only (PEER_LOST in
+ * core/hosts/member.h). */
 #ifndef CORE_HOSTS_LOST_H
 #define CORE_HOSTS_LOST_H
 
@@ -19,12 +17,12 @@ struct lost {
     size_t count;
 };
 
-/* Remembers the host; the oldest of too many is forgotten. */
+/* Adds a host; |reason| is an enum removal_reason. A full list drops its oldest entry. */
 void lost_note(struct lost *lost, uint64_t epoch, const struct wire_key *key, int32_t reason);
-/* A host with this key is in the table: it is lost no more. */
+/* Removes the entry with |key|, whose daemon is in the host table again. */
 void lost_forget_key(struct lost *lost, const struct wire_key *key);
 const struct wire_lost *lost_find(const struct lost *lost, uint64_t epoch);
-/* Takes a list out of a snapshot; more than there may be are left out. */
+/* Replaces the list with at most LOST_MAX entries of a snapshot. */
 void lost_restore(struct lost *lost, const struct wire_lost_list *list);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a master does, and who is one: see the header. */
+/* Tracks which host is master, removes failed hosts and changes the voters. */
 #include "core/hosts/master.h"
 
 #include "core/hosts/add.h"
@@ -32,7 +32,7 @@ void master_fini(struct node *node)
     hostfile_fini(&node->lead.hostfile);
 }
 
-/* ---- who is ---- */
+/* ---- the role ---- */
 
 bool node_is_master(const struct node *node)
 {
@@ -49,13 +49,13 @@ uint64_t node_master(const struct node *node)
         return 0;
     if (node->master == node->config.epoch)
         return node_is_master(node) ? node->master : 0;
-    /* A voter knows of an election; the others hear what came of it. */
+    /* A voter knows of an election before its result is applied. */
     if (log_is_voter(node->log, node->config.epoch) && log_leader(node->log) != node->master)
         return 0;
     return node->master;
 }
 
-/* Another master has it from the state of the log; its lines were complained of long ago. */
+/* A later master parses the replicated text. The founder has already logged its invalid lines. */
 static void read_hostfile(struct node *node)
 {
     struct hostfile *hostfile = &node->lead.hostfile;
@@ -114,7 +114,7 @@ static void look_who_leads(struct node *node)
     leave_master_changed(node);
 }
 
-/* ---- who is to go ---- */
+/* ---- removing failed hosts ---- */
 
 void master_mark_for_removal(struct node *node, uint64_t epoch, bool is_marked_for_removal)
 {
@@ -125,7 +125,7 @@ void master_mark_for_removal(struct node *node, uint64_t epoch, bool is_marked_f
     node->lead.has_marked_hosts |= is_marked_for_removal;
 }
 
-/* All of them in one command; once in each term, for what is proposed may be lost with the term. */
+/* Proposes one command for all. It repeats that in each term, since a proposal may be lost. */
 static void remove_marked(struct node *node)
 {
     uint32_t *numbers = arena_calloc(&node->scratch, node->peers.count, sizeof(*numbers));
@@ -140,7 +140,7 @@ static void remove_marked(struct node *node)
             numbers[count++] = host->info.number;
     }
     if (count && !member_propose_removal(node, numbers, count, REMOVAL_FAILED, NULL, NULL)) {
-        node->lead.has_marked_hosts = true; /* at the next step */
+        node->lead.has_marked_hosts = true; /* retry in the next step */
         return;
     }
     for (size_t i = 0; i < count; i++)
@@ -148,9 +148,9 @@ static void remove_marked(struct node *node)
             node->master_term;
 }
 
-/* ---- who votes ---- */
+/* ---- choosing voters ---- */
 
-/* The leader itself gives its place away first, and its vote is taken by the next one. */
+/* A leaving leader keeps its vote; its successor takes it away. */
 static bool stays(const void *context, uint64_t epoch)
 {
     const struct node *node = context;
@@ -175,8 +175,9 @@ static bool a_voter_is_silent(const struct node *node)
     return false;
 }
 
-/* Who is sent entries by another must be asked first. While a voter is silent nobody new votes: he
- * would have to say that he has not heard of it either, and he has only just begun to listen. */
+/* The leader must ask a host that has another parent for its progress. It adds no voter while one
+ * is silent: the verdict needs each voter's record of when that host was last heard, and a new
+ * voter has none. */
 static bool is_caught_up(const void *context, uint64_t epoch)
 {
     const struct node *node = context;
@@ -186,7 +187,7 @@ static bool is_caught_up(const void *context, uint64_t epoch)
         return false;
     if (log_is_caught_up(node->log, epoch))
         return true;
-    (void)log_follower_ask(node->log, epoch); /* without memory: at another step */
+    (void)log_follower_ask(node->log, epoch); /* without memory: retried in a later step */
     return false;
 }
 

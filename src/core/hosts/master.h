@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What the daemon that leads the log does for all: removes the dead, chooses the voters, works on
- * requests to add and delete hosts. It begins when the first command of its term was applied here
- * (then it has everything that was committed before), and ends when the log says so. Whatever it
- * had under way is then dropped: who asked asks the next one (core/replicated/command.h).
- */
+/* The master's duties: it removes failed hosts, chooses the voters, adds and deletes hosts, and
+ * decides barriers. The log's leader becomes master when it has applied the first command of its
+ * term, and so all earlier ones. When it loses leadership it drops its unfinished work, and the
+ * requesters ask the next master (core/replicated/command.h). */
 #ifndef CORE_HOSTS_MASTER_H
 #define CORE_HOSTS_MASTER_H
 
@@ -34,13 +32,15 @@ struct master_state {
 
 void master_init(struct master_state *lead);
 void master_fini(struct node *node);
-/* After commands were applied: begins, ends, tells everybody here who is master now, and does what
- * a master has to do. In every step, until nothing more is applied. */
+/* Starts or ends this daemon's role, announces a new master to the rest of the node, and performs
+ * the duties. Call in every step, each time commands have been applied. */
 void master_run(struct node *node);
 void master_timer(struct node *node, struct timer *timer);
-/* |epoch| is dead, or (false) lives after all: the master removes it, this one or the next. */
+/* Marks or unmarks host |epoch| as failed. This daemon removes marked hosts whenever it is
+ * master. */
 void master_mark_for_removal(struct node *node, uint64_t epoch, bool is_marked_for_removal);
-/* The table or the voters changed: who is sent entries, watched, known as lost. */
+/* Updates replication, the detector and the links to removed hosts. Every daemon calls it when the
+ * host table or the voters change. */
 void master_members_changed(struct node *node);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who is in the virtual machine: see the header. */
+/* Keeps the peers in step with the host table and drives the log. */
 #include "core/hosts/member.h"
 
 #include "base/hash.h"
@@ -51,7 +51,7 @@ void peer_destroy(struct node *node, struct peer *peer)
     mem_free(peer);
 }
 
-/* With |psk|, the key |peer->psk_epoch| of the virtual machine, or NULL without one. */
+/* psk| is the virtual machine's key of |peer->psk_epoch|, or NULL. */
 static void tell_mesh(struct node *node, const struct peer *peer, const struct wire_host *info,
                       uint64_t self, const uint8_t *psk)
 {
@@ -166,7 +166,7 @@ void member_sync_lost(struct node *node)
     }
 }
 
-/* ---- what a change of the table means ---- */
+/* ---- changes of the host table ---- */
 
 static const char *removal_words(int32_t reason)
 {
@@ -183,9 +183,8 @@ static void forget_host_counts(struct node *node, uint32_t number)
         sender_forget_host(TASK_OF(pos)->sender, number);
 }
 
-/* The voters tell a deleted host to halt, and it has a little time to say goodbye. They say no
- * goodbye to a host that may not know of its removal: it could not call again
- * (core/hosts/suspend.h). */
+/* Voters order a deleted host to halt and wait briefly for its goodbye. A host that may not know of
+ * its removal gets no goodbye on the link, or it could not connect again (core/hosts/suspend.h). */
 static void part_from(struct node *node, uint64_t epoch, int32_t reason)
 {
     struct peer *peer = peer_find(node, epoch);
@@ -203,8 +202,7 @@ static void part_from(struct node *node, uint64_t epoch, int32_t reason)
     node_send(node, epoch, &halt);
 }
 
-/* The host is out of the table already: what waits for it ends, then its tasks' watchers are
- * told. */
+/* The host has left the table. Ends the requests that wait for it, then notifies watchers. */
 static void host_gone(struct node *node, const struct host *host, int32_t reason)
 {
     uint64_t epoch = host->info.epoch;
@@ -226,7 +224,7 @@ static void host_gone(struct node *node, const struct host *host, int32_t reason
     notify_host_gone(node, host);
     notify_forget_peer(node, epoch);
     forget_host_counts(node, host->info.number);
-    /* Who was deleted is still to learn it, from whoever replicates to it. */
+    /* A deleted host must still receive this entry from its parent. */
     if (log_is_leader(node->log) || reason == REMOVAL_FAILED)
         log_follower_remove(node->log, epoch);
 }
@@ -239,8 +237,8 @@ static void host_came(struct node *node, const struct wire_host *info)
         join_done(node, info);
 }
 
-/* After a snapshot both lists have hosts, and what the lost ones owed may be asked of new ones: so
- * these can be spoken to first. */
+/* A snapshot may both add and remove hosts. The new ones become peers first, because requests to
+ * the removed ones may be redirected to them. */
 static void table_changed(struct node *node, const struct hosts_change *change)
 {
     LIST_EACH(pos, following, &change->added)
@@ -249,7 +247,7 @@ static void table_changed(struct node *node, const struct hosts_change *change)
         host_gone(node, HOST_OF(pos), change->reason);
     LIST_EACH(pos, following, &change->added)
         host_came(node, &HOST_ADDED(pos)->info);
-    if (!list_is_empty(&change->removed)) { /* the key is another one */
+    if (!list_is_empty(&change->removed)) { /* the key has changed */
         HOSTS_EACH(pos, following, &node->hosts)
             sync_peer(node, &HOST_OF(pos)->info);
     }
@@ -284,7 +282,7 @@ static int apply_entry(struct node *node, const struct log_entry *entry)
     struct hosts_change change;
     if (!entry->command) {
         node->members_changed = true;
-        return 0; /* of the log itself: who votes */
+        return 0; /* a change of voters */
     }
     if (message_decode(entry->command, entry->length, &node->scratch, &command) < 0)
         return -1;
@@ -352,8 +350,8 @@ static void settle(struct node *node)
                                   log_next_committed(node->log, &entry)));
 }
 
-/* The log asks again and again, and a link keeps all it is given: in an outage of hours the
- * questions would pile up. They are asked anew when the link is up (member_peer_up()). */
+/* The log retries, and a link queues everything, so a long outage would pile up messages.
+ * member_peer_up() makes the log send them again. */
 static void send_for_log(struct node *node, uint64_t to, const struct message *message)
 {
     const struct peer *peer = peer_find(node, to);
@@ -399,7 +397,7 @@ uint64_t member_propose_removal(struct node *node, const uint32_t *numbers, size
                               sizeof(remove->psk.bytes));
     uint64_t index = id ? command_append(node, id, &command, answer)
                         : member_propose(node, &command);
-    /* Those who leave are not told the new key (D6). */
+    /* Removed hosts must not receive the new key (docs/decisions/0003). */
     for (size_t i = 0; index && i < count; i++) {
         const struct host *host = host_by_number(&node->hosts, numbers[i]);
         if (host)
@@ -411,11 +409,11 @@ uint64_t member_propose_removal(struct node *node, const uint32_t *numbers, size
 
 void member_log_message(struct node *node, uint64_t peer, const struct message *message)
 {
-    /* Who asks to come back is still known under its old name to those it asks: what they tell that
-     * one is not for the new one, who remembers no vote and no entry. */
+    /* Hosts still know a rejoining daemon by its old epoch. Messages to that epoch must not reach
+     * the new node, which has lost its log and votes. */
     const bool is_stranger = node->state == NODE_JOINING && node->joining.welcomer != peer &&
                              !node->joining.has_members;
-    /* Who goes takes no place over: the leader hears of it by the goodbye. */
+    /* A halting host does not take over. The leader learns that from its goodbye. */
     if (message->type == DM_TAKE_OVER && node->state == NODE_HALTING)
         return;
     /* A new host does not give up while a long snapshot is arriving. */
@@ -433,7 +431,7 @@ void member_peer_up(struct node *node, const struct event *event)
     struct peer *peer = peer_find(node, event->peer);
     if (!peer)
         return;
-    /* What was said before the link stood for the first time is on its way. */
+    /* Messages sent before the link first came up were queued, not lost. */
     const bool lost_something = peer->is_down || peer->was_up;
     peer->is_down = false;
     peer->was_up = true;
@@ -444,14 +442,14 @@ void member_peer_up(struct node *node, const struct event *event)
     commands_peer_up(node, event->peer);
 }
 
-/* A dead link alone removes no host: that is the detector's business. */
+/* A lost link does not remove a host; only the detector does. */
 void member_peer_down(struct node *node, const struct event *event)
 {
     struct peer *peer = peer_find(node, event->peer);
     const struct host *host = host_by_epoch(&node->hosts, event->peer);
     if (!peer)
         return;
-    if (peer->role == PEER_LOST) { /* it found another, or died: our answer is for nobody */
+    if (peer->role == PEER_LOST) { /* it has died or found another voter: drop our reply */
         peer_remove(node, event->peer, false);
         member_sync_lost(node);
         return;
@@ -459,7 +457,7 @@ void member_peer_down(struct node *node, const struct event *event)
     node_log(node, LOG_LEVEL_INFO, "host \"%s\": link lost, %s", host ? host->info.name : "?",
              event->text ? event->text : "no reason given");
     peer->is_down = true;
-    node->members_changed |= peer->role == PEER_PARTING; /* it is among the lost from now on */
+    node->members_changed |= peer->role == PEER_PARTING; /* it becomes a PEER_LOST */
     if (peer->role == PEER_PARTING || halt_is_for_all(node) ||
         (node->state == NODE_HALTING && node->halting.told == event->peer))
         peer_remove(node, event->peer, false);
@@ -480,7 +478,7 @@ void member_goodbye(struct node *node, uint64_t epoch, const struct message *mes
     if (!peer)
         return;
     if (peer->role == PEER_PARTING || halt_is_for_all(node))
-        peer_remove(node, epoch, true); /* it waits until its word has arrived */
+        peer_remove(node, epoch, true); /* our goodbye lets it stop */
     else if (node_is_master(node) && host && !leave_wants(node, epoch) &&
              leave_begin(node, &nobody, REMOVAL_LEFT, &epoch, 1, NULL, 0) < 0)
         node_fatal(node, "no memory to remove a host");
@@ -491,5 +489,5 @@ void member_peer_timer(struct node *node, struct timer *timer)
     struct peer *peer = CONTAINER_OF(timer, struct peer, timer);
     peer_remove(node, peer->epoch, !lost_find(&node->lost, peer->epoch));
     if (node->log)
-        member_sync_lost(node); /* it said no goodbye: perhaps it comes back, and does not know */
+        member_sync_lost(node); /* without a goodbye it may not know of its removal */
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Leaving and coming back: see the header. */
+/* Both sides of DM_REJOIN. */
 #include "core/hosts/rejoin.h"
 
 #include "core/hosts/add.h"
@@ -13,7 +13,7 @@
 
 enum { REJOIN_MASTERS_MAX = 32, REJOIN_LATER = 1 };
 
-/* ---- at the one who is lost ---- */
+/* ---- at the removed host ---- */
 
 void rejoin_lost(struct node *node)
 {
@@ -57,7 +57,7 @@ static void say_lost(struct node *node, uint64_t to)
     node_send(node, to, &message);
 }
 
-/* Those who are not asked may call. */
+/* Hosts that we do not ask become peers too, because they may contact us. */
 static void reach(struct node *node, const struct rejoin_host *host)
 {
     if (!peer_find(node, host->info.epoch) &&
@@ -108,7 +108,7 @@ static void forget_peers(struct node *node)
         peer_remove(node, node->rejoin->hosts[i].info.epoch, true);
 }
 
-/* It may have been given up before the other knew us as lost: begin anew. */
+/* The link may have failed because the peer had not applied our removal yet. */
 void rejoin_peer_down(struct node *node, uint64_t peer)
 {
     peer_remove(node, peer, false);
@@ -116,7 +116,7 @@ void rejoin_peer_down(struct node *node, uint64_t peer)
         node->rejoin->accepted_by = 0; /* the timer asks again */
 }
 
-/* From now on the link is that of a new host. */
+/* Replaces all links with one under the new epoch. */
 static void accepted(struct node *node, uint64_t peer)
 {
     const struct rejoin_host *host = rejoin_find(node, peer);
@@ -165,7 +165,7 @@ void rejoined_message(struct node *node, uint64_t peer, const struct message *me
     }
 }
 
-/* ---- a new node in the place of the lost one ---- */
+/* ---- the new node ---- */
 
 static int keep_hosts(struct node *node, const struct node *old)
 {
@@ -209,7 +209,7 @@ struct node *node_rejoin(struct node *old)
     return node;
 }
 
-/* ---- at one who stayed ---- */
+/* ---- at a remaining host ---- */
 
 static void answer(struct node *node, uint64_t peer, int32_t status, const char *error)
 {

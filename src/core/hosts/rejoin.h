@@ -1,23 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Coming back (decision D12). A host that was removed as failed, and lives, learns that it is none
- * any more (core/hosts/suspend.h): it ends all that acts here and asks to join again as a new host.
- * It knows the voters of before, they know its public key (core/hosts/lost.h); that, and nothing
- * secret, is what lets it in.
+/* Rejoining (docs/decisions/0046). A live daemon that learns that it was removed as failed
+ * (core/hosts/suspend.h) ends its tasks and asks to join as a new host. It knows the old voters,
+ * and they authenticate it by its public key (core/hosts/lost.h).
  *
- * It asks all voters (DM_REJOIN); the one that leads says yes and sends a welcome like to any new
- * host, the others name the master or say: later. The links of the asking carry the epoch of
- * before, those of the welcome the new one.
- */
+ * It sends DM_REJOIN to all of them. The master accepts and welcomes it like any new host; the
+ * others name the master or tell it to retry. The request uses the old epoch, and the welcome the
+ * new one. The daemon stops if it is refused, or after REJOIN_NS. */
 #ifndef CORE_HOSTS_REJOIN_H
 #define CORE_HOSTS_REJOIN_H
 
 #include "core/state.h"
 
-/* A host of before, or a master named since. */
+/* A host of the old table, or a master named in a reply. */
 struct rejoin_host {
     struct wire_host info;
-    bool is_asked; /* it voted, or leads: the others may only tell us something */
+    bool is_asked; /* it gets DM_REJOIN; the others may only contact us */
 };
 
 /* The daemon of a removed host remembers its virtual machine, so that it can join again. */
@@ -27,17 +24,17 @@ struct rejoin {
     size_t count;
     size_t capacity;
     uint64_t until_ns;
-    uint64_t accepted_by;      /* 0 = nobody did */
+    uint64_t accepted_by;      /* the master's epoch; 0 = not accepted yet */
 };
 
-/* This host was removed as failed: EFFECT_REJOIN. */
+/* Emits EFFECT_REJOIN, because this host was removed as failed. */
 void rejoin_lost(struct node *node);
 /* EVENT_START of a node made by node_rejoin(). */
 void rejoin_begin(struct node *node);
 void rejoin_timer(struct node *node);
-/* The link to one that was asked, or that accepted, is dead. */
+/* Drops |peer| after its link was lost; the timer asks it again. */
 void rejoin_peer_down(struct node *node, uint64_t peer);
-/* What its peers call this daemon now. */
+/* The epoch by which the peers know this daemon now. */
 uint64_t rejoin_known_as(const struct node *node);
 /* DM_REJOINED. */
 void rejoined_message(struct node *node, uint64_t peer, const struct message *message);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A host without a majority: see the header. */
+/* Suspends a host without a majority, and resumes or stops it. */
 #include "core/hosts/suspend.h"
 
 #include "core/hosts/halt.h"
 #include "core/hosts/member.h"
 #include "core/hosts/rejoin.h"
 
-enum { PROBES_MAX = 64 /* in a time of dead_after */ };
+enum { PROBES_MAX = 64 /* in each period of dead_after */ };
 
 void suspension_init(struct suspension *suspension)
 {
@@ -19,7 +19,7 @@ static double seconds_of(uint64_t ns)
     return (double)ns / (double)NODE_SECOND;
 }
 
-/* A voter that has removed this host knows it without a key of the virtual machine alone. */
+/* A voter that has removed this host accepts it only without the virtual machine's key. */
 static void accept_bare_link(struct node *node, uint64_t peer, bool accept)
 {
     struct effect *effect = node_effect(node, EFFECT_PEER_BARE);
@@ -36,7 +36,7 @@ static void accept_bare_links(struct node *node, bool accept)
     }
 }
 
-/* ---- standing still ---- */
+/* ---- suspending ---- */
 
 void suspend_tell_task(struct node *node, const struct task *task)
 {
@@ -58,8 +58,8 @@ static void tell_tasks(struct node *node)
         suspend_tell_task(node, TASK_OF(pos));
 }
 
-/* Some host that did not vote may do so now, and know that this host was removed. The message does
- * not matter: a voter tells it to any removed host that speaks as if it were one. */
+/* Any host may have become a voter and know that this one was removed. A voter answers any note
+ * from a removed host with DM_REMOVED. */
 static void probe_hosts(struct node *node)
 {
     struct suspension *suspension = &node->suspension;
@@ -144,7 +144,7 @@ void suspend_run(struct node *node)
         .wait = suspension->number, .lane = COMMAND_SHORT, .finish = returned};
     const struct message request = {.type = CMD_RETURN,
                                     .cmd_return = {.epoch = node->config.epoch}};
-    suspension->has_asked = command_ask(node, &ask, &request) == 0; /* else at another step */
+    suspension->has_asked = command_ask(node, &ask, &request) == 0; /* else retry later */
 }
 
 void return_work(struct node *node, const struct command_id *id, const struct message *request)
@@ -154,7 +154,7 @@ void return_work(struct node *node, const struct command_id *id, const struct me
         command_append(node, id, request, NULL);
 }
 
-/* It is a host at this index, so what was found against it in earlier terms is void. */
+/* The host is a member at this index, which cancels verdicts of earlier terms. */
 void return_apply(struct node *node, const struct message *command)
 {
     struct peer *peer = peer_find(node, command->cmd_return.epoch);
@@ -162,7 +162,7 @@ void return_apply(struct node *node, const struct message *command)
         peer->is_marked_for_removal = false;
 }
 
-/* ---- the end ---- */
+/* ---- giving up ---- */
 
 static uint64_t is_not_dead(const void *context, uint64_t epoch)
 {
@@ -181,7 +181,7 @@ static bool is_last_host(const struct node *node)
     return true;
 }
 
-/* Hosts that do not vote get few death notices, and would wait for the dead. */
+/* Hosts that do not vote get few death notices, and would keep waiting for dead voters. */
 static void tell_dead_voters(struct node *node)
 {
     for (size_t i = 0; i < node->peers.count; i++) {
@@ -224,7 +224,7 @@ void suspend_host_dead(struct node *node)
         tell_dead_voters(node);
 }
 
-/* Hosts that know of newer voters have had dead_after to say so. */
+/* Any host that knows of newer voters has had dead_after to reply. */
 void suspend_timer(struct node *node, struct timer *timer)
 {
     (void)timer;

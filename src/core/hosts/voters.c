@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who should vote: see the header. */
+/* The rule for choosing voters. */
 #include "core/hosts/voters.h"
 
 #include <string.h>
