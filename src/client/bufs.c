@@ -60,7 +60,7 @@ void bufs_release(struct client *client, struct msg *msg)
     msg_destroy(msg);
 }
 
-/* CST-4: what is asked for, and what the buffer then carries. */
+/* Maps PvmDataDefault and the others to the encoding that a buffer carries (CST-4). */
 static int bufs_encoding(const struct client *client, int encoding, uint32_t *wire)
 {
     switch (encoding) {
@@ -183,7 +183,7 @@ int client_getrbuf(const struct client *client)
     return client->thread->receive_mid;
 }
 
-/* What pieces in place hold is counted only at the receiver (API-41). */
+/* An in-place buffer reports length 0 to its sender (API-41). */
 static int bufs_length(const struct msg *msg)
 {
     return msg->encoding == ENCODING_IN_PLACE ? 0 : (int)msg->length;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Groups of which this task is a member: who is in them is kept here, and asked no more. Of a
- * frozen one (GRP-5) it stays as it was until this task leaves, also when others did before.
- */
+/* Caches the members of the groups to which this task belongs. The entry of a frozen group (GRP-5)
+ * stays unchanged until this task leaves, even if others leave first. */
 #include "base/mem.h"
 #include "client/state.h"
 
@@ -58,7 +56,7 @@ void client_keep_group(struct client *client, const struct wire_group_info *info
     kept->info = *info;
     kept->info.name = arena_strndup(&kept->memory, info->name, strlen(info->name));
     uint32_t *tids = arena_calloc(&kept->memory, info->tids.count, sizeof(*tids));
-    if (!kept->info.name || !tids) { /* then it is asked again */
+    if (!kept->info.name || !tids) { /* the next call asks the daemon again */
         list_remove(&kept->link);
         arena_fini(&kept->memory);
         mem_free(kept);

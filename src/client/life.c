@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Birth, enrolment and end of the library of one task; error texts; the data signature of this
- * machine. */
+/* Creates, enrols and destroys a client. Also has the error texts and the data signature. */
 #include "base/mem.h"
 #include "client/state.h"
 

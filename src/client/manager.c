@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Requests that the resource manager answers in the daemon's place (PLG-3): the same question as an
- * ordinary message, the same answer out of one. Who ends without an answer is as if it had never
- * been there: the request goes to the daemon.
- */
+/* Translates requests into messages for the resource manager, and its replies into answers
+ * (PLG-3). */
 #include "client/manager.h"
 
 #include "client/state.h"
@@ -11,7 +8,7 @@
 
 #include <string.h>
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
 static void write_nothing(struct wr *wr, const struct message *request)
 {
@@ -57,8 +54,8 @@ static void write_spawn(struct wr *wr, const struct message *request)
 
 /* ---- answers ---- */
 
-/* A count, or an error in its place. The list that follows lies in |arena|; NULL: an error, or it
- * cannot be. */
+/* Reads a count and allocates that many items in |arena|. Returns NULL if the count is invalid or
+ * is an error code, which goes to *status. */
 static void *read_count(struct rd *rd, struct arena *arena, size_t item_bytes, size_t size_bytes,
                         size_t *count, int32_t *status)
 {
@@ -117,7 +114,7 @@ static void read_tasks(struct rd *rd, struct arena *arena, struct message *answe
     list->tasks.items = items;
 }
 
-/* A count, a number that says nothing, then for each host its tid or an error, and the rest. */
+/* A count, an unused number, then for each host its tid or an error, and its description. */
 static void read_added(struct rd *rd, struct arena *arena, struct message *answer)
 {
     struct wire_tm_added *added = &answer->tm_added;
@@ -155,7 +152,7 @@ static void read_spawned(struct rd *rd, struct arena *arena, struct message *ans
     answer->tm_spawned.tids = read_ints(rd, arena, &answer->tm_spawned.status);
 }
 
-/* ---- which ---- */
+/* ---- the table ---- */
 
 static const struct rule {
     enum message_type question;
@@ -224,6 +221,6 @@ bool manager_read(const struct msg *msg, int wait, struct arena *arena, struct m
     struct rd rd = rd_init(bytes, msg->length);
     *answer = (struct message){.type = rule->answer};
     rule->read(&rd, arena, answer);
-    answer->tm_done.wait = (uint32_t)wait; /* the first field of all */
+    answer->tm_done.wait = (uint32_t)wait; /* every answer begins with this field */
     return rd_ok(&rd);
 }

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The resource manager in the daemon's place (PLG-3), for client/request.c: which requests it
- * answers, how they are asked as messages, how the answers read.
- */
+/* Lets request.c send some requests to the resource manager instead of the daemon (PLG-3). If the
+ * manager ends without answering, request.c resends them to the daemon. */
 #ifndef CLIENT_MANAGER_H
 #define CLIENT_MANAGER_H
 
@@ -11,11 +9,11 @@
 
 struct client;
 
-/* Who answers requests of |type|: the manager's tid, or 0 = the daemon. */
+/* Returns the manager's tid if it answers requests of |type|, else 0. */
 int manager_of(const struct client *client, enum message_type type);
-/* Sends |request| to the manager, as number |wait|, and has its end told. 0 or an error. */
+/* Sends |request| as number |wait| and watches for the manager's end. Returns 0 or an error. */
 int manager_ask(struct client *client, int wait, const struct message *request);
-/* What |msg| answers to |wait|, in |arena|. False: it is no answer that can be, or no memory. */
+/* Decodes the reply |msg| into |arena|. Returns false if it is invalid or memory is short. */
 bool manager_read(const struct msg *msg, int wait, struct arena *arena, struct message *answer);
 
 #endif

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Delivered messages and who takes them (API-51 to API-55): the oldest match, by source, tag and
- * context, or by a function of the program.
- */
+/* Matches receives with delivered messages (API-51 to API-55): the oldest by source, tag and
+ * context, or by the program's matcher. */
 #include "client/state.h"
 
 #include <string.h>
@@ -14,7 +12,7 @@ void match_clear(struct client *client)
     queue_see_all(&client->queue);
 }
 
-/* The notices of client_watch(): for this layer alone. */
+/* The program never sees the notices that client_watch() requests. */
 static bool is_own_notice(const struct msg *msg)
 {
     return msg->context == TID_CONTEXT_CONTROL && msg->tag == TAG_CONTROL_TASKEXIT &&
@@ -176,7 +174,7 @@ void client_skip_refused(struct client *client, uint64_t arrivals)
     client->thread->refused = client->matcher ? arrivals : 0;
 }
 
-/* A message that was only looked at (pvm_probe) and made active still waits: it is not freed. */
+/* A message that was probed and made active is still queued, so it is not freed. */
 static inline void receive_buffer_free(struct client *client)
 {
     struct msg *active = bufs_find(client, client->thread->receive_mid);

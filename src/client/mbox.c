@@ -18,7 +18,7 @@ static bool name_is_good(const char *name)
 
 /* ---- messages to bytes and back ---- */
 
-/* One copy of the whole, to be freed; *length says how long. NULL: no memory. */
+/* Serialises |msg| into *length bytes, which the caller frees. Returns NULL without memory. */
 static uint8_t *info_write(const struct client *client, const struct msg *msg, size_t *length)
 {
     *length = INFO_HEAD_BYTES + msg->length;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The body of a message: see the header. */
+/* Builds and reads the fragments of a message body. */
 #include "client/msg.h"
 
 #include "base/mem.h"
@@ -23,8 +23,7 @@ struct msg *msg_create(struct msg_pool *pool, uint32_t encoding)
     } else if (!(msg = mem_alloc(sizeof(*msg)))) {
         return NULL;
     }
-    /* Field by field: a call of memset() would cost more than all the rest of a short message, and
-     * the bytes of |small| need none of it. */
+    /* A memset() of the whole struct would cost more than the rest of a short message. */
     list_init(&msg->link);
     msg->mid = 0;
     msg->is_queued = msg->is_reading = msg->is_complete = msg->is_torn = false;
@@ -103,8 +102,7 @@ static struct fragment *fragment_add(struct msg *msg)
     return fragment;
 }
 
-/* Bytes that may still be packed into the last fragment: none when somebody else, as an outbox,
- * reads its buffer. */
+/* The free bytes of the last fragment; 0 while another holder, such as the outbox, reads it. */
 static size_t open_room(const struct msg *msg)
 {
     if (msg->fragment_count == 0)
@@ -142,7 +140,7 @@ static struct fragment *fragment_own(struct msg *msg, struct buf *buf)
     return fragment;
 }
 
-/* The small body moves into a buffer with room for |wanted| more. 0 or -1. */
+/* Moves a small body into a buffer with room for |wanted| more bytes. Returns 0 or -1. */
 static int outgrow(struct msg *msg, size_t wanted)
 {
     const size_t length = msg->first.slice.length;
@@ -287,7 +285,7 @@ void msg_read(struct msg *msg, void *bytes, size_t length)
         const uint8_t *data = msg_peek(msg, &available);
         CHECK(data);
         const size_t part = MIN_OF(available, length);
-        if (at != data) /* it has landed there */
+        if (at != data) /* a route may have written it there already */
             memcpy(at, data, part);
         msg_skip(msg, part);
         at += part;

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * One message: a head and a body of fragments. Packing writes into the fragments, sending shares
- * them, reading walks across them. Encodings are the business of client/pack.c, ids of
- * client/bufs.c.
+/* One message: a header and a body of fragments. Packing writes into the fragments, sending
+ * references them, and reading walks across them. pack.c handles encodings, bufs.c ids.
  *
- * A body of up to MSG_SMALL_BYTES lies in the message itself and costs no buffer; messages that
- * were destroyed wait in a pool to be used again. So a short message costs no allocation at either
- * end.
- */
+ * A body of up to MSG_SMALL_BYTES lies in the struct itself, and a pool reuses the structs. So a
+ * short message costs no allocation at either end. */
 #ifndef CLIENT_MSG_H
 #define CLIENT_MSG_H
 
@@ -22,15 +18,15 @@ enum {
     /* A full fragment and a message head make one full frame. */
     MSG_FRAGMENT_BYTES_MAX = FRAME_BODY_BYTES_MAX - MESSAGE_HEAD_BYTES,
     MSG_FRAGMENT_BYTES_FIRST = 4096,
-    MSG_ROUTED_BYTES_MAX = 1024 * 1024, /* a fragment where routes give the buffers */
+    MSG_ROUTED_BYTES_MAX = 1024 * 1024, /* the largest fragment from msg_pool.room */
     MSG_SMALL_BYTES = 128,
     MSG_BODY_BYTES_MAX = INT32_MAX
 };
 
 enum fragment_kind {
-    FRAGMENT_SHARED,   /* a slice of somebody's buffer */
-    FRAGMENT_OWN,      /* made by packing here: may grow while nobody else holds it */
-    FRAGMENT_SMALL,    /* lies in msg->small, the only one; .buf NULL */
+    FRAGMENT_SHARED,   /* a read-only slice of another buffer */
+    FRAGMENT_OWN,      /* packed here; may grow while it has a single reference */
+    FRAGMENT_SMALL,    /* in msg->small, and the only fragment; .buf NULL */
     FRAGMENT_IN_PLACE, /* memory of the program (PvmDataInPlace); .buf NULL */
 };
 
@@ -41,7 +37,6 @@ struct fragment {
 
 struct msg;
 
-/* Where messages come from. */
 struct msg_pool {
     struct msg *free; /* by |next_free| */
     size_t free_count;
@@ -56,12 +51,12 @@ struct msg {
     bool is_queued;      /* delivered, waits to be received */
     bool is_reading;     /* pvm_setrbuf() need not rewind */
     bool is_complete;    /* all fragments are here */
-    bool is_torn;        /* will never be whole: takes its place in the sequence, then is dropped */
+    bool is_torn;        /* aborted: uses up its sequence number and is dropped */
     uint64_t sequence;   /* of (source, this task) */
     uint64_t time;       /* by the sender's clock; 0 = none */
     uint64_t arrival;    /* its number while it is queued: client/queue.h */
     uint32_t queue_slot; /* for client/queue_index.c */
-    uint32_t length_due; /* what the head promised */
+    uint32_t length_due; /* the length announced in the first frame */
     uint32_t encoding;   /* as in struct pvmminfo */
     int tag;
     int context;
@@ -84,15 +79,15 @@ struct msg {
 
 /* NULL without memory; |pool| may be NULL. */
 struct msg *msg_create(struct msg_pool *pool, uint32_t encoding);
-/* Frees what waits in it. */
+/* Frees the cached structs. */
 void msg_pool_clear(struct msg_pool *pool);
-/* Frees it; unlinks it first. NULL is fine. */
+/* Unlinks and frees |msg|, which may be NULL. */
 void msg_destroy(struct msg *msg);
 /* Drops the body. */
 void msg_clear(struct msg *msg);
 
-/* Room for at least one byte at the end; *room says how much in one piece, at most |wanted|.
- * NULL = no memory. |wanted| is how much the caller knows will come: it sizes new fragments. */
+/* Returns space at the end of the body, or NULL without memory. *room gets its size, from 1 to
+ * |wanted|. |wanted| also sizes a new fragment. */
 uint8_t *msg_room(struct msg *msg, size_t wanted, size_t *room);
 /* As msg_room() for exactly |length| bytes when they fit a small body; else NULL. */
 static inline uint8_t *msg_room_short(struct msg *msg, size_t length)
@@ -105,7 +100,7 @@ static inline uint8_t *msg_room_short(struct msg *msg, size_t length)
     }
     return msg->first.kind == FRAGMENT_SMALL ? msg->small + msg->length : NULL;
 }
-/* |length| bytes were written there. */
+/* Adds |length| bytes that the caller has written to that space. */
 static inline void msg_commit(struct msg *msg, size_t length)
 {
     msg->fragments[msg->fragment_count - 1].slice.length += length;
@@ -116,13 +111,13 @@ static inline bool msg_is_full(const struct msg *msg, size_t length)
 {
     return length > MSG_BODY_BYTES_MAX - msg->length;
 }
-/* Copies. 0 or -1 without memory (part may have been appended: roll back). */
+/* Appends a copy. Returns 0, or -1 without memory: the caller then rolls back. */
 int msg_append(struct msg *msg, const void *bytes, size_t length);
-/* Shares |slice|, taking a reference of its own; without a buffer it is memory of the program. 0 or
- * -1 without memory (nothing changed). */
+/* Appends a reference to |slice|; one without a buffer is in-place data. Returns 0, or -1 without
+ * memory and without a change. */
 int msg_append_slice(struct msg *msg, struct slice slice);
-/* The body of |from|: shared, but for pieces up to |copied_bytes| and those in no buffer, unless
- * |share_in_place|: these are copied. As msg_append(). */
+/* Appends the body of |from| by reference. Copies pieces of up to |copied_bytes|, and in-place data
+ * unless |share_in_place|. Returns as msg_append(). */
 int msg_append_body(struct msg *msg, const struct msg *from, size_t copied_bytes,
                     bool share_in_place);
 
@@ -132,7 +127,7 @@ struct msg_mark {
     size_t length;
 };
 struct msg_mark msg_mark(const struct msg *msg);
-/* Back to what the body was at |mark|. */
+/* Truncates the body to |mark|. */
 void msg_rollback(struct msg *msg, struct msg_mark mark);
 
 static inline void msg_rewind(struct msg *msg)
@@ -145,13 +140,13 @@ static inline size_t msg_left(const struct msg *msg)
 }
 /* The next unread bytes that lie in one piece; *length 0 at the end. */
 const uint8_t *msg_peek(struct msg *msg, size_t *length);
-/* |length| bytes of what msg_peek() gave were used. */
+/* Consumes |length| of the bytes from msg_peek(). */
 static inline void msg_skip(struct msg *msg, size_t length)
 {
     msg->read_offset += length;
     msg->read_total += length;
 }
-/* Copies exactly |length| bytes, msg_left() at most. */
+/* Copies out and consumes |length| bytes, which must not exceed msg_left(). */
 void msg_read(struct msg *msg, void *bytes, size_t length);
 
 #endif

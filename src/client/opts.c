@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Options (API-61). A sink is the triple (tid, context, code) that output or trace goes to: this
- * task's own, which its daemon knows, and the one that tasks spawned from here are given.
- */
+/* Options (API-61). A sink is the (tid, context, code) that receives output or trace events. A task
+ * has sinks of its own, which its daemon knows, and sinks for its children. */
 #include "client/opts.def"
 #include "client/state.h"
 
@@ -109,7 +107,7 @@ int opts_value(const struct client *client, int option)
     return client->options[option];
 }
 
-/* Nowhere, here, or where our own goes; where our own goes the other parts are our own, too. */
+/* A child's sink may be none, this task, or this task's own sink with the same context and code. */
 static int child_set(struct client *client, struct sink_part part, int value)
 {
     struct wire_sink *child = &client->child_sinks[part.sink];
@@ -129,7 +127,7 @@ static int child_set(struct client *client, struct sink_part part, int value)
     return 0;
 }
 
-/* Our own sink; what we spawn follows it. A code without a sink has no effect. */
+/* Sets this task's sink and that of its children. A code without a sink has no effect. */
 static bool self_set(struct client *client, struct sink_part part, int value)
 {
     struct wire_sink *own = self_sink(client, part.sink);

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Packing and unpacking of typed items (API-44, API-45): XDR, native bytes, and pieces in place.
- * Either all items of a call go in (come out) or none.
- */
+/* Packs and unpacks typed items (API-44, API-45) as XDR, as native bytes or in place. A call moves
+ * all its items or none. */
 #include "base/mem.h"
 #include "client/refuse.h"
 #include "client/state.h"
@@ -11,8 +9,8 @@
 
 #include <string.h>
 
-/* Complex numbers are pairs of |parts| items that the conversions see one by one. |trace| is what
- * PvmDataTrace calls them. */
+/* A complex number has two |parts|, which are converted separately. |trace| is the type's code in
+ * PvmDataTrace. */
 static const struct {
     uint8_t native_bytes; /* of one part */
     uint8_t xdr_bytes;
@@ -23,7 +21,7 @@ static const struct {
 } types[CLIENT_TYPES] = {
     [CLIENT_BYTE] = {1, 1, 1, NULL, NULL, TRACE_BYTE},
     [CLIENT_SHORT] = {sizeof(short), 4, 1, xdr_put_short, xdr_get_short, TRACE_SHORT},
-    /* Unsigned is as signed for XDR and for the tracer: the original's way. */
+    /* As in PVM 3.4, XDR and the tracer treat unsigned like signed. */
     [CLIENT_USHORT] = {sizeof(short), 4, 1, xdr_put_short, xdr_get_short, TRACE_SHORT},
     [CLIENT_INT] = {sizeof(int), 4, 1, xdr_put_32, xdr_get_32, TRACE_INT},
     [CLIENT_UINT] = {sizeof(int), 4, 1, xdr_put_32, xdr_get_32, TRACE_INT},
@@ -39,7 +37,7 @@ _Static_assert(sizeof(int) == 4 && sizeof(float) == 4 && sizeof(double) == 8 && 
 
 enum { GATHER_BYTES = 4096, XDR_ITEM_BYTES_MAX = 16 };
 
-/* The common case, one run into a short body; false = all the rest decides. */
+/* The fast path: contiguous items into a small body. Returns false if it does not apply. */
 static bool pack_short(const struct client *client, struct msg *msg, enum client_type type,
                        const void *items, int count, int stride)
 {
@@ -71,7 +69,7 @@ static bool is_xdr(const struct msg *msg)
     return msg->encoding == ENCODING_XDR || msg->encoding == ENCODING_TRACE;
 }
 
-/* Native bytes of another kind of machine: only its bytes can be read here. */
+/* Raw data from another architecture can be unpacked only as bytes. */
 static bool is_foreign(const struct client *client, const struct msg *msg)
 {
     return !is_xdr(msg) && msg->encoding != ENCODING_IN_PLACE &&
@@ -80,7 +78,7 @@ static bool is_foreign(const struct client *client, const struct msg *msg)
 
 /* ---- packing ---- */
 
-/* |count| items one after the other in memory. */
+/* Packs |count| contiguous items. */
 static int pack_run_xdr(struct msg *msg, enum client_type type, const uint8_t *items, size_t count)
 {
     const size_t native = types[type].native_bytes, xdr = types[type].xdr_bytes;
@@ -116,7 +114,7 @@ static int pack_run(struct msg *msg, enum client_type type, const uint8_t *items
     return msg_append(msg, items, count * pack_native_size(type)) < 0 ? CLIENT_PvmNoMem : 0;
 }
 
-/* Items that lie apart are gathered in handfuls first. */
+/* Packs strided items by gathering them in batches. */
 static int pack_apart(struct msg *msg, enum client_type type, const uint8_t *items, size_t count,
                       ptrdiff_t step)
 {
@@ -185,7 +183,7 @@ int pack_items(struct client *client, struct msg *msg, enum client_type type, co
     return status;
 }
 
-/* With PvmDataTrace each call says what it packs: the type and, of an array, how many. */
+/* PvmDataTrace puts the type, and for an array the count, before the items. */
 static int pack_traced(struct client *client, struct msg *msg, enum client_type type,
                        const void *items, int count, int stride, bool is_array)
 {
@@ -400,7 +398,7 @@ int client_pkmesg(struct client *client, int mid)
     struct msg *msg = bufs_find(client, client->thread->send_mid);
     if (msg->encoding == ENCODING_IN_PLACE)
         return CLIENT_PvmNotImpl;
-    /* What was in place is copied here, and so raw. */
+    /* In-place data is copied here and becomes raw. */
     const int encoding = inner->encoding == ENCODING_IN_PLACE ? (int)client->config.signature
                                                               : (int)inner->encoding;
     const int fields[PKMESG_FIELDS] = {(int)inner->length, inner->context,    inner->tag,

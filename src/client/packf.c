@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Packing by a format (API-46): %[count][.stride][h l u]conversion, c d f x s; "%+" first of all
- * makes a new send buffer. What stands outside of items is skipped.
- */
+/* Packs and unpacks by a format (API-46). An item is %[count][.stride][hlu] and one of c d f x s. A
+ * leading "%+" makes a new send buffer. Text between items is ignored. */
 #include "client/state.h"
 
-/* One item of a format, its arguments still to be taken. */
+/* One parsed item of a format. */
 struct packf_item {
     int count;
     int stride;
@@ -37,7 +35,7 @@ static int number_at(const char **at, struct packf_args *args, bool *given)
     return value;
 }
 
-/* Reads the item after '%'; the text moves behind it. */
+/* Parses the item after '%' and advances *at. */
 static struct packf_item item_read(const char **at, struct packf_args *args)
 {
     struct packf_item item = {.count = 1, .stride = 1, .is_value = true};
@@ -92,7 +90,7 @@ static enum client_type item_type(const struct packf_item *item)
     }
 }
 
-/* A value given itself comes as C promotes it. Packing looks at the sign of no type but its own. */
+/* Packs an argument passed by value, which C has promoted. */
 static int pack_value(struct client *client, enum client_type type, struct packf_args *args)
 {
     switch (type) {
@@ -138,11 +136,11 @@ static int pack_item(struct client *client, const struct packf_item *item, struc
     const enum client_type type = item_type(item);
     if (type == CLIENT_TYPES)
         return CLIENT_PvmBadParam;
-    /* Here a count below zero is none, and no error. */
+    /* Here a negative count means 0. */
     if (!item->is_value || item->conversion == 'x')
         return client_pack(client, type, va_arg(args->list, const void *), MAX_OF(item->count, 0),
                            item->stride);
-    /* The value would be gone before it is sent. */
+    /* The value would be out of scope by the time of the send. */
     if (in_place_is_active(client))
         return CLIENT_PvmNotImpl;
     return pack_value(client, type, args);

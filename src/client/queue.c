@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The list, the walk, and when there is an index: see the header. */
+/* Inserts into the queue and searches it, with an index when it is long. */
 #include "client/queue.h"
 
 #include "client/queue_index.h"
@@ -17,8 +17,8 @@ void queue_index_drop(struct queue *queue)
     queue->index = NULL;
 }
 
-/* The message after which |msg| goes. Order per pair is sacred (promise 1), order across senders is
- * as good as their clock and the bound allow. */
+/* Returns the message after which |msg| goes. The order of one sender always holds; different
+ * senders are ordered by time, within QUEUE_BACK_MAX. */
 static struct list *place_by_time(struct queue *queue, const struct msg *msg)
 {
     struct list *place = queue->messages.prev;
@@ -58,8 +58,7 @@ void queue_push_behind(struct queue *queue, struct msg *msg)
     link_after(queue, msg, msg->time == 0 ? queue->messages.prev : place_by_time(queue, msg));
 }
 
-/* The message before which |msg| goes, NULL = at the end. Messages of a pair are numbered; a notice
- * has no number of the pair, but no message of the pair can have come before and be behind it. */
+/* Returns the first message that overtook |msg|: a later one of its sender or a notice; or NULL. */
 static struct list *first_overtaker(const struct queue *queue, const struct msg *msg)
 {
     struct list *found = NULL;
@@ -90,7 +89,7 @@ void queue_take_indexed(struct queue *queue, struct msg *msg)
         queue_index_drop(queue);
 }
 
-/* The index is made by the first receive that cannot do without. 0, or -1 without memory. */
+/* Builds the index on first use. Returns 0, or -1 without memory. */
 static int find_in_index(struct queue *queue, int source, int tag, int context, struct msg **msg)
 {
     if (!queue->index)

@@ -1,31 +1,27 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The messages that were delivered to a task and not yet received, oldest first.
+/* The messages that were delivered to a task and not yet received, oldest first. The queue only
+ * links them and frees none.
  *
- * Few messages are a list that is walked. A receive that would have to walk far has an index made
- * for its shape (client/queue_index.h); it is kept up until few messages are left. The index only
- * finds what the list holds: without memory for it the list is walked, and nothing is lost.
+ * A short queue is searched linearly. A search that would walk far builds an index
+ * (client/queue_index.h), which lives until the queue is short again. Without memory for the index
+ * the search stays linear, so no call fails.
  *
  * PVM 3.4 reads messages from a socket one at a time, and a poll reads at most one. Programs depend
  * on that: polls for two tags in turn find two messages in the order of sending. Here messages
  * arrive in bulk, so the queue numbers them and counts how many the program has "seen", that is,
- * how many PVM 3.4 would have read. The numbers of unseen messages ascend along the list.
- *
- * Who pushes must tell by queue_changed() when it changes source, tag or context of a message that
- * waits.
- */
+ * how many PVM 3.4 would have read. The numbers of unseen messages ascend along the list. */
 #ifndef CLIENT_QUEUE_H
 #define CLIENT_QUEUE_H
 
 #include "client/msg.h"
 
 enum {
-    /* A receive looks at so many messages before it asks for an index. */
+    /* A search builds the index after this many messages. */
     QUEUE_WALK_MAX = 32,
-    /* With fewer messages an index is given up: far enough below, so that a queue whose length goes
-     * up and down does not make one again and again. */
+    /* The index is dropped below this length. The gap to the limit above avoids rebuilding it
+     * often. */
     QUEUE_INDEX_MIN = 8,
-    /* A message that comes late is put before at most so many that were sent after it. */
+    /* A late message overtakes at most this many that were sent after it. */
     QUEUE_BACK_MAX = 64
 };
 
@@ -37,11 +33,11 @@ struct queue {
     uint64_t arrivals;         /* the highest msg.arrival so far */
     uint64_t seen;             /* messages up to this number are seen, */
     uint64_t seen_time;        /* and those sent before this time, however late they arrive */
-    struct queue_index *index; /* NULL = few wait, nobody looked far, or no memory */
-    uint64_t steps;            /* messages and lists looked at beyond the first, for tests */
+    struct queue_index *index; /* or NULL */
+    uint64_t steps;            /* search work, for tests */
 };
 
-/* An empty queue owns no memory: there is nothing to end. */
+/* An empty queue owns no memory and needs no cleanup. */
 void queue_init(struct queue *queue);
 
 /* True when the message's fields are as asked for, -1 = any. */
@@ -51,8 +47,7 @@ static inline bool queue_matches(const struct msg *msg, int source, int tag, int
            (context == -1 || msg->context == context);
 }
 
-/* What queue_push(), queue_find() and queue_take() do when it is not the first message or there is
- * an index: these three are for a queue that has one message at a time. */
+/* The slow paths of queue_push(), queue_find() and queue_take(). */
 void queue_push_behind(struct queue *queue, struct msg *msg);
 struct msg *queue_find_behind(struct queue *queue, int source, int tag, int context);
 void queue_take_indexed(struct queue *queue, struct msg *msg);
@@ -64,9 +59,8 @@ static inline void queue_unlink(struct queue *queue, struct msg *msg)
     queue->count--;
 }
 
-/* Puts |msg| at the end, and sets its is_queued. The queue links it, nothing more: whoever takes it
- * owns it. If it has a time and the last ones have a later one and come from other tasks, it goes
- * before them; never before one of its own source, nor before one without a time. */
+/* Appends |msg|. If it has a time, it moves ahead of later messages from other tasks, but never
+ * ahead of one from its own sender or one without a time. */
 static inline void queue_push(struct queue *queue, struct msg *msg)
 {
     if (!list_is_empty(&queue->messages)) {
@@ -79,9 +73,8 @@ static inline void queue_push(struct queue *queue, struct msg *msg)
     queue->count = 1;
 }
 
-/* As queue_push(), for a message that was held back while others were pushed: goes before those of
- * its source that were sent later, and before notices of the daemon that came since. May have to
- * look at all. */
+/* Inserts a message that was held back: ahead of its sender's later messages and of notices that
+ * came since. May walk the whole queue. */
 void queue_push_late(struct queue *queue, struct msg *msg);
 
 /* The oldest message of |source|, |tag| and |context|, -1 = any; it stays. NULL = none. */
@@ -134,10 +127,9 @@ static inline void queue_see_all(struct queue *queue)
     queue->seen = queue->arrivals;
 }
 
-/* Searches walk again, until one has to walk far. */
 void queue_index_drop(struct queue *queue);
 
-/* |msg|, if it waits, was given another source, tag or context. */
+/* Must be called when the source, tag or context of |msg| changes. */
 static inline void queue_changed(struct queue *queue, const struct msg *msg)
 {
     if (msg->is_queued)

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Lists by shape: see the header. Messages are numbered (slots), and a place says for one message
- * and one shape which list it is in and what its neighbours are; a bucket is one such list. Number
- * 0 is nobody: slot 0 and bucket 0 are never used.
- */
+/* Hash tables of message lists, one for each shape. Each message has a slot number. A bucket is one
+ * list; a place links one message into a bucket. Slot 0 and bucket 0 mean "none". */
 #include "client/queue_index.h"
 
 #include "base/mem.h"
@@ -18,14 +15,14 @@ struct place {
 };
 
 struct bucket {
-    struct queue_key key; /* -1 where the shape does not look */
+    struct queue_key key; /* -1 in the shape's wildcard fields */
     uint32_t first;       /* slots */
     uint32_t last;
     uint32_t chain; /* next bucket of the same head, or next free one */
 };
 
 struct shape {
-    struct place *places; /* by slot; NULL = nobody asked for this shape yet */
+    struct place *places; /* by slot; NULL until this shape is searched */
     size_t place_capacity;
     struct bucket *buckets;
     size_t bucket_capacity;
@@ -55,7 +52,6 @@ static unsigned shape_of(const struct queue_key *key)
            (key->context != -1 ? BY_CONTEXT : 0u);
 }
 
-/* What |shape| sees of |msg|. */
 static struct queue_key key_of(unsigned shape, const struct msg *msg)
 {
     return (struct queue_key){.source = shape & BY_SOURCE ? msg->source : -1,
@@ -110,7 +106,7 @@ static void bucket_unchain(struct shape *shape, uint32_t number)
     *link = shape->buckets[number].chain;
 }
 
-/* One chain per bucket on average, at least. */
+/* Doubles the hash table. */
 static int heads_grow(struct shape *shape)
 {
     const size_t count = shape->head_count ? shape->head_count * 2 : HEADS_INITIAL;
@@ -192,8 +188,8 @@ static void place_unlink(struct shape *shape, uint32_t slot)
         bucket_end(shape, place.bucket);
 }
 
-/* The next message of the same bucket, 0 = none. Only few came after one that is not the last: the
- * queue bounds how far back a message goes, but for the rare ones that were held back. */
+/* The next message of the same bucket, or 0. The walk is short, because nearly all messages are
+ * inserted close to the end. */
 static uint32_t place_after(const struct shape *shape, const struct list *messages,
                             const struct msg *msg, uint32_t number, uint64_t *steps)
 {
@@ -231,7 +227,7 @@ static uint32_t shape_bucket(struct queue_index *index, unsigned which, const st
     return number ? number : bucket_make(shape, &key);
 }
 
-/* Takes in all that waits. 0 or -1. */
+/* Indexes all queued messages. Returns 0 or -1. */
 static int shape_build(struct queue_index *index, unsigned which, const struct list *messages,
                        uint64_t *steps)
 {
@@ -262,7 +258,7 @@ static int shape_add(struct queue_index *index, unsigned which, const struct lis
     return 0;
 }
 
-/* ---- the whole ---- */
+/* ---- the index ---- */
 
 static int slot_take(struct queue_index *index, struct msg *msg)
 {

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Finds the oldest of many waiting messages without looking at the others. Part of client/queue.h,
- * which alone uses it.
+/* Finds the oldest match among many queued messages in constant time. Only queue.c uses it.
  *
- * What a receive leaves open (source, tag, context: any of them may be -1) is its shape. For each
- * shape that was asked for, every message stands in the list of those that look the same to that
- * shape, oldest first, and a hash finds the list. A message enters a shape's lists once, so that
- * pushing, finding and taking cost the same for ten messages and for a million.
+ * The shape of a search is the set of its fields (source, tag, context) that are not wildcards. For
+ * each shape in use, messages that agree in those fields form a list, oldest first, and a hash
+ * table finds the list. The links are in arrays, so struct msg stays small.
  *
- * The lists are numbers in arrays, not pointers in struct msg: a message that is received at once
- * carries none of it.
- */
+ * After a result of -1 (no memory) the caller must destroy the index. *steps counts work for
+ * tests. */
 #ifndef CLIENT_QUEUE_INDEX_H
 #define CLIENT_QUEUE_INDEX_H
 
@@ -24,19 +20,18 @@ struct queue_key {
     int context; /* each -1 = any */
 };
 
-/* Of |messages| (struct msg.link), no shape yet. NULL without memory. */
+/* Creates an index over |messages| (struct msg.link). Returns NULL without memory. */
 struct queue_index *queue_index_create(const struct list *messages);
 void queue_index_destroy(struct queue_index *index);
 
-/* |msg| was linked into |messages|, anywhere. 0; -1 without memory: then the index is of no use
- * and must be destroyed. *steps grows by what was looked at, here and below. */
+/* Adds |msg|, which is already linked into |messages|. Returns 0 or -1. */
 int queue_index_add(struct queue_index *index, const struct list *messages, struct msg *msg,
                     uint64_t *steps);
-/* |msg| is about to be unlinked. It may have other fields than it had when added. */
+/* Removes |msg|, even if its fields have changed since it was added. */
 void queue_index_remove(struct queue_index *index, const struct msg *msg);
 
-/* *msg: the oldest that matches, or NULL. The first call of a shape goes through |messages|.
- * 0; -1 as above. |key| leaves not everything open. */
+/* Sets *msg to the oldest match or NULL. |key| must have a field that is not -1. The first search
+ * of a shape walks |messages|. Returns 0 or -1. */
 int queue_index_find(struct queue_index *index, const struct list *messages,
                      const struct queue_key *key, struct msg **msg, uint64_t *steps);
 

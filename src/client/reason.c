@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Why the last call failed: see the header. */
+/* Collects the explanations of a failed call, and has a default for each common error. */
 #include "client/reason.h"
 
 #include "client/state.h"

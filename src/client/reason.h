@@ -18,18 +18,17 @@ struct client;
 struct reasons {
     struct strbuf lines; /* each ends with a newline; no two are equal */
     int code;            /* the error that they explain; 0 = whatever the call reports */
-    bool is_gathering;   /* no call has reported them yet */
+    bool is_gathering;   /* the call has not ended yet */
 };
 
 /* Adds a reason for the error |code| to the call under way, and returns |code|. */
 int reason_give(struct client *client, int code, const char *format, ...) PRINTF_LIKE(3, 4);
 int reason_give_args(struct client *client, int code, const char *format, va_list args);
-/* Adds all that the daemon said about a request. */
+/* Adds the daemon's reasons for a request. */
 void reasons_take(struct client *client, const char *lines);
-/* The call ends with |code|; 0 = at most parts of it failed. Reasons for anything else are
- * dropped. */
+/* Ends the call with |code|, or 0 if only parts of it failed. Drops the reasons for other codes. */
 void reasons_settle(struct client *client, int code);
-/* The lines. If the error has none: its usual cause and remedy, or "". */
+/* Returns the reasons, else the error's usual cause and remedy, else "". */
 const char *reasons_text(const struct client *client);
 /* Adds the lines of |text| that |lines| lacks, while there is room. */
 void reason_lines_add(struct strbuf *lines, const char *text);

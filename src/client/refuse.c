@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Refusals of wrong numbers: see the header. */
+/* The texts that explain invalid arguments. */
 #include "client/refuse.h"
 
 #include "client/client.h"

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Refusals of wrong numbers. Each gives its reason (client/reason.h) and returns the error. */
+/* Rejects invalid arguments. Each function records a reason (client/reason.h) and returns the
+ * error. */
 #ifndef CLIENT_REFUSE_H
 #define CLIENT_REFUSE_H
 
 struct client;
 
-/* |tid| is not of a task. Returns |code|. */
+/* tid| names no task. Returns |code|. */
 int refuse_tid(struct client *client, int code, int tid);
 /* These return PvmBadParam. */
 int refuse_tag(struct client *client, int tag);
@@ -13,7 +14,7 @@ int refuse_address(struct client *client, int tid, int tag); /* one of the two i
 int refuse_count(struct client *client, int count);
 int refuse_type(struct client *client, int type);
 int refuse_encoding(struct client *client, int encoding);
-/* A stride other than 1 in place. Returns PvmNotImpl. */
+/* PvmDataInPlace with a stride other than 1. Returns PvmNotImpl. */
 int refuse_stride(struct client *client, int stride);
 
 #endif

@@ -29,8 +29,8 @@ struct request {
     int failure;           /* instead of an answer; 0 = none */
     struct slice answer;
     struct strbuf reasons; /* that came before the answer */
-    int manager;           /* who was asked, 0 = the daemon */
-    struct slice question; /* for the daemon, should the manager end */
+    int manager;           /* the tid that was asked; 0 = the daemon */
+    struct slice question; /* resent to the daemon if the manager ends */
     struct upload *upload; /* of a long put; NULL */
 };
 
@@ -75,7 +75,7 @@ int request_queue(struct client *client, const struct message *message)
     return status;
 }
 
-/* Messages of a task that the daemon does not answer, and so without a wait number. */
+/* Messages without an answer have no wait number. */
 static bool has_answer(enum message_type type)
 {
     return type != TM_SIGNAL && type != TM_NOTIFY && type != TM_ENROL && type != TM_ATTACH &&
@@ -96,7 +96,7 @@ static void request_destroy(struct request *request)
     mem_free(request);
 }
 
-/* To the manager where it is the one who answers, else to the daemon. */
+/* Sends the request to the resource manager or the daemon. */
 static int ask(struct client *client, struct request *request, int wait,
                const struct message *message)
 {
@@ -264,7 +264,7 @@ int client_answer(struct client *client, int wait, struct arena *arena, struct m
         return failure;
     }
     if (message_decode(request->answer.data, request->answer.length, arena, answer) < 0)
-        return CLIENT_PvmNoMem; /* it was decoded once when it came */
+        return CLIENT_PvmNoMem; /* it was validated on arrival */
     reasons_take(client, strbuf_text(&request->reasons));
     client_forget(client, wait);
     return 1;
@@ -408,7 +408,7 @@ int client_sendsig(struct client *client, int tid, int signal)
     return client_request(client, &message);
 }
 
-/* NTF-2 to NTF-5: what each kind wants of |count| and |tids|. */
+/* Checks |count| and |tids| for each kind of notice (NTF-2 to NTF-5). */
 static int notify_check(struct client *client, int what, int count, const int *tids)
 {
     switch (what) {

@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Frames in, messages out in the order they were sent (decision D4): fragments are put together per
- * (sender, sequence), whole messages wait until those before them have come, and a notice of an end
- * waits for the last message of the task it is about (promise 1).
- */
+/* Reassembles messages and delivers them in the order of sending (docs/decisions/0005). The exit
+ * notice of a task waits for its last message (docs/decisions/0009). */
 #include "base/mem.h"
 #include "client/refuse.h"
 #include "client/state.h"
 
 #include <string.h>
 
-/* Of the daemons about a task that has ended: what it sent may lie seconds in a full network. */
+/* How long to wait for the missing messages of an ended task. A congested network can hold them for
+ * many seconds. */
 #define SILENCE_NS UINT64_C(60000000000)
-/* Of the time between two looks no more counts: this task may have been stopped for an outage, in
- * which the daemons could bring nothing. */
+/* At most this much counts between two checks, because this task may have been stopped for an
+ * outage in which nothing could arrive. */
 #define LOOK_GAP_MAX_NS UINT64_C(5000000000)
 
 static struct peer *peer_create(struct client *client, int tid)
@@ -121,7 +119,7 @@ int client_end(struct client *client, int tid, bool again)
 
 /* ---- order ---- */
 
-/* The pending message |sequence|, or NULL. The last is asked first: in order is the rule. */
+/* The pending message |sequence|, or NULL. Searches from the end, where it usually is. */
 static struct msg *pending_find(const struct peer *peer, uint64_t sequence)
 {
     for (struct list *node = peer->pending.prev; node != &peer->pending; node = node->prev) {
@@ -143,7 +141,7 @@ static void pending_insert(struct peer *peer, struct msg *msg)
     list_insert_between(&msg->link, before, before->next);
 }
 
-/* Messages in sequence; sequence 0 (a sender that does not number) has its turn at once. */
+/* Delivers the complete messages that are next in order. Sequence 0 means unnumbered. */
 static void deliver_messages(struct client *client, struct peer *peer)
 {
     while (!list_is_empty(&peer->pending)) {
@@ -162,8 +160,7 @@ static void deliver_messages(struct client *client, struct peer *peer)
     }
 }
 
-/* A notice waits, nothing more can come by a direct route, and one broke before: what is missing
- * may have been lost with its sender. Or the daemons still bring it. */
+/* Tracks the peers whose notice waits for messages that a broken direct route may have lost. */
 static void mark_lacking(struct client *client, struct peer *peer)
 {
     const bool is_lacking = peer->may_lack && !peer->is_heard && !list_is_empty(&peer->notices);
@@ -175,7 +172,7 @@ static void mark_lacking(struct client *client, struct peer *peer)
         list_push_back(&client->lacking, &peer->lacking);
 }
 
-/* Whatever has its turn is delivered: messages, then the notices they held back. */
+/* Delivers the messages that are due, then the notices that waited for them. */
 static void peer_advance(struct client *client, struct peer *peer)
 {
     deliver_messages(client, peer);
@@ -194,7 +191,7 @@ bool client_is_lacking(const struct client *client)
     return !list_is_empty(&client->lacking);
 }
 
-/* Tasks of one host have one daemon: it brings the notice after all it has of a task. */
+/* Within a host there is no need to wait: the daemon sends the notice after all messages it has. */
 static uint64_t silence_ns(const struct client *client, const struct msg *first)
 {
     const bool is_near = ((first->source ^ client->identity.tid) & (int)TID_HOST) == 0;
@@ -225,7 +222,7 @@ bool client_skip_missing(struct client *client, uint64_t now_ns)
 
 /* ---- fragments ---- */
 
-/* A small body in a large shared buffer would keep all of that from being freed. */
+/* Copies a small body, which would otherwise pin a large buffer. */
 static int body_append(struct msg *msg, struct slice body)
 {
     if (body.length == 0)
@@ -240,7 +237,7 @@ static struct msg *msg_from_head(struct client *client, const struct message_hea
     struct msg *msg = msg_create(&client->pool, head->encoding);
     if (!msg)
         return NULL;
-    /* Nobody sends it; a message marked so would be read as memory of our own. */
+    /* Invalid on the wire: the body would be treated as the program's own memory. */
     if (msg->encoding == ENCODING_IN_PLACE)
         msg->encoding = client->config.signature;
     msg->tag = head->tag;
@@ -311,7 +308,7 @@ static int later_frame(struct client *client, struct peer *peer, const struct fr
     return 0;
 }
 
-/* The tid came again: another task, whose messages count from one. */
+/* A new task has reused the tid, so the sequence restarts. */
 static void peer_begin(struct peer *peer)
 {
     list_destroy(&peer->pending);
@@ -320,8 +317,7 @@ static void peer_begin(struct peer *peer)
     peer->is_over = peer->has_ended = peer->was_told = peer->may_lack = false;
 }
 
-/* Something came from |tid|: of a host that lives, so, and of a task that may be another than the
- * one of that tid before. */
+/* Returns the record of a sender. Its message shows that its host is alive. */
 static struct peer *peer_heard(struct client *client, int tid, uint64_t sequence)
 {
     struct peer *peer = peer_get(client, tid);
@@ -352,7 +348,7 @@ static int input_data(struct client *client, const struct frame *frame)
 
 static struct msg *msg_from_desc(struct client *client, int source, const struct msg_desc *desc)
 {
-    /* A message in place would be read as memory of our own. */
+    /* As in msg_from_head(). */
     const uint32_t encoding = desc->encoding == ENCODING_IN_PLACE ? client->config.signature
                                                                     : desc->encoding;
     struct msg *msg = msg_create(&client->pool, encoding);
@@ -385,7 +381,7 @@ int client_input_desc(struct client *client, int source, const struct msg_desc *
         return CLIENT_PvmNoMem;
     if (desc->length > MSG_BODY_BYTES_MAX)
         return frame_bad(client);
-    /* What is whole takes the place of what is still coming another way, and may be called off. */
+    /* A whole message replaces an incomplete copy from another route, which may yet be aborted. */
     struct msg *other = desc->sequence ? pending_find(peer, desc->sequence) : NULL;
     if (desc->sequence != 0 && (desc->sequence < peer->next || (other && other->is_complete))) {
         client->stats.duplicates++;
@@ -409,8 +405,7 @@ int client_input_desc(struct client *client, int source, const struct msg_desc *
     return 0;
 }
 
-/* Nothing more comes from |peer|: what is whole is delivered, the gaps are jumped, notices wait
- * no more. */
+/* Delivers the complete messages of a lost |peer|, skipping gaps, and then its notices. */
 static void peer_end(struct client *client, struct peer *peer)
 {
     peer->is_heard = false;
@@ -428,11 +423,10 @@ static void peer_end(struct client *client, struct peer *peer)
     list_destroy(&peer->notices);
 }
 
-/* A host is gone. Its number, and so the tids of its tasks, may come again with another: their
- * pairs then start anew, so the records go. */
+/* Drops the peers of a lost host, because a new host may reuse their tids. */
 static void host_end(struct client *client, uint32_t host)
 {
-    /* Without memory the reason is forgotten, nothing else. */
+    /* If this fails, receives report PvmNoTask instead of PvmHostFail. */
     map_put(&client->lost_hosts, host, client);
     client->recent = NULL;
     for (size_t i = client->peers.count; i > 0; i--) {
@@ -535,7 +529,7 @@ int client_input(struct client *client, const struct frame *frame)
     case FRAME_ABORT:
         return input_abort(client, frame);
     case FRAME_MCAST:
-        break; /* daemons deal it out as DATA */
+        break; /* daemons deliver multicasts as FRAME_DATA */
     }
     return frame_bad(client);
 }

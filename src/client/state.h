@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The insides of struct client, for the files of this folder only. Each group of fields belongs to
- * the file named; others read it.
- */
+/* The private state of a client. Each group of fields names the file that changes it. */
 #ifndef CLIENT_STATE_H
 #define CLIENT_STATE_H
 
@@ -14,28 +11,28 @@
 
 enum { MSG_COPIED_BYTES = 2048 }; /* up to here a copy is cheaper than a frame or a pinned buffer */
 
-/* ---- seq.c: what is known of one other task (or a daemon) ---- */
+/* ---- seq.c: the state for one other task or daemon ---- */
 
 struct peer {
-    bool is_watched;   /* its daemon will tell us when it ends */
-    bool has_ended;    /* it did, and everything it sent was delivered: nobody was told yet */
-    bool was_told;     /* the program was, and nothing was heard of the tid since */
-    bool is_over;      /* it did: what comes with sequence 1 is from another of that tid */
+    bool is_watched;   /* its exit notice was requested */
+    bool has_ended;    /* the notice came; client_end() has not reported it yet */
+    bool was_told;     /* client_end() has reported it, and the tid was not used since */
+    bool is_over;      /* it has ended, so sequence 1 comes from a new task with this tid */
     uint64_t sent;     /* sequence of our last message to it */
     uint64_t next;     /* the sequence to be delivered next, from 1 */
     struct client_route *route; /* the best route to it; NULL = through the daemon */
     bool is_near;               /* |route| is shared memory */
-    bool route_wanted; /* the shell was asked for one */
-    bool direct_asked; /* the shell was asked for one, or has one */
+    bool route_wanted; /* a shared-memory route was requested */
+    bool direct_asked; /* a direct route was requested or exists */
     unsigned direct_losses;
-    uint64_t said;       /* bytes, since a direct route was last there */
-    bool is_heard;       /* it may say something by a direct route: notices wait */
-    bool may_lack;       /* one broke: messages may have been lost with their sender */
-    struct list lacking; /* in client->lacking: a notice waits for such messages, perhaps */
-    uint64_t looked_ns;  /* 0 = not looked at since something came from it */
-    uint64_t silent_ns;  /* up to then, while this task ran */
+    uint64_t said;       /* bytes sent without a direct route */
+    bool is_heard;       /* a direct route from it is open: hold its notices back */
+    bool may_lack;       /* a direct route broke, so messages may be lost */
+    struct list lacking; /* in client->lacking while a notice waits for those */
+    uint64_t looked_ns;  /* of the last client_skip_missing(); 0 after input */
+    uint64_t silent_ns;  /* time without input, not counting stops of this task */
     struct list pending; /* its messages from |next| on, by sequence */
-    struct list notices; /* of its end: |sequence| is the message they come after */
+    struct list notices; /* its exit notices; each follows the message of its |sequence| */
 };
 
 /* Where the pointer to the direct route of |peer| is stored. */
@@ -54,10 +51,9 @@ enum { OUT_FRONT_BYTES = FRAME_HEADER_BYTES + MESSAGE_HEAD_BYTES };
 
 struct out_item {
     struct frame_header header; /* length of the whole body */
-    struct slice list; /* between frame header and message head: targets of a multicast; or the body
-                            of a control message */
+    struct slice list; /* the targets of a multicast, or the body of a control message */
     struct slice data;
-    uint8_t small[MSG_SMALL_BYTES]; /* data in no buffer: a small body */
+    uint8_t small[MSG_SMALL_BYTES]; /* a copy of a small body */
     uint16_t small_length;
     uint8_t front[OUT_FRONT_BYTES]; /* frame header, and message head when it is the first frame */
     bool has_head;
@@ -68,7 +64,7 @@ struct outbox {
     size_t capacity;        /* power of two */
     size_t first;
     size_t count;
-    size_t sent; /* bytes of the first item that are gone */
+    size_t sent; /* bytes of the first item already written */
 };
 
 /* Room for |count| more items. 0 or -1. */
@@ -79,7 +75,7 @@ void out_put(struct outbox *out, const struct frame_header *header, const struct
              struct slice list, struct slice data, bool is_small);
 void out_clear(struct outbox *out);
 
-/* ---- the whole ---- */
+/* ---- the client ---- */
 
 struct client {
     struct client_config config;
@@ -95,21 +91,21 @@ struct client {
     struct msg_pool pool;
     struct msg **mids; /* [mid]; NULL = free; [0] is never used */
     size_t mid_capacity;
-    /* Ring with room for every mid: what was freed last is used again last, so that a program that
-     * goes on using a freed buffer is told. */
+    /* A FIFO ring. Mids are reused as late as possible, so that using a freed buffer is
+     * detected. */
     int *free_mids;
     size_t free_mid_first;
     size_t free_mid_count;
-    struct client_thread *thread; /* whose call this is; &main_thread unless client_enter() */
+    struct client_thread *thread; /* the calling thread: client_enter() */
     struct client_thread main_thread;
     struct client_thread *threads; /* thread.c: the others */
 
     /* seq.c, match.c */
     struct map peers;    /* by tid */
-    struct peer *recent; /* whom peer_get() found last, or NULL */
+    struct peer *recent; /* the last result of peer_get(), or NULL */
     int recent_tid;
     struct list lacking;   /* struct peer */
-    struct map lost_hosts; /* by base tid: what came from them last was their end */
+    struct map lost_hosts; /* base tids of hosts that were lost and have sent nothing since */
     struct queue queue;
     struct handlers handlers;
     client_matcher_f matcher;
@@ -121,7 +117,7 @@ struct client {
     /* out.c, send.c */
     struct outbox out;
     uint64_t multicasts;
-    struct client_route *daemon_route; /* for whoever has no route of his own */
+    struct client_route *daemon_route; /* for peers without a route of their own */
     bool daemon_route_wanted;
     bool has_relayed; /* client_take_relayed() */
 
@@ -140,7 +136,7 @@ struct client {
     struct client_stats stats;
 };
 
-/* ---- seq.c: the way that is short ---- */
+/* ---- seq.c ---- */
 
 static inline struct peer *peer_get(struct client *client, int tid)
 {
@@ -154,17 +150,17 @@ static inline struct msg *bufs_find(const struct client *client, int mid)
 {
     return mid > 0 && (size_t)mid < client->mid_capacity ? client->mids[mid] : NULL;
 }
-/* Gives |msg| an id. It, or PvmNoMem. A message that has one keeps it. */
+/* Returns the mid of |msg|, assigning one if needed, or PvmNoMem. */
 int bufs_give_mid(struct client *client, struct msg *msg);
-/* Frees |msg|, its id, and its part in queue and active buffers. */
+/* Frees |msg| and its mid, and removes it from the queue and the active buffers. */
 void bufs_release(struct client *client, struct msg *msg);
-/* A message with the encoding of pvm_mkbuf(), without id. NULL and *error. */
+/* Creates a message without a mid, in an encoding of pvm_mkbuf(). NULL and *error on failure. */
 struct msg *bufs_make(struct client *client, int encoding, int *error);
 
 /* ---- thread.c ---- */
 
 void thread_take_slow(struct client *client, int mid);
-/* Whichever other thread has |mid| active has it no more. */
+/* Deactivates |mid| in all other threads. */
 static inline void thread_take(struct client *client, int mid)
 {
     if (client->threads)
@@ -173,10 +169,10 @@ static inline void thread_take(struct client *client, int mid)
 
 /* ---- match.c ---- */
 
-/* Its notice came after all it sent: the next of that name begins anew. */
+/* Records the exit notice of |tid|. A later task with this tid starts a new sequence. */
 void peer_ended(struct client *client, int tid);
 
-/* |msg| is whole and its turn has come. */
+/* Takes over |msg|, which is complete and in order. */
 void match_deliver(struct client *client, struct msg *msg);
 void match_clear(struct client *client);
 
@@ -186,9 +182,9 @@ int send_msg(struct client *client, struct msg *msg, int tid, int tag);
 
 /* ---- direct.c ---- */
 
-/* So much was said to |tid|, and not by a direct route: one may be wanted. */
+/* Counts bytes sent to |tid| through the daemon, and requests a direct route when one is due. */
 void direct_said(struct client *client, struct peer *peer, int tid, size_t length);
-/* PvmRouteAdd, PvmRouteDelete. */
+/* pvm_notify() for PvmRouteAdd and PvmRouteDelete. */
 int direct_notify(struct client *client, int what, int tag, int count, const int *tids);
 void direct_clear(struct client *client);
 
@@ -205,12 +201,12 @@ int pack_type_of(int public_type);
 
 /* ---- request.c ---- */
 
-/* One control message came in. 0 or PvmNoMem. */
+/* Handles a control message from the daemon. Returns 0 or PvmNoMem. */
 int request_answered(struct client *client, const struct slice *body);
 void requests_clear(struct client *client);
-/* |tid| ended: what it was asked as the resource manager is asked of the daemon. */
+/* If |tid| was the resource manager, resends its open requests to the daemon. */
 void requests_task_ended(struct client *client, int tid);
-/* |msg| was the manager's answer to a request; it stays the caller's. */
+/* Returns true if |msg| is the manager's answer to a request. The caller still owns it. */
 bool request_takes(struct client *client, const struct msg *msg);
 /* Queues |message| as a control frame. 0 or PvmNoMem. */
 int request_queue(struct client *client, const struct message *message);
@@ -223,7 +219,7 @@ void life_services(struct client *client, const struct wire_tm_services *service
 /* ---- opts.c ---- */
 
 void opts_init(struct client *client);
-/* The sinks of this task have become known. */
+/* Copies this task's sinks to those for its children, unless the program has set them. */
 void opts_inherit(struct client *client);
 int opts_value(const struct client *client, int option);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whose call it is, and the end of a thread (decision D14). */
+/* The active buffers of each thread (docs/decisions/0019). */
 #include "client/state.h"
 
 void client_enter(struct client *client, struct client_thread *thread)
@@ -29,7 +29,7 @@ void thread_take_slow(struct client *client, int mid)
             take_from(thread, mid);
 }
 
-/* A message that was only looked at (pvm_probe) still waits for its receiver. */
+/* A message that was only probed stays queued. */
 static void active_free(struct client *client, int mid)
 {
     struct msg *msg = bufs_find(client, mid);

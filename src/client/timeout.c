@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Timeouts that leave out outages: see the header. */
+/* Computes deadlines that leave out outages. */
 #include "client/timeout.h"
 
 #include "base/check.h"

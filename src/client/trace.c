@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Messages for the trace sink: the records of traced calls, and events of the program's own. */
+/* Sends the records of traced calls and user-defined events to the trace sink. */
 #include "wire/trace.h"
 
 #include "client/state.h"
 #include "wire/packed.h"
 
-/* |msg| in the sink's context; the program's stays. */
+/* Sends |msg| in the sink's context and restores the program's. */
 static int send_to_sink(struct client *client, struct msg *msg, const struct wire_sink *sink)
 {
     const int context = client->thread->context;

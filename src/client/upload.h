@@ -11,7 +11,7 @@
 struct upload;
 
 bool upload_is_needed(const struct client_config *config, const struct message *request);
-/* With a copy of |put|; mem_free() ends it. NULL without memory. */
+/* Copies |put|. The caller frees the result with mem_free(). Returns NULL without memory. */
 struct upload *upload_create(const struct client_config *config, const struct wire_tm_putinfo *put);
 /* False for NULL. */
 bool upload_has_more(const struct upload *upload);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* XDR runs: see the header. */
+/* The loops that convert arrays to and from XDR. */
 #include "client/xdr.h"
 
 #include <limits.h>
@@ -41,17 +41,14 @@ static inline uint32_t load_32(const uint8_t *wire)
     return big_32(value);
 }
 
-/*
- * Each loop exists in two versions, since the baseline of x86-64 has no instruction that shuffles
- * bytes. Which one is chosen when the first long run comes, not when the library is loaded: a
- * question to the processor leaves a virtual machine and comes back (9 us each where this was
- * measured, about seven of them to ask), which is a fifth of the start of a small task.
- */
+/* Each loop has an AVX2 version, because baseline x86-64 cannot shuffle bytes. The first long array
+ * selects the version. Doing that at load time would slow the start of a small task by a fifth,
+ * because CPUID traps to the hypervisor. */
 #if defined(__x86_64__) && defined(__GNUC__)
 
 enum { ASK_ITEMS_MIN = 256 };
 enum width { WIDTH_UNKNOWN, WIDTH_BASELINE, WIDTH_AVX2 };
-static atomic_int width; /* whoever asks finds the same: threads need no order here */
+static atomic_int width; /* all threads compute the same value, so relaxed order suffices */
 
 struct cpuid {
     uint32_t eax, ebx, ecx, edx;
@@ -67,7 +64,7 @@ static struct cpuid cpuid(uint32_t leaf)
     return answer;
 }
 
-/* AVX2 is of use when the processor has it and the system keeps the registers (volume 1, 14.3). */
+/* The processor must have AVX2 and the system must save its registers (volume 1, 14.3). */
 static bool has_avx2(void)
 {
     enum { LEAF_FEATURES = 1, LEAF_MORE = 7 };
@@ -124,7 +121,7 @@ static inline bool is_wide(size_t count)
                               : put_##name(wire, items, count);                                    \
     }
 
-/* ISO C has no `return` of a void call in a void function: the getters return whether, too. */
+/* The get loops return a dummy bool, because ISO C cannot `return` a void call. */
 #define GET_VERSIONS(name)                                                                         \
     WIDE_VERSION(bool, wide_get_##name, get_##name(items, wire, count), void *items,               \
                  const uint8_t *wire, size_t count)                                                \
@@ -134,7 +131,7 @@ static inline bool is_wide(size_t count)
                               : get_##name(items, wire, count));                                   \
     }
 
-/* Items come at any address: the elements of a packed struct, a buffer of bytes. */
+/* Items may be unaligned. */
 #define ITEM_LOAD(type, items, index)                                                              \
     (memcpy(&item, (const uint8_t *)(items) + (index) * sizeof(type), sizeof(type)))
 
@@ -172,7 +169,8 @@ LOOP bool put_64(uint8_t *wire, const void *items, size_t count)
 }
 PUT_VERSIONS(64)
 
-/* Any bit that 32 bits lose shows in |lost|: checked once after the run (decision D9). */
+/* XDR carries a long in 32 bits. A larger value is an error, where PVM 3.4 truncates it
+ * silently. */
 LOOP bool put_long(uint8_t *wire, const void *items, size_t count)
 {
     unsigned long lost = 0;

@@ -6,7 +6,7 @@
 
 #include "pvm3.h"
 
-/* Events of the program's own for its tracer begin with their time. */
+/* A user-defined trace event begins with its time. */
 static int begin(struct client *client, int encoding, int mid)
 {
     return encoding == PvmDataTrace ? trace_user_begin(client, mid) : mid;
@@ -80,7 +80,7 @@ int pvm_setminfo(int mid, struct pvmminfo *info)
     API_CLIENT_CALL("pvm_setminfo", client_setminfo(client, mid, &wanted));
 }
 
-/* The three below report their errors by result alone (CONV-5). */
+/* The next three calls return their errors without printing them (CONV-5). */
 #define QUIET_CALL(expression)                                                                     \
     lock_enter();                                                                                  \
     struct client *client = task_client();                                                         \
@@ -144,7 +144,7 @@ int pvm_vpackf(const char *format, va_list args)
     va_list rest;
     va_copy(rest, args);
     int status = 0;
-    /* The new buffer is a call of its own: it reports as such. */
+    /* pvm_initsend() reports an error under its own name. */
     if (format && format[0] == '%' && format[1] == '+') {
         status = pvm_initsend(va_arg(rest, int));
         format += 2;

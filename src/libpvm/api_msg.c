@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sending and receiving (API-47 to API-55), contexts as far as they are local (API-59). */
+/* Sending and receiving (API-47 to API-55), and the current context (API-59). */
 #include "client/timeout.h"
 #include "libpvm/api.h"
 #include "libpvm/direct.h"
@@ -53,8 +53,7 @@ static int psend(int tid, int tag, void *items, int count, int type)
     return status < 0 ? status : handler_poll(task_flush());
 }
 
-/* A type that is none is the call's own error; every other is that of the sending or receiving in
- * it, which reports it first. */
+/* As in PVM 3.4, the |inner| call reports an error first, unless the error is an invalid type. */
 static int two_reports(const char *call, const char *inner, int type, int status)
 {
     if (status < 0 && type >= PVM_BYTE && type <= PVM_ULONG)
@@ -62,8 +61,7 @@ static int two_reports(const char *call, const char *inner, int type, int status
     return result(call, status);
 }
 
-/* A length below zero is reported by the packing, which comes after enrolment, and an empty message
- * sent all the same (API-49). */
+/* A negative length is reported as an error of packing, and an empty message is sent (API-49). */
 static int psend_length_bad(void)
 {
     lock_enter();
@@ -88,8 +86,7 @@ int pvm_psend(int tid, int tag, void *items, int count, int type)
 
 static client_matcher_f program_matcher; /* NULL = the default */
 
-/* Waits for its sender to send something, if he still can: nothing waits for a task that has ended
- * (D15). */
+/* Waits for a message. Fails instead of blocking for ever if the sender has ended. */
 static int wait_for(struct client *client, const struct want *want)
 {
     int status = client_end(client, want->tid, false);
@@ -112,7 +109,7 @@ static int wait_for_new(struct client *client, int64_t end_ns)
     return status;
 }
 
-/* When a wait is to end; 0 = now. */
+/* Returns 0 if the time is over. */
 static int64_t deadline_of(struct timeout *timeout, const struct client *client)
 {
     if (timeout->length_ns == 0 || timeout->length_ns == TASK_FOREVER)
@@ -120,8 +117,7 @@ static int64_t deadline_of(struct timeout *timeout, const struct client *client)
     return timeout_deadline(timeout, client_identity(client), task_now_ns());
 }
 
-/* What is next is looked at first; everything that has come, when it was not there; then what comes
- * within |timeout_ns|. */
+/* Tries the fast path, then polls all routes, then waits up to |timeout_ns|. */
 static int receive_within(int tid, int tag, int64_t timeout_ns)
 {
     const struct want want = {.tid = tid, .tag = tag};
@@ -234,7 +230,7 @@ static int precv_until(const struct want *want, void *items, int count, int type
         struct client *client = task_client();
         const int taken = client_precv(client, want->tid, want->tag, items, count, type, source,
                                        found_tag, length);
-        /* What has landed in the program's memory is taken, also when the wait failed. */
+        /* A message that is already in the program's buffer counts, even if the wait failed. */
         if (taken != 0 || status < 0)
             return taken > 0 ? 0 : MIN_OF(taken, status);
         if (program_matcher)
@@ -326,7 +322,7 @@ static int match_default(int mid, int tid, int tag)
     return status;
 }
 
-/* Asked message by message about a queue that may not change meanwhile. */
+/* Keeps the lock during the program's matcher, because the queue must not change. */
 static int match_by_program(int mid, int tid, int tag)
 {
     lock_hold();

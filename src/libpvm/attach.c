@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How a pair comes and goes: TM_ATTACH out, TM_PEER and TM_GONE in (docs/datapath.md, "Attaching").
+/* Sets pairs up and ends them: sends TM_ATTACH, receives TM_PEER and TM_GONE.
  *
- * Who has joined a peer sets its own bit in that peer's inbox; who finds the bit knows that the
- * peer can read what is sent to it. So a peer that could not map this task's memory, for want of
- * descriptors or addresses, is sent nothing there. The daemon joins before it says TM_PEER.
- */
+ * A task may fail to map its peer for lack of descriptors or address space. So a task that has
+ * joined sets its bit in the peer's inbox, and the peer uses the pair only after it has seen that
+ * bit. The daemon joins before it sends TM_PEER. */
 #include "libpvm/error.h"
 #include "libpvm/pairs_state.h"
 #include "libpvm/fd_broker.h"
@@ -25,7 +23,8 @@ static void fds_close(int *fds)
 
 /* ---- out ---- */
 
-/* Far from the daemon the descriptors stay on this node, and it is told where. 0 or PvmNoMem. */
+/* On a remote compute node, gives the descriptors to the broker and sends its path to the daemon.
+ * Returns 0 or PvmNoMem. */
 static int leave_fds(void)
 {
     const uint32_t tid = (uint32_t)client_identity(routes.client)->tid;
@@ -60,8 +59,7 @@ static int attach(struct pair *pair, struct xport *xport)
     return 0;
 }
 
-/* A pair for each tid the client asked for; those that fail are forgotten: the daemon carries
- * it. */
+/* Creates the requested pairs. If that fails, messages keep going through the daemon. */
 static void take_wants(void)
 {
     for (size_t i = 0; i < pairs.want_count; i++) {
@@ -112,8 +110,8 @@ static bool may_keep_doorbell(void)
            pairs.doorbells < limit.rlim_cur / DOORBELLS_DIVISOR;
 }
 
-/* Maps the peer and joins it. |pair| is not joined; on failure it is as before. A daemon that is
- * far could not ring for this task. */
+/* Maps the peer and joins |pair|. A task on a remote compute node must keep the peer's doorbell,
+ * because its daemon cannot ring it. */
 static int join(struct pair *pair, const struct wire_tm_peer *peer, int *fds)
 {
     if (!pairs_flags.hears_socket && !may_keep_doorbell()) {
@@ -123,7 +121,7 @@ static int join(struct pair *pair, const struct wire_tm_peer *peer, int *fds)
     if (share_peer_open(&pair->peer, fds, may_keep_doorbell()) < 0)
         return -1;
     const struct shm_offer offer = {peer->ring_offset, peer->ring_slots, peer->back_offset};
-    /* The place in the books first: what is joined is unmapped by closing only. */
+    /* Enter the table first: once joined, the peer is unmapped only by closing the pair. */
     if (pair_enter(pair, peer->index) < 0) {
         share_peer_close(&pair->peer, true);
         return -1;
@@ -141,7 +139,7 @@ static bool is_index_free(uint32_t index)
     return index < SHM_INDEX_MAX && index != pairs.index && !pair_of_index((int)index);
 }
 
-/* |fds| are taken over. */
+/* Takes over |fds|. */
 static void peer_came(const struct wire_tm_peer *peer, int *fds)
 {
     struct pair *pair = pair_of_tid((int)peer->tid);
@@ -163,12 +161,12 @@ static void peer_came(const struct wire_tm_peer *peer, int *fds)
         route_set_busy(ROUTE_SHM, true);
     shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
     if (is_daemon) {
-        pair_use(pair); /* without memory for it: when news_look() comes by */
+        pair_use(pair); /* on failure, news_look() tries again */
         shm_ready_add(&pairs.ready, peer->index);
     }
 }
 
-/* The peer waits for this task to join: nothing comes of it. */
+/* Notifies the peer that this task will not join. */
 static void decline(uint32_t tid)
 {
     struct message message = {.type = TM_BROKER, .tm_broker = {.tid = tid, .path = ""}};
@@ -194,7 +192,7 @@ static void peer_answer(const struct wire_tm_peer *peer, struct xport *xport)
         pair_close(pair);
 }
 
-/* All it published is taken in first. */
+/* Receives the peer's last messages, then closes the pair. */
 static int peer_gone(int tid)
 {
     struct pair *pair = pair_of_tid(tid);

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Finding what peers published, feeding it to the client layer, and giving memory back. The way of
- * one small message that is already there: no call of the system, no allocation.
- */
+/* Receives from pairs and returns their memory. A small message that is already there costs no
+ * system call and no allocation. */
 #include "libpvm/barrier.h"
 #include "libpvm/lock.h"
 #include "libpvm/pairs_state.h"
@@ -11,7 +9,7 @@
 #include "pvm3.h"
 
 enum {
-    QUIET_FEW = 4096, /* looks in vain after which a pair is left alone, while there are few */
+    QUIET_FEW = 4096, /* empty polls before a pair leaves the ready set, with up to FEW pairs */
     QUIET_MANY = 64,
     FEW = 8,
     POLL_EACH_MAX = 64, /* messages from one pair before the next pair is served */
@@ -61,17 +59,16 @@ static inline bool has_news(const struct pair *pair)
     return shm_pair_has_news(pair->shm) || pair->has_desc;
 }
 
-/* ---- all of them ---- */
+/* ---- all pairs ---- */
 
-/* A bit that is not of a peer, or not yet: while an answer of the daemon is due it may become
- * one. */
+/* Drops a bit that belongs to no pair, unless a pending TM_PEER may still claim it. */
 static void stranger(int index)
 {
     if (!pairs.asked)
         shm_ready_remove(&pairs.ready, (uint32_t)index);
 }
 
-/* It had nothing. Left alone for good it is not: whoever publishes next sets its bit again. */
+/* Removes a pair from the ready set after many empty polls. Its next message adds it again. */
 static void quiet(struct pair *pair)
 {
     if (++pair->quiet < (pairs.joined > FEW ? QUIET_MANY : QUIET_FEW) || !pair->has_route)
@@ -148,7 +145,7 @@ bool news_exist(int tid)
     const struct pair *pair = tid > 0 ? pair_of_tid(tid) : NULL;
     if (!pair || !pair->has_route || pair->is_bad)
         return exists_anywhere();
-    /* Others may say something too, but the one that is waited for answers soonest. */
+    /* Checking only the awaited peer gives the lowest latency. */
     return has_news(pair);
 }
 
@@ -159,7 +156,7 @@ bool news_wants_poll(void)
 
 bool news_of_socket(void)
 {
-    /* The daemon cannot say so before it has this task's memory. */
+    /* The daemon cannot set the flag before it has mapped this task's inbox. */
     return shm_ready_socket(&pairs.ready) || !pairs.fds_sent;
 }
 
@@ -174,7 +171,7 @@ int news_drain_daemon(void)
 
 /* ---- sleeping ---- */
 
-/* The peer need not wake for it: it looks when it next has a reason. */
+/* Returned loans are not worth waking the peer. */
 static void release(struct pair *pair)
 {
     if (pair->is_joined && !pair->is_bad && shm_pair_release(pair->shm) == SHM_OK)
@@ -194,7 +191,7 @@ void news_disarm(void)
         shm_ready_awake(&pairs.ready);
 }
 
-/* Free blocks beyond what is kept, that were not yet found to be all that trimming leaves. */
+/* True if there is much free memory and the heap has changed since the last complete trim. */
 static bool has_trimmable(void)
 {
     const struct shm_heap_stats stats = shm_heap_stats(pairs.own.heap);
@@ -227,7 +224,7 @@ void news_idle(void)
         struct pair *pair = pairs.by_tid.entries[i].value;
         if (!pair->owes)
             continue;
-        /* A peer that sleeps on gigabytes wakes once, to find that it may let them go. */
+        /* Wake the peer once, so that it does not hold gigabytes of returned loans in its sleep. */
         pair->owes = false;
         shm_pair_release(pair->shm);
         if (shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index) &&

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The books of pairs and the client layer's routes: see the header. */
+/* The table of pairs, and sending through them. */
 #include "libpvm/pairs.h"
 
 #include "base/mem.h"
@@ -17,16 +17,16 @@
 #include <unistd.h>
 
 enum {
-    PACE_SLOTS = SHM_RING_SLOTS_MAX * 3 / 4, /* waiting; as many bytes lent: the peer is behind */
+    PACE_SLOTS = SHM_RING_SLOTS_MAX * 3 / 4, /* a peer with more unread slots or bytes is behind */
     PACE_BYTES = 8 * 1024 * 1024,
-    PACE_EVERY_MIN = 128, /* sends between two looks */
+    PACE_EVERY_MIN = 128, /* sends between two checks */
     PACE_EVERY_MAX = 65536
 };
 
 struct pairs pairs = {.own = {.fds = {-1, -1, -1}}};
 struct pairs_flags pairs_flags = {.doorbell = -1};
 
-/* ---- books ---- */
+/* ---- the table ---- */
 
 struct pair *pair_find(int tid)
 {
@@ -102,7 +102,6 @@ int pair_enter(struct pair *pair, uint32_t index)
     return 0;
 }
 
-/* Nobody looks at it any more. */
 static void pair_free(struct pair *pair)
 {
     shm_pair_close(pair->shm);
@@ -113,7 +112,7 @@ static void pair_free(struct pair *pair)
 void pair_close(struct pair *pair)
 {
     if (pair->has_route && pairs.index)
-        client_set_route(routes.client, pair->tid, NULL); /* to forget needs no memory */
+        client_set_route(routes.client, pair->tid, NULL); /* cannot fail */
     pairs.routed -= pair->has_route;
     map_remove(&pairs.by_tid, (uint32_t)pair->tid);
     if (pairs.recent == pair)
@@ -155,7 +154,8 @@ void pair_spoil(struct pair *pair)
 
 void pairs_enrolled(uint32_t index)
 {
-    /* Enrolled anew by a signal handler, below a wait of the life before: does without. */
+    /* A signal handler may enrol again while a spin still reads the old pairs. The new task then
+     * does without shared memory. */
     pairs.index = index < SHM_INDEX_MAX && !pairs.must_leave ? index : 0;
 }
 
@@ -247,7 +247,7 @@ bool pairs_may_share(int tid)
     return pairs.index && !pairs.is_refused && (is_wanted || pair_of_tid(tid));
 }
 
-/* A network of nodes sends long fragments from wherever they lie. */
+/* The fabric can send long fragments from ordinary memory too. */
 static struct buf *route_room(void *context, size_t wanted)
 {
     (void)context;
@@ -285,8 +285,8 @@ static bool is_behind(const struct pair *pair)
            shm_pair_lent_bytes(pair->shm) > PACE_BYTES;
 }
 
-/* A peer that takes messages slower than they come makes this task's working set grow out of its
- * cache: where both have a core the peer is given a moment. It is no promise that it uses it. */
+/* A slow receiver makes the sender's working set outgrow the cache. If a core is spare, the sender
+ * spins for a bounded time to let the receiver catch up. */
 static void pace(struct pair *pair)
 {
     pair->unpaced = 0;
@@ -309,7 +309,7 @@ static void pace(struct pair *pair)
     pair->pace_every = PACE_EVERY_MIN;
 }
 
-/* The limit: what the peers are done with comes back first. */
+/* Frees the loans that peers have returned, then tries again. */
 static int send_short_of_memory(struct pair *pair, const struct msg_desc *desc)
 {
     collect_all();
@@ -335,7 +335,7 @@ static int pair_send(struct client_route *route, const struct msg_desc *desc)
         wake(pair);
     if (++pair->unpaced >= pair->pace_every || desc->length > SHM_INLINE_BYTES_MAX)
         pace(pair);
-    /* By the daemon, while a shorter way is being made: task_flush() is to look whether it is. */
+    /* Sent through the daemon while a pair is being set up: have task_flush() check for it. */
     if (pair == pairs.daemon && pairs.routed < pairs.by_tid.count)
         route_set_busy(ROUTE_SHM, true);
     return status;

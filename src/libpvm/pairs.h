@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The routes through shared memory that this task has (docs/datapath.md): one pair for each task of
- * this host it says much to or hears much from, and one for the daemon.
+/* The shared-memory route (docs/datapath.md): one pair for each local task with which this task
+ * exchanges many messages, and one for the daemon. Exists only with HAVE_SHARE.
  *
- *   pairs.c   the books: by tid, by index, the callbacks of the client layer, opening and closing
- *   attach.c  TM_ATTACH, TM_PEER, TM_GONE
- *   fd_broker.c   descriptors by way of the node agent, on a node far from the daemon
- *   news.c    finding what came, feeding it to the client layer, giving back what was lent
+ *   pairs.c      the table of pairs; sending
+ *   pairs_in.c   receiving, sleeping, returning loans
+ *   attach.c     setting pairs up: TM_ATTACH, TM_PEER, TM_GONE
+ *   fd_broker.c  passing descriptors on a remote compute node
  *
- * Where memory is not shared absent_share.c stands in for all of them: nothing is ever found.
- * All calls with the lock held (libpvm/lock.h). What a wait of the same thread may be looking at is
- * never freed under it: a handler that interrupts the wait may leave the machine.
- */
+ * Callers hold the library lock (libpvm/lock.h). No call waits for another task. */
 #ifndef LIBPVM_PAIRS_H
 #define LIBPVM_PAIRS_H
 
@@ -23,55 +19,51 @@
 
 #pragma GCC visibility push(hidden)
 
-/* What inline functions and waiting need at a glance. */
 struct pairs_flags {
-    bool hears_socket; /* memory tells when the daemon has written to the socket */
+    bool hears_socket; /* the daemon flags its socket writes in the inbox */
     int doorbell;          /* eventfd of the own segment; -1 without */
 };
 extern struct pairs_flags pairs_flags;
 
 /* ---- pairs.c ---- */
 
-/* The callbacks for client_create(). */
+/* Fills in this route's callbacks for client_create(). */
 void pairs_callbacks(struct client_routes *callbacks);
-/* Memory is shared with |tid|, or it is not known yet that it cannot be. */
+/* True if a pair with |tid| exists or is being set up. */
 bool pairs_may_share(int tid);
-/* A buffer in the segment, of |wanted| bytes or of the largest size there is. NULL: none there, or
- * no memory. */
+/* As shm_heap_get() on the own segment; NULL if there is no segment. */
 struct buf *pairs_room(size_t wanted);
-/* The daemon gave this task |index|; 0 = it cannot share. */
+/* index| is this task's bit in the inboxes of its host; 0 = it cannot share memory. */
 void pairs_enrolled(uint32_t index);
-/* A wait that looks at pairs begins, and ends. */
+/* These bracket a spin. No pair is freed in between, even if a signal handler calls pvm_exit(). */
 void pairs_watch_begin(void);
 void pairs_watch_end(void);
 
 /* ---- attach.c ---- */
 
-/* A control message of the daemon: 1 = it was about shared memory and is dealt with; 0 = not ours;
- * PvmNoMem: the same again later. */
+/* Handles a control message from the daemon. Returns 1 if it concerned shared memory, 0 if not, or
+ * PvmNoMem: pass it again later. */
 int pairs_control(const struct message *message, struct xport *xport);
-/* Asks, answers, wakes, closes what is bad: makes frames, when none waits to be sent. Descriptors
- * may go with the first. */
+/* Queues pending TM_ATTACH and TM_WAKE, and closes failed pairs. The outbox must be empty, because
+ * descriptors travel with the next byte. */
 void pairs_work(struct xport *xport);
 
 /* ---- news.c ---- */
 
-/* Takes in what came, at most |most| messages of each pair. Returns how many, or an error. */
+/* Passes up to |most| messages of each pair to the client. Returns their number, or PvmNoMem. */
 int news_look(int most);
-/* The same of |tid|'s pair only; -1 - there is none: look at all. */
+/* The same for the pair with |tid|. Returns -1 if there is no usable pair. */
 int news_look_at(int tid, int most);
-/* Whether something is there, in the pair of |tid| or, with -1, in any; or the socket is said to
- * have something. A few reads. */
+/* True if the pair with |tid| (-1 = any) has input, or the socket's flag is set. */
 bool news_exist(int tid);
-/* The daemon said that it wrote to the socket. */
+/* Reads and clears the flag that the daemon sets after writing to the socket. */
 bool news_of_socket(void);
-/* Everything the daemon published, before what it wrote to the socket. 0 or an error. */
+/* Receives everything in the pair with the daemon. Returns 0 or PvmNoMem. */
 int news_drain_daemon(void);
 
 /* ---- sleeping ---- */
 
-/* Gives back what is done with and says that this task sleeps; then news_exist() is to be asked
- * once more. */
+/* Returns finished loans and announces a sleep. The caller must then check news_exist(). */
 void news_sleep(void);
 
 /* Slots of shm_route. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The insides of libpvm/pairs.h, for its three files only. */
+/* The private state of the shared-memory route (libpvm/pairs.h). */
 #ifndef LIBPVM_PAIRS_STATE_H
 #define LIBPVM_PAIRS_STATE_H
 
@@ -16,18 +16,18 @@ struct pair {
     int tid;
     uint32_t index;  /* of the peer in inboxes, when joined */
     bool is_joined;
-    bool has_route;  /* the peer is known to have joined too: messages go this way */
-    bool is_bad;     /* the peer broke the rules: nothing goes this way any more */
-    bool must_attach; /* the daemon is to be told */
-    bool must_wake;  /* the peer sleeps, and we have not its doorbell */
-    bool owes;       /* large bodies came, whose memory the peer may miss */
-    bool has_desc; /* |desc| came and there was no memory to take it in */
+    bool has_route;  /* the peer has joined too, so the client sends through this pair */
+    bool is_bad;     /* the peer violated the protocol */
+    bool must_attach; /* TM_ATTACH is due */
+    bool must_wake;  /* TM_WAKE is due: the peer sleeps and we lack its doorbell */
+    bool owes;       /* loans were received since the last idle time */
+    bool has_desc; /* |desc| waits because the client had no memory */
     struct msg_desc desc;
-    uint32_t signalled; /* the peer's sleep for which it was signalled last */
-    unsigned quiet;   /* looks in vain since it had something */
-    unsigned unpaced; /* sends since its room was looked at, which is done */
-    unsigned pace_every; /* after so many */
-    struct pair *retired; /* the next one that is closed later */
+    uint32_t signalled; /* for shm_doorbell_must_signal() */
+    unsigned quiet;   /* empty polls since the last message */
+    unsigned unpaced; /* sends since the last pace() */
+    unsigned pace_every; /* sends between two calls of pace() */
+    struct pair *retired; /* next in pairs.retired */
 };
 
 struct pairs {
@@ -42,16 +42,16 @@ struct pairs {
     unsigned joined;
     unsigned asked;  /* not joined yet */
     unsigned routed; /* joined by both */
-    unsigned doorbells; /* descriptors of peers kept */
-    int *wants;     /* tids the client would like to have a route to */
+    unsigned doorbells; /* open doorbells of peers */
+    int *wants;     /* tids for which the client has requested a pair */
     size_t want_count;
     size_t want_capacity;
-    bool fds_sent;  /* with the first TM_ATTACH, or left on the descriptor broker */
+    bool fds_sent;  /* with the first TM_ATTACH, or to the descriptor broker */
     bool is_refused; /* no segment could be made */
     uint64_t trimmed_at; /* populated bytes when trimming found nothing more */
-    unsigned watchers;    /* waits that look at all this: nothing is freed, nothing moves */
-    bool must_leave;      /* when nobody watches */
-    struct pair *retired; /* to be freed likewise */
+    unsigned watchers;    /* spins in progress: pairs_watch_begin() */
+    bool must_leave;      /* close everything after the last spin */
+    struct pair *retired; /* closed pairs, freed after the last spin */
 };
 extern struct pairs pairs;
 
@@ -65,19 +65,19 @@ static inline struct pair *pair_of_index(int index)
 {
     return (size_t)index < pairs.index_capacity ? pairs.by_index[index] : NULL;
 }
-/* The segment, made when first needed. 0 or -1: this task cannot share. */
+/* Creates the own segment on first use. Returns 0, or -1 if this task cannot share memory. */
 int own_open(void);
 /* A pair that is not joined. NULL without memory. */
 struct pair *pair_create(int tid);
-/* Joined: known by its index, listened to. 0 or -1. */
+/* Records |pair| as joined under the peer's |index|. Returns 0, or -1 without memory. */
 int pair_enter(struct pair *pair, uint32_t index);
-/* Takes |pair| out of all books and closes it, now or when nobody watches. */
+/* Removes |pair| from the table and frees it, after any spin in progress. */
 void pair_close(struct pair *pair);
-/* The peer has joined: messages for it go this way from now on. 0 or -1 without memory. */
+/* Makes |pair| the client's route to the peer. Returns 0, or -1 without memory. */
 int pair_use(struct pair *pair);
-/* The peer broke the rules. */
+/* Marks a protocol violation. The next flush closes the pair. */
 void pair_spoil(struct pair *pair);
-/* Feeds at most |most| messages; how many, or an error. */
+/* Passes up to |most| messages to the client. Returns their number, or PvmNoMem. */
 int pair_take(struct pair *pair, int most);
 
 #pragma GCC visibility pop

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The estimate of how long to spin: see the header. */
+/* Adapts the spin budget to the outcome of recent waits. */
 #include "libpvm/spin.h"
 
 #include "base/check.h"

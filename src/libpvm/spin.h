@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How long to spin before sleeping: an estimate from what spinning brought lately. Knows no clock:
- * times are counts of one, given by the caller.
+/* Estimates how long to spin before sleeping. A wake-up costs tens of microseconds, but a failed
+ * spin takes a core from other work. The caller supplies all times, in one unit of its choice.
  *
- * A spin that ends in vain halves the budget, one that pays doubles it. When nothing is left, waits
- * sleep at once; those that turn out short are counted, and after some of them one spin is tried.
- * Short is what takes less than SPIN_NEAR_TIMES full budgets: two tasks that both sleep wait for
- * two wake-ups each time, where tasks that spin would wait for none. Each trial that fails doubles
- * how many short waits the next one takes: where more tasks than cores want to run, a sleeper's
- * waits are short just because it sleeps.
- */
+ * A failed spin halves the budget and a successful one doubles it. At zero, waits sleep at once,
+ * and after some short waits one trial spin is allowed. A wait is short below SPIN_NEAR_TIMES full
+ * budgets, because two sleeping tasks pay for two wake-ups in each round trip. Each failed trial
+ * doubles the number of short waits before the next: on a crowded machine waits are short only
+ * because the tasks sleep. */
 #ifndef LIBPVM_SPIN_H
 #define LIBPVM_SPIN_H
 
@@ -22,21 +19,20 @@ struct spin {
     uint64_t most;   /* the full budget */
     uint64_t budget; /* 0 = sleep at once */
     unsigned near;   /* short waits since the last trial */
-    unsigned needed; /* so many make the next one */
-    bool is_trial;   /* the budget is a trial's: one failure ends it */
-    bool is_fixed;   /* |most| is always the answer */
+    unsigned needed; /* short waits before the next trial */
+    bool is_trial;   /* one failure sets the budget to 0 */
+    bool is_fixed;   /* the budget is always |most| */
 };
 
 void spin_init(struct spin *spin, uint64_t most, bool is_fixed);
-/* The full budget has become another: the clock is better known. */
+/* Changes the full budget, after the clock rate was measured better. */
 void spin_scale(struct spin *spin, uint64_t most);
-/* For the wait that begins now. */
 uint64_t spin_budget(const struct spin *spin);
-/* It ended by spinning, after |time|. */
+/* The spin succeeded after |time|. */
 void spin_paid(struct spin *spin, uint64_t time);
-/* It was spun in vain. */
+/* The spin used up its budget. */
 void spin_failed(struct spin *spin);
-/* It slept; from the beginning, spinning and all, it took |time|. */
+/* The wait slept, and took |time| in all. */
 void spin_slept(struct spin *spin, uint64_t time);
 
 #endif

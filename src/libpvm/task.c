@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Enrolment, waiting and leaving: see the header. */
+/* Enrols the process, polls and flushes its routes, waits, and leaves. */
 #include "libpvm/task.h"
 
 #include "base/mem.h"
@@ -39,10 +39,10 @@ enum {
 static struct {
     struct client *client;
     unsigned looks;
-    bool cookie_used; /* a cookie names one task: who enrols again is a new one (API-3) */
+    bool cookie_used; /* a process that enrols again is a new task, without the cookie (API-3) */
     bool is_fork_watched;
     bool was_lost;
-    unsigned enrolments;  /* begun: who waited through a change of it waited as another task */
+    unsigned enrolments;  /* lets a waiting thread notice that the task left and enrolled again */
     struct arena answers; /* of the last task_answer() */
 } task;
 
@@ -71,7 +71,7 @@ int task_timeout_ms(int64_t deadline_ns)
     return left_ms > INT32_MAX ? INT32_MAX : (int)left_ms;
 }
 
-/* A spawned task starts in the context of its spawner (API-60); PVMTASKDEBUG is for any. */
+/* A spawned task starts in its parent's context (API-60). PVMTASKDEBUG applies to any task. */
 static void environment_inherit(void)
 {
     const char *context = getenv("PVMCTX"), *mask = getenv("PVMTASKDEBUG");
@@ -93,7 +93,7 @@ struct client *task_client(void)
         environment_inherit();
         internal_start(task.client);
     }
-    if (lock_is_main()) /* programs and tools write the variable; other threads have their own */
+    if (lock_is_main()) /* programs assign to pvmmyctx; other threads have their own context */
         client_setcontext(task.client, pvmmyctx);
     return task.client;
 }
@@ -126,8 +126,8 @@ int task_set_name(const char *name)
     return 0;
 }
 
-/* The connection is closed and everything that hung on it forgotten. Other threads may be asleep on
- * its descriptors: those go last. */
+/* Closes all routes and forgets the enrolment. The descriptors are closed last, because other
+ * threads may sleep on them. */
 static void disconnect(void)
 {
     struct xport *xport = task_conn.xport;
@@ -142,7 +142,7 @@ static void disconnect(void)
     xport_close(xport);
 }
 
-/* ---- taking in, sending ---- */
+/* ---- polling and flushing ---- */
 
 static int lost(void)
 {
@@ -157,7 +157,7 @@ bool task_was_lost(void)
     return task.was_lost;
 }
 
-/* With |is_waiting| the caller sleeps next if nothing is found: the system is then asked once. */
+/* is_waiting|: the caller will sleep if it finds nothing. */
 static int pump(bool is_waiting)
 {
     if (!task_conn.xport)
@@ -193,8 +193,7 @@ int task_look(int tid)
     int taken = tid > 0 ? news_look_at(tid, 1) : -1;
     if (taken < 0 && client_stats(task.client).messages_queued < LOOK_QUEUED_MAX) {
         taken = news_look(1);
-        /* What was published before the message that was just found is older: a second look finds
-         * it. */
+        /* Another sender may have published an older message during the first pass. */
         if (taken > 0)
             taken |= news_look(1);
     }
@@ -203,7 +202,7 @@ int task_look(int tid)
     return handler_safe_point(task.client);
 }
 
-/* After an answer of the daemon, polls can find every message that has come. No handler runs. */
+/* After an answer from the daemon, pvm_nrecv() must find every message that has arrived. */
 static void catch_up(void)
 {
     if (routes_poll(ROUTE_SHM, false) > 0)
@@ -211,7 +210,7 @@ static void catch_up(void)
     client_see_all(task.client);
 }
 
-/* Sends what goes without waiting. 0 or an error. */
+/* Writes to the daemon without blocking. Returns 0 or an error. */
 static int push(void)
 {
     if (!task_conn.xport)
@@ -219,7 +218,7 @@ static int push(void)
     const int status = conn_flush();
     if (status == 0)
         return 0;
-    /* The daemon may have said more before it closed; then it is gone. */
+    /* Read the daemon's last frames before reporting the loss. */
     const int pumped = task_pump();
     return pumped < 0 ? pumped : lost();
 }
@@ -236,7 +235,7 @@ int task_flush(void)
         status = push();
     while (status >= 0 && task_conn.xport && !client_out_is_empty(task.client))
         status = task_wait(TASK_FOREVER);
-    /* Who only sends would never learn that there is a better way. */
+    /* A task that only sends must poll too, or it would never learn of a better route. */
     if (status >= 0 && routes_want_poll(has_waited ? ROUTE_SHM : ROUTES_BUILT))
         status = task_pump();
     task_show();
@@ -250,7 +249,7 @@ void task_show(void)
         wait_show_waiting(is_waiting);
         if (is_waiting || !ROUTE_IS_OPEN(ROUTE_SHM))
             return;
-        /* A ring that was forgotten just now may have been for something not seen yet. */
+        /* The doorbell event just discarded may have announced an unread message. */
         news_sleep();
         if (!news_exist(-1) || task_pump() <= 0)
             return;
@@ -259,7 +258,7 @@ void task_show(void)
 
 /* ---- waiting ---- */
 
-/* What other threads sleep on stays armed: senders ring as long as anybody sleeps. */
+/* The routes stay armed as long as any thread sleeps. */
 static void disarm(void)
 {
     if (!lock_is_polled())
@@ -277,8 +276,8 @@ static int64_t arm(void)
     return client_is_lacking(task.client) ? MIN_OF(sleep_ns, ROUTE_IDLE_NS) : sleep_ns;
 }
 
-/* Sleeps for all threads, without the lock: 1; 0 = |deadline_ns| has come; -1 = what is done in
- * idle time is due. */
+/* Sleeps for all threads, without the lock. Returns 1 on input, 0 at |deadline_ns|, and -1 at the
+ * earlier limit of a route. */
 static int sleep_as(const struct wait_for *wait, int64_t deadline_ns)
 {
     if (wait_sleep(wait))
@@ -291,7 +290,7 @@ static bool is_same(unsigned enrolment)
     return task_conn.xport && task.enrolments == enrolment;
 }
 
-/* What a sleep was followed by: 1 = something may have come, 0, or an error. */
+/* Returns as task_pump(). */
 static int after_sleep(int ready, uint64_t began)
 {
     disarm();
@@ -303,12 +302,12 @@ static int after_sleep(int ready, uint64_t began)
     return status < 0 ? status : task_pump();
 }
 
-/* Spinning found something: most often the message that is waited for, and nothing else. */
+/* The spin has seen input. Usually it is the awaited message, so try to skip the full poll. */
 static int after_spin(int tid)
 {
     if (barrier_is_over())
         return 1;
-    int taken = 0; /* by memory or the network of nodes; a connection is the pump's */
+    int taken = 0;
     if (ROUTE_IS_OPEN(ROUTE_SHM))
         taken = tid > 0 ? news_look_at(tid, 1) : news_look(1);
     if (taken <= 0 && ROUTE_IS_OPEN(ROUTE_FABRIC))
@@ -322,7 +321,7 @@ static int after_spin(int tid)
     return status < 0 ? status : 1;
 }
 
-/* Says what is waited for, where that was asked. 0 or an error. */
+/* Answers the daemon's TM_ASK. Returns 0 or an error. */
 static int tell_want(const struct want *want, int64_t deadline_ns)
 {
     want_note(want, deadline_ns);
@@ -338,7 +337,7 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
         return PvmSysErr;
     const bool wants_write = !client_out_is_empty(task.client);
     const uint64_t began = HAVE_SHARE ? wait_moment() : 0;
-    /* Meanwhile the handler of a signal may look: nothing lands in memory of this call. */
+    /* A signal handler may poll during the spin. It must not receive into this call's buffer. */
     const struct want *posted = routes.posted;
     routes.posted = NULL;
     const bool has_spun = ROUTE_IS_OPEN(ROUTE_SHM | ROUTES_DIRECT) && !wants_write &&
@@ -368,7 +367,7 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
         status = is_same(enrolment) ? after_sleep(ready, began) : PvmSysErr;
         lock_wait_done(&lock);
     }
-    /* Another thread may have left meanwhile, and even come back. */
+    /* Another thread may have called pvm_exit() meanwhile, and even enrolled again. */
     if (status == 0 && !is_same(enrolment))
         return PvmSysErr;
     if (status != 0)
@@ -427,9 +426,8 @@ int task_done(int wait)
 
 /* ---- enrolment ---- */
 
-/* A child of fork() is not enrolled: the connection belongs to its parent (decision D14). Only this
- * process' copies of the descriptors are closed; its memory may be half changed and is not
- * touched. */
+/* A child of fork() is not enrolled: the connection belongs to its parent. The child closes its
+ * descriptors and abandons the client's memory, which may be inconsistent. */
 static void forked(void)
 {
     wait_fds_close(wait_end());
@@ -445,7 +443,7 @@ static uint64_t cookie(void)
     return text && !task.cookie_used ? strtoull(text, NULL, 0) : 0;
 }
 
-/* On systems that say so: who listens at the other end. 0 = one of us, or unknown. */
+/* Returns -1 if the system reports that another user owns the other end. */
 static int check_peer(int descriptor)
 {
 #ifdef PLATFORM_LINUX
@@ -460,7 +458,7 @@ static int check_peer(int descriptor)
     return 0;
 }
 
-/* |finding| is the place that was tried, and what the system said. */
+/* finding| is the path that was tried and the system's error. */
 static int explain_absence(const char *finding)
 {
     const char *given = getenv("PVMSOCK");
@@ -502,7 +500,7 @@ static int connect_daemon(void)
     return PvmSysErr;
 }
 
-/* Says who we are and waits for the daemon's word. */
+/* Sends TM_ENROL and waits for the answer. */
 static int introduce(void)
 {
     struct timeout timeout = {.length_ns = (int64_t)ENROL_WAIT_S * 1000000000};
@@ -526,7 +524,7 @@ static int introduce(void)
     return status;
 }
 
-/* Another thread is about it. */
+/* Waits for the enrolment that another thread has begun. */
 static int enrolled_by_other(void)
 {
     int status = 0;
@@ -561,8 +559,8 @@ int task_enrol(void)
     return 0;
 }
 
-/* A handler that interrupted a call in its middle can only hang up; the call finds the connection
- * lost. */
+/* A signal handler that has interrupted a call must not touch the routes. task_leave() then only
+ * shuts the socket down, and the interrupted call reports the loss. */
 void task_part(void)
 {
     lock_enter();

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * This process as a task: the client library, its connection to the daemon, and the waiting. Every
- * public call goes through here, with the lock held (libpvm/lock.h). The parts: conn.h the socket,
- * pairs.h shared memory, wait.h spinning and sleeping.
+/* This process as a task: it joins the client layer (client/client.h) to the routes (route.h) and
+ * does the waiting (wait.h). The public functions call it with the lock held (lock.h).
  *
- * A call that needs the daemon begins with task_enrol() and ends with result(). While a call waits,
- * in either direction, whatever comes in is read and queued (CONV-9).
- */
+ * A call that needs the daemon begins with task_enrol(). Every wait, even for output, reads and
+ * queues input (CONV-9), lets other threads in and may run message handlers. Errors are PVM codes.
+ * PvmSysErr means that the daemon is gone and the task has lost its tid. */
 #ifndef LIBPVM_TASK_H
 #define LIBPVM_TASK_H
 
@@ -16,49 +14,47 @@ struct want; /* libpvm/want.h */
 
 #define TASK_FOREVER INT64_MAX
 
-/* The client library of this process, made when first asked for; NULL without memory. */
+/* Returns the process's client, created on first use; NULL without memory. */
 struct client *task_client(void);
-/* 0 when no task. */
+/* 0 when not enrolled. */
 int task_tid(void);
-/* Connects and enrols if need be. 0, or an error; why is noted on stderr. */
+/* Connects and enrols unless already enrolled; may block. Returns 0 or an error with a reason. */
 int task_enrol(void);
-/* Takes in what has come; does not wait. 1 = something did, 0, or an error. */
+/* Polls all routes without blocking. Returns 1 if there was input, 0, or an error. */
 int task_pump(void);
-/* The same for a caller who waits next: what a wait finds as fast is not looked for. */
+/* The same, but skips system calls that the caller's next wait makes anyway. */
 int task_pump_before_wait(void);
-/* For a receive from |tid| (-1: anybody) that may find its message at once: takes in what is next
- * of those who could have sent it. 0 or an error; who finds no message then pumps. */
+/* The fast path of a receive: fetches the next message of |tid| (-1 = each peer) from shared
+ * memory. Returns 0 or an error. A caller that then finds no match calls task_pump(). */
 int task_look(int tid);
-/* Sends all that waits to be sent. 0 or an error; PvmSysErr: the daemon is gone and so is the
- * tid. */
+/* Blocks until all output has left. Returns 0 or an error. */
 int task_flush(void);
-/* As task_pump(), but waits for something to come until |deadline_ns| of task_now_ns(). 1
- * something came, 0 the time is over, or an error. */
+/* Waits for input until |deadline_ns| of task_now_ns(). Returns 1 if the caller should check its
+ * condition again, 0 at the deadline, or an error. */
 int task_wait(int64_t deadline_ns);
-/* The same, for |want|. */
+/* The same; |want| guides the spin and is reported to the console's `why`. */
 int task_wait_for(const struct want *want, int64_t deadline_ns);
-/* The end of a call that took messages in or out: pvm_getfds()' descriptor is to tell. */
+/* Updates the descriptor of pvm_getfds(). Ends every call that changes the queue. */
 void task_show(void);
-/* Waits for the answer to |wait| (an error is passed on). The answer is valid until the next
- * call of task_answer(). 0 or an error. */
+/* Waits for the answer to the request |wait|; a negative |wait| is returned as it is. The answer is
+ * valid until the next task_answer(). Returns 0 or an error. */
 int task_answer(int wait, struct message *answer);
-/* As task_answer(); the result is the status in the answer, which is a TM_DONE. */
+/* Waits for a TM_DONE and returns its status. */
 int task_done(int wait);
-/* Leaves the virtual machine, in order if the daemon still answers. */
+/* Leaves the virtual machine, with TM_EXIT if the daemon still answers. */
 void task_leave(void);
-/* This process ends, and may not have left: what it sent directly and nobody took is rescued. */
+/* For atexit(): sends the unacknowledged messages of direct routes through the daemon. */
 void task_part(void);
-/* The daemon went away from under this task, and it has not enrolled since. */
+/* True if the task has lost its daemon and has not enrolled since. */
 bool task_was_lost(void);
-/* What pvm_getfds() shows: readable while messages wait, as far as the platform can. */
+/* fds[0] of pvm_getfds(). With HAVE_SHARE it is readable while messages are queued. */
 int task_descriptor(void);
 int64_t task_now_ns(void);
-/* Until |deadline_ns|, rounded up, as poll(2) wants it: in milliseconds, -1 for ever. */
+/* The timeout for poll(2) until |deadline_ns|, rounded up. */
 int task_timeout_ms(int64_t deadline_ns);
-/* How long a barrier that lost members waits for others to take their places: PVM_GRACE, in
- * seconds. */
+/* How long a barrier waits for lost members to be replaced (PVM_GRACE). */
 uint32_t task_grace_ms(void);
-/* Where the name shown by ps is kept; NULL = none. 0; PvmExists when enrolled. */
+/* Sets the name that `ps` shows. Returns 0, PvmNoMem, or PvmExists if already enrolled. */
 int task_set_name(const char *name);
 
 #endif

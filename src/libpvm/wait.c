@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Spinning and sleeping: see the header. Linux; elsewhere wait_poll.c polls the socket. */
+/* Spins, and sleeps with epoll. Other platforms use wait_poll.c. */
 #include "libpvm/wait.h"
 
 #include "base/check.h"
@@ -25,32 +25,33 @@ enum {
     SPIN_NS = 50000,         /* about two blocked wake-ups */
     MOMENT_NS = 1000,        /* less than a sleep and the wake-up from it */
     SLEEP_NS = 20000,        /* a sleep and the wake-up from it, on a virtual machine */
-    YIELD_NS = 700,          /* more than a call of the system, less than a switch and back */
-    AFFINITY_NS = 100000000, /* how long what was read is believed */
+    YIELD_NS = 700,          /* more than a system call, less than two context switches */
+    AFFINITY_NS = 100000000, /* how long the value is cached */
     QUOTA_NS = 1000000000,
     RATE_NS = 2000000, /* over which the rate of ticks is measured */
-    LOOKS_BETWEEN = 8, /* looks between two looks at the clock */
+    LOOKS_BETWEEN = 8, /* polls between two clock readings */
     EVENTS_MAX = 32,
-    LOOKS_EAGER = 64 /* looks without a pause, which takes as long as two lines of cache */
+    LOOKS_EAGER = 64 /* polls without PAUSE, which costs as much as two cache misses */
 };
 
-/* Which descriptor an event of the set is of. */
+/* Identifies the descriptor of an epoll event. */
 enum { SET_SOCKET, SET_DOORBELL, SET_SHOWN, SET_SLOTS };
 
 static struct {
     _Atomic int socket; /* also read without the lock */
     int set;            /* epoll; -1 until needed */
-    int look; /* the same of direct routes alone: to look there takes no ring of the doorbell,
-                           which another thread may be asleep on; -1 until needed */
-    int shown;          /* eventfd of the program's; -1 */
-    int doorbell;           /* in the set; the segment's */
+    /* A second epoll set with only the direct routes, or -1. Polling it cannot consume a doorbell
+     * event that another thread sleeps on. */
+    int look;
+    int shown;          /* the eventfd behind pvm_getfds(), or -1 */
+    int doorbell;           /* the own doorbell, once it is in the set */
     bool is_ringing;
     _Atomic bool socket_came; /* also written without the lock */
 
     struct spin spin;
-    struct spin turns; /* how long it pays to take turns */
-    bool is_ready;     /* both are */
-    bool is_core_ours; /* nobody else wanted it lately */
+    struct spin turns; /* the budget of take_turns() */
+    bool is_ready;     /* both budgets are initialised */
+    bool is_core_ours; /* the last yield returned at once */
     bool is_rate_known;
     double ticks_per_ns;
     uint64_t first_ticks;
@@ -67,7 +68,7 @@ static void set_add(int fd, uint32_t events, uint32_t which)
 {
     struct epoll_event event = {.events = events, .data = {.u32 = which}};
     if (fd >= 0 && epoll_ctl(waiting.set, EPOLL_CTL_ADD, fd, &event) < 0) {
-        close(waiting.set); /* no memory: poll() then, of the socket and the doorbell */
+        close(waiting.set); /* out of memory: fall back to poll() */
         waiting.set = -1;
     }
 }
@@ -100,7 +101,7 @@ int wait_hear(int doorbell)
                                                                                             : -1;
 }
 
-/* Others have the same open file: closing it alone would not take it out. */
+/* Other processes hold the same open file, so close() alone would leave it in the set. */
 void wait_hear_no_more(int doorbell)
 {
     if (waiting.set >= 0)
@@ -127,7 +128,7 @@ struct wait_fds wait_end(void)
 {
     const struct wait_fds fds = {waiting.set, waiting.look, waiting.shown};
     waiting.look = -1;
-    waiting.set = -1; /* one by one: what is atomic is no value to an assignment round it */
+    waiting.set = -1;
     waiting.shown = -1;
     waiting.socket = -1;
     waiting.doorbell = -1;
@@ -145,7 +146,7 @@ void wait_fds_close(struct wait_fds fds)
 
 /* ---- spinning ---- */
 
-/* Ticks to a nanosecond: guessed until there was time to measure it. */
+/* Estimates ticks per nanosecond, until RATE_NS have passed. */
 static void rate_measure(void)
 {
     if (waiting.is_rate_known)
@@ -164,7 +165,7 @@ static uint64_t ticks_of(int64_t ns)
     return (uint64_t)((double)ns * waiting.ticks_per_ns);
 }
 
-/* PVM_SPIN_US: microseconds, always; 0 = never. */
+/* PVM_SPIN_US fixes the spin time; 0 turns spinning off. */
 static void spin_ready(void)
 {
     const char *given = getenv("PVM_SPIN_US");
@@ -227,7 +228,7 @@ static bool news_by_memory(int tid)
     return ROUTE_IS_OPEN(ROUTE_SHM) && (news_exist(tid) || barrier_is_over());
 }
 
-/* Who looks counts as inside: the handler of a signal may not come between. */
+/* Takes the lock, so that a signal handler cannot enter the library meanwhile. */
 static bool news_by_network(void)
 {
     lock_enter();
@@ -244,7 +245,7 @@ static bool news_of(int tid)
     return came;
 }
 
-/* A call of the system, and so only where something could come that way. */
+/* Costs a system call, so it checks only routes on which input is likely. */
 static bool news_by_socket(int tid)
 {
     if (ROUTE_IS_OPEN(ROUTE_FABRIC) && news_by_network())
@@ -280,7 +281,7 @@ static bool spin_until(int tid, uint64_t ticks, uint64_t began)
     }
 }
 
-/* Gives the core to whoever wants it. A call that comes back at once found nobody. */
+/* A yield that returns at once shows that no other process wants this core. */
 static void yield_core(void)
 {
     const uint64_t began = share_ticks();
@@ -288,12 +289,10 @@ static void yield_core(void)
     waiting.is_core_ours = share_ticks() - began < ticks_of(YIELD_NS);
 }
 
-/* Where more tasks than cores want to run nobody spins; but who sleeps after each message costs its
- * sender a call of the system and the machine a wake-up for the next. So those who talk take turns:
- * a moment's look where nobody else wants this core, then it is given to whoever does, and so on
- * for about as long as two wake-ups take. Where that brings nothing, as beside one who computes and
- * keeps the core for milliseconds, it is given up like spinning. It serves those bound to one core
- * too, whoever they share it with. */
+/* Waits by yielding, for when there are more runnable tasks than cores. A sleep after each message
+ * would cost the sender a system call and a wake-up. So the task spins briefly if the core is free,
+ * yields, and repeats for about the time of two wake-ups. The budget shrinks when this fails, as it
+ * does beside a process that computes for milliseconds. */
 static bool take_turns(int tid)
 {
     const uint64_t ticks = spin_budget(&waiting.turns);
@@ -328,7 +327,8 @@ bool wait_spin(int tid)
     }
     const bool is_alone = LOCK_ALONE;
     const uint64_t began = share_ticks();
-    /* Who is alone lets go, so that the handler of a signal may do what it may in a sleep. */
+    /* A single-threaded program releases the lock, so that a signal handler may call the library as
+     * during a sleep. */
     const unsigned depth = is_alone ? lock_drop() : 0;
     pairs_watch_begin();
     const bool came = spin_until(tid, ticks, began);
@@ -341,7 +341,7 @@ bool wait_spin(int tid)
     else if (took > ticks)
         spin_failed(&waiting.spin);
     if (!came)
-        cpus_refresh(); /* now, and not when the wake-up has come */
+        cpus_refresh(); /* before the sleep, so that it does not delay the wake-up */
     return came;
 }
 
@@ -360,7 +360,7 @@ void wait_learn(uint64_t began)
 
 /* ---- sleeping ---- */
 
-/* Takes what the set has; it forgets rings that way. How many, or -1. */
+/* Consumes the events of |set|, doorbells included. Returns their number, or -1. */
 static int set_take(int set, int timeout)
 {
     struct epoll_event events[EVENTS_MAX];
@@ -375,7 +375,7 @@ static int set_take(int set, int timeout)
     return count;
 }
 
-/* The socket or the set, and what else ends this wait. */
+/* Sleeps with poll(), when descriptors outside the set can end the wait. */
 static int poll_all(const struct wait_for *wait, int timeout)
 {
     struct pollfd fds[3] = {
@@ -408,7 +408,7 @@ int wait_sleep(const struct wait_for *wait)
         if (ready > 0 || waiting.socket != wait->socket)
             return 1;
         if (ready < 0 && errno != EINTR)
-            return 1; /* the set is not there any more: a handler left */
+            return 1; /* a signal handler called pvm_exit() and closed the set */
         if (wait->deadline_ns != INT64_MAX && task_now_ns() >= wait->deadline_ns)
             return 0;
     }
@@ -444,7 +444,7 @@ bool wait_add(int fd, unsigned slot)
         return false;
     }
     if (is_new)
-        lock_news(); /* who sleeps on the daemon's socket alone is to sleep on this too */
+        lock_news(); /* a thread that sleeps on the socket alone must switch to the set */
     return true;
 }
 

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How this task waits (docs/datapath.md, "Waiting"): a bounded spin where that has paid lately and
- * a core is to spare, then one sleep on everything that can bring news. And fds[0] of pvm_getfds().
+/* How a task waits (docs/datapath.md, "Waiting"): it spins for a bounded time if that has recently
+ * helped and a core is spare, then sleeps on all its routes at once.
  *
- * With a segment, or once pvm_getfds() was called, the sleep is in one epoll descriptor that holds
- * the socket, the doorbell (edge-triggered: it is never read) and for the program a second doorbell
- * that rings exactly while messages wait. Until then it is poll() on the socket.
- */
+ * At first it sleeps with poll() on the daemon's socket. Once it has another route or pvm_getfds()
+ * was called, it sleeps on an epoll set. That holds the socket, the doorbells (edge-triggered and
+ * never read), the sockets of direct routes, and an eventfd for the program that is readable while
+ * messages are queued.
+ *
+ * Callers hold the library lock unless noted. Without HAVE_SHARE only the calls that begin, end and
+ * sleep exist. */
 #ifndef LIBPVM_WAIT_H
 #define LIBPVM_WAIT_H
 
@@ -15,10 +17,10 @@
 
 #pragma GCC visibility push(hidden)
 
-/* The connection stands, on |socket|: what is to be learnt about this machine is learnt. */
+/* Called when the task has connected to its daemon. */
 void wait_begin(int socket);
-/* It is gone: what waits on is taken out of the task, so that nobody begins to; close it when
- * nobody waits on it any more. */
+/* wait_end() detaches the descriptors, so that no new sleep uses them. The caller closes them when
+ * the last sleeper has left. */
 struct wait_fds {
     int set;
     int look;
@@ -26,22 +28,23 @@ struct wait_fds {
 };
 struct wait_fds wait_end(void);
 void wait_fds_close(struct wait_fds fds);
-/* The segment has come; other threads that sleep are woken, to sleep on it too. */
+/* Creates the epoll set or adds the own doorbell, and wakes sleeping threads so that they use
+ * it. */
 void wait_changed(void);
 
-/* |doorbell| ends sleeps too, edge-triggered; 0, or -1: it cannot. And no more. */
+/* Lets |doorbell| end sleeps, edge-triggered. Returns 0 or -1. */
 int wait_hear(int doorbell);
 void wait_hear_no_more(int doorbell);
 
-/* For this wait, in share_ticks(); 0 = sleep at once. */
+/* The current spin budget in share_ticks(); 0 = sleep at once. */
 uint64_t wait_spin_ticks(void);
-/* How long a sleep and the wake-up from it take, in those ticks, if |count| tasks can run at once;
- * else 0, and where this task is never to spin. */
+/* The cost of a sleep and wake-up in ticks. 0 if fewer than |count| cores are available or spinning
+ * is off. */
 uint64_t wait_moment_ticks(unsigned count);
-/* Spins until there is news of |tid| (-1: of anybody), at most as long as has paid lately. The lock
- * is free meanwhile if nobody else could take it. True: there is news. */
+/* Spins for input from |tid| (-1 = any task), and returns true if there is some. A single-threaded
+ * program releases the lock meanwhile. */
 bool wait_spin(int tid);
-/* A processor that spins says so to its other half. */
+/* Lets the other hardware thread of the core run during a spin. */
 static inline void wait_pause(void)
 {
 #if defined(__x86_64__) || defined(__i386__)
@@ -51,41 +54,41 @@ static inline void wait_pause(void)
 #endif
 }
 
-/* What the wait is for, and where. */
 struct wait_for {
     int64_t deadline_ns; /* of task_now_ns(); INT64_MAX: for ever */
-    bool wants_write;    /* room for output too */
-    int kick;            /* another descriptor that ends it; -1 */
-    int socket, set;     /* wait_prepare() */
+    bool wants_write;    /* also wake when the socket is writable */
+    int kick;            /* another descriptor that ends the sleep, or -1 */
+    int socket, set;     /* set by wait_prepare() */
 };
-/* Fills in what only a thread with the lock may look at. */
+/* Copies the state that wait_sleep() cannot read without the lock. */
 void wait_prepare(struct wait_for *wait);
-/* Sleeps; without the lock. 1 = something may have come, 0 = it is late. A signal ends no wait
- * (CONV-8), but its handler may: by leaving the machine. */
+/* Sleeps, without the lock. Returns 1 if there may be input, 0 at the deadline. A signal ends the
+ * sleep only if its handler calls pvm_exit() (CONV-8). */
 int wait_sleep(const struct wait_for *wait);
-/* A sleep found the socket readable since this was last asked. */
+/* Has a sleep found the socket readable since the last call? */
 bool wait_socket_came(void);
-/* A moment, for wait_learn(): a wait that slept is over, and began then. */
+/* wait_moment() is a timestamp. After a sleep, wait_learn() adapts the spin budget to the time
+ * since |began|. */
 uint64_t wait_moment(void);
 void wait_learn(uint64_t began);
 
 /* ---- sockets of direct routes ---- */
 
-/* |fd| ends sleeps too: sockets_signal(|slot|) then says so. False: it cannot be. */
+/* Lets |fd| end sleeps; its events go to sockets_signal(|slot|). Returns false on failure. */
 bool wait_add(int fd, unsigned slot);
 void wait_write(int fd, unsigned slot, bool wants);
-/* Before it is closed: a forked child may still hold it open. */
+/* Call it before close(), because a forked child may keep the file open. */
 void wait_drop(int fd);
-/* Asks the system, without waiting, whether anything came by those sockets. */
+/* Polls those sockets without blocking. */
 void wait_look(void);
 
 /* ---- pvm_getfds() ---- */
 
-/* The descriptor to show, or -1: the socket. */
+/* Returns fds[0] of pvm_getfds(), or -1 if the caller must use the socket. */
 int wait_show(void);
-/* The program has it: this task counts as sleeping while it is outside of the library. */
+/* True once the program has that descriptor. Senders must then always ring the doorbell. */
 bool wait_is_shown(void);
-/* Makes what is shown readable, or not; rings that were heard are forgotten. */
+/* Makes the descriptor readable or not. The latter discards pending doorbell events. */
 void wait_show_waiting(bool is_waiting);
 
 #pragma GCC visibility pop

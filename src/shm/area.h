@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Private to the heap: an area of the segment, its blocks, and which of its pages hold memory.
+/* Private to the heap: an area of the segment, its blocks, and its populated pages.
  *
- * A block is given out, warm (free, all its pages populated), cold (free, perhaps not) or fresh
- * (behind |fresh|: not given out since the area got its size, its struct not written yet). Only the
- * bitmap |pages| says what is populated. heap.c gives out and takes back, sweep.c discards.
- */
+ * A block is allocated, warm (free and fully populated), cold (free, perhaps not populated) or
+ * fresh (never allocated since the area got its block size; its struct is not initialised). Only
+ * the bitmap |pages| records which pages are populated. */
 #ifndef SHM_AREA_H
 #define SHM_AREA_H
 
@@ -16,7 +14,7 @@ enum {
     PAGE_BYTES = 4096,
     AREA_PAGES = SHM_AREA_BYTES / PAGE_BYTES,
     PAGE_WORDS = AREA_PAGES / 64,
-    RUN_BYTES_MAX = 65536 /* populated ahead of small blocks at most */
+    RUN_BYTES_MAX = 65536 /* the most that is populated ahead of need */
 };
 
 enum area_state { AREA_EMPTY, AREA_WARM, AREA_COLD, AREA_LISTS,
@@ -28,7 +26,7 @@ struct block {
     struct buf buf;
     struct block *next; /* warm or cold: the next such block of the area */
     struct area *area;
-    uint32_t freed_at; /* epoch */
+    uint32_t freed_at; /* heap->epoch */
 };
 
 struct area {
@@ -36,12 +34,12 @@ struct area {
     struct shm_heap *heap;
     uint64_t offset;
     struct block *blocks;
-    uint32_t block_capacity; /* at |blocks| */
+    uint32_t block_capacity; /* of |blocks| */
     enum area_state state;
     int size_index;
     uint32_t count;  /* blocks in the area */
-    uint32_t used;   /* given out */
-    uint32_t fresh;  /* the first that was not given out yet */
+    uint32_t used;   /* allocated blocks */
+    uint32_t fresh;  /* index of the first fresh block */
     uint32_t fresh_at; /* epoch in which |fresh| changed */
     uint32_t emptied_at;
     uint32_t populated_pages;
@@ -78,7 +76,7 @@ static inline int area_has_page(const struct area *area, uint32_t page)
     return (int)(area->pages[page / 64] >> (page % 64) & 1);
 }
 
-/* Links the area where its counts say it belongs. */
+/* Moves the area to the list that matches its counts. */
 static inline void area_settle(struct area *area)
 {
     const enum area_state state = area->used == 0                                ? AREA_EMPTY
@@ -93,14 +91,13 @@ static inline void area_settle(struct area *area)
         list_push_front(&area->heap->lists[area->size_index][state], &area->node);
 }
 
-/* Every block is fresh again; none may be given out. */
+/* Makes every block fresh. No block may be allocated. */
 void area_reset(struct area *area);
-/* The area has no size any more and no structs of blocks. */
+/* Frees the block structs and moves the area to heap->unused. */
 void area_retire(struct area *area);
 
-/* Gives back free memory, what was free longest first: at most |bytes_max|, and only what has been
- * free for |age_min| calls of shm_heap_trim(). Returns how many bytes; *|young_bytes| is what was
- * too young. */
+/* Discards up to |bytes_max| of memory that has been free for at least |age_min| epochs, oldest
+ * first. Returns the bytes discarded; *young_bytes counts free memory that was too young. */
 uint64_t heap_sweep(struct shm_heap *heap, uint64_t bytes_max, uint32_t age_min,
                     uint64_t *young_bytes);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Barriers in shared memory: see the header. */
+/* The atomic steps of a shared-memory barrier. */
 #include "shm/barrier.h"
 
 #include "shm/point.h"

@@ -1,22 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Where members of a group meet in memory: barriers without the daemon, or, when others are
- * elsewhere, with one word to it.
+/* A barrier among the members of a group on one host, in a page that the daemon creates and all
+ * participants map. No call blocks or fails.
  *
- * A barrier is a page that a daemon makes and all who meet there map. It is little more than one
- * word, which counts everybody who ever came: generation t is passed when t times as many have come
- * as meet there. So who comes adds one, and the last one has opened the gate by that. Where others
- * are elsewhere the daemon is one more to come: it does when they have.
+ * One word counts all arrivals. Generation g is passed when the count reaches g times the number of
+ * participants. If the group has members on other hosts, the daemon is one more participant and
+ * arrives when they all have.
  *
- * Closing it for good, because somebody joined, left or died, changes the same word: it moves the
- * count up, out of reach of those who come too late. So a generation is passed by all or by nobody,
- * and whoever dies at any moment has come or has not, and holds nothing. When it is closed all go
- * to their daemons; nobody has to know who was there.
+ * The barrier is closed for good when a member joins, leaves or dies; the participants then ask
+ * their daemons. Closing changes the same word: it shifts the count out of reach of late arrivals.
+ * So either all participants pass a generation or none does, which separate words could not ensure.
+ * Sharing this word is a safe exception to docs/decisions/0013, because a process that dies has
+ * either arrived or not and holds no lock.
  *
- * Who sleeps: writes |sleepers|, full fence, looks at the count. Who came last: full fence, looks
- * at |sleepers|. Who closes always rings: the last one may have died before he did.
- * tests/model/barrier.c runs it in every order.
- */
+ * A sleeper writes |sleepers|, fences and reads the count. The last arrival fences and reads
+ * |sleepers|. A process that closes the barrier always rings the doorbell, because the last arrival
+ * may have died before ringing. tests/model/barrier.c checks every interleaving. */
 #ifndef SHM_BARRIER_H
 #define SHM_BARRIER_H
 
@@ -29,34 +27,33 @@ enum { SHM_BARRIER_LATE_BITS = 13, SHM_BARRIER_PARTICIPANTS_MAX = 4097 };
 #define SHM_BARRIER_CLOSED_BIT (UINT64_C(1) << 63)
 
 struct shm_barrier {
-    /* Open: how many came. Closed: SHM_BARRIER_CLOSED_BIT | how many had come <<
-     * SHM_BARRIER_LATE_BITS | how many came since. */
+    /* Open: the number of arrivals. Closed: SHM_BARRIER_CLOSED_BIT | arrivals before closing <<
+     * SHM_BARRIER_LATE_BITS | arrivals since. */
     _Atomic uint64_t arrivals;
-    /* Somebody sleeps, waiting for this generation: one word for odd generations and one for even
-     * ones, since who is late to say so for one generation may not hide who says it for the
-     * next. */
+    /* The generation for which a participant sleeps. Odd and even generations have a word each, so
+     * that a late write for one cannot hide a sleeper of the next. */
     _Atomic uint32_t sleepers[2];
 };
 
-/* One of those who meet: what he knows himself. */
+/* The private state of one participant. */
 struct shm_participant {
     struct shm_barrier *barrier;
-    uint32_t participants; /* how many meet there, the daemon included where it has to come */
-    uint32_t generation;    /* for which this one came last: they count from 1 */
-    uint64_t goal;    /* how many will have come when that is passed */
+    uint32_t participants; /* including the daemon if it takes part */
+    uint32_t generation;    /* of the latest arrival, counted from 1 */
+    uint64_t goal;    /* the count at which that generation is passed */
 };
 
 enum shm_barrier_state { SHM_BARRIER_WAITS, SHM_BARRIER_PASSED, SHM_BARRIER_CLOSED };
 
 struct shm_barrier_arrival {
     enum shm_barrier_state state;
-    uint32_t missing; /* others who have yet to come, unless it is closed */
-    bool must_ring;   /* passed, and some sleep */
+    uint32_t missing; /* participants yet to arrive; 0 if closed */
+    bool must_ring;   /* passed, and the caller must wake sleepers */
 };
 
-/* Comes for the next generation. */
+/* Arrives for the next generation. */
 struct shm_barrier_arrival shm_barrier_arrive(struct shm_participant *participant);
-/* What has become of the generation for which |participant| came last. */
+/* Returns the state of the participant's current generation. */
 static inline enum shm_barrier_state shm_barrier_poll(const struct shm_participant *participant)
 {
     const uint64_t word = atomic_load_explicit(&participant->barrier->arrivals,
@@ -71,12 +68,11 @@ static inline bool shm_barrier_is_closed(const struct shm_barrier *barrier)
 {
     return atomic_load_explicit(&barrier->arrivals, memory_order_acquire) & SHM_BARRIER_CLOSED_BIT;
 }
-/* Is about to sleep until that generation is passed; shm_barrier_poll() is to be asked once
- * more. */
+/* Announces a sleep. The caller must call shm_barrier_poll() once more before it sleeps. */
 void shm_barrier_arm(const struct shm_participant *participant);
-/* Somebody waits for the generation after the one that |participant| passed last. */
+/* Has another participant already arrived for the next generation? */
 bool shm_barrier_has_waiter(const struct shm_participant *participant);
-/* Closes it for good; then the doorbell is to be rung. */
+/* Closes the barrier for good. The caller then rings the doorbell. */
 void shm_barrier_close(struct shm_barrier *barrier);
 
 #endif

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Large messages in. The pieces of a message are slices of one struct buf whose bytes are the
- * peer's segment; when its last slice is dropped the handle waits, with others, for a RELEASE slot.
- * After the pair was closed the structs only keep the view alive.
- */
+/* Receives large messages. The pieces of a message are slices of one struct buf that covers the
+ * peer's segment. When the last slice is dropped, the message's handle is queued for a RELEASE
+ * slot. After the pair is closed, these structs only keep the mapping alive. */
 #include "shm/pair_state.h"
 
 #include "base/mem.h"
 
 enum { SPARE_MAX = 64, PIECES_KEPT = 1024 };
 
-/* ---- giving back ---- */
+/* ---- returning loans ---- */
 
 static void borrow_recycle(struct shm_pair *pair, struct shm_borrow *borrow)
 {
@@ -76,7 +74,7 @@ static void borrow_release(struct buf *buf)
     pair->done_last = borrow;
     pair->done_count++;
     pair->done_bytes += borrow->bytes;
-    /* Without memory for a slot they wait for the next occasion. */
+    /* If there is no memory for a slot, the handles stay queued. */
     if (pair->done_count >= SHM_RELEASES_MAX || pair->done_bytes >= SHM_RELEASE_BYTES)
         shm_borrow_give_back(pair);
 }
@@ -103,7 +101,7 @@ void shm_borrow_fini(struct shm_pair *pair)
         shm_pair_free(pair);
 }
 
-/* ---- taking ---- */
+/* ---- receiving ---- */
 
 static struct shm_borrow *borrow_create(struct shm_pair *pair)
 {
@@ -125,7 +123,7 @@ static struct shm_borrow *borrow_create(struct shm_pair *pair)
     return borrow;
 }
 
-/* A piece within the peer's segment, or one of no bytes. */
+/* Returns an empty slice if the piece lies outside the peer's segment. */
 static struct slice piece_open(const struct shm_pair *pair, uint64_t reference)
 {
     const uint64_t offset = shm_piece_offset(reference);
@@ -135,8 +133,8 @@ static struct slice piece_open(const struct shm_pair *pair, uint64_t reference)
     return (struct slice){.data = pair->view.base + offset, .length = length};
 }
 
-/* Where the references of the message are: in the slot's copy, or in the peer's memory, where each
- * may be read only once. */
+/* Locates the piece references: in the copy of the slot, or in the peer's memory, where each may be
+ * read only once. */
 static enum shm_result find_references(const struct shm_pair *pair, const struct shm_slot *slot,
                                        const uint8_t **references, size_t *count)
 {
@@ -162,7 +160,7 @@ static enum shm_result pieces_room(struct shm_pair *pair, size_t count, struct s
     if (count <= ARRAY_LEN(pair->in_direct))
         return SHM_OK;
     if (pair->in_pieces_capacity > PIECES_KEPT && count <= PIECES_KEPT) {
-        mem_free(pair->in_pieces); /* one long message shall not cost memory for ever */
+        mem_free(pair->in_pieces); /* do not keep a huge array after one long message */
         pair->in_pieces = NULL;
         pair->in_pieces_capacity = 0;
     }

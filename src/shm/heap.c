@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The allocator of a segment: giving out and taking back; sweep.c gives memory back. */
+/* Allocates and frees the blocks of a segment. sweep.c returns memory to the system. */
 #include "shm/heap.h"
 
 #include "base/mem.h"
@@ -69,7 +69,7 @@ static void block_release(struct buf *buf)
     area_settle(area);
 }
 
-/* ---- memory behind the pages ---- */
+/* ---- populating pages ---- */
 
 static int populate_run(struct area *area, uint32_t first, uint32_t count)
 {
@@ -96,8 +96,7 @@ static uint32_t missing_run(const struct area *area, uint32_t first, uint32_t en
     return page - first;
 }
 
-/* Populates what is missing of the pages [first, end), and some behind them: the more the area
- * holds already, the more. */
+/* Populates the pages [first, end) and some after them. Fuller areas populate further ahead. */
 static int area_populate(struct area *area, uint32_t first, uint32_t end)
 {
     for (uint32_t page = first; page < end; page++) {
@@ -124,7 +123,7 @@ void area_reset(struct area *area)
     area->used = 0;
     area->warm = area->cold = NULL;
     area->fresh = 0;
-    if (area->offset == 0) /* what is reserved stays away */
+    if (area->offset == 0) /* skip the segment's header */
         area->fresh = (uint32_t)((area->heap->reserved_bytes + bytes - 1) / bytes);
     area->fresh_at = area->heap->epoch;
 }
@@ -183,7 +182,7 @@ static struct area *area_new(struct shm_heap *heap)
     return area;
 }
 
-/* Blocks of this size do not fit beside what is reserved of the first area. */
+/* The first area holds the header, so the largest blocks do not fit there. */
 static int area_suits(const struct area *area, int size_index)
 {
     return area->offset != 0 ||
@@ -214,8 +213,8 @@ static struct area *find_unused(struct shm_heap *heap, int size_index)
     }
 }
 
-/* One more area for blocks of this size. Large blocks rather take over an empty one, which holds
- * memory; a few small blocks shall not keep so much of it. */
+/* Adds an area for this block size. Large blocks prefer an empty area, which is populated already.
+ * Small blocks avoid one, because a few of them would pin all its memory. */
 static int heap_widen(struct shm_heap *heap, int size_index)
 {
     const bool is_large = block_bytes(size_index) >= RUN_BYTES_MAX;
@@ -255,7 +254,7 @@ static void block_init(struct area *area, uint32_t index)
                                .release = block_release}};
 }
 
-/* Some block of the area, or NULL when there is none, or no memory for it. */
+/* Returns NULL if the area is full or the block cannot be populated. */
 static struct buf *area_get(struct area *area)
 {
     struct block *block = area->warm;
@@ -289,7 +288,7 @@ static struct buf *get_of_size(struct shm_heap *heap, int size_index)
     return NULL;
 }
 
-/* A block of this size, of a new area, or a larger block rather than none. */
+/* Tries the existing areas, then a new area, then larger blocks. */
 static struct buf *get_anyhow(struct shm_heap *heap, int size_index)
 {
     struct buf *buf = get_of_size(heap, size_index);
@@ -336,7 +335,7 @@ struct buf *shm_heap_get(struct shm_heap *heap, size_t wanted)
     return heap_get_slow(heap, size_index);
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 bool shm_heap_contains(const struct shm_heap *heap, const void *data)
 {

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The owner's allocator of its segment: blocks of seven sizes, given out as counted buffers.
+/* The allocator of a process's own segment: blocks of seven sizes as reference-counted buffers.
  *
- * The segment is cut into areas of SHM_AREA_BYTES; an area holds blocks of one size, and returns to
- * the common stock when its last block is free. What is free was used last and is used first: warm.
- * Memory is populated before a block is first given out, so that its lack is an error and never a
- * signal; areas long free give it back (shm_heap_trim()). The book-keeping lies in private memory.
- * One thread at a time.
- */
+ * The segment is cut into areas of SHM_AREA_BYTES. An area holds blocks of one size and can change
+ * that size when it is empty. The block freed last is reused first, while it is still in the cache.
+ * A block is populated before it is handed out, so a lack of memory is an error and never a signal.
+ * All bookkeeping is in private memory. One thread at a time may use a heap. */
 #ifndef SHM_HEAP_H
 #define SHM_HEAP_H
 
@@ -26,30 +23,28 @@ enum {
 
 struct shm_heap_ops {
     void *context;
-    /* Makes the bytes at |offset| usable (whole pages). 0, or -1 without memory. */
+    /* Backs whole pages at |offset| with memory. Returns 0, or -1 if there is none. */
     int (*populate)(void *context, uint64_t offset, uint64_t length);
-    /* Gives their memory back; reading there may then yield anything. */
+    /* Returns their memory to the system. Their content is then undefined. */
     void (*discard)(void *context, uint64_t offset, uint64_t length);
-    /* After shm_heap_close(): the last buffer was dropped, the segment may be unmapped. The heap
-     * itself is freed already. */
+    /* Called once the heap is closed and freed: the segment may now be unmapped. */
     void (*gone)(void *context);
 };
 
 struct shm_heap;
 
-/* Over the |size_bytes| (a multiple of SHM_AREA_BYTES) at |base|. Of the first area the first
- * |reserved_bytes| (a power of two from 4096, populated by the caller) are never given out: the
- * header. At most |limit_bytes| are populated. NULL without memory. */
+/* Manages |size_bytes| (a multiple of SHM_AREA_BYTES) at |base| and populates at most
+ * |limit_bytes|. The first |reserved_bytes| (a power of two, at least 4096) are the header, which
+ * the caller populates. Returns NULL without memory. */
 struct shm_heap *shm_heap_create(uint8_t *base, uint64_t size_bytes, uint64_t reserved_bytes,
                                  uint64_t limit_bytes, const struct shm_heap_ops *ops);
-/* Nothing more is given out; calls gone() when every buffer is dropped, perhaps at once. */
+/* Stops allocation. The heap frees itself when its last buffer is dropped, perhaps at once. */
 void shm_heap_close(struct shm_heap *heap);
 
-/* A buffer of the smallest size that holds |wanted| bytes, or of the largest. NULL: no memory, or
- * the limit. Its bytes are not initialised; aligned to its size up to 4096. Dropping the last
- * reference (base/buf.h) gives the block back. */
+/* Returns the smallest block that holds |wanted| bytes, or the largest size if none does; NULL
+ * without memory or at the limit. The block is uninitialised and aligned to its size, up to 4096.
+ * buf_drop() frees it. */
 struct buf *shm_heap_get(struct shm_heap *heap, size_t wanted);
-/* |data| lies in this segment. */
 bool shm_heap_contains(const struct shm_heap *heap, const void *data);
 static inline uint64_t shm_heap_offset(const uint8_t *base, const void *data)
 {
@@ -57,14 +52,13 @@ static inline uint64_t shm_heap_offset(const uint8_t *base, const void *data)
 }
 uint8_t *shm_heap_base(const struct shm_heap *heap);
 
-/* Discards what has been free since before the last call but one, down to SHM_TRIM_KEEP_BYTES: to
- * be called before a long sleep and now and then (some tenths of a second apart). True: more would
- * go at the next calls. */
+/* Discards memory that has stayed free over two calls, down to SHM_TRIM_KEEP_BYTES. Call it a few
+ * times a second while idle. Returns true if later calls would discard more. */
 bool shm_heap_trim(struct shm_heap *heap);
 
 struct shm_heap_stats {
-    uint64_t used_bytes;      /* given out */
-    uint64_t populated_bytes; /* memory held */
+    uint64_t used_bytes;      /* allocated */
+    uint64_t populated_bytes; /* backed by memory */
     uint64_t limit_bytes;
 };
 struct shm_heap_stats shm_heap_stats(const struct shm_heap *heap);

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What the compiler is told about hot paths, and the two bit counts they need. Without GNU C these
- * are the plain expressions; nothing depends on them but speed.
- */
+/* Compiler hints and bit operations for hot paths, with plain C fallbacks. */
 #ifndef SHM_HINTS_H
 #define SHM_HINTS_H
 
@@ -37,7 +34,7 @@ static inline int shm_lowest_bit(uint64_t word)
 #endif
 }
 
-/* How many bits |word| needs; 0 needs none. */
+/* The number of significant bits in |word|; 0 for 0. */
 static inline int shm_bit_width(uint64_t word)
 {
 #if defined(__GNUC__)

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Doorbells and sleeping: see the header for the handshake.
- *
- * The words are written before the summary and read after it, so a summary that is taken away never
- * hides a bit. Fences stand where one side's store must come before its own load (C11 7.17.4).
- */
+/* The handshakes between senders and the owner of an inbox. The words are written before the
+ * summary and read after it, so clearing the summary never hides a bit. A fence stands wherever a
+ * store must precede a load of the same process (C11 7.17.4). */
 #include "shm/inbox.h"
 
 #include "base/check.h"
 #include "shm/hints.h"
 #include "shm/point.h"
 
-/* The bit was not there: rare while two processes talk. */
+/* Rare: the bit stays set while two processes exchange messages. */
 static SHM_COLD void doorbell_set(struct shm_inbox *inbox, uint32_t word, uint64_t bit)
 {
     SHM_POINT("doorbell word before");
@@ -101,7 +98,7 @@ void shm_ready_remove(struct shm_ready_set *ready, uint32_t index)
     SHM_POINT("ready set cooled");
 }
 
-/* The bit in the inbox too, which spares the sender from setting it. */
+/* Also sets the bit in the inbox, so that the sender need not. */
 void shm_ready_add(struct shm_ready_set *ready, uint32_t index)
 {
     CHECK(index < SHM_INDEX_MAX);

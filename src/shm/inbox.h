@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Finding out who has published something, and sleeping without missing it.
+/* Lets a process find the peers that have published messages, and sleep without missing any. No
+ * call blocks or fails; the caller signals the doorbell and sleeps.
  *
- * Senders: publish the slot, full fence, set the inbox bit unless it is set (then the summary's, by
- * a read-modify-write without looking first, and a second full fence), look at |sleeping|.
- * Owner, when a pair has been quiet: clear its bit, full fence, look at the ring again. Owner,
- * before sleeping: set |sleeping|, full fence, look at everything once more. Owner, listening:
- * clear the summary, then read the words. Each of these is the two-sided handshake in which one
- * side at least sees the other (Dekker); tests/model/waiter.c proves it with store buffers and for
- * machines weaker than ARM. The doorbell is emptied before |sleeping| is set, never between the
- * last look and the sleep. A bit that stays set costs a sender one read of a line it has in its
- * cache: while two processes talk, the inbox does not move between cores.
+ * Each step is one half of a Dekker handshake, in which at least one side sees the other:
+ * - A sender publishes the slot, fences, sets its inbox bit if that is clear, and reads |sleeping|.
+ *   After setting the bit it always sets the summary bit and fences again.
+ * - The owner collects by clearing the summary and then reading the words.
+ * - The owner drops a quiet pair by clearing its bit, fencing, and checking the ring again.
+ * - Before a sleep the owner sets |sleeping|, fences, and checks everything again. It empties the
+ *   doorbell before that, never between the last check and the sleep.
  *
- * The inbox can be written by anybody: a bit too many costs a look; a bit lost costs delay until
- * the owner is woken (its |sleeping| is its own), when it looks at every pair it knows.
- */
+ * tests/model/waiter.c checks this for store buffers and for memory weaker than ARM's; change the
+ * model first. While two processes exchange messages the bit stays set, so the inbox does not move
+ * between caches.
+ *
+ * Any peer can write the inbox. A spurious bit costs one check. A lost bit delays messages until
+ * the sender sets it again or the owner polls that pair. */
 #ifndef SHM_INBOX_H
 #define SHM_INBOX_H
 
@@ -23,44 +24,43 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* For the sender, after publishing: process |index| (its own) has something for the owner of
- * |inbox|. True: the owner sleeps, signal its descriptor. */
+/* A sender calls this with its own |index| after publishing. Returns true if the owner sleeps. */
 bool shm_doorbell_ring(struct shm_inbox *inbox, const struct shm_header *header, uint32_t index);
-/* After that: whether it still is to be signalled, *last being the sleep for which this process did
- * so last. Updates *last. */
+/* Returns true once for each sleep of the owner, so that a burst of messages signals the doorbell
+ * only once. *last holds the sender's state and starts as 0. */
 bool shm_doorbell_must_signal(const struct shm_header *header, uint32_t *last);
 
 /* ---- the owner ---- */
 
-/* Who may have news: the set of indexes found in the inbox and not yet cooled. */
+/* The indexes of the peers that may have input. */
 struct shm_ready_set {
     struct shm_inbox *inbox;
-    struct shm_header *header;     /* own */
-    uint64_t hot[SHM_INBOX_WORDS]; /* bits seen set */
+    struct shm_header *header;     /* of the own segment */
+    uint64_t hot[SHM_INBOX_WORDS]; /* one bit for each member of the set */
     uint64_t hot_words;            /* bit w: hot[w] is not 0 */
     uint32_t sleeps;
 };
 
 void shm_ready_init(struct shm_ready_set *ready, struct shm_inbox *inbox,
                     struct shm_header *header);
-/* Takes over newly set bits. True: some index is hot. One or two reads when nothing is new. */
+/* Adds the bits newly set in the inbox. Returns true if the set is not empty. */
 bool shm_ready_collect(struct shm_ready_set *ready);
-/* The first hot index at or after |from|, or -1. */
+/* The first member at or after |from|, or -1. */
 int shm_ready_next(const struct shm_ready_set *ready, int from);
-/* |index| had nothing for long: clears its bit. The caller looks at its ring once more afterwards,
- * and calls shm_ready_add() when there is something. */
+/* Removes a quiet peer. The caller must then check that peer's ring once more, and call
+ * shm_ready_add() if it has input. */
 void shm_ready_remove(struct shm_ready_set *ready, uint32_t index);
 void shm_ready_add(struct shm_ready_set *ready, uint32_t index);
-/* Says that it will sleep, with a full fence; then the caller looks at every hot index and at
- * shm_ready_collect() again, and sleeps only when there was nothing. Who forgets signals without
- * having been awake says so anew before that look. */
+/* Announces a sleep, with a full fence. The caller then collects and checks all members again, and
+ * sleeps only if none has input. After discarding a wake-up without leaving the sleeping state,
+ * call this again before checking. */
 void shm_ready_sleep(struct shm_ready_set *ready);
 void shm_ready_awake(struct shm_ready_set *ready);
 bool shm_ready_sleeping(const struct shm_ready_set *ready);
 
-/* The daemon wrote to the task's socket. */
+/* The daemon calls this after it writes to the task's socket. */
 void shm_doorbell_socket(struct shm_inbox *inbox);
-/* It did since the last call. */
+/* Reads and clears that flag. */
 bool shm_ready_socket(struct shm_ready_set *ready);
 
 #endif

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What lies in memory shared between processes: the one place that says which byte is whose.
+/* The layout of shared memory, and which process writes each byte (docs/decisions/0013).
  *
- * A process owns one segment. It alone writes there; others map it for reading. A segment holds the
- * header, message bodies (shm/heap.h), and for each pair (this process, another) a ring of slots
- * and a back block. Beside it stands the inbox, one page that everybody may write: nothing in it is
- * believed, it only says where to look. Shared values are of the machine's own byte order; two
- * processes whose data signatures differ do not share memory.
+ * Each process owns one segment and is its only writer; peers map it read-only. A segment holds the
+ * header, message bodies (shm/heap.h), and for each pair a ring of slots and a back block. The
+ * inbox is a separate page that every peer may write. It is only a hint where to look.
  *
- * A reader copies a value once, checks the copy, and uses the copy: the other side may write at any
- * moment, and may be hostile. Offsets are from the start of the segment.
- */
+ * Values have native byte order, so only processes with the same data signature share memory. The
+ * other side may be hostile and may write at any time: a reader copies a value once, then checks
+ * and uses the copy. Offsets count from the start of the segment. */
 #ifndef SHM_LAYOUT_H
 #define SHM_LAYOUT_H
 
@@ -27,9 +24,9 @@ enum {
     SHM_INLINE_FIRST_LINE = 24, /* up to here only the slot's first cache line moves */
     SHM_PIECES_DIRECT_MAX = 9,  /* more are listed in a block of the segment */
     SHM_PIECES_MAX = 65536,
-    SHM_RELEASES_MAX = 18,      /* handles given back by one slot */
-    SHM_RING_SLOTS_FIRST = 8,   /* 1 KiB: a pair that talks little costs little */
-    SHM_RING_SLOTS_STEP = 4,    /* a ring found full is followed by one so many times as large */
+    SHM_RELEASES_MAX = 18,      /* handles returned by one slot */
+    SHM_RING_SLOTS_FIRST = 8,   /* 1 KiB, so that a quiet pair is cheap */
+    SHM_RING_SLOTS_STEP = 4,    /* growth factor from a full ring to the next */
     SHM_RING_SLOTS_MAX = 512,
     SHM_INBOX_WORDS = 64,
     SHM_INDEX_MAX = 64 * SHM_INBOX_WORDS, /* processes of one host that share memory */
@@ -42,10 +39,9 @@ struct shm_header {
     uint32_t version;
     uint64_t size_bytes; /* of the segment; fixed, sealed */
     uint8_t unused[SHM_LINE_BYTES - 16];
-    /* A line of its own: peers read it after each message, so it stays in their caches. Not 0: the
-     * owner sleeps, or is outside of the library with its descriptor in the program's hands, and
-     * whoever publishes must signal it. Another number each time: who has signalled it need not
-     * again while the number stays. */
+    /* Non-zero while senders must signal the doorbell: the owner sleeps, or the program may sleep
+     * on pvm_getfds(). Each sleep has a new number, so a sender signals it only once. Peers read it
+     * after every message, so it has its own cache line. */
     _Atomic uint32_t sleeping;
     uint8_t unused2[SHM_LINE_BYTES - 4];
 };
@@ -54,18 +50,17 @@ enum shm_kind {
     SHM_BYTES = 1,   /* a message: |count| bytes of payload are the body */
     SHM_PIECES = 2,  /* a message: |count| piece references in the payload */
     SHM_LIST = 3,    /* a message: payload is one piece, which holds |pieces| u64 references */
-    SHM_RELEASE = 4, /* |count| handles (u32) of messages of the other side that are done with */
-    SHM_MOVE = 5     /* the ring goes on elsewhere: payload is u64 offset, u32 slots */
+    SHM_RELEASE = 4, /* |count| handles (u32) of loans that the reader returns */
+    SHM_MOVE = 5     /* names the next ring: payload is u64 offset, u32 slots */
 };
 
 enum {
-    SHM_HAS_EXTRA = 1, /* |wait_id| and |other_tid| are set; else both are 0 and not looked at */
-    SHM_IS_MCAST = 2   /* to a daemon: first piece the list of FRAME_MCAST, the rest the body */
+    SHM_HAS_EXTRA = 1, /* |wait_id| and |other_tid| are valid; else both count as 0 */
+    SHM_IS_MCAST = 2   /* to a daemon: the first piece is the list of FRAME_MCAST */
 };
 
-/* One slot of a ring, two cache lines; a message takes exactly one. Its position p counts from 0
- * since the pair began and goes on across rings; it is published when |stamp| is
- * shm_stamp(p). */
+/* One slot of a ring; each message takes one. Positions count from 0 and continue across rings. The
+ * slot at position p is published when |stamp| is shm_stamp(p). */
 struct shm_slot {
     _Atomic uint32_t stamp;
     uint8_t kind;  /* enum shm_kind */
@@ -73,8 +68,8 @@ struct shm_slot {
     uint16_t count;
     int32_t tag;
     uint32_t context;
-    uint64_t sequence; /* of the pair (sender, receiver), decision D4 */
-    uint64_t time;     /* of the sender's clock: "oldest first" across senders */
+    uint64_t sequence; /* per sender and receiver: docs/decisions/0005 */
+    uint64_t time;     /* on the sender's clock; orders messages of different senders */
     uint32_t encoding;
     uint32_t handle; /* PIECES, LIST: names the message when it is released */
     uint8_t payload[SHM_INLINE_BYTES_MAX];
@@ -108,14 +103,14 @@ static inline uint32_t shm_piece_length(uint64_t piece)
     return (uint32_t)(piece & ((UINT32_C(1) << SHM_PIECE_LENGTH_BITS) - 1));
 }
 
-/* In the segment of the reader of a ring, for its writer. */
+/* The back block: the reader of a ring reports its progress here, in its own segment. */
 struct shm_back {
     _Atomic uint64_t consumed; /* slots taken since the pair began, MOVE included */
     uint8_t unused[SHM_LINE_BYTES - 8];
 };
 
-/* The inbox: bit i of words[w] says "process 64 w + i may have published something for you", bit w
- * of summary says "words[w] may be non-zero". */
+/* Bit i of words[w] means that process 64 w + i may have published a slot. Bit w of |summary| means
+ * that words[w] may have changed. */
 struct shm_inbox {
     _Atomic uint64_t summary;
     _Atomic uint32_t socket; /* the daemon wrote to the socket */

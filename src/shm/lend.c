@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Large messages out. A body becomes a list of pieces of the own segment: what lies there already
- * gets one more reference, what lies elsewhere is copied into blocks. The references stand in the
- * table of loans until the peer gives the handle back, or is gone.
- */
+/* Sends large messages. A body becomes a list of pieces in the own segment. Data that is there
+ * already gains a reference; other data is copied into blocks. The table of loans holds the
+ * references until the peer returns the handle or ends. */
 #include "shm/pair_state.h"
 
 #include "base/mem.h"
@@ -11,14 +9,14 @@
 enum { LOANS_KEPT = 64 };
 #define LOAN_NONE UINT32_MAX
 
-/* A body in the making: it holds a reference to each piece's buffer. */
+/* A body under construction. It holds a reference to each piece's buffer. */
 struct body {
     struct shm_lent_piece direct[SHM_PIECES_DIRECT_MAX];
     struct shm_lent_piece *pieces; /* |direct|, or allocated */
     size_t count;
     size_t capacity;
     uint64_t bytes;
-    bool is_cut; /* the last piece shall not be extended */
+    bool is_cut; /* the last piece must not be extended */
 };
 
 static void body_fini(struct body *body)
@@ -43,7 +41,7 @@ static bool body_grow(struct body *body)
     return true;
 }
 
-/* Adds |buf| with the reference that the caller holds; on failure it still does. */
+/* Takes over the caller's reference to |buf|, except on failure. */
 static bool body_add(struct body *body, struct buf *buf, uint64_t reference)
 {
     if (body->count == body->capacity && !body_grow(body))
@@ -52,7 +50,7 @@ static bool body_add(struct body *body, struct buf *buf, uint64_t reference)
     return true;
 }
 
-/* The last piece reaches up to |offset| of the same buffer and may go on. */
+/* Extends the last piece if it ends at |offset| in the same buffer. */
 static bool body_extend(struct body *body, const struct buf *buf, uint64_t offset, size_t length)
 {
     if (body->count == 0 || body->is_cut)
@@ -87,8 +85,7 @@ static enum shm_result body_lend(struct body *body, struct shm_heap *heap,
     return SHM_OK;
 }
 
-/* How large a block to take for |left| bytes: not one that would be half empty, of those that are
- * not small. */
+/* The block size for |left| bytes. Avoids large blocks that would be half empty. */
 static size_t block_for(size_t left)
 {
     size_t bytes = SHM_BLOCK_BYTES_MIN;
@@ -97,7 +94,7 @@ static size_t block_for(size_t left)
     return bytes >= 16384 && left <= bytes / 2 ? bytes / 4 : bytes;
 }
 
-/* Copies the |count| pieces into blocks that are pieces of the body then; |is_whole|: one block. */
+/* Appends copies of |pieces| to the body; with |is_whole| in a single block. */
 static enum shm_result body_copy(struct body *body, struct shm_heap *heap,
                                  const struct slice *pieces, size_t count, bool is_whole)
 {
@@ -128,11 +125,11 @@ static enum shm_result body_copy(struct body *body, struct shm_heap *heap,
         left -= room;
         body->bytes += room;
     }
-    body->is_cut = true; /* the rest of the block is nobody's */
+    body->is_cut = true; /* the rest of the block stays unused */
     return SHM_OK;
 }
 
-/* |may_lend| false: all of it is copied, which makes few pieces of many. */
+/* Without |may_lend| it copies everything, which merges many pieces into few. */
 static enum shm_result body_fill(struct body *body, struct shm_heap *heap,
                                  const struct msg_desc *desc, bool may_lend)
 {
@@ -169,7 +166,7 @@ static void body_init(struct body *body)
     body->is_cut = false;
 }
 
-/* The references of a long body go into a block of their own, the last of its buffers. */
+/* Writes the references of a long body to a block, which becomes its last buffer. */
 static enum shm_result body_list(struct body *body, struct shm_heap *heap, uint64_t *reference)
 {
     const size_t bytes = body->count * sizeof(uint64_t);
@@ -195,7 +192,7 @@ static bool loan_reserve(struct shm_pair *pair)
                      sizeof(*pair->loans)) == 0);
 }
 
-/* Puts the body's references into the table, in which a place was reserved. */
+/* Moves the body's references into the entry that loan_reserve() made. */
 static uint32_t loan_add(struct shm_pair *pair, struct body *body)
 {
     uint32_t handle = pair->loan_free;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A pair: making, joining, closing, and the way of small messages, which is all but straight-line
- * code: no call, no allocation, one cache line each way. What is larger: lend.c and borrow.c.
- */
+/* Creates, joins and closes a pair, and moves small messages: no call, no allocation, one cache
+ * line each way. lend.c and borrow.c move large messages. */
 #include "shm/pair.h"
 
 #include "base/mem.h"
@@ -91,7 +89,7 @@ void shm_pair_close(struct shm_pair *pair)
 
 /* ---- sending ---- */
 
-/* Moves of fixed size that overlap: nothing beyond |length| (25 at least) is read. */
+/* Copies 25 bytes or more with overlapping fixed-size moves, and reads nothing beyond |length|. */
 static inline void copy_more(uint8_t *to, const uint8_t *from, size_t length)
 {
     memcpy(to, from, 16);
@@ -164,7 +162,7 @@ static inline void copy_inline(uint8_t *to, const uint8_t *from, size_t length)
         copy_more(to, from, length);
 }
 
-/* What needs room first, has a other_tid, or comes in pieces. */
+/* The slow path: the ring is full, or the message is large, in pieces or has extra fields. */
 static SHM_NOINLINE enum shm_result send_other(struct shm_pair *pair, const struct msg_desc *desc)
 {
     if (desc->length > SHM_INLINE_BYTES_MAX || desc->is_mcast)
@@ -201,7 +199,7 @@ enum shm_result shm_pair_send(struct shm_pair *pair, const struct msg_desc *desc
 
 /* ---- receiving ---- */
 
-/* Whether the message or order in |slot|, of which the first line was copied, needs the second. */
+/* Decides from the first cache line of |slot| whether the second is in use. */
 static bool needs_second_line(const struct shm_slot *slot)
 {
     return (slot->flags & SHM_HAS_EXTRA) || slot->kind == SHM_LIST ||
@@ -209,7 +207,7 @@ static bool needs_second_line(const struct shm_slot *slot)
            (slot->kind == SHM_RELEASE && slot->count * 4 > SHM_INLINE_FIRST_LINE);
 }
 
-/* The slot at in_next, once. The fences keep the compiler from reading it again. */
+/* Copies the slot at in_next. The fences keep the compiler from reading it twice. */
 static void copy_slot(const struct shm_pair *pair, struct shm_slot *copy)
 {
     const uint8_t *from = (const uint8_t *)pair->in_slot;
@@ -246,7 +244,7 @@ static enum shm_result take_release(struct shm_pair *pair, const struct shm_slot
     return result;
 }
 
-/* A ring without anything but a MOVE is refused: a chain of them could keep the reader for ever. */
+/* Rejects a ring whose first slot is a MOVE: a cycle of those would never let the reader go. */
 static enum shm_result take_move(struct shm_pair *pair, const struct shm_slot *slot)
 {
     uint64_t offset;
@@ -261,7 +259,7 @@ static enum shm_result take_move(struct shm_pair *pair, const struct shm_slot *s
     return SHM_OK;
 }
 
-/* What is no message: SHM_OK when it was dealt with. */
+/* Handles a RELEASE or MOVE slot. */
 static enum shm_result take_order(struct shm_pair *pair, const struct shm_slot *slot)
 {
     if (slot->kind == SHM_RELEASE)
@@ -274,7 +272,7 @@ static bool is_order(const struct shm_slot *slot)
     return slot->kind == SHM_RELEASE || slot->kind == SHM_MOVE;
 }
 
-/* kind, flags and count of a slot, read at once and only once. */
+/* The fields of a slot that are read together, in a single load. */
 struct slot_kind {
     uint8_t kind;
     uint8_t flags;
@@ -292,7 +290,7 @@ static inline struct slot_kind read_kind(const struct shm_slot *slot)
     return kind;
 }
 
-/* A message in the slot itself. */
+/* Is this a valid message with its body in the slot? */
 static inline bool is_plain(struct slot_kind kind)
 {
     return ((kind.kind ^ SHM_BYTES) | (kind.flags & ~SHM_HAS_EXTRA)) == 0 &&
@@ -321,10 +319,10 @@ static inline enum shm_result take_plain(struct shm_pair *pair, struct slot_kind
     return SHM_OK;
 }
 
-/* A message by reference, an order, or nonsense is published at in_next. */
+/* The slow path: the slot holds a loan, a RELEASE or a MOVE, or is invalid. */
 static SHM_NOINLINE enum shm_result receive_other(struct shm_pair *pair, struct msg_desc *desc)
 {
-    CHECK(!pair->in_borrow); /* the last message was taken */
+    CHECK(!pair->in_borrow); /* shm_pair_taken() was called */
     for (;;) {
         struct shm_slot slot;
         copy_slot(pair, &slot);
@@ -377,7 +375,7 @@ const void *shm_pair_next_slot(const struct shm_pair *pair)
     return pair->is_joined ? pair->in_slot : NULL;
 }
 
-/* ---- what is lent ---- */
+/* ---- loans ---- */
 
 enum shm_result shm_pair_release(struct shm_pair *pair)
 {

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Messages between this process and one other through their segments (shm/layout.h): a queue
- * without end in each direction, one writer and one reader each, and the books of what is lent.
+/* Messages between two processes through their segments (shm/layout.h): an unbounded
+ * single-producer, single-consumer queue in each direction.
  *
- * Sending publishes one slot: a message is there whole or not at all, whenever its sender dies. A
- * small body lies in the slot; a larger one stays in the sender's segment and is lent: the reader
- * reads it where it is, and gives it back in a RELEASE slot of its own direction. The sender alone
- * counts references. A ring that is full is followed by a larger one, so sending never waits; the
- * rings and bodies that wait are the sender's memory.
+ * A send publishes one slot, so a message arrives whole or not at all, even if its sender dies. A
+ * small body lies in the slot. A larger one is a loan: the reader reads it in the sender's segment
+ * and then returns it with a RELEASE slot. A full ring is followed by a larger one, so a send never
+ * waits; unread rings and bodies use the sender's memory (docs/decisions/0012).
  *
- * Nothing here waits, signals or asks the time. One thread at a time, except that the peer works on
- * its side at any moment. Marked points (shm/point.h) name each step another process could see.
- */
+ * No call blocks, signals or reads a clock. One thread at a time may use a pair, while the peer
+ * works on its side concurrently. */
 #ifndef SHM_PAIR_H
 #define SHM_PAIR_H
 
@@ -27,19 +24,18 @@ enum shm_result {
     SHM_OK = 1,
     SHM_NONE = 0,
     SHM_NO_MEMORY = -1, /* nothing changed */
-    SHM_BAD = -2        /* the peer broke the rules; every later call on its side says so too */
+    SHM_BAD = -2        /* the peer violated the protocol; the pair stays unusable */
 };
 
-/* What the peer must know to join; goes through the daemon (TM_ATTACH, TM_PEER). */
+/* The peer needs this to join. It travels through the daemon (TM_ATTACH, TM_PEER). */
 struct shm_offer {
     uint64_t ring_offset;
     uint32_t ring_slots;
     uint64_t back_offset;
 };
 
-/* The peer's segment as mapped here, for reading; and what is called when the pair needs it no
- * more: after shm_pair_close(), when the last borrowed buffer was dropped. The pair is freed
- * already. */
+/* The read-only mapping of the peer's segment. The pair calls gone() after it is closed and its
+ * last borrowed buffer is dropped. The pair is freed by then. */
 struct shm_view {
     const uint8_t *base;
     uint64_t size_bytes;
@@ -49,51 +45,48 @@ struct shm_view {
 
 struct shm_pair;
 
-/* A pair that has its ring and back block in |own| and does not know its peer yet; |cookie| is the
- * caller's (shm_pair_cookie()). NULL without memory. */
+/* Allocates a ring and a back block in |own|. |cookie| is for the caller's use. Returns NULL
+ * without memory. */
 struct shm_pair *shm_pair_create(struct shm_heap *own, void *cookie);
 void *shm_pair_cookie(const struct shm_pair *pair);
 struct shm_offer shm_pair_offer(const struct shm_pair *pair);
-/* The peer has offered. SHM_OK, or SHM_BAD: the offer makes no sense (gone() is not called). */
+/* Connects to the peer's side. Returns SHM_OK, or SHM_BAD for an invalid offer; gone() is then
+ * never called. */
 enum shm_result shm_pair_join(struct shm_pair *pair, const struct shm_view *view,
                               const struct shm_offer *offer);
 bool shm_pair_is_joined(const struct shm_pair *pair);
 
-/* Publishes |desc|. Pieces inside of the own segment are lent (a reference each until the peer
- * releases them), others are copied into it. SHM_OK, SHM_NO_MEMORY (limit; or the list of a
- * multicast is longer than SHM_BLOCK_BYTES_MAX), SHM_BAD. The caller then rings the peer
- * (shm_doorbell_ring()). May be called before joining. Sending a large body first takes in what the
- * peer gave back, as shm_pair_collect() does. */
+/* Publishes |desc|, even before joining; the caller then calls shm_doorbell_ring(). Pieces in the
+ * own segment are lent and hold a reference until they are returned. Other pieces are copied. A
+ * large send first runs shm_pair_collect(). Returns SHM_OK, SHM_BAD, or SHM_NO_MEMORY at the heap's
+ * limit or for a multicast list above SHM_BLOCK_BYTES_MAX. */
 enum shm_result shm_pair_send(struct shm_pair *pair, const struct msg_desc *desc);
 
-/* The next message of the peer. SHM_OK: |desc| is filled; |bytes| is valid until
- * shm_pair_taken(); of |pieces| (an array valid until shm_pair_taken()) the caller holds what it
- * keeps: each slice it holds counts, the last drop releases the message. RELEASE and MOVE are dealt
- * with inside. SHM_NONE; SHM_NO_MEMORY (again later); SHM_BAD (nothing more can be read; what was
- * read stays valid). Each message is taken before the next is received. */
+/* Gets the next message. desc->bytes and the array desc->pieces are valid until shm_pair_taken(),
+ * which must precede the next receive. To keep a piece longer, hold its slice; dropping the last
+ * slice returns the loan. Returns SHM_OK, SHM_NONE, SHM_NO_MEMORY (retry later) or SHM_BAD (earlier
+ * messages stay valid). */
 enum shm_result shm_pair_receive(struct shm_pair *pair, struct msg_desc *desc);
-/* The message of the last shm_pair_receive() has been dealt with: its slot may be used again. */
+/* Frees the slot of the message last received. */
 void shm_pair_taken(struct shm_pair *pair);
-/* Whether shm_pair_receive() could find something; one read of a cache line. */
+/* Has the peer published another slot? Reads one cache line. */
 bool shm_pair_has_news(const struct shm_pair *pair);
-/* The next slot of the peer to be published: for prefetching. NULL before joining. */
+/* The address of the peer's next slot, for prefetching. NULL before joining. */
 const void *shm_pair_next_slot(const struct shm_pair *pair);
 
-/* Publishes what the reader has done with and not yet given back: called when it is worth it (the
- * pair itself does so with every SHM_RELEASES_MAX handles or SHM_RELEASE_BYTES of bodies, without
- * a doorbell) and before sleeping. Also drops own rings that the peer has left. SHM_OK: something
- * was published; SHM_NONE; SHM_NO_MEMORY; SHM_BAD. */
+/* Returns finished loans to the peer and frees rings that it has left. Call it before a sleep. The
+ * pair also returns loans by itself, without ringing, after SHM_RELEASES_MAX handles or
+ * SHM_RELEASE_BYTES. Returns SHM_OK if it published a slot, SHM_NONE, SHM_NO_MEMORY or SHM_BAD. */
 enum { SHM_RELEASE_BYTES = 65536 };
 enum shm_result shm_pair_release(struct shm_pair *pair);
-/* Looks through what the peer published for RELEASE slots only as far as messages do not stand
- * before them; for a sender that needs memory. */
+/* Frees the loans that the peer has returned. Stops at the peer's next unread message. */
 void shm_pair_collect(struct shm_pair *pair);
-/* Bytes of bodies the peer has not given back, and slots it has not taken. */
+/* The bytes that the peer has not returned, and the slots that it has not read. */
 uint64_t shm_pair_lent_bytes(const struct shm_pair *pair);
 uint64_t shm_pair_waiting_slots(const struct shm_pair *pair);
 
-/* The peer is gone: everything lent to it comes back, its ring is not read again (drain it before).
- * What it lent stays readable until dropped. Own rings and back block return to the heap. */
+/* Frees the own rings and loans after the peer has gone; receive its last messages first. Borrowed
+ * buffers stay readable until they are dropped. */
 void shm_pair_close(struct shm_pair *pair);
 
 #endif

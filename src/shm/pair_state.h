@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Private to the pair: its state, and how its parts call each other.
+/* The private state of a pair, and the calls between its files.
  *
- *   pair.c    small messages, both ways; making, joining, closing
- *   ring.c    where slots lie: a sender's growing chain of rings, a reader's way along it
- *   lend.c    large messages out: pieces, the table of what the peer may read, RELEASE taken in
- *   borrow.c  large messages in: counted slices of the peer's memory, RELEASE given out
+ *   pair.c    creating, joining, closing; small messages
+ *   ring.c    the chain of rings
+ *   lend.c    sending large messages, receiving RELEASE
+ *   borrow.c  receiving large messages, sending RELEASE
  *
- * What a small message touches stands first, one cache line for each direction.
- */
+ * The fields that a small message touches come first, one cache line for each direction. */
 #ifndef SHM_PAIR_STATE_H
 #define SHM_PAIR_STATE_H
 
@@ -19,14 +17,14 @@
 
 #include <string.h>
 
-/* An own ring; the last one is written to, the others are still being read. */
+/* An outgoing ring. The sender writes to the last one; the peer still reads the others. */
 struct shm_ring {
     struct shm_ring *next;
     struct buf *buf;
-    uint64_t end; /* the position behind its MOVE; the ring is free when the reader came so far */
+    uint64_t end; /* the position after its MOVE; the ring is freed when the reader gets there */
 };
 
-/* The table of what is lent: a handle is an index. */
+/* An entry in the table of loans. A handle is an index into that table. */
 struct shm_loan {
     uint64_t bytes;
     uint32_t count; /* references held; 0 = a free entry */
@@ -42,18 +40,18 @@ struct shm_lent_piece {
     uint64_t reference; /* shm_piece() */
 };
 
-/* A message of the peer that is read where it lies: |buf| counts its slices, and one more until
- * shm_pair_taken(). */
+/* A message that is read in the peer's segment. |buf| has a reference for each slice, and one more
+ * until shm_pair_taken(). */
 struct shm_borrow {
     struct buf buf;
     struct shm_pair *pair;
-    struct shm_borrow *next; /* spare, or to be given back */
+    struct shm_borrow *next; /* in the list |spare| or |done_first| */
     uint64_t bytes;
     uint32_t handle;
 };
 
 struct shm_pair {
-    /* ---- out: what a small message touches ---- */
+    /* ---- out ---- */
     struct shm_slot *out_slot; /* of out_next */
     uint64_t out_next;
     uint64_t out_limit;        /* positions below it have room; the slot at it is kept for MOVE */
@@ -61,16 +59,16 @@ struct shm_pair {
     uint32_t out_mask;
     uint32_t out_ring_slots;
     const struct shm_back *out_back; /* the peer's */
-    uint64_t out_consumed;           /* seen there last */
+    uint64_t out_consumed;           /* last value read from |out_back| */
 
     /* ---- in ---- */
-    const struct shm_slot *in_slot; /* of in_next; one that is never stamped when there is none */
+    const struct shm_slot *in_slot; /* of in_next; shm_no_slot if not joined or failed */
     uint64_t in_next;
     struct shm_back *in_back; /* own */
     const struct shm_slot *in_ring;
     uint32_t in_mask;
-    int in_idle;                    /* enum shm_result: what to say without a message */
-    struct shm_borrow *in_borrow;   /* of the message that is not taken yet */
+    int in_idle;                    /* enum shm_result of a receive that finds nothing */
+    struct shm_borrow *in_borrow;   /* of the message being received */
     uint64_t in_ring_start;         /* position of the ring's first slot */
     uint8_t in_bytes[SHM_INLINE_BYTES_MAX];
 
@@ -94,8 +92,8 @@ struct shm_pair {
     uint32_t loan_active;
     uint64_t lent_bytes;
 
-    uint64_t borrowed;             /* living structs, except the spare ones */
-    struct shm_borrow *done_first; /* to be given back */
+    uint64_t borrowed;             /* struct shm_borrow still referenced */
+    struct shm_borrow *done_first; /* loans to return */
     struct shm_borrow *done_last;
     uint32_t done_count;
     uint64_t done_bytes;
@@ -109,20 +107,20 @@ struct shm_pair {
 /* ---- ring.c ---- */
 
 extern const struct shm_slot shm_no_slot; /* never stamped */
-extern const struct shm_back shm_no_back; /* of nobody: nothing is consumed */
+extern const struct shm_back shm_no_back; /* stands in before joining */
 
-/* The first own ring. SHM_OK or SHM_NO_MEMORY. */
+/* Creates the first ring. Returns SHM_OK or SHM_NO_MEMORY. */
 enum shm_result shm_ring_init(struct shm_pair *pair);
 void shm_ring_fini(struct shm_pair *pair);
-/* Nothing is free below out_limit: looks again, or goes on in a larger ring. */
+/* Called at out_limit. Rereads the peer's progress, and moves to a new ring if still full. */
 enum shm_result shm_ring_make_room(struct shm_pair *pair);
 /* Drops rings that the peer has left. */
 void shm_ring_free_old(struct shm_pair *pair);
-/* |slots| slots at |offset| of the peer's segment could be a ring. */
+/* Checks the size, alignment and bounds of a ring in the peer's segment. */
 bool shm_ring_is_sane(const struct shm_view *view, uint64_t offset, uint32_t slots);
-/* The reader goes on at |offset|, with position in_next. */
+/* Continues reading in the ring at |offset|. */
 void shm_ring_enter(struct shm_pair *pair, uint64_t offset, uint32_t slots);
-/* Nothing is read or sent any more. Returns SHM_BAD. */
+/* Stops all reading and sending. Returns SHM_BAD. */
 enum shm_result shm_pair_spoil(struct shm_pair *pair);
 
 /* Publishes the slot that was filled. */
@@ -150,7 +148,7 @@ static inline bool shm_slot_is_published(const struct shm_pair *pair)
            shm_stamp(pair->in_next);
 }
 
-/* The reader is done with the slot at in_next. */
+/* Reports the slot at in_next as read, and advances. */
 static inline void shm_ring_consume(struct shm_pair *pair)
 {
     const uint64_t next = pair->in_next + 1;
@@ -163,25 +161,25 @@ static inline void shm_ring_consume(struct shm_pair *pair)
 
 /* ---- lend.c ---- */
 
-/* Sends |desc|, whose body is not small, or has parts, by reference. */
+/* Sends a large message or a multicast as a loan. */
 enum shm_result shm_lend(struct shm_pair *pair, const struct msg_desc *desc);
-/* The peer gives |count| handles back. SHM_OK or SHM_BAD (not spoiled yet). */
+/* Frees returned loans. Returns SHM_OK, or SHM_BAD: the caller then fails the pair. */
 enum shm_result shm_lend_back(struct shm_pair *pair, const uint32_t *handles, uint32_t count);
-/* Everything comes back. */
+/* Frees all loans. */
 void shm_lend_fini(struct shm_pair *pair);
-/* Writes what both forms of a message have. The slot has room. */
+/* Writes the fields that small and large messages have in common. */
 void shm_slot_fill_head(struct shm_slot *slot, const struct msg_desc *desc, enum shm_kind kind,
                         size_t count);
 
 /* ---- borrow.c ---- */
 
-/* |slot| is a copy, of kind PIECES or LIST: fills |desc|'s body and in_borrow. SHM_OK,
- * SHM_NO_MEMORY, SHM_BAD (not spoiled yet). */
+/* Fills the body of |desc| and in_borrow from the copy of a PIECES or LIST slot. Returns SHM_OK,
+ * SHM_NO_MEMORY, or SHM_BAD: the caller then fails the pair. */
 enum shm_result shm_borrow(struct shm_pair *pair, const struct shm_slot *slot,
                            struct msg_desc *desc);
-/* Publishes what is to be given back. SHM_OK, SHM_NONE, SHM_NO_MEMORY, SHM_BAD. */
+/* Publishes the pending RELEASE slots. Returns as shm_pair_release(). */
 enum shm_result shm_borrow_give_back(struct shm_pair *pair);
-/* The pair is closed: frees what no slice needs, and the pair when none is left. */
+/* The last step of closing. Frees the pair, unless borrowed buffers remain. */
 void shm_borrow_fini(struct shm_pair *pair);
 /* Frees a closed pair. */
 void shm_pair_free(struct shm_pair *pair);

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Marked points: the instants in the life of shared memory between which another process can see a
- * difference. A program that is not a test has no code at them. A test build (-DSHM_POINTS) calls
- * shm_point_hook, which kills the process, or hands over to the other side of an interleaving.
- */
+/* SHM_POINT marks each step that another process can observe. It compiles to nothing, except with
+ * -DSHM_POINTS: then a hook kills the process there (tests/kill) or switches to the other side to
+ * explore interleavings (tests/model). Stress tests alone miss most orders, above all on x86. */
 #ifndef SHM_POINT_H
 #define SHM_POINT_H
 

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Where slots lie. A ring of n slots holds n - 1 messages: the last free slot is kept for a MOVE,
- * so that a sender who finds the ring full can always say where it goes on. Each ring is four times
- * as large as the one before, up to the largest; those behind it are as large as it. The old one is
- * dropped when the reader has said that it took the MOVE.
- */
+/* The chain of rings. A ring of n slots holds n - 1 messages: the last free slot is reserved for a
+ * MOVE, which names the next ring. Rings grow fourfold, like the heap's block sizes, up to
+ * SHM_RING_SLOTS_MAX. The sender frees an old ring when the reader has consumed its MOVE. */
 #include "shm/pair_state.h"
 
 #include "base/mem.h"
@@ -16,7 +13,7 @@ const struct shm_back shm_no_back;
 void (*shm_point_hook)(const char *name);
 #endif
 
-/* A ring whose slots are not published; only stamps must be clear for that. */
+/* Only the stamps of a new ring need clearing. */
 static struct shm_ring *ring_create(struct shm_heap *heap, uint32_t slots)
 {
     struct shm_ring *ring = mem_calloc(1, sizeof(*ring));
@@ -33,7 +30,7 @@ static struct shm_ring *ring_create(struct shm_heap *heap, uint32_t slots)
     return ring;
 }
 
-/* What follows is written to |ring|, from out_next on. */
+/* Continues writing in |ring|. */
 static void ring_append(struct shm_pair *pair, struct shm_ring *ring, uint32_t slots)
 {
     if (pair->last_ring)
@@ -73,7 +70,7 @@ void shm_ring_fini(struct shm_pair *pair)
     pair->last_ring = NULL;
 }
 
-/* Looks how far the peer came. */
+/* Reads the peer's progress and frees the rings that it has left. */
 static enum shm_result look_back(struct shm_pair *pair)
 {
     SHM_POINT("consumed read");

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Giving memory of a segment back: which free pages, in which order. Empty areas first, then free
- * blocks of areas in use: whole pages of them, for small blocks the pages on which every block is
- * free. heap.c gives out and takes back.
- */
+/* Returns free pages of a segment to the system: empty areas first, then the pages of used areas on
+ * which every block is free. So a long-lived ring does not pin the megabyte around it. */
 #include "shm/area.h"
 
 #include <string.h>
@@ -23,7 +20,7 @@ static uint32_t count_pages(const struct area *area, uint32_t first, uint32_t en
     return count;
 }
 
-/* Discards populated pages of [first, end), the last ones first, as many as are allowed. */
+/* Discards populated pages of [first, end), from the end, up to sweep->left_bytes. */
 static void discard_pages(struct sweep *sweep, struct area *area, uint32_t first, uint32_t end)
 {
     struct shm_heap *heap = area->heap;
@@ -84,7 +81,7 @@ static void sweep_fresh(struct sweep *sweep, struct area *area)
         sweep->young_bytes += (uint64_t)count_pages(area, first, AREA_PAGES) * PAGE_BYTES;
 }
 
-/* Blocks of whole pages: each for itself. */
+/* For blocks of one page or more. */
 static void sweep_large_blocks(struct sweep *sweep, struct area *area)
 {
     const uint32_t pages = block_bytes(area->size_index) / PAGE_BYTES;
@@ -108,8 +105,7 @@ static void sweep_large_blocks(struct sweep *sweep, struct area *area)
     }
 }
 
-/* Several blocks to a page: |free_on| counts those of each page that are free, |old_on| those that
- * are so for long. */
+/* Counts the free blocks of each page in |free_on|, and those that are old enough in |old_on|. */
 static void count_small_blocks(const struct sweep *sweep, const struct area *area,
                                uint8_t free_on[AREA_PAGES], uint8_t old_on[AREA_PAGES])
 {
@@ -153,8 +149,7 @@ static void sweep_small_blocks(struct sweep *sweep, struct area *area)
 
 static void sweep_list(struct sweep *sweep, struct list *list, enum area_state state)
 {
-    /* From the end: what was put there first. Settling may link an area elsewhere, so the one
-     * before it is remembered. */
+    /* Oldest first. area_settle() may move an area to another list, so remember its predecessor. */
     for (struct list *node = list->prev, *before = node->prev; node != list;
          node = before, before = node->prev) {
         struct area *area = LIST_ENTRY(node, struct area, node);
