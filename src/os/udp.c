@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The daemon's UDP socket: see the header. How batches go in and out: udp_batch.c. */
+/* Opens, binds and polls the daemon's UDP socket. udp_batch.c sends and receives. */
 #include "os/udp_batch.h"
 
 #include "base/mem.h"
@@ -70,7 +70,7 @@ err_close : {
 
 static void raise_buffers(struct udp *udp)
 {
-    /* The system cuts to its limit (net.core.rmem_max); what it really gave is asked back. */
+    /* The kernel caps this at net.core.rmem_max; udp_receive_buffer_bytes() has the result. */
     int wanted = UDP_BUFFER_BYTES_WANTED;
     setsockopt(udp->fd, SOL_SOCKET, SO_RCVBUF, &wanted, sizeof(wanted));
     setsockopt(udp->fd, SOL_SOCKET, SO_SNDBUF, &wanted, sizeof(wanted));

@@ -159,8 +159,7 @@ void udp_batch_prepare_socket(struct udp *udp, const struct log_sink *log)
 {
     int on = 1;
     int probe4 = IP_PMTUDISC_PROBE, probe6 = IPV6_PMTUDISC_PROBE;
-    /* Refusals come from sandboxes; every one of these only makes things faster or earlier known.
-     */
+    /* Sandboxes may refuse these options. They only add speed or earlier errors. */
     setsockopt(udp->fd, IPPROTO_IP, IP_RECVERR, &on, sizeof(on));
     /* The link layer finds path sizes by probes of its own: do not fragment, and do not let the
      * kernel hold back what it believes too large. ip(7). */
@@ -177,14 +176,14 @@ void udp_batch_prepare_socket(struct udp *udp, const struct log_sink *log)
         log_line(log, LOG_LEVEL_WARN, "UDP segmentation does not work: datagrams go one by one");
 }
 
-/* The error queue: which destination could not be reached. As long as anything is in it the socket
- * counts as ready, though nothing can be received (udp(7), IP_RECVERR in ip(7)). */
+/* Reports unreachable destinations from the error queue. Until that is empty the socket polls as
+ * ready, even without data (udp(7), IP_RECVERR in ip(7)). */
 static void drain_errors(struct udp *udp)
 {
     for (int i = 0; i < ERRORS_MAX; i++) {
         struct sockaddr_storage to;
         uint8_t control[512], byte;
-        struct iovec part = {&byte, 1}; /* emulators look at nothing without a place for bytes */
+        struct iovec part = {&byte, 1}; /* emulators need a data buffer */
         struct msghdr message = {.msg_name = &to,
                                  .msg_namelen = sizeof(to),
                                  .msg_iov = &part,
@@ -231,7 +230,7 @@ bool udp_batch_receive(struct udp *udp)
         if (errno == EINTR)
             return true;
         bool is_empty = errno == EAGAIN || errno == EWOULDBLOCK;
-        drain_errors(udp); /* also when nothing is there: then this is what it woke for */
+        drain_errors(udp); /* an empty socket woke us for its error queue */
         return !is_empty;
     }
     for (int i = 0; i < got; i++)
@@ -292,8 +291,7 @@ static void call_build(struct udp *udp, struct out_call *call)
     }
 }
 
-/* The first message of |call| could not be sent for |error|: what becomes of it. Returns how many
- * datagrams are given up. */
+/* Handles |error| for the first message of |call|. Returns how many datagrams to drop. */
 static size_t send_refused(struct udp *udp, const struct out_call *call, int error)
 {
     if (is_full(error)) {
@@ -303,7 +301,7 @@ static size_t send_refused(struct udp *udp, const struct out_call *call, int err
     if (error == EINTR)
         return 0;
     if (error ==
-        ECONNREFUSED) { /* said of an earlier datagram, ip(7): this one was not even tried */
+        ECONNREFUSED) { /* caused by an earlier datagram, ip(7); this one was not tried */
         drain_errors(udp);
         return 0;
     }
@@ -313,8 +311,8 @@ static size_t send_refused(struct udp *udp, const struct out_call *call, int err
         udp->singles = SINGLES_AFTER_REFUSAL;
         return 0;
     }
-    /* Too large, no route, an error left by an earlier datagram: the link's own recovery repeats
-     * what is needed, and a lost probe is the answer to a probe. */
+    /* Too large, no route, or an earlier datagram's error. Treat it as a loss: the link retransmits
+     * data, and learns from a lost size probe. */
     drain_errors(udp);
     return call->datagrams[0];
 }

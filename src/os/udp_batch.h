@@ -24,8 +24,8 @@ struct udp {
     int family;
     uint16_t port;
     bool blocked;     /* the last send would have blocked */
-    bool no_segments; /* UDP_SEGMENT is not there, or does something else */
-    size_t singles;   /* it was refused: so many datagrams go one by one before the next try */
+    bool no_segments; /* UDP_SEGMENT is missing or broken */
+    size_t singles;   /* datagrams to send singly after a refusal, before trying it again */
     struct loop_watch *watch;
     struct udp_handler handler;
     void (*on_ready)(void *context);
@@ -40,7 +40,7 @@ struct udp {
 /* 0, or -1 without memory. */
 int udp_batch_init(struct udp *udp);
 void udp_batch_fini(struct udp *udp);
-/* Switches on what the platform has: errors of the network, segmentation. |log| may be NULL. */
+/* Enables error reports and segmentation where the platform has them. |log| may be NULL. */
 void udp_batch_prepare_socket(struct udp *udp, const struct log_sink *log);
 /* Receives one batch into the handler; true when there may be more. */
 bool udp_batch_receive(struct udp *udp);
