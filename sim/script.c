@@ -401,7 +401,7 @@ static int task_join(struct command *command)
     return request(command, message);
 }
 
-static int task_part(struct command *command)
+static int task_at_exit(struct command *command)
 {
     struct message message = {.type = TM_LVGROUP, .tm_lvgroup = {.name = command->words[1]}};
     return request(command, message);
@@ -525,7 +525,7 @@ static const struct row task_rows[] = {
     {"await", 2, task_await, "TASK await NAME: the same, and waits for it"},
     {"boxes", 1, task_boxes, "TASK boxes: what mailboxes there are"},
     {"join", 2, task_join, "TASK join GROUP"},
-    {"part", 2, task_part, "TASK part GROUP: leaves it"},
+    {"part", 2, task_at_exit, "TASK part GROUP: leaves it"},
     {"barrier", 3, task_barrier, "TASK barrier GROUP COUNT: waits for so many, -1 = all"},
     {"group", 2, task_group, "TASK group GROUP: who is in it"},
     {"attach", 2, task_attach, "TASK attach WHO: says it shares memory"},

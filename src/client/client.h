@@ -67,7 +67,7 @@ struct client_routes {
     void (*want_direct)(void *context, int tid);
     /* |tid| was watched (client_watch()) and has ended. */
     void (*ended)(void *context, int tid);
-    /* |tid| has ended, and the notice of it waits for client_heard(). */
+    /* |tid| has ended, and the notice of it waits for client_direct_closed(). */
     void (*ending)(void *context, int tid);
 };
 
@@ -164,8 +164,8 @@ int client_set_direct(struct client *client, int tid, struct client_route *route
 bool client_may_direct(const struct client *client);
 /* |tid| may say something by a direct route from now on: a notice of its end waits until this is
  * over. |is_torn|: it may have been cut off, and messages lost with it. 0 or PvmNoMem. */
-int client_hear(struct client *client, int tid);
-void client_heard(struct client *client, int tid, bool is_torn);
+int client_direct_opened(struct client *client, int tid);
+void client_direct_closed(struct client *client, int tid, bool is_torn);
 /* A notice waits for messages that may have been lost so: client_skip_missing() is to be called now
  * and then. When the daemons bring nothing of that task for a minute, the rest is given out;
  * true: it was. */
@@ -408,9 +408,9 @@ int client_notify(struct client *client, int what, int tag, int count, const int
 
 /* Keeps what the daemon said of a group of which this task is a member. Of a frozen one it is good
  * until the task leaves; of an open one the caller knows how long (libpvm/barrier.h). */
-void client_keep_group(struct client *client, const struct wire_group_info *info);
+void client_cache_group(struct client *client, const struct wire_group_info *info);
 /* What was kept, or NULL. */
-const struct wire_group_info *client_kept_group(const struct client *client, const char *name);
+const struct wire_group_info *client_cached_group(const struct client *client, const char *name);
 static inline bool client_group_is_frozen(const struct wire_group_info *info)
 {
     return info->state == 1; /* enum group_state of the daemon */

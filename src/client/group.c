@@ -6,19 +6,19 @@
 
 #include <string.h>
 
-struct kept_group {
+struct cached_group {
     struct list link; /* in client->groups */
     struct wire_group_info info;
     struct arena memory;
 };
 
-#define KEPT_OF(pos) LIST_ENTRY(pos, struct kept_group, link)
+#define CACHED_OF(pos) LIST_ENTRY(pos, struct cached_group, link)
 
-const struct wire_group_info *client_kept_group(const struct client *client, const char *name)
+const struct wire_group_info *client_cached_group(const struct client *client, const char *name)
 {
     LIST_EACH(pos, following, &client->groups) {
-        if (strcmp(KEPT_OF(pos)->info.name, name) == 0)
-            return &KEPT_OF(pos)->info;
+        if (strcmp(CACHED_OF(pos)->info.name, name) == 0)
+            return &CACHED_OF(pos)->info;
     }
     return NULL;
 }
@@ -26,12 +26,12 @@ const struct wire_group_info *client_kept_group(const struct client *client, con
 void client_forget_group(struct client *client, const char *name)
 {
     LIST_EACH(pos, following, &client->groups) {
-        struct kept_group *kept = KEPT_OF(pos);
-        if (name && strcmp(kept->info.name, name) != 0)
+        struct cached_group *cached = CACHED_OF(pos);
+        if (name && strcmp(cached->info.name, name) != 0)
             continue;
-        list_remove(&kept->link);
-        arena_fini(&kept->memory);
-        mem_free(kept);
+        list_remove(&cached->link);
+        arena_fini(&cached->memory);
+        mem_free(cached);
     }
 }
 
@@ -44,25 +44,25 @@ static bool is_member(const struct client *client, const struct wire_group_info 
     return false;
 }
 
-void client_keep_group(struct client *client, const struct wire_group_info *info)
+void client_cache_group(struct client *client, const struct wire_group_info *info)
 {
-    if (!is_member(client, info) || client_kept_group(client, info->name))
+    if (!is_member(client, info) || client_cached_group(client, info->name))
         return;
-    struct kept_group *kept = mem_calloc(1, sizeof(*kept));
-    if (!kept)
+    struct cached_group *cached = mem_calloc(1, sizeof(*cached));
+    if (!cached)
         return;
-    arena_init(&kept->memory);
-    list_push_back(&client->groups, &kept->link);
-    kept->info = *info;
-    kept->info.name = arena_strndup(&kept->memory, info->name, strlen(info->name));
-    uint32_t *tids = arena_calloc(&kept->memory, info->tids.count, sizeof(*tids));
-    if (!kept->info.name || !tids) { /* the next call asks the daemon again */
-        list_remove(&kept->link);
-        arena_fini(&kept->memory);
-        mem_free(kept);
+    arena_init(&cached->memory);
+    list_push_back(&client->groups, &cached->link);
+    cached->info = *info;
+    cached->info.name = arena_strndup(&cached->memory, info->name, strlen(info->name));
+    uint32_t *tids = arena_calloc(&cached->memory, info->tids.count, sizeof(*tids));
+    if (!cached->info.name || !tids) { /* the next call asks the daemon again */
+        list_remove(&cached->link);
+        arena_fini(&cached->memory);
+        mem_free(cached);
         return;
     }
     memcpy(tids, info->tids.items, info->tids.count * sizeof(*tids));
-    kept->info.tids.items = tids;
-    kept->info.waiting.count = 0;
+    cached->info.tids.items = tids;
+    cached->info.waiting.count = 0;
 }

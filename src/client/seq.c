@@ -163,7 +163,8 @@ static void deliver_messages(struct client *client, struct peer *peer)
 /* Tracks the peers whose notice waits for messages that a broken direct route may have lost. */
 static void mark_lacking(struct client *client, struct peer *peer)
 {
-    const bool is_lacking = peer->may_lack && !peer->is_heard && !list_is_empty(&peer->notices);
+    const bool is_lacking = peer->may_lack && !peer->has_direct_input &&
+                            !list_is_empty(&peer->notices);
     if (is_lacking == !list_is_empty(&peer->lacking))
         return;
     list_remove(&peer->lacking);
@@ -176,7 +177,7 @@ static void mark_lacking(struct client *client, struct peer *peer)
 static void peer_advance(struct client *client, struct peer *peer)
 {
     deliver_messages(client, peer);
-    while (!list_is_empty(&peer->notices) && !peer->is_heard) {
+    while (!list_is_empty(&peer->notices) && !peer->has_direct_input) {
         struct msg *notice = LIST_ENTRY(list_first(&peer->notices), struct msg, link);
         if (notice->sequence >= peer->next)
             break;
@@ -318,7 +319,7 @@ static void peer_begin(struct peer *peer)
 }
 
 /* Returns the record of a sender. Its message shows that its host is alive. */
-static struct peer *peer_heard(struct client *client, int tid, uint64_t sequence)
+static struct peer *sender_get(struct client *client, int tid, uint64_t sequence)
 {
     struct peer *peer = peer_get(client, tid);
     if (!peer)
@@ -333,7 +334,7 @@ static struct peer *peer_heard(struct client *client, int tid, uint64_t sequence
 
 static int input_data(struct client *client, const struct frame *frame)
 {
-    struct peer *peer = peer_heard(client, (int)frame->source, frame->sequence);
+    struct peer *peer = sender_get(client, (int)frame->source, frame->sequence);
     if (!peer)
         return CLIENT_PvmNoMem;
     if (frame->sequence != 0 && frame->sequence < peer->next) {
@@ -376,7 +377,7 @@ static struct msg *msg_from_desc(struct client *client, int source, const struct
 
 int client_input_desc(struct client *client, int source, const struct msg_desc *desc)
 {
-    struct peer *peer = peer_heard(client, source, desc->sequence);
+    struct peer *peer = sender_get(client, source, desc->sequence);
     if (!peer)
         return CLIENT_PvmNoMem;
     if (desc->length > MSG_BODY_BYTES_MAX)
@@ -408,7 +409,7 @@ int client_input_desc(struct client *client, int source, const struct msg_desc *
 /* Delivers the complete messages of a lost |peer|, skipping gaps, and then its notices. */
 static void peer_end(struct client *client, struct peer *peer)
 {
-    peer->is_heard = false;
+    peer->has_direct_input = false;
     while (!list_is_empty(&peer->pending)) {
         struct msg *msg = LIST_ENTRY(list_first(&peer->pending), struct msg, link);
         if (!msg->is_complete)
@@ -464,7 +465,7 @@ static int input_abort(struct client *client, const struct frame *frame)
         pending_insert(peer, msg);
     }
     msg_tear(msg);
-    msg->is_complete = !peer->is_heard; /* else it may still come by the direct route */
+    msg->is_complete = !peer->has_direct_input; /* else it may still come by the direct route */
     peer_advance(client, peer);
     return 0;
 }
@@ -484,10 +485,10 @@ static int input_notice(struct client *client, const struct frame *frame)
         return CLIENT_PvmNoMem;
     }
     notice->sequence = after;
-    if (after >= peer->next || peer->is_heard) {
+    if (after >= peer->next || peer->has_direct_input) {
         client->stats.notices_held++;
         list_push_back(&peer->notices, &notice->link);
-        if (peer->is_heard && client->config.routes.ending)
+        if (peer->has_direct_input && client->config.routes.ending)
             client->config.routes.ending(client->config.routes.context, subject);
         peer_advance(client, peer);
         return 0;
@@ -496,21 +497,21 @@ static int input_notice(struct client *client, const struct frame *frame)
     return 0;
 }
 
-int client_hear(struct client *client, int tid)
+int client_direct_opened(struct client *client, int tid)
 {
     struct peer *peer = peer_get(client, tid);
     if (!peer)
         return CLIENT_PvmNoMem;
-    peer->is_heard = true;
+    peer->has_direct_input = true;
     return 0;
 }
 
-void client_heard(struct client *client, int tid, bool is_torn)
+void client_direct_closed(struct client *client, int tid, bool is_torn)
 {
     struct peer *peer = map_get(&client->peers, (uint32_t)tid);
     if (!peer)
         return;
-    peer->is_heard = false;
+    peer->has_direct_input = false;
     peer->may_lack |= is_torn;
     LIST_EACH(node, following, &peer->pending)
     LIST_ENTRY(node, struct msg, link)->is_complete |= LIST_ENTRY(node, struct msg, link)->is_torn;

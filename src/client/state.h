@@ -26,7 +26,7 @@ struct peer {
     bool direct_asked; /* a direct route was requested or exists */
     unsigned direct_losses;
     uint64_t said;       /* bytes sent without a direct route */
-    bool is_heard;       /* a direct route from it is open: hold its notices back */
+    bool has_direct_input;       /* a direct route from it is open: hold its notices back */
     bool may_lack;       /* a direct route broke, so messages may be lost */
     struct list lacking; /* in client->lacking while a notice waits for those */
     uint64_t looked_ns;  /* of the last client_skip_missing(); 0 after input */

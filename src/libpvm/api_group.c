@@ -96,7 +96,7 @@ static int frozen(const struct wire_tm_groupinfo *answer)
     for (size_t i = 0; i < info->tids.count; i++)
         size += info->tids.items[i] != 0;
     client_forget_group(task_client(), info->name);
-    client_keep_group(task_client(), info);
+    client_cache_group(task_client(), info);
     return size;
 }
 
@@ -111,7 +111,7 @@ static bool pass_in_barrier(const char *name, int *count, uint32_t *generation, 
         return false;
     task_pump_before_wait(); /* the next call reports a lost link */
     client_see_all(task_client());
-    task_show();
+    task_update_fd();
     return true;
 }
 
@@ -182,7 +182,7 @@ static int describe_whole(const struct wire_group_info *info, struct arena *memo
 /* What was kept and still is so, or NULL. */
 static const struct wire_group_info *kept_group(const char *name)
 {
-    const struct wire_group_info *info = client_kept_group(task_client(), name);
+    const struct wire_group_info *info = client_cached_group(task_client(), name);
     if (!info || client_group_is_frozen(info) || (HAVE_SHARE && barrier_is_open(name)))
         return info;
     client_forget_group(task_client(), name);
@@ -200,7 +200,7 @@ static int members(const char *name, struct pvmi_group *group)
             return status;
         info = &answer.tm_groupinfo.groups.items[0];
         if (is_steady || client_group_is_frozen(info))
-            client_keep_group(task_client(), info);
+            client_cache_group(task_client(), info);
     }
     return describe(info, api_memory(LOCK_RESULT_GROUPS), group);
 }

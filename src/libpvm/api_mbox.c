@@ -204,7 +204,7 @@ static int noreset_settle(int64_t deadline_ns)
            task_now_ns() < deadline_ns)
         status = task_wait(deadline_ns);
     arena_fini(&arena);
-    task_show();
+    task_update_fd();
     if (status == 0)
         return 0;
     noreset_wait = 0;

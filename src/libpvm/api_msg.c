@@ -124,7 +124,7 @@ static int receive_within(int tid, int tag, int64_t timeout_ns)
     struct timeout timeout = {.length_ns = timeout_ns};
     int status = task_enrol();
     if (status == 0)
-        status = task_look(tid);
+        status = task_poll_next(tid);
     for (bool is_pumped = false; status >= 0; is_pumped = true) {
         struct client *client = task_client();
         if (!client)
@@ -151,7 +151,7 @@ static int receive(int tid, int tag, int64_t timeout_ns)
 {
     const int status = receive_within(tid, tag, timeout_ns);
     want_end();
-    task_show();
+    task_update_fd();
     return status;
 }
 
@@ -195,14 +195,14 @@ static int poll_by(int (*search)(struct client *, int, int), int tid, int tag)
 {
     int status = task_enrol();
     if (status == 0)
-        status = task_look(tid);
+        status = task_poll_next(tid);
     if (status == 0 && !client_can_poll(task_client(), tid, tag))
         status = task_pump();
     if (status >= 0 && polls_see_all())
         client_see_all(task_client());
     if (status >= 0)
         status = search(task_client(), tid, tag);
-    task_show();
+    task_update_fd();
     return status;
 }
 
@@ -223,7 +223,7 @@ static int precv_until(const struct want *want, void *items, int count, int type
 {
     int status = task_enrol();
     if (status == 0)
-        status = task_look(want->tid);
+        status = task_poll_next(want->tid);
     if (status < 0)
         return status;
     for (bool is_pumped = false;; is_pumped = true) {
@@ -254,7 +254,7 @@ static int precv(int tid, int tag, void *items, int count, int type, int *source
     if (HAVE_SHARE && may_land)
         direct_reclaim();
     want_end();
-    task_show();
+    task_update_fd();
     return status;
 }
 
@@ -291,7 +291,7 @@ static int take(int tid, int tag, void *bytes, size_t room)
     const struct want want = {.tid = tid, .tag = tag, .context = PVMI_CONTEXT};
     int status = task_enrol();
     if (status == 0)
-        status = task_look(tid);
+        status = task_poll_next(tid);
     for (bool is_pumped = false; status >= 0; is_pumped = true) {
         struct client *client = task_client();
         status = client_take_near(client, tid, tag, PVMI_CONTEXT, bytes, room);
@@ -307,7 +307,7 @@ int pvmi_group_take(int tid, int tag, void *bytes, size_t room)
     lock_enter();
     const int status = take(tid, tag, bytes, room);
     want_end();
-    task_show();
+    task_update_fd();
     return api_leave("pvm_recv", status);
 }
 

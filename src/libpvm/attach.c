@@ -29,7 +29,7 @@ static int leave_fds(void)
 {
     const uint32_t tid = (uint32_t)client_identity(routes.client)->tid;
     struct message broker = {.type = TM_BROKER, .tm_broker = {.tid = tid, .path = broker_path()}};
-    if (pairs.fds_sent || pairs_flags.hears_socket || broker_put(tid, pairs.own.fds) < 0)
+    if (pairs.fds_sent || pairs_flags.has_socket_flag || broker_put(tid, pairs.own.fds) < 0)
         return 0;
     const int status = client_request(routes.client, &broker);
     pairs.fds_sent = status == 0;
@@ -40,7 +40,7 @@ static int leave_fds(void)
 static int attach(struct pair *pair, struct xport *xport)
 {
     const struct shm_offer offer = shm_pair_offer(pair->shm);
-    const bool sends_fds = !pairs.fds_sent && pairs_flags.hears_socket;
+    const bool sends_fds = !pairs.fds_sent && pairs_flags.has_socket_flag;
     struct message message = {.type = TM_ATTACH,
                               .tm_attach = {.tid = (uint32_t)pair->tid,
                                             .ring_offset = offer.ring_offset,
@@ -114,7 +114,7 @@ static bool may_keep_doorbell(void)
  * because its daemon cannot ring it. */
 static int join(struct pair *pair, const struct wire_tm_peer *peer, int *fds)
 {
-    if (!pairs_flags.hears_socket && !may_keep_doorbell()) {
+    if (!pairs_flags.has_socket_flag && !may_keep_doorbell()) {
         fds_close(fds);
         return -1;
     }
@@ -128,7 +128,7 @@ static int join(struct pair *pair, const struct wire_tm_peer *peer, int *fds)
     }
     if (shm_pair_join(pair->shm, &pair->peer.view, &offer) != SHM_OK) {
         pair->peer.view.gone(pair->peer.view.context);
-        pair_spoil(pair);
+        pair_fail(pair);
         return -1;
     }
     return 0;
@@ -161,7 +161,7 @@ static void peer_came(const struct wire_tm_peer *peer, int *fds)
         route_set_busy(ROUTE_SHM, true);
     shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
     if (is_daemon) {
-        pair_use(pair); /* on failure, news_look() tries again */
+        pair_use(pair); /* on failure, pairs_receive() tries again */
         shm_ready_add(&pairs.ready, peer->index);
     }
 }

@@ -57,7 +57,7 @@ static struct barrier *find(const char *group)
 static void destroy(struct barrier *barrier)
 {
     list_remove(&barrier->link);
-    wait_hear_no_more(barrier->shared.doorbell);
+    wait_remove_doorbell(barrier->shared.doorbell);
     share_barrier_close(&barrier->shared);
     mem_free(barrier->group);
     mem_free(barrier);
@@ -101,7 +101,7 @@ static int enter(struct barrier *barrier, const struct wire_tm_shm_barrier *invi
         .barrier = barrier->shared.memory,
         .participants = is_whole(barrier) ? barrier->seats : barrier->seats + 1};
     spin_init(&barrier->spin, is_whole(barrier) ? wait_moment_ticks(barrier->size) : 0, false);
-    if (barrier->group && own_open() == 0 && wait_hear(barrier->shared.doorbell) == 0)
+    if (barrier->group && own_open() == 0 && wait_add_doorbell(barrier->shared.doorbell) == 0)
         return 0;
     share_barrier_close(&barrier->shared);
     return -1;
@@ -115,7 +115,7 @@ int barrier_control(const struct message *message, struct xport *xport)
         return 0;
     if (invitation->fds != SHARE_BARRIER_FDS || xport_take(xport, fds, SHARE_BARRIER_FDS) < 0)
         return 1;
-    const struct wire_group_info *kept = client_kept_group(routes.client, invitation->name);
+    const struct wire_group_info *kept = client_cached_group(routes.client, invitation->name);
     /* of another barrier: it is not who is in this one */
     if (kept && !client_group_is_frozen(kept))
         client_forget_group(routes.client, invitation->name);

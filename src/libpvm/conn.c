@@ -80,7 +80,7 @@ static int input(struct client *client, const struct frame *frame)
     if (frame->kind == FRAME_CONTROL)
         return input_control(client, frame);
     if (ROUTE_IS_OPEN(ROUTE_SHM) && (frame->kind == FRAME_NOTICE || frame->kind == FRAME_ABORT)) {
-        const int status = news_drain_daemon();
+        const int status = pairs_drain_daemon();
         if (status < 0)
             return status;
     }
@@ -95,8 +95,8 @@ static bool is_read_due(void)
 {
     if (!HAVE_SHARE)
         return true;
-    const bool is_flagged = ROUTE_IS_OPEN(ROUTE_SHM) && news_of_socket();
-    return wait_socket_came() || is_flagged || !pairs_flags.hears_socket || wait_is_shown() ||
+    const bool is_flagged = ROUTE_IS_OPEN(ROUTE_SHM) && pairs_socket_flagged();
+    return wait_socket_came() || is_flagged || !pairs_flags.has_socket_flag || wait_is_shown() ||
            ++task_conn.polls % POLLS_PER_READ == 0;
 }
 

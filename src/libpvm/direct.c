@@ -232,7 +232,7 @@ static void shut(struct direct *route, bool is_lost)
     route->said_bye = route->heard_bye = false;
     route->quiet_at_ns = 0;
     if (was_heard)
-        client_heard(routes.client, route->tid, is_lost || is_torn);
+        client_direct_closed(routes.client, route->tid, is_lost || is_torn);
 }
 
 /* 0; -1: nobody could call this task. */
@@ -281,7 +281,7 @@ void direct_happens(struct direct *route, enum life_event event,
     case ACT_NOTHING:
         return;
     case ACT_GREET:
-        client_hear(routes.client, route->tid);
+        client_direct_opened(routes.client, route->tid);
         route->carrier->greet(route);
         break;
     case ACT_USE:

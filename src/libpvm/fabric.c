@@ -118,7 +118,7 @@ static void listen_to(struct endpoint *endpoint)
 {
     const int fd = endpoint->ops->descriptor(endpoint);
     wait_changed();
-    network.descriptor = fd >= 0 && wait_hear(fd) == 0 ? fd : -1;
+    network.descriptor = fd >= 0 && wait_add_doorbell(fd) == 0 ? fd : -1;
 }
 
 /* Libraries of some networks take the program's signals when they are loaded: it gets them back. */
@@ -179,7 +179,7 @@ static bool network_open(void)
     }
     /* What a network has taken over dies with this process; what sockets have does not. */
     if (!network.leaves_at_exit)
-        network.leaves_at_exit = atexit(task_part) == 0;
+        network.leaves_at_exit = atexit(task_at_exit) == 0;
     return network.fabric;
 }
 
@@ -187,7 +187,7 @@ void network_leave(void)
 {
     progress_end();
     if (network.descriptor >= 0)
-        wait_hear_no_more(network.descriptor);
+        wait_remove_doorbell(network.descriptor);
     network.descriptor = -1;
     if (network.fabric)
         fabric_destroy(network.fabric);

@@ -7,7 +7,7 @@ libpvm_sources = files('api_buf.c', 'api_group.c', 'api_handler.c', 'api_host.c'
 libpvm_deps = [client_dep]
 if have_share
   libpvm_sources += files('attach.c', 'barrier.c', 'connect.c', 'direct.c', 'fabric.c',
-    'fd_broker.c', 'module.c', 'news.c', 'pairs.c', 'progress.c', 'sealing.c', 'sockets.c',
+    'fd_broker.c', 'module.c', 'pairs_in.c', 'pairs.c', 'progress.c', 'sealing.c', 'sockets.c',
     'spin.c', 'stall.c', 'stream.c', 'wait.c')
   libpvm_deps += [share_dep, direct_dep, fabric_dep]
 else

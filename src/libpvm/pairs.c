@@ -55,7 +55,7 @@ int own_open(void)
     shm_ready_init(&pairs.ready, pairs.own.inbox, pairs.own.header);
     pairs_flags.doorbell = pairs.own.fds[2];
     route_set_open(ROUTE_SHM, true);
-    pairs_flags.hears_socket = !broker_is_used();
+    pairs_flags.has_socket_flag = !broker_is_used();
     wait_changed();
     if (wait_is_shown())
         shm_ready_sleep(&pairs.ready);
@@ -144,7 +144,7 @@ int pair_use(struct pair *pair)
     return 0;
 }
 
-void pair_spoil(struct pair *pair)
+void pair_fail(struct pair *pair)
 {
     pair->is_bad = true;
     route_set_busy(ROUTE_SHM, true);
@@ -327,7 +327,7 @@ static int pair_send(struct client_route *route, const struct msg_desc *desc)
     if (result != SHM_OK) {
         status = result == SHM_NO_MEMORY ? send_short_of_memory(pair, &stamped) : 0;
         if (status == 0)
-            pair_spoil(pair);
+            pair_fail(pair);
         if (status <= 0)
             return status;
     }
@@ -348,11 +348,11 @@ void pairs_callbacks(struct client_routes *callbacks)
 }
 
 const struct route_ops shm_route = {.send = pair_send,
-                                    .poll = news_poll,
-                                    .wants_poll = news_wants_poll,
+                                    .poll = pairs_poll,
+                                    .wants_poll = pairs_want_poll,
                                     .flush = conn_flush,
-                                    .arm = news_arm,
-                                    .disarm = news_disarm,
-                                    .idle = news_idle,
+                                    .arm = pairs_arm,
+                                    .disarm = pairs_disarm,
+                                    .idle = pairs_idle,
                                     .close = pairs_close,
                                     .forked = pairs_forked};

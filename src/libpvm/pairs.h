@@ -20,7 +20,7 @@
 #pragma GCC visibility push(hidden)
 
 struct pairs_flags {
-    bool hears_socket; /* the daemon flags its socket writes in the inbox */
+    bool has_socket_flag; /* the daemon flags its socket writes in the inbox */
     int doorbell;          /* eventfd of the own segment; -1 without */
 };
 extern struct pairs_flags pairs_flags;
@@ -48,30 +48,30 @@ int pairs_control(const struct message *message, struct xport *xport);
  * descriptors travel with the next byte. */
 void pairs_work(struct xport *xport);
 
-/* ---- news.c ---- */
+/* ---- pairs_in.c ---- */
 
 /* Passes up to |most| messages of each pair to the client. Returns their number, or PvmNoMem. */
-int news_look(int most);
+int pairs_receive(int most);
 /* The same for the pair with |tid|. Returns -1 if there is no usable pair. */
-int news_look_at(int tid, int most);
+int pairs_receive_from(int tid, int most);
 /* True if the pair with |tid| (-1 = any) has input, or the socket's flag is set. */
-bool news_exist(int tid);
+bool pairs_have_input(int tid);
 /* Reads and clears the flag that the daemon sets after writing to the socket. */
-bool news_of_socket(void);
+bool pairs_socket_flagged(void);
 /* Receives everything in the pair with the daemon. Returns 0 or PvmNoMem. */
-int news_drain_daemon(void);
+int pairs_drain_daemon(void);
 
 /* ---- sleeping ---- */
 
-/* Returns finished loans and announces a sleep. The caller must then check news_exist(). */
-void news_sleep(void);
+/* Returns finished loans and announces a sleep. The caller must then check pairs_have_input(). */
+void pairs_mark_sleeping(void);
 
 /* Slots of shm_route. */
-int news_poll(bool will_sleep);
-bool news_wants_poll(void);
-int64_t news_arm(void);
-void news_disarm(void);
-void news_idle(void);
+int pairs_poll(bool will_sleep);
+bool pairs_want_poll(void);
+int64_t pairs_arm(void);
+void pairs_disarm(void);
+void pairs_idle(void);
 
 #pragma GCC visibility pop
 

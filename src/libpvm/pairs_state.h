@@ -76,7 +76,7 @@ void pair_close(struct pair *pair);
 /* Makes |pair| the client's route to the peer. Returns 0, or -1 without memory. */
 int pair_use(struct pair *pair);
 /* Marks a protocol violation. The next flush closes the pair. */
-void pair_spoil(struct pair *pair);
+void pair_fail(struct pair *pair);
 /* Passes up to |most| messages to the client. Returns their number, or PvmNoMem. */
 int pair_take(struct pair *pair, int most);
 

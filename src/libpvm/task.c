@@ -33,7 +33,7 @@
 enum {
     ENROL_WAIT_S = 30,
     LOOKS_PER_PUMP = 256, /* receives that check only shared memory, between two full polls */
-    LOOK_QUEUED_MAX = 64  /* with so many messages queued, task_look() fetches no more */
+    LOOK_QUEUED_MAX = 64  /* with so many messages queued, task_poll_next() fetches no more */
 };
 
 static struct {
@@ -109,8 +109,8 @@ int task_descriptor(void)
     if (shown < 0)
         return conn_descriptor();
     if (ROUTE_IS_OPEN(ROUTE_SHM))
-        news_sleep();
-    task_show();
+        pairs_mark_sleeping();
+    task_update_fd();
     return shown;
 }
 
@@ -185,17 +185,17 @@ int task_pump_before_wait(void)
     return pump(true);
 }
 
-int task_look(int tid)
+int task_poll_next(int tid)
 {
-    if (!HAVE_SHARE || !pairs_flags.hears_socket || wait_is_shown() ||
+    if (!HAVE_SHARE || !pairs_flags.has_socket_flag || wait_is_shown() ||
         ++task.looks % LOOKS_PER_PUMP == 0)
         return MIN_OF(task_pump(), 0);
-    int taken = tid > 0 ? news_look_at(tid, 1) : -1;
+    int taken = tid > 0 ? pairs_receive_from(tid, 1) : -1;
     if (taken < 0 && client_stats(task.client).messages_queued < LOOK_QUEUED_MAX) {
-        taken = news_look(1);
+        taken = pairs_receive(1);
         /* Another sender may have published an older message during the first pass. */
         if (taken > 0)
-            taken |= news_look(1);
+            taken |= pairs_receive(1);
     }
     if (taken > 0)
         lock_news();
@@ -238,11 +238,11 @@ int task_flush(void)
     /* A task that only sends must poll too, or it would never learn of a better route. */
     if (status >= 0 && routes_want_poll(has_waited ? ROUTE_SHM : ROUTES_BUILT))
         status = task_pump();
-    task_show();
+    task_update_fd();
     return status < 0 ? status : task_conn.xport ? 0 : PvmSysErr;
 }
 
-void task_show(void)
+void task_update_fd(void)
 {
     while (HAVE_SHARE && wait_is_shown()) {
         const bool is_waiting = client_stats(task.client).messages_queued > 0;
@@ -250,8 +250,8 @@ void task_show(void)
         if (is_waiting || !ROUTE_IS_OPEN(ROUTE_SHM))
             return;
         /* The doorbell event just discarded may have announced an unread message. */
-        news_sleep();
-        if (!news_exist(-1) || task_pump() <= 0)
+        pairs_mark_sleeping();
+        if (!pairs_have_input(-1) || task_pump() <= 0)
             return;
     }
 }
@@ -278,7 +278,7 @@ static int64_t arm(void)
 
 /* Sleeps for all threads, without the lock. Returns 1 on input, 0 at |deadline_ns|, and -1 at the
  * earlier limit of a route. */
-static int sleep_as(const struct wait_for *wait, int64_t deadline_ns)
+static int sleep_for_all(const struct wait_for *wait, int64_t deadline_ns)
 {
     if (wait_sleep(wait))
         return 1;
@@ -309,7 +309,7 @@ static int after_spin(int tid)
         return 1;
     int taken = 0;
     if (ROUTE_IS_OPEN(ROUTE_SHM))
-        taken = tid > 0 ? news_look_at(tid, 1) : news_look(1);
+        taken = tid > 0 ? pairs_receive_from(tid, 1) : pairs_receive(1);
     if (taken <= 0 && ROUTE_IS_OPEN(ROUTE_FABRIC))
         taken = routes_poll(ROUTE_FABRIC, true);
     if (taken <= 0) {
@@ -322,7 +322,7 @@ static int after_spin(int tid)
 }
 
 /* Answers the daemon's TM_ASK. Returns 0 or an error. */
-static int tell_want(const struct want *want, int64_t deadline_ns)
+static int report_want(const struct want *want, int64_t deadline_ns)
 {
     want_note(want, deadline_ns);
     want_answer(task.client);
@@ -333,7 +333,7 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
 {
     if (!task_conn.xport)
         return PvmSysErr;
-    if (want_flags.is_asked && tell_want(want, deadline_ns) < 0)
+    if (want_flags.is_asked && report_want(want, deadline_ns) < 0)
         return PvmSysErr;
     const bool wants_write = !client_out_is_empty(task.client);
     const uint64_t began = HAVE_SHARE ? wait_moment() : 0;
@@ -361,7 +361,7 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
         wait.kick = lock.kick;
         wait.deadline_ns = MIN_OF(lock.deadline_ns, idle_ns);
         routes.posted = NULL; /* as above */
-        const int ready = sleep_as(&wait, lock.deadline_ns);
+        const int ready = sleep_for_all(&wait, lock.deadline_ns);
         lock_wait_end(&lock);
         routes.posted = posted;
         status = is_same(enrolment) ? after_sleep(ready, began) : PvmSysErr;
@@ -395,7 +395,7 @@ static int answer_until(int wait, struct message *answer, int64_t deadline_ns)
         status = client_answer(task.client, wait, &task.answers, answer);
         if (status != 0) {
             catch_up();
-            task_show();
+            task_update_fd();
             return status < 0 ? status : 0;
         }
         status = task_wait_for(&want, deadline_ns);
@@ -501,7 +501,7 @@ static int connect_daemon(void)
 }
 
 /* Sends TM_ENROL and waits for the answer. */
-static int introduce(void)
+static int send_enrol(void)
 {
     struct timeout timeout = {.length_ns = (int64_t)ENROL_WAIT_S * 1000000000};
     int status = client_enrol(task.client, (uint32_t)getpid(), cookie(), pvmmytaskname);
@@ -547,7 +547,7 @@ int task_enrol(void)
     }
     int status = connect_daemon();
     if (status == 0)
-        status = introduce();
+        status = send_enrol();
     if (status < 0) {
         disconnect();
         return status == PvmBadVersion || status == PvmNoMem ? status : PvmSysErr;
@@ -561,7 +561,7 @@ int task_enrol(void)
 
 /* A signal handler that has interrupted a call must not touch the routes. task_leave() then only
  * shuts the socket down, and the interrupted call reports the loss. */
-void task_part(void)
+void task_at_exit(void)
 {
     lock_enter();
     if (task_conn.xport && task_tid() != 0 && !lock_is_nested()) {

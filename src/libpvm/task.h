@@ -26,7 +26,7 @@ int task_pump(void);
 int task_pump_before_wait(void);
 /* The fast path of a receive: fetches the next message of |tid| (-1 = each peer) from shared
  * memory. Returns 0 or an error. A caller that then finds no match calls task_pump(). */
-int task_look(int tid);
+int task_poll_next(int tid);
 /* Blocks until all output has left. Returns 0 or an error. */
 int task_flush(void);
 /* Waits for input until |deadline_ns| of task_now_ns(). Returns 1 if the caller should check its
@@ -35,7 +35,7 @@ int task_wait(int64_t deadline_ns);
 /* The same; |want| guides the spin and is reported to the console's `why`. */
 int task_wait_for(const struct want *want, int64_t deadline_ns);
 /* Updates the descriptor of pvm_getfds(). Ends every call that changes the queue. */
-void task_show(void);
+void task_update_fd(void);
 /* Waits for the answer to the request |wait|; a negative |wait| is returned as it is. The answer is
  * valid until the next task_answer(). Returns 0 or an error. */
 int task_answer(int wait, struct message *answer);
@@ -44,7 +44,7 @@ int task_done(int wait);
 /* Leaves the virtual machine, with TM_EXIT if the daemon still answers. */
 void task_leave(void);
 /* For atexit(): sends the unacknowledged messages of direct routes through the daemon. */
-void task_part(void);
+void task_at_exit(void);
 /* True if the task has lost its daemon and has not enrolled since. */
 bool task_was_lost(void);
 /* fds[0] of pvm_getfds(). With HAVE_SHARE it is readable while messages are queued. */

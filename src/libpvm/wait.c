@@ -94,7 +94,7 @@ void wait_changed(void)
     lock_news();
 }
 
-int wait_hear(int doorbell)
+int wait_add_doorbell(int doorbell)
 {
     struct epoll_event event = {.events = EPOLLIN | EPOLLET, .data = {.u32 = SET_DOORBELL}};
     return waiting.set >= 0 && epoll_ctl(waiting.set, EPOLL_CTL_ADD, doorbell, &event) == 0 ? 0
@@ -102,7 +102,7 @@ int wait_hear(int doorbell)
 }
 
 /* Other processes hold the same open file, so close() alone would leave it in the set. */
-void wait_hear_no_more(int doorbell)
+void wait_remove_doorbell(int doorbell)
 {
     if (waiting.set >= 0)
         epoll_ctl(waiting.set, EPOLL_CTL_DEL, doorbell, NULL);
@@ -225,7 +225,7 @@ static bool is_open(void)
 
 static bool news_by_memory(int tid)
 {
-    return ROUTE_IS_OPEN(ROUTE_SHM) && (news_exist(tid) || barrier_is_over());
+    return ROUTE_IS_OPEN(ROUTE_SHM) && (pairs_have_input(tid) || barrier_is_over());
 }
 
 /* Takes the lock, so that a signal handler cannot enter the library meanwhile. */

@@ -33,8 +33,8 @@ void wait_fds_close(struct wait_fds fds);
 void wait_changed(void);
 
 /* Lets |doorbell| end sleeps, edge-triggered. Returns 0 or -1. */
-int wait_hear(int doorbell);
-void wait_hear_no_more(int doorbell);
+int wait_add_doorbell(int doorbell);
+void wait_remove_doorbell(int doorbell);
 
 /* The current spin budget in share_ticks(); 0 = sleep at once. */
 uint64_t wait_spin_ticks(void);

@@ -301,12 +301,12 @@ static bool poll_pair(struct sharing *sharing, uint32_t index)
     share->is_heard = true; /* a task can set the bit only after mapping our memory */
     if (share->is_paused || share->is_stalled || share->conn->is_cut)
         return false;
-    if (!shm_pair_has_news(share->pair)) {
+    if (!shm_pair_has_input(share->pair)) {
         if (++share->quiet < SHARE_QUIET_MAX)
             return false;
         share->quiet = 0;
         shm_ready_remove(&sharing->ready, index);
-        if (!shm_pair_has_news(share->pair))
+        if (!shm_pair_has_input(share->pair))
             return false;
         shm_ready_add(&sharing->ready, index);
     }
@@ -330,7 +330,7 @@ void shares_look(struct daemon *daemon)
     struct sharing *sharing = daemon->sharing;
     for (size_t i = 0; sharing && i < daemon->conns.count; i++) {
         struct conn *conn = daemon->conns.entries[i].value;
-        if (conn->share && conn->share->pair && shm_pair_has_news(conn->share->pair))
+        if (conn->share && conn->share->pair && shm_pair_has_input(conn->share->pair))
             conn_make_ready(conn);
     }
 }

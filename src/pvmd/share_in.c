@@ -227,7 +227,7 @@ bool share_turn(struct conn *conn)
             return false;
         }
     }
-    return may_read(share) && (share->inbound.is_active || shm_pair_has_news(share->pair));
+    return may_read(share) && (share->inbound.is_active || shm_pair_has_input(share->pair));
 }
 
 bool share_is_read(const struct conn *conn)
@@ -235,7 +235,7 @@ bool share_is_read(const struct conn *conn)
     const struct share *share = conn->share;
     if (!share || !share->pair || conn->is_cut || conn->daemon->stopping)
         return true;
-    return !share->inbound.is_active && !shm_pair_has_news(share->pair);
+    return !share->inbound.is_active && !shm_pair_has_input(share->pair);
 }
 
 bool share_is_paused(const struct conn *conn)

@@ -260,14 +260,14 @@ static enum shm_result take_move(struct shm_pair *pair, const struct shm_slot *s
 }
 
 /* Handles a RELEASE or MOVE slot. */
-static enum shm_result take_order(struct shm_pair *pair, const struct shm_slot *slot)
+static enum shm_result take_control(struct shm_pair *pair, const struct shm_slot *slot)
 {
     if (slot->kind == SHM_RELEASE)
         return take_release(pair, slot);
     return slot->kind == SHM_MOVE ? take_move(pair, slot) : SHM_BAD;
 }
 
-static bool is_order(const struct shm_slot *slot)
+static bool is_control(const struct shm_slot *slot)
 {
     return slot->kind == SHM_RELEASE || slot->kind == SHM_MOVE;
 }
@@ -329,10 +329,10 @@ static SHM_NOINLINE enum shm_result receive_other(struct shm_pair *pair, struct 
         if (slot.kind == SHM_PIECES || slot.kind == SHM_LIST) {
             fill_desc_head(desc, &slot);
             const enum shm_result result = shm_borrow(pair, &slot, desc);
-            return result == SHM_BAD ? shm_pair_spoil(pair) : result;
+            return result == SHM_BAD ? shm_pair_fail(pair) : result;
         }
-        if (take_order(pair, &slot) != SHM_OK)
-            return shm_pair_spoil(pair);
+        if (take_control(pair, &slot) != SHM_OK)
+            return shm_pair_fail(pair);
         if (!shm_slot_is_published(pair))
             return pair->in_idle;
         const struct slot_kind kind = read_kind(pair->in_slot);
@@ -365,7 +365,7 @@ void shm_pair_taken(struct shm_pair *pair)
         drop_borrow(pair);
 }
 
-bool shm_pair_has_news(const struct shm_pair *pair)
+bool shm_pair_has_input(const struct shm_pair *pair)
 {
     return shm_slot_is_published(pair);
 }
@@ -388,10 +388,10 @@ void shm_pair_collect(struct shm_pair *pair)
     struct shm_slot slot;
     while (shm_slot_is_published(pair)) {
         copy_slot(pair, &slot);
-        if (!is_order(&slot))
+        if (!is_control(&slot))
             break;
-        if (take_order(pair, &slot) != SHM_OK) {
-            shm_pair_spoil(pair);
+        if (take_control(pair, &slot) != SHM_OK) {
+            shm_pair_fail(pair);
             break;
         }
     }

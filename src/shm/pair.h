@@ -70,7 +70,7 @@ enum shm_result shm_pair_receive(struct shm_pair *pair, struct msg_desc *desc);
 /* Frees the slot of the message last received. */
 void shm_pair_taken(struct shm_pair *pair);
 /* Has the peer published another slot? Reads one cache line. */
-bool shm_pair_has_news(const struct shm_pair *pair);
+bool shm_pair_has_input(const struct shm_pair *pair);
 /* The address of the peer's next slot, for prefetching. NULL before joining. */
 const void *shm_pair_next_slot(const struct shm_pair *pair);
 

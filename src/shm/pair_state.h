@@ -121,7 +121,7 @@ bool shm_ring_is_sane(const struct shm_view *view, uint64_t offset, uint32_t slo
 /* Continues reading in the ring at |offset|. */
 void shm_ring_enter(struct shm_pair *pair, uint64_t offset, uint32_t slots);
 /* Stops all reading and sending. Returns SHM_BAD. */
-enum shm_result shm_pair_spoil(struct shm_pair *pair);
+enum shm_result shm_pair_fail(struct shm_pair *pair);
 
 /* Publishes the slot that was filled. */
 static inline void shm_ring_publish(struct shm_pair *pair, struct shm_slot *slot)

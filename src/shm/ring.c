@@ -71,13 +71,13 @@ void shm_ring_fini(struct shm_pair *pair)
 }
 
 /* Reads the peer's progress and frees the rings that it has left. */
-static enum shm_result look_back(struct shm_pair *pair)
+static enum shm_result read_consumed(struct shm_pair *pair)
 {
     SHM_POINT("consumed read");
     const uint64_t consumed =
         atomic_load_explicit(&pair->out_back->consumed, memory_order_acquire);
     if (consumed < pair->out_consumed || consumed > pair->out_next)
-        return shm_pair_spoil(pair);
+        return shm_pair_fail(pair);
     pair->out_consumed = consumed;
     while (pair->rings != pair->last_ring && pair->rings->end <= consumed) {
         struct shm_ring *ring = pair->rings;
@@ -91,7 +91,7 @@ static enum shm_result look_back(struct shm_pair *pair)
 void shm_ring_free_old(struct shm_pair *pair)
 {
     if (!pair->is_bad && pair->rings != pair->last_ring)
-        look_back(pair);
+        read_consumed(pair);
 }
 
 static enum shm_result ring_move(struct shm_pair *pair)
@@ -117,7 +117,7 @@ static enum shm_result ring_move(struct shm_pair *pair)
 
 SHM_COLD enum shm_result shm_ring_make_room(struct shm_pair *pair)
 {
-    if (pair->is_bad || look_back(pair) != SHM_OK)
+    if (pair->is_bad || read_consumed(pair) != SHM_OK)
         return SHM_BAD;
     const uint64_t limit = pair->out_consumed + pair->out_ring_slots - 1;
     if (limit > pair->out_limit)
@@ -140,7 +140,7 @@ void shm_ring_enter(struct shm_pair *pair, uint64_t offset, uint32_t slots)
     pair->in_slot = &pair->in_ring[pair->in_next & pair->in_mask];
 }
 
-enum shm_result shm_pair_spoil(struct shm_pair *pair)
+enum shm_result shm_pair_fail(struct shm_pair *pair)
 {
     pair->is_bad = true;
     pair->in_idle = SHM_BAD;

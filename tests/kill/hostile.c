@@ -373,9 +373,9 @@ static void rest(struct group *group)
     shm_ready_collect(&group->ready);
     for (int i = 0; i < COUNT; i++)
         if (shm_ready_next(&group->ready, i) == i && group->peers[i].pair) {
-            found |= shm_pair_has_news(group->peers[i].pair);
+            found |= shm_pair_has_input(group->peers[i].pair);
             shm_ready_remove(&group->ready, (uint32_t)i);
-            found |= shm_pair_has_news(group->peers[i].pair);
+            found |= shm_pair_has_input(group->peers[i].pair);
         }
     if (!found)
         group_sleep(group, SLEEP_MS);

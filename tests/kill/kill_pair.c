@@ -200,7 +200,7 @@ static bool look_at_all(struct group *group)
                 found = true;
             else if (peer->taken % 2) { /* a pair that has been quiet, now and then */
                 shm_ready_remove(&group->ready, (uint32_t)i);
-                if (shm_pair_has_news(peer->pair))
+                if (shm_pair_has_input(peer->pair))
                     shm_ready_add(&group->ready, (uint32_t)i);
             }
         }

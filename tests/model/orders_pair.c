@@ -261,7 +261,7 @@ static bool listen(void)
 {
     const uint32_t index = (uint32_t)!orders_self();
     return shm_ready_collect(&me()->ready) &&
-           shm_ready_next(&me()->ready, (int)index) == (int)index && shm_pair_has_news(me()->pair);
+           shm_ready_next(&me()->ready, (int)index) == (int)index && shm_pair_has_input(me()->pair);
 }
 
 /* Cools the pair; true: there was something after all. */
@@ -271,7 +271,7 @@ static bool cool(void)
     if (!me()->cools || shm_ready_next(&me()->ready, (int)index) != (int)index)
         return false;
     shm_ready_remove(&me()->ready, index);
-    if (!shm_pair_has_news(me()->pair))
+    if (!shm_pair_has_input(me()->pair))
         return false;
     shm_ready_add(&me()->ready, index);
     return true;

@@ -226,12 +226,12 @@ static void notice_waits(void)
     struct client *a = begin(), *b = far_task(FAR_TID);
     client_set_direct(a, FAR_TID, &direct);
     send_number(a, FAR_TID, 1);
-    client_hear(b, ROOM_TID);
+    client_direct_opened(b, ROOM_TID);
     input_notice(b, ROOM_TID, 0);
     EQUAL(client_receive(b, -1, 77), 0, "a notice waits while something may still come");
     client_input_desc(b, ROOM_TID, &shell.descs[0]);
     EQUAL(client_receive(b, -1, 77), 0, "whatever does");
-    client_heard(b, ROOM_TID, false);
+    client_direct_closed(b, ROOM_TID, false);
     EQUAL(take_number(b), 1, "the message");
     OK(client_receive(b, -1, 77) > 0, "then the notice");
     client_destroy(a);
@@ -243,7 +243,7 @@ static void missing_is_skipped(void)
 {
     const uint64_t second_ns = 1000000000;
     struct client *a = begin(), *b = far_task(FAR_TID);
-    client_hear(b, ROOM_TID);
+    client_direct_opened(b, ROOM_TID);
     send_number(a, FAR_TID, 1);
     frames(a, b);
     send_number(a, FAR_TID, 2);
@@ -251,7 +251,7 @@ static void missing_is_skipped(void)
     send_number(a, FAR_TID, 3);
     frames(a, b);
     EQUAL(take_number(b), 1, "the first");
-    client_heard(b, ROOM_TID, true);
+    client_direct_closed(b, ROOM_TID, true);
     OK(!client_is_lacking(b), "the second may be sent again");
     input_notice(b, ROOM_TID, 4);
     OK(client_is_lacking(b), "its sender has ended: perhaps not");
@@ -281,7 +281,7 @@ static void called_off_but_there(void)
     client_set_direct(a, FAR_TID, &direct);
     send_number(a, FAR_TID, 1);
     const struct frame torn = {.kind = FRAME_ABORT, .source = ROOM_TID, .sequence = 1};
-    client_hear(b, ROOM_TID);
+    client_direct_opened(b, ROOM_TID);
     client_input(b, &torn);
     client_input_desc(b, ROOM_TID, &shell.descs[0]);
     EQUAL(take_number(b), 1, "called off by the daemon, it still comes by the route");
@@ -299,7 +299,7 @@ static void called_off_but_there(void)
     EQUAL(take_number(b), -1, "which is dropped");
     const struct frame lost = {.kind = FRAME_ABORT, .source = ROOM_TID, .sequence = 3};
     client_input(b, &lost);
-    client_heard(b, ROOM_TID, false);
+    client_direct_closed(b, ROOM_TID, false);
     shell.descs[0].sequence = 4;
     client_input_desc(b, ROOM_TID, &shell.descs[0]);
     EQUAL(take_number(b), 1, "what came by neither is not waited for when the route is gone");

@@ -41,7 +41,7 @@ static void refuse(const char *what)
            shm_pair_send(both.b.pair, &out) == SHM_BAD,
        "from then on as well");
     shm_pair_collect(both.b.pair);
-    OK(!shm_pair_has_news(both.b.pair), "there is no news any more");
+    OK(!shm_pair_has_input(both.b.pair), "there is no news any more");
     pair_pair_close(&both);
     OK(both.b.ground.is_gone && both.b.view_is_gone, "closing is as ever");
 }

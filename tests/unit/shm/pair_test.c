@@ -27,7 +27,7 @@ static void test_small(void)
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_NONE, "nothing yet");
     const struct msg_desc out = small(text, 12, 5);
     EQUAL(shm_pair_send(both.a.pair, &out), SHM_OK, "sent");
-    OK(shm_pair_has_news(both.b.pair), "there is news");
+    OK(shm_pair_has_input(both.b.pair), "there is news");
     EQUAL(shm_pair_waiting_slots(both.a.pair), 1, "one slot waits");
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "received");
     OK(got.tag == 7 && got.context == 3 && got.encoding == 2 && got.sequence == 5 &&
@@ -136,7 +136,7 @@ static void test_before_joining(void)
     side_open(&both.b, 8, 8 * SHM_AREA_BYTES);
     OK(!shm_pair_is_joined(both.a.pair) && !shm_pair_next_slot(both.a.pair), "not joined");
     EQUAL(shm_pair_receive(both.a.pair, &got), SHM_NONE, "nothing comes yet");
-    OK(!shm_pair_has_news(both.a.pair), "no news");
+    OK(!shm_pair_has_input(both.a.pair), "no news");
     EQUAL(shm_pair_release(both.a.pair), SHM_NONE, "nothing to give back");
     shm_pair_collect(both.a.pair);
     for (uint64_t i = 0; i < 1000; i++) {

@@ -170,7 +170,7 @@ static void test_sleeping(void)
         if (shm_ready_collect(ready)) {
             seen = drain(seen, &failed);
             shm_ready_remove(ready, 70);
-            if (shm_pair_has_news(both.b.pair))
+            if (shm_pair_has_input(both.b.pair))
                 shm_ready_add(ready, 70);
         }
         seen = nap(seen, &failed);

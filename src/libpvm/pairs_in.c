@@ -18,7 +18,7 @@ enum {
 
 /* ---- one pair ---- */
 
-static int feed(struct pair *pair)
+static int deliver(struct pair *pair)
 {
     const int source = pair == pairs.daemon ? (int)pair->desc.other_tid : pair->tid;
     const int status = client_input_desc(routes.client, source, &pair->desc);
@@ -41,12 +41,12 @@ int pair_take(struct pair *pair, int most)
             if (result == SHM_NO_MEMORY)
                 return taken ? taken : PvmNoMem;
             if (result == SHM_BAD) {
-                pair_spoil(pair);
+                pair_fail(pair);
                 break;
             }
             pair->has_desc = true;
         }
-        const int status = feed(pair);
+        const int status = deliver(pair);
         if (status < 0)
             return taken ? taken : status;
         taken++;
@@ -54,15 +54,15 @@ int pair_take(struct pair *pair, int most)
     return taken;
 }
 
-static inline bool has_news(const struct pair *pair)
+static inline bool has_input(const struct pair *pair)
 {
-    return shm_pair_has_news(pair->shm) || pair->has_desc;
+    return shm_pair_has_input(pair->shm) || pair->has_desc;
 }
 
 /* ---- all pairs ---- */
 
 /* Drops a bit that belongs to no pair, unless a pending TM_PEER may still claim it. */
-static void stranger(int index)
+static void drop_unknown(int index)
 {
     if (!pairs.asked)
         shm_ready_remove(&pairs.ready, (uint32_t)index);
@@ -75,11 +75,11 @@ static void quiet(struct pair *pair)
         return;
     pair->quiet = 0;
     shm_ready_remove(&pairs.ready, pair->index);
-    if (has_news(pair))
+    if (has_input(pair))
         shm_ready_add(&pairs.ready, pair->index);
 }
 
-int news_look(int most)
+int pairs_receive(int most)
 {
     int taken = 0;
     if (!shm_ready_collect(&pairs.ready))
@@ -87,12 +87,12 @@ int news_look(int most)
     for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
         struct pair *pair = pair_of_index(i);
         if (!pair) {
-            stranger(i);
+            drop_unknown(i);
             continue;
         }
         if (!pair->has_route && !pair->is_bad)
             pair_use(pair);
-        if (!has_news(pair)) {
+        if (!has_input(pair)) {
             quiet(pair);
             continue;
         }
@@ -105,12 +105,12 @@ int news_look(int most)
     return taken;
 }
 
-int news_poll(bool will_sleep)
+int pairs_poll(bool will_sleep)
 {
     int came = 0, taken;
     (void)will_sleep;
     do {
-        taken = news_look(POLL_EACH_MAX);
+        taken = pairs_receive(POLL_EACH_MAX);
         if (taken < 0)
             return came ? 1 : taken;
         came += taken;
@@ -118,12 +118,12 @@ int news_poll(bool will_sleep)
     return came > 0;
 }
 
-int news_look_at(int tid, int most)
+int pairs_receive_from(int tid, int most)
 {
     struct pair *pair = pair_of_tid(tid);
     if (!pair || !pair->has_route || pair->is_bad)
         return -1;
-    return has_news(pair) ? pair_take(pair, most) : 0;
+    return has_input(pair) ? pair_take(pair, most) : 0;
 }
 
 static bool exists_anywhere(void)
@@ -132,13 +132,13 @@ static bool exists_anywhere(void)
         return false;
     for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
         const struct pair *pair = pair_of_index(i);
-        if (pair && !pair->is_bad && (has_news(pair) || !pair->has_route))
+        if (pair && !pair->is_bad && (has_input(pair) || !pair->has_route))
             return true;
     }
     return false;
 }
 
-bool news_exist(int tid)
+bool pairs_have_input(int tid)
 {
     if (atomic_load_explicit(&pairs.own.inbox->socket, memory_order_relaxed) != 0)
         return true;
@@ -146,21 +146,21 @@ bool news_exist(int tid)
     if (!pair || !pair->has_route || pair->is_bad)
         return exists_anywhere();
     /* Checking only the awaited peer gives the lowest latency. */
-    return has_news(pair);
+    return has_input(pair);
 }
 
-bool news_wants_poll(void)
+bool pairs_want_poll(void)
 {
-    return news_exist(-1);
+    return pairs_have_input(-1);
 }
 
-bool news_of_socket(void)
+bool pairs_socket_flagged(void)
 {
     /* The daemon cannot set the flag before it has mapped this task's inbox. */
     return shm_ready_socket(&pairs.ready) || !pairs.fds_sent;
 }
 
-int news_drain_daemon(void)
+int pairs_drain_daemon(void)
 {
     struct pair *pair = pairs.daemon;
     int taken = pair && !pair->is_bad ? 1 : 0;
@@ -178,14 +178,14 @@ static void release(struct pair *pair)
         shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
 }
 
-void news_sleep(void)
+void pairs_mark_sleeping(void)
 {
     for (size_t i = 0; i < pairs.by_tid.count; i++)
         release(pairs.by_tid.entries[i].value);
     shm_ready_sleep(&pairs.ready);
 }
 
-void news_disarm(void)
+void pairs_disarm(void)
 {
     if (!wait_is_shown())
         shm_ready_awake(&pairs.ready);
@@ -209,16 +209,16 @@ static bool has_idle_work(void)
     return false;
 }
 
-int64_t news_arm(void)
+int64_t pairs_arm(void)
 {
-    news_sleep();
+    pairs_mark_sleeping();
     barrier_arm();
-    if (news_exist(-1) || barrier_is_over())
+    if (pairs_have_input(-1) || barrier_is_over())
         return 0;
     return has_idle_work() ? ROUTE_IDLE_NS : INT64_MAX;
 }
 
-void news_idle(void)
+void pairs_idle(void)
 {
     for (size_t i = 0; i < pairs.by_tid.count; i++) {
         struct pair *pair = pairs.by_tid.entries[i].value;
