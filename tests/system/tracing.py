@@ -97,7 +97,7 @@ def tracer(machine):
     count = told("probe")
     wait_until(lambda: told("getsbuf") > 9, "and more")
     expect(told("probe") <= count + 1, "one that was taken away is not")
-    say("buffer x", "no number")
+    say("buffer x", "not a number")
     say("mask + nonsense", "no event")
     say("options time", "time")
     end_pid(machine.tasks("traced")[0], signal.SIGTERM)
