@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Bytes on their way to other hosts: see the header. */
+/* Flow control for frames to other hosts. */
 #include "core/messages/flow.h"
 
 #include "base/mem.h"
@@ -46,7 +46,7 @@ static struct flow *flow_get(struct node *node, uint64_t peer, uint32_t source,
     return flow;
 }
 
-/* Tells whoever writes to the flow to stop or to go on. */
+/* Pauses or resumes the source of the flow. */
 static void flow_set_over(struct node *node, struct flow *flow, bool is_over)
 {
     if (flow->is_over == is_over)
@@ -129,8 +129,8 @@ static int flow_add(struct node *node, struct flow *flow, enum flow_kind kind, s
     return 0;
 }
 
-/* A task that may share memory sends by its socket only until it does: the first message shall not
- * wait for its receiver, nor the request to share that comes behind it. */
+/* Such a task uses its socket only until it has a pair. Its first message must not wait for the
+ * receiver, nor hold up the TM_ATTACH behind it. */
 static bool may_share(const struct node *node, uint32_t tid)
 {
     const struct task *task = task_find(&node->tasks, tid);
@@ -160,8 +160,8 @@ void flow_send(struct node *node, uint64_t peer, const struct frame *frame, stru
         flow_set_over(node, flow, true);
 }
 
-/* What arrives is what was sent first, but for a few frames that overtake each other on the way:
- * the sums are right in the end. */
+/* Assumes that acknowledgements come in sending order. A few frames may be reordered; the totals
+ * still come out right. */
 static void take_runs(struct node *node, struct flow *flow, uint64_t count)
 {
     while (count > 0 && flow->first_run < flow->run_count) {

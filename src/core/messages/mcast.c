@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames to many: see the header. */
+/* Receives multicast fragments from tasks and daemons, and delivers them to local tasks. */
 #include "core/messages/mcast.h"
 
 #include "base/mem.h"
@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-/* Reads the list of a first fragment; |rest| is the body behind it, borrowed, |*resumed| the index
- * of the fragment that comes next when that is not 1. NULL: it cannot be, or |*no_memory|. */
+/* Parses the list of a first frame. |*rest| borrows the remaining body. |*resumed| is the index of
+ * the next fragment of a resumed stream, else 0. Returns NULL if invalid or |*no_memory|. */
 static struct mcast *read_list(const struct frame *frame, struct slice *rest, uint64_t *resumed,
                                bool *no_memory)
 {
@@ -44,9 +44,9 @@ static struct mcast *read_list(const struct frame *frame, struct slice *rest, ui
     return mcast;
 }
 
-/* ---- dealing out ---- */
+/* ---- delivering ---- */
 
-/* Receivers whose host is yet to come get all fragments as data of their own, in order. */
+/* Receivers on unknown hosts get all fragments as ordinary data frames. */
 static void set_apart(const struct node *node, struct mcast *mcast)
 {
     for (size_t i = 0; i < mcast->count; i++) {
@@ -55,8 +55,8 @@ static void set_apart(const struct node *node, struct mcast *mcast)
     }
 }
 
-/* The same at a forwarder, which may not send them data in the name of a task elsewhere: it vouches
- * for nobody and says so, and the source sends to all behind it. */
+/* A forwarder may not send data frames in the name of another host's task. If a host is unknown, it
+ * refuses, and the source sends to its whole subtree. */
 static void refuse_unknown(struct node *node, struct mcast *mcast, const struct frame *frame)
 {
     for (size_t i = 0; i < mcast->count && mcast->told == 0; i++) {
@@ -68,7 +68,7 @@ static void refuse_unknown(struct node *node, struct mcast *mcast, const struct 
     }
 }
 
-/* One fragment as data (or an abort) to each receiver on this host, and to those apart. */
+/* Sends a fragment or an abort to each receiver on this host or on an unknown one. */
 static void deal_here(struct node *node, const struct mcast *mcast, const struct frame *frame,
                       struct slice body, struct credit *credit)
 {
@@ -86,7 +86,7 @@ static void deal_here(struct node *node, const struct mcast *mcast, const struct
     }
 }
 
-/* Fragment number |seen|: dealt out here and passed on. Takes over the reference to |credit|. */
+/* Delivers and forwards fragment |seen|. Takes over the reference to |credit|. */
 static void handle_fragment(struct node *node, struct mcast *mcast, const struct frame *frame,
                             struct slice rest, struct credit *credit)
 {
@@ -124,7 +124,7 @@ static void finish_own(struct node *node, struct sender *sender, struct mcast *m
     list_remove(&mcast->link);
 }
 
-/* The first fragment. NULL: |*taken| says whether the task is not to blame. */
+/* Handles the first fragment. On NULL, |*taken| is false if the frame was invalid. */
 static struct mcast *begin_own(struct node *node, struct sender *sender, const struct frame *frame,
                                struct slice *rest, bool *taken)
 {
@@ -198,7 +198,7 @@ void mcasts_drop(struct sender *sender)
 
 /* ---- from another host ---- */
 
-/* A stream that begins again, from another host: what was passed on before is not any more. */
+/* Another host resumes the stream, so this one stops forwarding. */
 static struct mcast *adopt(struct node *node, struct mcast *old, uint64_t peer)
 {
     old->peer = peer;
@@ -217,7 +217,7 @@ static bool was_finished(const struct node *node, const struct frame *frame)
     return false;
 }
 
-/* The first frame of a stream. NULL: there is nothing to do with it. */
+/* Handles the first frame of a stream. Returns NULL to drop it. */
 static struct mcast *begin_incoming(struct node *node, uint64_t peer, const struct frame *frame,
                                     struct slice *rest, uint64_t *resumed)
 {
@@ -225,13 +225,13 @@ static struct mcast *begin_incoming(struct node *node, uint64_t peer, const stru
     const struct host *host = host_by_tid(&node->hosts, frame->source);
     struct mcast *old = map_get2(&node->mcasts_in, frame->source, frame->sequence);
     bool has_from_source = old && old->peer == old->source_epoch && peer != old->peer;
-    if (has_from_source || was_finished(node, frame)) { /* it is here by another way */
+    if (has_from_source || was_finished(node, frame)) { /* a duplicate */
         node->counters.frames_dropped++;
         mcast_refuse(node, peer, frame);
         return NULL;
     }
     struct mcast *mcast = read_list(frame, rest, resumed, &no_memory);
-    if (mcast && (old || *resumed)) { /* a resumed one that is not known was finished here */
+    if (mcast && (old || *resumed)) { /* resumed but unknown: it has finished here */
         mcast_destroy(node, mcast);
         return old ? adopt(node, old, peer) : NULL;
     }
@@ -257,7 +257,7 @@ static struct mcast *find_incoming(struct node *node, uint64_t peer, const struc
     struct mcast *mcast = map_get2(&node->mcasts_in, frame->source, frame->sequence);
     if (frame->kind != FRAME_MCAST && frame->kind != FRAME_ABORT)
         node->counters.peer_malformed++;
-    else if (!mcast || mcast->peer != peer) /* finished here, or it comes from another now */
+    else if (!mcast || mcast->peer != peer) /* finished, or resumed by another host */
         node->counters.frames_dropped++;
     else
         return mcast;
@@ -281,7 +281,7 @@ void mcast_from_peer(struct node *node, uint64_t peer, const struct frame *frame
         mcast->next = resumed;
         credit_drop(node, credit);
     } else if (index != mcast->seen || mcast->is_whole) {
-        node->counters.frames_dropped++; /* it was here by another way */
+        node->counters.frames_dropped++; /* a duplicate */
         credit_drop(node, credit);
     } else {
         handle_fragment(node, mcast, frame, rest, credit);

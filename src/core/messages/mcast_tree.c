@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Multicasts to many hosts: who passes them on, what is kept meanwhile, and what happens when a
- * forwarder goes. See core/messages/mcast.h. */
+/* Sends a multicast to other hosts, tracks confirmations, and replaces failed forwarders. */
 #include "base/mem.h"
 #include "core/hosts/member.h"
 #include "core/messages/flow.h"
@@ -15,13 +14,13 @@ static bool is_own(const struct mcast *mcast)
     return mcast->peer == 0;
 }
 
-/* A host of the table with a link: of one that was removed only the link may be left. */
+/* Checks both, because a removed host may still have a link. */
 static bool can_reach(const struct node *node, uint64_t epoch)
 {
     return host_by_epoch(&node->hosts, epoch) && peer_find(node, epoch);
 }
 
-/* ---- who ---- */
+/* ---- planning ---- */
 
 /* The other hosts of the list that can be reached. 0, -1 without memory. */
 static int find_hosts(struct node *node, struct mcast *mcast)
@@ -56,8 +55,7 @@ static bool is_slow(const struct node *node, const struct mcast_host *host)
     return peer && peer->direct_until_ns > node->now_ns;
 }
 
-/* The source: |width| groups of hosts that follow each other in the list, the first of each is the
- * forwarder. */
+/* Cuts the hosts into |width| consecutive groups. The first of each is its forwarder. */
 static void choose_forwarders(struct node *node, struct mcast *mcast)
 {
     size_t width = node->config.mcast_width ? node->config.mcast_width : MCAST_WIDTH;
@@ -102,7 +100,7 @@ int mcast_plan(struct node *node, struct mcast *mcast)
 
 /* ---- sending ---- */
 
-/* Is a receiver on |number| to be in the list for |host|: there, or behind it? */
+/* True if host |number| is hosts[host] or in its subtree. */
 static bool is_for(const struct mcast *mcast, size_t host, uint32_t number)
 {
     if (mcast->hosts[host].number == number)
@@ -176,7 +174,7 @@ void mcast_pass_on(struct node *node, struct mcast *mcast, const struct frame *f
 
 /* ---- keeping ---- */
 
-/* So many fragments all have that are waited for, and this host. */
+/* The number of fragments that this host and all awaited hosts have. */
 static uint64_t confirmed_by_all(const struct mcast *mcast)
 {
     uint64_t least = mcast->seen;
@@ -252,7 +250,7 @@ void mcast_destroy(struct node *node, struct mcast *mcast)
     mem_free(mcast);
 }
 
-/* ---- telling ---- */
+/* ---- confirming ---- */
 
 static void tell(struct node *node, uint64_t peer, const struct mcast *mcast, uint8_t what,
                  uint64_t count)
@@ -264,8 +262,7 @@ static void tell(struct node *node, uint64_t peer, const struct mcast *mcast, ui
         node_send(node, peer, &message);
 }
 
-/* A forwarder tells the source, a host behind one tells the forwarder; who has it from the source
- * and passes nothing on need not. */
+/* Confirms to the sender. A host that gets it from the source and forwards nothing need not. */
 static void report(struct node *node, struct mcast *mcast)
 {
     if (is_own(mcast) || (mcast->peer == mcast->source_epoch && !mcast->is_tree))
@@ -312,9 +309,9 @@ void mcast_refuse(struct node *node, uint64_t peer, const struct frame *frame)
     tell(node, peer, &mcast, MCAST_REFUSED, 0);
 }
 
-/* ---- the source does it itself ---- */
+/* ---- replacing a forwarder ---- */
 
-/* The fragments from |from| on to host |to|, which has those before. */
+/* Resends the fragments from index |from| to hosts[to]. */
 static void send_kept(struct node *node, struct mcast *mcast, size_t to, uint64_t from)
 {
     if (from > 0 && from < mcast->seen) {
@@ -327,7 +324,7 @@ static void send_kept(struct node *node, struct mcast *mcast, size_t to, uint64_
     }
 }
 
-/* Those behind |forwarder| get it from here from now on. */
+/* Sends directly to the subtree of |forwarder| from now on. */
 static void take_over(struct node *node, struct mcast *mcast, size_t forwarder)
 {
     mcast->hosts[forwarder].is_awaited = false;
@@ -362,7 +359,7 @@ static void mark_slow(struct node *node, const struct mcast *mcast, size_t forwa
     }
 }
 
-/* So long may nothing happen. Of a few bytes it will be told only when more come. */
+/* A host confirms a few bytes only when more follow, so it gets more time then. */
 static uint64_t patience_ns(const struct mcast *mcast, const struct mcast_host *host)
 {
     uint64_t bytes = 0;
@@ -386,8 +383,8 @@ static void stalls_find(struct node *node, struct mcast *mcast)
     }
 }
 
-/* A forwarder to which nothing was said for so long that the source must have seen to it: perhaps
- * it said so before the first fragment came here. */
+/* True if a forwarder has seen no progress for so long that the source must have replaced it. The
+ * source's MCAST_ALONE may have overtaken the first fragment. */
 static bool is_stuck(const struct node *node, const struct mcast *mcast)
 {
     uint64_t since_ns = 0;
@@ -421,7 +418,7 @@ void mcast_timer(struct node *node, struct timer *timer)
     }
 }
 
-/* ---- what others say, and their end ---- */
+/* ---- messages and removals of peers ---- */
 
 static struct mcast_host *awaited_find(struct mcast *mcast, uint64_t epoch)
 {
@@ -439,7 +436,7 @@ void mcast_message(struct node *node, uint64_t peer, const struct message *messa
                               ? map_get2(&node->mcasts_out, said->source, said->number)
                               : map_get2(&node->mcasts_in, said->source, said->number);
     if (!mcast)
-        return; /* it is done with */
+        return; /* already finished */
     struct mcast_host *host = awaited_find(mcast, peer);
     if (said->what == MCAST_ALONE && mcast->peer == peer) {
         mcast_stand_alone(node, mcast);
@@ -467,8 +464,8 @@ static void incoming_without(struct node *node, struct mcast *mcast, uint64_t pe
     struct mcast_host *host = awaited_find(mcast, peer);
     if (!host)
         return;
-    /* Only the link is gone, perhaps because this host is deleted: the other still wants it, and
-     * the source, which is told nothing more, will see to that. */
+    /* If the host is still in the table, only our link to it is gone, perhaps because this host is
+     * deleted. Stop confirming; the source will then send to it directly. */
     if (host_by_epoch(&node->hosts, peer))
         mcast_stand_alone(node, mcast);
     else

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Where a frame goes next: see the header. */
+/* Checks and routes frames, and builds the daemon's own messages to tasks. */
 #include "core/messages/route.h"
 
 #include "base/mem.h"
@@ -14,7 +14,7 @@ enum { INT_BYTES = 4 };
 
 /* ---- to a task of this host ---- */
 
-/* Frames of a flow whose task is gone are consumed, and the flow is given up. */
+/* Drops a frame whose task has ended, and resets its flow. */
 static void deliver_nowhere(struct node *node, const struct frame *frame, struct credit *credit)
 {
     node->counters.frames_dropped++;
@@ -100,8 +100,8 @@ void route_frame(struct node *node, const struct frame *frame)
         node->counters.frames_dropped++;
 }
 
-/* Messages to dead tasks and unknown hosts vanish (API-47), as do those to a number that is no tid:
- * older libraries and PvmResvTids let it pass. */
+/* Messages to ended tasks and removed hosts are dropped (API-47). So are those to an invalid tid,
+ * which older libraries and PvmResvTids let through. */
 static bool send_data(struct node *node, struct conn *conn, const struct frame *frame)
 {
     bool is_daemon = frame->destination & TID_DAEMON;
@@ -148,9 +148,9 @@ void route_from_task(struct node *node, struct conn *conn, const struct frame *f
 
 /* ---- from another host ---- */
 
-/* A peer speaks for its own host alone, but that it passes on multicasts. Whom their source chose
- * to do so is not known here (docs/security.md); but no daemon sends any, and those of this host's
- * own tasks never come from outside. */
+/* A daemon may send only for its own host, except when it forwards a multicast. We cannot check
+ * that the source chose it as forwarder (docs/security.md), only that the source is a remote
+ * task. */
 static bool may_speak_for(const struct node *node, uint64_t peer, const struct frame *frame)
 {
     const struct host *host = host_by_tid(&node->hosts, frame->source);
@@ -183,7 +183,7 @@ void route_from_peer(struct node *node, const struct event *event)
     }
 }
 
-/* ---- calling off ---- */
+/* ---- aborting ---- */
 
 void route_abort_open(struct node *node, struct sender *sender)
 {

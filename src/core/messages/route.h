@@ -1,40 +1,38 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Where a frame goes next: to a task of this host, over a flow to another host, or nowhere. Frames
- * to many: core/messages/mcast.h. What is not read meanwhile: core/messages/conn.h and
- * core/messages/flow.h.
- */
+/* Routes each frame to a local task or to a flow to another host, or drops it. Functions borrow the
+ * frame and take their own reference if they keep it. See core/messages/mcast.h for multicast, and
+ * conn.h and flow.h for back pressure. */
 #ifndef CORE_MESSAGES_ROUTE_H
 #define CORE_MESSAGES_ROUTE_H
 
 #include "core/state.h"
 
-/* A data frame of the task on |conn|; what cannot be closes the connection. */
+/* Routes a data or multicast frame of a task. An invalid frame closes and frees |conn|. */
 void route_from_task(struct node *node, struct conn *conn, const struct frame *frame);
 /* EVENT_PEER_FRAME. */
 void route_from_peer(struct node *node, const struct event *event);
-/* To the task frame->destination of this host, or, when there is none, nowhere; takes over the
- * reference to |credit|. */
+/* Delivers to a local task, queues the frame until it enrols, or drops it if there is no such task.
+ * Takes over the reference to |credit|. */
 void route_deliver(struct node *node, const struct frame *frame, struct credit *credit);
-/* A frame from this host to frame->destination, wherever that is. */
+/* Sends a frame from this host to a task on any host. */
 void route_frame(struct node *node, const struct frame *frame);
-/* What waited for |task| to enrol: to its connection, or nowhere. */
+/* Deliver or drop the frames that arrived before |task| enrolled. */
 void route_flush_pending(struct node *node, struct task *task);
 void route_drop_pending(struct node *node, struct task *task);
-/* The sender will finish none of its messages: their receivers are told. */
+/* Aborts the unfinished messages of |sender| at their receivers. */
 void route_abort_open(struct node *node, struct sender *sender);
 
-/* A message of this daemon, |length| bytes of XDR, to a task anywhere (in the order of such). */
+/* Sends |length| bytes of XDR from this daemon to any task. Such messages arrive in order. */
 void route_own_message(struct node *node, uint32_t tid, uint32_t context, int32_t tag,
                        const void *bytes, size_t length);
-/* The same with a head of its own, of any length: |bytes| are head->length bytes. */
+/* The same with a given head; |bytes| has head->length bytes. */
 void route_own_service_msg(struct node *node, uint32_t tid, const struct message_head *head,
                            const void *bytes);
-/* A notice for the task |tid| of this host: |count| ints, to be given out after message |after| of
- * |source| (0, 0: at once). */
+/* Sends a notice of |count| ints to the local task |tid|. Its library delivers it after message
+ * |after| of |source|, or at once if both are 0. */
 void route_notice(struct node *node, uint32_t tid, uint32_t source, uint64_t after,
                   uint32_t context, int32_t tag, const int32_t *ints, size_t count);
-/* Host |number| is gone: says so to every task of this host (FRAME_ABORT of a host). */
+/* Makes all local tasks drop their unfinished messages from the removed host |number|. */
 void route_host_gone(struct node *node, uint32_t number);
 
 #endif

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a task sent: see the header. */
+/* Tracks a task's complete and unfinished messages. */
 #include "core/messages/sender.h"
 
 #include "base/mem.h"
 #include "wire/tid.h"
 
-/* Maps hold pointers; sequences are 64 bits wide, so each gets a place of its own. */
+/* A sequence number has 64 bits and may not fit in a map's pointer. */
 struct last_message {
     uint64_t sequence;
 };

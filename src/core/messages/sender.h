@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a daemon knows of the messages that one task of its host sent: the last complete message for
- * each receiver, and the messages begun and not yet finished (promise 1, decision D4).
+/* The daemon's record of one local task's messages: the last complete one for each receiver, and
+ * the unfinished ones. It lets the notice of the task's end follow its last message
+ * (docs/decisions/0005, 0009).
  *
- * A sender outlives its task, as an ended sender: a watch that comes after the end must still be
- * answered with the right count while a flow from the task is under way.
- */
+ * The record outlives the task as an ended sender, because a watch that arrives later still needs
+ * the right count while messages are in flight. */
 #ifndef CORE_MESSAGES_SENDER_H
 #define CORE_MESSAGES_SENDER_H
 
@@ -38,19 +37,19 @@ enum sender_verdict { SENDER_OK, SENDER_MALFORMED, SENDER_NO_MEMORY };
 /* NULL without memory. */
 struct sender *sender_create(uint32_t tid);
 void sender_destroy(struct sender *sender);
-/* Takes note of one DATA frame of the task. MALFORMED: a fragment without a beginning, or too many
- * begun. */
+/* Records a DATA frame. SENDER_MALFORMED: its first fragment is missing or repeated, or too many
+ * messages are unfinished. */
 enum sender_verdict sender_note(struct sender *sender, const struct frame *frame);
-/* Message |sequence| to |receiver| is complete. 0, -1 without memory. */
+/* Records that message |sequence| to |receiver| is complete. Returns 0, or -1 without memory. */
 int sender_note_complete(struct sender *sender, uint32_t receiver, uint64_t sequence);
 /* The last complete message to |receiver|, 0 = none. */
 uint64_t sender_last(const struct sender *sender, uint32_t receiver);
-/* |receiver| is no more. */
+/* Drops the count for |receiver|. */
 void sender_forget(struct sender *sender, uint32_t receiver);
 /* As sender_forget() for every receiver that |is_gone|. */
 void sender_forget_gone(struct sender *sender, bool (*is_gone)(void *context, uint32_t receiver),
                         void *context);
-/* No task of host |number| is any more. */
+/* Drops the counts for all tasks of host |number|. */
 void sender_forget_host(struct sender *sender, uint32_t number);
 /* Takes out one unfinished message; false when there is none left. */
 bool sender_take_open(struct sender *sender, struct open_message *message);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Messages of tasks to daemons: see the header. */
+/* Reassembles, dispatches and sends service messages. */
 #include "core/messages/service_msg.h"
 
 #include "base/mem.h"
@@ -10,9 +10,10 @@
 #include "core/tasks/manager.h"
 #include "core/tasks/tasker.h"
 
-/* ---- read ---- */
+/* ---- dispatching ---- */
 
-/* Who may say what, and who takes it. SERVICE_COUNT: whoever does, the taker judges. */
+/* The permitted sender and the handler of each tag. SERVICE_COUNT: the handler checks the
+ * sender. */
 static const struct {
     enum service_msg_tag tag;
     enum service from;
@@ -46,10 +47,10 @@ static void take(struct node *node, struct service_msg *service_msg)
              "is not registered for it", service_msg->source, service_msg->tag);
 }
 
-/* ---- put together ---- */
+/* ---- reassembling ---- */
 
 struct open_service_msg {
-    struct list link; /* in task->service messages */
+    struct list link; /* in task->service_msgs */
     uint32_t destination;
     uint64_t sequence;
     struct wr bytes; /* message head and body */
@@ -128,7 +129,7 @@ void service_msg_frame(struct node *node, struct task *task, const struct frame 
     struct open_service_msg *open =
         frame->flags & FRAME_FIRST ? open_begin(task, frame) : open_find(task, frame);
     if (!open)
-        return; /* of one that was given up */
+        return; /* its message was dropped */
     wr_bytes(&open->bytes, frame->body.data, frame->body.length);
     const bool is_too_long = open->bytes.length > SERVICE_MSG_BYTES_MAX;
     if (is_too_long || open->bytes.bad)
@@ -151,7 +152,7 @@ void service_msg_message(struct node *node, uint64_t peer, const struct message 
         take(node, &service_msg);
 }
 
-/* ---- written ---- */
+/* ---- sending ---- */
 
 void service_msg_send(struct node *node, uint32_t tid, enum service_msg_tag tag, uint32_t wait_id,
                       struct wr *body)

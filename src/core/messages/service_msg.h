@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Messages that tasks send to daemons: what registered services answer and ask
- * (core/replicated/service.h). They are ordinary messages of the program, packed with
- * PvmDataDefault, to a tid with the S bit (CST-1). The daemon of the sender puts each together; one
- * for another daemon goes there whole, as DM_SERVICE_MSG. The other way a daemon writes to a task
- * as anybody does: service_msg_send().
- */
+/* Messages between daemons and registered services (core/replicated/service.h). They are ordinary
+ * messages, packed with PvmDataDefault, to or from a daemon's tid (CST-1). The service's own daemon
+ * reassembles each one, and forwards it as DM_SERVICE_MSG if it is for another daemon. Invalid or
+ * oversized messages are logged and dropped. */
 #ifndef CORE_MESSAGES_SERVICE_MSG_H
 #define CORE_MESSAGES_SERVICE_MSG_H
 
@@ -19,7 +16,7 @@ struct task;
 
 enum {
     SERVICE_MSG_BYTES_MAX = 4 * 1024 * 1024,
-    SERVICE_MSGS_OPEN_MAX = 16 /* of one task: begun and not finished */
+    SERVICE_MSGS_OPEN_MAX = 16 /* unfinished messages of one task */
 };
 
 /* CST-17: the numbers of SM_SPAWN and so on, from 0x80040001 on. */
@@ -43,7 +40,7 @@ enum service_msg_tag {
     SM_STTASK
 };
 
-/* One that came. */
+/* A received message. |body| is valid only while its handler runs. */
 struct service_msg {
     uint32_t source;
     int32_t tag;
@@ -51,9 +48,9 @@ struct service_msg {
     struct rd body;
 };
 
-/* A frame of |task| to a daemon. */
+/* Takes a frame that |task| sent to a daemon, and handles the message when it is complete. */
 void service_msg_frame(struct node *node, struct task *task, const struct frame *frame);
-/* |task| will finish none. */
+/* Frees the unfinished messages of |task|. */
 void service_msgs_drop(struct task *task);
 /* DM_SERVICE_MSG. */
 void service_msg_message(struct node *node, uint64_t peer, const struct message *message);

@@ -1,40 +1,37 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Who shares memory with whom on this host: indexes, the passing on of offers and descriptors, and
- * the word that one is gone. What is in the memory this layer never sees (shm/pair.h).
+/* Introduces the tasks of this host to each other for shared memory. It assigns indexes, forwards
+ * offers and descriptors, and reports departures. It never touches the memory (shm/pair.h).
  *
- * A connection whose task has our data signature gets an index at enrolment: its place in the
- * inboxes of the others. Two connections share from the first TM_ATTACH of one of them on; each
- * passes its own side once. When one of them leaves or ends, the other is told (TM_GONE), after
- * all that came from it was taken in (the shell sees to that) and before anything is said about
- * its end; then the index is free. A request for a task that has not enrolled yet waits for it.
+ * A task with the daemon's data signature gets an index at enrolment: its position in the other
+ * processes' inboxes. Each task of a pair offers its side once, with TM_ATTACH. An offer to a task
+ * that has not enrolled yet waits for it. When a task leaves, its peers get TM_GONE, after the
+ * shell has read all that it sent and before any notice of its end. Its index is then free.
  *
- * Tasks on one compute node elsewhere share memory with each other alone. Their descriptors stay on
- * that node (TM_BROKER).
- */
+ * Tasks on a remote compute node share memory only within that node, and their descriptors stay
+ * there (TM_BROKER). */
 #ifndef CORE_MESSAGES_SHARE_H
 #define CORE_MESSAGES_SHARE_H
 
 #include "core/state.h"
 
 enum share_side {
-    SHARE_ASKED_BY_OTHER = 1, /* it got the other's side and has not passed its own */
-    SHARE_ASKED = 2           /* its own side was passed to the other */
+    SHARE_ASKED_BY_OTHER = 1, /* it has received an offer but not made its own */
+    SHARE_ASKED = 2           /* its offer was forwarded */
 };
 
-/* |conn| enrolled with data signature |signature|: gives it an index if it may share. */
+/* Gives the newly enrolled |conn| an index, if it can use shared memory. */
 void share_begin(struct node *node, struct conn *conn, uint32_t signature);
-/* |task| is connected: those who asked for it before are passed on. */
+/* Forwards the offers that waited for |task|. */
 void share_task_enrolled(struct node *node, struct task *task);
-/* |task| will never enrol, or ends: those who still wait for it are refused. */
+/* Refuses the offers that waited for |task|. */
 void share_task_ended(struct node *node, struct task *task);
-/* |conn| leaves: everybody who shares with it is told. Harmless when it shares with nobody. */
+/* Sends TM_GONE to the peers of |conn|, if any, and frees its index. */
 void share_end(struct node *node, struct conn *conn);
-/* Frees what node_destroy() finds: nothing is said. */
+/* Free the state without sending anything. */
 void share_forget(struct node *node, struct conn *conn);
 void share_drop_waiting(struct task *task);
 
-/* With this daemon and the tasks of this machine. */
+/* True if |conn| can share memory with this daemon and the tasks of this machine. */
 static inline bool share_is_here(const struct conn *conn)
 {
     return conn->share_index && !conn->is_far;

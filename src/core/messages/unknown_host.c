@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames to hosts that are yet to come: see the header. */
+/* Holds frames until their host appears in the table. */
 #include "core/messages/unknown_host.h"
 
 #include "base/mem.h"

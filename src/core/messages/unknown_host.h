@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Frames to hosts of which this daemon has not heard yet. A tid may come by a message before the
- * news of its host comes by the log, for the two travel apart; a frame dropped then would leave a
- * hole in the sequence of its pair (promise 1). Numbers are given increasing, so a host that is yet
- * to come has a number above all that were given. What is held is bounded: beyond it frames vanish,
- * as those to hosts that do not exist (API-47).
- */
+/* Frames to hosts that are not in this daemon's table yet. A task may learn a tid from a message
+ * before the log announces its host, and dropping a frame to it would leave a gap in the sequence
+ * (promise 1). Host numbers increase, so only a number above the last one assigned can be such a
+ * host. Frames beyond UNKNOWN_HOST_BYTES_MAX are dropped, like those to hosts that do not exist
+ * (API-47). */
 #ifndef CORE_MESSAGES_UNKNOWN_HOST_H
 #define CORE_MESSAGES_UNKNOWN_HOST_H
 
@@ -13,15 +11,15 @@
 
 enum { UNKNOWN_HOST_BYTES_MAX = 1024 * 1024 };
 
-/* The host of |tid| is not in the table but may yet come into it. */
+/* True if the host of |tid| may still appear in the table. */
 bool unknown_host_may_join(const struct node *node, uint32_t tid);
-/* Asks the log whether the host of |tid|, which may come, has come meanwhile: who could have given
- * the tid away knows the host, so once a command of now is applied here it is here too. |finish| is
- * called then. 0; -1 without memory. */
+/* Sends CMD_BARRIER through the log and calls ask->finish when it is applied here. If the host of
+ * |tid| exists, it is in the table by then. Returns as command_ask(). */
 int unknown_host_ask(struct node *node, const struct command_ask *ask, uint32_t tid);
-/* Keeps |frame| when its host may yet come. False: it will not, or there is no room. */
+/* Keeps a reference to |frame| if its host may still appear and there is room; else returns
+ * false. */
 bool unknown_host_hold(struct node *node, const struct frame *frame);
-/* The table changed: sends what can go now, forgets what never will. */
+/* Sends or drops the frames whose host is decided. Call when the table changes. */
 void unknown_host_release(struct node *node);
 void unknown_host_fini(struct node *node);
 
