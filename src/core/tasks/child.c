@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Processes this daemon started, and what they print: see the header. */
+/* Handles the start, output and exit of child processes. */
 #include "core/tasks/child.h"
 
 #include "base/mem.h"
@@ -38,7 +38,7 @@ static void send_signal(struct node *node, uint32_t pid, int32_t signal)
     effect->signal = signal;
 }
 
-/* The last one has no more use for it. */
+/* Ends a proxy when its last user is gone. */
 static void leave_proxy(struct node *node, const struct child *child)
 {
     struct child *proxy = child->proxy ? map_get(&node->children, child->proxy) : NULL;
@@ -122,7 +122,7 @@ void child_started(struct node *node, const struct event *event)
     if (child->task)
         tracing_began(node, child->task);
     output_tell(node, &child->sink, child->tid, OUTPUT_NEW, child->parent);
-    if (start_is_for_service(node, child->wait)) /* no daemon of a spawner says it */
+    if (start_is_for_service(node, child->wait)) /* normally the spawner's daemon sends this */
         output_tell(node, &child->sink, child->tid, OUTPUT_SPAWNED, child->parent);
     start_resolved(node, child->wait, child->part, (int32_t)child->tid);
     if (child->pending_signal && child->pid)

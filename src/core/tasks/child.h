@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Processes this daemon started: each belongs to a task, and what it prints goes to the task's sink
- * as messages (INT-11), or line by line to the master's log when there is no sink.
+/* The processes that this daemon has started, each for one task. Their output goes to the task's
+ * sink as messages (INT-11), or without a sink line by line to the master's log file.
  *
- * A child may outlive its task (wrapped by a shell, NTF-2); its output then still carries the tid.
- */
+ * The node owns a child until its process ends. It may outlive its task, for example as a wrapping
+ * shell (NTF-2); its output then still carries the tid. */
 #ifndef CORE_TASKS_CHILD_H
 #define CORE_TASKS_CHILD_H
 
@@ -12,7 +11,7 @@
 #include "wire/reserved.h"
 
 enum {
-    OUTPUT_PIECE_BYTES_MAX = 3999, /* in one message, as ever (INT-11) */
+    OUTPUT_PIECE_BYTES_MAX = 3999, /* in one message, as in PVM 3.4 (INT-11) */
     OUTPUT_LINE_BYTES_MAX = 960    /* a longer line is cut for the log */
 };
 
@@ -26,21 +25,21 @@ struct child {
     int32_t parent;
     uint32_t pid;           /* 0 until it runs */
     struct list launch_link; /* core/tasks/launch.h */
-    int32_t pending_signal;   /* sent to it before it ran; 0 = none */
+    int32_t pending_signal;   /* to send once it runs; 0 = none */
     uint64_t started_ns;
     bool is_running;
     bool is_at_eof;
     bool is_paused;
     struct task *task;      /* NULL once it ended */
     struct wire_sink sink;  /* of its output */
-    uint32_t tasker;        /* who has its process, 0 = the shell: core/tasks/tasker.h */
+    uint32_t tasker;        /* tid of the tasker that runs it; 0 = none */
     bool is_on_node;        /* a compute node, at |place|: core/tasks/mpp.h */
     struct pool_place place;
     bool is_far;            /* its process is on another machine */
-    uint64_t proxy;         /* ticket of the child that carries what it says; 0 = none does */
-    uint32_t proxied;       /* so many are carried by this one */
+    uint64_t proxy;         /* ticket of its proxy; 0 = none */
+    uint32_t proxied;       /* as a proxy: the number of children that use it */
     uint32_t wait;          /* WAIT_START under way, 0 = none */
-    uint32_t part;          /* which part of that */
+    uint32_t part;          /* its part of that wait */
     char *line;             /* output of an unfinished line, for the log */
     size_t line_length;
 };
@@ -48,16 +47,15 @@ struct child {
 /* NULL without memory. */
 struct child *child_create(struct node *node, struct task *task);
 void child_destroy(struct node *node, struct child *child);
-/* Nobody will tell of its process any more: its task, which is connected, ends with its
- * connection. */
+/* Frees a child whose exit will never be reported. Its task then ends with its connection. */
 void child_forget(struct node *node, struct child *child);
-/* What a slow sink |tid| means for those who print to it. */
+/* Pauses or resumes reading the children whose output goes to |sink|, according to its backlog. */
 void children_update_pause(struct node *node, uint32_t sink);
 /* Sends (tid, |operation|, parent) to |sink|. */
 void output_tell(struct node *node, const struct wire_sink *sink, uint32_t tid, int32_t operation,
                  int32_t parent);
 
-/* The proxy |child|, which carried the words of others, is no more: nor are they. */
+/* Kills the children that use the proxy |child|, which has ended. */
 void children_end_proxied(struct node *node, const struct child *child);
 
 /* Events. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Contexts given out: see the header. */
+/* Allocates and frees message contexts. */
 #include "core/tasks/context.h"
 
 #include "base/mem.h"
@@ -23,7 +23,7 @@ void contexts_fini(struct contexts *contexts)
     map_free_values(&contexts->owners);
 }
 
-/* A system context is in the numbers of the first host. */
+/* Skips the system contexts, which lie in the range of host 1. */
 static uint32_t next_free(const struct contexts *contexts, uint32_t host)
 {
     uint32_t local = contexts->last;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Contexts that are given out (API-59): numbers that no other task of the virtual machine gets as
- * long as their owner lives. Each host has its own, as it has its own tids: its base | n.
- */
+/* Message contexts of pvm_newcontext() (API-59). A context is unique in the virtual machine while
+ * its owner lives. Like a tid it contains the host number, so each daemon allocates its own. */
 #ifndef CORE_TASKS_CONTEXT_H
 #define CORE_TASKS_CONTEXT_H
 
@@ -12,14 +10,14 @@
 
 struct contexts {
     struct map owners; /* context -> struct owner */
-    uint32_t last;     /* numbers go round before one is used again */
+    uint32_t last;     /* allocation is round robin */
 };
 
 void contexts_init(struct contexts *contexts);
 void contexts_fini(struct contexts *contexts);
-/* A new one of |host| for |tid|; PvmOutOfRes, PvmNoMem. */
+/* Returns a new context for |tid| on host number |host|, or PvmOutOfRes or PvmNoMem. */
 int32_t context_new(struct contexts *contexts, uint32_t host, uint32_t tid);
-/* 0; PvmNotFound: |tid| does not own it. */
+/* Returns 0, or PvmNotFound if |tid| does not own |context|. */
 int32_t context_free(struct contexts *contexts, uint32_t context, uint32_t tid);
 void contexts_task_ended(struct contexts *contexts, uint32_t tid);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Processes that ended lately: see the header. */
+/* The history of ended children. */
 #include "core/tasks/ended.h"
 
 #include "base/mem.h"
@@ -26,7 +26,7 @@ void ended_fini(struct ended_list *ended)
         drop_last(ended);
 }
 
-/* What waitpid(2) packs into a number, the same on all systems we know. */
+/* The layout of waitpid(2)'s status is the same on all known systems. */
 void ended_how(int32_t wait_status, char *text, size_t size_bytes)
 {
     const int signal = wait_status & 0x7f;

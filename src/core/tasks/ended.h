@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Processes of this daemon that ended lately: how, after how long, and what they used. For people,
- * who ask by the topic "ended" (core/inquiry.h); nothing else depends on it.
- */
+/* Exit status, run time and resource usage of the last ENDED_KEPT children. Only the inquiry
+ * "ended" (core/inquiry.h) reads them. */
 #ifndef CORE_TASKS_ENDED_H
 #define CORE_TASKS_ENDED_H
 
@@ -33,8 +31,7 @@ struct ended_list {
 
 void ended_init(struct ended_list *ended);
 void ended_fini(struct ended_list *ended);
-/* The process of |child| ended as |event| says; its task, if it has one still, is not gone yet. One
- * that failed is a line in the log. */
+/* Records an EVENT_CHILD_EXITED and logs it if the child failed. Call before its task is freed. */
 void ended_note(struct node *node, const struct child *child, const struct event *event);
 /* "exit 1" or "signal 11". */
 void ended_how(int32_t wait_status, char *text, size_t size_bytes);

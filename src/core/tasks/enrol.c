@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tasks come and leave: see the header. */
+/* Enrols tasks, lets them leave, and changes their sinks. */
 #include "core/tasks/enrol.h"
 
 #include "core/messages/route.h"
@@ -90,7 +90,7 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
     }
     if (conn->pid == 0)
         conn->pid = enrol->pid;
-    if (task->child && task->child->proxy) { /* not its own process has connected */
+    if (task->child && task->child->proxy) { /* the connection comes from the proxy */
         conn->pid = task->child->pid;
         conn->is_far = task->child->is_far;
     }

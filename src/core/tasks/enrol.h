@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Tasks come and leave: TM_ENROL, TM_EXIT, and what a task says of its own output.
- */
+/* Handlers of TM_ENROL, TM_EXIT and TM_SETSINKS. A spawned process claims its task by a cookie; any
+ * other process gets a new task. A refusal carries PvmBadVersion, PvmSysErr, PvmOutOfRes or
+ * PvmNoMem with a text, and closes the connection. */
 #ifndef CORE_TASKS_ENROL_H
 #define CORE_TASKS_ENROL_H
 

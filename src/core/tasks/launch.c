@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Starting processes in batches: see the header. */
+/* Starts queued children in batches. */
 #include "core/tasks/launch.h"
 
 #include "core/tasks/child.h"
@@ -25,7 +25,7 @@ static void launch(struct node *node, const struct child *child)
         child_started(node, &refusal);
     } else if (child->is_on_node || !tasker_now(node)) {
         start_process(node, child, &wait->request.dm_spawn);
-    } else { /* a tasker wants to know where the program is */
+    } else { /* a tasker needs the program's path */
         struct effect *effect = node_effect(node, EFFECT_CHILD_FIND);
         effect->ticket = child->ticket;
         effect->child.file = node_text(node, wait->request.dm_spawn.file);

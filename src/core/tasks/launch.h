@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The queue of children whose processes are still to be started. Starting a process takes the shell
- * up to milliseconds, in which the daemon gives no sign of life: a spawn of thousands at once would
- * have its host taken for dead. So processes start in order, LAUNCH_BATCH at a time, and after each
- * batch a deadline lets the shell turn to its sockets. None starts while the host has no lease.
- */
+/* The queue of children waiting to be started. Each start may block the shell for milliseconds, so
+ * thousands at once would make this host look dead. Children therefore start in order, LAUNCH_BATCH
+ * at a time, and a timer lets the shell serve its sockets between batches. None starts while the
+ * host has no lease. */
 #ifndef CORE_TASKS_LAUNCH_H
 #define CORE_TASKS_LAUNCH_H
 
@@ -24,9 +22,9 @@ struct launches {
 };
 
 void launches_init(struct launches *launches);
-/* |child| belongs to a WAIT_START that holds its request. child_destroy() takes it out. */
+/* Queues |child|, whose WAIT_START holds the request. child_destroy() dequeues it. */
 void launch_queue(struct node *node, struct child *child);
-/* At the end of every step. */
+/* Starts the next children. Call at the end of every step. */
 void launch_run(struct node *node);
 void launch_timer(struct node *node, struct timer *timer);
 

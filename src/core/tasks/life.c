@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the steps of a task's life mean to others: see the header. */
+/* Performs the consequences of a task's changes of state. */
 #include "core/tasks/life.h"
 
 #include "core/hosts/member.h"
@@ -11,7 +11,7 @@
 #include "core/tasks/manager.h"
 #include "core/tasks/notify.h"
 
-/* A tid that an ended sender still has is somebody's answer to come (promise 3). */
+/* An ended sender keeps its tid, because a watch may still ask about it (promise 3). */
 bool life_is_taken(const struct node *node, uint32_t tid)
 {
     return map_get(&node->senders, tid) != NULL;
@@ -57,7 +57,6 @@ void ended_senders_trim(struct node *node)
     }
 }
 
-/* Oldest first; those with flows under way stay as long as they need. */
 static void retire_sender(struct node *node, struct task *task)
 {
     struct sender *sender = task->sender;
@@ -68,7 +67,7 @@ static void retire_sender(struct node *node, struct task *task)
     ended_senders_trim(node);
 }
 
-/* ---- what the living remember of the ended ---- */
+/* ---- counts for receivers that have ended ---- */
 
 enum { ENDS_PER_SWEEP = 1024 };
 
@@ -79,8 +78,8 @@ static bool is_gone(void *context, uint32_t receiver)
            !task_find(&node->tasks, receiver);
 }
 
-/* A spawner that lives long writes to each of its children. Looking through all senders at every
- * end would cost more than the end; now and then costs next to nothing. */
+/* A long-lived spawner collects a count for each child. Scanning all senders at every exit would be
+ * too slow, so it happens only now and then. */
 static void sweep_senders(struct node *node)
 {
     if (++node->ends_since_sweep < ENDS_PER_SWEEP)
@@ -97,8 +96,8 @@ static bool is_attached(enum task_state state)
     return state == TASK_CONNECTED || state == TASK_CLOSING;
 }
 
-/* The task is connected no more, whether or not its process lives: what it began will not be
- * finished, and nothing can be told to it. */
+/* The task has lost its connection, though its process may live. It can neither finish its messages
+ * nor receive notices. */
 static void detach(struct node *node, struct task *task)
 {
     struct conn *conn = task->conn;
@@ -114,7 +113,7 @@ static void detach(struct node *node, struct task *task)
     children_update_pause(node, task->tid);
 }
 
-/* After all that the task asked: it has the same order. */
+/* The tid as order key puts this after all requests of the task. */
 void life_tell_log(struct node *node, uint32_t tid, bool is_lost)
 {
     struct message command = {.type = CMD_TASKS_ENDED};
@@ -160,18 +159,18 @@ void life_happens(struct node *node, struct task *task, enum task_happening happ
 void life_undo(struct node *node, struct task *task)
 {
     if (task->conn) {
-        /* A process that cannot be is no reason to keep one that is: it came with the cookie. */
+        /* The start was reported as failed, but a process has enrolled with this cookie: let that
+         * one end with its connection. */
         life_happens(node, task, TASK_LOSES_PROCESS);
         return;
     }
     task->state = TASK_ENDED;
-    task->sinks[1].tid = 0; /* its tracer never heard of it */
+    task->sinks[1].tid = 0; /* the tracer has not seen it begin */
     end(node, task);
 }
 
-/* A process that forked may leave its socket open in the other one, which is no task: as long as
- * nothing waits to be read (the connection is not paused) and nothing came for a while, that is the
- * end. */
+/* A forked process may keep the task's socket open. Close it once it has been idle for LINGER_NS,
+ * unless it is paused and may hold unread data. */
 void life_linger_timer(struct node *node, struct timer *timer)
 {
     struct task *task = CONTAINER_OF(timer, struct task, linger);

@@ -1,31 +1,28 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What the steps of a task's life (core/tasks/task.h) mean to everybody else, the last one above
- * all: torn messages are called off, then the watchers are told (promise 1), then the tid is given
- * back.
- */
+/* Creates and ends tasks, and carries each change of state (core/tasks/task.h) to the rest of the
+ * node. When a task ends, its unfinished messages are aborted first, then its watchers are notified
+ * (promise 1), and only later can its tid be reused. */
 #ifndef CORE_TASKS_LIFE_H
 #define CORE_TASKS_LIFE_H
 
 #include "core/state.h"
 
-/* Somebody may still hold |tid|. */
+/* True if a task or an ended sender has |tid|. */
 bool life_is_taken(const struct node *node, uint32_t tid);
-/* A new task |tid|, 0 = the next one of this machine. NULL and *status, see task_create(). */
+/* Creates task |tid|; 0 = the next free tid. Fails as task_create() does. */
 struct task *life_begin(struct node *node, uint32_t tid, enum task_state state, const char *name,
                         int32_t *status);
-/* |happening| came to |task|; when that was its end, the task is gone afterwards. */
+/* Applies |happening| to |task|. If that ends the task, it is freed. */
 void life_happens(struct node *node, struct task *task, enum task_happening happening);
-/* The child was never there (its start failed): the task is forgotten without a word. */
+/* Discards a task whose process could not be started. */
 void life_undo(struct node *node, struct task *task);
-/* What the log made for the task |tid| goes, by a command: it is no more. |is_lost|: it had not
- * left the machine. */
+/* Proposes to remove the ended task |tid| from mailboxes and groups. |is_lost|: it did not call
+ * pvm_exit(). */
 void life_tell_log(struct node *node, uint32_t tid, bool is_lost);
-/* Forgets ended tasks of which nothing is under way, beyond ENDED_SENDERS_MAX. */
+/* Frees the oldest ended senders beyond ENDED_SENDERS_MAX, except those with flows. */
 void ended_senders_trim(struct node *node);
-/* At the end of the node. */
 void life_fini(struct node *node);
-/* TIMER_LINGER: the process of a task is gone and its socket was silent. */
+/* TIMER_LINGER: closes the idle connection of a task whose process has ended. */
 void life_linger_timer(struct node *node, struct timer *timer);
 
 #endif

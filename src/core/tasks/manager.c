@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The resource manager: see the header. */
+/* Reads and writes the resource manager's messages. */
 #include "core/tasks/manager.h"
 
 #include "core/hosts/add.h"
@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-/* ---- what it asks ---- */
+/* ---- requests ---- */
 
 static struct wire_sink take_sink(struct rd *rd)
 {
@@ -79,7 +79,7 @@ void manager_handoff(struct node *node, struct service_msg *service_msg)
         service_hand_over(node, SERVICE_MANAGER, tid);
 }
 
-/* ---- what it is answered ---- */
+/* ---- answers ---- */
 
 static void answer_exec(struct node *node, const struct asker *asker, const struct wire_i32s *tids)
 {
@@ -117,9 +117,9 @@ void manager_answer(struct node *node, const struct asker *asker, const struct m
         answer_add(node, asker, &message->tm_added);
 }
 
-/* ---- what it is told ---- */
+/* ---- reports ---- */
 
-/* |count| ints, to the manager, if there is one and it is not |about| itself. */
+/* Sends |count| ints to the manager, if there is one and it is not |about| itself. */
 static void tell(struct node *node, uint32_t about, enum service_msg_tag tag, const int32_t *ints,
                  size_t count)
 {
@@ -133,14 +133,14 @@ static void tell(struct node *node, uint32_t about, enum service_msg_tag tag, co
     service_msg_send(node, manager, tag, 0, &wr);
 }
 
-/* As if it had asked for that one. */
+/* Uses the same message as for a task that the manager started. */
 void manager_task_came(struct node *node, const struct task *task)
 {
     const int32_t ints[] = {1, (int32_t)task->tid};
     tell(node, task->tid, SM_EXECACK, ints, ARRAY_LEN(ints));
 }
 
-/* Tid, wait status, and the times it used, which nobody measures. */
+/* Tid, wait status, and four fields for processor times, which stay 0. */
 void manager_task_ended(struct node *node, const struct task *task)
 {
     const int32_t ints[6] = {(int32_t)task->tid, task->wait_status};

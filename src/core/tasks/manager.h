@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The resource manager as daemons see it (PLG-3). Tasks ask it instead of their daemon (the
- * library: client/manager.c); it starts tasks and adds hosts through the daemons, which tell it
- * what ends and who comes by itself.
- */
+/* The daemons' side of the resource manager (PLG-3). The library sends requests to the manager
+ * instead of the daemon (client/manager.c), because a manager takes the sender for the parent of
+ * new tasks. The manager starts tasks and adds hosts through the daemons, which report to it all
+ * exits and all tasks that enrol by themselves.
+ *
+ * Unlike in PVM 3.4, pvm_notify() stays with the daemons: a manager could lose notices by dying, or
+ * let them overtake a task's last message (docs/decisions/0009). */
 #ifndef CORE_TASKS_MANAGER_H
 #define CORE_TASKS_MANAGER_H
 
@@ -15,13 +17,13 @@
 void manager_exec(struct node *node, struct service_msg *service_msg);
 void manager_add(struct node *node, struct service_msg *service_msg);
 void manager_handoff(struct node *node, struct service_msg *service_msg);
-/* What a request of it came to: a DM_SPAWNED or a TM_ADDED. */
+/* Sends a DM_SPAWNED or TM_ADDED to the manager as SM_EXECACK or SM_ADDACK. */
 void manager_answer(struct node *node, const struct asker *asker, const struct message *message);
 
-/* A task that no daemon started has enrolled here. */
+/* Report a task that enrolled without being spawned, and the end of any task. */
 void manager_task_came(struct node *node, const struct task *task);
 void manager_task_ended(struct node *node, const struct task *task);
-/* Host |number| left the table; said once, by the master. */
+/* Reports the removal of host |number|, if this daemon is the master. */
 void manager_host_gone(struct node *node, uint32_t number);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Watches and notices: see the header. */
+/* Stores watches and sends their notices. */
 #include "core/tasks/notify.h"
 
 #include "base/mem.h"
@@ -83,7 +83,7 @@ static struct watch *watch_create(struct node *node, const struct task *task, in
     return NULL;
 }
 
-/* Gives the notice of a task's or host's end; the watch is gone. */
+/* Sends the notice and frees |watch|. */
 static void watch_fire(struct node *node, struct watch *watch, uint64_t after)
 {
     int32_t subject = (int32_t)watch->subject;
@@ -111,7 +111,7 @@ static bool is_watched(const struct node *node, uint32_t subject, uint32_t watch
     return false;
 }
 
-/* Messages of |subject| that |watcher| may still be about to get: the count of what it sent. */
+/* The last message of |subject| to |watcher|, which may still be in flight. */
 static uint64_t count_of(const struct node *node, uint32_t subject, uint32_t watcher)
 {
     const struct sender *sender = map_get(&node->senders, subject);
@@ -125,7 +125,7 @@ static void ask_host(struct node *node, const struct host *host, const struct wa
     node_send(node, host->info.epoch, &ask);
 }
 
-/* A host that is still not there will not come: who watches it, or a task of it, is told. */
+/* The log has caught up, so a host that is still unknown does not exist. */
 static void not_come(struct node *node, struct command *command, struct message *answer)
 {
     struct message barrier;
@@ -140,8 +140,8 @@ static void not_come(struct node *node, struct command *command, struct message 
     }
 }
 
-/* The subject's host is not in the table, but may be in somebody else's: a moment, then. False: it
- * cannot come, or no memory. */
+/* Defers a watch until the log has caught up. False if its host cannot appear, or without
+ * memory. */
 static bool wait_for_host(struct node *node, struct watch *watch)
 {
     struct command_ask ask = {.lane = COMMAND_SHORT, .finish = not_come};
@@ -150,7 +150,7 @@ static bool wait_for_host(struct node *node, struct watch *watch)
     return watch->host_is_unknown;
 }
 
-/* One question for each pair of subject and watcher. */
+/* True if DM_WATCH was already sent for this subject and watcher. */
 static bool was_asked(const struct node *node, const struct watch *watch)
 {
     WATCHES_EACH(other, node, watch->subject, watch->watcher) {
@@ -230,7 +230,7 @@ static int watch_additions(struct node *node, const struct task *task,
     return watch_create(node, task, NOTIFY_HOST_ADD, request, 0) ? 0 : -1;
 }
 
-/* Gives out the oldest notice that |task| wants of the end of |tid|. Any tid of a host names it. */
+/* Fires the oldest matching watch. Any tid of a host identifies that host. */
 static void cancel_one(struct node *node, const struct task *task, int32_t what,
                        const struct wire_tm_notify *request, uint32_t tid)
 {
@@ -244,7 +244,7 @@ static void cancel_one(struct node *node, const struct task *task, int32_t what,
     }
 }
 
-/* Cancelled notices of an end are given out at once; others are only forgotten (NTF-6). */
+/* Cancelling fires a watch for an exit or deletion, but only drops one for new hosts (NTF-6). */
 static void cancel(struct node *node, const struct task *task, int32_t what,
                    const struct wire_tm_notify *request)
 {
@@ -274,7 +274,7 @@ void notify_request(struct node *node, struct conn *conn, const struct message *
         else if (what == NOTIFY_HOST_DELETE)
             failed = watch_host(node, task, request, request->tids.items[i]);
     }
-    /* There is no answer that could say so, and a notice that never comes is worse. */
+    /* TM_NOTIFY has no answer, and a notice that never comes would be worse than this. */
     if (failed)
         conn_close(node, conn, "no memory for what it wants to be told of");
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * pvm_notify() (items NTF-1..NTF-6): kept at the watcher's daemon and at the subject's, each watch
- * ends in exactly one notice. A watch on a task of another host is one DM_WATCH for the pair
- * (subject, watcher), however often the watcher asked; the answer DM_ENDED says after which message
- * the notice may come.
- */
+/* pvm_notify() (NTF-1 to NTF-6). A watch belongs to a local task, the watcher, and concerns a task
+ * or host, its subject. A watch for an exit or a deletion yields exactly one notice.
+ *
+ * For a remote task the daemon sends one DM_WATCH for each (subject, watcher). The reply, DM_ENDED,
+ * names the subject's last message to the watcher, which the notice must follow
+ * (docs/decisions/0009). TM_NOTIFY has no answer; without memory the task's connection is
+ * closed. */
 #ifndef CORE_TASKS_NOTIFY_H
 #define CORE_TASKS_NOTIFY_H
 
@@ -19,37 +20,37 @@ enum notify_kind {
 
 struct watch {
     struct list link;
-    /* Among those of its subject, of its watcher, and of both: a task may watch thousands. */
+    /* Links of three indexes, because a task may watch thousands. */
     struct list of_subject, of_watcher, of_pair;
     int32_t what;
     uint32_t watcher;
     uint32_t context;
     int32_t tag;
-    uint32_t subject; /* task; host delete: the number as it was given */
-    bool host_is_unknown; /* the host of the subject may yet come: core/messages/unknown_host.h */
+    uint32_t subject; /* a tid, as the task gave it */
+    bool host_is_unknown; /* core/messages/unknown_host.h */
     int32_t left;     /* host add: notices still to come, negative = without end */
 };
 
-/* At the subject: a daemon whose task |watcher| wants to know. */
+/* At the subject's daemon: a watcher on another host. */
 struct remote_watch {
     struct list link;
     uint64_t peer;
     uint32_t watcher;
 };
 
-/* |task| is ending: its watchers, here and elsewhere, are told. */
+/* Notifies the local and remote watchers of |task|. */
 void notify_task_ended(struct node *node, struct task *task);
-/* |task| leaves in order and watches itself (NTF-2). */
+/* Notifies a task that watches itself when it calls pvm_exit() (NTF-2). */
 void notify_own_exit(struct node *node, const struct task *task);
-/* |host| left the table. */
+/* Notifies the watchers of the removed |host| and of its tasks. */
 void notify_host_gone(struct node *node, const struct host *host);
-/* Hosts came into it. */
+/* Sends the PvmHostAdd notices for |change|. */
 void notify_hosts_added(struct node *node, const struct hosts_change *change);
-/* The table changed: watches of hosts that were yet to come. */
+/* Resolves the watches on unknown hosts. Call when the table changes. */
 void notify_unknown_hosts(struct node *node);
-/* |watcher| is no more, or left. */
+/* Drops all watches of |watcher|. */
 void notify_forget_watcher(struct node *node, uint32_t watcher);
-/* Watches that |peer| left at tasks of this host. */
+/* Drop the remote watches from |peer|, or those on |task|. */
 void notify_forget_peer(struct node *node, uint64_t peer);
 void notify_drop_remote(struct task *task);
 void notify_fini(struct node *node);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Where tasks go: see the header. */
+/* Selects hosts for a spawn and divides its tasks among them. */
 #include "core/tasks/place.h"
 
 #include "wire/arch.h"
@@ -25,7 +25,7 @@ static bool is_name(const char *name, const char *where)
     return strlen(name) == length && memcmp(name, where, length) == 0;
 }
 
-/* A host by name goes before an architecture; the name part counts for nothing without a flag. */
+/* SPAWN_HOST takes precedence over SPAWN_ARCH. Without either, the name is ignored. */
 static bool is_meant(const struct host *host, uint32_t flags, const char *where, uint32_t own)
 {
     if (flags & SPAWN_HOST)

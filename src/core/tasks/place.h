@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Where tasks go (API-28, API-29): which hosts qualify, and how many tasks each gets.
- */
+/* Placement of spawned tasks (API-28, API-29): the eligible hosts, and how many tasks each gets.
+ * These functions allocate nothing and cannot fail. */
 #ifndef CORE_TASKS_PLACE_H
 #define CORE_TASKS_PLACE_H
 
@@ -26,9 +25,9 @@ struct spawn_part {
  * "." is |own|. Returns how many. */
 size_t place_choose(const struct host_table *table, uint32_t flags, const char *where, uint32_t own,
                     uint32_t *numbers);
-/* Deals |count| tasks to |numbers| in contiguous blocks as even as can be, beginning at the first
- * number not below *next; *next moves behind the last. Returns how many parts there are (room for
- * number_count). */
+/* Divides |count| tasks evenly among the hosts |numbers|, round robin from the first number not
+ * below |*next|, and advances |*next|. Fills |parts| (room for number_count) and returns their
+ * number. */
 size_t place_deal(const uint32_t *numbers, size_t number_count, uint32_t count, uint32_t *next,
                   struct spawn_part *parts);
 /* The part of |where| behind the first ':' that is not in brackets, "" when there is none. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The spawner's half of spawning: see the header. */
+/* Sends the parts of a spawn to their hosts and collects the results. */
 #include "core/tasks/spawn.h"
 
 #include "core/hosts/member.h"
@@ -68,7 +68,7 @@ static void tell_no_host(struct node *node, const struct wait *wait)
                      "`pvm add HOST` adds one", lack, request->where);
 }
 
-/* Deals tasks |first| and following to the hosts that qualify now. */
+/* Places |count| tasks, from index |first|, on the hosts that are eligible now. */
 static void deal(struct node *node, struct wait *wait, uint32_t first, uint32_t count)
 {
     const struct wire_tm_spawn *request = &wait->request.tm_spawn;
@@ -124,7 +124,7 @@ void spawn_request(struct node *node, struct conn *conn, const struct message *m
     wait_start(node, wait);
 }
 
-/* API-29: a lost part of a default spawn is dealt again; who named hosts is told (API-26). */
+/* A default spawn places the part again (API-29); any other gets PvmHostFail (API-26). */
 void spawn_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
 {
     bool is_default = wait->request.type == TM_SPAWN &&

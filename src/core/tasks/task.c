@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The table of tasks and their life: see the header. */
+/* The task table and the transitions of a task's state. */
 #include "core/tasks/task.h"
 
 #include "base/mem.h"
 #include "base/str.h"
 #include "wire/status.h"
 
-/*
- * The life of a task. |bound|: it ends with its process, as a child does that enrolled itself; not
- * bound is who came by itself, or was wrapped by a shell or debugger: that one ends with its
- * connection.
- */
+/* A BOUND task is a child that enrolled itself; it ends with its process. An UNBOUND task was
+ * started by hand, or through a shell or debugger; it ends with its connection. */
 enum { UNBOUND, BOUND };
 static const uint8_t life[2][TASK_STATES][TASK_HAPPENINGS] = {
 #define STAY(state) state, state, state, state, state

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The tasks of this host: tids, states, and what belongs to each.
+/* The table of this host's tasks, which owns them, and their state machine.
  *
- * A task is a tid with a life: a child of the daemon has one before it connects, and keeps it, when
- * it left PVM, until its process is gone; a process that came by itself has one from enrolment to
- * the end of its connection. The life is the table in task.c. What ending a task means to others is
- * not here: core/tasks/life.h.
- */
+ * A spawned task has its tid from before it connects until its process ends, even after pvm_exit().
+ * Any other task exists from enrolment until it leaves or its connection closes. The transitions
+ * are a table in task.c. The rest of the core creates and ends tasks through core/tasks/life.h. */
 #ifndef CORE_TASKS_TASK_H
 #define CORE_TASKS_TASK_H
 
@@ -47,14 +44,14 @@ struct task {
     enum task_state state;
     uint32_t tid;
     int32_t parent;        /* tid, 0 = none, STATUS_PARENT_NOT_SET = hidden */
-    uint32_t pid;          /* of the process that enrolled, before that of the child; 0 = unknown */
-    uint64_t cookie;       /* by which its process names itself in TM_ENROL; 0 = used or none */
+    uint32_t pid;          /* of the enrolled process, until then of the child; 0 = unknown */
+    uint64_t cookie;       /* identifies its process in TM_ENROL; 0 = used or none */
     bool was_forked;       /* started by this daemon */
-    bool is_in_log;        /* what the log made may name it: mailboxes, groups */
-    bool has_left;         /* the machine, in order */
-    bool knows_services;   /* was told of some: core/replicated/service.h */
-    int32_t wait_status;   /* of its process, as waitpid(2) says it, once that ended */
-    uint64_t user_us;      /* of processor time that it used, likewise */
+    bool is_in_log;        /* mailboxes or groups may refer to it */
+    bool has_left;         /* it called pvm_exit() */
+    bool knows_services;   /* services_tell() has run for it */
+    int32_t wait_status;   /* from waitpid(2), once its process has ended */
+    uint64_t user_us;      /* processor time, likewise */
     uint64_t system_us;
     bool is_wrapped;       /* enrolled from another process than the one started (NTF-2) */
     uint32_t spawn_flags;  /* as its spawner gave them */
@@ -64,9 +61,9 @@ struct task {
     struct sender *sender; /* owned until the end */
     struct list pending;   /* struct pending_frame: came before it enrolled */
     struct list watchers;  /* struct remote_watch: core/tasks/notify.h */
-    /* messages to daemons, being put together: core/messages/service_msg.h */
+    /* being reassembled: core/messages/service_msg.h */
     struct list service_msgs;
-    /* who will share memory with it once it enrolled: core/messages/share.c */
+    /* offers that wait for its enrolment: core/messages/share.c */
     struct list attaches;
     struct wire_sink sinks[2]; /* output and trace, as inherited or set */
     struct timer linger;   /* TIMER_LINGER, in CLOSING */
@@ -84,30 +81,26 @@ struct task_table {
     size_t count;
     struct map by_tid;
     uint32_t host_number;
-    uint32_t last_local; /* local part given last: tids go round before one is used again (promise
-                            3) */
+    uint32_t last_local; /* last local number; tids are round robin (promise 3) */
     uint32_t tasks_max;  /* 0 = only the space of tids */
 };
 
 void task_table_init(struct task_table *table, uint32_t host_number, uint32_t tasks_max);
 /* Destroys all tasks. */
 void task_table_fini(struct task_table *table);
-/* The next free tid of a process of this machine; |is_taken| says of a tid that somebody may still
- * hold it. 0: none is free. */
+/* The next unused tid that |is_taken| does not reject, or 0. Not for compute nodes. */
 uint32_t task_next_tid(const struct task_table *table,
                        bool (*is_taken)(void *context, uint32_t tid), void *context);
-/* A new task |tid| in |state|. NULL: no memory (*status PvmNoMem), or no tid or too many tasks
- * (PvmOutOfRes). */
+/* Creates task |tid|. Returns NULL with |*status| PvmNoMem, or PvmOutOfRes if |tid| is 0 or the
+ * table is full. */
 struct task *task_create(struct task_table *table, uint32_t tid, enum task_state state,
                          const char *name, int32_t *status);
-/* Takes it out of the table and frees it with what it owns; |pending|, |watchers| and |attaches|
- * must be empty. */
+/* Removes and frees |task|. Its lists must be empty. */
 void task_destroy(struct task_table *table, struct task *task);
 struct task *task_find(const struct task_table *table, uint32_t tid);
 /* The one that waits for |cookie|, or NULL. */
 struct task *task_find_cookie(const struct task_table *table, uint64_t cookie);
-/* Moves the task to where |happening| leads and returns that; a happening that cannot be leaves
- * it. */
+/* Makes the transition and returns the new state. An invalid transition changes nothing. */
 enum task_state task_happens(struct task *task, enum task_happening happening);
 uint32_t task_flags(const struct task *task);
 const char *task_state_name(enum task_state state);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tasker of this host: see the header. */
+/* Writes SM_STTASK, reads SM_TASKX, and cleans up after a tasker. */
 #include "core/tasks/tasker.h"
 
 #include "core/messages/service_msg.h"
@@ -112,7 +112,7 @@ static void give_up(struct node *node, struct child *child)
              child->tid);
 }
 
-/* Each may end others in its turn: the list is begun again after each. */
+/* Ending one child may end others, so the loop restarts after each. */
 void tasker_gone(struct node *node, uint32_t tid)
 {
     for (size_t i = 0; node->taskers.child_count && i < node->children.count; i++) {

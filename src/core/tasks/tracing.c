@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Trace events of the daemon: see the header. */
+/* Encodes and sends the daemon's trace events. */
 #include "core/tasks/tracing.h"
 
 #include "core/messages/route.h"
@@ -64,7 +64,7 @@ void tracing_default(struct node *node, struct wire_sink sinks[2])
                                       tracer.output_tag};
 }
 
-/* A task that was started by hand is told as the original tells it: monitors show the name. */
+/* For a task started by hand the values are those of PVM 3.4, since monitors show the name. */
 void tracing_began(struct node *node, const struct task *task)
 {
     const struct trace_field fields[] = {
