@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which requests were applied: see the header. */
+/* Remembers applied requests and their answers. */
 #include "core/replicated/applied.h"
 
 #include "base/check.h"
@@ -114,8 +114,8 @@ static struct applied_asker *asker_add(struct applied *applied, uint64_t id)
     return asker;
 }
 
-/* Room is always: what is known lies in [floor, floor + COMMANDS_OPEN_MAX), for each number was in
- * that range of its own floor, and floors only rise. */
+/* There is always room: each number was within COMMANDS_OPEN_MAX of its own floor, and floors only
+ * rise. */
 int applied_note(struct applied *applied, const struct command_id *id)
 {
     CHECK(!applied_knows(applied, id));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The way of requests that end in a command of the log: see the header. */
+/* Proposes requests, appends them at the master, and answers them when they are applied. */
 #include "core/replicated/command.h"
 
 #include "base/check.h"
@@ -11,10 +11,10 @@
 #include "core/replicated/mbox_request.h"
 #include "core/state.h"
 
-/* Requests that the master may append as they stand, and what it does with others first. */
+/* The requests that the master accepts. */
 static const struct {
     enum message_type type;
-    command_work_f work; /* NULL = append */
+    command_work_f work; /* NULL = append it unchanged */
 } works[] = {
     {CMD_MBOX_PUT, NULL},   {CMD_MBOX_RECV, NULL},  {CMD_MBOX_DEL, NULL},
     {CMD_MBOX_LIST, NULL},  {CMD_MBOX_RESET, NULL}, {CMD_TASKS_ENDED, NULL},
@@ -62,7 +62,7 @@ void commands_fini(struct node *node)
     map_fini(&commands->in_work);
 }
 
-/* ---- where it is asked ---- */
+/* ---- at the requester's daemon ---- */
 
 int command_ask(struct node *node, const struct command_ask *ask, const struct message *request)
 {
@@ -97,8 +97,7 @@ void command_say(struct node *node, uint32_t order, const struct message *comman
         node_fatal(node, "no memory for a command");
 }
 
-/* Below it all that was proposed is applied. Numbers are given in order, so the oldest that is open
- * has the lowest. */
+/* The lowest number that is not applied yet. The list of open commands is in ascending order. */
 static uint64_t floor_of(const struct commands *commands, enum command_lane lane)
 {
     LIST_EACH(pos, following, &commands->open) {
@@ -117,7 +116,6 @@ static bool order_is_open(const struct commands *commands, uint32_t order)
     return false;
 }
 
-/* Requests of one order stand in one lane, so what is behind a full lane need not be looked at. */
 static bool lane_is_full(const struct commands *commands, enum command_lane lane, size_t length)
 {
     return commands->last_number[lane] + 1 - floor_of(commands, lane) >= COMMANDS_OPEN_MAX ||
@@ -185,7 +183,6 @@ bool commands_run(struct node *node)
     return appended;
 }
 
-/* All that the master was told or asked, it is told and asked again. */
 static void say_all_again(struct node *node)
 {
     LIST_EACH(pos, following, &node->commands.open)
@@ -227,7 +224,7 @@ void commands_forget_conn(struct node *node, const struct conn *conn)
     forget_conn(node, &node->commands.waiting, conn, true);
 }
 
-/* Those behind it are held with it: they were meant to come after. */
+/* Also holds back later requests, to keep their order. */
 static void hold(struct node *node)
 {
     struct commands *commands = &node->commands;
@@ -340,7 +337,7 @@ uint64_t command_append(struct node *node, const struct command_id *id,
     return index;
 }
 
-/* How |type| is worked on: *|work|. False: it is no request for the log. */
+/* Sets |*work| for |type|. False if |type| is not a request for the log. */
 static bool find_work(enum message_type type, command_work_f *work)
 {
     for (size_t i = 0; i < sizeof(works) / sizeof(works[0]); i++) {
@@ -351,7 +348,7 @@ static bool find_work(enum message_type type, command_work_f *work)
     return false;
 }
 
-/* Once for each request while it is known here. True when something was appended. */
+/* Starts on a request unless it is a duplicate. True if the log has grown. */
 static bool take_on(struct node *node, const struct command_id *id, struct slice request)
 {
     static char marker;
@@ -388,7 +385,7 @@ void propose_message(struct node *node, uint64_t peer, const struct message *mes
         take_on(node, &id, request);
 }
 
-/* ---- where it is applied ---- */
+/* ---- applying ---- */
 
 /* The asker's daemon stops proposing it. */
 static struct command *close_open(struct node *node, const struct command_id *id)
@@ -492,7 +489,6 @@ void command_answer_read(struct node *node, struct command_origin *origin, struc
     finish_own(node, origin, answer);
 }
 
-/* One who is gone waits for nothing. */
 void command_waits(struct node *node, struct command_origin *origin)
 {
     struct command *own = origin->own;
@@ -544,7 +540,7 @@ void commands_host_removed(struct node *node, uint64_t epoch)
 
 /* ---- snapshots ---- */
 
-/* As if it had not been asked: it goes through the log once more, under another number. */
+/* Sends the request through the log again, under a new number. */
 static void ask_anew(struct node *node, struct command *command)
 {
     command->id.number = 0;

@@ -1,21 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The way of every request that ends in a command of the log, so that it outlives the master.
+/* Requests that go through the log and survive a change of master (docs/decisions/0022).
  *
- * The daemon of the asker keeps the request as a struct command, names it (asker, lane, number) and
- * sends it to the master (DM_PROPOSE), again to each new master, and again when the link to the
- * master comes back; without a master it waits. The master appends it once (CMD_REQUEST), or works
- * on it first and appends what came of it. Everybody applies it, once (core/replicated/applied.h).
- * The asker's own daemon answers when it applies it: nothing is handed from one master to the next,
- * and no answer is on the way that could be lost.
+ * The requester's daemon keeps the request as a struct command and sends it to the master
+ * (DM_PROPOSE). It repeats that for each new master and when the link returns; without a master it
+ * waits. The master appends it as CMD_REQUEST, or first works on it and appends the result. Every
+ * host applies it once (core/replicated/applied.h), and the requester's daemon then answers the
+ * task. So masters hand nothing over, and no answer can be lost in transit.
  *
- * A refusal by the master is a CMD_REQUEST too, without a command in it: another master may have
- * appended the request before, and then that is the answer.
+ * A refusal is also a CMD_REQUEST, with no command inside: an earlier master may have appended the
+ * request already, and then that entry counts.
  *
- * What a task that is gone asked goes on being proposed until it is applied: what it asked last may
- * be how its end is told (core/replicated/mbox.h), and requests of one |order| are applied in the
- * order asked.
- */
+ * A proposed request continues even if its task ends. Requests with the same |order| are applied in
+ * sequence, so the command that reports the task's end waits for it. */
 #ifndef CORE_REPLICATED_COMMAND_H
 #define CORE_REPLICATED_COMMAND_H
 
@@ -26,31 +22,31 @@
 struct node;
 struct conn;
 
-/* Kept by one daemon; over it its tasks get PvmNoMem. */
+/* Limit for the requests kept by one daemon; beyond it tasks get PvmNoMem. */
 #define COMMANDS_BYTES_MAX (UINT64_C(64) << 20)
 #define COMMANDS_OPEN_BYTES_MAX (UINT64_C(4) << 20) /* of them proposed at a time in one lane */
-#define COMMAND_RETRY_NS (NODE_SECOND / 10)     /* the master had no room */
+#define COMMAND_RETRY_NS (NODE_SECOND / 10)     /* after DM_PROPOSE_AGAIN */
 
 struct command;
-/* Makes the answer where it was asked: |answer| is a TM_ message whose wait number is still 0. NULL
- * as function: it goes to the task as it stands, with its wait number. */
+/* Delivers the answer at the requester's daemon. |answer| is a TM_ message whose wait number is
+ * still 0. |command| is freed afterwards. */
 typedef void (*command_finish_f)(struct node *node, struct command *command,
                                  struct message *answer);
 
-/* A request on its way, at the daemon of the asker. */
+/* An unanswered request, at the requester's daemon. */
 struct command {
     struct list link;         /* in one of the lists of struct commands */
     struct command_id id;     /* .number 0 = not proposed yet */
-    bool is_sent;             /* to the master of now */
-    struct conn *conn;        /* NULL: nobody wants the answer */
+    bool is_sent;             /* to the current master */
+    struct conn *conn;        /* NULL = no task awaits the answer */
     uint32_t wait;            /* of the task's request */
-    uint32_t order;           /* requests with the same, not 0, are proposed one after another */
-    uint32_t service;         /* the manager asked, |wait| is of its message; 0 = no manager */
+    uint32_t order;           /* see command_ask.order */
+    uint32_t service;         /* tid of the resource manager if it asked, else 0 */
     command_finish_f finish;
     struct slice body;        /* the request, encoded */
 };
 
-/* What a daemon has under way: a part of struct node. */
+/* A part of struct node. */
 struct commands {
     struct list queued;       /* struct command, oldest first: not proposed yet */
     struct list open;         /* proposed, not applied */
@@ -59,43 +55,42 @@ struct commands {
     uint64_t open_bytes[COMMAND_LANES];
     uint64_t last_number[COMMAND_LANES];
     size_t count;
-    bool is_held;             /* the master had no room: until |timer| */
+    bool is_held;             /* propose nothing until |timer| */
     struct timer timer;       /* TIMER_COMMANDS */
     struct applied applied;   /* replicated */
-    struct map in_work;       /* at the master: what was taken on and is not applied */
+    struct map in_work;       /* at the master: requests accepted but not applied */
 };
 
 void commands_init(struct commands *commands);
 void commands_fini(struct node *node);
 
-/* ---- where it is asked ---- */
+/* ---- at the requester's daemon ---- */
 
 struct command_ask {
-    struct conn *conn;        /* NULL = the daemon itself, nobody is answered */
+    struct conn *conn;        /* NULL = the daemon's own request */
     uint32_t wait;
     enum command_lane lane;
-    uint32_t order;           /* 0 = any; all requests of one order are of one lane */
+    /* equal nonzero keys are applied in sequence, and must use one lane */
+    uint32_t order;
     uint32_t service;
     command_finish_f finish;  /* NULL = the answer goes to |conn| */
 };
-/* Proposes |request|: a CMD_ that is appended as it stands, or one that the master works on first
- * (the table in command.c). 0; -1: no memory or too much under way: nothing was asked, say
- * PvmNoMem. */
+/* Queues a copy of |request|, whose type must be in the table in command.c. Returns 0, or -1
+ * without memory or room; the caller then answers PvmNoMem. */
 int command_ask(struct node *node, const struct command_ask *ask, const struct message *request);
 
-/* What the daemon itself has to say, and must: without memory it stops. */
+/* Queues a command of the daemon itself. Without memory the daemon stops. */
 void command_say(struct node *node, uint32_t order, const struct message *command);
 
-/* Proposes what may be proposed now. True: that went into the log of this daemon, which may have
- * more to apply. Called by core/hosts/member.c at the end of every step, until it is false. */
+/* Proposes the requests that are ready. Returns true if it appended to this daemon's own log.
+ * core/hosts/member.c calls it in every step until it returns false. */
 bool commands_run(struct node *node);
-/* Another master or another term, or a master where there was none: all is proposed again, and what
- * else waits for the master (core/replicated/all_applied.h, core/replicated/group_call.h) is asked
- * again. */
+/* Resends all that waits for the master, including all_applied.h and group_call.h. Call when the
+ * master or the term changes. */
 void commands_master_changed(struct node *node);
-/* The link to |peer| came back: if that is the master, likewise. */
+/* The same if |peer|, whose link has returned, is the master. */
 void commands_peer_up(struct node *node, uint64_t peer);
-/* |conn| is going: nobody wants its answers. */
+/* Drops the requests of the closing |conn|. Proposed ones continue without an answer. */
 void commands_forget_conn(struct node *node, const struct conn *conn);
 /* DM_PROPOSE_AGAIN: the master had no room. */
 void propose_again_message(struct node *node, uint64_t peer, const struct message *message);
@@ -107,56 +102,55 @@ size_t commands_count(const struct node *node);
 
 /* DM_PROPOSE. */
 void propose_message(struct node *node, uint64_t peer, const struct message *message);
-/* Ends request |id| with |command| (NULL = a refusal) and the |answer| (a TM_ message, wait 0;
- * NULL = applying makes it): appends the CMD_REQUEST. Its index; 0: not the master any more or
- * no memory, then the asker was told to ask again. */
+/* Appends the CMD_REQUEST for |id|. |command| is NULL for a refusal. |answer| is a TM_ message with
+ * wait 0, or NULL if applying produces it. Returns the index; or 0 without leadership or memory,
+ * after telling the requester to retry. */
 uint64_t command_append(struct node *node, const struct command_id *id,
                         const struct message *command, const struct message *answer);
-/* The request is still wanted here: this daemon leads, took it on, and it is not yet applied. */
+/* True if this daemon is the master and has accepted |id| but not applied it. */
 bool command_is_in_work(const struct node *node, const struct command_id *id);
-/* What the master does with a request that is no command yet: a row of the table in command.c.
- * |request| lives as long as the step; what came of it goes to command_append(), now or later. */
+/* The master's work on a request before it becomes a command. It must call command_append(), now or
+ * later. |request| is valid during this step only. */
 typedef void (*command_work_f)(struct node *node, const struct command_id *id,
                                const struct message *request);
 
-/* ---- where it is applied: everywhere, from core/hosts/member.c ---- */
+/* ---- applying, on every host ---- */
 
 /* The entry being applied. */
 struct command_origin {
-    struct command_id id;     /* .asker 0: no request, a command of the master's own */
-    struct command *own;      /* asked here and not answered; NULL else */
+    struct command_id id;     /* .asker 0 = the master's own command */
+    struct command *own;      /* set if it was asked here and is unanswered */
     struct wire_bytes answer; /* by the master; .data NULL = none */
 };
 
-/* Begins to apply |entry|, any command of the log: *|inner| is what to apply (MESSAGE_NONE:
- * nothing, a refusal), decoded into node->scratch. 1 = apply *|inner|, then call
- * commands_close(); 0 = do nothing: it was applied before, or the asker is no host any more; -1
- * no memory. */
+/* Unwraps any log entry into |*inner|, in node->scratch; a refusal gives MESSAGE_NONE. Returns 1:
+ * apply |*inner|, then call commands_close(). 0: skip a duplicate or the request of a removed host.
+ * -1: no memory. */
 int commands_open(struct node *node, const struct message *entry, struct command_origin *origin,
                   struct message *inner);
-/* The answer made by applying, the same on all hosts: kept until the asker has it, and given. 0,
- * -1 without memory. */
+/* Stores |answer|, which must be equal on all hosts, and delivers it if the request is ours.
+ * Returns 0, or -1 without memory. */
 int command_answer(struct node *node, struct command_origin *origin, struct message *answer);
-/* The answer to one who only read, or whose answer is kept elsewhere; origin->own is not NULL.
- * Where a snapshot takes the place of the command it is asked again. */
+/* Delivers |answer| without storing it, for a read or a result that is stored elsewhere.
+ * origin->own must be set. A read that a snapshot skips is asked again. */
 void command_answer_read(struct node *node, struct command_origin *origin, struct message *answer);
-/* It will be answered by another command, through command_waiting(). */
+/* Defers the answer; a later command finds the request with command_waiting(). */
 void command_waits(struct node *node, struct command_origin *origin);
-/* The command |number| of this daemon, short, that waits; NULL: nobody wants it. */
+/* This daemon's deferred request |number| in the short lane, or NULL. */
 struct command *command_waiting(const struct node *node, uint64_t number);
 /* Writes the wait number of the task's request into |answer|. */
 void command_number(struct message *answer, uint32_t wait);
-/* Answers it and it is gone. */
+/* Answers and frees |command|. */
 void command_finish(struct node *node, struct command *command, struct message *answer);
-/* There was no memory to apply it: the daemon stops, and nobody is answered. */
+/* Frees the request unanswered, because applying ran out of memory. */
 void command_give_up(struct node *node, struct command_origin *origin);
-/* The entry was applied: gives the answer of the master if there is one. */
+/* Delivers the master's answer, or else TM_DONE if the request is still unanswered. Returns 0, or
+ * -1 without memory. */
 int commands_close(struct node *node, struct command_origin *origin);
 
-/* A host left the table. */
+/* Forgets the requests of a removed host. */
 void commands_host_removed(struct node *node, uint64_t epoch);
-/* A snapshot took the place of the state (applied_restore() was called): what was applied in it is
- * answered, or asked again. */
+/* Answers or repeats our requests that a snapshot covers. Call after applied_restore(). */
 void commands_restored(struct node *node);
 
 #endif

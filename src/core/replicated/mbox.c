@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Mailboxes, the replicated state: see the header. Snapshots and lists:
- * core/replicated/mbox_state.c. */
+/* The mailbox tables: storing, reading and deleting entries. */
 #include "core/replicated/mbox.h"
 
 #include "base/check.h"
@@ -48,7 +47,7 @@ void mbox_body_drop(struct mboxes *mboxes, struct mbox_body *body)
     mem_free(body);
 }
 
-/* The end of a task finds what it owns by this list, however much the others have. */
+/* This list makes cleanup after a task independent of the other tasks' entries. */
 static int body_own(struct mboxes *mboxes, struct mbox_body *body, uint32_t tid,
                     struct mbox_class *class)
 {
@@ -213,7 +212,7 @@ static void entry_remove(struct mboxes *mboxes, struct mbox_class *class, struct
             (class->count - at) * sizeof(*class->entries));
 }
 
-/* Who may replace or delete it. What nobody owns, nobody may (QRK-10). */
+/* True if |tid| may replace or delete |entry|. Losing its owner does not unlock it (QRK-10). */
 static bool may_change(const struct mbox_entry *entry, uint32_t tid)
 {
     return entry->owner == tid || (entry->flags & MBOX_OVERWRITABLE);
@@ -227,7 +226,7 @@ static int32_t read_status(const struct mbox_entry *entry, uint32_t tid, uint32_
     return (flags & MBOX_ONE_PIECE) && entry->body->pieces.count > 1 ? STATUS_NO_MEM : entry->index;
 }
 
-/* ---- those who wait and those who took ---- */
+/* ---- waiters and taken records ---- */
 
 void mbox_waiter_destroy(struct mboxes *mboxes, struct mbox_waiter *waiter)
 {
@@ -372,7 +371,7 @@ static uint64_t whole_length(const struct wire_cmd_mbox_put *put)
     return (uint64_t)put->offset + put->message.length + put->left;
 }
 
-/* The body that is replaced counts no more if it goes in this very command. */
+/* A replaced body does not count if this command frees it. */
 static bool has_room(const struct mboxes *mboxes, const struct mbox_class *class,
                      const struct mbox_entry *replaced, const struct wire_cmd_mbox_put *put)
 {
@@ -402,8 +401,7 @@ static int32_t put_status(const struct mboxes *mboxes, const struct wire_cmd_mbo
     return place;
 }
 
-/* Gives the new entry to one who waits. Its record becomes one that took, which counts no more than
- * it did, so there is always room. */
+/* Gives |entry| to a waiter. The taken record costs no more than the waiter did, so it fits. */
 static int serve(struct mboxes *mboxes, struct mbox_waiter *waiter, struct mbox_class *class,
                  struct mbox_entry *entry)
 {
@@ -494,7 +492,7 @@ static enum mbox_read wait_for(struct mboxes *mboxes, const struct mbox_asker *a
     return mbox_waiter_create(mboxes, asker, name, index, flags) ? MBOX_WAITS : MBOX_NO_MEMORY;
 }
 
-/* What was read and is deleted stays counted until it is confirmed. */
+/* The body stays counted until the read is confirmed. */
 static enum mbox_read take(struct mboxes *mboxes, const struct mbox_asker *asker,
                            struct mbox_class *class, struct mbox_entry *entry)
 {
@@ -543,7 +541,7 @@ int32_t mboxes_delete(struct mboxes *mboxes, uint32_t tid, const char *name, int
 
 /* ---- ends ---- */
 
-/* Removes the entries of |class| that |goes| says. */
+/* Removes the entries of |class| for which |goes| returns true. */
 static void entries_sweep(struct mboxes *mboxes, struct mbox_class *class,
                           bool (*goes)(struct mbox_entry *entry, const void *context),
                           const void *context)
@@ -585,7 +583,7 @@ void mboxes_reset(struct mboxes *mboxes, const char *name, int32_t index,
     }
 }
 
-/* Of which tids it is said: one, or all of a host. */
+/* One task, or all tasks of a host. */
 struct owners {
     uint32_t tid; /* 0 = all of host |number| */
     uint32_t number;

@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Mailboxes (API-63 to API-69): messages kept under a class name and an index, the same on all
- * hosts. Made by the commands of the log and by nothing else; the rules are the original's, code by
- * code.
+/* Mailboxes (API-63 to API-69): messages stored under a class name and an index. Only log commands
+ * change them, so they are equal on all hosts. Rules and error codes are those of PVM 3.4. Requests
+ * are in core/replicated/mbox_request.h.
  *
- * A body is what the library made of a message; here it is bytes, kept once however many refer to
- * it: an entry, and those who took it and have not confirmed that they have it. (The daemon of one
- * who took may see a snapshot in place of the command that gave it.) A long body comes in pieces,
- * one command each, and stays in these pieces. Everything is counted against the limits below, by
- * the same arithmetic on all hosts; over them PvmNoMem.
+ * A body is an encoded message, opaque here and counted by reference. Its entry holds it, and so
+ * does each task that took it, until that task's daemon confirms: the daemon may receive a snapshot
+ * instead of the command. A long body arrives and stays in pieces, one command each. All hosts
+ * count memory against the limits below in the same way; exceeding one gives PvmNoMem.
  *
- * Who asks whom: core/replicated/mbox_request.h. Results that are no memory here are -1 and not of
- * the state: a host that has no memory to apply a command must stop.
- */
+ * A return value of -1 means that this host is out of memory. Its copy then differs from the
+ * others, so the daemon must stop. */
 #ifndef CORE_REPLICATED_MBOX_H
 #define CORE_REPLICATED_MBOX_H
 
@@ -25,8 +22,9 @@
 
 enum {
     MBOX_BODIES_BYTES_MAX = 512 * 1024 * 1024,
-    MBOX_TABLES_BYTES_MAX = 32 * 1024 * 1024, /* names and items: one step writes them all */
-    MBOX_ITEM_BYTES = 64 /* of an entry, a class, one who waits or took, beside body and name */
+    /* names and items; a snapshot writes them in one step */
+    MBOX_TABLES_BYTES_MAX = 32 * 1024 * 1024,
+    MBOX_ITEM_BYTES = 64 /* charged for each entry, class, waiter and taken record */
 };
 
 /* CST-8 */
@@ -37,7 +35,7 @@ enum mbox_flag {
     MBOX_FIRST_AVAIL = 8,
     MBOX_READ_AND_DELETE = 16,
     MBOX_WAIT_FOR_INFO = 32,
-    MBOX_ONE_PIECE = 64, /* ours, of a read: the library cannot take a body of several pieces */
+    MBOX_ONE_PIECE = 64, /* internal, for reads: the library cannot fetch pieces */
     MBOX_DIRECT_SHIFT = 10
 };
 
@@ -69,7 +67,7 @@ struct mbox_class {
     char *name;
 };
 
-/* A request as the log names it; all of them are short (core/replicated/applied.h). */
+/* Identifies a request in the short lane (core/replicated/applied.h). */
 struct mbox_asker {
     uint64_t epoch;
     uint64_t number;
@@ -85,7 +83,7 @@ struct mbox_waiter {
     char *name;
 };
 
-/* What a task got, until its daemon confirms. */
+/* The result of a deleting or waiting read, kept until the reader's daemon confirms it. */
 struct mbox_taken {
     struct list link;      /* in mboxes.taken, oldest first */
     uint64_t epoch;
@@ -103,24 +101,24 @@ struct mboxes {
     struct map by_name;    /* hash of a name -> struct mbox_class */
     struct map owners;     /* tid -> struct list of bodies */
     struct map uploads;    /* (tid, request) -> struct mbox_body */
-    uint64_t table_bytes;  /* counted */
+    uint64_t table_bytes;  /* charged against the limits */
     uint64_t body_bytes;
     size_t entry_count;
-    uint64_t changes;      /* grows with every change of an entry; not of the state */
+    uint64_t changes;      /* counts changes of entries; not replicated */
 };
 
 void mboxes_init(struct mboxes *mboxes);
 void mboxes_fini(struct mboxes *mboxes);
 
-/* Puts a message. *status is the index or an error. put->index >= 0: there and nowhere else,
- * PvmDenied when it is taken (pvm_insert); -1: as the flags say. 0, -1 without memory. The tasks
- * that waited for it are now among mboxes->taken, at the end.
+/* Stores a message and sets |*status| to its index or an error. put->index >= 0 demands that index
+ * and gives PvmDenied if it is in use (pvm_insert); with -1 the flags decide. Waiters that it
+ * serves move to the end of mboxes->taken. Returns 0, or -1 without memory.
  *
- * Of a message in pieces, the first reserves the room for all and the last makes the entry; until
- * then *status is 0. An error drops the pieces that came before. */
+ * The first piece of a long message reserves room for all, and the last creates the entry; until
+ * then |*status| is 0. An error drops the earlier pieces. */
 int mboxes_put(struct mboxes *mboxes, const struct wire_cmd_mbox_put *put, int32_t *status);
 
-/* What a read comes to. */
+/* The outcome of mboxes_recv(). */
 enum mbox_read {
     MBOX_READ,   /* *body: valid until the next change; *status: the index where it was found */
     MBOX_FAILED, /* *status */
@@ -131,7 +129,7 @@ enum mbox_read {
 enum mbox_read mboxes_recv(struct mboxes *mboxes, const struct mbox_asker *asker, const char *name,
                            int32_t index, uint32_t flags, const struct mbox_body **body,
                            int32_t *status);
-/* The index, or an error. */
+/* Returns the index, PvmBadParam, PvmNotFound or PvmDenied. */
 int32_t mboxes_delete(struct mboxes *mboxes, uint32_t tid, const char *name, int32_t index);
 /* The classes whose names match (API-66), pointing into |mboxes| and |arena|. 0, -1 without
  * memory. */
@@ -141,23 +139,23 @@ int mboxes_list(const struct mboxes *mboxes, const char *pattern, struct arena *
  * indices. */
 void mboxes_reset(struct mboxes *mboxes, const char *name, int32_t index,
                   const struct wire_u32s *tids);
-/* |tid| ended: its entries go, or belong to nobody; it waits no more. */
+/* Drops the entries, uploads and waits of |tid|. Persistent entries only lose their owner. */
 void mboxes_task_ended(struct mboxes *mboxes, uint32_t tid);
-/* Host |number|, daemon |epoch|, left: all its tasks ended, and nobody there confirms. */
+/* The same for all tasks of a removed host; also drops its taken records. */
 void mboxes_host_gone(struct mboxes *mboxes, uint32_t number, uint64_t epoch);
-/* The request |number| of |epoch| has what it took. */
+/* Drops the taken record of request |number| of daemon |epoch|. */
 void mboxes_confirm(struct mboxes *mboxes, uint64_t epoch, uint64_t number);
 
 /* NULL: there is none. Valid until the next change. */
 const struct mbox_class *mboxes_class(const struct mboxes *mboxes, const char *name);
 
-/* NULL when that request took nothing, or confirmed; does not wait. */
+/* The taken record of that request, or NULL; and whether the request is waiting. */
 const struct mbox_taken *mboxes_taken(const struct mboxes *mboxes, uint64_t epoch,
                                       uint64_t number);
 bool mboxes_waits(const struct mboxes *mboxes, uint64_t epoch, uint64_t number);
 
-/* Fills the mbox fields of |state|, pointing into |mboxes| and |arena|; and back. 0; -1 without
- * memory or when it cannot be. */
+/* Write and read the mailbox fields of a snapshot. Saved fields point into |mboxes| and |arena|.
+ * Both return 0, or -1 without memory or for an invalid snapshot. */
 int mboxes_save(const struct mboxes *mboxes, struct arena *arena, struct wire_cmd_state *state);
 int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
                    const struct slices *pieces);
@@ -165,8 +163,8 @@ int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
 int mboxes_save_pieces(const struct mboxes *mboxes, struct slices *pieces);
 uint64_t mboxes_hash(const struct mboxes *mboxes);
 
-/* API-66: a part of |name|, with '*' for anything; "\*" is a star unless it begins a part. "" and
- * "*" match all. */
+/* True if |pattern| matches a substring of |name| (API-66). '*' matches anything. "\*" is a literal
+ * star, except at the start or right after a wildcard. "" matches every name. */
 bool mbox_pattern_matches(const char *pattern, const char *name);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Requests of mailboxes: see the header. */
+/* Turns mailbox requests into commands, applies them and builds the answers. */
 #include "core/replicated/mbox_request.h"
 
 #include "core/download.h"
@@ -142,7 +142,7 @@ static struct slice info_head(uint32_t wait, int32_t status, size_t length)
     return slice_copy(bytes, sizeof(bytes));
 }
 
-/* The task fetches its answer, so the end of |command| sends it none. */
+/* Starts a download and suppresses the ordinary answer of |command|. */
 static void let_fetch(struct node *node, struct command *command, struct slice head,
                       const struct slices *rest)
 {
@@ -150,7 +150,7 @@ static void let_fetch(struct node *node, struct command *command, struct slice h
     command->conn = NULL;
 }
 
-/* The answer with which the read |command| is to end. |body| is NULL with an error. */
+/* Builds the answer to a read. |body| is NULL after an error. */
 static struct message give(struct node *node, struct command *command, int32_t status,
                            const struct mbox_body *body)
 {

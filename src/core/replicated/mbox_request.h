@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Mailboxes as the rest of a daemon sees them: requests of its tasks become commands of the log
- * (core/replicated/command.h), reads too; applying them changes core/replicated/mbox.h on all hosts
- * alike and answers the tasks of this one.
+/* Mailbox requests of tasks. Each becomes a log command (core/replicated/command.h), even a read.
+ * Applying it changes the tables (core/replicated/mbox.h) on all hosts and answers the local task.
  *
- * What a task got by taking it, or after waiting, is kept on all hosts until its daemon confirms
- * (CMD_MBOX_CONFIRM); a plain read is simply asked again where a snapshot swallowed it.
- */
+ * All hosts keep the result of a deleting or waiting read until the reader's daemon sends
+ * CMD_MBOX_CONFIRM. A plain read that a snapshot skips is simply repeated. */
 #ifndef CORE_REPLICATED_MBOX_REQUEST_H
 #define CORE_REPLICATED_MBOX_REQUEST_H
 
@@ -21,16 +18,15 @@ void delinfo_request(struct node *node, struct conn *conn, const struct message 
 void listinfo_request(struct node *node, struct conn *conn, const struct message *message);
 void resetinfo_request(struct node *node, struct conn *conn, const struct message *message);
 
-/* Applies |command| when it is one of mailboxes. 0, -1 without memory. */
+/* Applies a mailbox command and ignores any other. Returns 0, or -1 without memory. */
 int mbox_apply(struct node *node, struct command_origin *origin, const struct message *command);
-/* Something was put: those who waited for it are behind |last| of those who took, and are answered.
- * */
+/* Answers the local waiters that a put has served. |last| is the end of mboxes.taken before it. */
 void mbox_answer_waiters(struct node *node, const struct list *last);
 
-/* Of core/replicated/command.c: |origin| was applied in a snapshot that took the place of the
- * state. True when mailboxes know it: then it was answered, or waits. */
+/* Handles our request |origin|, which a snapshot covers. Returns true if it is a read that is now
+ * answered or still waits. */
 bool mbox_restored(struct node *node, struct command_origin *origin);
-/* After that: confirms what this daemon has got. */
+/* Confirms all of this daemon's taken records. Call after restoring a snapshot. */
 void mbox_confirm_own(struct node *node);
 
 #endif

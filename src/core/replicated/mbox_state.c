@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Mailboxes to and from a snapshot, as a list for tasks, and as a hash: see
- * core/replicated/mbox.h. */
+/* Lists, saves, restores and hashes the mailboxes. */
 #include "core/replicated/mbox_state.h"
 
 #include "base/hash.h"
@@ -18,14 +17,14 @@ static size_t list_count(const struct list *head)
 
 /* ---- lists for tasks ---- */
 
-/* A star that stands for anything. One with a backslash before it is a star, but for a backslash
- * that begins the part: so does the original. */
+/* True for a wildcard. As in PVM 3.4, a backslash escapes it unless the backslash begins the
+ * part. */
 static bool is_wild(const char *part, const char *at)
 {
     return *at == '*' && !(at - part >= 2 && at[-1] == '\\');
 }
 
-/* The end of what begins with |name| as |part| up to |end| says, or NULL. */
+/* If |name| starts with [part, end), returns the end of the match; else NULL. */
 static const char *part_matches(const char *part, const char *end, const char *name)
 {
     for (const char *at = part; at < end; at++, name++) {
@@ -287,7 +286,7 @@ static int restore_askers(struct mboxes *mboxes, const struct wire_cmd_state *st
     return 0;
 }
 
-/* Each body has a reference of |bodies| while it is built, so that all are let go the same way. */
+/* bodies| holds a reference to each body meanwhile, so success and failure clean up alike. */
 int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
                    const struct slices *pieces)
 {

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The parts of core/replicated/mbox.c that core/replicated/mbox_state.c builds a state from when it
- * restores one. Both keep the counts of struct mboxes. NULL and -1: no memory.
- */
+/* Functions over all mailboxes (core/replicated/mbox.h): listing, snapshots and the hash. */
 #ifndef CORE_REPLICATED_MBOX_STATE_H
 #define CORE_REPLICATED_MBOX_STATE_H
 
@@ -13,12 +10,12 @@
 #define MBOX_WAITER_OF(pos) LIST_ENTRY(pos, struct mbox_waiter, link)
 #define MBOX_TAKEN_OF(pos) LIST_ENTRY(pos, struct mbox_taken, link)
 
-/* Without pieces, with one reference, the caller's. |number| is above all others. */
+/* An empty body with one reference, the caller's. |number| must exceed all others. */
 struct mbox_body *mbox_body_create(struct mboxes *mboxes, uint64_t number, size_t length);
 /* The rest of |body| is to come from |tid|. Takes a reference of its own. */
 int mbox_upload_begin(struct mboxes *mboxes, struct mbox_body *body, uint32_t tid, uint32_t upload);
 void mbox_body_drop(struct mboxes *mboxes, struct mbox_body *body);
-/* The newest, without entries. */
+/* Appends an empty class. */
 struct mbox_class *mbox_class_create(struct mboxes *mboxes, const char *name);
 /* Takes over the reference to the body. */
 int mbox_entry_insert(struct mboxes *mboxes, struct mbox_class *class,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The whole state of the log: see the header. */
+/* The table of replicated parts, and the dispatch of commands to them. */
 #include "core/replicated/replica.h"
 
 #include "base/hash.h"
@@ -137,20 +137,20 @@ static uint64_t hash_groups(const struct node *node)
     return groups_hash(&node->groups);
 }
 
-/* The hosts first: what comes after may look them up. */
+/* Hosts come first, because other parts may look them up. */
 static const struct replica_part parts[] = {
-    {"hosts", save_hosts, NULL, hash_hosts}, /* restored apart, for the change */
+    {"hosts", save_hosts, NULL, hash_hosts}, /* see replica_restore() */
     {"master", save_master, restore_master, hash_master},
     {"lost", save_lost, restore_lost, hash_lost},
     {"hostfile", save_hostfile, restore_hostfile, hash_hostfile},
     {"applied", save_applied, restore_applied, hash_applied},
-    {"mailboxes", save_mboxes, NULL, hash_mboxes}, /* restored apart, with the attachments */
+    {"mailboxes", save_mboxes, NULL, hash_mboxes}, /* likewise */
     {"groups", save_groups, restore_groups, hash_groups},
 };
 
 /* ---- commands ---- */
 
-/* Of each host that left: its requests, what its tasks had, and by what it may ask to rejoin. */
+/* Drops the requests, mailbox entries and group members of removed hosts, and keeps their keys. */
 static void forget_removed(struct node *node, const struct hosts_change *change)
 {
     LIST_EACH(pos, following, &change->removed) {
@@ -166,7 +166,6 @@ static void forget_removed(struct node *node, const struct hosts_change *change)
         lost_forget_key(&node->lost, &HOST_ADDED(pos)->info.public_key);
 }
 
-/* For mailboxes and groups alike. */
 static void tasks_ended(struct node *node, const struct wire_cmd_tasks_ended *ended)
 {
     for (size_t i = 0; i < ended->tids.count; i++) {
@@ -206,7 +205,7 @@ int replica_apply(struct node *node, const struct message *command, struct hosts
         command_give_up(node, &origin);
         return -1;
     }
-    forget_removed(node, change); /* among them may be the one who asked for it */
+    forget_removed(node, change); /* last, since the requester may be among them */
     return 0;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How the log comes to everybody: see the header. */
+/* Builds the distribution tree from the host table and introduces parents to new hosts. */
 #include "core/replicated/replicate.h"
 
 #include "core/hosts/member.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Registered services: see the header. */
+/* Registers services in the system mailboxes and announces changes. */
 #include "core/replicated/service.h"
 
 #include "core/hosts/hoster.h"
@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-/* In a mailbox a message is: tid of who put it, message head, body (client/mbox.c). */
+/* A mailbox message consists of the writer's tid, a message head and the body (client/mbox.c). */
 enum { BODY_HEAD_BYTES = 4 + MESSAGE_HEAD_BYTES };
 
 static const struct {
@@ -27,9 +27,9 @@ static const struct {
     [SERVICE_TRACER] = {"###_PVM_TRACER_###", 0, 0x800},
 };
 
-/* ---- who is it? ---- */
+/* ---- lookup ---- */
 
-/* Its entry; of taskers that of host |number|. NULL = there is none. */
+/* The entry of |service|, or NULL. For a tasker, the one of host |number|. */
 static const struct mbox_entry *find(const struct node *node, enum service service,
                                      uint32_t number)
 {
@@ -55,7 +55,7 @@ uint32_t service_flags(const struct node *node, uint32_t tid)
     return flags;
 }
 
-/* ---- what a tracer wants: written and read ---- */
+/* ---- the tracer's settings ---- */
 
 static void write_body(struct wr *wr, uint32_t tid, const struct wire_tracer_list *wishes)
 {
@@ -101,7 +101,7 @@ bool service_tracer(const struct node *node, struct arena *arena, struct wire_tr
 
 /* ---- asking ---- */
 
-/* A manager is told what host the master's is (API-81); |status| is the manager before. */
+/* A new manager gets the master's host (API-81), and the previous manager as |status|. */
 static void registered_manager(struct node *node, struct command *command, struct message *answer)
 {
     const struct host *master = host_by_epoch(&node->hosts, node->master);
@@ -160,8 +160,8 @@ static int put(struct node *node, const struct wire_cmd_service *command, int32_
     return failed;
 }
 
-/* API-80 to API-82: the same task says it again to be it no more; of others only a manager takes
- * the place of one that is there. */
+/* API-80 to API-82. A new manager replaces the old one. For other services a second call by the
+ * same task unregisters it, and another task gets PvmAlready. */
 static int change(struct node *node, const struct wire_cmd_service *command, int32_t *status)
 {
     const enum service service = (enum service)command->service;
@@ -192,7 +192,7 @@ int service_apply(struct node *node, struct command_origin *origin, const struct
     return command_answer(node, origin, &answer);
 }
 
-/* ---- who has to know ---- */
+/* ---- announcing ---- */
 
 void services_tell(struct node *node, struct conn *conn)
 {
@@ -215,7 +215,8 @@ static void tell_tasks(struct node *node)
     }
 }
 
-/* One that was handed over to a task which is gone, or will end without a word of its mailboxes. */
+/* A task that became a service by handoff made no request, so its end would not be reported to the
+ * log. It may even have ended already. */
 static void note_own(struct node *node, uint32_t tid)
 {
     struct task *task = task_find(&node->tasks, tid);
@@ -257,9 +258,9 @@ void services_look(struct node *node)
         tell_tasks(node);
 }
 
-/* ---- by the environment ---- */
+/* ---- configured services ---- */
 
-/* The words of |line|, cut in a copy. None without memory, too. */
+/* Splits a copy of |line| into words. The list is empty without memory. */
 static struct wire_texts split(struct arena *arena, const char *line)
 {
     char *at = arena_strndup(arena, line, strlen(line));
