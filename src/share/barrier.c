@@ -47,6 +47,8 @@ int share_barrier_create(struct share_barrier *barrier, int fds[SHARE_BARRIER_FD
     return -1;
 }
 
+/* The doorbell comes from the daemon and is not probed like a peer's. The probe is a write, so each
+ * of n participants would wake all the others. */
 int share_barrier_open(struct share_barrier *barrier, const int fds[SHARE_BARRIER_FDS])
 {
     uint64_t size_bytes = 0;
@@ -56,8 +58,6 @@ int share_barrier_open(struct share_barrier *barrier, const int fds[SHARE_BARRIE
         errno = EPROTO;
         status = -1;
     }
-    if (status == 0)
-        status = share_doorbell_check(fds[1]);
     if (status == 0)
         status = barrier_map(barrier, fds[0]);
     fd_close(fds[0]);

@@ -12,7 +12,5 @@ uint8_t *share_map(int fd, uint64_t size_bytes, int protection);
 /* A file in memory, of ordinary pages, that will for ever have |*size_bytes|. Huge pages could lack
  * when they are read. 0, or -1. */
 int share_file_check(int fd, uint64_t *size_bytes);
-/* An eventfd has no type of file and takes eight bytes; 0 adds nothing to it. 0, or -1. */
-int share_doorbell_check(int fd);
 
 #endif

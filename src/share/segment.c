@@ -385,7 +385,8 @@ int share_file_check(int fd, uint64_t *size_bytes)
     return 0;
 }
 
-int share_doorbell_check(int fd)
+/* Returns 0 if |fd| is an eventfd: it has no file type and accepts a write of eight bytes. */
+static int doorbell_check(int fd)
 {
     struct stat status;
     const uint64_t nothing = 0;
@@ -450,7 +451,7 @@ int share_peer_open(struct share_peer *peer, const int fds[SHARE_FDS], bool keep
     if (status == 0)
         status = inbox_open(peer, fds[1]);
     if (status == 0)
-        status = share_doorbell_check(fds[2]);
+        status = doorbell_check(fds[2]);
     const int error = errno;
     if (status == 0 && keep_doorbell) {
         peer->doorbell = fds[2];
