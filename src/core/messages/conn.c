@@ -240,6 +240,7 @@ void conn_opened(struct node *node, const struct event *event)
         conn->pid = event->pid;
         conn->is_far = event->is_far;
         conn->sent_ticket = 1;
+        list_init(&conn->group_calls);
     }
     if (conn && map_put(&node->conns, conn->id, conn) == 0)
         return;
@@ -267,7 +268,7 @@ static void conn_end(struct node *node, struct conn *conn)
     struct task *task = conn->task;
     waits_forget_conn(node, conn);
     commands_forget_conn(node, conn);
-    group_calls_forget_conn(node, conn);
+    group_calls_forget_conn(conn);
     share_end(node, conn);
     conn_destroy(node, conn);
     conns_queue_shrank(node);

@@ -49,6 +49,7 @@ struct conn {
     bool waits_for_queue;   /* not read because tasks of this host hold too much */
     bool is_paused;         /* as the shell was told last */
     bool pair_is_paused;    /* the same for what it publishes in shared memory */
+    struct list group_calls; /* core/replicated/group_call.h */
     struct map downloads;   /* by wait number: core/download.h */
     /* core/messages/share.h */
     uint32_t share_index;   /* 0 = it cannot share memory */

@@ -16,34 +16,85 @@ void groups_init(struct groups *groups)
     list_init(&groups->all);
 }
 
-/* ---- groups and seats ---- */
+/* ---- indexes ---- */
+
+struct membership {
+    struct list link; /* in groups.by_tid */
+    struct group *group;
+    int32_t instance;
+};
+
+static uint64_t hash_name(const char *name)
+{
+    return hash_bytes(HASH_BEGIN, name, strlen(name));
+}
 
 struct group *group_find(const struct groups *groups, const char *name)
 {
-    LIST_EACH(pos, following, &groups->all) {
-        if (strcmp(GROUP_OF(pos)->name, name) == 0)
-            return GROUP_OF(pos);
-    }
-    return NULL;
+    struct group *group = map_get(&groups->by_name_hash, hash_name(name));
+    while (group && strcmp(group->name, name) != 0)
+        group = group->same_hash;
+    return group;
 }
 
 struct group *group_by_id(const struct groups *groups, uint64_t id)
 {
-    LIST_EACH(pos, following, &groups->all) {
-        if (GROUP_OF(pos)->id == id)
-            return GROUP_OF(pos);
-    }
-    return NULL;
+    return map_get(&groups->by_id, id);
 }
 
 int32_t group_instance(const struct group *group, uint32_t tid)
 {
-    for (size_t i = 0; i < group->seat_count; i++) {
-        if (group->seats[i].tid == tid)
-            return (int32_t)i;
-    }
+    const struct membership *membership = map_get(&group->members, tid);
+    return membership ? membership->instance : -1;
+}
+
+static int index_group(struct groups *groups, struct group *group, uint64_t id, const char *name)
+{
+    const uint64_t hash = hash_name(name);
+    group->same_hash = map_get(&groups->by_name_hash, hash);
+    if (map_put(&groups->by_id, id, group) == 0 && map_put(&groups->by_name_hash, hash, group) == 0)
+        return 0;
+    map_remove(&groups->by_id, id);
     return -1;
 }
+
+static void unindex_group(struct groups *groups, const struct group *group)
+{
+    const uint64_t hash = hash_name(group->name);
+    struct group *first = map_remove(&groups->by_name_hash, hash), **at = &first;
+    while (*at != group)
+        at = &(*at)->same_hash;
+    *at = group->same_hash;
+    if (first) /* the removal made room for it */
+        CHECK(map_put(&groups->by_name_hash, hash, first) == 0);
+    map_remove(&groups->by_id, group->id);
+}
+
+static int index_member(struct groups *groups, struct group *group, uint32_t tid, size_t instance)
+{
+    struct membership *membership = map_make(&group->members, tid, sizeof(*membership));
+    struct list *of_task = membership ? map_make(&groups->by_tid, tid, sizeof(*of_task)) : NULL;
+    if (!of_task) {
+        mem_free(map_remove(&group->members, tid));
+        return -1;
+    }
+    if (!of_task->next)
+        list_init(of_task);
+    *membership = (struct membership){.group = group, .instance = (int32_t)instance};
+    list_push_back(of_task, &membership->link);
+    return 0;
+}
+
+static void unindex_member(struct groups *groups, struct group *group, uint32_t tid)
+{
+    struct membership *membership = map_remove(&group->members, tid);
+    list_remove(&membership->link);
+    mem_free(membership);
+    if (list_is_empty(map_get(&groups->by_tid, tid)))
+        mem_free(map_remove(&groups->by_tid, tid));
+}
+
+/* ---- groups and seats ---- */
 
 static uint64_t bytes_of(const char *name, size_t seat_count)
 {
@@ -54,13 +105,14 @@ static struct group *group_create(struct groups *groups, uint64_t id, const char
 {
     struct group *group = mem_calloc(1, sizeof(*group));
     char *copy = mem_strdup(name);
-    if (!group || !copy) {
+    if (!group || !copy || index_group(groups, group, id, name) < 0) {
         mem_free(group);
         mem_free(copy);
         return NULL;
     }
     group->id = id;
     group->name = copy;
+    group->revision = ++groups->last_revision;
     list_push_back(&groups->all, &group->link);
     groups->bytes += bytes_of(name, 0);
     return group;
@@ -70,6 +122,8 @@ static void group_destroy(struct groups *groups, struct group *group)
 {
     groups->bytes -= bytes_of(group->name, group->seat_count);
     list_remove(&group->link);
+    unindex_group(groups, group);
+    map_free_values(&group->members);
     mem_free(group->seats);
     mem_free(group->name);
     mem_free(group);
@@ -79,13 +133,17 @@ void groups_fini(struct groups *groups)
 {
     LIST_EACH(pos, following, &groups->all)
         group_destroy(groups, GROUP_OF(pos));
+    map_fini(&groups->by_id);
+    map_fini(&groups->by_name_hash);
+    map_free_values(&groups->by_tid);
     CHECK(groups->bytes == 0);
 }
 
 static int add_seat(struct groups *groups, struct group *group, const struct group_seat *seat)
 {
     if (mem_grow((void **)&group->seats, &group->seat_capacity, group->seat_count + 1,
-                 sizeof(*group->seats)) < 0)
+                 sizeof(*group->seats)) < 0 ||
+        (seat->tid && index_member(groups, group, seat->tid, group->seat_count) < 0))
         return -1;
     group->seats[group->seat_count++] = *seat;
     group->changes++;
@@ -112,12 +170,16 @@ static int32_t refusal(const struct groups *groups, const struct group *group, u
 }
 
 /* Skips one call number, because a call of the seat's previous member may still be in flight. */
-static void sit_down(struct group *group, struct group_seat *seat, uint32_t tid)
+static int reuse_seat(struct groups *groups, struct group *group, size_t instance, uint32_t tid)
 {
+    struct group_seat *seat = &group->seats[instance];
+    if (index_member(groups, group, tid, instance) < 0)
+        return -1;
     group->size++;
     group->changes++;
     group->lost -= seat->was_lost;
     *seat = (struct group_seat){.tid = tid, .number = seat->number + 1};
+    return 0;
 }
 
 int groups_join(struct groups *groups, uint32_t tid, const char *name, int32_t *instance)
@@ -130,18 +192,20 @@ int groups_join(struct groups *groups, uint32_t tid, const char *name, int32_t *
         group = group_create(groups, ++groups->last_id, name);
     if (!group)
         return -1;
-    *instance = group_instance(group, 0);
-    if (*instance >= 0) {
-        sit_down(group, &group->seats[*instance], tid);
-        return 0;
-    }
-    *instance = (int32_t)group->seat_count;
+    while (group->first_free < group->seat_count && group->seats[group->first_free].tid)
+        group->first_free++;
+    *instance = (int32_t)group->first_free;
+    if (group->first_free < group->seat_count)
+        return reuse_seat(groups, group, group->first_free, tid);
     return add_seat(groups, group, &(struct group_seat){.tid = tid});
 }
 
-static void stand_up(struct groups *groups, struct group *group, int32_t instance, bool is_lost)
+static void free_seat(struct groups *groups, struct group *group, int32_t instance, bool is_lost)
 {
     struct group_seat *seat = &group->seats[instance];
+    unindex_member(groups, group, seat->tid);
+    group->first_free = MIN_OF(group->first_free, (size_t)instance);
+    group->revision = ++groups->last_revision;
     seat->tid = 0;
     seat->was_lost = is_lost;
     group->size--;
@@ -161,16 +225,15 @@ int32_t groups_leave(struct groups *groups, uint32_t tid, const char *name)
     const int32_t instance = group_instance(group, tid);
     if (instance < 0)
         return STATUS_NOT_IN_GROUP;
-    stand_up(groups, group, instance, false);
+    free_seat(groups, group, instance, false);
     return STATUS_OK;
 }
 
 void groups_task_ended(struct groups *groups, uint32_t tid, bool is_lost)
 {
-    LIST_EACH(pos, following, &groups->all) {
-        const int32_t instance = group_instance(GROUP_OF(pos), tid);
-        if (instance >= 0)
-            stand_up(groups, GROUP_OF(pos), instance, is_lost);
+    for (const struct list *of_task; (of_task = map_get(&groups->by_tid, tid));) {
+        const struct membership *first = LIST_ENTRY(of_task->next, struct membership, link);
+        free_seat(groups, first->group, first->instance, is_lost);
     }
 }
 
@@ -182,7 +245,7 @@ void groups_host_gone(struct groups *groups, uint32_t number)
             const uint32_t tid = group->seats[i].tid;
             left -= tid != 0;
             if (tid && tid_host_number(tid) == number)
-                stand_up(groups, group, (int32_t)i, true);
+                free_seat(groups, group, (int32_t)i, true);
         }
     }
 }
@@ -192,7 +255,10 @@ void groups_host_gone(struct groups *groups, uint32_t number)
 void groups_pass(struct groups *groups, const struct wire_cmd_group_pass *pass)
 {
     struct group *group = group_by_id(groups, pass->group);
-    for (size_t i = 0; group && i < pass->calls.count; i++) {
+    if (!group)
+        return;
+    group->revision = ++groups->last_revision;
+    for (size_t i = 0; i < pass->calls.count; i++) {
         const struct wire_group_call *call = &pass->calls.items[i];
         struct group_seat *seat = call->seat < group->seat_count ? &group->seats[call->seat] : NULL;
         if (!seat || !seat->tid || seat->number + 1 != call->number)
@@ -200,7 +266,7 @@ void groups_pass(struct groups *groups, const struct wire_cmd_group_pass *pass)
         seat->number = call->number;
         seat->status = pass->status;
     }
-    if (group && pass->freezes && group->state == GROUP_OPEN)
+    if (pass->freezes && group->state == GROUP_OPEN)
         group->state = GROUP_FROZEN;
 }
 
@@ -222,10 +288,7 @@ static int save_group(const struct group *group, struct arena *arena, struct wir
 
 int groups_save(const struct groups *groups, struct arena *arena, struct wire_cmd_state *state)
 {
-    size_t count = 0;
-    LIST_EACH(pos, following, &groups->all)
-        count++;
-    struct wire_group *records = arena_calloc(arena, count, sizeof(*records));
+    struct wire_group *records = arena_calloc(arena, groups->by_id.count, sizeof(*records));
     if (!records)
         return -1;
     state->last_group = groups->last_id;
@@ -239,6 +302,8 @@ int groups_save(const struct groups *groups, struct arena *arena, struct wire_cm
 
 static int restore_group(struct groups *groups, const struct wire_group *record)
 {
+    if (record->id > groups->last_id || group_by_id(groups, record->id))
+        return -1;
     struct group *group = group_create(groups, record->id, record->name);
     if (!group)
         return -1;
@@ -246,7 +311,8 @@ static int restore_group(struct groups *groups, const struct wire_group *record)
     for (size_t i = 0; i < record->seats.count; i++) {
         const struct wire_group_seat *from = &record->seats.items[i];
         const struct group_seat seat = {from->tid, from->was_lost != 0, from->number, from->status};
-        if ((seat.tid && seat.was_lost) || add_seat(groups, group, &seat) < 0)
+        if ((seat.tid && seat.was_lost) || group_instance(group, seat.tid) >= 0 ||
+            add_seat(groups, group, &seat) < 0)
             return -1;
     }
     return group->size && record->state <= GROUP_BROKEN ? 0 : -1;

@@ -16,6 +16,7 @@
 #define CORE_REPLICATED_GROUP_H
 
 #include "base/list.h"
+#include "base/map.h"
 #include "wire/msgs.h"
 
 #include <stdbool.h>
@@ -50,12 +51,23 @@ struct group {
     size_t seat_capacity;
     size_t size; /* members */
     size_t lost; /* seats with was_lost */
-    uint32_t changes; /* counts joins and leaves; not replicated */
+    /* The rest is not replicated. */
+    uint32_t changes; /* counts joins and leaves */
+    /* Changes with each event that can close an open call: a leave, a result, a snapshot. Holders
+     * of calls check them again only then. Never 0. */
+    uint64_t revision;
+    size_t first_free;       /* all seats below it are taken */
+    struct map members;      /* by tid */
+    struct group *same_hash; /* the next group whose name has the same hash */
 };
 
 struct groups {
     struct list all;
+    struct map by_id;
+    struct map by_name_hash;
+    struct map by_tid; /* a struct list of the task's memberships */
     uint64_t last_id;
+    uint64_t last_revision;
     uint64_t bytes; /* charged against GROUPS_BYTES_MAX */
 };
 
@@ -64,6 +76,7 @@ struct groups {
 void groups_init(struct groups *groups);
 void groups_fini(struct groups *groups);
 
+/* These three take constant time. */
 struct group *group_find(const struct groups *groups, const char *name);
 struct group *group_by_id(const struct groups *groups, uint64_t id);
 /* The instance, or -1. */

@@ -9,6 +9,8 @@
 
 struct call {
     struct list link;      /* in local_arrivals.calls or .passed, oldest first */
+    struct list of_conn;   /* in conn.group_calls, oldest first */
+    struct local_arrivals *arrivals;
     struct conn *conn;
     uint32_t wait;
     uint32_t tid;
@@ -20,6 +22,8 @@ struct call {
     uint32_t generation;         /* awaited in shared memory; 0 = the task awaits a message */
     int32_t status;        /* the result, once decided */
     bool is_sent;          /* to the current master */
+    bool is_visited;       /* by send_calls(); the other calls are at the end of the list */
+    bool is_passed;        /* in local_arrivals.passed */
 };
 
 struct local_arrivals {
@@ -28,12 +32,19 @@ struct local_arrivals {
     bool has_changed;
     bool is_overdue;     /* GROUP_BATCH_NS is over: send calls at once */
     struct list calls;
+    /* A summary of |calls|, so that a new call costs no walk over the earlier ones. */
+    uint64_t revision;      /* of the group at the last answer_calls(); 0 forces the next */
+    size_t numbered;        /* calls that have a number */
+    bool is_mixed;          /* they differ in kind or count */
+    size_t local_members;   /* 0 = not counted */
+    uint32_t local_changes; /* group.changes when they were counted */
     /* Decided calls from the shared-memory barrier. A task asks for its result if the barrier
      * closed before the daemon could release it. */
     struct list passed;
 };
 
 #define CALL_OF(pos) LIST_ENTRY(pos, struct call, link)
+#define CALL_OF_CONN(pos) LIST_ENTRY(pos, struct call, of_conn)
 #define ARRIVALS_OF(pos) LIST_ENTRY(pos, struct local_arrivals, link)
 
 void group_calls_init(struct group_calls *calls)
@@ -47,6 +58,7 @@ void group_calls_init(struct group_calls *calls)
 static void call_destroy(struct call *call)
 {
     list_remove(&call->link);
+    list_remove(&call->of_conn);
     mem_free(call);
 }
 
@@ -58,27 +70,29 @@ static void arrivals_destroy_if_empty(struct local_arrivals *arrivals)
     mem_free(arrivals);
 }
 
-/* Drops the calls of |conn|, or all calls if it is NULL. */
-static void drop_calls(struct list *calls, const struct conn *conn)
+static void drop_calls(struct list *calls)
 {
-    LIST_EACH(pos, following, calls) {
-        if (!conn || CALL_OF(pos)->conn == conn)
-            call_destroy(CALL_OF(pos));
-    }
+    LIST_EACH(pos, following, calls)
+        call_destroy(CALL_OF(pos));
 }
 
-void group_calls_forget_conn(struct node *node, const struct conn *conn)
+void group_calls_forget_conn(struct conn *conn)
 {
-    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
-        drop_calls(&ARRIVALS_OF(pos)->calls, conn);
-        drop_calls(&ARRIVALS_OF(pos)->passed, conn);
-        arrivals_destroy_if_empty(ARRIVALS_OF(pos));
+    LIST_EACH(pos, following, &conn->group_calls) {
+        struct local_arrivals *arrivals = CALL_OF_CONN(pos)->arrivals;
+        arrivals->revision = 0;
+        call_destroy(CALL_OF_CONN(pos));
+        arrivals_destroy_if_empty(arrivals);
     }
 }
 
 void group_calls_fini(struct node *node)
 {
-    group_calls_forget_conn(node, NULL);
+    LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
+        drop_calls(&ARRIVALS_OF(pos)->calls);
+        drop_calls(&ARRIVALS_OF(pos)->passed);
+        arrivals_destroy_if_empty(ARRIVALS_OF(pos));
+    }
     pending_barriers_fini(&node->group_calls.pending_barriers);
     timer_stop(node, &node->group_calls.timer);
 }
@@ -132,6 +146,31 @@ static int32_t check_request(const struct group *group, uint32_t tid,
     return request->count == -1 || request->count > 0 ? 0 : STATUS_MISMATCH;
 }
 
+/* The oldest open call of the task |tid| on |conn|, or NULL. */
+static const struct call *oldest_call(const struct local_arrivals *arrivals,
+                                      const struct conn *conn, uint32_t tid)
+{
+    LIST_EACH(pos, following, &conn->group_calls) {
+        const struct call *call = CALL_OF_CONN(pos);
+        if (call->arrivals == arrivals && call->tid == tid && !call->is_passed)
+            return call;
+    }
+    return NULL;
+}
+
+/* Adds an open call to the summary. Only a member's oldest call gets a number, so a task with
+ * several threads counts once. */
+static void count_call(struct call *call, const struct group *group)
+{
+    struct local_arrivals *arrivals = call->arrivals;
+    const struct call *first = CALL_OF(arrivals->calls.next);
+    if (!call->name.number && oldest_call(arrivals, call->conn, call->tid) == call)
+        call->name.number = group->seats[call->name.seat].number + 1;
+    call->is_visited = false;
+    arrivals->numbered += call->name.number != 0;
+    arrivals->is_mixed |= call->kind != first->kind || call->count != first->count;
+}
+
 static int call_add(struct node *node, struct conn *conn, const struct group *group,
                     const struct wire_tm_barrier *request)
 {
@@ -142,6 +181,7 @@ static int call_add(struct node *node, struct conn *conn, const struct group *gr
             arrivals_destroy_if_empty(arrivals);
         return -1;
     }
+    call->arrivals = arrivals;
     call->conn = conn;
     call->wait = request->wait;
     call->tid = conn->task->tid;
@@ -152,16 +192,19 @@ static int call_add(struct node *node, struct conn *conn, const struct group *gr
     call->generation = request->generation;
     call->name.seat = (uint32_t)group_instance(group, call->tid);
     list_push_back(&arrivals->calls, &call->link);
+    list_push_back(&conn->group_calls, &call->of_conn);
+    count_call(call, group);
     mark_changed(node, arrivals);
     return 0;
 }
 
 /* The call that TM_ALL_HERE made on behalf of |conn|, or NULL. */
-static struct call *find_call(const struct list *calls, const struct conn *conn)
+static struct call *find_call(const struct conn *conn, uint64_t group, bool is_passed)
 {
-    LIST_EACH(pos, following, calls) {
-        if (CALL_OF(pos)->conn == conn && CALL_OF(pos)->generation)
-            return CALL_OF(pos);
+    LIST_EACH(pos, following, &conn->group_calls) {
+        struct call *call = CALL_OF_CONN(pos);
+        if (call->arrivals->group == group && call->generation && call->is_passed == is_passed)
+            return call;
     }
     return NULL;
 }
@@ -171,23 +214,20 @@ static struct call *find_call(const struct list *calls, const struct conn *conn)
 static bool resume_counted_call(struct node *node, const struct conn *conn, uint64_t group,
                                 const struct wire_tm_barrier *request)
 {
-    struct local_arrivals *arrivals = arrivals_of(node, group);
-    struct call *open = arrivals ? find_call(&arrivals->calls, conn) : NULL;
-    struct call *passed = arrivals ? find_call(&arrivals->passed, conn) : NULL;
-    bool is_answered = false;
+    struct call *open = find_call(conn, group, false), *passed = find_call(conn, group, true);
     if (open && open->generation == request->generation) {
         open->wait = request->wait;
         open->generation = 0;
         return true;
     }
-    if (passed) {
-        is_answered = passed->generation == request->generation;
-        if (is_answered)
-            node_answer_done(node, passed->conn, request->wait, passed->status);
-        call_destroy(passed);
-    }
-    if (arrivals)
-        arrivals_destroy_if_empty(arrivals);
+    if (!passed)
+        return false;
+    struct local_arrivals *arrivals = passed->arrivals;
+    const bool is_answered = passed->generation == request->generation;
+    if (is_answered)
+        node_answer_done(node, passed->conn, request->wait, passed->status);
+    call_destroy(passed);
+    arrivals_destroy_if_empty(arrivals);
     return is_answered;
 }
 
@@ -222,7 +262,7 @@ void all_here_request(struct node *node, struct conn *conn, const struct message
         group_instance(group, conn->task->tid) < 0)
         return; /* a duplicate, or the barrier is closed */
     shm_barrier->generation = all->generation;
-    drop_calls(&arrivals->passed, NULL); /* all have passed the previous generation */
+    drop_calls(&arrivals->passed); /* all have passed the previous generation */
     for (size_t i = 0; i < group->seat_count; i++) {
         const uint32_t tid = group->seats[i].tid;
         const struct task *task = node_is_own_tid(node, tid) ? task_find(&node->tasks, tid) : NULL;
@@ -263,19 +303,6 @@ static bool is_answered(const struct call *call, const struct group *group, int3
     return group->state == GROUP_BROKEN;
 }
 
-/* Only a member's oldest call gets a number, so a task with several threads counts once. */
-static void assign_number(const struct local_arrivals *arrivals, struct call *call,
-                          const struct group *group)
-{
-    LIST_EACH(pos, following, &arrivals->calls) {
-        if (CALL_OF(pos)->tid != call->tid)
-            continue;
-        if (CALL_OF(pos) == call)
-            call->name.number = group->seats[call->name.seat].number + 1;
-        return;
-    }
-}
-
 /* A successful freeze is answered with the final list of members. */
 static void answer(struct node *node, const struct call *call, const struct group *group,
                    int32_t status)
@@ -313,13 +340,15 @@ static void answer_calls(struct node *node, struct local_arrivals *arrivals,
                          const struct group *group)
 {
     bool is_of_shm_barrier = false;
+    arrivals->revision = group ? group->revision : 0;
+    arrivals->numbered = arrivals->local_members = 0;
+    arrivals->is_mixed = false;
     LIST_EACH(pos, following, &arrivals->calls) {
         struct call *call = CALL_OF(pos);
         if (!is_answered(call, group, &call->status)) {
-            if (!call->name.number)
-                assign_number(arrivals, call, group);
+            count_call(call, group);
         } else if (call->generation) {
-            is_of_shm_barrier = true;
+            is_of_shm_barrier = call->is_passed = true;
             list_remove(&call->link);
             list_push_back(&arrivals->passed, &call->link);
         } else {
@@ -332,21 +361,21 @@ static void answer_calls(struct node *node, struct local_arrivals *arrivals,
 }
 
 /* True if the barrier needs local members that have not called yet. */
-static bool expects_local_members(const struct node *node, const struct local_arrivals *arrivals,
+static bool expects_local_members(const struct node *node, struct local_arrivals *arrivals,
                                   const struct group *group)
 {
-    const enum group_call_kind kind = CALL_OF(arrivals->calls.next)->kind;
-    size_t missing = 0;
-    if (arrivals->is_overdue)
+    if (arrivals->is_overdue || arrivals->is_mixed ||
+        CALL_OF(arrivals->calls.next)->count != group->size)
         return false;
-    for (size_t i = 0; i < group->seat_count; i++)
-        missing += group->seats[i].tid && node_is_own_tid(node, group->seats[i].tid);
-    LIST_EACH(pos, following, &arrivals->calls) {
-        if (CALL_OF(pos)->count != group->size || CALL_OF(pos)->kind != kind)
-            return false;
-        missing -= CALL_OF(pos)->name.number != 0;
+    if (!arrivals->local_members || arrivals->local_changes != group->changes) {
+        arrivals->local_members = 0;
+        arrivals->local_changes = group->changes;
+        for (size_t i = 0; i < group->seat_count; i++) {
+            const uint32_t tid = group->seats[i].tid;
+            arrivals->local_members += tid && node_is_own_tid(node, tid);
+        }
     }
-    return missing > 0;
+    return arrivals->numbered < arrivals->local_members;
 }
 
 static void send_to_master(struct node *node, const struct message *message)
@@ -363,7 +392,8 @@ static void send_calls(struct node *node, struct local_arrivals *arrivals)
     struct message message = {.type = DM_BARRIER};
     struct wire_dm_barrier *batch = &message.dm_barrier;
     size_t count = 0;
-    LIST_EACH(pos, following, &arrivals->calls)
+    struct list *pos = &arrivals->calls;
+    for (; pos->prev != &arrivals->calls && !CALL_OF(pos->prev)->is_visited; pos = pos->prev)
         count++;
     struct wire_group_call *names = arena_calloc(&node->scratch, count, sizeof(*names));
     if (!names) {
@@ -372,8 +402,9 @@ static void send_calls(struct node *node, struct local_arrivals *arrivals)
     }
     batch->group = arrivals->group;
     batch->calls.items = names;
-    LIST_EACH(pos, following, &arrivals->calls) {
+    for (; pos != &arrivals->calls; pos = pos->next) {
         struct call *call = CALL_OF(pos);
+        call->is_visited = true;
         if (call->is_sent || !call->name.number)
             continue;
         if (batch->calls.count && (batch->count != call->count || batch->kind != call->kind)) {
@@ -393,7 +424,8 @@ static void send_calls(struct node *node, struct local_arrivals *arrivals)
 static void arrivals_run(struct node *node, struct local_arrivals *arrivals)
 {
     const struct group *group = group_by_id(&node->groups, arrivals->group);
-    answer_calls(node, arrivals, group);
+    if (!group || group->revision != arrivals->revision)
+        answer_calls(node, arrivals, group);
     if (list_is_empty(&arrivals->calls))
         return;
     if (!expects_local_members(node, arrivals, group)) {
@@ -423,6 +455,7 @@ bool group_calls_run(struct node *node)
 }
 
 struct passing {
+    struct node *node;
     const struct local_arrivals *arrivals;
     const struct group *group;
 };
@@ -431,16 +464,13 @@ struct passing {
 static struct conn *passing_conn(void *context, uint32_t tid)
 {
     const struct passing *passing = context;
-    LIST_EACH(pos, following, &passing->arrivals->calls) {
-        const struct call *call = CALL_OF(pos);
-        int32_t status;
-        if (call->tid == tid && call->name.number && call->kind == GROUP_CALL_BARRIER)
-            return call->could_meet && !call->generation &&
-                           is_answered(call, passing->group, &status) && status == 0
-                       ? call->conn
-                       : NULL;
-    }
-    return NULL;
+    const struct task *task = task_find(&passing->node->tasks, tid);
+    const struct call *call =
+        task && task->conn ? oldest_call(passing->arrivals, task->conn, tid) : NULL;
+    int32_t status;
+    if (!call || call->kind != GROUP_CALL_BARRIER || !call->could_meet || call->generation)
+        return NULL;
+    return is_answered(call, passing->group, &status) && status == 0 ? call->conn : NULL;
 }
 
 void group_calls_passed(struct node *node, const struct wire_cmd_group_pass *pass)
@@ -448,7 +478,7 @@ void group_calls_passed(struct node *node, const struct wire_cmd_group_pass *pas
     const struct group *group = group_by_id(&node->groups, pass->group);
     LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
         struct local_arrivals *arrivals = ARRIVALS_OF(pos);
-        struct passing passing = {arrivals, group};
+        struct passing passing = {node, arrivals, group};
         if (arrivals->group != pass->group)
             continue;
         if (group)
@@ -471,7 +501,7 @@ void group_calls_again(struct node *node)
 {
     LIST_EACH(pos, following, &node->group_calls.local_arrivals) {
         LIST_EACH(at, next, &ARRIVALS_OF(pos)->calls)
-            CALL_OF(at)->is_sent = false;
+            CALL_OF(at)->is_sent = CALL_OF(at)->is_visited = false;
         mark_changed(node, ARRIVALS_OF(pos));
     }
 }

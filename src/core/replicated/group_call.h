@@ -55,7 +55,7 @@ void group_calls_changed(struct node *node);
 /* Resends all open calls. Call when the master changes or the link to it returns. */
 void group_calls_again(struct node *node);
 /* Drops the calls of |conn|, which is closing. */
-void group_calls_forget_conn(struct node *node, const struct conn *conn);
+void group_calls_forget_conn(struct conn *conn);
 /* Answers decided calls and sends new ones; call in every step. Returns true if this daemon is the
  * master and pending_barriers_run() has work. */
 bool group_calls_run(struct node *node);

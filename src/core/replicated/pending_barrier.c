@@ -28,6 +28,7 @@ const struct pending_barrier *pending_barrier_find(const struct list *pending_ba
 static void destroy(struct pending_barrier *pending)
 {
     list_remove(&pending->link);
+    map_fini(&pending->known);
     mem_free(pending->calls);
     mem_free(pending);
 }
@@ -72,10 +73,8 @@ static bool is_known(const struct list *pending_barriers, uint64_t group,
 {
     LIST_EACH(pos, following, pending_barriers) {
         const struct pending_barrier *pending = PENDING_OF(pos);
-        for (size_t i = 0; pending->group == group && i < pending->call_count; i++) {
-            if (pending->calls[i].seat == call->seat && pending->calls[i].number == call->number)
-                return true;
-        }
+        if (pending->group == group && map_get2(&pending->known, call->seat, call->number))
+            return true;
     }
     return false;
 }
@@ -92,7 +91,8 @@ static int arrive(struct list *pending_barriers, const struct wire_dm_barrier *a
     if (!pending)
         return -1;
     if (mem_grow((void **)&pending->calls, &pending->call_capacity, pending->call_count + 1,
-                 sizeof(*pending->calls)) < 0) {
+                 sizeof(*pending->calls)) < 0 ||
+        map_put2(&pending->known, call->seat, call->number, pending) < 0) {
         if (pending->call_count == 0)
             destroy(pending);
         return -1;
@@ -123,11 +123,12 @@ int pending_barriers_arrive(struct list *pending_barriers, const struct group *g
 static void drop_closed_calls(struct pending_barrier *pending, const struct group *group)
 {
     size_t kept = 0;
-    for (size_t i = 0; group && i < pending->call_count; i++) {
+    for (size_t i = 0; i < pending->call_count; i++) {
         if (is_open(group, &pending->calls[i]))
             pending->calls[kept++] = pending->calls[i];
     }
     pending->call_count = kept;
+    pending->revision = group->revision;
 }
 
 static void review(struct pending_barrier *pending, const struct group *group, uint64_t now_ns)
@@ -149,7 +150,7 @@ void pending_barriers_review(struct list *pending_barriers, const struct groups 
         const struct group *group = group_by_id(groups, pending->group);
         if (group && group->state == GROUP_BROKEN)
             group = NULL; /* the callers' own daemons have answered them */
-        if (pending->state != PENDING_DECIDED)
+        if (group && pending->state != PENDING_DECIDED && pending->revision != group->revision)
             drop_closed_calls(pending, group);
         if (!group || pending->call_count == 0)
             destroy(pending);

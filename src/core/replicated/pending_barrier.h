@@ -16,7 +16,7 @@ enum group_call_kind { GROUP_CALL_BARRIER, GROUP_CALL_FREEZE, GROUP_CALL_KINDS }
 
 enum pending_state {
     PENDING_COUNTING,
-    /* status| answers all its calls; later calls start another barrier */
+    /* |status| answers all its calls; later calls start another barrier */
     PENDING_DECIDED,
     PENDING_PROPOSED     /* in the log, but not applied yet */
 };
@@ -33,6 +33,8 @@ struct pending_barrier {
     struct wire_group_call *calls;
     size_t call_count;
     size_t call_capacity;
+    struct map known;  /* the set of (seat, number) of all calls that it ever counted */
+    uint64_t revision; /* of the group, when the calls were last checked */
 };
 
 #define PENDING_OF(pos) LIST_ENTRY(pos, struct pending_barrier, link)
