@@ -43,7 +43,7 @@ void sim_perform_pool_allocate(struct sim_host *host, struct effect *effect)
 void sim_perform_pool_free(struct sim_host *host, struct effect *effect)
 {
     const void *count = map_remove(&host->allocations, effect->ticket);
-    CHECK(count);
+    CHECK(count || effect->flag);
     SIM_TELL(host->world, SIM_TRACE_HOST, host->name, "gives back %llu compute nodes",
              (unsigned long long)(uintptr_t)count);
 }

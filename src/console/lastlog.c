@@ -4,6 +4,7 @@
 
 #include "base/logtext.h"
 #include "base/str.h"
+#include "base/vmname.h"
 #include "console/out.h"
 
 #include <fcntl.h>
@@ -18,13 +19,14 @@ enum { PATH_BYTES = 4096, TEXT_BYTES_MAX = 256 * 1024 };
 static bool locate(const char *name, char path[PATH_BYTES])
 {
     struct stat status;
-    const char *tmp = getenv("PVM_TMP"), *vmid = getenv("PVM_VMID");
+    const char *tmp = getenv("PVM_TMP");
+    char machine[VM_NAME_BYTES];
+    vm_name(machine, getenv("PVM_VMID"), getenv);
     const size_t length = str_format(path, PATH_BYTES, "%s/pvm-%lu", tmp && *tmp ? tmp : "/tmp",
                                      (unsigned long)geteuid());
     if (lstat(path, &status) < 0 || status.st_uid != geteuid() || (status.st_mode & 077))
         return false;
-    str_format(path + length, PATH_BYTES - length, "/%s/%s", vmid && *vmid ? vmid : "default",
-               name);
+    str_format(path + length, PATH_BYTES - length, "/%s/%s", machine, name);
     return true;
 }
 

@@ -11,6 +11,7 @@
 #include "base/arena.h"
 #include "core/event.h"
 #include "core/hosts/hostspec.h"
+#include "pool/pool.h"
 
 enum effect_kind {
     EFFECT_PEER_ADD,     /* peer, self, addresses, public_key, psk, psk_epoch: allow a link */
@@ -61,9 +62,9 @@ enum effect_kind {
     EFFECT_CHILD_FIND,    /* ticket, child.file: search the path; EVENT_CHILD_FOUND */
     EFFECT_POOL_OPEN,     /* list the compute nodes; EVENT_POOL_OPENED */
     /* ticket, count, text = names of the nodes wanted ("" = any); flag = accept fewer;
-     * EVENT_POOL_ALLOCATED */
+     * may_queue = wait without a limit; child.file = the program, or NULL; EVENT_POOL_ALLOCATED */
     EFFECT_POOL_ALLOCATE,
-    EFFECT_POOL_FREE,     /* ticket: of the allocation */
+    EFFECT_POOL_FREE,     /* ticket: of the allocation; flag = it was not answered yet */
     /* ticket, text = topic, count = limit, pid: answer an inquiry that needs system calls
      * (core/inquiry.h); EVENT_LOOKED */
     EFFECT_LOOK,
@@ -93,6 +94,7 @@ struct child_start {
     const char *const *environment; /* NAME=value, NULL-terminated: added to the daemon's own */
     const char *compute_node;       /* NULL = this machine */
     uint64_t allocation;            /* ticket of the allocation that holds the compute node */
+    struct pool_place place;        /* for its part of the processors and GPUs */
     uint64_t proxy;                 /* ticket of the proxy it connects to; 0 = to the daemon */
     bool is_proxy;                  /* start a proxy; the shell supplies the program */
 };
@@ -127,6 +129,7 @@ struct effect {
     uint32_t pid;
     uint32_t psk_epoch;
     bool flag;
+    bool may_queue;
     const char *text;
     const char *text2;
     const char *text3;

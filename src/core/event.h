@@ -11,6 +11,7 @@
 #define CORE_EVENT_H
 
 #include "base/buf.h"
+#include "pool/pool.h"
 #include "wire/frame.h"
 #include "wire/msgs.h"
 
@@ -54,9 +55,11 @@ enum event_kind {
     EVENT_LOOKED,        /* ticket; text, or status and text */
     /* count of compute nodes, text = their names separated by blanks, or ""; or status and text */
     EVENT_POOL_OPENED,
-    EVENT_POOL_ALLOCATED, /* ticket, count; text = their names, "" = the ones asked for; or status
-                             and text */
+    EVENT_POOL_ALLOCATED, /* ticket, count; text = their names, "" = the ones asked for; capacities;
+                             or status and text */
     EVENT_POOL_LOST,     /* ticket, text = the dead node; "" = the whole allocation */
+    EVENT_POOL_QUEUED,   /* ticket, text = its place in the scheduler's queue, for the user */
+    EVENT_JOB_ENDED,     /* the Slurm job that this daemon runs in is over */
     EVENT_KINDS
 };
 
@@ -115,6 +118,7 @@ struct event {
     struct frame frame;
     struct origin origin;
     struct host_answer answer;
+    const struct pool_capacity *capacities; /* one for each node; may be NULL */
     const struct wire_address *addresses;
     size_t address_count;
 };

@@ -160,6 +160,7 @@ static const struct peer_rule {
     [DM_HOSTFILE] = {addfile_question, FROM_HOST},
     [DM_HOSTFILE_DONE] = {addfile_done, FROM_HOST},
     [DM_REASON] = {reason_message, FROM_HOST},
+    [DM_SPAWN_CANCEL] = {mpp_cancel_message, FROM_HOST},
     [DM_INQUIRE] = {inquire_question, FROM_HOST},
     [DM_REPORT] = {report_answer, FROM_HOST},
 };
@@ -290,6 +291,8 @@ static void (*const handlers[EVENT_KINDS])(struct node *node, const struct event
     [EVENT_POOL_OPENED] = mpp_opened,
     [EVENT_POOL_ALLOCATED] = mpp_allocated,
     [EVENT_POOL_LOST] = mpp_lost,
+    [EVENT_POOL_QUEUED] = mpp_queued,
+    [EVENT_JOB_ENDED] = mpp_job_ended,
 };
 
 /* A step long after the deadline means that the daemon was not running in between. */

@@ -24,6 +24,7 @@ struct mpp_config {
     const struct pool_policy *policy; /* NULL = an ordinary host */
     uint32_t cubes_max;               /* 0 = the default of pool/pool.h; likewise partition_min */
     uint32_t partition_min;
+    uint32_t cpus, node_tasks; /* as in struct pool_config */
     const char *fabric; /* PVM_FABRIC of tasks on nodes; NULL = none */
 };
 

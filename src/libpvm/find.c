@@ -3,6 +3,7 @@
 #include "libpvm/find.h"
 
 #include "base/str.h"
+#include "base/vmname.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -55,14 +56,13 @@ void find_daemon(struct find *find)
             str_format(find->error, sizeof(find->error), "PVMSOCK is too long");
         return;
     }
-    const char *vmid = getenv("PVM_VMID");
-    char directory[FIND_PATH_BYTES], host[256];
+    char directory[FIND_PATH_BYTES], host[256], machine[VM_NAME_BYTES];
+    vm_name(machine, getenv("PVM_VMID"), getenv);
     const size_t length = str_format(directory, sizeof(directory), "%s/pvm-%lu", find_tmp(),
                                      (unsigned long)geteuid());
     if (check_directory(directory, find) < 0)
         return;
-    str_format(directory + length, sizeof(directory) - length, "/%s",
-               vmid && *vmid ? vmid : "default");
+    str_format(directory + length, sizeof(directory) - length, "/%s", machine);
     if (check_directory(directory, find) < 0)
         return;
     if (gethostname(host, sizeof(host)) == 0) {

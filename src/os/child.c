@@ -249,7 +249,8 @@ static int spawn_with_pipe(const struct children *children, const struct child_r
                                   .stdin_fd = request->input ? request->input : -1,
                                   .stdout_fd = write_fd,
                                   .stderr_fd = write_fd,
-                                  .new_session = children->needs_sessions,
+                                  .new_session = children->needs_sessions || request->dies_with_us,
+                                  .dies_with_us = request->dies_with_us,
                                   .exec_failure_is_exit = true};
         failure = spawn_process(&plan, pid);
         close(write_fd);

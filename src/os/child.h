@@ -38,6 +38,7 @@ struct child_request {
     const char *const *argv;        /* without the program's name; NULL-terminated */
     const char *const *environment; /* added to ours */
     int input;                      /* its stdin, above 2; 0 = /dev/null */
+    bool dies_with_us;              /* as in os/spawn.h; it also leads a session of its own */
 };
 
 enum child_result { CHILD_STARTED, CHILD_NO_FILE, CHILD_NO_RESOURCES };

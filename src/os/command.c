@@ -196,10 +196,7 @@ struct command *command_start(struct loop *loop, struct pid_watcher *watcher, ch
         command_destroy(command);
         return NULL;
     }
-    if (limit_ns) {
-        command->limit_at_ns = clock_now_ns() + limit_ns;
-        loop_timer_set(command->limit, command->limit_at_ns);
-    }
+    command_set_limit(command, limit_ns);
     return command;
 }
 
@@ -208,9 +205,10 @@ pid_t command_pid(const struct command *command)
     return command->pid;
 }
 
-void command_no_limit(struct command *command)
+void command_set_limit(struct command *command, uint64_t limit_ns)
 {
-    command->limit_at_ns = UINT64_MAX;
+    command->limit_at_ns = limit_ns ? clock_now_ns() + limit_ns : UINT64_MAX;
+    loop_timer_set(command->limit, command->limit_at_ns);
 }
 
 void command_kill(struct command *command)

@@ -33,8 +33,8 @@ struct command *command_start(struct loop *loop, struct pid_watcher *watcher, ch
                               char *const *environment, int input, uint64_t limit_ns,
                               const struct command_handler *handler, int *failure);
 pid_t command_pid(const struct command *command);
-/* Removes the time limit. */
-void command_no_limit(struct command *command);
+/* Replaces the time limit by |limit_ns| from now; 0 = none. */
+void command_set_limit(struct command *command, uint64_t limit_ns);
 /* Kills the command; |ended| is still called. */
 void command_kill(struct command *command);
 /* Kills and frees the command without calling |ended| or reaping it. Accepts NULL. */

@@ -3,6 +3,7 @@
 #include "os/dir.h"
 
 #include "base/str.h"
+#include "base/vmname.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -26,7 +27,8 @@ enum {
 bool dir_vmid_is_sane(const char *vmid)
 {
     size_t length = strlen(vmid);
-    if (length == 0 || length > DIR_VMID_BYTES_MAX || vmid[0] == '.')
+    if (length == 0 || length >= VM_NAME_BYTES || vm_name_base_length(vmid) > DIR_VMID_BYTES_MAX ||
+        vmid[0] == '.')
         return false;
     static const char allowed[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
@@ -420,9 +422,50 @@ bool dir_find_living(const struct host_dir *dir, char sock_path[DIR_PATH_BYTES_M
                                          host) + 1 < DIR_PATH_BYTES_MAX;
 }
 
+/* Sets |outer| to the virtual machine without the job, and |target| to the way from there to us.
+ * Returns false outside of a job. */
+static bool locate_outer(const struct host_dir *dir, struct host_dir *outer,
+                         char target[DIR_PATH_BYTES_MAX])
+{
+    const size_t length = vm_name_base_length(dir->vm_path);
+    *outer = *dir;
+    outer->vm_path[length] = '\0';
+    str_format(target, DIR_PATH_BYTES_MAX, "..%s", dir->path + strlen(dir->user_path));
+    return dir->vm_path[length];
+}
+
+void dir_link_job(const struct host_dir *dir, bool take_over)
+{
+    struct host_dir outer;
+    char target[DIR_PATH_BYTES_MAX], host[512], error[DIR_ERROR_BYTES];
+    if (!locate_outer(dir, &outer, target) || ensure_private(outer.vm_path, error) < 0)
+        return;
+    const int fd = vm_lock(&outer);
+    if (fd < 0)
+        return;
+    here_get(&outer, host, sizeof(host)); /* "" for the link of another job */
+    if ((take_over && !host[0]) || !host_is_alive(outer.vm_path, "here"))
+        here_set(&outer, target);
+    close(fd);
+}
+
+static void unlink_job(const struct host_dir *dir)
+{
+    struct host_dir outer;
+    char target[DIR_PATH_BYTES_MAX], here[DIR_PATH_BYTES_MAX];
+    const int fd = locate_outer(dir, &outer, target) ? vm_lock(&outer) : -1;
+    if (fd < 0)
+        return;
+    if (!host_is_alive(outer.vm_path, "here") && join(here, outer.vm_path, "here") == 0)
+        unlink(here);
+    rmdir(outer.vm_path);
+    close(fd);
+}
+
 static void here_release(const struct host_dir *dir)
 {
     char host[512];
+    unlink_job(dir);
     int fd = vm_lock(dir);
     if (fd < 0)
         return;

@@ -62,6 +62,10 @@ bool dir_find_living(const struct host_dir *dir, char sock_path[DIR_PATH_BYTES_M
  * then, because a user who starts a master expects to reach it. Returns 0, or -1 with errno: EBUSY
  * if another process, perhaps a stopped one, keeps <vmid> locked. */
 int dir_claim_here(const struct host_dir *dir, bool take_over);
+/* For the daemon of a Slurm job (base/vmname.h): points `here` of the name without the job at this
+ * host, for programs outside of the job and for libraries that know no jobs. It never displaces a
+ * living daemon of that name, and that of another job only with |take_over|. */
+void dir_link_job(const struct host_dir *dir, bool take_over);
 /* Removes the socket and, if `here` points to us, passes it to another live daemon. */
 void dir_abandon(const struct host_dir *dir);
 /* Does as dir_abandon(), and removes lock file, directory and, unless |keep_log|, the log file. The

@@ -104,7 +104,7 @@ static void job_line(void *context, enum command_stream stream, const char *line
     }
     if (!job->done && starters->handler.line(starters->handler.context, job->ticket, line)) {
         job_done(job);
-        command_no_limit(job->command);
+        command_set_limit(job->command, 0);
     } else {
         log_line(starters->log, LOG_LEVEL_INFO, "stdout@%s: %s", job->host, line);
     }

@@ -9,16 +9,17 @@
 
 static bool is_free(const struct pool_node *node)
 {
-    return node->state == POOL_NODE_HELD && !node->taken;
+    return node->state == POOL_NODE_HELD && !node->tasks;
 }
 
-static bool holds_nothing(const struct pool *pool)
+/* Asks for the nodes that were never granted or were lost, if that may help |count| tasks. */
+static enum pool_answer ask_for_rest(const struct pool *pool, uint32_t count,
+                                     struct pool_want *want)
 {
-    for (uint32_t i = 0; i < pool->count; i++) {
-        if (pool->nodes[i].allocation)
-            return false;
-    }
-    return true;
+    want->count = 0;
+    for (uint32_t i = 0; i < pool->count; i++)
+        want->count += pool->nodes[i].state == POOL_NODE_AWAY;
+    return want->count && count <= pool->count ? POOL_ASKS : POOL_FULL;
 }
 
 static void put(struct pool_place *places, uint32_t *placed, uint32_t node, uint32_t place)
@@ -34,8 +35,8 @@ static uint32_t free_group(const struct pool *pool)
     uint8_t taken = 0;
     uint32_t group = 0;
     for (uint32_t i = 0; i < pool->count; i++)
-        taken |= pool->nodes[i].taken;
-    while (group < POOL_PLACES_MAX && taken >> group & 1)
+        taken |= pool->nodes[i].taken[0];
+    while (group < POOL_TID_PLACES && taken >> group & 1)
         group++;
     return group;
 }
@@ -47,12 +48,10 @@ static enum pool_answer place_in_partition(const struct pool *pool, uint32_t cou
 {
     (void)may_ask;
     const uint32_t group = free_group(pool);
-    if (holds_nothing(pool)) {
-        want->count = pool->count;
-        return POOL_ASKS;
-    }
-    if (group == POOL_PLACES_MAX || count > pool_held(pool))
+    if (group == POOL_TID_PLACES)
         return POOL_FULL;
+    if (count > pool_held(pool))
+        return ask_for_rest(pool, count, want);
     for (uint32_t i = 0; i < pool->count && *placed < count; i++) {
         if (pool->nodes[i].state == POOL_NODE_HELD)
             put(places, placed, i, group);
@@ -165,10 +164,6 @@ static enum pool_answer place_in_default(const struct pool *pool, uint32_t count
 {
     (void)may_ask;
     uint32_t run = 0;
-    if (holds_nothing(pool)) {
-        want->count = pool->count;
-        return POOL_ASKS;
-    }
     for (uint32_t i = 0; i < pool->count; i++) {
         run = is_free(&pool->nodes[i]) ? run + 1 : 0;
         if (run < count)
@@ -177,29 +172,36 @@ static enum pool_answer place_in_default(const struct pool *pool, uint32_t count
             put(places, placed, i + 1 - count + *placed, 0);
         return POOL_PLACED;
     }
-    return POOL_FULL;
+    return ask_for_rest(pool, count, want);
 }
 
 /* ---- nodes ---- */
-
-static uint32_t count_tasks(const struct pool_node *node)
-{
-    uint32_t tasks = 0;
-    for (uint32_t place = 0; place < POOL_PLACES_MAX; place++)
-        tasks += node->taken >> place & 1;
-    return tasks;
-}
 
 /* Returns the node's first free place after skipping |skipped| free ones. */
 static uint32_t free_place(const struct pool_node *node, uint32_t skipped)
 {
     uint32_t place = 0;
-    while (node->taken >> place & 1 || skipped-- > 0)
+    while (node->taken[place / 8] >> place % 8 & 1 || skipped-- > 0)
         place++;
     return place;
 }
 
-/* Gives every node one task before any gets a second, and so on. */
+/* Gives every node one task before any gets a second, and so on: either within the nodes' slots, or
+ * beyond them. */
+static void deal(const struct pool *pool, bool is_beyond, uint32_t count, struct pool_place *places,
+                 uint32_t *placed)
+{
+    for (uint32_t load = 0, highest = 1; load < highest && *placed < count; load++) {
+        for (uint32_t i = 0; i < pool->count && *placed < count; i++) {
+            const struct pool_node *node = &pool->nodes[i];
+            highest = MAX_OF(highest, node->limit);
+            if (node->state == POOL_NODE_HELD && node->tasks <= load && load < node->limit &&
+                (load >= node->slots) == is_beyond)
+                put(places, placed, i, free_place(node, load - node->tasks));
+        }
+    }
+}
+
 static enum pool_answer place_on_nodes(const struct pool *pool, uint32_t count, bool may_ask,
                                        struct pool_place *places, uint32_t *placed,
                                        struct pool_want *want)
@@ -213,24 +215,22 @@ static enum pool_answer place_on_nodes(const struct pool *pool, uint32_t count, 
         want->count = count - free < away ? count - free : away;
         return POOL_ASKS;
     }
-    for (uint32_t load = 0; load < POOL_PLACES_MAX; load++) {
-        for (uint32_t i = 0; i < pool->count && *placed < count; i++) {
-            const struct pool_node *node = &pool->nodes[i];
-            const uint32_t tasks = count_tasks(node);
-            if (node->state == POOL_NODE_HELD && tasks <= load)
-                put(places, placed, i, free_place(node, load - tasks));
-        }
-    }
+    deal(pool, false, count, places, placed);
+    deal(pool, true, count, places, placed);
     return *placed ? POOL_PLACED : POOL_FULL;
 }
 
 /* ---- the table ---- */
 
 static const struct pool_policy policies[] = {
-    {"partition", true, POOL_KEEPS, true, place_in_partition},
-    {"cube", false, POOL_RETURNS_AT_ONCE, false, place_in_cube},
-    {"default", true, POOL_KEEPS, false, place_in_default},
-    {"nodes", false, POOL_RETURNS_IDLE, false, place_on_nodes},
+    {"partition", "a partition runs 8 spawns at a time, each with one task a node",
+     true, POOL_KEEPS, true, place_in_partition},
+    {"cube", "a spawn needs a free cube, and there are at most PVM_CUBES_MAX cubes",
+     false, POOL_RETURNS_AT_ONCE, false, place_in_cube},
+    {"default", "a spawn needs adjacent free nodes, one for each task",
+     true, POOL_KEEPS, false, place_in_default},
+    {"nodes", "a node takes one task a processor, or PVM_NODE_TASKS",
+     false, POOL_RETURNS_IDLE, false, place_on_nodes},
 };
 
 const struct pool_policy *pool_policy_find(const char *name)

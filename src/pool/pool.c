@@ -42,6 +42,19 @@ void pool_fini(struct pool *pool)
     *pool = (struct pool){0};
 }
 
+static void reserve(struct pool *pool, struct pool_place *places, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        places[i].together = pool->nodes[places[i].node].tasks == 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct pool_node *node = &pool->nodes[places[i].node];
+        node->taken[places[i].place / 8] |= (uint8_t)(1u << places[i].place % 8);
+        node->tasks++;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        places[i].together *= pool->nodes[places[i].node].tasks;
+}
+
 enum pool_answer pool_place(struct pool *pool, uint32_t count, bool may_ask,
                             struct pool_place *places, uint32_t *placed, struct pool_want *want)
 {
@@ -53,14 +66,34 @@ enum pool_answer pool_place(struct pool *pool, uint32_t count, bool may_ask,
         answer = POOL_FULL;
     if (answer != POOL_PLACED)
         return answer;
-    for (uint32_t i = 0; i < *placed; i++)
-        pool->nodes[places[i].node].taken |= (uint8_t)(1u << places[i].place);
+    reserve(pool, places, *placed);
     return POOL_PLACED;
+}
+
+bool pool_has_room(const struct pool *pool, uint32_t count, struct pool_place *places)
+{
+    struct pool_want want;
+    uint32_t placed = 0;
+    pool->config.policy->place(pool, count, false, places, &placed, &want);
+    return placed == count;
 }
 
 void pool_leave(struct pool *pool, struct pool_place place)
 {
-    pool->nodes[place.node].taken &= (uint8_t)~(1u << place.place);
+    pool->nodes[place.node].taken[place.place / 8] &= (uint8_t)~(1u << place.place % 8);
+    pool->nodes[place.node].tasks--;
+}
+
+/* Living tasks take at most half of a node's tids, so that a tid rests before it recurs. */
+void pool_set_capacity(struct pool *pool, uint32_t number, struct pool_capacity capacity)
+{
+    struct pool_node *node = &pool->nodes[number];
+    const uint32_t by_tids = POOL_TID_PLACES * MAX_OF(pool_rounds(pool) / 2, 1u);
+    const uint32_t by_user = pool->config.node_tasks;
+    const uint32_t slots = by_user ? by_user : capacity.tasks ? capacity.tasks : capacity.cpus;
+    const uint32_t limit = by_user ? by_user : MAX_OF(capacity.cpus, (uint32_t)POOL_TID_PLACES);
+    node->limit = MIN_OF(MAX_OF(limit, slots), MIN_OF(by_tids, (uint32_t)POOL_PLACES_MAX));
+    node->slots = MIN_OF(MAX_OF(slots, 1u), node->limit);
 }
 
 uint32_t pool_granted(struct pool *pool, const struct pool_want *want, uint64_t allocation,
@@ -73,6 +106,7 @@ uint32_t pool_granted(struct pool *pool, const struct pool_want *want, uint64_t 
         if (node->state != POOL_NODE_AWAY)
             continue;
         *node = (struct pool_node){.state = POOL_NODE_HELD, .allocation = allocation};
+        pool_set_capacity(pool, i, (struct pool_capacity){.cpus = pool->config.cpus});
         numbers[used++] = i;
     }
     return used;
@@ -81,7 +115,7 @@ uint32_t pool_granted(struct pool *pool, const struct pool_want *want, uint64_t 
 static bool is_idle(const struct pool *pool, uint64_t allocation)
 {
     for (uint32_t i = 0; i < pool->count; i++) {
-        if (pool->nodes[i].allocation == allocation && pool->nodes[i].taken)
+        if (pool->nodes[i].allocation == allocation && pool->nodes[i].tasks)
             return false;
     }
     return true;
@@ -92,6 +126,8 @@ uint64_t pool_idle(const struct pool *pool, uint64_t after)
     uint64_t next = 0;
     for (uint32_t i = 0; i < pool->count; i++) {
         const uint64_t allocation = pool->nodes[i].allocation;
+        if (i > 0 && allocation == pool->nodes[i - 1].allocation)
+            continue;
         if (allocation > after && (!next || allocation < next) && is_idle(pool, allocation))
             next = allocation;
     }
@@ -112,6 +148,24 @@ void pool_lost(struct pool *pool, uint32_t number)
         pool->nodes[number].state = POOL_NODE_LOST;
 }
 
+void pool_forget_lost(struct pool *pool)
+{
+    if (pool->config.policy->returns == POOL_RETURNS_AT_ONCE)
+        return;
+    for (uint32_t i = 0; i < pool->count; i++) {
+        if (pool->nodes[i].state == POOL_NODE_LOST && !pool->nodes[i].tasks)
+            pool->nodes[i] = (struct pool_node){.state = POOL_NODE_AWAY};
+    }
+}
+
+uint32_t pool_tasks(const struct pool *pool)
+{
+    uint32_t tasks = 0;
+    for (uint32_t i = 0; i < pool->count; i++)
+        tasks += pool->nodes[i].tasks;
+    return tasks;
+}
+
 uint32_t pool_held(const struct pool *pool)
 {
     uint32_t held = 0;
@@ -127,14 +181,14 @@ uint32_t pool_rounds(const struct pool *pool)
 
 uint32_t pool_address(const struct pool *pool, struct pool_place place, uint32_t round)
 {
-    return place.place << POOL_NODE_BITS | round % pool_rounds(pool) << pool->round_shift |
-           place.node;
+    return place.place % POOL_TID_PLACES << POOL_NODE_BITS |
+           round % pool_rounds(pool) << pool->round_shift | place.node;
 }
 
 struct pool_place pool_place_of(const struct pool *pool, uint32_t address)
 {
     return (struct pool_place){
         .node = address & ((UINT32_C(1) << pool->round_shift) - 1),
-        .place = address >> POOL_NODE_BITS & (POOL_PLACES_MAX - 1),
+        .place = address >> POOL_NODE_BITS & (POOL_TID_PLACES - 1),
     };
 }

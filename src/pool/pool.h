@@ -2,7 +2,7 @@
 /* The compute nodes of one host and the placement of tasks on them (docs/mpp.md).
  *
  * A pool has numbered nodes. A node is "away" until the scheduler grants it as part of an
- * allocation. A task occupies one of eight places on a node, so that node and place fit in its tid.
+ * allocation. A task occupies a place on a node. A node has one for each processor, at least eight.
  * A policy (policy.c) decides which nodes to request, where tasks go and when to return nodes.
  *
  * This layer is pure and never blocks. Its caller, the core, has nodes allocated and freed, with
@@ -17,7 +17,8 @@
 enum {
     POOL_NODE_BITS = 14,
     POOL_NODES_MAX = 1 << POOL_NODE_BITS,
-    POOL_PLACES_MAX = 8,     /* of one node: three bits */
+    POOL_TID_PLACES = 8,     /* a tid has three bits for the place */
+    POOL_PLACES_MAX = 1024,  /* of one node */
     POOL_CUBES_MAX = 10,     /* at a time, as in Intel's NX */
     POOL_PARTITION_MIN = 16, /* nodes, as on the CM-5 */
     POOL_ERROR_BYTES = 256
@@ -34,12 +35,21 @@ enum pool_node_state {
 struct pool_node {
     enum pool_node_state state;
     uint64_t allocation; /* 0 = away */
-    uint8_t taken;       /* a bit for each place in use */
+    uint32_t slots;      /* all nodes get this many tasks before any gets more */
+    uint32_t limit;      /* of its tasks */
+    uint32_t tasks;
+    uint8_t taken[POOL_PLACES_MAX / 8]; /* a bit for each place in use */
+};
+
+struct pool_capacity {
+    uint32_t cpus;
+    uint32_t tasks; /* that the scheduler plans for the node; 0 = one for each processor */
 };
 
 struct pool_place {
     uint32_t node;
     uint32_t place;
+    uint32_t together; /* tasks of this spawn on the node; 0 = the node has other tasks too */
 };
 
 /* A request to the scheduler: |count| nodes starting at |first|, which may be POOL_ANY. */
@@ -60,6 +70,7 @@ enum pool_return { POOL_KEEPS, POOL_RETURNS_IDLE, POOL_RETURNS_AT_ONCE };
 
 struct pool_policy {
     const char *name;
+    const char *rule;         /* explains a refusal to the user */
     bool takes_at_start;      /* allocates all nodes at the start */
     enum pool_return returns; /* when it frees an allocation without tasks */
     bool has_proxy;           /* each group talks to the daemon through a proxy */
@@ -72,6 +83,8 @@ struct pool_config {
     const struct pool_policy *policy;
     uint32_t cubes_max;     /* 0 = POOL_CUBES_MAX */
     uint32_t partition_min; /* 0 = POOL_PARTITION_MIN */
+    uint32_t cpus;          /* of a node, unless pool_set_capacity() is called */
+    uint32_t node_tasks;    /* the user's number of tasks for each node; 0 = by its processors */
 };
 
 struct pool {
@@ -94,6 +107,8 @@ void pool_fini(struct pool *pool);
  * |may_ask| false after a refusal of the scheduler, to use only the nodes already held. */
 enum pool_answer pool_place(struct pool *pool, uint32_t count, bool may_ask,
                             struct pool_place *places, uint32_t *placed, struct pool_want *want);
+/* Returns true if the nodes already held have room for |count| tasks. Overwrites |places|. */
+bool pool_has_room(const struct pool *pool, uint32_t count, struct pool_place *places);
 /* Frees |place| after the task and its process have ended. */
 void pool_leave(struct pool *pool, struct pool_place place);
 
@@ -101,17 +116,23 @@ void pool_leave(struct pool *pool, struct pool_place place);
  * |numbers| and returns how many the pool could use. */
 uint32_t pool_granted(struct pool *pool, const struct pool_want *want, uint64_t allocation,
                       uint32_t count, uint32_t *numbers);
+void pool_set_capacity(struct pool *pool, uint32_t number, struct pool_capacity capacity);
 /* Returns the lowest allocation above |after| that has no task, or 0. */
 uint64_t pool_idle(const struct pool *pool, uint64_t after);
 /* Marks the nodes of a freed or revoked allocation as away. Their tasks must have left. */
 void pool_freed(struct pool *pool, uint64_t allocation);
 /* Marks a node as dead, so that it gets no more tasks. */
 void pool_lost(struct pool *pool, uint32_t number);
+/* Marks dead nodes without tasks as away, so that others can take their numbers. Dead allocations
+ * must have been freed. A cube keeps its dead nodes until it is freed. */
+void pool_forget_lost(struct pool *pool);
 uint32_t pool_held(const struct pool *pool);
+uint32_t pool_tasks(const struct pool *pool);
 
 /* Returns the part of a tid that locates its task: three bits of place, then 14 bits. The lower
  * ones of these hold the node's number. The upper ones hold |round|, which counts reuses of the
- * place modulo pool_rounds(), so that a tid does not recur soon. */
+ * place modulo pool_rounds(), so that a tid does not recur soon. Places that are equal modulo
+ * eight share their rounds. */
 uint32_t pool_address(const struct pool *pool, struct pool_place place, uint32_t round);
 uint32_t pool_rounds(const struct pool *pool);
 struct pool_place pool_place_of(const struct pool *pool, uint32_t address);

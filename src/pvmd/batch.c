@@ -16,7 +16,7 @@ extern char **environ;
 /* The job script contains the token, so the node need not see the token's file. */
 static const char script[] =
     "{ printf '#!/bin/sh\\nexec \"%s\" -f -J - <<\"END OF TOKEN\"\\n' \"$1\"; cat \"$2\"; "
-    "echo 'END OF TOKEN'; } | sbatch -N1 -n1 --exclusive -J \"pvm-$3\" -o /dev/null "
+    "echo 'END OF TOKEN'; } | sbatch --parsable -N1 -n1 --exclusive -J \"pvm-$3\" -o /dev/null "
     "${PVM_PARTITION:+-p \"$PVM_PARTITION\"}";
 
 struct batch {
@@ -25,7 +25,7 @@ struct batch {
     struct command *command; /* NULL once sbatch has ended */
     uint64_t ticket;
     bool is_unwanted;
-    char id[32];
+    char id[128]; /* "12", or "12;cluster" with SLURM_CLUSTERS */
     char why[256];
 };
 
@@ -53,17 +53,17 @@ static void ignore_end(void *context, int wait_status, bool timed_out)
 static void got_line(void *context, enum command_stream stream, const char *line)
 {
     struct batch *batch = context;
-    const char *id = strrchr(line, ' '); /* "Submitted batch job 12" */
     if (stream == COMMAND_ERRORS)
         str_copy(batch->why, sizeof(batch->why), line);
-    else if (id)
-        str_copy(batch->id, sizeof(batch->id), id + 1);
+    else
+        str_copy(batch->id, sizeof(batch->id), line);
 }
 
 static void leave_queue(struct batch *batch)
 {
     static const struct command_handler nobody = {.line = ignore_line, .ended = ignore_end};
-    const char *const argv[] = {"scancel", "-Q", "-t", "PENDING", batch->id, NULL};
+    static const char cancel[] = "IFS=';'; set -- $1; scancel -Q -t PENDING ${2:+-M \"$2\"} \"$1\"";
+    const char *const argv[] = {"sh", "-c", cancel, "pvm-batch", batch->id, NULL};
     int failure;
     (void)command_start(batch->daemon->loop, batch->daemon->pids, (char *const *)(uintptr_t)argv,
                         environ, -1, SUBMIT_LIMIT_NS, &nobody, &failure);

@@ -360,6 +360,7 @@ int config_read(struct config *config, int argc, char **argv, char error[CONFIG_
             config->vmid, DIR_VMID_BYTES_MAX);
         return -1;
     }
+    vm_name(config->machine, config->vmid, getenv);
     if (config->is_new_host || config->show)
         return 0;
     if (!config->hostfile_name)
@@ -371,6 +372,7 @@ int config_read(struct config *config, int argc, char **argv, char error[CONFIG_
 
 void config_fini(struct config *config)
 {
+    slurm_job_fini(&config->pool.job);
     mem_free(config->hostfile_text);
     config->hostfile_text = NULL;
     mem_free(config->token_text);

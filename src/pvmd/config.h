@@ -11,9 +11,11 @@
 
 #include "base/log.h"
 #include "base/ports.h"
+#include "base/vmname.h"
 #include "core/hosts/answer.h"
 #include "link/seal.h"
 #include "pool/pool.h"
+#include "pool/slurm.h"
 #include "pvmd/token.h"
 
 #include <stdbool.h>
@@ -37,6 +39,10 @@ struct pool_settings {
     uint32_t size;         /* -sz; 0 = not set */
     const char *partition; /* -pn; NULL = the machine's default */
     bool is_given;         /* use the nodes of the job that this daemon runs in */
+    bool is_only_node;     /* that job has just this computer, which is an ordinary host */
+    struct slurm_job job;  /* owned; empty for a host that another one has started */
+    uint32_t node_tasks;   /* PVM_NODE_TASKS; 0 = not set */
+    uint32_t queue_wait_s; /* PVM_QUEUE_WAIT; 0 = no limit */
     uint32_t cubes_max;
     uint32_t partition_min;
     char fabric[CONFIG_FABRIC_BYTES]; /* PVM_FABRIC, for tasks on nodes; "" = none */
@@ -50,6 +56,7 @@ struct config {
     uint32_t debug_mask;
     const char *name; /* -n; NULL = the machine's own */
     const char *vmid; /* -v or PVM_VMID; NULL = none */
+    char machine[VM_NAME_BYTES]; /* base/vmname.h */
     const char *hostfile_name;
     char *hostfile_text;   /* owned; NULL = none */
     const char *seal_name; /* as given; NULL = default */

@@ -89,7 +89,8 @@ struct posted {
 
 static void post(struct daemon *daemon, const struct event *event)
 {
-    CHECK(!event->bytes.buf && !event->frame.body.buf && event->address_count == 0);
+    CHECK(!event->bytes.buf && !event->frame.body.buf && event->address_count == 0 &&
+          !event->capacities);
     const size_t text_bytes = event->text ? strlen(event->text) + 1 : 0;
     struct posted *posted = mem_alloc(sizeof(*posted) + text_bytes);
     if (!posted) {
@@ -335,7 +336,8 @@ static int daemon_start(struct daemon *daemon, const struct daemon_parts *parts)
         return -1;
     }
     if (supervise_start(daemon) < 0 || tasks_start(daemon) < 0 || hosts_start(daemon) < 0 ||
-        peers_start(daemon) < 0 || conns_start(daemon) < 0 || names_start(daemon) < 0) {
+        peers_start(daemon) < 0 || conns_start(daemon) < 0 || names_start(daemon) < 0 ||
+        pool_start(daemon) < 0) {
         log_line(daemon->log, LOG_LEVEL_ERROR, "cannot start: no memory or no descriptors");
         return -1;
     }
@@ -388,7 +390,6 @@ int daemon_run(const struct daemon_parts *parts, struct daemon_end *end)
     effects_init(&daemon.effects);
     list_init(&daemon.posted);
     list_init(&daemon.looks);
-    list_init(&daemon.pool.jobs);
     list_init(&daemon.batches);
     list_init(&daemon.ready_conns);
     map_init(&daemon.peers);

@@ -42,14 +42,6 @@ enum rejoin {
     REJOIN_WAITING /* for the last process to end */
 };
 
-/* The scheduler's running commands: pool.c. */
-struct pool_jobs {
-    struct list jobs;
-    struct loop_timer *timer; /* NULL = there is no scheduler */
-    bool is_checking;         /* a command is checking that the allocations still exist */
-    uint64_t checked_at_ns, check_at_ns;
-};
-
 /* How a daemon ended, beside its exit status. */
 struct daemon_end {
     bool has_failed; /* it had joined, and then gave up */
@@ -104,8 +96,8 @@ struct daemon {
     struct children *children;
     struct task_settings tasks;
     struct list batches; /* hosts that wait in a queue: batch.h */
-    struct pool_jobs pool;
-    struct node_listener *node_listener; /* NULL without remote compute nodes */
+    struct node_pool *pool;  /* pool.h; NULL without a scheduler */
+    struct remotes *remotes; /* remote_node.h; NULL without remote compute nodes */
     struct aliases *aliases; /* pvmd/lookup.h */
     struct starters *starters;
     struct manual *manual;
@@ -186,6 +178,7 @@ void perform_child_pause(struct daemon *daemon, struct effect *effect);
 void perform_configure(struct daemon *daemon, struct effect *effect);
 
 /* ---- pool.c ---- */
+int pool_start(struct daemon *daemon);
 void pool_destroy(struct daemon *daemon);
 void perform_pool_open(struct daemon *daemon, struct effect *effect);
 void perform_pool_allocate(struct daemon *daemon, struct effect *effect);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Stores the descriptors of a task and passes them to other tasks of its node. */
+/* Stores the descriptors of tasks and passes them to other tasks of their node. */
 #include "pvmd/fd_broker.h"
 
 #include "base/check.h"
@@ -13,7 +13,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-enum { TID_BYTES = 4, CLIENTS_MAX = 64 /* a program may fork, and its children be tasks too */ };
+enum { TID_BYTES = 4, CLIENTS_MAX = 4096 /* each task deposits and may fetch, and may fork */ };
 
 struct client {
     struct broker *broker;

@@ -3,6 +3,7 @@
 #include "pvmd/daemon.h"
 
 #include "base/str.h"
+#include "pvmd/scheduler.h"
 #include "wire/status.h"
 #include "crypto/crypto.h"
 #include "os/starter_ssh.h"
@@ -97,6 +98,13 @@ static void quote_words(struct strbuf *arguments, const char *text)
     }
 }
 
+/* A host that is started outside of our Slurm job still belongs to its virtual machine. */
+static const char *vmid_of(const struct config *config, const struct host_start *start)
+{
+    const bool is_in_job = config->machine[vm_name_base_length(config->machine)];
+    return start->spec->vmid ? start->spec->vmid : is_in_job ? config->machine : config->vmid;
+}
+
 static void add_option(struct strbuf *arguments, const char *option, const char *value)
 {
     char word[1024];
@@ -110,7 +118,7 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
                             struct strbuf *arguments)
 {
     const struct config *config = daemon->config;
-    const char *vmid = start->spec->vmid ? start->spec->vmid : config->vmid;
+    const char *vmid = vmid_of(config, start);
     struct strbuf join;
     /* A daemon that we start ourselves detects our death when its stdout closes (-w). */
     const bool is_ours =
@@ -142,7 +150,7 @@ static void write_token_options(const struct daemon *daemon, const struct host_s
                                 struct strbuf *options)
 {
     const struct config *config = daemon->config;
-    const char *vmid = start->spec->vmid ? start->spec->vmid : config->vmid;
+    const char *vmid = vmid_of(config, start);
     strbuf_addf(options, "-n%s\n-a%g\n", start->spec->name, (double)config->dead_after_ns / 1e9);
     if (vmid)
         strbuf_addf(options, "-v%s\n", vmid);
@@ -213,6 +221,21 @@ static int report_command(struct daemon *daemon, uint64_t ticket,
     return result;
 }
 
+/* Many clusters allow no ssh between nodes, so srun starts the daemons on those of our own job. */
+static char **remote_argv(const struct daemon *daemon, const struct starter_target *target)
+{
+    const struct slurm_node *node = slurm_job_node(&daemon->config->pool.job, target->address);
+    const char *rsh = getenv("PVM_RSH");
+    if (!node || (rsh && *rsh) || target->login || target->port)
+        return starter_ssh_argv(target, rsh);
+    struct strbuf command;
+    strbuf_init(&command);
+    starter_remote_command(&command, target);
+    char **argv = command.failed ? NULL : scheduler_host_argv(daemon, node, command.text);
+    strbuf_fini(&command);
+    return argv;
+}
+
 static int start_by(struct daemon *daemon, const struct effect *effect,
                     const struct host_start *start, const char *arguments)
 {
@@ -231,7 +254,7 @@ static int start_by(struct daemon *daemon, const struct effect *effect,
         return report_command(daemon, effect->ticket, &target);
     char **argv = start->starter == HOST_STARTER_LOCAL
                       ? starter_local_argv(&target)
-                      : starter_ssh_argv(&target, getenv("PVM_RSH"));
+                      : remote_argv(daemon, &target);
     return argv ? starters_add(daemon->starters, effect->ticket, spec->name, argv, NULL) : -1;
 }
 

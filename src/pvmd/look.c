@@ -4,6 +4,8 @@
 
 #include "base/mem.h"
 #include "base/report.h"
+#include "pvmd/pool.h"
+#include "pvmd/remote_node.h"
 #include "wire/status.h"
 #include "os/command.h"
 #include "os/spawn.h"
@@ -23,7 +25,7 @@ static void report_result(struct daemon *daemon, uint64_t ticket, int32_t status
 
 /* ---- this computer ---- */
 
-static void look_at_host(struct daemon *daemon, const struct effect *effect)
+void look_at_host(struct daemon *daemon, uint64_t ticket)
 {
     struct strbuf text;
     double load;
@@ -33,9 +35,15 @@ static void look_at_host(struct daemon *daemon, const struct effect *effect)
         strbuf_addf(&text, "load %.2f\n", load);
     report_number(&text, "pid", getpid());
     report_text(&text, "socket", daemon->dir->sock_path);
-    report_result(daemon, effect->ticket, text.failed ? STATUS_NO_MEM : STATUS_OK,
+    if (pool_report(daemon, ticket, &text))
+        report_result(daemon, ticket, text.failed ? STATUS_NO_MEM : STATUS_OK,
                   strbuf_text(&text));
     strbuf_fini(&text);
+}
+
+static void begin_host(struct daemon *daemon, const struct effect *effect)
+{
+    look_at_host(daemon, effect->ticket);
 }
 
 /* ---- the log ---- */
@@ -121,6 +129,14 @@ static int debugger_start(struct look *look, uint32_t pid)
 static void look_at_stack(struct daemon *daemon, const struct effect *effect)
 {
     char words[256];
+    uint32_t pid = effect->pid;
+    const char *node = remotes_locate(daemon->remotes, &pid);
+    if (node) {
+        str_format(words, sizeof(words), "it runs on compute node %s; run `gdb -p %u` there\n",
+                   node, pid);
+        report_result(daemon, effect->ticket, STATUS_NOT_IMPL, words);
+        return;
+    }
     struct look *look = effect->pid > 1 ? mem_calloc(1, sizeof(*look)) : NULL;
     if (!look) {
         report_result(daemon, effect->ticket, effect->pid > 1 ? STATUS_NO_MEM : STATUS_NO_TASK,
@@ -150,7 +166,7 @@ void perform_look(struct daemon *daemon, struct effect *effect)
     static const struct {
         const char *topic;
         void (*look)(struct daemon *daemon, const struct effect *effect);
-    } looks[] = {{"host", look_at_host}, {"log", look_at_log}, {"stack", look_at_stack}};
+    } looks[] = {{"host", begin_host}, {"log", look_at_log}, {"stack", look_at_stack}};
     for (size_t i = 0; i < ARRAY_LEN(looks); i++) {
         if (str_equal(looks[i].topic, effect->text)) {
             looks[i].look(daemon, effect);

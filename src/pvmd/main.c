@@ -14,6 +14,7 @@
 #include "os/unixsock.h"
 #include "pvmd/address.h"
 #include "pvmd/arch.h"
+#include "pvmd/bound_child.h"
 #include "pvmd/token_join.h"
 #include "pvmd/node_agent.h"
 #include "pvmd/profile.h"
@@ -149,11 +150,11 @@ static enum dir_result open_when_free(struct parts *parts, char error[DIR_ERROR_
     const struct config *config = &parts->config;
     const uint64_t until_ns = clock_now_ns() + NAME_WAIT_NS;
     if (!config->is_new_host &&
-        dir_locate(&parts->dir, getenv("PVM_TMP"), config->vmid, parts->name, error) == 0)
+        dir_locate(&parts->dir, getenv("PVM_TMP"), config->machine, parts->name, error) == 0)
         succession_await_start(&parts->dir);
     for (;;) {
-        enum dir_result result = dir_open(&parts->dir, getenv("PVM_TMP"), config->vmid, parts->name,
-                                          error);
+        enum dir_result result = dir_open(&parts->dir, getenv("PVM_TMP"), config->machine,
+                                          parts->name, error);
         if (result != DIR_TAKEN || !config->is_new_host || clock_now_ns() >= until_ns)
             return result;
         poll(NULL, 0, NAME_POLL_MS);
@@ -331,6 +332,8 @@ static int announce(struct parts *parts)
 {
     if (dir_claim_here(&parts->dir, !parts->config.is_new_host) < 0)
         return complain("the link `here` cannot be made: programs would not find this pvmd");
+    if (dir_is_here(&parts->dir))
+        dir_link_job(&parts->dir, true);
     if (parts->config.is_new_host) {
         if (give_answer(parts) < 0)
             return -1;
@@ -363,6 +366,8 @@ static int run(struct parts *parts)
         .mpp = {.policy = config->pool.provider ? config->pool.policy : NULL,
                 .cubes_max = config->pool.cubes_max,
                 .partition_min = config->pool.partition_min,
+                .cpus = config->pool.provider ? bound_child_cpus() : 0,
+                .node_tasks = config->pool.node_tasks,
                 .fabric = *config->pool.fabric ? config->pool.fabric : NULL},
         .signature = arch_signature(),
         .speed = HOST_SPEED,
@@ -488,7 +493,7 @@ int main(int argc, char **argv)
     signal_ignore(SIGHUP);
     signals_hold();
     if (argc > 1 && str_equal(argv[1], "-node"))
-        return agent_main(argc - 2, argv + 2);
+        return agent_main();
     if (argc == 2 && str_equal(argv[1], "-relay"))
         return proxy_main();
     const char *answer = version_or_help(argc, argv, "pvmd " PVM_VERSION_WORDS "\n", config_help);

@@ -60,6 +60,8 @@ static bool restore_here(struct daemon *daemon)
     }
     names->claim_at_ns = 0;
     names->was_here = dir_is_here(daemon->dir);
+    if (names->was_here)
+        dir_link_job(daemon->dir, false);
     return true;
 }
 

@@ -1,93 +1,361 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The node agent: runs one task on a compute node and tunnels its connections to the daemon. */
+/* Starts, watches and connects the tasks of a compute node. */
 #include "pvmd/node_agent.h"
 
-#include "base/list.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
-#include "crypto/crypto.h"
 #include "os/clock.h"
 #include "os/dirwatch.h"
-#include "os/fds.h"
 #include "os/freezer.h"
-#include "os/netif.h"
+#include "os/limits.h"
 #include "os/signals.h"
-#include "os/spawn.h"
 #include "os/unixsock.h"
-#include "os/watchpid.h"
+#include "pvmd/bound_child.h"
 #include "pvmd/fd_broker.h"
-#include "pvmd/tunnel.h"
-#include "wire/rw.h"
+#include "pvmd/node_channel.h"
+#include "pvmd/node_dial.h"
+#include "wire/status.h"
 
-#include <arpa/inet.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-extern char **environ;
+enum {
+    EXIT_CANNOT = 126,
+    QUEUED_BYTES_MAX = 256 * 1024, /* above this, output of tasks is not read */
+    VARIABLE_BYTES = DIR_PATH_BYTES_MAX + 64
+};
+#define DRAIN_NS UINT64_C(5000000000) /* for the last messages of a task to reach the daemon */
 
-enum { DIAL_MS = 2000, EXIT_CANNOT = 126 };
-#define DRAIN_LIMIT_NS UINT64_C(5000000000) /* for data still in the tunnels at the exit */
-
-struct agent {
-    struct loop *loop;
-    struct pid_watcher *pids;
-    struct log_sink log;
-    struct direct_secret secret;
-    uint64_t dead_after_ns;
-    uint32_t calls;
-    char addresses[1024];
-    struct host_dir dir;
-    struct dir_watch dir_watch;
+struct agent_task {
+    uint64_t ticket;
+    uint32_t pid; /* 0 = reaped */
+    struct direct_secret token;
+    uint32_t calls, tunnels; /* opened so far; still open */
+    char socket_name[32];
     int listener;
-    struct loop_watch *listener_watch;
-    struct broker *broker; /* NULL: tasks of this node share no memory */
-    int control;         /* our end of the control tunnel; -1 = closed */
-    struct loop_watch *control_watch;
-    struct loop_timer *drain_timer;
-    struct loop_timer *lease_timer;
-    struct freezer *freezer;
-    uint64_t lease_until_ns;
-    uint8_t lease[AGENT_LEASE_BYTES]; /* a partly received AGENT_LEASE */
-    size_t lease_length;
-    size_t tunnels;
-    char *const *argv;
-    pid_t pid; /* of the program; 0 = not started, or reaped */
-    struct pid_watch *pid_watch;
-    bool has_ended;
-    int status; /* the agent's own */
+    struct loop_watch *watch;
+    bool is_paused;          /* by the daemon */
+    struct wire_nm_exit end; /* is sent after the tunnels, at the latest at |report_at_ns| */
+    uint64_t report_at_ns;
 };
 
-/* ---- the report ---- */
+/* Static, so that leak checkers see the memory that the exit frees as reachable. */
+static struct {
+    struct loop *loop;
+    struct log_sink log;
+    struct pid_watcher *pids;
+    struct children *children;
+    struct node_dialer dialer;
+    struct node_channel *channel;
+    struct host_dir dir;
+    struct dir_watch dir_watch;
+    char mark[VARIABLE_BYTES]; /* in the environment of all tasks and their descendants */
+    struct broker *broker;     /* NULL = tasks of this node share no memory */
+    struct map tasks;          /* by ticket */
+    struct map tunnels;        /* tunnel -> its task */
+    struct loop_timer *report_timer, *lease_timer;
+    struct freezer *freezer;
+    uint64_t lease_until_ns;
+    uint32_t cpus_per_task, gpus_per_task;
+    bool is_welcome, is_congested, is_ending;
+} agent = {.dir = {.lock_fd = -1}};
 
-void agent_report_write(uint8_t report[AGENT_REPORT_BYTES], const struct event *end)
+static struct agent_task *task_at(size_t index)
 {
-    struct wr wr;
-    wr_init_fixed(&wr, report, AGENT_REPORT_BYTES);
-    wr_u32(&wr, (uint32_t)end->wait_status);
-    wr_u64(&wr, end->usage.user_us);
-    wr_u64(&wr, end->usage.system_us);
-    wr_u64(&wr, end->usage.memory_kib);
+    return agent.tasks.entries[index].value;
 }
 
-void agent_report_read(const uint8_t report[AGENT_REPORT_BYTES], struct event *end)
+/* ---- the connections of a task ---- */
+
+static void task_tunnel_ended(void *context, struct tunnel *tunnel, int error)
 {
-    struct rd rd = rd_init(report, AGENT_REPORT_BYTES);
-    end->wait_status = (int32_t)rd_u32(&rd);
-    end->usage.user_us = rd_u64(&rd);
-    end->usage.system_us = rd_u64(&rd);
-    end->usage.memory_kib = rd_u64(&rd);
+    struct agent_task *task = map_remove(&agent.tunnels, (uintptr_t)tunnel);
+    (void)context;
+    (void)error;
+    if (task && --task->tunnels == 0 && !task->pid)
+        loop_timer_set(agent.report_timer, 0);
 }
 
-/* ---- connecting to the daemon ---- */
+static void task_connects(void *context, int events)
+{
+    static const struct tunnel_handler handler = {.ended = task_tunnel_ended};
+    struct agent_task *task = context;
+    int fd;
+    uint32_t pid, uid;
+    (void)events;
+    while (unixsock_accept(task->listener, &fd, &pid, &uid) == UNIXSOCK_ACCEPTED) {
+        struct tunnel *tunnel =
+            node_dial(&agent.dialer, agent.loop, fd, &task->token, task->calls++, &handler);
+        task->tunnels += tunnel && map_put(&agent.tunnels, (uintptr_t)tunnel, task) == 0;
+    }
+}
+
+static void task_stop_listening(struct agent_task *task)
+{
+    char path[VARIABLE_BYTES];
+    str_format(path, sizeof(path), "%s/%s", agent.dir.path, task->socket_name);
+    unlink(path);
+    loop_watch_close(task->watch);
+    task->watch = NULL;
+    if (task->listener >= 0)
+        close(task->listener);
+}
+
+static int task_listen(struct agent_task *task, char error[DIR_ERROR_BYTES])
+{
+    task_stop_listening(task);
+    task->listener = unixsock_listen(agent.dir.path, task->socket_name, error, DIR_ERROR_BYTES);
+    if (task->listener >= 0)
+        task->watch = loop_watch_open(agent.loop, task->listener, task_connects, task);
+    if (!task->watch)
+        return -1;
+    loop_watch_set(task->watch, LOOP_READABLE);
+    return 0;
+}
+
+/* The callback of os/dirwatch.h. */
+static int restore_names(void *context)
+{
+    char error[DIR_ERROR_BYTES];
+    int result = dir_restore(&agent.dir, error);
+    (void)context;
+    for (size_t i = 0; result >= 0 && i < agent.tasks.count; i++) {
+        if (dir_lacks(&agent.dir, task_at(i)->socket_name))
+            result = task_listen(task_at(i), error) < 0 ? -1 : 1;
+    }
+    if (result >= 0 && agent.broker && dir_lacks(&agent.dir, "shelf"))
+        result = broker_listen(agent.broker, agent.dir.path) < 0 ? -1 : 1;
+    return result;
+}
+
+/* ---- the life of a task ---- */
+
+/* Its open tunnels go on: a descendant may use them. */
+static void task_destroy(struct agent_task *task)
+{
+    for (size_t i = agent.tunnels.count; task->tunnels && i-- > 0;) {
+        if (agent.tunnels.entries[i].value == task)
+            map_remove(&agent.tunnels, agent.tunnels.entries[i].key);
+    }
+    task_stop_listening(task);
+    mem_free(map_remove(&agent.tasks, task->ticket));
+}
+
+/* Returns a copy with |spare| free places and a NULL at its end; the caller frees it. */
+static const char **terminated(const struct wire_texts *texts, size_t spare)
+{
+    const char **items = mem_calloc(texts->count + spare + 1, sizeof(*items));
+    for (size_t i = 0; items && i < texts->count; i++)
+        items[i] = texts->items[i];
+    return items;
+}
+
+static enum child_result task_launch(struct agent_task *task, const struct wire_nm_start *start,
+                                     char error[CHILD_ERROR_BYTES])
+{
+    char socket[VARIABLE_BYTES];
+    const char **argv = terminated(&start->argv, 0);
+    const char **environment = terminated(&start->environment, 2);
+    const struct bound_request request = {
+        .child = {.file = start->file,
+                  .directory = start->directory,
+                  .debugger = *start->debugger ? start->debugger : NULL,
+                  .argv = argv,
+                  .environment = environment,
+                  .dies_with_us = true}, /* the scheduler may kill the agent alone */
+        .place = {.place = start->place, .together = start->together},
+        .cpus_per_task = agent.cpus_per_task,
+        .gpus_per_task = agent.gpus_per_task};
+    enum child_result result = CHILD_NO_RESOURCES;
+    *task = (struct agent_task){
+        .ticket = start->ticket, .token = agent.dialer.secret, .listener = -1};
+    task->token.id = start->id;
+    memcpy(task->token.key, start->key.bytes, sizeof(task->token.key));
+    str_format(task->socket_name, sizeof(task->socket_name), "sock-%llx",
+               (unsigned long long)task->ticket);
+    str_format(socket, sizeof(socket), "PVMSOCK=%s/%s", agent.dir.path, task->socket_name);
+    if (argv && environment && task_listen(task, error) == 0) {
+        environment[start->environment.count] = socket;
+        environment[start->environment.count + 1] = agent.mark;
+        result = bound_child_start(agent.children, task->ticket, &request, &task->pid, error);
+    }
+    mem_free(argv);
+    mem_free(environment);
+    return result;
+}
+
+static void task_start(const struct wire_nm_start *start)
+{
+    char error[CHILD_ERROR_BYTES] = "no memory for a task";
+    struct message answer = {.type = NM_STARTED, .nm_started = {.ticket = start->ticket}};
+    struct agent_task *task = map_make(&agent.tasks, start->ticket, sizeof(*task));
+    const enum child_result result = task ? task_launch(task, start, error) : CHILD_NO_RESOURCES;
+    if (result == CHILD_STARTED) {
+        answer.nm_started.pid = task->pid;
+    } else {
+        answer.nm_started.status = result == CHILD_NO_FILE ? STATUS_NO_FILE : STATUS_OUT_OF_RES;
+        answer.nm_started.text = error;
+        if (task)
+            task_destroy(task);
+    }
+    node_channel_send(agent.channel, &answer);
+}
+
+static void task_printed(void *context, uint64_t ticket, struct slice bytes)
+{
+    const struct message output = {.type = NM_OUTPUT,
+                                   .nm_output = {ticket, {bytes.data, bytes.length}}};
+    (void)context;
+    node_channel_send(agent.channel, &output);
+    if (node_channel_queued_bytes(agent.channel) > QUEUED_BYTES_MAX) {
+        agent.is_congested = true;
+        child_pause(agent.children, ticket, true);
+    }
+}
+
+static void task_exited(void *context, uint64_t ticket, const struct child_end *end)
+{
+    struct agent_task *task = map_get(&agent.tasks, ticket);
+    (void)context;
+    task->pid = 0;
+    task->end = (struct wire_nm_exit){ticket, end->wait_status, end->usage.user_us,
+                                      end->usage.system_us, end->usage.memory_kib};
+    task->report_at_ns = clock_now_ns() + DRAIN_NS;
+    loop_timer_set(agent.report_timer, 0);
+}
+
+/* The daemon may give the node back after a report, so the task's messages must go first. */
+static void report_exits(void *context)
+{
+    uint64_t next_ns = UINT64_MAX;
+    (void)context;
+    for (size_t i = agent.tasks.count; i-- > 0;) {
+        struct agent_task *task = task_at(i);
+        if (task->pid)
+            continue;
+        if (task->tunnels && task->report_at_ns > clock_now_ns()) {
+            next_ns = MIN_OF(next_ns, task->report_at_ns);
+            continue;
+        }
+        node_channel_send(agent.channel, &(struct message){.type = NM_EXIT, .nm_exit = task->end});
+        task_destroy(task);
+    }
+    loop_timer_set(agent.report_timer, next_ns);
+}
+
+/* ---- the control connection ---- */
+
+static void enforce_lease(void *context)
+{
+    static _Atomic int32_t pids[POOL_PLACES_MAX];
+    const size_t count = MIN_OF(agent.tasks.count, ARRAY_LEN(pids));
+    (void)context;
+    if (clock_now_ns() < agent.lease_until_ns) {
+        freezer_release(agent.freezer, SIGCONT);
+        loop_timer_set(agent.lease_timer, agent.lease_until_ns);
+        return;
+    }
+    for (size_t i = 0; i < count; i++)
+        pids[i] = (int32_t)task_at(i)->pid;
+    freezer_stop(agent.freezer, pids, count, (const char *const[]){agent.mark, "PVMEPID="});
+}
+
+static void got_lease(uint64_t left_ns)
+{
+    const uint64_t now_ns = clock_now_ns();
+    agent.lease_until_ns = now_ns + MIN_OF(left_ns, UINT64_MAX - now_ns);
+    enforce_lease(NULL);
+}
+
+static void got_welcome(const struct wire_nm_welcome *welcome)
+{
+    /* Without cgroups the affinity shows the whole node, so Slurm's own count goes first. */
+    const char *granted = getenv("SLURM_CPUS_ON_NODE");
+    const uint32_t cpus = granted ? (uint32_t)strtoul(granted, NULL, 10) : bound_child_cpus();
+    for (size_t i = 0; i < welcome->defaults.count; i++) {
+        const char *variable = welcome->defaults.items[i], *equals = strchr(variable, '=');
+        char *name = equals ? mem_strndup(variable, (size_t)(equals - variable)) : NULL;
+        if (name)
+            setenv(name, equals + 1, 0);
+        mem_free(name);
+    }
+    agent.cpus_per_task = welcome->cpus_per_task;
+    agent.gpus_per_task = welcome->gpus_per_task;
+    agent.is_welcome = true;
+    node_channel_send(agent.channel, &(struct message){.type = NM_READY, .nm_ready = {cpus}});
+}
+
+static void got_signal(const struct wire_nm_signal *signal)
+{
+    const struct agent_task *task = map_get(&agent.tasks, signal->ticket);
+    if (task)
+        child_signal(agent.children, task->pid, signal->number);
+}
+
+static void got_pause(const struct wire_nm_pause *pause)
+{
+    struct agent_task *task = map_get(&agent.tasks, pause->ticket);
+    if (task)
+        task->is_paused = pause->is_on;
+    child_pause(agent.children, pause->ticket, pause->is_on);
+}
+
+static void got_message(void *context, const struct message *message)
+{
+    (void)context;
+    if (message->type == NM_WELCOME)
+        got_welcome(&message->nm_welcome);
+    else if (message->type == NM_LEASE)
+        got_lease(message->nm_lease.left_ns);
+    else if (message->type == NM_START && !map_get(&agent.tasks, message->nm_start.ticket))
+        task_start(&message->nm_start);
+    else if (message->type == NM_SIGNAL)
+        got_signal(&message->nm_signal);
+    else if (message->type == NM_PAUSE)
+        got_pause(&message->nm_pause);
+}
+
+/* The tunnel passes the close on, and control_ended() follows when the daemon has closed too. */
+static void close_channel(void *context)
+{
+    (void)context;
+    node_channel_close(agent.channel);
+    agent.channel = NULL;
+}
+
+static void channel_drained(void *context)
+{
+    for (size_t i = 0; agent.is_congested && i < agent.tasks.count; i++)
+        child_pause(agent.children, task_at(i)->ticket, task_at(i)->is_paused);
+    agent.is_congested = false;
+    if (agent.is_ending && agent.tasks.count == 0)
+        close_channel(context);
+}
+
+static void control_ended(void *context, struct tunnel *tunnel, int error)
+{
+    (void)context;
+    (void)tunnel;
+    (void)error;
+    loop_stop(agent.loop);
+}
+
+/* Slurm sends a job's signals to each of its processes, so the agent only has to survive them. */
+static void scheduler_signalled(void *context, int number)
+{
+    (void)context;
+    if (number != SIGTERM)
+        return;
+    agent.is_ending = true;
+    node_channel_send(agent.channel, &(struct message){.type = NM_READY});
+    children_signal_all(agent.children, SIGTERM);
+}
+
+/* ---- start and end ---- */
 
 static void log_to_stderr(void *context, enum log_level level, const char *line)
 {
@@ -96,366 +364,85 @@ static void log_to_stderr(void *context, enum log_level level, const char *line)
     fprintf(stderr, "pvmd: %s\n", line);
 }
 
-/* Connects to |address|, blocking for up to DIAL_MS. Returns the socket or -1. */
-static int dial_one(const char *address, uint16_t port)
+static int open_loop(void)
 {
-    struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = htons(port)};
-    struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
-    const bool is_four = inet_pton(AF_INET, address, &four.sin_addr) == 1;
-    if (!is_four && inet_pton(AF_INET6, address, &six.sin6_addr) != 1)
+    static const struct child_handler handler = {.output = task_printed, .exited = task_exited};
+    static const int signals[] = {SIGTERM, SIGINT, SIGUSR1, SIGUSR2};
+    agent.log = (struct log_sink){.write = log_to_stderr, .level = LOG_LEVEL_WARN};
+    map_init(&agent.tasks);
+    map_init(&agent.tunnels);
+    agent.loop = loop_create();
+    agent.pids = agent.loop ? pid_watcher_create(agent.loop, &agent.log) : NULL;
+    if (!agent.pids)
         return -1;
-    const int fd = socket(is_four ? AF_INET : AF_INET6, SOCK_STREAM, 0);
-    if (fd < 0)
-        return -1;
-    fd_prepare(fd);
-    const struct sockaddr *to = is_four ? (const struct sockaddr *)&four
-                                        : (const struct sockaddr *)&six;
-    struct pollfd poller = {.fd = fd, .events = POLLOUT};
-    int error = 0;
-    socklen_t length = sizeof(error);
-    if ((connect(fd, to, is_four ? sizeof(four) : sizeof(six)) == 0 || errno == EINPROGRESS) &&
-        poll(&poller, 1, DIAL_MS) == 1 &&
-        getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &length) == 0 && !error)
-        return fd;
-    close(fd);
-    return -1;
-}
-
-/* Connects to the first reachable address of the daemon. */
-static int dial(const struct agent *agent)
-{
-    char addresses[sizeof(agent->addresses)], *rest = NULL;
-    int64_t port;
-    int fd = -1;
-    memcpy(addresses, agent->addresses, sizeof(addresses));
-    const char *first = strtok_r(addresses, " ", &rest);
-    if (!first || str_to_i64(first, &port) < 0)
-        return -1;
-    for (const char *address; fd < 0 && (address = strtok_r(NULL, " ", &rest));)
-        fd = dial_one(address, (uint16_t)port);
-    return fd;
-}
-
-static void finish_if_done(struct agent *agent);
-
-static void tunnel_ended(void *context, struct tunnel *tunnel, int error)
-{
-    struct agent *agent = context;
-    (void)tunnel;
-    (void)error;
-    agent->tunnels--;
-    finish_if_done(agent);
-}
-
-/* Tunnels |local| to the daemon. Returns 0, or -1 after closing |local|. */
-static int open_tunnel(struct agent *agent, int local)
-{
-    const struct direct_secret secret = tunnel_secret(&agent->secret, agent->calls);
-    const struct tunnel_handler handler = {.context = agent, .ended = tunnel_ended};
-    uint8_t preamble[PREAMBLE_BYTES];
-    const int remote = dial(agent);
-    preamble_write(&secret, DIRECT_CALLER, preamble);
-    if (remote < 0 || send(remote, preamble, sizeof(preamble), MSG_NOSIGNAL) != sizeof(preamble)) {
-        if (remote >= 0)
-            close(remote);
-        close(local);
-        return -1;
+    for (size_t i = 0; i < ARRAY_LEN(signals); i++) {
+        if (loop_signal(agent.loop, signals[i], scheduler_signalled, NULL) < 0)
+            return -1;
     }
-    agent->calls++;
-    tunnel_prepare(remote, agent->dead_after_ns);
-    if (!tunnel_create(agent->loop, local, remote, &secret, DIRECT_CALLER, &handler))
-        return -1;
-    agent->tunnels++;
-    return 0;
-}
-
-/* ---- the program ---- */
-
-static void finish_if_done(struct agent *agent)
-{
-    if (agent->has_ended && agent->tunnels == 0)
-        loop_stop(agent->loop);
-}
-
-static void give_up(void *context)
-{
-    struct agent *agent = context;
-    loop_stop(agent->loop);
-}
-
-static void end_control(struct agent *agent)
-{
-    loop_watch_close(agent->control_watch);
-    agent->control_watch = NULL;
-    if (agent->control >= 0)
-        close(agent->control);
-    agent->control = -1;
-}
-
-static void program_ended(void *context, int wait_status)
-{
-    struct agent *agent = context;
-    const struct pid_usage *usage = pid_watch_usage(agent->pid_watch);
-    const struct event end = {.wait_status = wait_status,
-                              .usage = {usage->user_us, usage->system_us, usage->memory_kib}};
-    uint8_t report[AGENT_REPORT_BYTES];
-    agent->pid = 0;
-    agent->has_ended = true;
-    agent_report_write(report, &end);
-    if (agent->control >= 0)
-        (void)!send(agent->control, report, sizeof(report), MSG_NOSIGNAL);
-    end_control(agent);
-    loop_timer_set(agent->drain_timer, clock_now_ns() + DRAIN_LIMIT_NS);
-    finish_if_done(agent);
-}
-
-static void start_program(struct agent *agent)
-{
-    static const char *const without[] = {AGENT_LISTENER, AGENT_KEY, AGENT_SEAL, NULL};
-    char socket[DIR_PATH_BYTES_MAX + 16];
-    str_format(socket, sizeof(socket), "PVMSOCK=%s", agent->dir.sock_path);
-    const char *const added[] = {socket, NULL};
-    const char *const *const lists[] = {added};
-    char **environment = spawn_environment(environ, lists, 1, without);
-    const struct spawn_plan plan = {.path = agent->argv[0],
-                                    .argv = agent->argv,
-                                    .environment = environment,
-                                    .stdin_fd = -1,
-                                    .stdout_fd = fcntl(1, F_DUPFD_CLOEXEC, 3),
-                                    .stderr_fd = fcntl(2, F_DUPFD_CLOEXEC, 3),
-                                    .new_session = true,
-                                    .dies_with_us = true, /* the scheduler may kill the agent */
-                                    .exec_failure_is_exit = true};
-    const int failure = environment ? spawn_process(&plan, &agent->pid) : ENOMEM;
-    mem_free(environment);
-    close(plan.stdout_fd);
-    close(plan.stderr_fd);
-    agent->pid_watch = failure ? NULL
-                                : pid_watch_open(agent->pids, agent->pid, program_ended, agent);
-    if (agent->pid_watch)
-        return;
-    fprintf(stderr, "pvmd: %s: cannot be started on this node: %s\n", agent->argv[0],
-            strerror(failure ? failure : ENOMEM));
-    loop_stop(agent->loop);
-}
-
-/* ---- the control connection ---- */
-
-static void enforce_lease(void *context)
-{
-    struct agent *agent = context;
-    char mark[DIR_PATH_BYTES_MAX + 16];
-    const _Atomic int32_t pid = agent->pid;
-    if (clock_now_ns() < agent->lease_until_ns) {
-        freezer_release(agent->freezer, SIGCONT);
-        loop_timer_set(agent->lease_timer, agent->lease_until_ns);
-        return;
-    }
-    str_format(mark, sizeof(mark), "PVMSOCK=%s", agent->dir.sock_path);
-    freezer_stop(agent->freezer, &pid, 1, (const char *const[]){mark, "PVMEPID="});
-}
-
-static void read_lease(struct agent *agent, uint8_t byte)
-{
-    agent->lease[agent->lease_length++] = byte;
-    if (agent->lease_length < sizeof(agent->lease))
-        return;
-    struct rd rd = rd_init(agent->lease + 1, sizeof(agent->lease) - 1);
-    const uint64_t left_ns = rd_u64(&rd), now_ns = clock_now_ns();
-    agent->lease_length = 0;
-    agent->lease_until_ns = now_ns + MIN_OF(left_ns, UINT64_MAX - now_ns);
-    enforce_lease(agent);
-}
-
-static void handle_control_byte(struct agent *agent, uint8_t word)
-{
-    if (agent->lease_length || word == AGENT_LEASE)
-        read_lease(agent, word);
-    else if (word == AGENT_GO && !agent->pid && !agent->has_ended)
-        start_program(agent);
-    else if (word != AGENT_GO && agent->pid)
-        kill(agent->pid, word);
-}
-
-/* A task must not outlive its daemon. */
-static void daemon_gone(struct agent *agent)
-{
-    end_control(agent);
-    if (agent->pid)
-        kill(-agent->pid, SIGKILL);
-    else
-        loop_stop(agent->loop);
-}
-
-static void control_ready(void *context, int events)
-{
-    struct agent *agent = context;
-    uint8_t word;
-    (void)events;
-    while (agent->control >= 0) {
-        const ssize_t got = recv(agent->control, &word, 1, 0);
-        if (got == 1)
-            handle_control_byte(agent, word);
-        else if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
-            return;
-        else
-            daemon_gone(agent);
-    }
-}
-
-/* ---- the program's connections ---- */
-
-static void listener_ready(void *context, int events)
-{
-    struct agent *agent = context;
-    int fd;
-    uint32_t pid, uid;
-    (void)events;
-    while (unixsock_accept(agent->listener, &fd, &pid, &uid) == UNIXSOCK_ACCEPTED)
-        open_tunnel(agent, fd);
-}
-
-/* Returns NULL, or the reason for the failure. */
-static const char *reopen_listener(struct agent *agent, char error[DIR_ERROR_BYTES])
-{
-    const int listener = unixsock_listen(agent->dir.path, "sock", error, DIR_ERROR_BYTES);
-    if (listener < 0)
-        return error;
-    loop_watch_close(agent->listener_watch);
-    if (agent->listener >= 0)
-        close(agent->listener);
-    agent->listener = listener;
-    agent->listener_watch = loop_watch_open(agent->loop, listener, listener_ready, agent);
-    if (!agent->listener_watch)
-        return "no memory";
-    loop_watch_set(agent->listener_watch, LOOP_READABLE);
-    return NULL;
-}
-
-/* For os/dirwatch.h. */
-static int restore_names(void *context)
-{
-    struct agent *agent = context;
-    char error[DIR_ERROR_BYTES];
-    int result = dir_restore(&agent->dir, error);
-    if (result >= 0 && dir_lacks(&agent->dir, "sock"))
-        result = reopen_listener(agent, error) ? -1 : 1;
-    if (result >= 0 && agent->broker && dir_lacks(&agent->dir, "shelf"))
-        result = broker_listen(agent->broker, agent->dir.path) < 0 ? -1 : 1;
-    return result;
-}
-
-/* The scheduler sends SIGTERM before it kills the step. Pass it on. */
-static void got_signal(void *context, int number)
-{
-    struct agent *agent = context;
-    if (agent->pid)
-        kill(agent->pid, number);
-    else
-        loop_stop(agent->loop);
-}
-
-/* ---- start and end ---- */
-
-static const char *read_token(struct agent *agent)
-{
-    const char *addresses = getenv(AGENT_LISTENER);
-    const char *key = getenv(AGENT_KEY), *seal = getenv(AGENT_SEAL);
-    char *rest = NULL;
-    if (!addresses || !key || !seal ||
-        str_copy(agent->addresses, sizeof(agent->addresses), addresses) < 0)
-        return "this is how a pvmd starts tasks on compute nodes; it cannot be done by hand";
-    agent->secret.crypto = crypto_openssl();
-    agent->secret.id = strtoull(key, &rest, 16);
-    if (*rest != ' ' || str_from_hex(agent->secret.key, SEAL_KEY_BYTES, rest + 1) < 0 ||
-        !agent->secret.crypto)
-        return "the token is damaged, or this machine cannot encrypt";
-    agent->secret.mode = (enum seal_mode)strtol(seal, &rest, 10);
-    agent->dead_after_ns = strtoull(rest, NULL, 10);
-    return NULL;
+    agent.children = children_create(agent.loop, agent.pids, &handler);
+    agent.report_timer = loop_timer_open(agent.loop, report_exits, NULL);
+    agent.lease_timer = loop_timer_open(agent.loop, enforce_lease, NULL);
+    agent.freezer = calloc(1, sizeof(*agent.freezer)); /* pages are touched only when used */
+    return agent.children && agent.report_timer && agent.lease_timer && agent.freezer ? 0 : -1;
 }
 
 /* Uses <vmid>.nodes, so that a program that looks for a daemon does not find a node agent. */
-static const char *make_socket(struct agent *agent, char error[DIR_ERROR_BYTES])
+static int open_directory(char error[DIR_ERROR_BYTES])
 {
     char name[64], machine[DIR_VMID_BYTES_MAX + 1];
     const char *vmid = getenv("PVM_VMID");
-    str_format(name, sizeof(name), "task-%llx", (unsigned long long)agent->secret.id);
+    str_format(name, sizeof(name), "node-%llx", (unsigned long long)agent.dialer.secret.id);
     str_format(machine, sizeof(machine), "%.*s.nodes", DIR_VMID_BYTES_MAX - 6,
                vmid && *vmid ? vmid : "default");
-    if (dir_open(&agent->dir, getenv("PVM_TMP"), machine, name, error) != DIR_OK)
+    if (dir_open(&agent.dir, getenv("PVM_TMP"), machine, name, error) != DIR_OK)
+        return -1;
+    str_format(agent.mark, sizeof(agent.mark), "PVMAGENT=%s", name);
+    agent.broker = broker_open(agent.loop, agent.dir.path);
+    return dir_watch_start(&agent.dir_watch, agent.loop, &agent.dir, restore_names, NULL);
+}
+
+/* Returns NULL or an error message. */
+static const char *run_agent(char error[DIR_ERROR_BYTES])
+{
+    static const struct node_channel_handler channel = {
+        .message = got_message, .drained = channel_drained, .broken = close_channel};
+    static const struct tunnel_handler tunnel = {.ended = control_ended};
+    const char *why = node_dial_init(&agent.dialer);
+    int fd;
+    if (why)
+        return why;
+    limits_raise_files();
+    if (open_loop() < 0 || open_directory(error) < 0)
         return error;
-    return reopen_listener(agent, error);
-}
-
-static const char *connect_daemon(struct agent *agent)
-{
-    int ends[2];
-    if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0)
-        return "no descriptors";
-    fd_prepare(ends[0]);
-    fd_prepare(ends[1]);
-    agent->control = ends[0];
-    return open_tunnel(agent, ends[1]) < 0
-               ? "the pvmd that started this cannot be reached from here"
-               : NULL;
-}
-
-static const char *watch_all(struct agent *agent)
-{
-    agent->control_watch = loop_watch_open(agent->loop, agent->control, control_ready, agent);
-    agent->drain_timer = loop_timer_open(agent->loop, give_up, agent);
-    agent->lease_timer = loop_timer_open(agent->loop, enforce_lease, agent);
-    if (!agent->control_watch || !agent->drain_timer || !agent->lease_timer ||
-        dir_watch_start(&agent->dir_watch, agent->loop, &agent->dir, restore_names, agent) ||
-        loop_signal(agent->loop, SIGTERM, got_signal, agent) < 0)
-        return "no memory";
-    loop_watch_set(agent->control_watch, LOOP_READABLE);
-    return NULL;
-}
-
-static const char *run_agent(struct agent *agent, char error[DIR_ERROR_BYTES])
-{
-    const char *why = read_token(agent);
-    if (why)
-        return why;
-    agent->loop = loop_create();
-    agent->pids = agent->loop ? pid_watcher_create(agent->loop, &agent->log) : NULL;
-    agent->freezer = calloc(1, sizeof(*agent->freezer)); /* pages are touched only when used */
-    if (!agent->pids || !agent->freezer)
-        return "no memory";
-    why = make_socket(agent, error);
-    why = why ? why : connect_daemon(agent);
-    why = why ? why : watch_all(agent);
-    if (why)
-        return why;
-    agent->broker = broker_open(agent->loop, agent->dir.path);
+    agent.channel = node_channel_open(agent.loop, &channel, &fd);
+    if (!agent.channel)
+        return error;
+    if (!node_dial(&agent.dialer, agent.loop, fd, &agent.dialer.secret, 0, &tunnel))
+        return "this node cannot reach the daemon by TCP; start PVM in a batch job, or set "
+               "PVM_PORTS to ports that the firewall lets through";
     signals_release();
-    loop_run(agent->loop);
-    return NULL;
+    loop_run(agent.loop);
+    return agent.is_welcome ? NULL : "the daemon did not accept this node";
 }
 
-int agent_main(int argc, char **argv)
+int agent_main(void)
 {
-    static struct agent agent; /* static, so that leak checkers see its memory as reachable */
-    agent = (struct agent){.log = {.write = log_to_stderr, .level = LOG_LEVEL_WARN},
-                             .dir = {.lock_fd = -1},
-                             .listener = -1,
-                             .control = -1,
-                             .argv = argv};
-    char error[DIR_ERROR_BYTES];
-    const char *why = argc < 1 ? "-node: a program is missing" : run_agent(&agent, error);
+    char error[DIR_ERROR_BYTES] = "no memory or no descriptors";
+    const char *why = run_agent(error);
     if (why)
         fprintf(stderr, "pvmd: %s\n", why);
-    if (agent.pid)
-        kill(-agent.pid, SIGKILL);
+    dir_watch_stop(&agent.dir_watch);
+    while (agent.tasks.count > 0) {
+        if (child_signal(agent.children, task_at(0)->pid, 0))
+            kill(-(pid_t)task_at(0)->pid, SIGKILL);
+        task_destroy(task_at(0));
+    }
     if (agent.freezer)
         freezer_release(agent.freezer, SIGKILL);
-    dir_watch_stop(&agent.dir_watch);
     broker_close(agent.broker);
     if (agent.dir.lock_fd >= 0) {
         dir_remove(&agent.dir, false);
         dir_close(&agent.dir);
     }
-    return why || !agent.has_ended ? EXIT_CANNOT : 0; /* the exit frees everything else */
+    return why ? EXIT_CANNOT : 0;
 }

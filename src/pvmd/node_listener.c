@@ -9,42 +9,23 @@
 #include "os/fds.h"
 #include "os/netif.h"
 #include "os/rand.h"
-#include "pvmd/node_agent.h"
-#include "pvmd/proxy.h"
-#include "pvmd/tunnel.h"
+#include "pvmd/node_dial.h"
 
 #include <errno.h>
 #include <netinet/in.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 enum {
-    CALLS_PER_LOAD_MAX = 1 << 16, /* the low bits of an id */
+    TOKEN_CALLS_MAX = 1 << 16,    /* the low bits of an id */
     CALLERS_MAX = 256,            /* connections not yet authenticated */
-    LISTEN_BACKLOG = 1024,
+    ACCEPTS_PER_TURN = 64,
+    LISTEN_BACKLOG = 4096,
     ADDRESSES_MAX = 16
 };
 #define CALL_NS UINT64_C(10000000000) /* time limit for the preamble */
 #define ACCEPT_RETRY_NS UINT64_C(100000000)
-
-/* One process on a node. */
-struct load {
-    struct node_listener *listener;
-    struct direct_secret secret;
-    uint64_t ticket;
-    uint64_t allocation;
-    uint64_t proxy;    /* ticket of the proxy that its tasks connect to; 0 = none */
-    char *node;
-    uint32_t pid;      /* of its local launcher; 0 = not started yet */
-    uint32_t next;     /* the next connection index expected */
-    uint64_t missing;  /* a bit for each unused index of the 64 before |next| */
-    int control; /* our end of the control tunnel; -1 = not connected */
-    struct loop_watch *control_watch;
-    uint8_t report[AGENT_REPORT_BYTES]; /* how the program ended */
-    size_t report_length;
-};
 
 /* A connection whose preamble is not complete yet. */
 struct caller {
@@ -63,40 +44,13 @@ struct node_listener {
     uint16_t port;
     struct loop_watch *watch;
     struct loop_timer *timer;
-    struct map loads;    /* by id, without the connection index */
+    struct map tokens;   /* by id, without the connection index */
     struct list callers; /* oldest first */
     size_t caller_count;
-    struct map tunnels;  /* tunnel -> its load */
+    struct map tunnels;  /* tunnel -> its node */
 };
 
-/* ---- loads ---- */
-
-static void close_control(struct load *load)
-{
-    loop_watch_close(load->control_watch);
-    load->control_watch = NULL;
-    if (load->control >= 0)
-        close(load->control);
-    load->control = -1;
-}
-
-static void load_destroy(struct load *load)
-{
-    map_remove(&load->listener->loads, load->secret.id / CALLS_PER_LOAD_MAX);
-    close_control(load);
-    mem_free(load->node);
-    mem_free(load);
-}
-
-static struct load *find_load(const struct node_listener *listener, uint64_t ticket, uint32_t pid)
-{
-    for (size_t i = 0; listener && i < listener->loads.count; i++) {
-        struct load *load = listener->loads.entries[i].value;
-        if (pid ? load->pid == pid : load->ticket == ticket)
-            return load;
-    }
-    return NULL;
-}
+/* ---- tokens ---- */
 
 static void list_addresses(const struct node_listener *listener, char *text)
 {
@@ -111,195 +65,88 @@ static void list_addresses(const struct node_listener *listener, char *text)
     }
 }
 
-struct load *node_listener_expect(struct daemon *daemon, uint64_t ticket,
-                                  const struct child_start *child,
-                                  char variables[LISTENER_VARIABLES][LISTENER_VARIABLE_BYTES])
+void node_listener_variables(const struct node_listener *listener, const struct node_token *token,
+                             char variables[LISTENER_VARIABLES][LISTENER_VARIABLE_BYTES])
 {
-    struct load *load = mem_calloc(1, sizeof(*load));
+    const struct direct_secret *secret = &token->secret;
     char key[2 * SEAL_KEY_BYTES + 1];
-    if (!load)
-        return NULL;
-    load->listener = daemon->node_listener;
-    load->control = -1;
-    load->ticket = ticket;
-    load->allocation = child->allocation;
-    load->proxy = child->proxy;
-    load->node = mem_strdup(child->compute_node);
-    load->secret = (struct direct_secret){.crypto = crypto_openssl(), .mode = daemon->config->seal};
-    load->secret.id = rand_u64() / CALLS_PER_LOAD_MAX * CALLS_PER_LOAD_MAX;
-    rand_bytes(NULL, load->secret.key, sizeof(load->secret.key));
-    if (!load->node ||
-        map_put(&load->listener->loads, load->secret.id / CALLS_PER_LOAD_MAX, load) < 0) {
-        mem_free(load->node);
-        mem_free(load);
-        return NULL;
-    }
-    str_to_hex(key, load->secret.key, sizeof(load->secret.key));
-    list_addresses(load->listener, variables[0]);
+    str_to_hex(key, secret->key, sizeof(secret->key));
+    list_addresses(listener, variables[0]);
     str_format(variables[1], LISTENER_VARIABLE_BYTES, AGENT_KEY "=%llx %s",
-               (unsigned long long)load->secret.id, key);
-    str_format(variables[2], LISTENER_VARIABLE_BYTES, AGENT_SEAL "=%d %llu", (int)load->secret.mode,
-               (unsigned long long)daemon->config->dead_after_ns);
-    return load;
+               (unsigned long long)secret->id, key);
+    str_format(variables[2], LISTENER_VARIABLE_BYTES, AGENT_SEAL "=%d %llu", (int)secret->mode,
+               (unsigned long long)listener->daemon->config->dead_after_ns);
 }
 
-void node_listener_started(struct load *load, uint32_t pid)
+int node_listener_expect(struct node_listener *listener, struct node_token *token)
 {
-    load->pid = pid;
+    const uint64_t id = rand_u64() / TOKEN_CALLS_MAX;
+    token->secret = (struct direct_secret){.crypto = crypto_openssl(),
+                                           .mode = listener->daemon->config->seal,
+                                           .id = id * TOKEN_CALLS_MAX};
+    rand_bytes(NULL, token->secret.key, sizeof(token->secret.key));
+    return map_put(&listener->tokens, id, token);
 }
 
-void node_listener_ended(struct daemon *daemon, uint64_t ticket, struct event *end)
+void node_listener_forget(struct node_listener *listener, const struct node_token *token)
 {
-    struct load *load = find_load(daemon->node_listener, ticket, 0);
-    if (!load)
-        return;
-    if (load->report_length == sizeof(load->report))
-        agent_report_read(load->report, end);
-    load_destroy(load);
+    map_remove(&listener->tokens, token->secret.id / TOKEN_CALLS_MAX);
 }
 
-bool node_listener_signal(struct daemon *daemon, uint32_t pid, int signal)
-{
-    const struct load *load = find_load(daemon->node_listener, 0, pid);
-    const uint8_t byte = (uint8_t)signal;
-    if (load && (signal < 0 || signal >= AGENT_LEASE))
-        return true; /* there is no such signal */
-    return load && load->control >= 0 && send(load->control, &byte, 1, MSG_NOSIGNAL) == 1;
-}
-
-static void send_lease(const struct load *load)
-{
-    const uint64_t until_ns = load->listener->daemon->lease_until_ns, now_ns = clock_now_ns();
-    uint8_t word[AGENT_LEASE_BYTES];
-    struct wr wr;
-    wr_init_fixed(&wr, word, sizeof(word));
-    wr_u8(&wr, AGENT_LEASE);
-    wr_u64(&wr, until_ns == UINT64_MAX ? UINT64_MAX : MAX_OF(until_ns, now_ns) - now_ns);
-    if (load->control >= 0)
-        (void)!send(load->control, word, sizeof(word), MSG_NOSIGNAL);
-}
-
-void node_listener_send_lease(struct daemon *daemon)
-{
-    for (size_t i = 0; daemon->node_listener && i < daemon->node_listener->loads.count; i++)
-        send_lease(daemon->node_listener->loads.entries[i].value);
-}
-
-/* ---- the control connection ---- */
-
-/* If the agent sent no exit report, its program or its node is dead. Kill the launcher rather than
- * wait for the scheduler to notice. */
-static void agent_gone(struct load *load)
-{
-    close_control(load);
-    if (load->report_length < sizeof(load->report) && load->pid)
-        child_signal(load->listener->daemon->children, load->pid, SIGKILL);
-}
-
-static void control_ready(void *context, int events)
-{
-    struct load *load = context;
-    uint8_t byte;
-    (void)events;
-    for (;;) {
-        const ssize_t got = recv(load->control, &byte, 1, 0);
-        if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
-            return;
-        if (got <= 0) {
-            agent_gone(load);
-            return;
-        }
-        if (load->report_length < sizeof(load->report))
-            load->report[load->report_length++] = byte;
-    }
-}
-
-static void take_control(struct load *load, int fd)
-{
-    const uint8_t go = AGENT_GO;
-    load->control = fd;
-    load->control_watch = loop_watch_open(load->listener->daemon->loop, fd, control_ready, load);
-    if (!load->control_watch || send(fd, &go, 1, MSG_NOSIGNAL) != 1) {
-        agent_gone(load);
-        return;
-    }
-    send_lease(load);
-    loop_watch_set(load->control_watch, LOOP_READABLE);
-}
-
-/* ---- new connections ---- */
+/* ---- connections ---- */
 
 static void tunnel_ended(void *context, struct tunnel *tunnel, int error)
 {
     struct node_listener *listener = context;
-    struct load *load = map_remove(&listener->tunnels, (uintptr_t)tunnel);
-    if (error != ETIMEDOUT && error != EHOSTUNREACH && error != ENETUNREACH)
-        return;
-    /* The load may have been freed before its tunnel, so check that it still exists. */
-    for (size_t i = 0; i < listener->loads.count; i++) {
-        if (listener->loads.entries[i].value != load)
+    (void)error;
+    map_remove(&listener->tunnels, (uintptr_t)tunnel);
+}
+
+void node_listener_cut(struct node_listener *listener, const void *node)
+{
+    for (size_t i = listener->tunnels.count; i-- > 0;) {
+        const struct map_entry entry = listener->tunnels.entries[i];
+        if (entry.value != node)
             continue;
-        struct event event = {
-            .kind = EVENT_POOL_LOST, .ticket = load->allocation, .text = load->node};
-        daemon_event(listener->daemon, &event);
-        return;
+        map_remove(&listener->tunnels, entry.key);
+        tunnel_destroy((struct tunnel *)(uintptr_t)entry.key);
     }
 }
 
 /* Marks |index| as used. Returns false for a replay or an index outside the window. */
-static bool claim_index(struct load *load, uint32_t index)
+static bool claim_index(struct node_token *token, uint32_t index)
 {
-    if (index >= load->next) {
-        const uint32_t skipped = index - load->next;
+    if (index >= token->next) {
+        const uint32_t skipped = index - token->next;
         if (skipped >= 64)
             return false;
-        load->missing = load->missing << skipped << 1 | ((UINT64_C(1) << skipped) - 1) << 1;
-        load->next = index + 1;
+        token->missing = token->missing << skipped << 1 | ((UINT64_C(1) << skipped) - 1) << 1;
+        token->next = index + 1;
         return true;
     }
-    const uint32_t back = load->next - 1 - index;
-    if (back >= 64 || !(load->missing >> back & 1))
+    const uint32_t back = token->next - 1 - index;
+    if (back >= 64 || !(token->missing >> back & 1))
         return false;
-    load->missing &= ~(UINT64_C(1) << back);
+    token->missing &= ~(UINT64_C(1) << back);
     return true;
 }
 
-/* Opens the tunnel's local socket, ends[0]. Its peer is ends[1], or -1 if the proxy has it. */
-static int make_ends(const struct load *load, bool is_agent, int ends[2])
+static void accept_tunnel(struct node_listener *listener, const struct node_token *token, int fd,
+                          const struct direct_secret *secret)
 {
-    if (is_agent || !load->proxy)
-        return socketpair(AF_UNIX, SOCK_STREAM, 0, ends);
-    ends[0] = proxy_connect(load->listener->daemon->dir, load->proxy);
-    ends[1] = -1;
-    return ends[0] < 0 ? -1 : 0;
-}
-
-static void accept_tunnel(struct load *load, int fd, const struct direct_secret *secret,
-                          bool is_agent)
-{
-    struct node_listener *listener = load->listener;
     const struct tunnel_handler handler = {.context = listener, .ended = tunnel_ended};
-    int ends[2];
-    if (make_ends(load, is_agent, ends) < 0) {
-        log_line(listener->daemon->log, LOG_LEVEL_WARN, "compute node %s: no descriptors for it",
-                 load->node);
+    const int local = token->connected(token->context, fd);
+    if (local < 0) {
+        log_line(listener->daemon->log, LOG_LEVEL_WARN,
+                 "no descriptors for a connection from a compute node; raise `ulimit -Hn`");
         close(fd);
         return;
     }
-    for (int i = 0; i < 2 && ends[i] >= 0; i++)
-        fd_prepare(ends[i]);
-    tunnel_prepare(fd, listener->daemon->config->dead_after_ns);
+    fd_prepare(local);
     struct tunnel *tunnel =
-        tunnel_create(listener->daemon->loop, ends[0], fd, secret, DIRECT_CALLED, &handler);
-    if (!tunnel || map_put(&listener->tunnels, (uintptr_t)tunnel, load) < 0) {
+        tunnel_create(listener->daemon->loop, local, fd, secret, DIRECT_CALLED, &handler);
+    if (tunnel && map_put(&listener->tunnels, (uintptr_t)tunnel, token->node) < 0)
         tunnel_destroy(tunnel);
-        if (ends[1] >= 0)
-            close(ends[1]);
-    } else if (is_agent) {
-        take_control(load, ends[1]);
-    } else if (ends[1] >= 0) {
-        conns_take(listener->daemon, ends[1], load->pid);
-    }
 }
 
 /* Returns 0 and takes over |fd|, or -1 if the preamble is invalid. */
@@ -307,15 +154,15 @@ static int authenticate(struct node_listener *listener, int fd,
                         const uint8_t preamble[PREAMBLE_BYTES])
 {
     const uint64_t id = preamble_id(preamble);
-    const uint32_t index = (uint32_t)(id % CALLS_PER_LOAD_MAX);
+    const uint32_t index = (uint32_t)(id % TOKEN_CALLS_MAX);
     enum direct_side side;
-    struct load *load = map_get(&listener->loads, id / CALLS_PER_LOAD_MAX);
-    if (!load)
+    struct node_token *token = map_get(&listener->tokens, id / TOKEN_CALLS_MAX);
+    if (!token)
         return -1;
-    const struct direct_secret secret = tunnel_secret(&load->secret, index);
-    if (preamble_check(&secret, preamble, &side) < 0 || !claim_index(load, index))
+    const struct direct_secret secret = tunnel_secret(&token->secret, index);
+    if (preamble_check(&secret, preamble, &side) < 0 || !claim_index(token, index))
         return -1;
-    accept_tunnel(load, fd, &secret, index == 0);
+    accept_tunnel(listener, token, fd, &secret);
     return 0;
 }
 
@@ -390,11 +237,12 @@ static void expire_callers(void *context)
 static void node_listener_ready(void *context, int events)
 {
     struct node_listener *listener = context;
-    int fd;
+    int fd = -1;
     (void)events;
-    while ((fd = accept(listener->fd, NULL, NULL)) >= 0)
+    /* Preambles are read between the batches, so that a burst does not reach CALLERS_MAX. */
+    for (int i = 0; i < ACCEPTS_PER_TURN && (fd = accept(listener->fd, NULL, NULL)) >= 0; i++)
         caller_create(listener, fd);
-    if (!fd_is_exhausted(errno))
+    if (fd >= 0 || !fd_is_exhausted(errno))
         return;
     log_line(listener->daemon->log, LOG_LEVEL_WARN,
              "cannot accept a connection from a compute node: %s; trying again", strerror(errno));
@@ -445,25 +293,21 @@ static int listen_within(struct ports ports, uint16_t *port)
     return fd;
 }
 
-int node_listener_open(struct daemon *daemon)
+struct node_listener *node_listener_open(struct daemon *daemon)
 {
     if (!crypto_openssl()) {
         log_line(daemon->log, LOG_LEVEL_ERROR, "no compute nodes: %s", crypto_openssl_refusal());
-        return -1;
+        return NULL;
     }
-    struct node_listener *listener = daemon->node_listener ? NULL
-                                                           : mem_calloc(1, sizeof(*listener));
-    if (daemon->node_listener)
-        return 0;
+    struct node_listener *listener = mem_calloc(1, sizeof(*listener));
     if (!listener) {
         log_line(daemon->log, LOG_LEVEL_ERROR, "no memory to listen for compute nodes");
-        return -1;
+        return NULL;
     }
     listener->daemon = daemon;
     list_init(&listener->callers);
-    map_init(&listener->loads);
+    map_init(&listener->tokens);
     map_init(&listener->tunnels);
-    daemon->node_listener = listener;
     listener->fd = listen_within(daemon->config->ports, &listener->port);
     listener->timer = loop_timer_open(daemon->loop, expire_callers, listener);
     listener->watch = listener->fd < 0
@@ -472,34 +316,24 @@ int node_listener_open(struct daemon *daemon)
     if (!listener->timer || !listener->watch) {
         log_line(daemon->log, LOG_LEVEL_ERROR, "cannot listen for compute nodes: %s",
                  strerror(errno));
-        node_listener_close(daemon);
-        return -1;
+        node_listener_close(listener);
+        return NULL;
     }
     loop_watch_set(listener->watch, LOOP_READABLE);
-    return 0;
+    return listener;
 }
 
-void node_listener_close(struct daemon *daemon)
+void node_listener_close(struct node_listener *listener)
 {
-    struct node_listener *listener = daemon->node_listener;
     if (!listener)
         return;
-    while (listener->loads.count)
-        load_destroy(listener->loads.entries[listener->loads.count - 1].value);
-    while (listener->tunnels.count) {
-        struct tunnel *tunnel =
-            (struct tunnel *)(uintptr_t)listener->tunnels.entries[listener->tunnels.count - 1].key;
-        map_remove(&listener->tunnels, (uintptr_t)tunnel);
-        tunnel_destroy(tunnel);
-    }
     LIST_EACH(pos, following, &listener->callers)
         caller_destroy(LIST_ENTRY(pos, struct caller, link));
-    map_fini(&listener->loads);
+    map_fini(&listener->tokens);
     map_fini(&listener->tunnels);
     loop_watch_close(listener->watch);
     loop_timer_close(listener->timer);
     if (listener->fd >= 0)
         close(listener->fd);
     mem_free(listener);
-    daemon->node_listener = NULL;
 }

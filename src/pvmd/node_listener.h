@@ -1,39 +1,43 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The daemon's TCP port for node agents (docs/mpp.md, "A task that is loaded far away").
+/* The TCP port at which node agents connect to their daemon (node_dial.h is the other side).
  *
- * A `struct load` records one process started on a remote node, with an id and a key that the
- * process gets in its environment. Its agent (node_agent.h) authenticates with them: once for its
- * control connection and once for each connection of the program. Each preamble is valid once; all
- * other connections are closed. The launcher is the local process, such as srun, that represents
- * the remote one.
- *
- * The daemon calls these functions from its event loop. None blocks. */
+ * Each agent and each task on a remote node has a token: an id and a key. A connection must begin
+ * with a preamble made from a token, and each preamble is valid once. An accepted connection
+ * becomes a tunnel (tunnel.h). Nothing here blocks. */
 #ifndef PVMD_NODE_LISTENER_H
 #define PVMD_NODE_LISTENER_H
 
+#include "direct/record.h"
 #include "pvmd/daemon.h"
 
 enum { LISTENER_VARIABLES = 3, LISTENER_VARIABLE_BYTES = 1024 };
 
-struct load;
+struct node_listener;
 
-/* Opens the port unless it is open. Returns 0, or -1 after logging the reason. */
-int node_listener_open(struct daemon *daemon);
-/* Closes all connections, which makes the node agents kill their programs. */
-void node_listener_close(struct daemon *daemon);
+/* The caller owns it and sets the first three fields. */
+struct node_token {
+    /* Returns the local end for the tunnel of the TCP socket |remote|, or -1 to refuse it. */
+    int (*connected)(void *context, int remote);
+    void *context;
+    void *node; /* for node_listener_cut() */
+    struct direct_secret secret;
+    uint32_t next;    /* the next connection index expected */
+    uint64_t missing; /* a bit for each unused index of the 64 before |next| */
+};
 
-/* Creates the load for |child| and writes the agent's |variables| as NAME=value. The listener owns
- * the load. Returns NULL if out of memory. */
-struct load *node_listener_expect(struct daemon *daemon, uint64_t ticket,
-                                  const struct child_start *child,
-                                  char variables[LISTENER_VARIABLES][LISTENER_VARIABLE_BYTES]);
-/* Records the |pid| of the launcher. */
-void node_listener_started(struct load *load, uint32_t pid);
-/* The launcher has ended. Frees the load and copies the exit report, if any, into *end. */
-void node_listener_ended(struct daemon *daemon, uint64_t ticket, struct event *end);
-/* Sends |signal| to the program whose launcher is |pid|. Returns false if it could not. */
-bool node_listener_signal(struct daemon *daemon, uint32_t pid, int signal);
-/* Sends this host's changed lease to all node agents, which enforce it. */
-void node_listener_send_lease(struct daemon *daemon);
+/* Returns NULL after logging the reason. */
+struct node_listener *node_listener_open(struct daemon *daemon);
+/* All nodes must have been cut. Accepts NULL. */
+void node_listener_close(struct node_listener *listener);
+
+/* Gives |token| a new secret and accepts it from now on. Returns 0, or -1 if out of memory. */
+int node_listener_expect(struct node_listener *listener, struct node_token *token);
+/* Stops accepting |token|. Its tunnels stay open. */
+void node_listener_forget(struct node_listener *listener, const struct node_token *token);
+/* Closes the tunnels of all tokens of |node|. */
+void node_listener_cut(struct node_listener *listener, const void *node);
+/* Writes the NAME=value strings that an agent needs to connect with |token|. */
+void node_listener_variables(const struct node_listener *listener, const struct node_token *token,
+                             char variables[LISTENER_VARIABLES][LISTENER_VARIABLE_BYTES]);
 
 #endif

@@ -1,472 +1,356 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Runs the scheduler's commands for the core and reports their results as events. */
-#include "pvmd/pool.h"
+/* Starts agents on granted nodes, and tells the core which nodes it gains and loses. */
+#include "pvmd/pool_state.h"
 
 #include "base/mem.h"
-#include "base/str.h"
-#include "wire/status.h"
 #include "os/clock.h"
-#include "os/command.h"
-#include "os/spawn.h"
-#include "pvmd/node_listener.h"
-#include "pvmd/scheduler.h"
+#include "wire/status.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
-extern char **environ;
-
-enum { LOCAL_NODES = 4 /* the default size of a local pool */, ARGUMENTS_MAX = POOL_NODES_MAX / 8 };
-#define SCHEDULER_LIMIT_NS UINT64_C(30000000000)
-#define NODES_READY_LIMIT_NS UINT64_C(1800000000000) /* granted nodes boot and run a prolog */
-#define CHECKS_APART_NS UINT64_C(10000000000)        /* at least, however many tasks fail */
-
-/* NULL = the nodes are processes of this machine. */
-static const struct scheduler *scheduler_of(const struct daemon *daemon)
-{
-    return scheduler_find(daemon->config->pool.provider);
-}
+enum { DEFAULT_NODES = 4 /* if neither the user nor the scheduler gives a number */ };
 
 bool pool_is_far(const struct daemon *daemon)
 {
-    return scheduler_of(daemon) != NULL;
+    const char *provider = daemon->config->pool.provider;
+    return provider && !str_equal(provider, "local");
 }
 
-/* ---- a running command ---- */
-
-enum job_state {
-    JOB_QUERY, /* a list of nodes or a check; all others hold an allocation */
-    JOB_ASKING,
-    JOB_GRANTED,
-    JOB_RELEASED /* the core no longer tracks it */
-};
-
-/* Lives until its command ends. No effect frees it: effects also come from inside its callbacks. */
-struct job {
-    struct list link;
-    struct daemon *daemon;
-    enum job_state state;
-    uint64_t ticket;
-    uint64_t limit_at_ns; /* deadline in JOB_ASKING */
-    struct command *command;
-    int hold; /* the command's stdin */
-    bool is_checked; /* the last check asked about it */
-    char id[128]; /* the scheduler's id of the allocation */
-    struct strbuf names;
-    uint32_t count;
-    char why[256];
-};
-
-/* Closes the script's input. The script then frees the allocation, even one granted later. */
-static void job_release(struct job *job)
+void pool_wake(struct node_pool *pool)
 {
-    if (job->hold >= 0)
-        close(job->hold);
-    job->hold = -1;
-    job->state = JOB_RELEASED;
+    pool->is_woken = true;
+    loop_timer_set(pool->timer, 0);
 }
 
-static void job_destroy(struct job *job)
+static struct allocation *find_allocation(const struct node_pool *pool, uint64_t ticket)
 {
-    list_remove(&job->link);
-    job_release(job);
-    strbuf_fini(&job->names);
-    mem_free(job);
-}
-
-static struct job *job_find(const struct daemon *daemon, uint64_t ticket)
-{
-    LIST_EACH(pos, following, &daemon->pool.jobs) {
-        struct job *job = LIST_ENTRY(pos, struct job, link);
-        if (job->state != JOB_QUERY && job->ticket == ticket)
-            return job;
+    LIST_EACH(pos, following, &pool->allocations) {
+        if (ALLOCATION_OF(pos)->ticket == ticket)
+            return ALLOCATION_OF(pos);
     }
     return NULL;
 }
 
-static char **environment_of(const struct daemon *daemon, const struct scheduler *scheduler,
-                             uint64_t count_min)
+static void refuse(struct daemon *daemon, enum event_kind kind, uint64_t ticket, const char *why)
 {
-    const struct pool_settings *settings = &daemon->config->pool;
-    char least[24];
-    str_format(least, sizeof(least), "%llu", (unsigned long long)count_min);
-    const char *texts[] = {least, scheduler->allocate, scheduler->free,
-                           settings->partition, settings->is_given ? "1" : NULL};
-    static const char *const names[] = {"PVM_MIN_NODES", "PVM_ALLOC", "PVM_FREE",
-                                        "PVM_PARTITION", "PVM_POOL_GIVEN"};
-    static char words[ARRAY_LEN(names)][2048]; /* valid until the next call */
-    const char *added[ARRAY_LEN(names) + 1];
-    size_t count = 0;
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        if (!texts[i])
-            continue;
-        str_format(words[i], sizeof(words[i]), "%s=%s", names[i], texts[i]);
-        added[count++] = words[i];
-    }
-    added[count] = NULL;
-    const char *const *const lists[] = {added};
-    /* The watchdog kills processes that have PVMSOCK. This one must survive to free the nodes. */
-    static const char *const without[] = {"PVMSOCK", NULL};
-    return spawn_environment(environ, lists, 1, without);
+    char text[2 * SCHEDULER_ERROR_BYTES];
+    const struct event event = {
+        .kind = kind, .ticket = ticket, .status = STATUS_OUT_OF_RES, .text = text};
+    str_format(text, sizeof(text), "%s%s", why,
+               scheduler_is_slurm(daemon) ? slurm_advice(why) : "");
+    daemon_event(daemon, &event);
 }
 
-/* Runs |script| with the NULL-terminated |arguments|. It is a query if |count_min| is 0, else it
- * holds at least that many nodes. On failure returns NULL with the reason in |why|. */
-static struct job *job_start(struct daemon *daemon, struct command_handler handler,
-                             const char *script, const char *const *arguments, uint64_t count_min,
-                             char why[CHILD_ERROR_BYTES])
+/* ---- nodes ---- */
+
+static bool is_in(const struct remote_node *node, uint64_t allocation, enum remote_state state)
 {
-    const char *argv[ARGUMENTS_MAX + 5] = {"sh", "-c", script, "pvm-nodes"};
-    size_t count = 4;
-    while (*arguments && count < ARRAY_LEN(argv) - 1)
-        argv[count++] = *arguments++;
-    struct job *job = *arguments ? NULL : mem_calloc(1, sizeof(*job));
-    char **environment = environment_of(daemon, scheduler_of(daemon), count_min);
-    int pipe_ends[2] = {-1, -1};
-    int failure = !job || !environment ? ENOMEM : spawn_pipe(&pipe_ends[0], &pipe_ends[1]);
-    if (!failure) {
-        handler.context = job;
-        fcntl(pipe_ends[0], F_SETFL, 0);
-        *job = (struct job){.daemon = daemon, .hold = pipe_ends[1]};
-        strbuf_init(&job->names);
-        list_push_back(&daemon->pool.jobs, &job->link);
-        job->command =
-            command_start(daemon->loop, daemon->pids, (char *const *)(uintptr_t)argv, environment,
-                          pipe_ends[0], count_min ? 0 : SCHEDULER_LIMIT_NS, &handler, &failure);
-        close(pipe_ends[0]);
-        if (failure)
-            job_destroy(job);
-    } else {
-        mem_free(job);
+    return node->allocation == allocation && node->state == state;
+}
+
+static bool is_starting(const struct node_pool *pool, uint64_t allocation)
+{
+    LIST_EACH(pos, following, &pool->nodes) {
+        if (is_in(REMOTE_NODE_OF(pos), allocation, REMOTE_STARTING))
+            return true;
     }
-    mem_free(environment);
-    if (!failure)
-        return job;
-    str_copy(why, CHILD_ERROR_BYTES, strerror(failure));
+    return false;
+}
+
+/* Returns a living node of |allocation| with that |name|, which may be "" for any; or NULL. */
+static struct remote_node *find_node(const struct node_pool *pool, uint64_t allocation,
+                                     const char *name)
+{
+    LIST_EACH(pos, following, &pool->nodes) {
+        struct remote_node *node = REMOTE_NODE_OF(pos);
+        if (is_in(node, allocation, REMOTE_UP) && (!*name || str_equal(node->plan.name, name)))
+            return node;
+    }
     return NULL;
 }
 
-static void set_timer(struct daemon *daemon)
+static void launch(struct node_pool *pool, uint64_t allocation, const char *id,
+                   const struct slurm_node *plan)
 {
-    uint64_t at_ns = UINT64_MAX;
-    LIST_EACH(pos, following, &daemon->pool.jobs) {
-        const struct job *job = LIST_ENTRY(pos, struct job, link);
-        if (job->state == JOB_ASKING)
-            at_ns = MIN_OF(at_ns, job->limit_at_ns);
-        else if (job->state == JOB_GRANTED && !daemon->pool.is_checking)
-            at_ns = MIN_OF(at_ns, daemon->pool.check_at_ns);
+    struct remote_node *node = remote_node_launch(pool->daemon->remotes, id, plan);
+    if (!node) {
+        str_copy(pool->why, sizeof(pool->why), "no memory for a node");
+        return;
     }
-    loop_timer_set(daemon->pool.timer, at_ns);
+    node->allocation = allocation;
+    list_push_back(&pool->nodes, &node->link);
+}
+
+static void step_node(struct node_pool *pool, struct remote_node *node)
+{
+    const struct pool_settings *settings = &pool->daemon->config->pool;
+    const struct allocation *allocation = find_allocation(pool, node->allocation);
+    const bool is_released = !allocation || allocation->state == ALLOCATION_RELEASED;
+    const struct event lost = {
+        .kind = EVENT_POOL_LOST, .ticket = node->allocation, .text = node->plan.name};
+    if (node->is_offered && (node->state != REMOTE_UP || is_released)) {
+        node->is_offered = false;
+        daemon_event(pool->daemon, &lost); /* the core ignores it if it has freed the node */
+    }
+    if (is_released)
+        node->allocation = 0;
+    if (node->state == REMOTE_GONE) {
+        str_format(pool->why, sizeof(pool->why), "%s: %s", node->plan.name,
+                   node->why[0] ? node->why : "its agent has ended");
+        remote_node_close(node);
+        if (settings->is_given && list_is_empty(&pool->nodes))
+            pool_check_within(pool, 0); /* our job may be over */
+    } else if (is_released && !settings->is_given) {
+        remote_node_close(node);
+    }
 }
 
 /* ---- the list of nodes ---- */
 
-static void list_line(void *context, enum command_stream stream, const char *line)
-{
-    struct job *job = context;
-    if (stream == COMMAND_ERRORS)
-        str_copy(job->why, sizeof(job->why), line);
-    else
-        strbuf_addf(&job->names, "%s%s", job->count++ ? " " : "", line);
-}
-
-static void list_ended(void *context, int wait_status, bool timed_out)
-{
-    struct job *job = context;
-    const uint32_t size = job->daemon->config->pool.size;
-    struct event event = {.kind = EVENT_POOL_OPENED,
-                          .count = size ? MIN_OF(size, job->count) : job->count,
-                          .text = strbuf_text(&job->names)};
-    if (timed_out)
-        str_copy(job->why, sizeof(job->why), "the scheduler did not answer in time");
-    if (wait_status != 0 || job->count == 0) {
-        event.status = STATUS_OUT_OF_RES;
-        event.text = job->why[0] ? job->why : "the scheduler lists no nodes";
-    }
-    daemon_event(job->daemon, &event);
-    job_destroy(job);
-}
-
-/* ---- an allocation ---- */
-
-static void grant(struct job *job)
-{
-    struct event event = {.kind = EVENT_POOL_ALLOCATED,
-                          .ticket = job->ticket,
-                          .count = job->count,
-                          .text = strbuf_text(&job->names)};
-    job->state = JOB_GRANTED;
-    daemon_event(job->daemon, &event);
-    set_timer(job->daemon);
-}
-
-static void refuse(struct job *job, const char *why)
-{
-    struct event event = {.kind = EVENT_POOL_ALLOCATED,
-                          .ticket = job->ticket,
-                          .status = STATUS_OUT_OF_RES,
-                          .text = why};
-    job_release(job);
-    daemon_event(job->daemon, &event);
-}
-
-static void holder_line(void *context, enum command_stream stream, const char *line)
-{
-    struct job *job = context;
-    if (job->state != JOB_ASKING)
-        return;
-    if (stream == COMMAND_OUTPUT && !job->id[0]) {
-        str_copy(job->id, sizeof(job->id), line);
-        job->limit_at_ns = clock_now_ns() + NODES_READY_LIMIT_NS;
-        log_line(job->daemon->log, LOG_LEVEL_INFO, "allocation %s: waiting for its nodes", job->id);
-    } else if (stream == COMMAND_OUTPUT && str_equal(line, SCHEDULER_GRANTED)) {
-        grant(job);
-    } else {
-        list_line(job, stream, line);
-    }
-}
-
-static void holder_ended(void *context, int wait_status, bool timed_out)
-{
-    struct job *job = context;
-    (void)wait_status;
-    (void)timed_out;
-    if (job->state == JOB_ASKING)
-        refuse(job, job->why[0] ? job->why : "the scheduler gave no reason");
-    else if (job->state == JOB_GRANTED)
-        daemon_event(job->daemon, &(struct event){.kind = EVENT_POOL_LOST, .ticket = job->ticket});
-    job_destroy(job);
-}
-
-/* ---- one check for all allocations ---- */
-
-static void check_line(void *context, enum command_stream stream, const char *line)
-{
-    static const char lost[] = SCHEDULER_LOST "\n";
-    const struct job *check = context;
-    LIST_EACH(pos, following, &check->daemon->pool.jobs) {
-        const struct job *job = LIST_ENTRY(pos, struct job, link);
-        if (stream == COMMAND_OUTPUT && job->state == JOB_GRANTED && job->is_checked &&
-            str_equal(job->id, line))
-            (void)!write(job->hold, lost, strlen(lost)); /* holder_ended() follows */
-    }
-}
-
-static void check_ended(void *context, int wait_status, bool timed_out)
-{
-    struct job *check = context;
-    (void)wait_status; /* if the scheduler does not answer, assume that no allocation is lost */
-    (void)timed_out;
-    check->daemon->pool.is_checking = false;
-    set_timer(check->daemon);
-    job_destroy(check);
-}
-
-static void check_start(struct daemon *daemon, uint64_t now_ns)
-{
-    static const struct command_handler handler = {.line = check_line, .ended = check_ended};
-    const struct scheduler *scheduler = scheduler_of(daemon);
-    const char *ids[ARGUMENTS_MAX + 1] = {NULL};
-    char why[CHILD_ERROR_BYTES];
-    size_t count = 0;
-    LIST_EACH(pos, following, &daemon->pool.jobs) {
-        struct job *job = LIST_ENTRY(pos, struct job, link);
-        job->is_checked = job->state == JOB_GRANTED && count < ARGUMENTS_MAX;
-        if (job->is_checked)
-            ids[count++] = job->id;
-    }
-    daemon->pool.checked_at_ns = now_ns;
-    daemon->pool.check_at_ns = now_ns + scheduler->check_every_ns;
-    daemon->pool.is_checking = count && job_start(daemon, handler, scheduler->check, ids, 0, why);
-}
-
-void pool_check_soon(struct daemon *daemon)
-{
-    if (!daemon->pool.timer)
-        return;
-    daemon->pool.check_at_ns = daemon->pool.checked_at_ns + CHECKS_APART_NS;
-    set_timer(daemon);
-}
-
-static void timer_ready(void *context)
+/* |names| has one on each line. */
+static void opened(void *context, const char *names, const char *error)
 {
     struct daemon *daemon = context;
-    const uint64_t now_ns = clock_now_ns();
-    LIST_EACH(pos, following, &daemon->pool.jobs) {
-        struct job *job = LIST_ENTRY(pos, struct job, link);
-        if (job->state == JOB_ASKING && job->limit_at_ns <= now_ns)
-            refuse(job, job->id[0] ? "they were granted, but did not get ready in time"
-                                   : "the scheduler did not answer in time");
+    const uint32_t size = daemon->config->pool.size;
+    struct event event = {.kind = EVENT_POOL_OPENED, .text = names};
+    if (error) {
+        refuse(daemon, EVENT_POOL_OPENED, 0, error);
+        return;
     }
-    if (!daemon->pool.is_checking && daemon->pool.check_at_ns <= now_ns)
-        check_start(daemon, now_ns);
-    set_timer(daemon);
+    for (; *names && event.count < (size ? size : POOL_NODES_MAX); names++)
+        event.count += *names == '\n';
+    daemon_event(daemon, &event);
+}
+
+/* The agents stay for the life of the job, so that their end tells us of its end. */
+static void open_own_job(struct node_pool *pool)
+{
+    const struct pool_settings *settings = &pool->daemon->config->pool;
+    const size_t count = list_is_empty(&pool->nodes) ? settings->job.count : 0;
+    str_copy(pool->why, sizeof(pool->why), "the nodes of the job did not get ready in time");
+    for (size_t i = 0; i < count && (!settings->size || i < settings->size); i++)
+        launch(pool, 0, settings->job.id, &settings->job.nodes[i]);
+    pool->open_until_ns = clock_now_ns() + POOL_READY_LIMIT_NS;
+    pool_wake(pool);
+}
+
+static void finish_opening(struct node_pool *pool)
+{
+    struct strbuf names;
+    strbuf_init(&names);
+    LIST_EACH(pos, following, &pool->nodes) {
+        if (REMOTE_NODE_OF(pos)->state == REMOTE_UP)
+            strbuf_addf(&names, "%s\n", REMOTE_NODE_OF(pos)->plan.name);
+    }
+    pool->open_until_ns = 0;
+    opened(pool->daemon, names.text, names.length ? NULL : pool->why);
+    strbuf_fini(&names);
+}
+
+/* ---- allocations ---- */
+
+/* Gives |allocation| spare nodes of our own job, or starts agents on the nodes it was granted. */
+static void load(struct allocation *allocation)
+{
+    struct node_pool *pool = allocation->pool;
+    const bool is_given = pool->daemon->config->pool.is_given;
+    const char *names = strbuf_text(&allocation->names);
+    str_copy(pool->why, sizeof(pool->why),
+             is_given ? "the other nodes of the Slurm job are in use or lost, or the job is over"
+                      : "no node got ready");
+    for (uint32_t i = 0; i < allocation->count; i++) {
+        struct slurm_node plan = {.component = SLURM_NOT_HETEROGENEOUS};
+        const size_t length = strcspn(names, " ");
+        str_format(plan.name, sizeof(plan.name), "%.*s", (int)length, names);
+        names += length + strspn(names + length, " ");
+        struct remote_node *spare = is_given ? find_node(pool, 0, plan.name) : NULL;
+        if (spare)
+            spare->allocation = allocation->ticket;
+        else if (!is_given && length)
+            launch(pool, allocation->ticket, allocation->id, &plan);
+    }
+    allocation_enter(allocation, ALLOCATION_LOADING, POOL_READY_LIMIT_NS);
+}
+
+/* Hands the nodes whose agents have connected to the core. */
+static void offer(struct allocation *allocation)
+{
+    struct node_pool *pool = allocation->pool;
+    struct pool_capacity *capacities = mem_calloc(allocation->count, sizeof(*capacities));
+    struct event event = {
+        .kind = EVENT_POOL_ALLOCATED, .ticket = allocation->ticket, .capacities = capacities};
+    struct strbuf names;
+    strbuf_init(&names);
+    LIST_EACH(pos, following, &pool->nodes) {
+        struct remote_node *node = REMOTE_NODE_OF(pos);
+        if (!capacities || !is_in(node, allocation->ticket, REMOTE_UP))
+            continue;
+        node->is_offered = true;
+        capacities[event.count++] = (struct pool_capacity){node->cpus, node->plan.tasks};
+        strbuf_addf(&names, "%s ", node->plan.name);
+    }
+    event.text = strbuf_text(&names);
+    if (event.count && !names.failed) {
+        allocation_enter(allocation, ALLOCATION_HELD, UINT64_MAX);
+        daemon_event(pool->daemon, &event);
+    } else {
+        allocation_fail(allocation, "%s", capacities && !names.failed ? pool->why : "no memory");
+    }
+    strbuf_fini(&names);
+    mem_free(capacities);
+}
+
+static void step_allocation(struct allocation *allocation, uint64_t now_ns)
+{
+    const bool is_late = allocation->limit_at_ns <= now_ns;
+    switch (allocation->state) {
+    case ALLOCATION_GRANTED:
+        load(allocation);
+        break;
+    case ALLOCATION_LOADING:
+        if (is_late || !is_starting(allocation->pool, allocation->ticket))
+            offer(allocation);
+        break;
+    case ALLOCATION_FAILED:
+        allocation_release(allocation);
+        refuse(allocation->pool->daemon, EVENT_POOL_ALLOCATED, allocation->ticket, allocation->why);
+        break;
+    case ALLOCATION_RELEASED:
+        if (!allocation->holder)
+            allocation_destroy(allocation);
+        break;
+    default:
+        if (is_late)
+            allocation_time_out(allocation);
+    }
+}
+
+static void step(void *context)
+{
+    struct node_pool *pool = context;
+    const uint64_t now_ns = clock_now_ns();
+    pool->is_woken = false;
+    LIST_EACH(pos, following, &pool->nodes)
+        step_node(pool, REMOTE_NODE_OF(pos));
+    if (pool->open_until_ns && (pool->open_until_ns <= now_ns || !is_starting(pool, 0)))
+        finish_opening(pool);
+    /* After any change the nodes come first again, so that released ones are spare in time. */
+    LIST_EACH(pos, following, &pool->allocations) {
+        if (!pool->is_woken)
+            step_allocation(ALLOCATION_OF(pos), now_ns);
+    }
+    uint64_t at_ns = pool_check_step(pool, now_ns);
+    if (pool->open_until_ns)
+        at_ns = MIN_OF(at_ns, pool->open_until_ns);
+    LIST_EACH(pos, following, &pool->allocations)
+        at_ns = MIN_OF(at_ns, ALLOCATION_OF(pos)->limit_at_ns);
+    if (!pool->is_woken)
+        loop_timer_set(pool->timer, at_ns);
 }
 
 /* ---- effects ---- */
 
 void perform_pool_open(struct daemon *daemon, struct effect *effect)
 {
+    const struct pool_settings *settings = &daemon->config->pool;
+    const struct event unnamed = {.kind = EVENT_POOL_OPENED,
+                                  .count = settings->size ? settings->size : DEFAULT_NODES};
+    const bool is_far = pool_is_far(daemon);
     (void)effect;
-    const struct scheduler *scheduler = scheduler_of(daemon);
-    const uint32_t size = daemon->config->pool.size;
-    struct event event = {.kind = EVENT_POOL_OPENED, .count = size ? size : LOCAL_NODES};
-    char why[CHILD_ERROR_BYTES];
-    if (scheduler) {
-        daemon->pool.timer = loop_timer_open(daemon->loop, timer_ready, daemon);
-        daemon->pool.check_at_ns = clock_now_ns() + scheduler->check_every_ns;
-    }
-    if (scheduler && (!daemon->pool.timer || node_listener_open(daemon) < 0)) {
-        event.status = STATUS_OUT_OF_RES;
-        event.text = "this daemon cannot listen for compute nodes; see its log";
-    } else if (scheduler && scheduler->list) {
-        static const char *const nothing[] = {NULL};
-        static const struct command_handler handler = {.line = list_line, .ended = list_ended};
-        if (job_start(daemon, handler, scheduler->list, nothing, 0, why))
-            return;
-        event.status = STATUS_OUT_OF_RES;
-        event.text = why;
-    }
-    daemon_event(daemon, &event);
+    if (is_far && !daemon->remotes)
+        daemon->remotes = remotes_open(daemon, daemon->pool->timer);
+    if (is_far && !daemon->remotes)
+        opened(daemon, NULL, "the daemon cannot listen for nodes; `pvm log` says why");
+    else if (settings->is_given)
+        open_own_job(daemon->pool);
+    else if (is_far && scheduler_is_slurm(daemon))
+        scheduler_ask(daemon, &daemon->pool->listing, SCHEDULER_NODES, "");
+    else
+        daemon_event(daemon, &unnamed);
 }
 
-/* Returns |first|, the words of |text| and NULL. Modifies |text|; the caller frees the array. */
-static const char **split(const char *first, char *text)
+/* A misspelt program must not cost a wait in the queue. */
+static bool lacks_program(const struct daemon *daemon, const char *file,
+                          char error[CHILD_ERROR_BYTES])
 {
-    size_t count = 3, at = 0;
-    for (const char *c = text; *c; c++)
-        count += *c == ' ';
-    const char **words = mem_calloc(count, sizeof(*words));
-    char *rest = NULL;
-    if (!words)
-        return NULL;
-    words[at++] = first;
-    for (char *word = strtok_r(text, " ", &rest); word; word = strtok_r(NULL, " ", &rest))
-        words[at++] = word;
-    return words;
-}
-
-/* Returns 0, or -1 with the reason in |why|. */
-static int request_allocation(struct daemon *daemon, const struct effect *effect,
-                              char why[CHILD_ERROR_BYTES])
-{
-    static const struct command_handler handler = {.line = holder_line, .ended = holder_ended};
-    char count[24];
-    char *names = mem_strdup(effect->text);
-    str_format(count, sizeof(count), "%llu", (unsigned long long)effect->count);
-    str_copy(why, CHILD_ERROR_BYTES, "no memory");
-    const char **arguments = names ? split(count, names) : NULL;
-    struct job *job = arguments ? job_start(daemon, handler, scheduler_hold_script, arguments,
-                                            effect->flag ? 1 : effect->count, why)
-                                : NULL;
-    mem_free(arguments);
-    mem_free(names);
-    if (!job)
-        return -1;
-    job->state = JOB_ASKING;
-    job->ticket = effect->ticket;
-    job->limit_at_ns = clock_now_ns() + SCHEDULER_LIMIT_NS;
-    set_timer(daemon);
-    return 0;
+    const struct child_request request = {.file = file, .search = daemon->tasks.node_search};
+    char path[CHILD_PATH_BYTES];
+    return file && child_find(&request, path, sizeof(path), error) != CHILD_STARTED;
 }
 
 void perform_pool_allocate(struct daemon *daemon, struct effect *effect)
 {
-    char why[CHILD_ERROR_BYTES];
+    char error[CHILD_ERROR_BYTES];
     struct event event = {
         .kind = EVENT_POOL_ALLOCATED, .ticket = effect->ticket, .count = effect->count};
-    if (pool_is_far(daemon) && !daemon->config->pool.is_given) {
-        if (request_allocation(daemon, effect, why) == 0)
-            return;
-        event.status = STATUS_OUT_OF_RES;
-        event.text = why;
+    if (lacks_program(daemon, effect->child.file, error)) {
+        event.status = STATUS_NO_FILE;
+        event.text = error;
     }
-    daemon_event(daemon, &event);
+    if (event.status < 0 || !pool_is_far(daemon))
+        daemon_event(daemon, &event);
+    else if (!allocation_create(daemon->pool, effect))
+        refuse(daemon, EVENT_POOL_ALLOCATED, effect->ticket, "no memory");
 }
 
 void perform_pool_free(struct daemon *daemon, struct effect *effect)
 {
-    struct job *job = job_find(daemon, effect->ticket);
-    if (job)
-        job_release(job);
+    struct allocation *allocation = daemon->pool ? find_allocation(daemon->pool, effect->ticket)
+                                                 : NULL;
+    if (allocation)
+        allocation_release(allocation);
+}
+
+/* The program is looked for here, because compute nodes have the same files. */
+enum child_result pool_load(struct daemon *daemon, const struct effect *effect,
+                            const struct child_request *request, char error[CHILD_ERROR_BYTES])
+{
+    const struct child_start *child = &effect->child;
+    char path[CHILD_PATH_BYTES];
+    if (child_find(request, path, sizeof(path), error) != CHILD_STARTED)
+        return CHILD_NO_FILE;
+    struct remote_node *node = find_node(daemon->pool, child->allocation, child->compute_node);
+    if (node && remote_node_start(node, effect, path, request->debugger) == 0)
+        return CHILD_STARTED;
+    str_format(error, CHILD_ERROR_BYTES, "compute node %s: %s", child->compute_node,
+               node ? "no memory for a task" : "it was just lost; spawn again");
+    return CHILD_NO_RESOURCES;
+}
+
+/* ---- start and end ---- */
+
+int pool_start(struct daemon *daemon)
+{
+    if (!pool_is_far(daemon) && !daemon->config->pool.job.count)
+        return 0;
+    struct node_pool *pool = mem_alloc(sizeof(*pool));
+    struct loop_timer *timer = pool ? loop_timer_open(daemon->loop, step, pool) : NULL;
+    if (!timer) {
+        mem_free(pool);
+        return -1;
+    }
+    *pool = (struct node_pool){
+        .daemon = daemon, .timer = timer, .listing = {.answered = opened, .context = daemon}};
+    list_init(&pool->allocations);
+    list_init(&pool->nodes);
+    pool_check_init(pool);
+    pool_wake(pool);
+    daemon->pool = pool;
+    return 0;
 }
 
 void pool_destroy(struct daemon *daemon)
 {
-    LIST_EACH(pos, following, &daemon->pool.jobs) {
-        struct job *job = LIST_ENTRY(pos, struct job, link);
-        if (job->state == JOB_QUERY)
-            command_destroy(job->command);
-        else
-            command_release(job->command);
-        job_destroy(job);
-    }
-    loop_timer_close(daemon->pool.timer);
-    daemon->pool.timer = NULL;
-    daemon->pool.is_checking = false;
-    node_listener_close(daemon);
-}
-
-/* ---- loading ---- */
-
-static const char *allocation_name(const struct daemon *daemon, uint64_t ticket)
-{
-    const struct job *job = job_find(daemon, ticket);
-    const char *given = getenv("SLURM_JOB_ID");
-    return job ? job->id : given ? given : "0";
-}
-
-enum child_result pool_load(struct daemon *daemon, const struct effect *effect, const char *path,
-                            const char *debugger, uint32_t *pid, char error[CHILD_ERROR_BYTES])
-{
-    const struct child_start *child = &effect->child;
-    const char *load_command = scheduler_of(daemon)->load;
-    char variables[LISTENER_VARIABLES][LISTENER_VARIABLE_BYTES], script[2048];
-    size_t count = 0, variable_count = 0;
-    while (child->argv[count])
-        count++;
-    while (child->environment[variable_count])
-        variable_count++;
-    load_command = load_command ? load_command : getenv("PVM_LOAD");
-    str_format(script, sizeof(script), "%s \"$@\"", load_command ? load_command : "false");
-    const char **argv = mem_calloc(count + 10, sizeof(*argv));
-    const char **environment =
-        mem_calloc(variable_count + LISTENER_VARIABLES + 2, sizeof(*environment));
-    struct load *load = argv && environment
-                            ? node_listener_expect(daemon, effect->ticket, child, variables)
-                            : NULL;
-    enum child_result result = CHILD_NO_RESOURCES;
-    str_copy(error, CHILD_ERROR_BYTES, "no memory to load a task on a compute node");
-    if (load) {
-        const char *const first[] = {"-c", script, "pvm-load",
-                                     allocation_name(daemon, child->allocation),
-                                     child->compute_node, daemon->own_path, "-node"};
-        size_t at = ARRAY_LEN(first);
-        memcpy(argv, first, sizeof(first));
-        if (debugger)
-            argv[at++] = debugger;
-        argv[at++] = path;
-        memcpy(argv + at, child->argv, count * sizeof(*argv));
-        memcpy(environment, child->environment, variable_count * sizeof(*environment));
-        for (size_t i = 0; i < LISTENER_VARIABLES; i++)
-            environment[variable_count + i] = variables[i];
-        /* Hide the node agent from our watchdog: it needs time to remove its own socket. */
-        environment[variable_count + LISTENER_VARIABLES] = "PVMSOCK=";
-        const struct child_request request = {.file = "/bin/sh",
-                                              .directory = child->directory,
-                                              .argv = argv,
-                                              .environment = environment};
-        result = child_start(daemon->children, effect->ticket, &request, pid, error);
-        if (result == CHILD_STARTED)
-            node_listener_started(load, *pid);
-        else
-            node_listener_ended(daemon, effect->ticket, &(struct event){0});
-    }
-    mem_free(argv);
-    mem_free(environment);
-    return result;
+    struct node_pool *pool = daemon->pool;
+    if (!pool)
+        return;
+    remotes_close(daemon->remotes);
+    LIST_EACH(pos, following, &pool->allocations)
+        allocation_destroy(ALLOCATION_OF(pos));
+    scheduler_cancel(&pool->listing);
+    pool_check_fini(pool);
+    loop_timer_close(pool->timer);
+    mem_free(pool);
+    daemon->remotes = NULL;
+    daemon->pool = NULL;
 }

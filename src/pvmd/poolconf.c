@@ -3,9 +3,11 @@
 #include "pvmd/poolconf.h"
 
 #include "base/str.h"
+#include "os/spawn.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static const char *const providers[] = {"local", "slurm", "command", "none"};
 
@@ -79,6 +81,16 @@ static int set_partition_min(struct pool_settings *settings, const char *value, 
                       error);
 }
 
+static int set_node_tasks(struct pool_settings *settings, const char *value, char *error)
+{
+    return read_count("PVM_NODE_TASKS:", value, POOL_PLACES_MAX, &settings->node_tasks, error);
+}
+
+static int set_queue_wait(struct pool_settings *settings, const char *value, char *error)
+{
+    return read_count("PVM_QUEUE_WAIT:", value, INT32_MAX, &settings->queue_wait_s, error);
+}
+
 /* ---- options and variables ---- */
 
 static const struct {
@@ -94,6 +106,8 @@ static const struct {
     {"--slurm", NULL, NULL, set_slurm},
     {NULL, "PVM_CUBES_MAX", NULL, set_cubes_max},
     {NULL, "PVM_PARTITION_MIN", NULL, set_partition_min},
+    {NULL, "PVM_NODE_TASKS", NULL, set_node_tasks},
+    {NULL, "PVM_QUEUE_WAIT", NULL, set_queue_wait},
 };
 
 static size_t find_option(const char *word)
@@ -144,33 +158,55 @@ static int read_variables(struct pool_settings *settings, char *error)
     return 0;
 }
 
-/* True inside a Slurm job of several nodes, which are then meant for tasks. */
-static bool is_in_job(void)
+/* Slurm's commands alone are no cluster: a configuration must be there, too. */
+static bool has_slurm(void)
 {
-    const char *nodes = variable("SLURM_JOB_NUM_NODES");
-    int64_t count;
-    return variable("SLURM_JOB_ID") && nodes && str_to_i64(nodes, &count) == 0 && count > 1;
+    static const char *const files[] = {"/etc/slurm/slurm.conf", "/etc/slurm-llnl/slurm.conf",
+                                        "/run/slurm/conf/slurm.conf", "../etc/slurm.conf",
+                                        "../etc/slurm/slurm.conf"};
+    char path[4096];
+    if (!variable("PATH") || spawn_find("salloc", variable("PATH"), path, sizeof(path)) < 0)
+        return false;
+    const size_t folder = strlen(path) - strlen("salloc");
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        str_copy(path + folder, sizeof(path) - folder, files[i]);
+        if (access(files[i][0] == '/' ? files[i] : path, F_OK) == 0)
+            return true;
+    }
+    return variable("SLURM_CONF") || variable("SLURM_CONF_SERVER");
+}
+
+static void choose_provider(struct pool_settings *settings)
+{
+    /* Slurm sets this on nodes only; salloc runs its command on the login node. */
+    const bool is_only_node = settings->job.count == 1 && variable("SLURMD_NODENAME");
+    if (settings->partition || (settings->job.count && !is_only_node))
+        settings->provider = "slurm";
+    else if (settings->policy || settings->size)
+        settings->provider = !variable("SLURM_JOB_ID") && has_slurm() ? "slurm" : "local";
+    else
+        settings->is_only_node = is_only_node;
 }
 
 int poolconf_finish(struct pool_settings *settings, bool is_new_host,
                     char error[CONFIG_ERROR_BYTES])
 {
-    const bool is_asked = settings->provider || settings->policy || settings->size ||
-                          settings->partition;
     if (read_variables(settings, error) < 0)
         return -1;
     /* A host added inside a job runs on one of its nodes and must not claim the others. */
-    if (!settings->provider && is_in_job() && !is_new_host)
-        settings->provider = "slurm";
-    if (!settings->provider && settings->partition)
-        settings->provider = "slurm";
-    if (!settings->provider && (is_asked || settings->policy || settings->size))
-        settings->provider = "local";
+    if (!is_new_host && slurm_job_read(&settings->job, getenv) < 0) {
+        str_format(error, CONFIG_ERROR_BYTES,
+                   "SLURM_JOB_NODELIST is not a list of at most %d nodes such as n[1-4],m7; leave "
+                   "it as Slurm sets it", POOL_NODES_MAX);
+        return -1;
+    }
+    if (!settings->provider)
+        choose_provider(settings);
     if (!settings->provider || str_equal(settings->provider, "none")) {
         settings->provider = NULL;
         return 0;
     }
-    settings->is_given = str_equal(settings->provider, "slurm") && variable("SLURM_JOB_ID") &&
+    settings->is_given = str_equal(settings->provider, "slurm") && settings->job.count &&
                          !settings->partition;
     if (!settings->policy)
         settings->policy = pool_policy_find("nodes");

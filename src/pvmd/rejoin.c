@@ -57,7 +57,7 @@ static int drop_everything(struct daemon *daemon)
     looks_end(daemon);
     hosts_destroy(daemon);
     peers_drop(daemon);
-    return hosts_start(daemon);
+    return hosts_start(daemon) < 0 ? -1 : pool_start(daemon);
 }
 
 static void restart_node(struct daemon *daemon)

@@ -1,36 +1,76 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The shell commands by which pool.c talks to a batch scheduler.
- */
+/* Runs the commands of a batch scheduler: Slurm's, or the user's PVM_ALLOC, PVM_LOAD, PVM_FREE and
+ * PVM_CHECK. No call blocks. Those that start a command return NULL with a message in |error| if
+ * they cannot.
+ *
+ * Slurm's commands take options from SLURM_*, SRUN_*, SQUEUE_* and similar variables, which would
+ * filter their answers or shape our steps. They run without these, but with SALLOC_*. */
 #ifndef PVMD_SCHEDULER_H
 #define PVMD_SCHEDULER_H
 
-#include <stdint.h>
+#include "os/command.h"
+#include "pool/slurm.h"
+#include "pvmd/daemon.h"
 
-struct scheduler {
-    const char *name;
-    /* Whole scripts. */
-    const char *list;  /* prints the names of all nodes; NULL = they are unknown */
-    const char *check; /* ID...: prints the allocations among them that are gone */
-    uint64_t check_every_ns;
-    /* Command prefixes, to which arguments are appended; NULL = use the variable named below. */
-    const char *allocate; /* PVM_ALLOC COUNT [NODE...]: prints an id as soon as there is one, then
-                             the nodes: perhaps fewer, but at least PVM_MIN_NODES */
-    const char *load;     /* PVM_LOAD ID NODE COMMAND...: runs it there, and waits for it */
-    const char *free;     /* PVM_FREE ID */
+enum { SCHEDULER_ERROR_BYTES = 512 };
+#define SCHEDULER_LIMIT_NS UINT64_C(30000000000) /* for any answer */
+
+bool scheduler_is_slurm(const struct daemon *daemon);
+/* Appends a line of a command's error output to |error|. */
+void scheduler_note_error(char error[SCHEDULER_ERROR_BYTES], const char *line);
+/* Returns the variables that Slurm's commands do not get, NULL-terminated; the caller frees the
+ * array. Returns NULL if out of memory. */
+const char **scheduler_hidden_variables(void);
+
+/* ---- questions ---- */
+
+enum scheduler_question {
+    SCHEDULER_NODES,  /* Slurm: the usable nodes of the partition, a line each */
+    SCHEDULER_JOBS,   /* Slurm: these jobs, in SLURM_QUEUE_FORMAT */
+    SCHEDULER_QUEUE,  /* Slurm: all jobs, likewise, in order of priority */
+    SCHEDULER_REVOKED /* PVM_CHECK: those of these allocations that are gone, a line each */
 };
 
-/* NULL if |provider| is NULL or needs no scheduler. */
-const struct scheduler *scheduler_find(const char *provider);
+/* The caller owns it, zeroed but for the first two fields. */
+struct scheduler_query {
+    /* Exactly one of |output| and |error| is not NULL. */
+    void (*answered)(void *context, const char *output, const char *error);
+    void *context;
+    struct command *command; /* NULL = no question is under way */
+    struct strbuf output;
+    char error[SCHEDULER_ERROR_BYTES];
+};
 
-/*
- * The script that holds one allocation, to be run in a session of its own with the arguments of
- * PVM_ALLOC. It prints the id, the nodes and SCHEDULER_GRANTED, a line each. It frees the
- * allocation when its input ends, which also happens when the daemon is killed. If there is no id
- * by then, it waits five more minutes for one. The line SCHEDULER_LOST ends it without freeing.
- */
-extern const char scheduler_hold_script[];
-#define SCHEDULER_GRANTED ":granted"
+/* |ids| has one on each line. If the command cannot start, the answer comes before this returns. */
+void scheduler_ask(struct daemon *daemon, struct scheduler_query *query,
+                   enum scheduler_question question, const char *ids);
+/* Drops the question that is under way, if any. */
+void scheduler_cancel(struct scheduler_query *query);
+
+/* ---- allocations ---- */
+
+/* Starts the process that requests and holds |least| to |most| nodes; |names| may name them,
+ * separated by spaces. It prints the allocation's id, then nodes and the marks below, a line each.
+ *
+ * It frees the allocation when |input| ends, which also happens when the daemon is killed. If there
+ * is no id by then, it waits five more minutes for one. The input line SCHEDULER_LOST ends it
+ * without freeing. */
+struct command *scheduler_hold(struct daemon *daemon, uint32_t least, uint32_t most,
+                               const char *names, int input, const struct command_handler *handler,
+                               char error[SCHEDULER_ERROR_BYTES]);
+#define SCHEDULER_QUEUED ":queued"
+#define SCHEDULER_BOOTING ":booting" /* it has left the queue */
+#define SCHEDULER_LEFT ":left "      /* and the time, as slurm_duration_s() reads it */
+#define SCHEDULER_GRANTED ":granted" /* the last line */
 #define SCHEDULER_LOST ":lost"
+
+/* Runs a node agent with |variables| on |node| of allocation |id|. The command ends with it. */
+struct command *scheduler_load(struct daemon *daemon, const char *id, const struct slurm_node *node,
+                               const char *const *variables, const struct command_handler *handler,
+                               char error[SCHEDULER_ERROR_BYTES]);
+/* Returns the argv for os/starter.h that runs the shell command |command|, a new daemon, on |node|
+ * of our own job without ssh. word_list_free() frees it. Returns NULL if out of memory. */
+char **scheduler_host_argv(const struct daemon *daemon, const struct slurm_node *node,
+                           const char *command);
 
 #endif

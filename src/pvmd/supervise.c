@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "os/clock.h"
 #include "pvmd/address.h"
-#include "pvmd/node_listener.h"
+#include "pvmd/remote_node.h"
 #include "pvmd/daemonize.h"
 
 #include <errno.h>
@@ -171,7 +171,7 @@ void perform_lease(struct daemon *daemon, struct effect *effect)
     daemon->lease_until_ns = effect->until_ns;
     daemon->expiry_is_reported = false;
     watchdog_set_lease(daemon->watchdog, effect->until_ns);
-    node_listener_send_lease(daemon);
+    remotes_send_lease(daemon->remotes);
 }
 
 bool supervise_lease_is_over(struct daemon *daemon, uint64_t now_ns)

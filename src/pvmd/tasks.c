@@ -4,10 +4,11 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "pvmd/remote_node.h"
 #include "wire/status.h"
 #include "os/expand.h"
 #include "pvmd/arch.h"
-#include "pvmd/node_listener.h"
+#include "pvmd/bound_child.h"
 #include "pvmd/pool.h"
 #include "pvmd/proxy.h"
 
@@ -34,9 +35,6 @@ static void got_exited(void *context, uint64_t ticket, const struct child_end *e
         .kind = EVENT_CHILD_EXITED, .ticket = ticket, .wait_status = end->wait_status};
     event.pid = end->pid;
     event.usage = (struct usage){end->usage.user_us, end->usage.system_us, end->usage.memory_kib};
-    node_listener_ended(daemon, ticket, &event);
-    if (event.wait_status != 0)
-        pool_check_soon(daemon);
     if (daemon->config->pool.provider && daemon->config->pool.policy->has_proxy)
         dir_remove_token(daemon->dir, ticket);
     daemon_event(daemon, &event);
@@ -208,16 +206,18 @@ static const char **with_proxy(const struct daemon *daemon, const struct child_s
     return environment;
 }
 
-/* Searches for the program locally, because compute nodes see the same files. */
-static enum child_result load(struct daemon *daemon, const struct effect *effect,
-                              const struct child_request *request, uint32_t *pid,
-                              char error[CHILD_ERROR_BYTES])
+/* On the only node of a Slurm job, tasks are bound as they are on compute nodes. */
+static enum child_result start_here(struct daemon *daemon, const struct effect *effect,
+                                    const struct child_request *request, uint32_t *pid,
+                                    char error[CHILD_ERROR_BYTES])
 {
-    char path[CHILD_PATH_BYTES];
-    const enum child_result result = child_find(request, path, sizeof(path), error);
-    return result == CHILD_STARTED
-               ? pool_load(daemon, effect, path, request->debugger, pid, error)
-               : result;
+    const struct pool_settings *settings = &daemon->config->pool;
+    if (!settings->is_only_node || !effect->child.place.together)
+        return child_start(daemon->children, effect->ticket, request, pid, error);
+    const struct slurm_node *node = settings->job.nodes;
+    const struct bound_request bound = {*request, effect->child.place, node->cpus_per_task,
+                                        node->gpus_per_task};
+    return bound_child_start(daemon->children, effect->ticket, &bound, pid, error);
 }
 
 void perform_child_start(struct daemon *daemon, struct effect *effect)
@@ -245,14 +245,14 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
         request.environment = environment;
     enum child_result result =
         child->is_proxy ? start_proxy(daemon, effect, &event.pid, error)
-        : event.is_far  ? load(daemon, effect, &request, &event.pid, error)
-                        : child_start(daemon->children, effect->ticket, &request, &event.pid,
-                                      error);
+        : event.is_far  ? pool_load(daemon, effect, &request, error)
+                        : start_here(daemon, effect, &request, &event.pid, error);
     mem_free(environment);
+    if (event.is_far && result == CHILD_STARTED)
+        return; /* the node's agent answers */
     event.status = codes[result];
     if (result == CHILD_STARTED) {
-        if (!event.is_far) /* a node agent cleans up by itself when its connection ends */
-            supervise_process(daemon, (pid_t)event.pid, true);
+        supervise_process(daemon, (pid_t)event.pid, true);
     } else {
         event.text = error;
         log_line(daemon->log, LOG_LEVEL_INFO, "%s", error);
@@ -276,7 +276,7 @@ void perform_child_find(struct daemon *daemon, struct effect *effect)
 
 void perform_child_signal(struct daemon *daemon, struct effect *effect)
 {
-    if (node_listener_signal(daemon, effect->pid, effect->signal))
+    if (remotes_signal(daemon->remotes, effect->pid, effect->signal))
         return;
     if (effect->pid <= 1 || child_signal(daemon->children, effect->pid, effect->signal))
         return;
@@ -288,4 +288,5 @@ void perform_child_signal(struct daemon *daemon, struct effect *effect)
 void perform_child_pause(struct daemon *daemon, struct effect *effect)
 {
     child_pause(daemon->children, effect->ticket, effect->flag);
+    remotes_pause(daemon->remotes, effect->ticket, effect->flag);
 }

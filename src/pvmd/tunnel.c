@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "os/fds.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -34,6 +35,11 @@ struct tunnel {
 };
 
 /* ---- sockets ---- */
+
+static void set(int fd, int option, int value)
+{
+    setsockopt(fd, IPPROTO_TCP, option, &value, sizeof(value));
+}
 
 /* Returns the bytes moved, 0 if the call would block, -1 at end of file, else -errno - 1. */
 static ssize_t result_of(ssize_t moved, bool is_read)
@@ -199,6 +205,7 @@ struct tunnel *tunnel_create(struct loop *loop, int local, int remote,
     tunnel->remote = remote;
     fcntl(local, F_SETFL, O_NONBLOCK);
     fcntl(remote, F_SETFL, O_NONBLOCK);
+    set(remote, TCP_NODELAY, 1);
     const enum direct_side other = side == DIRECT_CALLER ? DIRECT_CALLED : DIRECT_CALLER;
     const int failed = record_seal_init(&tunnel->out_seal, secret, side) < 0 ||
                        record_seal_init(&tunnel->in_seal, secret, other) < 0;
@@ -225,22 +232,30 @@ void tunnel_destroy(struct tunnel *tunnel)
     mem_free(tunnel);
 }
 
-static void set(int fd, int option, int value)
+int tunnel_socketpair(int ends[2])
 {
-    setsockopt(fd, IPPROTO_TCP, option, &value, sizeof(value));
+    if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0)
+        return -1;
+    fd_prepare(ends[0]);
+    fd_prepare(ends[1]);
+    return 0;
 }
 
-void tunnel_prepare(int remote, uint64_t dead_after_ns)
+void tunnel_keep_alive(int remote, uint64_t dead_after_ns)
 {
     const int on = 1;
-    set(remote, TCP_NODELAY, 1);
     setsockopt(remote, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
 #ifdef TCP_KEEPIDLE
     const int seconds = (int)(dead_after_ns / NS_PER_S);
+    const int apart_s = 1 + seconds / 100; /* Linux sends at most 127 probes */
     set(remote, TCP_KEEPIDLE, 1);
-    set(remote, TCP_KEEPINTVL, 1);
-    set(remote, TCP_KEEPCNT, seconds > 2 ? seconds - 1 : 1);
+    set(remote, TCP_KEEPINTVL, apart_s);
+    set(remote, TCP_KEEPCNT, seconds > 2 ? (seconds - 1) / apart_s : 1);
 #endif
+}
+
+void tunnel_limit_unacked(int remote, uint64_t dead_after_ns)
+{
 #ifdef TCP_USER_TIMEOUT
     set(remote, TCP_USER_TIMEOUT, (int)(dead_after_ns / NS_PER_MS));
 #endif

@@ -25,10 +25,15 @@ struct tunnel *tunnel_create(struct loop *loop, int local, int remote,
 /* Closes the tunnel without calling the handler. Accepts NULL. */
 void tunnel_destroy(struct tunnel *tunnel);
 
-/* Sets TCP_NODELAY and a keepalive that fails after |dead_after_ns|. The kernel answers keepalives,
- * so a stopped process does not count as dead. */
-void tunnel_prepare(int remote, uint64_t dead_after_ns);
-/* Derives the secret of connection number |index| from the agent's secret. */
+/* Makes a pair of non-blocking sockets, one of them for a tunnel. Returns 0 or -1. */
+int tunnel_socketpair(int ends[2]);
+/* An idle connection fails after |dead_after_ns| of silence. The kernel answers keepalives, so a
+ * stopped process does not count as dead. */
+void tunnel_keep_alive(int remote, uint64_t dead_after_ns);
+/* So does a busy one. Linux also applies this limit to a peer that has stopped reading, so it suits
+ * only senders that do not fill the peer's buffer. */
+void tunnel_limit_unacked(int remote, uint64_t dead_after_ns);
+/* Derives the secret of connection number |index| from the secret of a token. */
 struct direct_secret tunnel_secret(const struct direct_secret *common, uint32_t index);
 
 #endif

@@ -22,6 +22,8 @@
 #define WIRE_WAIT_WANTS_REASONS UINT32_C(0x80000000)
 /* In the question of TM_ASK, likewise: the daemon takes TM_UNREAD. */
 #define WIRE_QUESTION_TAKES_UNREAD UINT32_C(0x80000000)
+/* A reason that begins so is news about a long wait, which the library prints at once. */
+#define WIRE_REASON_WAITING "waiting: "
 
 enum {
     PROTOCOL_TASK_VERSION = 2,

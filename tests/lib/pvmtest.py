@@ -234,7 +234,7 @@ class Machine:
         self.socket = ""
         self.children = []
         keep = {k: v for k, v in os.environ.items()
-                if not k.startswith(("PVM", "XDG_")) or k.startswith("PVM_TEST")}
+                if not k.startswith(("PVM", "XDG_", "SLURM")) or k.startswith("PVM_TEST")}
         keep.update(
             HOME=str(self.tmp), PVM_TMP=str(self.tmp), PVM_VMID=self.vmid, PVM_ALLOW_ROOT="1",
             PVM_DPATH=str(build.pvmd), LC_ALL="C",

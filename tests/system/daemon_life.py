@@ -132,7 +132,7 @@ def agents(build):
         first = leader.who(leader.spawn(1)[0])["tid"]
         assert any(path.name == "shelf" for path in names(machine))
         remove_and_wait(machine, machine.host_folder("h0").parent.parent)
-        socket, = machine.tmp.glob("pvm-*/*.nodes/*/sock")
+        socket, = machine.tmp.glob("pvm-*/*.nodes/*/sock-*")
         assert leader.ask("mcast", 1000, first, *leader.spawn(1)) == "2"
         outcome = machine.run([build.pvm, "conf"], env=dict(machine.env, PVMSOCK=str(socket)))
         assert "h0" in outcome.out, outcome

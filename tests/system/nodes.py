@@ -152,7 +152,8 @@ def by_console(tap, build):
     del machine.env["PVM_POOL"]
     with tap.story("row 14: pvm -sz 3 spawn hands the option to the daemon that it starts"):
         try:
-            out = machine.run([build.pvm, "-sz", "3", "spawn", "-3", "->", "node", "tell"]).out
+            out = machine.run([build.pvm, "-pool", "local", "-sz", "3", "spawn", "-3", "->",
+                               "node", "tell"]).out
             for node in range(3):
                 expect("on node %d" % node in out, True, out)
             machine.console("halt")
@@ -205,7 +206,8 @@ def partition(tap, build):
             expect([place_of(tid) for tid in one + three], [0, 1, 1, 1], "groups")
             expect(leader.ask("mcast", 1000, *one, *three), "4", "messages between them")
         with tap.story("row 43: three of four nodes have work, all four are held"):
-            expect(len(machine.trace("load")), 4, "loaded")
+            states = [row.split()[2] for row in machine.run([build.pvm, "nodes"]).out.splitlines()]
+            expect(states[1:], ["busy"] * 3 + ["free"], "nodes")
             expect(machine.trace("free"), [], "given back")
         with tap.story("row 42: more tasks than the partition has nodes are refused"):
             expect(leader.spawn(5), [OUT_OF_RES] * 5, "five")
@@ -235,7 +237,7 @@ def on_demand(tap, build):
 
 
 def eight_on_a_node(tap, build):
-    with Multiprocessor(build, "local", size=1) as machine:
+    with Multiprocessor(build, "local", size=1, node_tasks=8) as machine:
         with tap.story("row 20: eight tasks on one node, told apart by their place, and no ninth"):
             tids = machine.leader.spawn(9)
             expect([place_of(tid) for tid in tids[:8]], list(range(8)), "places")
@@ -365,14 +367,12 @@ def strangers(tap, build):
                                   env=dict(machine.env, PVM_TMP=token["PVM_TMP"]))
             expect(outcome.status, 1, "its end")
         with tap.story("row 4: a token is good once"):
-            outcome = machine.run([build.pvmd, "-node", build.helpers / "node", "worker"],
-                                  env=dict(machine.env, **token))
+            outcome = machine.run([build.pvmd, "-node"], env=dict(machine.env, **token))
             expect(outcome.status, 126, "its end")
             expect("refused" in machine.log(), True, "the log says so")
         with tap.story("row 4: nor does an invented one open"):
             token["PVM_NODE_KEY"] = token["PVM_NODE_KEY"][:-4] + "0000"
-            outcome = machine.run([build.pvmd, "-node", build.helpers / "node", "worker"],
-                                  env=dict(machine.env, **token))
+            outcome = machine.run([build.pvmd, "-node"], env=dict(machine.env, **token))
             expect(outcome.status, 126, "its end")
         with tap.story("row 4: by hand, pvmd -node says what it is for"):
             outcome = machine.run([build.pvmd, "-node", "x"])

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A scheduler takes nodes back at every step, or is slow: the daemon goes on and leaks no job.
 
-Scripts stand in for Slurm's commands; a job is a file. The stories mostly wait, so they run at
-once. PVM_TEST_SLOW=1 adds those that take longer than the daemon's limit of 30 s for an answer.
+Slurm is fake (tests/lib/fakeslurm.py). PVM_TEST_SLOW=1 adds the stories that take longer than the
+daemon's limit of 30 s for an answer.
 """
 import os
 import pathlib
@@ -12,87 +12,41 @@ import sys
 
 # In place of this folder, whose token.py hides the standard module.
 sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
-import concurrent.futures  # noqa: E402
+from fakeslurm import Cluster, run_at_once  # noqa: E402
 from mppbed import OUT_OF_RES, Multiprocessor  # noqa: E402
-from pvmtest import Tap, end_on_signals, end_pid, require_build, wait_until  # noqa: E402
+from pvmtest import Tap, end_on_signals, require_build, wait_until  # noqa: E402
 
-# A file with the name of a step is run at that step.
-PRELUDE = """#!/bin/sh
-cd "$PVM_TMP"; echo "${0##*/} $*" >> trace
-step() { eval "$(cat "$1" 2> /dev/null)"; }
-"""
-COMMANDS = {
-    "sinfo": "seq -f c%g 4",
-    "salloc": 'while [ "$1" != -N ]; do shift; done; step queue; seq -f c%g ${2#*-} > jobs/$$\n'
-              'echo "salloc: Granted job allocation $$" >&2; step prolog',
-    "squeue": '[ "$2" = -j ] && exec cat "jobs/$3"; ls jobs | sed "s/.*/ & R /"',
-    "scontrol": 'echo "$3"; step named',
-    "srun": 'step load; [ -e "jobs/${1#*=}" ] || exit 1\n'
-            'while [ "$1" != -Q ]; do shift; done; shift; "$@" & echo $! >> steps; wait $!',
-    "scancel": 'rm "jobs/$2"',
-    "sbatch": "echo 'sbatch: error: no such partition' >&2; exit 1",
-}
 UNTIL_GO = "until [ -e go ]; do sleep 0.1; done"
+END_ONCE = 'rm -f hooks/*; end_job "$(ls jobs)"'
 
 
-class Cluster(Multiprocessor):
-    def __init__(self, build, policy="nodes", **steps):
-        super().__init__(build, "slurm", size=4, policy=policy, partition_min=4, fabric="off")
-        for folder in ("bin", "jobs"):
-            (self.tmp / folder).mkdir()
-        for name, text in COMMANDS.items():
-            (self.tmp / "bin" / name).write_text(PRELUDE + text + "\n")
-            (self.tmp / "bin" / name).chmod(0o755)
-        for name, text in steps.items():
-            (self.tmp / name).write_text(text)
-        self.env["PATH"] = "%s/bin:%s" % (self.tmp, self.env["PATH"])
-        self.env.pop("SLURM_JOB_ID", None)
+def cluster(build, policy="nodes", **hooks):
+    return Cluster(build, hooks=hooks, size=4, policy=policy, partition_min=4)
 
-    def jobs(self):
-        return list((self.tmp / "jobs").iterdir())
 
-    def work(self, count=2):
-        tids = self.leader.spawn(count)
-        assert OUT_OF_RES not in tids, self.log()
-        assert [self.leader.who(tid)["tid"] for tid in tids] == tids
-        return tids
-
-    def take_back(self):
-        for job in self.jobs():
-            job.unlink()
-        steps = set(map(int, (self.tmp / "steps").read_text().split()))
-        for pid in steps & set(self.processes()):
-            end_pid(pid, signal.SIGTERM)
-
-    def wait_for_loss(self):
-        wait_until(lambda: ": lost" in self.log() or self.trace("scancel"),
-                   "the daemon lets go of the nodes", 40)
-        wait_until(lambda: "lost" not in self.run([self.build.pvm, "nodes"]).out, "their tasks end")
-
-    def finish(self):
-        assert not self.master_end(), self.master_end()
-        self.halt()
-        assert self.master.returncode == 0, self.master_end()
-        self.expect_nothing_left(20)
-        assert not self.jobs(), "a job is left"
+def take_back(machine):
+    machine.cancel(*machine.jobs())
+    wait_until(lambda: "no compute nodes" in machine.run([machine.build.pvm, "nodes"]).out,
+               "the daemon lets go of the nodes", 40)
 
 
 def lost_early(machine):
     machine.leader.spawn(2)
-    machine.wait_for_loss()
+    assert not list((machine.tmp / "hooks").iterdir())
+    take_back(machine)
 
 
 def lost_with_tasks(machine):
-    machine.work()
-    machine.take_back()
-    machine.wait_for_loss()
+    tids = machine.work()
+    for tid in tids:
+        machine.leader.ask("watch", tid)
+    take_back(machine)
+    assert sorted(machine.leader.ask("ended") for _ in tids) == tids
 
 
 def lost_without_tasks(machine):
     machine.leader.end(machine.work())
-    machine.take_back()
-    machine.leader.end(machine.leader.spawn(2))
-    machine.wait_for_loss()
+    take_back(machine)
 
 
 def goes_on(machine, loss):
@@ -101,14 +55,26 @@ def goes_on(machine, loss):
     machine.finish()
 
 
-def one_check(machine):
+def replaced(machine, busy):
+    tids = machine.work(3)
+    machine.leader.end(tids[busy:])
+    machine.crash("c2")
+    wait_until(lambda: "c2" not in machine.run([machine.build.pvm, "nodes"]).out, "c2 is dropped")
+    if busy:
+        machine.leader.end(tids[::2])
+    wait_until(lambda: "busy" not in machine.run([machine.build.pvm, "nodes"]).out, "all are idle")
+    machine.work(3)
+    rows = [row.split() for row in machine.run([machine.build.pvm, "nodes"]).out.splitlines()[1:]]
+    assert sorted(row[2:4] for row in rows) == [["busy", name] for name in ("c1", "c3", "c4")], rows
+
+
+def one_of_three(machine):
     tids = machine.work(1)
     first, = machine.jobs()
     tids += machine.work(1) + machine.work(1)
-    first.unlink()
-    machine.leader.ask("kill", tids[0])
+    machine.cancel(first)
     wait_until(lambda: ": lost" in machine.log(), "the loss is noticed")
-    assert len(machine.trace("squeue -h -u")) == 1 and machine.log().count(": lost") == 1
+    assert len(machine.trace("squeue")) == 3 and machine.log().count(": lost") == 1
     assert machine.leader.ask("mcast", 1000, *tids[1:]) == "2"
     machine.finish()
 
@@ -157,22 +123,25 @@ def stories(build):
            Multiprocessor(build, "far", size=2, policy="default", check="false"), own_check)
     for policy in ("nodes", "cube", "default", "partition"):
         for when, loss, steps in (
-                ("by a failing prolog", lost_early, {"prolog": "rm prolog; exit 1"}),
-                ("before they are named", lost_early, {"prolog": "rm jobs/* prolog"}),
-                ("when they are named", lost_early, {"named": "rm jobs/* named"}),
-                ("while tasks are loaded", lost_early, {"load": "rm -f jobs/* load"}),
+                ("by a failing prolog", lost_early, {"prolog": "rm hooks/*; exit 1"}),
+                ("before they are named", lost_early, {"prolog": END_ONCE}),
+                ("when they are named", lost_early, {"named": END_ONCE}),
+                ("while tasks are loaded", lost_early, {"load": END_ONCE}),
                 ("under tasks", lost_with_tasks, {}), ("after tasks", lost_without_tasks, {})):
-            yield ("%s: nodes are lost %s" % (policy, when), Cluster(build, policy, **steps),
+            yield ("%s: nodes are lost %s" % (policy, when), cluster(build, policy, **steps),
                    goes_on, loss)
-    yield "one squeue checks all allocations", Cluster(build), one_check
-    yield "sbatch refuses", Cluster(build), batch_refused
+        for busy in (0, 3) if policy != "cube" else ():
+            yield ("%s: a node that dies %s is replaced" % (policy, "busy" if busy else "idle"),
+                   Cluster(build, size=3, policy=policy, partition_min=3), replaced, busy)
+    yield "the loss of one job of three is seen without squeue", cluster(build), one_of_three
+    yield "sbatch refuses", cluster(build, submit="fail error: no partition"), batch_refused
     for number in (signal.SIGTERM, signal.SIGKILL):
-        yield (number.name + " during the prolog leaves no job", Cluster(build, prolog=UNTIL_GO),
+        yield (number.name + " during the prolog leaves no job", cluster(build, prolog=UNTIL_GO),
                ends_in_prolog, number)
-    yield "a job is granted to a dead daemon", Cluster(build, queue=UNTIL_GO), granted_late, True
+    yield "a job is granted to a dead daemon", cluster(build, submit=UNTIL_GO), granted_late, True
     if os.environ.get("PVM_TEST_SLOW"):
-        yield "a job is granted too late", Cluster(build, queue=UNTIL_GO), granted_late, False
-        yield "a spawn waits for a prolog of 40 s", Cluster(build, prolog="sleep 40"), slow_prolog
+        yield "a job is granted too late", cluster(build, submit=UNTIL_GO), granted_late, False
+        yield "a spawn waits for a prolog of 40 s", cluster(build, prolog="sleep 40"), slow_prolog
 
 
 def run(machine, story, *arguments):
@@ -184,11 +153,7 @@ def main():
     build = require_build()
     end_on_signals()
     tap = Tap()
-    prepared = list(stories(build))  # before any fork: a script that is being written cannot run
-    with concurrent.futures.ThreadPoolExecutor(6) as pool:
-        for name, result in [(name, pool.submit(run, *rest)) for name, *rest in prepared]:
-            with tap.story(name):
-                result.result()
+    run_at_once(tap, run, stories(build))
     return tap.done()
 
 

@@ -104,6 +104,8 @@ static int set_side(struct conn *conn, const struct conn *other, enum share_side
 static bool are_together(const struct conn *conn, const struct conn *other)
 {
     const struct child *child = conn->task->child, *second = other->task->child;
+    if (child && second && child->proxy && second->proxy && child->proxy != second->proxy)
+        return false; /* as on the CM-5, groups talk through the daemon */
     return conn->is_far == other->is_far &&
            (!conn->is_far || (child && second && child->place.node == second->place.node));
 }

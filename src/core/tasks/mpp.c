@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Compute nodes: asked for, dealt out, given back. See the header. */
+/* Requests compute nodes for spawns, gives their tasks places and tids, and returns the nodes. */
 #include "core/tasks/mpp.h"
 
 #include "base/mem.h"
 #include "base/report.h"
+#include "core/reason.h"
 #include "core/tasks/child.h"
 #include "core/tasks/life.h"
 #include "core/tasks/place.h"
@@ -12,13 +13,15 @@
 
 #include <string.h>
 
+#define RETRY_NS (60 * NODE_SECOND)
+
 /* ---- names ---- */
 
-/* The next word of |*at|, copied; NULL at the end, or without memory (then |*at| is not). */
+/* Returns a copy of the next word of |*at|, or NULL at the end or if out of memory. */
 static char *take_word(const char **at)
 {
-    *at += strspn(*at, " ");
-    const size_t length = strcspn(*at, " ");
+    *at += strspn(*at, " \n");
+    const size_t length = strcspn(*at, " \n");
     char *word = length ? mem_strndup(*at, length) : NULL;
     if (word || !length)
         *at += length;
@@ -42,14 +45,15 @@ static char *name_of(const struct mpp *mpp, uint32_t number, const char **names)
 
 /* ---- asking the shell ---- */
 
-static void ask(struct node *node, const struct pool_want *want)
+/* Requests mpp->want for |wait|, which may be NULL. */
+static void ask(struct node *node, const struct wait *wait, bool by_name)
 {
     struct mpp *mpp = &node->mpp;
+    const struct pool_want *want = &mpp->want;
     struct strbuf names;
-    mpp->want = *want;
     mpp->ticket = node_ticket(node);
     strbuf_init(&names);
-    for (uint32_t i = 0; want->first != POOL_ANY && i < want->count; i++) {
+    for (uint32_t i = 0; by_name && i < want->count; i++) {
         const char *name = mpp->nodes[want->first + i].listed;
         if (name)
             strbuf_addf(&names, "%s%s", i ? " " : "", name);
@@ -59,6 +63,9 @@ static void ask(struct node *node, const struct pool_want *want)
     effect->count = want->count;
     effect->flag = mpp->pool.config.policy->returns == POOL_RETURNS_IDLE;
     effect->text = node_text(node, strbuf_text(&names));
+    effect->may_queue = mpp->may_queue;
+    effect->child.file = wait ? node_text(node, wait->request.dm_spawn.file) : NULL;
+    mpp->is_named = names.length > 0;
     if (names.failed)
         node_fatal(node, "no memory for names of compute nodes");
     strbuf_fini(&names);
@@ -70,7 +77,7 @@ static void give_back(struct node *node, uint64_t allocation)
     node_effect(node, EFFECT_POOL_FREE)->ticket = allocation;
 }
 
-/* What is dead goes back whatever the policy keeps: there may be others for it. */
+/* An allocation without a living node is returned under every policy. */
 static bool is_dead(const struct pool *pool, uint64_t allocation)
 {
     for (uint32_t i = 0; i < pool->count; i++) {
@@ -101,38 +108,81 @@ static struct wait *first_waiting(const struct node *node)
     return NULL;
 }
 
-/* Tids of one spawn ascend, as on any host: so all are of the same round. */
-static void level_rounds(struct mpp *mpp, const struct pool_place *places, uint32_t count)
+static uint32_t *round_of(const struct mpp *mpp, struct pool_place place)
+{
+    return &mpp->nodes[place.node].rounds[place.place % POOL_TID_PLACES];
+}
+
+/* Tids of one spawn ascend, as on any host. So its places start from the same round, and are
+ * written to |sorted| in the order of their three bits in the tid. */
+static void order_tids(struct mpp *mpp, const struct pool_place *places, uint32_t count,
+                       struct pool_place *sorted)
 {
     uint32_t round = 0;
     for (uint32_t i = 0; i < count; i++)
-        round = MAX_OF(round, mpp->nodes[places[i].node].rounds[places[i].place]);
-    for (uint32_t i = 0; i < count; i++)
-        mpp->nodes[places[i].node].rounds[places[i].place] = round;
+        round = MAX_OF(round, *round_of(mpp, places[i]));
+    for (uint32_t bits = 0; bits < POOL_TID_PLACES; bits++) {
+        for (uint32_t i = 0; i < count; i++) {
+            if (places[i].place % POOL_TID_PLACES != bits)
+                continue;
+            *round_of(mpp, places[i]) = round;
+            *sorted++ = places[i];
+        }
+    }
 }
 
-/* The oldest first; who comes after it waits for it, so that a large spawn is not starved. */
-static void go_on(struct node *node)
+struct refusal {
+    int32_t status;
+    const char *text;
+};
+
+static void explain_shortage(struct node *node, const struct wait *wait, uint32_t placed,
+                             const struct refusal *refusal)
+{
+    const struct pool *pool = &node->mpp.pool;
+    node_log(node, LOG_LEVEL_INFO, "%u of %zu tasks found a compute node", placed, wait->tid_count);
+    if (refusal)
+        reason_tell_wait(node, wait->number, "host \"%s\": %s%s", node->config.name,
+                         refusal->status == STATUS_NO_FILE ? "" : "no compute nodes: ",
+                         refusal->text);
+    else
+        reason_tell_wait(node, wait->number,
+                         "host \"%s\": no room for %zu more tasks beside %u on %u compute nodes: "
+                         "%s; `pvm nodes` shows them", node->config.name, wait->tid_count - placed,
+                         pool_tasks(pool), pool->count, node->config.mpp.policy->rule);
+}
+
+/* Starts the tasks of |wait| or, unless there was a |refusal|, requests nodes for them. */
+static void serve(struct node *node, struct wait *wait, const struct refusal *refusal)
 {
     struct mpp *mpp = &node->mpp;
-    struct wait *wait;
-    while (mpp->state != MPP_OPENING && !mpp->ticket && (wait = first_waiting(node))) {
-        const uint32_t count = (uint32_t)wait->tid_count;
-        struct pool_place *places = arena_calloc(&node->scratch, count, sizeof(*places));
-        struct pool_want want;
-        uint32_t placed = 0;
-        if (places && mpp->state == MPP_READY &&
-            pool_place(&mpp->pool, count, !mpp->was_refused, places, &placed, &want) == POOL_ASKS) {
-            ask(node, &want);
+    const uint32_t count = (uint32_t)wait->tid_count;
+    struct pool_place *places = arena_calloc(&node->scratch, count, sizeof(*places));
+    struct pool_place *sorted = arena_calloc(&node->scratch, count, sizeof(*sorted));
+    uint32_t placed = 0;
+    if (places && sorted && mpp->state == MPP_READY) {
+        const bool has_room = pool_has_room(&mpp->pool, count, places);
+        const bool may_ask = !refusal && (!has_room || node->now_ns >= mpp->retry_at_ns);
+        if (pool_place(&mpp->pool, count, may_ask, places, &placed, &mpp->want) == POOL_ASKS) {
+            mpp->may_queue = !has_room && pool_tasks(&mpp->pool) == 0;
+            ask(node, wait, mpp->want.first != POOL_ANY);
             return;
         }
-        if (placed < count)
-            node_log(node, LOG_LEVEL_INFO, "%u of %u tasks found a compute node", placed, count);
-        level_rounds(mpp, places, placed);
-        mpp->was_refused = false;
-        wait->wants_nodes = false;
-        start_on_nodes(node, wait, places, placed);
     }
+    if (placed < count)
+        explain_shortage(node, wait, placed, refusal);
+    order_tids(mpp, places, placed, sorted);
+    timer_stop(node, &wait->timer); /* a cancellation comes too late */
+    wait->wants_nodes = false;
+    start_on_nodes(node, wait, sorted, placed, refusal ? refusal->status : STATUS_OUT_OF_RES);
+}
+
+/* Later spawns wait behind the oldest, so that small ones cannot starve a large one. */
+static void go_on(struct node *node)
+{
+    struct wait *wait;
+    while (node->mpp.state == MPP_READY && !node->mpp.ticket && (wait = first_waiting(node)))
+        serve(node, wait, NULL);
 }
 
 bool mpp_is_meant(const struct node *node, uint32_t flags)
@@ -143,6 +193,8 @@ bool mpp_is_meant(const struct node *node, uint32_t flags)
 void mpp_start(struct node *node, struct wait *wait)
 {
     wait->wants_nodes = true;
+    if (node->mpp.state == MPP_BROKEN)
+        mpp_begin(node);
     go_on(node);
 }
 
@@ -151,7 +203,7 @@ void mpp_start(struct node *node, struct wait *wait)
 uint32_t mpp_tid(struct node *node, struct pool_place place)
 {
     struct mpp *mpp = &node->mpp;
-    uint32_t *round = &mpp->nodes[place.node].rounds[place.place];
+    uint32_t *round = round_of(mpp, place);
     for (uint32_t left = pool_rounds(&mpp->pool); left > 0; left--) {
         const uint32_t tid = tid_of_host(node->config.number) | TID_NODE |
                              pool_address(&mpp->pool, place, (*round)++);
@@ -166,6 +218,7 @@ static void settle(struct node *node)
 {
     struct mpp *mpp = &node->mpp;
     give_back_idle(node, POOL_RETURNS_AT_ONCE);
+    pool_forget_lost(&mpp->pool);
     if (mpp->pool.config.policy->returns == POOL_RETURNS_IDLE)
         timer_set(node, &mpp->idle, node->now_ns + MPP_IDLE_NS);
 }
@@ -177,10 +230,12 @@ void mpp_leave(struct node *node, struct pool_place place)
         settle(node);
 }
 
+/* A waiting spawn counts on the idle nodes. The timer is set again when its wait ends. */
 void mpp_timer(struct node *node, struct timer *timer)
 {
     (void)timer;
-    give_back_idle(node, POOL_RETURNS_IDLE);
+    if (!first_waiting(node))
+        give_back_idle(node, POOL_RETURNS_IDLE);
 }
 
 const struct child *mpp_child(const struct node *node, uint32_t pid)
@@ -205,14 +260,15 @@ const char *mpp_node_name(const struct node *node, struct pool_place place)
     return node->mpp.nodes[place.node].name;
 }
 
-/* ---- what the shell says ---- */
+/* ---- events ---- */
 
 static void break_down(struct node *node, const char *why)
 {
     node->mpp.state = MPP_BROKEN;
     node_log(node, LOG_LEVEL_ERROR, "no compute nodes, %s; tasks can only run on this machine",
              why);
-    go_on(node);
+    for (struct wait *wait; (wait = first_waiting(node));)
+        serve(node, wait, &(struct refusal){STATUS_OUT_OF_RES, why});
 }
 
 void mpp_opened(struct node *node, const struct event *event)
@@ -221,7 +277,9 @@ void mpp_opened(struct node *node, const struct event *event)
     const struct mpp_config *config = &node->config.mpp;
     const struct pool_config pool = {.policy = config->policy,
                                      .cubes_max = config->cubes_max,
-                                     .partition_min = config->partition_min};
+                                     .partition_min = config->partition_min,
+                                     .cpus = config->cpus,
+                                     .node_tasks = config->node_tasks};
     const char *names = event->text ? event->text : "";
     char error[POOL_ERROR_BYTES];
     if (mpp->state != MPP_OPENING)
@@ -237,6 +295,7 @@ void mpp_opened(struct node *node, const struct event *event)
     }
     mpp->nodes = mem_calloc(count, sizeof(*mpp->nodes));
     if (!mpp->nodes) {
+        pool_fini(&mpp->pool);
         break_down(node, "no memory");
         return;
     }
@@ -244,31 +303,57 @@ void mpp_opened(struct node *node, const struct event *event)
         mpp->nodes[i].listed = take_word(&names);
     mpp->state = MPP_READY;
     node_log(node, LOG_LEVEL_INFO, "%u compute nodes, policy \"%s\"", count, config->policy->name);
+    mpp->want = (struct pool_want){.first = POOL_ANY, .count = count};
+    mpp->may_queue = true;
     if (config->policy->takes_at_start)
-        ask(node, &(struct pool_want){.first = POOL_ANY, .count = count});
+        ask(node, NULL, false);
     else
         go_on(node);
 }
 
-static void refused(struct node *node, const char *why)
+void mpp_queued(struct node *node, const struct event *event)
 {
-    node_log(node, LOG_LEVEL_INFO, "%u compute nodes: not to be had, %s", node->mpp.want.count,
-             why);
-    node->mpp.was_refused = true;
+    if (!node->mpp.ticket || event->ticket != node->mpp.ticket || !event->text)
+        return;
+    node_log(node, LOG_LEVEL_INFO, "%s", event->text);
+    LIST_EACH(pos, following, &node->waits.all) {
+        const struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+        if (wait->wants_nodes && node->mpp.may_queue)
+            reason_tell_wait(node, wait->number, WIRE_REASON_WAITING "%s", event->text);
+    }
 }
 
-static void take(struct node *node, uint64_t allocation, uint32_t count, const char *names)
+/* If others have the nodes of a cube, any nodes will do in their place. */
+static void refused(struct node *node, struct refusal refusal)
 {
     struct mpp *mpp = &node->mpp;
+    struct wait *wait = first_waiting(node);
+    node_log(node, LOG_LEVEL_INFO, "did not get %u compute nodes: %s", mpp->want.count,
+             refusal.text);
+    if (refusal.status != STATUS_NO_FILE)
+        mpp->retry_at_ns = node->now_ns + RETRY_NS;
+    if (wait && mpp->is_named)
+        ask(node, wait, false);
+    else if (wait)
+        serve(node, wait, &refusal);
+}
+
+static void take(struct node *node, const struct event *event, uint32_t count)
+{
+    struct mpp *mpp = &node->mpp;
+    const char *names = event->text ? event->text : "";
     uint32_t *numbers = arena_calloc(&node->scratch, count, sizeof(*numbers));
     const uint32_t used =
-        numbers ? pool_granted(&mpp->pool, &mpp->want, allocation, count, numbers) : 0;
+        numbers ? pool_granted(&mpp->pool, &mpp->want, event->ticket, count, numbers) : 0;
     for (uint32_t i = 0; i < used; i++) {
         char *name = name_of(mpp, numbers[i], &names);
         if (!name)
             node_fatal(node, "no memory for names of compute nodes");
         set_name(&mpp->nodes[numbers[i]].name, name);
+        if (event->capacities)
+            pool_set_capacity(&mpp->pool, numbers[i], event->capacities[i]);
     }
+    mpp->retry_at_ns = count < mpp->want.count ? node->now_ns + RETRY_NS : 0;
 }
 
 void mpp_allocated(struct node *node, const struct event *event)
@@ -277,19 +362,18 @@ void mpp_allocated(struct node *node, const struct event *event)
     const char *text = event->text ? event->text : "";
     if (!mpp->ticket || event->ticket != mpp->ticket)
         return;
-    const uint64_t allocation = mpp->ticket;
     const uint32_t count = (uint32_t)MIN_OF(event->count, (uint64_t)mpp->want.count);
     mpp->ticket = 0;
     if (event->status < 0) {
-        refused(node, text);
+        refused(node, (struct refusal){event->status, text});
     } else if (count == 0 || (mpp->want.first != POOL_ANY && count < mpp->want.count)) {
-        refused(node, "fewer came");
-        node_effect(node, EFFECT_POOL_FREE)->ticket = allocation;
+        node_effect(node, EFFECT_POOL_FREE)->ticket = event->ticket;
+        refused(node, (struct refusal){STATUS_OUT_OF_RES, "too few were granted or got ready"});
     } else {
-        take(node, allocation, count, text);
+        take(node, event, count);
     }
     go_on(node);
-    settle(node); /* who wanted them may be gone */
+    settle(node);
 }
 
 void mpp_lost(struct node *node, const struct event *event)
@@ -302,12 +386,66 @@ void mpp_lost(struct node *node, const struct event *event)
             continue;
         node_log(node, LOG_LEVEL_WARN, "compute node %s: lost", mpp->nodes[i].name);
         pool_lost(&mpp->pool, i);
+        mpp->retry_at_ns = 0;
     }
     if (mpp->state == MPP_READY)
         settle(node);
 }
 
-/* ---- life ---- */
+void mpp_job_ended(struct node *node, const struct event *event)
+{
+    (void)event;
+    halt_begin(node, HALT_SAYS, EXIT_STATUS_OK, "its Slurm job has ended");
+}
+
+/* ---- spawns that nobody waits for ---- */
+
+/* Callers are walking the list of waits, so the timer does the rest. */
+void mpp_cancel(struct node *node, uint64_t peer, uint32_t number)
+{
+    LIST_EACH(pos, following, &node->waits.all) {
+        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+        if (wait->wants_nodes && wait->asker.peer == peer &&
+            (!number || wait->asker.wait == number))
+            timer_set(node, &wait->timer, node->now_ns);
+    }
+}
+
+void mpp_drop(struct node *node, struct wait *wait)
+{
+    struct mpp *mpp = &node->mpp;
+    const bool withdraws = mpp->ticket && wait == first_waiting(node);
+    wait_destroy(node, wait);
+    if (!withdraws)
+        return;
+    struct effect *effect = node_effect(node, EFFECT_POOL_FREE);
+    effect->ticket = mpp->ticket;
+    effect->flag = true;
+    mpp->ticket = 0;
+    go_on(node);
+    settle(node);
+}
+
+void mpp_cancel_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    mpp_cancel(node, peer, message->dm_spawn_cancel.wait);
+}
+
+void mpp_abandon(struct node *node, const struct wait *wait)
+{
+    const struct message cancel = {.type = DM_SPAWN_CANCEL, .dm_spawn_cancel = {wait->number}};
+    for (size_t i = 0; i < wait->part_count; i++) {
+        const struct host *host = host_by_epoch(&node->hosts, wait->parts[i].host);
+        if (wait->parts[i].is_done || !host)
+            continue;
+        if (host->info.epoch == node->config.epoch)
+            mpp_cancel(node, host->info.epoch, wait->number);
+        else if (strstr(host->info.arch, "MPP"))
+            node_send(node, host->info.epoch, &cancel);
+    }
+}
+
+/* ---- start, end and reports ---- */
 
 void mpp_begin(struct node *node)
 {
@@ -340,7 +478,7 @@ void mpp_report(const struct node *node, struct strbuf *report)
     report_number(report, "nodes_held", mpp->pool.nodes ? pool_held(&mpp->pool) : 0);
 }
 
-/* "t60003 t64003": whose processes are there, also when they left PVM. */
+/* Lists the processes on the node, as in "t60003 t64003", also those that have left PVM. */
 static void report_tasks(const struct node *node, uint32_t number, struct strbuf *report)
 {
     struct strbuf tids;
@@ -366,8 +504,9 @@ void mpp_report_nodes(const struct node *node, struct strbuf *report)
         report_text(report, "name", mpp->nodes[i].name);
         report_text(report, "state",
                     mpp->pool.nodes[i].state == POOL_NODE_LOST ? "lost"
-                    : mpp->pool.nodes[i].taken                 ? "busy"
+                    : mpp->pool.nodes[i].tasks                 ? "busy"
                                                                : "free");
+        report_number(report, "slots", mpp->pool.nodes[i].slots);
         report_tasks(node, i, report);
         report_end(report);
     }

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A multiprocessor as one host: this daemon runs on its service node, tasks run on its compute
- * nodes (docs/mpp.md). Which node a task gets, the pool says (pool/pool.h); this file asks the
- * shell for nodes, lets spawns wait for them in the order in which they came, and gives nodes back.
+/* A multiprocessor as one host: the daemon runs on its service node and tasks run on its compute
+ * nodes (docs/mpp.md). The pool (pool/pool.h) chooses the node of each task. This file requests
+ * nodes from the shell, lets spawns wait for them in order of arrival, and returns nodes.
  *
- * A task on a node has a tid of its own kind (tid_is_node()): its node and its place there can be
- * read from it.
- */
+ * A spawn waits in the scheduler's queue only if it cannot start otherwise and no task runs on the
+ * nodes. Else the request is brief, and the spawn then makes do with the nodes already held. */
 #ifndef CORE_TASKS_MPP_H
 #define CORE_TASKS_MPP_H
 
@@ -16,57 +14,68 @@
 struct node;
 struct child;
 struct event;
+struct message;
 struct strbuf;
 struct wait;
 
 enum mpp_state {
     MPP_NONE,    /* an ordinary host */
-    MPP_OPENING, /* the shell looks how many nodes there are */
+    MPP_OPENING, /* the shell lists the nodes */
     MPP_READY,
-    MPP_BROKEN   /* there are none: every spawn on nodes fails */
+    MPP_BROKEN   /* it found none; the next spawn tries again */
 };
 
 struct mpp_node {
-    char *listed;   /* its name by its number, where the machine says so */
-    char *name;     /* while it is held */
-    uint32_t rounds[POOL_PLACES_MAX]; /* of the next tid of each place: pool_address() */
+    char *listed; /* the machine's name for this number, if it has one */
+    char *name;   /* while it is held */
+    uint32_t rounds[POOL_TID_PLACES]; /* of the next tid of each place: pool_address() */
 };
 
 /* A part of struct node. */
 struct mpp {
     enum mpp_state state;
     struct pool pool;
-    struct mpp_node *nodes;  /* pool.count */
-    struct pool_want want;   /* asked of the shell under |ticket|; 0 = nothing */
-    uint64_t ticket;
-    bool was_refused;        /* who waits longest gets what there is */
+    struct mpp_node *nodes; /* pool.count */
+    uint64_t ticket;        /* of the request under way; 0 = none */
+    struct pool_want want;
+    bool is_named;          /* that request names its nodes */
+    bool may_queue;         /* it may wait without a limit */
+    uint64_t retry_at_ns;   /* until then only spawns that lack room ask the scheduler again */
     struct timer idle;
 };
 
-/* EVENT_START of the daemon is over, it is a host. */
+/* Called when the daemon has become a host. */
 void mpp_begin(struct node *node);
 void mpp_fini(struct node *node);
-/* Tasks of a spawn with |flags| go to compute nodes. */
+/* Returns true if the tasks of a spawn with |flags| go to compute nodes. */
 bool mpp_is_meant(const struct node *node, uint32_t flags);
-/* Starts the part |wait|, whose request it keeps, when there are nodes for it. */
+/* Starts the tasks of the WAIT_START |wait| once there are nodes for them. */
 void mpp_start(struct node *node, struct wait *wait);
-/* A free tid for a task at |place|; 0 = none. */
+/* The task that asked for the WAIT_SPAWN |wait| is gone: its parts stop waiting for nodes. */
+void mpp_abandon(struct node *node, const struct wait *wait);
+/* Likewise for the parts of |peer|'s spawn |number|, or of all its spawns if that is 0. */
+void mpp_cancel(struct node *node, uint64_t peer, uint32_t number);
+/* The timer of a cancelled part: destroys it and withdraws its request for nodes. */
+void mpp_drop(struct node *node, struct wait *wait);
+/* Returns a free tid for a task at |place|, or 0. */
 uint32_t mpp_tid(struct node *node, struct pool_place place);
-/* The process at |place| is gone, or never was. */
+/* The process at |place| has ended or did not start. */
 void mpp_leave(struct node *node, struct pool_place place);
-/* The one on a compute node whose process is |pid|, or NULL. */
+/* Returns the child on a compute node whose process is |pid|, or NULL. */
 const struct child *mpp_child(const struct node *node, uint32_t pid);
 uint64_t mpp_allocation(const struct node *node, struct pool_place place);
 const char *mpp_node_name(const struct node *node, struct pool_place place);
-/* For people: lines about all nodes, for the report of this host; or a record for each that is
- * ours. */
+/* Add lines about the pool to the report of this host, or a record for each node held. */
 void mpp_report(const struct node *node, struct strbuf *report);
 void mpp_report_nodes(const struct node *node, struct strbuf *report);
 
-/* Events. */
+/* Events, and DM_SPAWN_CANCEL. */
 void mpp_opened(struct node *node, const struct event *event);
+void mpp_queued(struct node *node, const struct event *event);
 void mpp_allocated(struct node *node, const struct event *event);
 void mpp_lost(struct node *node, const struct event *event);
+void mpp_job_ended(struct node *node, const struct event *event);
 void mpp_timer(struct node *node, struct timer *timer);
+void mpp_cancel_message(struct node *node, uint64_t peer, const struct message *message);
 
 #endif

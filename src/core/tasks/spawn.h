@@ -21,9 +21,10 @@ void spawn_answer(struct node *node, uint64_t peer, const struct message *messag
  * |asker|: a peer, or, with our own epoch, the wait of that number. */
 void start_part(struct node *node, struct asker asker, const struct wire_dm_spawn *spawn);
 /* Starts the first |placed| tasks of the part |wait| on compute nodes; there is no room for the
- * others. */
+ * others.
+ * Tasks without a place get the status |shortage|. */
 void start_on_nodes(struct node *node, struct wait *wait, const struct pool_place *places,
-                    uint32_t placed);
+                    uint32_t placed, int32_t shortage);
 /* This host may act from now on: starts what waited for it. */
 void start_held(struct node *node);
 /* The part |wait| was asked for by the resource manager. */

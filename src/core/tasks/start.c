@@ -20,7 +20,7 @@ static const char *const defaults[] = {("PVMTMASK=" TRACE_MASK_NONE), "PVMTRCBUF
  * messages tasks now and then lost their route (native.py huge, 1.17). */
 static const char *const node_defaults[] = {"FI_OFI_RXM_EAGER_LIMIT=131072",
                                             "FI_OFI_RXM_ENABLE_PASSTHRU=1"};
-enum { OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + 6 };
+enum { OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + 7 };
 
 static bool is_given(const struct wire_texts *environment, const char *variable)
 {
@@ -72,6 +72,8 @@ static const char *const *make_environment(struct node *node, const struct wire_
                 items[count++] = node_defaults[i];
         }
     }
+    if (child->proxy)
+        items[count++] = "PVMPROXIED=1";
     if (child->is_on_node && fabric)
         items[count++] = made(node, arena_format(arena, "PVM_FABRIC=%s", fabric));
     return items;
@@ -101,6 +103,7 @@ struct child_start start_of(struct node *node, const struct task *task,
         .compute_node = child->is_on_node ? node_text(node, mpp_node_name(node, child->place))
                                           : NULL,
         .allocation = child->is_on_node ? mpp_allocation(node, child->place) : 0,
+        .place = child->place,
         .proxy = child->proxy,
         .file = node_text(node, spawn->file),
         .directory = node_text(node, spawn->directory),
@@ -169,6 +172,8 @@ static int32_t start_one(struct node *node, struct wait *wait, uint32_t instance
         life_undo(node, task);
         return STATUS_NO_MEM;
     }
+    if (!child->is_on_node && node->children.count == instance + 1) /* no others run here */
+        child->place = (struct pool_place){.place = instance, .together = spawn->count};
     child->wait = wait->number;
     child->part = (uint32_t)wait->part_count - 1;
     launch_queue(node, child);
@@ -236,13 +241,13 @@ static struct child *start_proxy(struct node *node, const struct wire_dm_spawn *
 }
 
 void start_on_nodes(struct node *node, struct wait *wait, const struct pool_place *places,
-                    uint32_t placed)
+                    uint32_t placed, int32_t shortage)
 {
     const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
     const bool has_proxy = placed && node->config.mpp.policy->has_proxy;
     struct seat seat = {.proxy = has_proxy ? start_proxy(node, spawn) : NULL};
     for (uint32_t i = 0; i < spawn->count; i++) {
-        wait->tids[i] = STATUS_OUT_OF_RES;
+        wait->tids[i] = shortage;
         if (i >= placed)
             continue;
         seat.place = places[i];

@@ -21,7 +21,7 @@ struct model {
     struct group groups[GROUPS_MAX];
     size_t count;
     uint64_t last_allocation;
-    int users[NODES][POOL_PLACES_MAX];
+    int users[NODES][POOL_TID_PLACES];
     uint64_t owner[NODES]; /* the allocation, as the scheduler knows it */
     uint32_t placed, full, wrong;
     uint32_t cubes_most;
@@ -53,7 +53,7 @@ static void give_back(struct model *model)
         for (uint32_t i = 0; i < NODES; i++) {
             if (model->owner[i] != at)
                 continue;
-            for (uint32_t place = 0; place < POOL_PLACES_MAX; place++)
+            for (uint32_t place = 0; place < POOL_TID_PLACES; place++)
                 claim(model, model->users[i][place] == 0);
             model->owner[i] = 0;
         }
@@ -110,16 +110,16 @@ static void check_default(struct model *model, const struct group *group)
 static void check_nodes(struct model *model, const struct group *group)
 {
     (void)group;
-    uint32_t least = POOL_PLACES_MAX, most = 0;
+    uint32_t least = POOL_TID_PLACES, most = 0;
     for (uint32_t i = 0; i < group->size; i++) {
         uint32_t tasks = 0;
-        for (uint32_t place = 0; place < POOL_PLACES_MAX; place++)
+        for (uint32_t place = 0; place < POOL_TID_PLACES; place++)
             tasks += (uint32_t)model->users[group->places[i].node][place];
         most = tasks > most ? tasks : most;
     }
     for (uint32_t i = 0; i < NODES; i++) {
         uint32_t tasks = 0;
-        for (uint32_t place = 0; place < POOL_PLACES_MAX; place++)
+        for (uint32_t place = 0; place < POOL_TID_PLACES; place++)
             tasks += (uint32_t)model->users[i][place];
         least = model->owner[i] && tasks < least ? tasks : least;
     }
@@ -145,7 +145,7 @@ static bool is_right_to_refuse(const struct model *model, const char *policy, ui
         free_cubes += is_free;
     }
     if (strcmp(policy, "partition") == 0)
-        return count > NODES || groups >= POOL_PLACES_MAX;
+        return count > NODES || groups >= POOL_TID_PLACES;
     if (strcmp(policy, "cube") == 0)
         return free_cubes == 0 || cubes_held(model) >= POOL_CUBES_MAX;
     if (strcmp(policy, "default") == 0)

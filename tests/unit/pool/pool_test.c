@@ -66,7 +66,7 @@ static void test_eight_on_a_node(void)
     for (int i = 0; i < 8; i++)
         EQUAL(spawn(&pool, 1, 1), 0, "one more on the only node");
     EQUAL(spawn(&pool, 1, 1), POOL_ANY, "a ninth has no place");
-    pool_leave(&pool, (struct pool_place){0, 3});
+    pool_leave(&pool, (struct pool_place){.place = 3});
     EQUAL(spawn(&pool, 1, 1), 0, "until one has left");
     pool_fini(&pool);
 }

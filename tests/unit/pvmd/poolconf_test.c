@@ -10,14 +10,20 @@
 static struct pool_settings settings;
 static char error[CONFIG_ERROR_BYTES];
 
+static void forget(void)
+{
+    slurm_job_fini(&settings.job);
+    settings = (struct pool_settings){0};
+}
+
 static void clear(void)
 {
     static const char *const names[] = {"PVM_POOL",     "PVM_POLICY",   "PVM_SIZE",
                                         "PVM_PARTITION", "NX_DFLT_SIZE", "SLURM_JOB_ID",
-                                        "SLURM_JOB_NUM_NODES", "PVM_FABRIC"};
+                                        "SLURMD_NODENAME", "SLURM_HET_SIZE", "PVM_FABRIC", "PATH"};
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
         unsetenv(names[i]);
-    settings = (struct pool_settings){0};
+    forget();
     error[0] = '\0';
 }
 
@@ -49,15 +55,18 @@ static void test_in_a_job(void)
 {
     clear();
     setenv("SLURM_JOB_ID", "7", 1);
-    setenv("SLURM_JOB_NUM_NODES", "1", 1);
+    setenv("SLURM_JOB_NODELIST", "n1", 1);
+    SAME_TEXT(provider(false), "slurm", "salloc -N1 does not compute on the login node");
+    forget();
+    setenv("SLURMD_NODENAME", "n1", 1);
     SAME_TEXT(provider(false), "none", "a job of one node is like any machine");
-    setenv("SLURM_JOB_NUM_NODES", "4", 1);
-    settings = (struct pool_settings){0};
+    setenv("SLURM_JOB_NODELIST", "n[1-4]", 1);
+    forget();
     SAME_TEXT(provider(true), "none", "a host that another one started has no nodes");
-    settings = (struct pool_settings){0};
+    forget();
     SAME_TEXT(provider(false), "slurm", "but who begins a machine there has the job's");
     OK(settings.is_given, "which need not be asked for");
-    settings = (struct pool_settings){0};
+    forget();
     poolconf_option(&settings, "-pool", "none", error);
     SAME_TEXT(provider(false), "none", "unless the user wants none");
 }
@@ -72,7 +81,7 @@ static void test_variables(void)
     EQUAL(settings.size, 5, "the older names too");
     SAME_TEXT(settings.policy->name, "cube", "a policy");
     SAME_TEXT(settings.fabric, "tcp", "and the fabric for tasks");
-    settings = (struct pool_settings){0};
+    forget();
     setenv("PVM_SIZE", "6", 1);
     poolconf_option(&settings, "-sz", "7", error);
     provider(false);

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Appends the Slurm job to the name of a virtual machine. */
+#include "base/vmname.h"
+
+#include "base/str.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+#define JOB_MARK ".job-"
+
+static bool consists_of(const char *text, const char *characters)
+{
+    return text && *text && !text[strspn(text, characters)];
+}
+
+size_t vm_name_base_length(const char *name)
+{
+    const char *mark = strrchr(name, '.');
+    const bool has_job = mark && str_has_prefix(mark, JOB_MARK) &&
+                         consists_of(mark + strlen(JOB_MARK), "0123456789-");
+    return has_job ? (size_t)(mark - name) : strlen(name);
+}
+
+void vm_name(char name[VM_NAME_BYTES], const char *vmid, char *(*variable)(const char *name))
+{
+    const char *job = variable("SLURM_JOB_ID"), *restarts = variable("SLURM_RESTART_COUNT");
+    str_copy(name, VM_NAME_BYTES, vmid && *vmid ? vmid : "default");
+    if (!consists_of(job, "0123456789"))
+        return;
+    size_t length = vm_name_base_length(name);
+    length += str_format(name + length, VM_NAME_BYTES - length, JOB_MARK "%s", job);
+    if (consists_of(restarts, "0123456789") && !str_equal(restarts, "0"))
+        str_format(name + length, VM_NAME_BYTES - length, "-%s", restarts);
+}

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reads the processor topology from sysfs and binds the calling thread. */
+#include "os/affinity.h"
+
+#ifdef PLATFORM_LINUX
+
+#include "base/str.h"
+
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Returns the first number in the file, or 0. */
+static uint64_t topology(unsigned cpu, const char *name)
+{
+    char path[128], text[16];
+    str_format(path, sizeof(path), "/sys/devices/system/cpu/cpu%u/topology/%s", cpu, name);
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return 0;
+    const long number = fgets(text, sizeof(text), file) ? strtol(text, NULL, 10) : 0;
+    fclose(file);
+    return (uint16_t)number;
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+    const uint64_t first = *(const uint64_t *)a, second = *(const uint64_t *)b;
+    return (first > second) - (first < second);
+}
+
+uint32_t affinity_list(uint16_t cpus[AFFINITY_CPUS_MAX])
+{
+    uint64_t keys[AFFINITY_CPUS_MAX];
+    uint32_t count = 0;
+    cpu_set_t allowed;
+    if (sched_getaffinity(0, sizeof(allowed), &allowed) < 0)
+        return 0;
+    for (unsigned cpu = 0; cpu < AFFINITY_CPUS_MAX; cpu++) {
+        if (CPU_ISSET(cpu, &allowed))
+            keys[count++] = topology(cpu, "physical_package_id") << 32 |
+                            topology(cpu, "thread_siblings_list") << 16 | cpu;
+    }
+    qsort(keys, count, sizeof(*keys), compare_keys);
+    for (uint32_t i = 0; i < count; i++)
+        cpus[i] = (uint16_t)keys[i];
+    return count;
+}
+
+void affinity_set(const uint16_t *cpus, uint32_t count)
+{
+    cpu_set_t set;
+    CPU_ZERO(&set);
+    for (uint32_t i = 0; i < count; i++)
+        CPU_SET(cpus[i], &set);
+    (void)sched_setaffinity(0, sizeof(set), &set);
+}
+
+#else
+
+uint32_t affinity_list(uint16_t cpus[AFFINITY_CPUS_MAX])
+{
+    (void)cpus;
+    return 0;
+}
+
+void affinity_set(const uint16_t *cpus, uint32_t count)
+{
+    (void)cpus;
+    (void)count;
+}
+
+#endif

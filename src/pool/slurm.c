@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Parses Slurm's node lists, task counts, durations and queue listings. */
+#include "pool/slurm.h"
+
+#include "base/mem.h"
+#include "base/str.h"
+#include "pool/pool.h"
+
+#include <string.h>
+
+enum { DIGITS_MAX = 9, COMPONENTS_MAX = 128 };
+
+/* Reads a decimal number and advances *|at|. Returns -1 if there is none or it is too long. */
+static int64_t take_number(const char **at)
+{
+    const size_t length = strspn(*at, "0123456789");
+    int64_t number = 0;
+    if (length == 0 || length > DIGITS_MAX)
+        return -1;
+    for (size_t i = 0; i < length; i++)
+        number = number * 10 + *(*at)++ - '0';
+    return number;
+}
+
+static bool take_text(const char **at, const char *text)
+{
+    const bool is_there = str_has_prefix(*at, text);
+    *at += is_there ? strlen(text) : 0;
+    return is_there;
+}
+
+/* ---- node lists: "login,rack[1-2]n[08-11,15]" ---- */
+
+static int add_node(struct slurm_job *job, const struct slurm_node *node)
+{
+    if (!node->name[0] || job->count == POOL_NODES_MAX ||
+        mem_grow((void **)&job->nodes, &job->capacity, job->count + 1, sizeof(*node)) < 0)
+        return -1;
+    job->nodes[job->count++] = *node;
+    return 0;
+}
+
+/* Adds the nodes of one pattern; |length| bytes of node->name precede it. Returns the end of the
+ * pattern, or NULL. */
+static const char *expand(struct slurm_job *job, struct slurm_node *node, size_t length,
+                          const char *at)
+{
+    const size_t plain = strcspn(at, "[], ");
+    if (length + plain + DIGITS_MAX >= sizeof(node->name))
+        return NULL;
+    length += str_format(node->name + length, plain + 1, "%.*s", (int)plain, at);
+    at += plain;
+    if (!take_text(&at, "["))
+        return add_node(job, node) < 0 ? NULL : at;
+    const char *bracket = strchr(at, ']'), *end = bracket;
+    do {
+        const int width = (int)strspn(at, "0123456789");
+        const int64_t first = take_number(&at);
+        const int64_t last = take_text(&at, "-") ? take_number(&at) : first;
+        if (first < 0 || last < first)
+            return NULL;
+        for (int64_t i = first; end && i <= last; i++) {
+            const size_t digits =
+                str_format(node->name + length, DIGITS_MAX + 1, "%0*d", width, (int)i);
+            end = expand(job, node, length + digits, bracket + 1);
+        }
+    } while (end && take_text(&at, ","));
+    return at == bracket ? end : NULL;
+}
+
+/* Applies "2(x3),1" to the nodes from |first| on. */
+static void read_tasks(struct slurm_job *job, size_t first, const char *at)
+{
+    for (int64_t tasks; (tasks = take_number(&at)) >= 0; at += strspn(at, "),")) {
+        int64_t times = take_text(&at, "(x") ? take_number(&at) : 1;
+        while (times-- > 0 && first < job->count)
+            job->nodes[first++].tasks = (uint32_t)MAX_OF(MIN_OF(tasks, UINT16_MAX), 1);
+    }
+}
+
+/* ---- the job ---- */
+
+static const char *job_variable(char *(*variable)(const char *), const char *name, int component)
+{
+    char full[64];
+    str_format(full, sizeof(full), "%s_HET_GROUP_%d", name, component);
+    const char *value = variable(component == SLURM_NOT_HETEROGENEOUS ? name : full);
+    return value ? value : "";
+}
+
+/* A count may have a type before it, as in "a100:2". */
+static uint32_t job_count(char *(*variable)(const char *), const char *name, int component)
+{
+    const char *at = job_variable(variable, name, component), *colon = strrchr(at, ':');
+    at = colon ? colon + 1 : at;
+    const int64_t count = take_number(&at);
+    return count < 0 ? 0 : (uint32_t)count;
+}
+
+static int read_component(struct slurm_job *job, char *(*variable)(const char *), int component)
+{
+    struct slurm_node node = {
+        .component = component,
+        .tasks = 1,
+        .cpus_per_task = job_count(variable, "SLURM_CPUS_PER_TASK", component),
+        .gpus_per_task = job_count(variable, "SLURM_GPUS_PER_TASK", component)};
+    const size_t first = job->count;
+    const char *at = job_variable(variable, "SLURM_JOB_NODELIST", component);
+    while (*at) {
+        at = expand(job, &node, 0, at);
+        if (!at || (*at && !take_text(&at, ",")))
+            return -1;
+    }
+    read_tasks(job, first, job_variable(variable, "SLURM_TASKS_PER_NODE", component));
+    return 0;
+}
+
+int slurm_job_read(struct slurm_job *job, char *(*variable)(const char *name))
+{
+    const char *id = variable("SLURM_JOB_ID");
+    const uint32_t components = job_count(variable, "SLURM_HET_SIZE", SLURM_NOT_HETEROGENEOUS);
+    *job = (struct slurm_job){0};
+    if (!id || !*id)
+        return 0;
+    str_copy(job->id, sizeof(job->id), id);
+    int result = components ? 0 : read_component(job, variable, SLURM_NOT_HETEROGENEOUS);
+    for (uint32_t i = 0; result == 0 && i < components && i < COMPONENTS_MAX; i++)
+        result = read_component(job, variable, (int)i);
+    if (result < 0)
+        slurm_job_fini(job);
+    for (size_t i = 0; i < job->count; i++)
+        job->tasks += job->nodes[i].tasks;
+    return result;
+}
+
+void slurm_job_fini(struct slurm_job *job)
+{
+    mem_free(job->nodes);
+    *job = (struct slurm_job){0};
+}
+
+const struct slurm_node *slurm_job_node(const struct slurm_job *job, const char *name)
+{
+    for (size_t i = 0; i < job->count; i++) {
+        if (str_equal(job->nodes[i].name, name))
+            return &job->nodes[i];
+    }
+    return NULL;
+}
+
+/* ---- the queue ---- */
+
+int64_t slurm_duration_s(const char *text)
+{
+    int64_t days = 0, seconds = take_number(&text);
+    int colons = 0;
+    if (take_text(&text, "-")) {
+        days = seconds;
+        seconds = take_number(&text);
+    }
+    for (; seconds >= 0 && colons < 2 && take_text(&text, ":"); colons++) {
+        const int64_t part = take_number(&text);
+        seconds = part < 0 ? -1 : seconds * 60 + part;
+    }
+    return *text || !colons || days < 0 || seconds < 0 ? -1 : days * 86400 + seconds;
+}
+
+enum { ID, STATE, LEFT, START, PARTITION, REASON, COLUMNS };
+
+static bool take_row(const char **at, char row[COLUMNS][SLURM_NAME_BYTES])
+{
+    if (!**at)
+        return false;
+    for (int i = 0; i < COLUMNS; i++) {
+        const size_t length = strcspn(*at, i == REASON ? "\n" : "|\n");
+        str_format(row[i], SLURM_NAME_BYTES, "%.*s", (int)length, *at);
+        *at += length;
+        take_text(at, i == REASON ? "\n" : "|");
+    }
+    return true;
+}
+
+/* An unknown state counts as running, so that a newer Slurm cannot end a virtual machine. */
+static enum slurm_state state_of(const char *code)
+{
+    static const char *const ended[] = {"BF",  "CA", "CD", "CG", "DL", "F",  "NF",
+                                        "OOM", "PR", "RH", "RQ", "SE", "TO"};
+    for (size_t i = 0; i < ARRAY_LEN(ended); i++) {
+        if (str_equal(ended[i], code))
+            return SLURM_ENDED;
+    }
+    return str_equal(code, "PD") ? SLURM_PENDING : SLURM_HAS_NODES;
+}
+
+void slurm_status_read(struct slurm_status *status, const char *queue, const char *id)
+{
+    char row[COLUMNS][SLURM_NAME_BYTES];
+    const char *end = queue;
+    *status = (struct slurm_status){.state = SLURM_ENDED, .left_s = -1};
+    do {
+        if (!take_row(&end, row))
+            return;
+    } while (!str_equal(row[ID], id));
+    status->state = state_of(row[STATE]);
+    status->left_s = slurm_duration_s(row[LEFT]);
+    str_copy(status->start, sizeof(status->start), strchr(row[START], ':') ? row[START] : "");
+    str_copy(status->partition, sizeof(status->partition), row[PARTITION]);
+    str_copy(status->reason, sizeof(status->reason), row[REASON]);
+    while (queue < end && take_row(&queue, row))
+        status->place += state_of(row[STATE]) == SLURM_PENDING &&
+                         str_equal(row[PARTITION], status->partition);
+}
+
+/* The names are those of squeue(1), "JOB REASON CODES". */
+bool slurm_reason_is_final(const char *reason)
+{
+    static const char *const parts[] = {"PartitionTimeLimit", "PartitionNodeLimit", "PerJob",
+                                        "PartitionConfig",    "BadConstraints",     "QOSMin",
+                                        "NotAllowed",         "InvalidQOS"};
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        if (strstr(reason, parts[i]))
+            return true;
+    }
+    return false;
+}
+
+const char *slurm_advice(const char *message)
+{
+#define THEN " after `pvm halt`"
+    static const struct {
+        const char *signs[3];
+        const char *advice;
+    } table[] = {
+        {{"TimeLimit", "WallDuration", "ime limit "},
+         "; `sinfo` shows the time limits: set SALLOC_TIMELIMIT" THEN},
+        {{"QOS", "qos", "Assoc"},
+         "; `sacctmgr show qos` shows the limits: ask for less, or set SALLOC_QOS" THEN},
+        {{"ccount"}, "; `sshare -U` lists your accounts: set SALLOC_ACCOUNT" THEN},
+        {{"NodeLimit", "Node count"},
+         "; `scontrol show partition` shows the limits: ask for other nodes" THEN},
+        {{"artition"}, "; `sinfo -s` lists the partitions: name one with -pn" THEN},
+        {{"gres", "node configuration", "BadConstraints"},
+         "; `sinfo -o '%P %m %G'` shows memory and GPUs: correct SALLOC_*" THEN},
+        {{"not found"}, "; add Slurm's commands to PATH" THEN},
+    };
+#undef THEN
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        for (size_t k = 0; k < ARRAY_LEN(table[i].signs) && table[i].signs[k]; k++) {
+            if (strstr(message, table[i].signs[k]))
+                return table[i].advice;
+        }
+    }
+    return "";
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The control connection between a daemon and a node agent: NM_* messages of wire/msgs.def, each
+ * behind its 32-bit length. It runs over the local end of a tunnel (tunnel.h).
+ *
+ * No call blocks, and callbacks come only from the event loop. */
+#ifndef PVMD_NODE_CHANNEL_H
+#define PVMD_NODE_CHANNEL_H
+
+#include "os/loop.h"
+#include "wire/msgs.h"
+
+struct node_channel;
+
+struct node_channel_handler {
+    void *context;
+    /* The message is borrowed. This callback must not close the channel. */
+    void (*message)(void *context, const struct message *message);
+    /* All that was sent has been written. May be NULL, and may close the channel. */
+    void (*drained)(void *context);
+    /* The peer is gone or sent an invalid message, or memory ran out. Must close the channel. */
+    void (*broken)(void *context);
+};
+
+/* Returns the channel, and at *|tunnel_fd| the descriptor for its tunnel; or NULL. */
+struct node_channel *node_channel_open(struct loop *loop,
+                                       const struct node_channel_handler *handler, int *tunnel_fd);
+/* Drops the messages that were not written yet. This and the next two accept NULL. */
+void node_channel_close(struct node_channel *channel);
+void node_channel_send(struct node_channel *channel, const struct message *message);
+uint64_t node_channel_queued_bytes(const struct node_channel *channel);
+
+#endif

@@ -1,0 +1,116 @@
+#!/bin/sh
+# SPDX-License-Identifier: BSD-3-Clause
+# Stands in for Slurm's commands, under whose names it is linked (fakeslurm.py). The wording of its
+# answers and the effects of variables were recorded from Slurm 22.05.8. It refuses all options but
+# those listed here.
+#
+# State, in PVM_TMP: `nodes` lists the nodes; busy/NODE holds the job that has it; jobs/ID holds
+# "STATE REASON"; steps/PID holds "JOB NODE". A file hooks/NAME is run at that step.
+start=$PWD name=${0##*/}
+cd "$PVM_TMP" || exit
+echo "$name $*" >> trace
+
+hook() { [ ! -e "hooks/$1" ] || eval "$(cat "hooks/$1" 2> /dev/null)"; }
+tell() { for line; do echo "$name: $line" >&2; done; }
+fail() { tell "$@"; exit 1; }
+nodes_of() { grep -slx "$1" busy/* | sed 's/.*\///' | sort -V | paste -s -d , -; }
+
+end_job() {
+    for file in "jobs/$1" $(grep -slx "$1" busy/*); do rm -f "$file"; done
+    for file in $(grep -sl "^$1 " steps/*); do kill "${file#*/}" 2> /dev/null; done
+    return 0
+}
+
+job='' named='' partition='' format='' component='' export=${SLURM_EXPORT_ENV:-ALL}
+while [ $# -gt 0 ]; do
+    case $name:$1 in
+    salloc:-N) range=$2; shift;;
+    salloc:-w | srun:-w) named=$2; shift;;
+    salloc:-p | sinfo:-p) partition=$2; shift;;
+    squeue:-j) job=$2; shift;;
+    *:-o) format=$2; shift;;
+    *:-J | squeue:-S | scancel:-t | scancel:-M) shift;;
+    srun:--jobid=*) job=${1#*=};;
+    srun:--het-group=*) component=${1#*=};;
+    srun:--export=*) export=${1#*=};;
+    squeue:-a) ;;
+    *:-[hNQ] | *:-[Nn]1 | *:--no-kill | *:--exclusive | salloc:--no-shell | sbatch:--parsable) ;;
+    srun:--overlap | srun:--mem=0 | srun:--cpu-bind=none | srun:--mpi=none) ;;
+    srun:--kill-on-bad-exit=0 | salloc:--gres=*) ;;
+    *:-*) fail "unrecognized option '$1'";;
+    *) break;;
+    esac
+    shift
+done
+[ -z "$SLURM_CLUSTERS" ] || [ "$name" = sbatch ] || [ "$name" = scancel ] ||
+    fail "error: Problem talking to database"
+
+do_sinfo() {
+    { echo "a1 gpu idle"; echo "a2 all* down*"; sed 's/$/ all* idle/' nodes; } |
+        grep " ${partition:-$SINFO_PARTITION}"
+    return 0
+}
+
+take_nodes() {
+    set --
+    for node in $(echo "${named:-$(cat nodes)}" | tr , ' '); do
+        [ -e "busy/$node" ] || [ $# -ge "${range#*-}" ] || set -- "$@" "$node"
+    done
+    [ $# -ge "${range%-*}" ] && for node; do echo $$ > "busy/$node"; done
+}
+
+do_salloc() {
+    failed="error: Job submit/allocate failed:" reason=Resources
+    [ "${SALLOC_ACCOUNT:-ours}" = ours ] ||
+        fail "$failed Invalid account or account/partition combination specified"
+    [ "${SALLOC_TIMELIMIT:-60}" -le 60 ] || reason=PartitionTimeLimit
+    hook submit
+    if [ $reason != Resources ] || ! take_nodes; then
+        echo "PD $reason" > jobs/$$
+        tell "Pending job allocation $$" "job $$ queued and waiting for resources"
+        until [ $reason = Resources ] && take_nodes; do
+            sleep 0.2
+            [ -e jobs/$$ ] ||
+                fail "Job has been cancelled" "$failed Job/step already completing or completed"
+        done
+        tell "job $$ has been allocated resources"
+    fi
+    echo "R None" > jobs/$$
+    tell "Granted job allocation $$"
+    hook prolog
+}
+
+do_squeue() {
+    case $job in
+    '' | *,*) ;;
+    *) [ -e "jobs/$job" ] || { echo "slurm_load_jobs error: Invalid job id specified" >&2; exit 1; }
+    esac
+    [ -z "$SQUEUE_PARTITION$SQUEUE_STATES" ] || return 0
+    for id in $(echo "${job:-$(ls jobs)}" | tr , '\n' | sort -n); do
+        read -r state reason 2> /dev/null < "jobs/$id" || continue
+        echo "$format" | sed "s/%A/$id/; s/%t/$state/; s/%L/1:00:00/; s/%S/2030-01-02T03:04:05/
+                              s/%P/all/; s/%r/$reason/; s/%N/$(nodes_of "$id")/"
+    done
+}
+
+do_srun() {
+    failed="error: Unable to create step for job $job:"
+    hook load
+    grep -qs ^R "jobs/$job" || fail "error: Slurm job $job has expired" \
+        "Check SLURM_JOB_ID environment variable. Expired or invalid job $job"
+    [ "$(cat "busy/$named")" = $((job + ${component:-0})) ] ||
+        fail "$failed Requested node configuration is not available"
+    [ "$export" = ALL ] || set -- env -i "$@"
+    cd "$start" || exit
+    SLURM_JOB_ID=$job SLURMD_NODENAME=$named SLURM_CPUS_ON_NODE=${FAKE_CPUS:-4} "$@" &
+    echo "$job $named" > "$PVM_TMP/steps/$!"
+    [ -e "$PVM_TMP/jobs/$job" ] || kill $!
+    wait $!
+    rm "$PVM_TMP/steps/$!"
+}
+
+do_scontrol() { echo "$3" | tr , '\n'; hook named; }
+do_scancel() { end_job "$1"; }
+do_sbatch() { cat > /dev/null; hook submit; echo "12${SLURM_CLUSTERS:+;$SLURM_CLUSTERS}"; }
+
+"do_$name" "$@"
