@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Connections of tasks: see the header. */
+/* Accounts for frames sent to tasks, and pauses and closes their connections. */
 #include "core/messages/conn.h"
 
 #include "base/mem.h"
@@ -55,7 +55,7 @@ void queued_remove(struct node *node, struct credit *credit, size_t body_bytes)
     node->queued_bytes -= FRAME_HEADER_BYTES + (is_last ? body_bytes : 0);
 }
 
-/* ---- what is written ---- */
+/* ---- sending ---- */
 
 struct conn *conn_find(const struct node *node, uint64_t id)
 {
@@ -86,7 +86,7 @@ static void pause_pair(struct node *node, struct conn *conn, bool pause)
     effect->flag = pause;
 }
 
-/* Those who print to a task that does not take what it has are not read. */
+/* Pauses the output of the children whose sink is this task, while it lags. */
 static void update_slow(struct node *node, struct conn *conn)
 {
     uint64_t limit = node->config.flow_window_bytes / (conn->is_slow ? 2 : 1);
@@ -135,7 +135,6 @@ void conn_send_fds(struct node *node, struct conn *conn, const struct frame *fra
         effect->fds_of = fds_of;
 }
 
-/* Those who wait because our memory holds too much may go on once there is room. */
 void conns_queue_shrank(struct node *node)
 {
     if (node->conns_waiting == 0 || node->queued_bytes > node->config.queue_bytes_max / 4 * 3)
@@ -204,7 +203,7 @@ void conn_taken(struct node *node, const struct event *event)
     conns_queue_shrank(node);
 }
 
-/* ---- reading or not ---- */
+/* ---- pausing ---- */
 
 void conn_wait_for_queue(struct node *node, struct conn *conn, bool pair)
 {
@@ -260,9 +259,8 @@ void conn_destroy(struct node *node, struct conn *conn)
     mem_free(conn);
 }
 
-/* Its requests go first: their answers have nowhere to go; then those are told who share memory
- * with it; then what was written and not taken, so that the credit is back before its task is said
- * to be gone. */
+/* The order matters. Requests go first, since their answers have no receiver. Its peers in shared
+ * memory are notified and credit is returned before the task's end is announced. */
 static void conn_end(struct node *node, struct conn *conn)
 {
     struct task *task = conn->task;

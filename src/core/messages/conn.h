@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Connections of tasks: what was written to each and not yet taken, and when it is not read from.
+/* Connections of tasks: the frames that each has not taken yet, and when the daemon stops reading
+ * from it. The node owns a conn from EVENT_CONN_OPENED until it closes.
  *
- * Everything written to a task goes through conn_send(). A frame that came over a flow from another
- * host carries a credit; the bytes go back to that flow when the task took the frame (a
- * multicast's: when the last of its tasks did), or will never take it.
- */
+ * All output to a task goes through conn_send(). A frame from another host carries a credit. Its
+ * bytes return to that flow when the task has taken the frame or never will; for a multicast, when
+ * that holds for all local receivers. */
 #ifndef CORE_MESSAGES_CONN_H
 #define CORE_MESSAGES_CONN_H
 
@@ -16,9 +15,9 @@
 struct node;
 struct task;
 
-/* Bytes of one frame of a flow, shared by the tasks the frame was dealt to. */
+/* The flow credit of one frame, counted by reference among its receivers. */
 struct credit {
-    uint64_t peer; /* 0 = a multicast of this host: nothing is owed, its copies share the body */
+    uint64_t peer; /* 0 = a local multicast; the credit only counts its body once */
     uint32_t source;
     uint32_t destination;
     uint64_t bytes;
@@ -28,7 +27,7 @@ struct credit {
 
 /* A frame that was written to a task and not yet taken. */
 struct sent_frame {
-    uint64_t bytes; /* 0 = taken, before others that were written earlier */
+    uint64_t bytes; /* still untaken; 0 = taken out of order */
     struct credit *credit;
     size_t body_bytes;
     bool is_lent;   /* its body is not in our memory */
@@ -46,27 +45,27 @@ struct conn {
     uint64_t sent_ticket;   /* of sent[sent_first] */
     uint64_t untaken_bytes; /* in our memory */
     bool is_slow;           /* untaken_bytes passed the window of a flow */
-    bool waits_for_queue;   /* not read because tasks of this host hold too much */
-    bool is_paused;         /* as the shell was told last */
-    bool pair_is_paused;    /* the same for what it publishes in shared memory */
+    bool waits_for_queue;   /* paused because node->queued_bytes is too high */
+    bool is_paused;         /* as last sent to the shell */
+    bool pair_is_paused;    /* the same for its pair in shared memory */
     struct list group_calls; /* core/replicated/group_call.h */
     struct map downloads;   /* by wait number: core/download.h */
     /* core/messages/share.h */
     uint32_t share_index;   /* 0 = it cannot share memory */
     bool has_fds;           /* its descriptors are with the shell, or at |broker| */
-    char *broker;            /* where others of its node find them; NULL */
-    bool asked_daemon;      /* to share with us */
+    char *broker;            /* path of its descriptor broker, or NULL */
+    bool asked_daemon;      /* it has asked for a pair with the daemon */
     struct map sharing;     /* id of another conn -> enum share_side */
 };
 
 /* One reference; NULL without memory. */
 struct credit *credit_create(uint64_t peer, uint32_t source, uint32_t destination, uint64_t bytes);
 struct credit *credit_hold(struct credit *credit);
-/* The last one gives the bytes back. NULL is fine. */
+/* Dropping the last reference returns the bytes to the flow. |credit| may be NULL. */
 void credit_drop(struct node *node, struct credit *credit);
 
-/* A frame with a body in our memory enters or leaves node->queued_bytes. Frames with the same
- * |credit| share their body, so it counts once. NULL: the frame has a body of its own. */
+/* Add a frame to node->queued_bytes, or remove it. Frames with the same |credit| have one body,
+ * which counts once; with NULL the body is the frame's own. */
 void queued_add(struct node *node, struct credit *credit, size_t body_bytes);
 void queued_remove(struct node *node, struct credit *credit, size_t body_bytes);
 
@@ -77,13 +76,13 @@ void conn_send(struct node *node, struct conn *conn, const struct frame *frame,
 /* The same with descriptors: those of the conn |fds_of|, or EFFECT_FDS_DAEMON. */
 void conn_send_fds(struct node *node, struct conn *conn, const struct frame *frame,
                    uint64_t fds_of);
-/* The shell must close it: one line to the log, and the life of its task goes on without it. */
+/* Logs |why|, closes the connection and frees |conn|. This may end and free its task. */
 void conn_close(struct node *node, struct conn *conn, const char *why);
-/* Our memory holds too much: its socket, or |pair|, is not read from until that is less. */
+/* Stops reading its socket, or its pair if |pair|, until node->queued_bytes has shrunk. */
 void conn_wait_for_queue(struct node *node, struct conn *conn, bool pair);
-/* node->queued_bytes became less: those who wait for that may go on. */
+/* Resumes paused connections if there is room. Call after lowering node->queued_bytes. */
 void conns_queue_shrank(struct node *node);
-/* Tells the shell to stop or go on reading, when that changed. */
+/* Emits EFFECT_CONN_PAUSE if the connection must now pause or resume. */
 void conn_update_pause(struct node *node, struct conn *conn);
 /* Frees it; for node_destroy(). */
 void conn_destroy(struct node *node, struct conn *conn);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who shares memory with whom: see the header. */
+/* Assigns inbox indexes and forwards offers of shared memory. */
 #include "core/messages/share.h"
 
 #include "base/mem.h"
@@ -7,11 +7,11 @@
 
 enum { INDEXES_PER_WORD = 64 };
 
-/* Somebody asked to share with a task that has not enrolled yet. */
+/* An offer to a task that has not enrolled yet. */
 struct waiting_attach {
     struct list link; /* task->attaches, oldest first */
     uint64_t conn;
-    uint32_t tid;     /* of the one who asked: it may be gone, or be another, by then */
+    uint32_t tid;     /* of the offering task; |conn| may have enrolled again since */
     struct share_offer offer;
 };
 
@@ -41,7 +41,7 @@ void share_begin(struct node *node, struct conn *conn, uint32_t signature)
 {
     if (!node->config.shares_memory || signature != node->config.signature)
         return;
-    if (conn->is_far) { /* its place tells it from the others of its node */
+    if (conn->is_far) { /* its place is unique within its compute node */
         const struct child *child = conn->task->child;
         conn->share_index = child ? 1 + child->place.place : 0;
         return;
@@ -52,7 +52,7 @@ void share_begin(struct node *node, struct conn *conn, uint32_t signature)
                  SHARE_INDEX_MAX - 1);
 }
 
-/* ---- saying ---- */
+/* ---- sending ---- */
 
 static void say(struct node *node, struct conn *conn, const struct message *message,
                 uint64_t fds_of)
@@ -73,8 +73,7 @@ static void refuse(struct node *node, struct conn *conn, uint32_t tid, int32_t s
     say(node, conn, &peer, 0);
 }
 
-/* |index|: of |tid| in the inbox of the one it is said to. |fds_of| 0: they are with a descriptor
- * broker. */
+/* index| is that of |tid| in the receiver's inbox. |fds_of| is 0 with a descriptor broker. */
 static void say_peer(struct node *node, struct conn *conn, uint32_t tid, uint32_t index,
                      const struct share_offer *offer, uint64_t fds_of)
 {
@@ -100,7 +99,7 @@ static int set_side(struct conn *conn, const struct conn *other, enum share_side
     return map_put(&conn->sharing, other->id, (void *)(uintptr_t)side);
 }
 
-/* Two of this machine, or of one compute node. */
+/* True if both are on this machine, or on the same compute node. */
 static bool are_together(const struct conn *conn, const struct conn *other)
 {
     const struct child *child = conn->task->child, *second = other->task->child;
@@ -156,7 +155,7 @@ static void ask_later(struct node *node, struct conn *conn, struct task *task,
     list_push_back(&task->attaches, &waiting->link);
 }
 
-/* The conn of the one who asked, if that is still who it was. */
+/* Takes the oldest offer whose task still exists; NULL if there is none. */
 static struct conn *take_waiting(struct node *node, struct task *task, struct share_offer *offer)
 {
     struct list *first;
@@ -240,7 +239,7 @@ static void attach_to_daemon(struct node *node, struct conn *conn, const struct 
     effect->offer = *offer;
 }
 
-/* |conn| got the side of |tid| and cannot map it: nothing comes of it. */
+/* Cancels the pair, because |conn| cannot map the side of |tid|. */
 static void decline(struct node *node, struct conn *conn, uint32_t tid)
 {
     const struct task *task = task_find(&node->tasks, tid);
@@ -298,7 +297,7 @@ void share_attached(struct node *node, const struct event *event)
         say_peer(node, conn, node_daemon_tid(node), 0, &event->offer, EFFECT_FDS_DAEMON);
 }
 
-/* Between two who share; the other may just have gone. */
+/* Works only within a pair. The other task may just have ended. */
 void wake_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct task *task = task_find(&node->tasks, message->tm_wake.tid);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The other half of spawning: the tasks of one part, started on this host. See spawn.h. */
+/* Creates the tasks of one part of a spawn and builds their arguments and environment. */
 #include "core/tasks/spawn.h"
 
 #include "core/tasks/child.h"
@@ -12,12 +12,11 @@
 /* A child's mask when the spawner sent none: no trace event is on (CST-21). */
 #define TRACE_MASK_NONE "@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@"
 
-/* What every child gets beside the variables of its spawner (API-31). */
+/* Every child gets these unless its spawner sets them (API-31). */
 static const char *const defaults[] = {("PVMTMASK=" TRACE_MASK_NONE), "PVMTRCBUF=0", "PVMTRCOPT=0"};
-/* Over TCP libfabric is to send 64 KiB at once, not to announce them and wait, and without the
- * layer that gives other networks what TCP has. It reads this once, and talks only to tasks that
- * were told the same: so it is said before they begin. With a limit above the pieces of long
- * messages tasks now and then lost their route (native.py huge, 1.17). */
+/* Makes libfabric over TCP send 64 KiB eagerly and bypass its emulation layer. It reads these once,
+ * and all tasks must agree, so they are set before the start. With libfabric 1.17, a limit above
+ * the piece size of long messages makes tasks lose their route. */
 static const char *const node_defaults[] = {"FI_OFI_RXM_EAGER_LIMIT=131072",
                                             "FI_OFI_RXM_ENABLE_PASSTHRU=1"};
 enum { OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + 7 };
@@ -32,7 +31,7 @@ static bool is_given(const struct wire_texts *environment, const char *variable)
     return false;
 }
 
-/* |text| was just formatted. */
+/* Returns |text|; NULL means that formatting ran out of memory. */
 static const char *made(struct node *node, const char *text)
 {
     if (!text)
@@ -40,7 +39,6 @@ static const char *made(struct node *node, const char *text)
     return text;
 }
 
-/* |child| is the task's. */
 static const char *const *make_environment(struct node *node, const struct wire_dm_spawn *spawn,
                                            const struct child *child)
 {
@@ -126,7 +124,7 @@ bool start_is_for_service(const struct node *node, uint32_t number)
     return wait && wait->asker.service;
 }
 
-/* On a compute node. */
+/* A task's position on a compute node. */
 struct seat {
     struct pool_place place;
     struct child *proxy; /* NULL = none */
@@ -147,7 +145,7 @@ static struct child *make_child(struct node *node, struct task *task, const stru
     return child;
 }
 
-/* 0, or why not: then the place of |seat| is as it was. */
+/* Returns 0 or an error. After an error the caller still holds the place of |seat|. */
 static int32_t start_one(struct node *node, struct wait *wait, uint32_t instance,
                          const struct wire_dm_spawn *spawn, const struct seat *seat)
 {
@@ -160,7 +158,7 @@ static int32_t start_one(struct node *node, struct wait *wait, uint32_t instance
     task->was_forked = true;
     task->parent = spawn->parent;
     task->spawn_flags = spawn->flags;
-    task->cookie = node_random(node) >> 2 | 1; /* fits a signed number, whoever reads it */
+    task->cookie = node_random(node) >> 2 | 1; /* nonzero, and fits a signed number */
     take_sinks(task, &spawn->sinks);
     tracing_default(node, task->sinks);
     struct child *child = make_child(node, task, seat);
@@ -210,14 +208,14 @@ static void begin(struct node *node, struct wait *wait, const struct wire_dm_spa
         mpp_start(node, wait);
         return;
     }
-    /* After one refusal there is room for no other, and looking for a free tid takes long. */
+    /* After one refusal the rest would fail too, and searching for a free tid is slow. */
     for (uint32_t i = 0; i < spawn->count; i++)
         wait->tids[i] = i && wait->tids[i - 1] < 0 ? wait->tids[i - 1]
                                                    : start_one(node, wait, i, spawn, NULL);
     wait_start(node, wait);
 }
 
-/* The group's own process on this machine: a task that starts before them. NULL: it cannot be. */
+/* Starts the proxy for a part, as a task of this machine. NULL on failure. */
 static struct child *start_proxy(struct node *node, const struct wire_dm_spawn *spawn)
 {
     int32_t status;
