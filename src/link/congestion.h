@@ -23,7 +23,8 @@ struct congestion {
 
 void congestion_init(struct congestion *congestion, size_t datagram_bytes);
 void congestion_set_datagram(struct congestion *congestion, size_t datagram_bytes);
-/* bytes| sent at |sent_ns| were acknowledged. The window grows only if it |limited| the sender at that time (section 7.8). */
+/* |bytes| sent at |sent_ns| were acknowledged. The window grows only if it |limited| the sender at
+ * that time (section 7.8). */
 void congestion_acked(struct congestion *congestion, size_t bytes, uint64_t sent_ns, bool limited);
 /* A packet sent at |sent_ns| is lost. */
 void congestion_lost(struct congestion *congestion, uint64_t sent_ns, uint64_t now_ns);

@@ -204,12 +204,18 @@ static uint64_t credit_fair(const struct credit *credit)
     return fair >= CREDIT_GRANT_MIN ? fair : 0;
 }
 
+/* The first data arrives a round trip after the grant, and further windows a round trip apart. */
+static uint64_t idle_at_ns(const struct credit_quota *quota)
+{
+    return quota->used_ns + IDLE_NS + 2 * quota->rtt_ns;
+}
+
 static void credit_take_back(struct credit *credit, uint64_t fair, uint64_t now_ns)
 {
     LIST_EACH(node, next, &credit->holding)
     {
         struct credit_quota *quota = LIST_ENTRY(node, struct credit_quota, node);
-        if (now_ns - quota->used_ns >= IDLE_NS) {
+        if (now_ns >= idle_at_ns(quota)) {
             quota->wanted = 0;
             quota_reduce(credit, quota, 0, now_ns);
             continue;
@@ -282,7 +288,7 @@ uint64_t credit_deadline_ns(const struct credit *credit)
     for (const struct list *node = credit->holding.next; node != &credit->holding;
          node = node->next) {
         const struct credit_quota *quota = LIST_ENTRY(node, struct credit_quota, node);
-        deadline_ns = MIN_OF(deadline_ns, quota->used_ns + IDLE_NS);
+        deadline_ns = MIN_OF(deadline_ns, idle_at_ns(quota));
         if (others_wait && quota->granted > fair)
             deadline_ns = MIN_OF(deadline_ns, quota->since_ns + QUANTUM_NS);
     }

@@ -42,6 +42,7 @@ struct credit_quota {
     uint64_t wanted;   /* requested beyond the standing quota */
     uint64_t granted;  /* from the pool */
     uint64_t returning, returning_sequence, returning_ns; /* revoked, not yet acknowledged */
+    uint64_t rtt_ns; /* set by the link; a grant lasts longer for a distant peer */
     uint64_t since_ns;                                    /* time of the last grant */
     uint64_t used_ns;                                     /* time of the last data received */
 };

@@ -239,6 +239,7 @@ static int frame_take(struct link *link, const struct frame *frame, const struct
         link_take_grant(link, frame->credit.sequence, frame->credit.amount);
         break;
     case FRAME_WANT:
+        live->quota.rtt_ns = live->rtt.min_ns;
         credit_want(&link->mesh->credit, &live->quota, frame->credit.amount, now_ns);
         credit_run(&link->mesh->credit, now_ns);
         break;

@@ -190,6 +190,23 @@ static void turns_are_fair(void)
     net_fini(&net);
 }
 
+/* A grant has to outlast the round trip that passes before its first data can arrive. */
+static void distant_senders(unsigned senders, uint64_t trips_max)
+{
+    enum { FRAMES = 20, TRIP_MS = 100 };
+    struct net net;
+    crowd_start(&net, 9);
+    net.delay_ns = TRIP_MS * MS / 2;
+    net.jitter_ns = 0;
+    for (unsigned i = 0; i < senders * FRAMES; i++)
+        net_write(&net, 1 + i % senders, 0, 1, 50000, i);
+    OK(net_await(&net, &net.nodes[0].frames, senders * FRAMES, trips_max * TRIP_MS * MS),
+       "distant senders keep their grants long enough to use them");
+    EQUAL(net.nodes[0].socket_dropped, 0, "and the buffer does not overflow");
+    report(&net, "distant senders", SECOND);
+    net_fini(&net);
+}
+
 int main(void)
 {
     TEST(small_answers);
@@ -197,5 +214,7 @@ int main(void)
     large_answers(50000);
     TEST(turns_are_fair);
     TEST(repeated_calls);
+    distant_senders(1, 60);
+    distant_senders(4, 300);
     return tap_done();
 }
