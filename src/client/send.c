@@ -30,12 +30,12 @@ static struct message_head head_of(const struct client *client, const struct msg
 }
 
 /* Many small pieces, or pieces of the program's memory that will not stay. */
-static bool must_gather(const struct client *client, const struct msg *msg)
+static bool must_gather(const struct msg *msg, bool copies_in_place)
 {
     size_t small = 0;
     for (size_t i = 0; i < msg->fragment_count; i++) {
         const struct fragment *fragment = &msg->fragments[i];
-        if (fragment->kind == FRAGMENT_IN_PLACE && client->config.copy_in_place)
+        if (fragment->kind == FRAGMENT_IN_PLACE && copies_in_place)
             return true;
         small += fragment->slice.length <= MSG_COPIED_BYTES;
     }
@@ -43,11 +43,10 @@ static bool must_gather(const struct client *client, const struct msg *msg)
 }
 
 /* The same body in better pieces; NULL without memory. */
-static struct msg *gather(const struct client *client, const struct msg *msg)
+static struct msg *gather(struct msg_pool *pool, const struct msg *msg, bool copies_in_place)
 {
-    struct msg *gathered = msg_create(NULL, msg->encoding);
-    if (gathered &&
-        msg_append_body(gathered, msg, MSG_COPIED_BYTES, !client->config.copy_in_place) < 0) {
+    struct msg *gathered = msg_create(pool, msg->encoding);
+    if (gathered && msg_append_body(gathered, msg, MSG_COPIED_BYTES, !copies_in_place) < 0) {
         msg_destroy(gathered);
         return NULL;
     }
@@ -101,8 +100,8 @@ static int frames_send(struct client *client, const struct msg *msg, uint64_t se
                        const struct message_head *head)
 {
     struct msg *gathered = NULL;
-    if (must_gather(client, msg)) {
-        gathered = gather(client, msg);
+    if (must_gather(msg, client->config.copy_in_place)) {
+        gathered = gather(NULL, msg, client->config.copy_in_place);
         if (!gathered)
             return CLIENT_PvmNoMem;
         msg = gathered;
@@ -411,21 +410,43 @@ static int mcast_batch(struct client *client, const struct msg *msg, const uint3
     return 0;
 }
 
+/* True if the receivers on other hosts get |msg| by direct routes, which cost less than half as
+ * much for each byte as the daemons do. The daemons stay in charge where they save copies on the
+ * network: with several receivers on one host, or so many hosts that forwarders help. */
+static bool mcast_is_direct(const struct client *client, const struct msg *msg,
+                            const uint32_t *sorted, size_t count)
+{
+    enum { DIRECT_BYTES_MIN = 64 * 1024, DIRECT_HOSTS_MAX = 8 };
+    size_t hosts = 0;
+    if (msg->length < DIRECT_BYTES_MIN || !client->config.routes.want_direct ||
+        !client_may_direct(client))
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        if (((sorted[i] ^ (uint32_t)client->identity.tid) & TID_HOST) == 0)
+            continue;
+        if (i > 0 && ((sorted[i] ^ sorted[i - 1]) & TID_HOST) == 0)
+            return false;
+        hosts++;
+    }
+    return hosts > 0 && hosts <= DIRECT_HOSTS_MAX;
+}
+
 /* Sends to those of |set| who have a route of their own: one body, lent to each. Returns how many
  * are left, moved to the front. */
 static size_t mcast_routed(struct client *client, const struct msg *msg, uint32_t *set,
-                           size_t count, const struct message_head *head)
+                           size_t count, const struct message_head *head, bool is_direct)
 {
     size_t left = 0;
     for (size_t i = 0; i < count; i++) {
         const int tid = (int)set[i];
         struct peer *peer = peer_get(client, tid);
-        const bool is_local = peer && (peer->is_near || tids_are_nodes(tid, client->identity.tid));
+        const bool is_routed = peer && (peer->is_near || is_direct ||
+                                        tids_are_nodes(tid, client->identity.tid));
         if (peer && !peer->is_near)
             want_route(client, peer, tid, msg->length);
-        if (is_local && !peer->route)
+        if (is_routed && !peer->route)
             direct_said(client, peer, tid, msg->length);
-        if (is_local && offer(peer->route, peer, msg, 0, head) == 1)
+        if (is_routed && offer(peer->route, peer, msg, 0, head) == 1)
             peer->sent++;
         else
             set[left++] = set[i];
@@ -438,14 +459,17 @@ static int mcast_send(struct client *client, const struct msg *msg, uint32_t *se
 {
     const struct message_head head = head_of(client, msg, tag);
     struct msg *gathered = NULL;
-    if (must_gather(client, msg)) {
-        gathered = gather(client, msg);
+    const bool is_direct = mcast_is_direct(client, msg, set, count);
+    /* Direct routes retain the body: one copy of the program's memory serves them all. */
+    const bool copies_in_place = client->config.copy_in_place || is_direct;
+    if (must_gather(msg, copies_in_place)) {
+        gathered = gather(is_direct ? &client->pool : NULL, msg, copies_in_place);
         if (!gathered)
             return CLIENT_PvmNoMem;
         msg = gathered;
     }
     int status = 0;
-    count = mcast_routed(client, msg, set, count, &head);
+    count = mcast_routed(client, msg, set, count, &head, is_direct);
     for (size_t done = 0; done < count && status == 0; done += MCAST_ENTRIES_MAX)
         status = mcast_batch(client, msg, set + done,
                              MIN_OF(count - done, (size_t)MCAST_ENTRIES_MAX), &head);

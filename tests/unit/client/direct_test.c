@@ -361,6 +361,53 @@ static void end_is_told(void)
     client_destroy(a);
 }
 
+/* ---- multicast ---- */
+
+static int direct_sends;
+static const struct buf *direct_body;
+
+static int count_send(struct client_route *route, const struct msg_desc *desc)
+{
+    (void)route;
+    const struct buf *body = desc->piece_count ? desc->pieces[0].buf : NULL;
+    OK(body && (direct_sends++ == 0 || body == direct_body), "all routes get the same copy");
+    direct_body = body;
+    return 1;
+}
+
+/* The number of direct sends in a multicast to |count| tasks whose tids are |step| apart. */
+static int multicast(int bytes, int count, int step, bool has_routes)
+{
+    enum { IN_PLACE = 2 };
+    static uint8_t body[70000];
+    static struct client_route counting = {.send = count_send};
+    struct client *a = begin();
+    int tids[9];
+    for (int i = 0; i < count; i++) {
+        tids[i] = FAR_TID + i * step;
+        if (has_routes)
+            client_set_direct(a, tids[i], &counting);
+    }
+    frames(a, NULL);
+    direct_sends = 0;
+    client_initsend(a, IN_PLACE);
+    client_pack(a, CLIENT_BYTE, body, bytes, 1);
+    client_mcast(a, tids, count, 1);
+    OK((frames(a, NULL) == 0) == (direct_sends == count), "the daemon gets it only otherwise");
+    client_destroy(a);
+    return direct_sends;
+}
+
+static void multicasts(void)
+{
+    enum { HOST = OTHER_FAR_TID - FAR_TID };
+    EQUAL(multicast(70000, 8, HOST, true), 8, "a long multicast to 8 hosts takes direct routes");
+    EQUAL(multicast(60000, 8, HOST, true), 0, "a shorter one takes the daemons");
+    EQUAL(multicast(70000, 9, HOST, true), 0, "so does one to 9 hosts");
+    EQUAL(multicast(70000, 2, 1, true), 0, "and one to two tasks of one host");
+    OK(multicast(70000, 8, HOST, false) == 0 && shell.wanted == 8, "missing routes are requested");
+}
+
 int main(void)
 {
     TEST(wanted);
@@ -371,5 +418,6 @@ int main(void)
     TEST(called_off_but_there);
     TEST(program_is_told);
     TEST(end_is_told);
+    TEST(multicasts);
     return tap_done();
 }
