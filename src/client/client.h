@@ -173,8 +173,8 @@ bool client_is_lacking(const struct client *client);
 bool client_skip_missing(struct client *client, uint64_t now_ns);
 /* By the daemon: a message that a route had taken and did not bring over. 0 or PvmNoMem. */
 int client_send_again(struct client *client, int tid, const struct msg_desc *desc);
-/* Gives out PvmRouteAdd, or PvmRouteDelete with |descriptor| -1. */
-void client_route_changed(struct client *client, int tid, int descriptor);
+/* Delivers the PvmRouteAdd notices, or PvmRouteDelete if |descriptor| is -1. True if it did any. */
+bool client_route_changed(struct client *client, int tid, int descriptor);
 
 struct client_piece {
     const void *data;

@@ -156,8 +156,9 @@ int direct_notify(struct client *client, int what, int tag, int count, const int
     return status;
 }
 
-void client_route_changed(struct client *client, int tid, int descriptor)
+bool client_route_changed(struct client *client, int tid, int descriptor)
 {
+    bool has_notified = false;
     LIST_EACH(pos, following, &client->route_watches)
     {
         struct route_watch *watched = LIST_ENTRY(pos, struct route_watch, link);
@@ -165,9 +166,11 @@ void client_route_changed(struct client *client, int tid, int descriptor)
         if (is_add != (descriptor >= 0) || (!is_add && watched->tid != tid) ||
             tell(client, watched, tid, descriptor) < 0)
             continue;
+        has_notified = true;
         if (watched->left > 0 && --watched->left == 0)
             forget(watched);
     }
+    return has_notified;
 }
 
 void direct_clear(struct client *client)

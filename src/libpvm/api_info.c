@@ -304,7 +304,7 @@ int pvm_getfds(int **fds)
     const int status = task_enrol();
     if (status == 0) {
         descriptors[0] = task_descriptor();
-        if (ROUTE_IS_OPEN(ROUTE_TCP))
+        if (HAVE_SHARE)
             count += direct_descriptors(descriptors + 1, SOCKETS_SHOWN_MAX);
     }
     lock_leave();

@@ -267,7 +267,7 @@ static void use(struct direct *route)
 {
     route->is_used = client_set_direct(routes.client, route->tid, &route->base) == 0;
     if (route->is_used && route->reading.fd >= 0)
-        client_route_changed(routes.client, route->tid, route->reading.fd);
+        books.program_has_fds |= client_route_changed(routes.client, route->tid, route->reading.fd);
 }
 
 void direct_happens(struct direct *route, enum life_event event,
@@ -590,9 +590,11 @@ void direct_forked(void)
 int direct_descriptors(int *fds, int max)
 {
     int count = 0;
-    for (size_t i = 0; i < books.by_tid.count && count < max; i++) {
-        const struct direct *route = books.by_tid.entries[i].value;
-        if (route->is_used && route->reading.fd >= 0)
+    books.program_has_fds = true;
+    for (size_t i = 0; i < books.by_tid.count; i++) {
+        struct direct *route = books.by_tid.entries[i].value;
+        stream_drop_peeked(route);
+        if (route->is_used && route->reading.fd >= 0 && count < max)
             fds[count++] = route->reading.fd;
     }
     return count;
@@ -642,11 +644,26 @@ static int divert(void)
     return status;
 }
 
+/* A full socket takes a round trip to accept more, however promptly the peer reads. */
+static int64_t send_patience_ns(void)
+{
+    int64_t longest_ns = 0;
+    for (size_t i = 0; i < books.by_tid.count; i++) {
+        const struct direct *route = books.by_tid.entries[i].value;
+        if (route->is_unsent && route->writing.fd >= 0) {
+            const int64_t trip_ns = tcp_round_trip_ns(route->writing.fd);
+            longest_ns = MAX_OF(longest_ns, trip_ns);
+        }
+    }
+    return PATIENCE_NS + 2 * longest_ns;
+}
+
 /* Waits as long as the peers keep reading. */
 static int wait_until_sent(void)
 {
     int status = 0;
-    int64_t deadline_ns = task_now_ns() + PATIENCE_NS;
+    const int64_t patience_ns = send_patience_ns();
+    int64_t deadline_ns = task_now_ns() + patience_ns;
     uint64_t sent_bytes = books.sent_bytes;
     routes_flush();
     while (status >= 0 && task_conn.xport && routes.unsent > 0) {
@@ -655,7 +672,7 @@ static int wait_until_sent(void)
         if (status >= 0 && is_late)
             status = divert();
         if (is_late || books.sent_bytes != sent_bytes)
-            deadline_ns = task_now_ns() + PATIENCE_NS;
+            deadline_ns = task_now_ns() + patience_ns;
         sent_bytes = books.sent_bytes;
     }
     return MIN_OF(status, 0);

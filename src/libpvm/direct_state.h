@@ -72,6 +72,14 @@ struct write_progress {
     int64_t since_ns;     /* an acknowledgement is awaited since then; 0 = none is */
 };
 
+/* The state of deferred TCP acknowledgements on the incoming connection: stream.c. */
+struct peek {
+    size_t bytes;   /* already passed to |in|, but still in the socket */
+    unsigned count; /* of all peeks that returned data */
+    bool has_sent;  /* a message was sent since data last arrived */
+    bool was_short; /* that data would have fit a peek */
+};
+
 struct direct {
     struct client_route base;
     struct list link; /* among the dead */
@@ -89,6 +97,7 @@ struct direct {
     struct socket reading, writing;
     struct direct_in in;
     struct direct_out out;
+    struct peek peek;
     struct write_progress progress;
     bool is_used;     /* the client layer sends by it */
     bool is_unsent;   /* counted in routes.unsent */
@@ -122,6 +131,7 @@ extern struct direct_books {
     int taken;  /* messages, in this pump */
     int status; /* of the first that failed */
     uint64_t sent_bytes;
+    bool program_has_fds; /* from pvm_getfds() or a PvmRouteAdd notice */
 } books;
 
 /* A message of this task was the last that came by a direct route. Also read without the lock. */
@@ -174,6 +184,8 @@ int stream_adopt_in(struct direct *route, int fd, struct direct_in *in);
 int stream_open_out(struct direct *route, int fd);
 /* Reads once what has come from there. True: there is something to be taken in. */
 bool stream_try_read(struct direct *route);
+/* Removes bytes that were only peeked at from the socket, so that it is no longer readable. */
+void stream_drop_peeked(struct direct *route);
 /* Sends what goes without waiting. */
 void stream_push(struct direct *route);
 /* As direct_post_buffer() and direct_reclaim(). */

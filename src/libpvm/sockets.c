@@ -231,10 +231,34 @@ static bool is_temporary(int error)
            error == ENOMEM;
 }
 
+static ssize_t receive(int fd, void *bytes, size_t length, int flags)
+{
+    const ssize_t got = recv(fd, bytes, length, flags);
+    return got > 0 ? got : got < 0 && is_temporary(errno) ? 0 : -1;
+}
+
 ssize_t tcp_read(int fd, void *bytes, size_t length)
 {
-    const ssize_t got = recv(fd, bytes, length, 0);
-    return got > 0 ? got : got < 0 && is_temporary(errno) ? 0 : -1;
+    return receive(fd, bytes, length, 0);
+}
+
+ssize_t tcp_peek(int fd, void *bytes, size_t length)
+{
+    return receive(fd, bytes, length, MSG_PEEK);
+}
+
+void tcp_delay_acks(int fd)
+{
+    const int off = 0;
+    setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof(off));
+}
+
+int64_t tcp_round_trip_ns(int fd)
+{
+    struct tcp_info info = {0};
+    socklen_t length = sizeof(info);
+    getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &length);
+    return (int64_t)info.tcpi_rtt * 1000;
 }
 
 ssize_t tcp_write(int fd, const void *bytes, size_t length)
@@ -252,6 +276,5 @@ size_t tcp_unacked_bytes(int fd)
 bool tcp_has_ended(int fd)
 {
     char byte;
-    const ssize_t got = recv(fd, &byte, 1, MSG_PEEK);
-    return got >= 0 || !is_temporary(errno);
+    return tcp_peek(fd, &byte, 1) != 0;
 }

@@ -55,6 +55,12 @@ bool tcp_is_connected(int fd);
 /* Bytes, 0 = none now, -1 = ended or broken. */
 ssize_t tcp_read(int fd, void *bytes, size_t length);
 ssize_t tcp_write(int fd, const void *bytes, size_t length);
+/* As tcp_read(), but the bytes stay in the socket. */
+ssize_t tcp_peek(int fd, void *bytes, size_t length);
+/* Has the kernel acknowledge only every second short segment, until the connection pauses. */
+void tcp_delay_acks(int fd);
+/* The kernel's smoothed estimate; 0 if it has none. */
+int64_t tcp_round_trip_ns(int fd);
 /* Written, and not yet acknowledged by the other host. */
 size_t tcp_unacked_bytes(int fd);
 /* Of a connection that is only written to. */

@@ -14,7 +14,7 @@
 
 enum {
     CHECK_NS = 100 * 1000 * 1000,
-    STALL_NS = 300 * 1000 * 1000 /* TCP repairs a single loss sooner */
+    STALL_NS = 300 * 1000 * 1000 /* plus two round trips; TCP repairs a single loss sooner */
 };
 
 static void timer_set(bool runs)
@@ -33,7 +33,7 @@ static void check(struct direct *route, int64_t now_ns)
     progress->acked_bytes = acked_bytes;
     if (acked_bytes == progress->written_bytes && !route->is_unsent) {
         progress->since_ns = 0;
-    } else if (now_ns - progress->since_ns >= STALL_NS) {
+    } else if (now_ns - progress->since_ns >= STALL_NS + 2 * tcp_round_trip_ns(route->writing.fd)) {
         progress->is_stalled = true;
         route_set_busy(ROUTES_DIRECT, true); /* frames for the daemon */
         if (route->carrier->rescue(route, true) == 0)

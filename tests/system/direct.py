@@ -37,6 +37,13 @@ STORIES = (
      {"CUT_BYTES": "6000000"}, {"added": (5, 999)}),
     ("notices", "the program is told of routes", {}, {}),
 )
+# The same for direct_calls.c, which counts system calls.
+CALL_STORIES = (
+    ("replies", "a reply leaves before the socket is emptied", {}, {"peeks": (90, 100)}),
+    ("getfds", "unless the program has called pvm_getfds", {}, {"peeks": NONE, "readable": NONE}),
+    ("notified", "or has the descriptor from a notice", {}, {"peeks": NONE}),
+    ("distant", "a long round trip diverts nothing to the daemons", {}, {"percent": (100, 100)}),
+)
 
 
 def check(outcome, numbers):
@@ -61,7 +68,9 @@ def main():
         pvmtest.skip_all("no direct routes on this platform")
     tap = pvmtest.Tap()
     only = sys.argv[1:]
-    for name, words, environment, numbers in STORIES:
+    for story in STORIES + CALL_STORIES:
+        name, words, environment, numbers = story
+        program = "direct" if story in STORIES else "direct_calls"
         if only and name not in only:
             continue
         with pvmtest.Machine(build, environment, NEAR) as machine:
@@ -72,7 +81,7 @@ def main():
                     leave_alone(machine)
                 machine.start()
                 machine.add("local:1")
-                check(machine.run([build.helpers / "direct", name, FAR], LIMIT_S), numbers)
+                check(machine.run([build.helpers / program, name, FAR], LIMIT_S), numbers)
                 machine.halt()
                 machine.expect_nothing_left()
     return tap.done()

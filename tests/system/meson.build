@@ -27,7 +27,7 @@ if is_variable('pvm3_dep')
                                   dependencies: [link_dep, wire_dep, base_dep, crypto_dep])
   endif
   foreach name : ['across', 'again', 'chaos', 'big', 'direct', 'idle', 'lent', 'local_route',
-                  'mixed', 'injection', 'own_host', 'patient',
+                  'direct_calls', 'mixed', 'injection', 'own_host', 'patient',
                   'scale', 'soak', 'spawn_many', 'traced',
                   'wordsize', 'echoes', 'mailbox_size']
     system_programs += executable(name, name + '.c', dependencies: pvm3_dep,
