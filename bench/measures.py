@@ -7,6 +7,7 @@ from typing import Any, Iterator, Optional, Sequence
 
 from goals import (EVERYONE, FLOOR, KIB, MIB, MPIS, OPEN_MPI, ORIGINAL, OURS, PVMS, Base, Goal,
                    Measure, Topic, size_name)
+from network import NETWORK
 
 # The scale: {name: (for figures, for --quick)}. --set changes the numbers.
 SCALE: dict[str, tuple[Any, Any]] = {
@@ -16,7 +17,7 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "spawn": (50, 4), "spawn_many": (1000, 6), "exits": (2000, 2), "hosts_many": (64, 8),
     "large": (64 * MIB, 2 * MIB), "team": (16, 3), "members": (64, 4), "usual": (100, 2),
     "usual_hosts": (6, 1), "ucx": (5000000, 2000), "meet_ms": (1500, 20), "fi_trips": (300, 2),
-    "jobs": (2000, 4), "flood": (10000, 8), "forget": (100, 4),
+    "jobs": (2000, 4), "flood": (10000, 8), "forget": (100, 4), "net_ms": (200, 2),
     # Runs of NetPIPE: smallest size, largest size, repeats.
     "netpipe": (((1, 3072, 1000), (4096, 49152, 100), (65536, 786432, 20), (MIB, 8 * MIB, 4)),
                 ((4096, 4096, 2),)),
@@ -278,6 +279,6 @@ FLOORS = Topic("floors", "Floors", [
         ("udp", "UDP on loopback, 8 B one way", "udp 8"))
 ], ())
 
-TOPICS = (NETPIPE, MESSAGES, WAITING, COLLECTIVES, SPAWN, GROWTH, LOOPBACK, OLD, FLOORS)
+TOPICS = (NETPIPE, MESSAGES, WAITING, NETWORK, COLLECTIVES, SPAWN, GROWTH, LOOPBACK, OLD, FLOORS)
 MEASURES = [measure for topic in TOPICS for measure in topic.measures]
 GOALS = [goal for topic in TOPICS for goal in topic.goals]

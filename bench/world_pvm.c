@@ -2,7 +2,8 @@
 /*
  * Implements world.h with PVM. LD_LIBRARY_PATH selects our library or the original's. With
  * BENCH_DIRECT in the environment a task asks for direct routes; without them the original sends
- * everything through its daemon.
+ * everything through its daemon. BENCH_DAEMONS forbids them, and BENCH_ELSEWHERE keeps the other
+ * ranks off the host of rank 0.
  */
 #include "world.h"
 
@@ -44,6 +45,12 @@ static void mode_set(const char *mode)
     }
 }
 
+static int spawn(char *path, char **arguments, int count, int *started)
+{
+    const int flags = getenv("BENCH_ELSEWHERE") ? PvmTaskHost | PvmHostCompl : PvmTaskDefault;
+    return pvm_spawn(path, arguments, flags, flags ? "." : "", count, started);
+}
+
 /* Each task finds the number of its core in BENCH_CORE. Returns how many were started. */
 static int spawn_bound(char *path, char **arguments, int size)
 {
@@ -53,7 +60,7 @@ static int spawn_bound(char *path, char **arguments, int size)
         char number[16];
         snprintf(number, sizeof(number), "%d", i);
         setenv("BENCH_CORE", number, 1);
-        started += pvm_spawn(path, arguments, PvmTaskDefault, "", 1, tids + i) == 1;
+        started += spawn(path, arguments, 1, tids + i) == 1;
     }
     return started;
 }
@@ -68,9 +75,8 @@ static void others_start(char **argv, int size, int is_bound)
     }
     path[length] = '\0';
     tids[0] = pvm_mytid();
-    const int started = is_bound
-                            ? spawn_bound(path, argv + 1, size)
-                            : pvm_spawn(path, argv + 1, PvmTaskDefault, "", size - 1, tids + 1);
+    const int started = is_bound ? spawn_bound(path, argv + 1, size)
+                                 : spawn(path, argv + 1, size - 1, tids + 1);
     if (started < size - 1) {
         fprintf(stderr, "%d of %d tasks started\n", started, size - 1);
         exit(1);
@@ -91,6 +97,8 @@ int world_open(int argc, char **argv, int size, const char *mode, int is_bound)
     mode_set(mode);
     if (getenv("BENCH_DIRECT"))
         pvm_setopt(PvmRoute, PvmRouteDirect);
+    if (getenv("BENCH_DAEMONS"))
+        pvm_setopt(PvmRoute, PvmDontRoute);
     if (parent < 0) {
         others_start(argv, size, is_bound);
     } else {

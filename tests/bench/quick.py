@@ -17,6 +17,7 @@ sys.path.insert(0, str(SOURCE / "tests" / "lib"))
 sys.path.insert(0, str(SOURCE / "bench"))
 import goals  # noqa: E402
 import measures  # noqa: E402
+import network  # noqa: E402
 import page  # noqa: E402
 import pvmtest  # noqa: E402
 import report  # noqa: E402
@@ -44,8 +45,10 @@ def expected():
     """The measures that need no program or library of others, or whose are here."""
     has_netpipe = shutil.which("NPpvm")
     has_fabric = (pvmtest.Build().lib / "libpvm3fabric.so").exists()
+    has_cipher = (pvmtest.Build().lib / "libpvm3seal.so").exists()
     return [measure for measure in measures.MEASURES
             if (measure.kind not in NEEDS_NETPIPE or has_netpipe) and
+            (measure.kind is not network.play or (has_cipher and not network.absent())) and
             (measure.key != "nodes_native" or has_fabric)]
 
 
