@@ -38,7 +38,7 @@
 #define PvmHostCompl               32
 #define PvmNoSpawnParent           64
 
-/* pvm_notify(): what to be told of. */
+/* pvm_notify(): kinds of event. */
 #define PvmTaskExit                1
 #define PvmHostDelete              2
 #define PvmHostAdd                 3
@@ -87,7 +87,7 @@
 #define PvmPollConstant            1
 #define PvmPollSleep               2
 
-/* pvm_settmask(), pvm_gettmask(): whose. */
+/* pvm_settmask(), pvm_gettmask(): which mask. */
 #define PvmTaskSelf                0
 #define PvmTaskChild               1
 
@@ -236,7 +236,7 @@ struct pvmmboxinfo {
 extern "C" {
 #endif
 
-/* The last error: only of meaning after a call that failed. */
+/* The last error; valid only after a call that failed. */
 extern int pvm_errno;
 
 /* Joining, leaving, identity. */
@@ -386,7 +386,7 @@ int pvm_reg_rm(struct pvmhostinfo **master);
 int pvm_reg_tracer(int trace_context, int trace_tag, int output_context, int output_tag,
                    PVM_CONST char *mask, int buffer, int options);
 
-/* What the library itself works with. */
+/* Settings of the library. */
 char *pvmgetrsh(void);
 char *pvmgettmp(void);
 

@@ -129,7 +129,7 @@
 #define SM_STTASK                (SM_FIRST + 16)
 #define SM_LAST                  (SM_FIRST + 16)
 
-/* What a mailbox request of a task asks for. */
+/* Kinds of mailbox request. */
 #define TMDB_PUT                 1
 #define TMDB_REMOVE              2
 #define TMDB_GET                 3

@@ -10,7 +10,7 @@
 
 #include <sys/time.h>
 
-/* Which call or happening a record is about. */
+/* The call or event that a record describes. */
 #define TEV_ADDHOSTS                     0
 #define TEV_BARRIER                      1
 #define TEV_BCAST                        2
@@ -160,7 +160,7 @@
 #define TEV_DATA_SCALAR                  0x00
 #define TEV_DATA_ARRAY                   0x80
 
-/* What a field means: index into pvmtevdidlist. */
+/* The meaning of a field: an index into pvmtevdidlist. */
 #define TEV_DID_AN                       0
 #define TEV_DID_AC                       1
 #define TEV_DID_AS                       2
@@ -309,7 +309,7 @@ struct Pvmtevdid {
     char *desc;
 };
 
-/* Name of an event and what was counted of it. */
+/* The name and statistics of an event. */
 struct Pvmtevinfo {
     char *name;
     int desc_status;

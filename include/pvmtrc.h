@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * libpvmtrc: what traced tasks of PVM 3 tell, as events, and events as files. Link with -lpvmtrc;
- * manual page pvmtrc(3).
+/* libpvmtrc reads and writes the trace events of PVM 3 tasks. Link with -lpvmtrc; see pvmtrc(3).
  *
- * A reader is given trace messages or the text of a trace file, and calls a function with each
- * event. A writer is given events and makes text of them: of a trace file, which XPVM and trcsort
- * read, or of a timeline in the format of Chrome, which Perfetto shows. Neither reads nor writes
- * any file itself; both are used by one thread at a time.
- */
+ * A reader parses trace messages or the text of a trace file, and calls a function with each event.
+ * A writer turns events into text: a trace file for XPVM and trcsort, or a timeline in Chrome's
+ * format for Perfetto. The caller does all file I/O. One thread at a time may use a reader or
+ * writer. */
 #ifndef PVMTRC_H
 #define PVMTRC_H
 
@@ -53,18 +50,17 @@ struct trc_reader;
 /* NULL without memory. */
 struct trc_reader *trc_reader_create(trc_event_f function, void *argument);
 void trc_reader_destroy(struct trc_reader *reader);
-/* A host as pvm_config() tells of it, since |now_us|; an event called "host_add" says it. The clock
- * of the host is |delta_us| behind ours, as pvm_hostsync() says: times of its tasks will be ours. 0
- * or -1. */
+/* Adds a host from pvm_config() and emits a "host_add" event at |now_us|. Its clock is |delta_us|
+ * behind ours (pvm_hostsync()); the reader corrects the times of its tasks. Returns 0 or -1. */
 int trc_add_host(struct trc_reader *reader, int tid, const char *name, const char *arch, int speed,
                  long long now_us, long long delta_us);
-/* The body of a message that came to the trace sink from |source|: what pvm_upkbyte() gives of it.
- * 0; -1: it is damaged, or there is no memory: events before that place were told. */
+/* Parses a trace message from |source|, as unpacked by pvm_upkbyte(). Returns 0, or -1 if it is
+ * damaged or memory runs out; the events before that point were emitted. */
 int trc_read_message(struct trc_reader *reader, int source, const void *body, size_t length);
-/* The same of a message with output of a task: events called "output", one for each line. */
+/* The same for a message with a task's output. Emits an "output" event for each line. */
 int trc_read_output(struct trc_reader *reader, const void *body, size_t length);
-/* The text of a trace file, whole. 0; else the number of the first line that cannot be read: that
- * event is left out, and when it is no event, all that follows. */
+/* Parses a whole trace file. Returns 0 or the number of the first invalid line. An invalid event is
+ * skipped; any other invalid line ends the parse. */
 int trc_read_file(struct trc_reader *reader, const char *text, size_t length);
 
 /* ---- writing ---- */
@@ -77,10 +73,10 @@ struct trc_writer;
 struct trc_writer *trc_writer_create(enum trc_format format, const char *date, const char *origin);
 void trc_writer_destroy(struct trc_writer *writer);
 void trc_write(struct trc_writer *writer, const struct trc_event *event);
-/* Nothing more comes. */
+/* Writes the end of the file. */
 void trc_write_end(struct trc_writer *writer);
-/* What was written since the last call, valid until the next call with |writer|; NULL: there was no
- * memory for some of it. */
+/* Returns the text written since the last call, valid until the next call with |writer|; NULL if
+ * memory ran out. */
 const char *trc_writer_take(struct trc_writer *writer, size_t *length);
 
 #ifdef __cplusplus

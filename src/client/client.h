@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The library of one task without its sockets: message buffers, packing, matching, sequences,
- * requests. libpvm puts a blocking interface and a transport round it; the simulator makes whole
- * tasks of it.
+/* The pure part of a task's library: message buffers, packing, ordering, matching and requests. Its
+ * shells are libpvm and the simulator.
  *
- * Nothing here blocks. Frames from the daemon go in by client_input(); frames for the daemon are
- * pulled out by client_pull() (whole frames) or client_out_pieces() (bytes for a vectored write).
- * "Now" does not exist: time-outs are the caller's.
+ * No call blocks, prints, reads a clock or touches errno. One thread at a time may use a client.
+ * The shell passes frames from the daemon to client_input(), and takes frames for the daemon from
+ * the outbox with client_pull() or client_out_pieces(). A message is "delivered" when it is
+ * complete and in order, and "received" when the program takes it. A mid is a buffer id.
  *
- * Unless said otherwise a function returns a PVM result: negative = one of enum client_error, else
- * as the public call of the same name (manual page pvm_<name>(3)); nothing is changed when it
- * fails. Pointers passed in are borrowed for the call. No call prints, and none touches errno.
- */
+ * Unless noted, client_<name>() returns the same as pvm_<name>(3), changes nothing when it fails,
+ * and keeps no pointer argument. Labels such as API-36 name rows of the compatibility table. */
 #ifndef CLIENT_CLIENT_H
 #define CLIENT_CLIENT_H
 
@@ -34,7 +31,7 @@ enum client_error {
     ERROR_TABLE(CLIENT_ERROR)
 #undef CLIENT_ERROR
 };
-/* "Bad parameter"; "Error 9" never: NULL for a code without a row. */
+/* The text for |code|, such as "Bad parameter"; NULL for an unknown code. */
 const char *client_error_text(int code);
 
 /* ---- life ---- */
@@ -54,16 +51,15 @@ struct client_route {
     struct client_route *standby; /* a direct route that this shared-memory route displaces */
 };
 
-/* What a shell with routes beside the frames offers (docs/datapath.md); all NULL = frames only. */
+/* Callbacks of a shell that has routes besides the daemon's socket. Each may be NULL. */
 struct client_routes {
     void *context;
-    /* A buffer for packing, of about |wanted| bytes, that a route can pass on without a copy; NULL:
-     * buf_create() is used. */
+    /* Returns a packing buffer of about |wanted| bytes that a route can send without a copy, or
+     * NULL to have the client use buf_create(). */
     struct buf *(*room)(void *context, size_t wanted);
-    /* There is much to say to |tid|: a route would be good. Asked once for each peer; for tasks of
-     * other hosts |tid| is the daemon's. */
+    /* Requests a shared-memory route to |tid|, a local task or the daemon. Called once for each. */
     void (*wanted)(void *context, int tid);
-    /* The same two for direct routes to tasks of other hosts. Asked again when one was lost. */
+    /* Requests a direct route to |tid|. Called again after such a route is lost. */
     void (*want_direct)(void *context, int tid);
     /* |tid| was watched (client_watch()) and has ended. */
     void (*ended)(void *context, int tid);
@@ -77,11 +73,11 @@ struct client_config {
     /* True: PvmDataInPlace pieces are copied when sent. False: the caller keeps them unchanged
      * until the outbox is empty again (libpvm sends before it returns). */
     bool copy_in_place;
-    bool wants_reasons; /* of the daemon: client/reason.h */
-    size_t piece_bytes; /* longer messages go to a mailbox in such pieces; 0 outside of tests */
+    bool wants_reasons; /* ask the daemon to explain its errors: client/reason.h */
+    size_t piece_bytes; /* piece size of long mailbox entries; 0 = the default */
 };
 
-/* The registered tracer (API-82): where events and output are to go, and how. */
+/* The registered tracer (API-82) and its settings. */
 struct client_tracer {
     int tid; /* 0 = there is none */
     int trace_context, trace_tag, output_context, output_tag;
@@ -89,7 +85,7 @@ struct client_tracer {
     char mask[36]; /* Pvmtmask */
 };
 
-/* Who this task is; filled by the daemon's answer to enrolment. */
+/* Filled from the daemon's answer to enrolment. */
 struct client_identity {
     int tid;                 /* 0 = not enrolled */
     int parent;              /* tid, or CLIENT_PvmNoParent, CLIENT_PvmParentNotSet */
@@ -97,15 +93,15 @@ struct client_identity {
     struct wire_sink output; /* where the daemon sends our output; tid 0 = nowhere */
     struct wire_sink trace;
     const char *host_name; /* until the next enrolment or client_destroy() */
-    /* Registered services, as the daemon says whenever that changes. */
+    /* The daemon keeps the remaining fields up to date. */
     int manager; /* tid of the resource manager, 0 = none */
     struct client_tracer tracer;
     bool is_suspended;    /* its host reaches no majority */
-    uint32_t resumptions; /* how often that has ended */
+    uint32_t resumptions; /* number of suspensions that have ended */
 };
 
-/* What belongs to one thread of the program (decision D14): zeroed at first. A buffer is active in
- * one thread: who makes it active takes it from the other. */
+/* The state of one thread of the program (docs/decisions/0019), initially zero. A buffer is active
+ * in at most one thread: activating it deactivates it in the others. */
 struct client_thread {
     int send_mid; /* active buffers */
     int receive_mid;
@@ -115,10 +111,10 @@ struct client_thread {
     bool is_listed;
     struct client_thread *next;
 };
-/* Calls concern |thread| until the next client_enter(); NULL = the client's own. One thread at a
- * time is in the client. |thread| stays where it is until client_thread_end(). */
+/* Selects the thread for the following calls; NULL = the main thread. |thread| must stay valid
+ * until client_thread_end(). */
 void client_enter(struct client *client, struct client_thread *thread);
-/* |thread| has ended: frees its active buffers, as its next receive and initsend would have. */
+/* Frees the active buffers of a thread that has ended. */
 void client_thread_end(struct client *client, struct client_thread *thread);
 
 /* Data signature of the machine this was compiled for (CST-15). */
@@ -129,49 +125,49 @@ void client_destroy(struct client *client);
 /* Queues TM_ENROL: the first frame of a connection. |cookie| from PVMEPID or 0; |name| may be
  * NULL. */
 int client_enrol(struct client *client, uint32_t pid, uint64_t cookie, const char *name);
-/* 1 enrolled; 0 no answer yet; negative: refused, *error (may be NULL) gets the daemon's words. */
+/* Returns 1 if enrolled, 0 before the answer, or the daemon's error with its text in *error.
+ * |error| may be NULL. */
 int client_enrolled(struct client *client, const char **error);
 const struct client_identity *client_identity(const struct client *client);
-/* Before TM_EXIT: what kept messages borrow from others' memory, who take it back when this task is
- * gone, is copied. Without memory for it they stay as they are. */
+/* Copies all borrowed bodies, as far as memory allows. Call it before TM_EXIT, after which the
+ * senders reuse that memory. */
 void client_own_bodies(struct client *client);
-/* The connection is gone (lost, or after the answer to TM_EXIT): forgets the tid, waiting and
- * half messages, sequences, unanswered requests and the outbox. Buffers that have a mid and
- * options stay. */
+/* Ends the enrolment: drops the tid, queued and incomplete messages, sequence numbers, open
+ * requests and the outbox. The program's buffers and options stay. */
 void client_leave(struct client *client);
 
 /* ---- frames ---- */
 
-/* One frame from the daemon. 0 = taken; a frame that makes no sense is dropped and counted.
- * CLIENT_PvmNoMem = nothing changed: feed the same frame again later. */
+/* Handles one frame from the daemon; an invalid one is dropped and counted. Returns 0, or PvmNoMem:
+ * pass the same frame again later. */
 int client_input(struct client *client, const struct frame *frame);
-/* The next frame for the daemon, with references of its own, its body in one piece: 1; 0 = none;
- * CLIENT_PvmNoMem. Not while client_out_sent() has left a frame half sent. */
+/* Takes the next frame from the outbox; the caller drops it. Returns 1, 0 if there is none, or
+ * PvmNoMem. Not allowed while client_out_sent() has left a frame half sent. */
 int client_pull(struct client *client, struct frame *frame);
 
-/* One whole message of |source| that came by a route. As client_input(). */
+/* As client_input(), for a whole message from another route. */
 int client_input_desc(struct client *client, int source, const struct msg_desc *desc);
-/* From now on messages for |tid| (the daemon's: for everybody who has no route of his own) go by
- * |route|; NULL = as frames again. 0 or PvmNoMem. */
+/* Sets the shared-memory route to |tid|; NULL unsets it. The route to the daemon's tid serves all
+ * peers without a route of their own. Returns 0 or PvmNoMem. */
 int client_set_route(struct client *client, int tid, struct client_route *route);
 
 /* ---- direct routes (docs/datapath.md, "Between hosts") ---- */
 
-/* From now on messages for |tid|, a task of another host, go by |route| when it takes them; NULL =
- * it is lost. 0 or PvmNoMem. */
+/* Sets the direct route to |tid|; NULL reports its loss. Returns 0 or PvmNoMem. */
 int client_set_direct(struct client *client, int tid, struct client_route *route);
-/* Whether the program lets others have one (PvmRoute). */
+/* False if the program has set PvmDontRoute. */
 bool client_may_direct(const struct client *client);
-/* |tid| may say something by a direct route from now on: a notice of its end waits until this is
- * over. |is_torn|: it may have been cut off, and messages lost with it. 0 or PvmNoMem. */
+/* These bracket the time in which messages of |tid| can arrive on a direct route. Its exit notice
+ * is held back meanwhile. |is_torn|: the route broke, so messages may be lost. The first call
+ * returns 0 or PvmNoMem. */
 int client_direct_opened(struct client *client, int tid);
 void client_direct_closed(struct client *client, int tid, bool is_torn);
-/* A notice waits for messages that may have been lost so: client_skip_missing() is to be called now
- * and then. When the daemons bring nothing of that task for a minute, the rest is given out;
- * true: it was. */
+/* While client_is_lacking(), an exit notice waits for such lost messages, and the shell must call
+ * client_skip_missing() periodically. After a minute without input from that task, it skips the gap
+ * and returns true. */
 bool client_is_lacking(const struct client *client);
 bool client_skip_missing(struct client *client, uint64_t now_ns);
-/* By the daemon: a message that a route had taken and did not bring over. 0 or PvmNoMem. */
+/* Resends through the daemon a message that a route failed to deliver. Returns 0 or PvmNoMem. */
 int client_send_again(struct client *client, int tid, const struct msg_desc *desc);
 /* Delivers the PvmRouteAdd notices, or PvmRouteDelete if |descriptor| is -1. True if it did any. */
 bool client_route_changed(struct client *client, int tid, int descriptor);
@@ -180,18 +176,18 @@ struct client_piece {
     const void *data;
     size_t length;
 };
-/* The first pieces of what is to be sent, at most |max|; returns how many (0 = nothing waits).
- * Valid until the next call on |client|. */
+/* Points up to |max| |pieces| at the front of the outbox, for a vectored write, and returns their
+ * number. They are valid until the next call on |client|. */
 size_t client_out_pieces(const struct client *client, struct client_piece *pieces, size_t max);
-/* |length| bytes of them were sent. */
+/* Removes |length| bytes from the outbox. */
 void client_out_sent(struct client *client, size_t length);
 bool client_out_is_empty(const struct client *client);
 
 struct client_stats {
-    uint64_t frames_bad;    /* dropped: made no sense */
-    uint64_t duplicates;    /* dropped: message of a sequence that was delivered before */
+    uint64_t frames_bad;    /* dropped as invalid */
+    uint64_t duplicates;    /* dropped as already delivered */
     uint64_t messages_torn; /* dropped: FRAME_ABORT, or lengths that do not add up */
-    uint64_t notices_held;  /* waited for a message that was to come before them */
+    uint64_t notices_held;  /* had to wait for an earlier message */
     size_t messages_queued; /* delivered, not yet received */
 };
 struct client_stats client_stats(const struct client *client);
@@ -234,15 +230,14 @@ enum client_type {
     CLIENT_TYPES
 };
 
-/* |count| items of |type| at |items|, |stride| items apart, into the active send buffer. A
- * message that was received can be added to, and sent on. */
+/* Appends |count| items, |stride| items apart, to the active send buffer. That may be a received
+ * message. */
 int client_pack(struct client *client, enum client_type type, const void *items, int count,
                 int stride);
-/* Out of the active receive buffer. After PvmNoData nothing was taken. */
+/* Reads from the active receive buffer. PvmNoData consumes nothing. */
 int client_unpack(struct client *client, enum client_type type, void *items, int count, int stride);
 int client_pack_text(struct client *client, const char *text);
-/* |text| must have room, as ever: see client_unpack_text_bound() for callers that can say how
- * much. */
+/* Trusts that |text| is large enough, as pvm_upkstr() does. */
 int client_unpack_text(struct client *client, char *text);
 /* As above; a string that needs more than |size_bytes| is PvmOverflow and stays unread. */
 int client_unpack_text_bound(struct client *client, char *text, size_t size_bytes);
@@ -253,23 +248,21 @@ int client_unpackf(struct client *client, const char *format, ...);
 
 /* ---- sending (API-47 to API-49) ---- */
 
-/* Queues the active send buffer for |tid|; it stays active. A body of 2 GiB or more cannot come
- * about: the packing that would make it returns PvmOverflow and leaves the buffer as it was. */
+/* Sends the active send buffer, which stays active. Bodies are below 2 GiB, because packing more
+ * fails with PvmOverflow. */
 int client_send(struct client *client, int tid, int tag);
 int client_mcast(struct client *client, const int *tids, int count, int tag);
 /* |type| is PVM_BYTE and so on (CST-10). */
 int client_psend(struct client *client, int tid, int tag, const void *items, int count, int type);
-/* The same, in |context|, if |tid| has a route of its own, and so this machine's format: 1; else 0,
- * or an error. */
+/* Sends raw bytes in |context| if |tid| has a shared-memory route. Returns as client_send_f. */
 int client_send_near(struct client *client, int tid, int tag, int context, const void *bytes,
                      size_t length);
 /* Whether a message went through the daemon to another task of this host since the last call. */
 bool client_take_relayed(struct client *client);
 
-/* ---- receiving (API-51 to API-55): what has been fed and is delivered ---- */
+/* ---- receiving (API-51 to API-55) ---- */
 
-/* Frees the active receive buffer; takes the first match, makes it active, returns its mid; 0 =
- * none. */
+/* Frees the active receive buffer and activates the first match. Returns its mid, or 0 if none. */
 int client_receive(struct client *client, int tid, int tag);
 /* The two polls. They search the messages that the program has seen and one more (client/queue.h).
  * The first is as client_receive(). The second returns the mid of the match, which stays. */
@@ -288,25 +281,25 @@ void client_skip_refused(struct client *client, uint64_t arrivals);
  * |kinds|, and has the |room| oldest kinds at most. */
 struct wire_tm_unread client_unread(const struct client *client, struct wire_unread *kinds,
                                     size_t room);
-/* What |count| items of a public |type| take here; 0 when they are none. */
+/* The native size of |count| items of a public |type|; 0 if either is invalid. */
 size_t client_items_bytes(int count, int type);
-/* Copies the body of the first match, at most |size_bytes|; 1, or 0 = none. Any result pointer
- * may be NULL; *length is of the whole body. The active buffers stay as they are. */
+/* Copies up to |count| items of the first match. Returns 1, or 0 if there is none. *length is the
+ * size of the whole body. Result pointers may be NULL. The active buffers do not change. */
 int client_precv(struct client *client, int tid, int tag, void *items, int count, int type,
                  int *source, int *found_tag, int *length);
-/* The next client_precv() of |tid| and |tag| will find |desc| of that task and nothing else,
- * when it is fed: its body may lie there already. */
+/* True if the next client_precv() of |tid| and |tag| is certain to match |desc|. A route may then
+ * write the body straight into that call's buffer. */
 bool client_is_next(struct client *client, int tid, int tag, const struct msg_desc *desc);
-/* What client_send_near() sent, whatever the matcher: its length; 0 = nothing is there; PvmBadMsg =
- * the first match is longer than |room|, or in another format, and stays. */
+/* Receives a message of client_send_near(), bypassing the matcher. Returns its length, 0 if there
+ * is none, or PvmBadMsg if it exceeds |room| or has another encoding; it then stays queued. */
 int client_take_near(struct client *client, int tid, int tag, int context, void *bytes,
                      size_t room);
-/* Asks the daemon, once, to say when |tid| ends: for a receive that waits for it alone (decision
- * D15). 0 or an error; nothing to do for what is no other task. */
+/* Asks the daemon once to report the end of |tid|, so that a receive from it cannot block for ever.
+ * Does nothing for -1, a daemon or this task. Returns 0 or an error. */
 int client_watch(struct client *client, int tid);
-/* PvmNoTask, or PvmHostFail when its host went: |tid| has ended and all it sent was delivered.
- * Told once, then asked anew: a tid may come again. 0 = not known to have ended. With |again|
- * only what was told before and not contradicted since: for receives that end by themselves. */
+/* Returns PvmNoTask if |tid| has ended and all its messages are delivered, PvmHostFail if its host
+ * is gone too, else 0. It reports an end only once, because tids are reused. With |again|, for
+ * receives with a timeout, it only repeats a report that still holds. */
 int client_end(struct client *client, int tid, bool again);
 /* pvm_recvf(): NULL = the default matcher, which alone looks at contexts. Returns the previous
  * one. */
@@ -314,45 +307,41 @@ typedef int (*client_matcher_f)(int mid, int tid, int tag);
 client_matcher_f client_set_matcher(struct client *client, client_matcher_f matcher);
 /* The default rule, for custom matchers that fall back on it. 1 or 0. */
 int client_match_default(const struct client *client, int mid, int tid, int tag);
-/* |hook| sees every message in TID_CONTEXT_CONTROL when it is delivered, as the active receive
- * buffer, with no send buffer; true = dealt with, it is freed. It may pack, unpack and send,
- * nothing else. */
+/* |hook| gets each delivered message of TID_CONTEXT_CONTROL as the active receive buffer, with no
+ * send buffer. It may only pack, unpack and send. If it returns true, the message is freed. */
 typedef bool (*client_hook_f)(void *argument, int mid, int tag);
 void client_set_hook(struct client *client, client_hook_f hook, void *argument);
-/* Message handlers (API-57, API-58). From now on |function| gets every message of |source|, |tag|
- * and |context| (-1 = any) that is delivered, instead of the queue. A number of its own; PvmExists
- * when another handler would get some of these too. */
+/* Adds a message handler (API-57, API-58) for |source|, |tag| and |context| (-1 = any). Returns its
+ * id, or PvmExists if it overlaps another handler. */
 typedef int (*client_handler_f)(int mid);
 int client_add_handler(struct client *client, int source, int tag, int context,
                        client_handler_f function);
-/* PvmBadParam, PvmNotFound. Messages that wait for it then wait to be received. */
+/* Returns 0, PvmBadParam or PvmNotFound. Messages staged for the handler go to the queue. */
 int client_delete_handler(struct client *client, int handler);
 void client_clear_handlers(struct client *client);
-/* What |handler| is for: 1; 0 = there is none now, PvmNotFound = nor beyond. */
+/* Gets the pattern of |handler|. Returns 1, 0 for an unused id, or PvmNotFound past the last. */
 int client_handler_fields(const struct client *client, int handler, int *source, int *tag,
                           int *context);
-/* False = client_run_handlers() has nothing to do and will have nothing. */
+/* False if there are no handlers and no staged messages. */
 bool client_has_handlers(const struct client *client);
-/* To be called where nothing else is under way and before it is said that no message is there:
- * calls the handlers of all that was delivered. |call| (NULL: just does it) calls |function|, with
- * what the shell wants to do before and after; |context| is current meanwhile, the message is the
- * active receive buffer and there is no send buffer. A handler may call everything, this too; it is
- * not called anew while it runs. 1 = something was dealt with, or can be received now; 0 = nothing;
- * PvmNoMem: call again, nothing is lost. */
+/* Runs the handlers of all delivered messages. Call it at a safe point, and before reporting that
+ * no message matches. |call|, if not NULL, wraps each invocation. During it |context| is current,
+ * the message is the active receive buffer and there is no send buffer. A handler may call
+ * anything, even this function, but handlers do not nest. Returns 1 if a message was handled or
+ * queued, 0 if not, or PvmNoMem: call again. */
 typedef void (*client_call_f)(client_handler_f function, int mid, int context);
 int client_run_handlers(struct client *client, client_call_f call);
-/* |lost| is called when |host| (its base tid) is gone, after all that came from it was
- * delivered. It may do what a hook may. */
+/* |lost| gets the base tid of a lost host after its last message. The rules for hooks apply. */
 typedef void (*client_lost_f)(void *argument, int host);
 void client_set_lost(struct client *client, client_lost_f lost, void *argument);
 
 /* ---- tracing: messages for the trace sink (libpvm/trace.h) ---- */
 
-/* Queues |records| (wire/trace.h) for |sink|, whatever the program has active. 0 or an error. */
+/* Sends |records| (wire/trace.h) to |sink| and leaves the active buffers alone. */
 int client_trace(struct client *client, const struct wire_sink *sink, const struct wr *records);
-/* The active send buffer as an event of the program's own; it can be sent again. */
+/* Sends the active send buffer as a user-defined event, without changing it. */
 int client_trace_user(struct client *client, const struct wire_sink *sink);
-/* Begins the message |mid| (PvmDataTrace) as such an event has to begin. 0 or an error. */
+/* Writes the header of a user-defined event to the new PvmDataTrace buffer |mid|. */
 int client_trace_begin(struct client *client, int mid, int64_t time_us);
 
 int client_getcontext(const struct client *client);
@@ -362,79 +351,76 @@ int client_setcontext(struct client *client, int context);
 
 /* 0 and *value, or PvmBadParam. */
 int client_getopt(const struct client *client, int option, int *value);
-/* 0, or an error. *tell_daemon (may be NULL) true: the caller is to send TM_SETSINKS with
- * client_identity()'s sinks. */
+/* Returns 0 or an error. If it sets *tell_daemon, the caller must send TM_SETSINKS with the sinks
+ * of client_identity(). |tell_daemon| may be NULL. */
 int client_setopt(struct client *client, int option, int value, bool *tell_daemon);
-/* Output and trace of this task go there from now on, and of what it spawns; its daemon is told. */
+/* Sets the output and trace sinks of this task and its children, and notifies the daemon. */
 void client_redirect(struct client *client, const struct wire_sink sinks[2]);
-/* Where the output (trace) of tasks spawned from here goes. */
+/* Gets the output and trace sinks for children. */
 void client_child_sinks(const struct client *client, struct wire_sink sinks[2]);
 
 /* ---- requests ---- */
 
-/* Queues |request| (a TM message, not TM_ENROL) with a fresh wait number, set in it. Returns the
- * number (positive) to ask client_answer() with, 0 for messages that have no answer, or an
- * error. */
+/* Queues |request|, any TM message but TM_ENROL, and writes a new wait number into it. Returns that
+ * positive number for client_answer(), 0 if the message has no answer, or an error. */
 int client_request(struct client *client, struct message *request);
-/* The answer to |wait|: 1, decoded into |arena|, and forgotten here; 0 = not yet; PvmNoMem: ask
- * again; PvmBadMsg: it came but cannot be read (forgotten); PvmSysErr: unknown, or lost with the
- * connection. */
+/* Decodes the answer to |wait| into |arena| and forgets the request. Returns 1, 0 if it has not
+ * arrived, PvmNoMem, PvmBadMsg if it is invalid, or PvmSysErr if |wait| is unknown. */
 int client_answer(struct client *client, int wait, struct arena *arena, struct message *answer);
-/* Which message |wait| waits for the answer to. */
+/* The type of the request |wait|, or MESSAGE_NONE. */
 enum message_type client_request_type(const struct client *client, int wait);
-/* Nobody will ask for the answer to |wait|. */
+/* Abandons the request |wait|. */
 void client_forget(struct client *client, int wait);
 
-/* What the resource manager answers is asked of it (client/manager.h); the caller sees no
- * difference. */
+/* A registered resource manager answers some requests in the daemon's place: client/manager.h. */
 
-/* The requests with rules of their own; each checks its parameters and returns a wait number, or
- * an error. |argv| ends with NULL and may be NULL, |environment| likewise. */
+/* These requests check their parameters and return a wait number or an error. |argv| and
+ * |environment| end with NULL and may be NULL. */
 int client_spawn(struct client *client, const char *file, char *const *argv, int flags,
                  const char *where, int count, char *const *environment);
 int client_addhosts(struct client *client, char *const *names, int count);
 int client_delhosts(struct client *client, char *const *names, int count);
 int client_mstat(struct client *client, const char *host);
-/* |service| as core/replicated/service.h numbers them; |tracer| (its tid is not read) for that one,
- * else NULL. Answered by TM_DONE; for a resource manager TM_HOSTS, status the tid of the one
- * before. */
+/* Registers this task as |service| (core/replicated/service.h). |tracer| is NULL except for a
+ * tracer; its tid is ignored. The answer is TM_DONE, or for a resource manager TM_HOSTS with its
+ * predecessor's tid as status. */
 int client_register(struct client *client, int service, const struct client_tracer *tracer);
 int client_pstat(struct client *client, int tid);
-/* No answer comes: 0 or an error. */
+/* These have no answer. They return 0 or an error. */
 int client_sendsig(struct client *client, int tid, int signal);
 int client_notify(struct client *client, int what, int tag, int count, const int *tids);
 
 /* ---- groups ---- */
 
-/* Keeps what the daemon said of a group of which this task is a member. Of a frozen one it is good
- * until the task leaves; of an open one the caller knows how long (libpvm/barrier.h). */
+/* Caches a copy of |info| if this task is a member. For a frozen group it is valid until the task
+ * leaves; for any other while its shared-memory barrier is open (libpvm/barrier.h). */
 void client_cache_group(struct client *client, const struct wire_group_info *info);
-/* What was kept, or NULL. */
+/* NULL if |name| is not cached. */
 const struct wire_group_info *client_cached_group(const struct client *client, const char *name);
 static inline bool client_group_is_frozen(const struct wire_group_info *info)
 {
     return info->state == 1; /* enum group_state of the daemon */
 }
-/* This task leaves |name|, or it is an open group and changed. NULL = all. */
+/* Drops |name| from the cache; NULL = all groups. */
 void client_forget_group(struct client *client, const char *name);
 
 /* ---- mailboxes (API-63 to API-69) ---- */
 
-/* Requests, each checks its parameters and returns a wait number, or an error. Answered by TM_DONE
- * with an index or an error: put, insert, delete, reset; TM_INFO, its status the index: receive,
- * lookup; TM_INFOLIST: list. A message longer than WIRE_MBOX_BYTES_MAX is PvmNoMem. */
+/* These requests check their parameters and return a wait number or an error. The answer is TM_INFO
+ * for recvinfo and lookup, TM_INFOLIST for listinfo, else TM_DONE; its status is an index or an
+ * error. A message above WIRE_MBOX_BYTES_MAX fails with PvmNoMem. */
 int client_putinfo(struct client *client, const char *name, int mid, int flags);
 int client_insert(struct client *client, const char *name, int index, int flags, int value);
 int client_recvinfo(struct client *client, const char *name, int index, int flags);
 int client_lookup(struct client *client, const char *name, int index);
 int client_delinfo(struct client *client, const char *name, int index, int flags);
 int client_listinfo(struct client *client, const char *pattern);
-/* |name| NULL = all classes, |index| -1 = all: entries that nobody owns, or one of |tids|. */
+/* Deletes entries that have no owner or one in |tids|. |name| NULL and |index| -1 match all. */
 int client_resetinfo(struct client *client, const char *name, int index, const int *tids,
                      size_t count);
 /* Makes the message in |info| the active receive buffer; its mid, or an error. */
 int client_take_info(struct client *client, const struct wire_tm_info *info);
-/* The number in it; *value (may be NULL) is left as it is when there is none. 0 or an error. */
+/* Unpacks an int from |info| into *value, if there is one and |value| is not NULL. */
 int client_info_value(struct client *client, const struct wire_tm_info *info, int *value);
 
 #endif

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Direct routes to tasks of other hosts, as far as this layer knows them: when one is good to have,
- * what goes back to the daemons when one ends, and the notices about them (NTF-5).
- */
+/* Decides when to request a direct route, and delivers the notices about routes (NTF-5). */
 #include "base/mem.h"
 #include "client/state.h"
 
 enum {
     ROUTE_DONT = 1,
     ROUTE_DIRECT = 3,
-    MUCH_BYTES = 64 * 1024, /* said to one task: from here on a route pays */
-    MESSAGE_BYTES = 512,    /* what a message weighs beside its body */
+    MUCH_BYTES = 64 * 1024, /* sent to one task, after which a route pays */
+    MESSAGE_BYTES = 512,    /* counted for each message on top of its body */
     NODE_BYTES = MESSAGE_BYTES,
     LOSSES_MAX = 20,
     OPTION_ROUTE = 1,
@@ -18,10 +15,10 @@ enum {
     NOTIFY_CANCEL = 256
 };
 
-/* ---- wanting one ---- */
+/* ---- requesting a route ---- */
 
-/* After a loss it takes twice as much as before until the next is made. Between nodes it
- * pays as soon as it is known that they share no memory. */
+/* Each lost route doubles the threshold. Compute nodes that share no memory use the fabric at
+ * once. */
 static uint64_t due_bytes(const struct client *client, const struct peer *peer, bool are_nodes)
 {
     if (are_nodes)
@@ -130,8 +127,8 @@ static bool has_direct(const struct client *client, int tid)
     return peer && *peer_direct(peer);
 }
 
-/* A later registration for additions takes the place of an earlier one, as with hosts (NTF-4); a
- * deletion is told at once where there is no route. */
+/* A PvmRouteAdd request replaces an earlier one, as for hosts (NTF-4). PvmRouteDelete fires at once
+ * if there is no route. */
 int direct_notify(struct client *client, int what, int tag, int count, const int *tids)
 {
     struct route_watch wanted = {.kind = what & ~NOTIFY_CANCEL,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The table of handlers and the calling of them: see the header. */
+/* Keeps the table of message handlers and calls them. */
 #include "client/handlers.h"
 
 #include "base/mem.h"
@@ -7,16 +7,16 @@
 
 enum { ANY = -1, NO_ROW = -1 };
 
-/* Numbers below it stand for the library's own messages in the control context. As ever they are in
- * the way of handlers that would want these messages, and can be deleted; that ends nothing, since
- * the library sees its messages before any handler does. */
+/* The first ids stand for the library's own control messages. As in PVM 3.4, they conflict with
+ * overlapping handlers and can be deleted. Deleting one has no other effect, because the library
+ * sees its messages before any handler. */
 static const int system_tags[] = {0, 1, 2, 3, 5, 7, 8, 6, 11}; /* from TAG_CONTROL_FIRST */
 
 struct handler {
     int source; /* each -1 = any */
     int tag;
     int context;
-    client_handler_f function; /* NULL = of the system, or free */
+    client_handler_f function; /* NULL in a system row or a free one */
     bool is_used;
     int next_free; /* row, NO_ROW = none */
 };
@@ -54,7 +54,7 @@ static int row_add(struct handlers *handlers, const struct handler *handler)
     return row;
 }
 
-/* The rows of the system come first. 0 or PvmNoMem. */
+/* Adds the system rows on first use. Returns 0 or PvmNoMem. */
 static int rows_begin(struct handlers *handlers)
 {
     if (handlers->rows)
@@ -140,7 +140,7 @@ bool client_has_handlers(const struct client *client)
     return !handlers_are_idle(&client->handlers);
 }
 
-/* Who wants |msg|, or NULL. No two do, since handlers do not overlap. */
+/* The handler for |msg|, or NULL. Handlers never overlap. */
 static client_handler_f handler_of(const struct handlers *handlers, const struct msg *msg)
 {
     for (size_t i = 0; i < handlers->count; i++) {
@@ -162,9 +162,8 @@ void handlers_deliver(struct client *client, struct msg *msg)
         list_push_back(&handlers->staged, &msg->link);
 }
 
-/* A handler has |msg| as the active receive buffer, no send buffer, and its context. What is active
- * otherwise comes back; what the handler left active for sending is freed, and the message, unless
- * the handler did it. */
+/* Runs a handler with |msg| as receive buffer, its context and no send buffer. Afterwards it frees
+ * the message and the handler's send buffer, and restores the program's buffers. */
 static int run_one(struct client *client, struct msg *msg, client_handler_f function,
                    client_call_f call)
 {
@@ -173,7 +172,7 @@ static int run_one(struct client *client, struct msg *msg, client_handler_f func
         return mid;
     struct client_thread *thread = client->thread;
     const struct client_thread before = *thread;
-    struct list still_here; /* whoever frees the message unlinks it */
+    struct list still_here; /* becomes empty if the handler frees the message */
     list_init(&still_here);
     list_remove(&msg->link);
     list_push_back(&still_here, &msg->link);
@@ -202,7 +201,7 @@ static void call_plainly(client_handler_f function, int mid, int context)
     function(mid);
 }
 
-/* Nobody is to handle |msg| (any more). */
+/* Moves a staged message without a handler to the queue. */
 static void pass(struct client *client, struct msg *msg)
 {
     list_remove(&msg->link);
@@ -212,7 +211,8 @@ static void pass(struct client *client, struct msg *msg)
         queue_push(&client->queue, msg);
 }
 
-/* While a handler runs: what nobody is to handle is received as ever. 1 or 0 = nothing of that. */
+/* While a handler runs, queues the staged messages that have no handler. Returns 1 if there were
+ * any. */
 static int pass_others(struct client *client)
 {
     struct handlers *handlers = &client->handlers;

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Message handlers of the program (API-57, API-58): what is between delivery and the queue.
+/* Message handlers (API-57, API-58): the stage between delivery and the queue. The public part is
+ * in client/client.h.
  *
- * A handler may call anything, so none runs while a message is being delivered. Instead delivered
- * messages are staged, in order, from the first one that a handler wants until the shell comes to a
- * safe point and calls client_run_handlers(). That deals with them one by one: to whom a message
- * goes is decided when its turn comes, by the handlers that there are then. So what a handler adds
- * and deletes counts from the next message on, and order is kept.
+ * A handler may call anything, so none runs during delivery. From the first message that has a
+ * handler on, messages are staged until the shell calls client_run_handlers() at a safe point. That
+ * looks up the handler of each message in order. So adding or deleting a handler takes effect with
+ * the next message, as in PVM 3.4, and the order of messages holds.
  *
- * While a handler runs, calls from inside it (and other threads) come to safe points too. There
- * what no handler wants goes into the queue, and the rest waits: handlers never run inside one
- * another, nor at the same time.
- *
- * The public part is in client/client.h. Without handlers all this costs handlers_are_idle().
- */
+ * Handlers never nest or run concurrently, because programs written for one thread have no locks.
+ * While one runs, messages without a handler still reach the queue; the others wait. */
 #ifndef CLIENT_HANDLERS_H
 #define CLIENT_HANDLERS_H
 
@@ -27,18 +22,18 @@ struct handler;
 struct msg;
 
 struct handlers {
-    struct handler *rows; /* by number; NULL until first asked for */
+    struct handler *rows; /* by id; NULL until first use */
     size_t count;
     size_t capacity;
     int free_row; /* last deleted first; -1 = none */
     size_t live;  /* rows of the program */
     struct list staged;
     bool is_running;
-    bool is_overtaken; /* by messages that came after one that is staged */
+    bool is_overtaken; /* a later message was queued ahead of a staged one */
 };
 
 void handlers_init(struct handlers *handlers);
-/* Frees what is staged: the connection is gone. */
+/* Frees the staged messages. */
 void handlers_drop_staged(struct handlers *handlers);
 
 static inline bool handlers_are_idle(const struct handlers *handlers)
@@ -46,7 +41,7 @@ static inline bool handlers_are_idle(const struct handlers *handlers)
     return handlers->live == 0 && list_is_empty(&handlers->staged);
 }
 
-/* |msg| is delivered: to the queue, or staged. Takes it over. */
+/* Takes over the delivered |msg| and queues or stages it. */
 void handlers_deliver(struct client *client, struct msg *msg);
 
 #endif

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * From a message to frames (API-47 to API-49): each send takes the next sequence of its pair
- * (decision D4) and shares the fragments with the outbox; a multicast is one message with a list of
- * pairs.
- */
+/* Sends messages (API-47 to API-49). Each gets the next sequence number for its receiver
+ * (docs/decisions/0005) and takes the best route. Frames for the daemon reference the fragments
+ * without a copy. A multicast is one message with a list of receivers and sequence numbers. */
 #include "base/mem.h"
 #include "client/refuse.h"
 #include "client/state.h"
@@ -29,7 +27,7 @@ static struct message_head head_of(const struct client *client, const struct msg
     };
 }
 
-/* Many small pieces, or pieces of the program's memory that will not stay. */
+/* True for many small pieces, or for in-place pieces that must be copied. */
 static bool must_gather(const struct msg *msg, bool copies_in_place)
 {
     size_t small = 0;
@@ -42,7 +40,7 @@ static bool must_gather(const struct msg *msg, bool copies_in_place)
     return small > 2;
 }
 
-/* The same body in better pieces; NULL without memory. */
+/* Returns the same body with those pieces copied together; NULL without memory. */
 static struct msg *gather(struct msg_pool *pool, const struct msg *msg, bool copies_in_place)
 {
     struct msg *gathered = msg_create(pool, msg->encoding);
@@ -53,9 +51,8 @@ static struct msg *gather(struct msg_pool *pool, const struct msg *msg, bool cop
     return gathered;
 }
 
-/* Frames of at most FRAME_BODY_BYTES_MAX; the first has |first_room| bytes for data. A frame is
- * never made of two fragments, so that nothing is copied. With |put| false they are only
- * counted. */
+/* Cuts |msg| into frames and returns their number; without |put| it only counts. A frame never
+ * spans two fragments, so nothing is copied. */
 static size_t cut(struct client *client, const struct msg *msg, struct frame_header *header,
                   const struct message_head *head, struct slice list, bool put)
 {
@@ -70,7 +67,7 @@ static size_t cut(struct client *client, const struct msg *msg, struct frame_hea
         if (index < msg->fragment_count) {
             const struct slice *piece = &msg->fragments[index].slice;
             const size_t length = MIN_OF(piece->length - offset, room);
-            /* A list with much data behind it goes alone: what follows stays whole fragments. */
+            /* Send the list alone rather than split the first fragment. */
             if (frames == 0 && list.length && length < piece->length - offset)
                 data = (struct slice){0};
             else if (put)
@@ -124,7 +121,7 @@ static int frames_send(struct client *client, const struct msg *msg, uint64_t se
 
 enum { PIECES_ON_STACK = 16 };
 
-/* Gives |desc| the body of |msg| and hands it over by |send|; its result. */
+/* Points |desc| at the body of |msg| and sends it. Returns as client_send_f. */
 static int desc_send(struct client_route *route, struct msg_desc *desc, const struct msg *msg)
 {
     desc->length = msg->length;
@@ -156,8 +153,7 @@ static struct msg_desc desc_of(const struct message_head *head, int other_tid, u
                            .sequence = sequence};
 }
 
-/* For a message without a route of its own. Asks for one when there is enough to say
- * (docs/datapath.md). */
+/* Requests shared-memory routes with the second message to |tid|, or with a large first one. */
 static void want_route(struct client *client, struct peer *peer, int tid, size_t length)
 {
     enum { LARGE_BYTES = 16 * 1024 };
@@ -205,7 +201,7 @@ int client_set_route(struct client *client, int tid, struct client_route *route)
 static void peer_sent(struct peer *peer)
 {
     peer->sent++;
-    peer->has_ended = peer->was_told = false; /* whoever is asked may answer */
+    peer->has_ended = peer->was_told = false; /* the tid may belong to a new task by now */
 }
 
 /* Offers the next message of |peer| to |route|, which may be NULL. Returns as client_send_f. */
@@ -338,7 +334,7 @@ static int mcast_set(const struct client *client, const int *tids, size_t count,
     return 0;
 }
 
-/* Everything that can fail for one batch, before any sequence is taken. */
+/* Builds the list of one batch. It uses up no sequence number, so it may fail. */
 static int mcast_prepare(struct client *client, const uint32_t *set, size_t count,
                          struct slice *list)
 {
@@ -360,8 +356,7 @@ static int mcast_prepare(struct client *client, const uint32_t *set, size_t coun
     return 0;
 }
 
-/* The batch as one message descriptor to the daemon, the list its first piece. As
- * client_send_f. */
+/* Offers the batch to the daemon's pair, with the list as first piece. Returns as client_send_f. */
 static int mcast_desc(struct client *client, const struct msg *msg, struct slice list,
                       const struct message_head *head)
 {
@@ -431,8 +426,8 @@ static bool mcast_is_direct(const struct client *client, const struct msg *msg,
     return hosts > 0 && hosts <= DIRECT_HOSTS_MAX;
 }
 
-/* Sends to those of |set| who have a route of their own: one body, lent to each. Returns how many
- * are left, moved to the front. */
+/* Sends the same body on the own route of each receiver that has one. Moves the others to the front
+ * of |set| and returns their number. */
 static size_t mcast_routed(struct client *client, const struct msg *msg, uint32_t *set,
                            size_t count, const struct message_head *head, bool is_direct)
 {
@@ -511,7 +506,7 @@ int client_mcast(struct client *client, const int *tids, int count, int tag)
     return 0;
 }
 
-/* By a route of |peer|'s own, from where the items are. As client_send_f. */
+/* Sends |items| through shared memory without building a message. Returns as client_send_f. */
 static inline int send_near(struct client *client, struct peer *peer, int tag, int context,
                             const void *items, size_t length)
 {
@@ -534,8 +529,7 @@ int client_send_near(struct client *client, int tid, int tag, int context, const
     return peer && peer->is_near ? send_near(client, peer, tag, context, bytes, length) : 0;
 }
 
-/* The items stay where they are: whatever takes them has read them, or copied them, when the
- * program has its memory back. */
+/* Sends long data in place. The shell flushes before it returns to the program. */
 static int psend_bytes(struct client *client, int tid, int tag, const void *items, size_t length)
 {
     struct peer *peer = peer_get(client, tid);

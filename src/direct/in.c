@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Bytes to messages: see the header. */
+/* Opens the records of a direct route and reassembles messages. */
 #include "direct/in.h"
 
 #include "base/check.h"
@@ -53,7 +53,7 @@ void direct_in_fini(struct direct_in *in)
 
 /* ---- bytes ---- */
 
-/* The records of long messages need more room; from the first on it stays. */
+/* Enlarges the buffer for the records of long messages. It never shrinks. */
 static int grow(struct direct_in *in)
 {
     if (in->capacity == LARGE_BYTES)
@@ -99,7 +99,7 @@ static enum direct_in_result take_count(struct direct_in *in, struct rd *rd,
     return rd_done(rd) ? result : DIRECT_IN_BAD;
 }
 
-/* |payload| stays where it is until the next record is opened. */
+/* |payload| stays valid until the next record is opened. */
 static enum direct_in_result take_head(struct direct_in *in, const uint8_t *payload, size_t length)
 {
     struct rd rd = rd_init(payload, length);
@@ -122,7 +122,7 @@ static enum direct_in_result take_head(struct direct_in *in, const uint8_t *payl
     return is_short ? DIRECT_IN_MESSAGE : DIRECT_IN_TOLD;
 }
 
-/* Memory for the next bytes is there before they are opened, and not before they have come. */
+/* Allocates the body piece by piece as its records arrive, not by the announced length. */
 static int body_ready(struct direct_in *in)
 {
     const size_t count = (in->desc.length + DIRECT_PIECE_BYTES - 1) / DIRECT_PIECE_BYTES;
@@ -138,7 +138,7 @@ static int body_ready(struct direct_in *in)
     return 0;
 }
 
-/* Of the next bytes; NULL without memory. */
+/* The destination of the next record; NULL without memory. */
 static uint8_t *body_place(struct direct_in *in)
 {
     if (in->target)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What one task receives from another on a direct route: bytes in, messages out. The body of a long
- * message is opened right into its place.
- */
+/* The receiving half of a direct TCP route: bytes in, messages out. No call blocks.
+ *
+ * The shell reads from the socket into direct_in_room(), reports the length, and calls
+ * direct_in_next() until it returns DIRECT_IN_NONE. A long body is decrypted straight into its
+ * final buffer. */
 #ifndef DIRECT_IN_H
 #define DIRECT_IN_H
 
@@ -13,13 +14,12 @@
 
 enum direct_in_result {
     DIRECT_IN_NONE = 0,      /* more bytes are needed */
-    DIRECT_IN_MESSAGE = 1,   /* |desc|: valid until direct_in_next(), which comes after it was
-                                taken or will give it again */
-    DIRECT_IN_WELCOME = 5,   /* this is the right place */
-    DIRECT_IN_READY = 2,     /* the other side listens */
+    DIRECT_IN_MESSAGE = 1,   /* in |desc|; repeats until direct_in_took() */
+    DIRECT_IN_WELCOME = 5,   /* the listener has accepted the preamble */
+    DIRECT_IN_READY = 2,     /* the peer is ready for messages */
     DIRECT_IN_TOLD = 3,      /* |told| may have changed */
-    DIRECT_IN_BYE = 4,       /* as TOLD; nothing comes any more, and it asks what was taken */
-    DIRECT_IN_BAD = -1,      /* not genuine, or against the rules: to be closed */
+    DIRECT_IN_BYE = 4,       /* as above; the peer leaves and wants an acknowledgement */
+    DIRECT_IN_BAD = -1,      /* forged or invalid: close the connection */
     DIRECT_IN_NO_MEMORY = -2 /* nothing changed: call again later */
 };
 
@@ -30,38 +30,38 @@ struct direct_in {
     struct msg_desc desc;
     bool has_desc;
     struct slice *body; /* of a long message: pieces of DIRECT_PIECE_BYTES, the last shorter */
-    size_t body_count;  /* those that are there */
+    size_t body_count;  /* pieces allocated so far */
     size_t body_filled; /* bytes */
-    uint8_t *target;    /* memory of the program, in which the body lies instead; or NULL */
+    uint8_t *target;    /* the program's buffer, used instead of |body|; or NULL */
     struct slice landed;
-    bool is_open;   /* a long message has begun and is not whole */
-    uint64_t taken; /* messages, since the connection began: called off ones count */
-    uint64_t told;  /* so many of the other direction were taken, it says */
+    bool is_open;   /* a long message is incomplete */
+    uint64_t taken; /* messages received or cancelled so far */
+    uint64_t told;  /* own messages that the peer has acknowledged */
 
-    uint8_t *bytes; /* came, and not opened yet: [start, end) */
+    uint8_t *bytes; /* [start, end) is read and not yet opened */
     size_t start, end, capacity;
 };
 
-/* For what |side| sends. 0 or -1 without memory. */
+/* |side| is the sender's. Returns 0, or -1 without memory. */
 int direct_in_init(struct direct_in *in, const struct direct_secret *secret, enum direct_side side,
                    direct_room_f room);
 void direct_in_fini(struct direct_in *in);
 
-/* Where the next bytes are to be put, and how many at most; NULL without memory. Not while a
- * message that direct_in_next() gave was not taken. */
+/* Returns space for *length more bytes, or NULL without memory. Not allowed while a message is
+ * pending. */
 uint8_t *direct_in_room(struct direct_in *in, size_t *length);
 void direct_in_came(struct direct_in *in, size_t length);
 enum direct_in_result direct_in_next(struct direct_in *in);
-/* A long message has begun to come, and nothing of its body: that may lie at |memory| of the
- * program, until the message is taken. */
+/* True between the head of a long message and its body. The shell may then direct the body into the
+ * program's |memory|, which must stay valid until the message is consumed. */
 bool direct_in_begins(const struct direct_in *in);
 void direct_in_aim(struct direct_in *in, uint8_t *memory);
-/* The program has its memory back: what has come is copied out. 0; -1 without memory, and then the
- * connection is of no use any more. */
+/* Copies the partial body out of the program's memory. Returns 0, or -1 without memory: the
+ * connection must then be closed. */
 int direct_in_reclaim(struct direct_in *in);
-/* The message that direct_in_next() gave was taken. */
+/* Consumes the pending message, which invalidates |desc|. */
 void direct_in_took(struct direct_in *in);
-/* The connection ended here: a message was cut in two, or a record. */
+/* True in the middle of a record or message. */
 bool direct_in_is_torn(const struct direct_in *in);
 
 #endif

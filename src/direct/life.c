@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The table: see the header. */
+/* The state table of a direct route. */
 #include "direct/life.h"
 
-/* What is done when |event| happens in |state|; where nothing stands, nothing. */
+/* Missing entries are ACT_NOTHING. */
 static const enum life_action actions[LIFE_STATES][LIFE_EVENTS] = {
     [LIFE_NONE] = {[LIFE_WANTED] = ACT_INVITE,
                    [LIFE_INVITED] = ACT_CALL,

@@ -1,55 +1,53 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The life of a direct route, as one of the two tasks sees it: who invites, who calls, what ends
- * it.
+/* The state machine of a direct route, as one of its two tasks sees it.
  *
- * Who wants a route listens and sends an invitation through the daemons; who gets one calls. When
- * both invite at once the invitation of the higher tid stands. Who cannot get through invites in
- * turn, once: a firewall may let the other one pass. Nobody waits for any of this: until the route
- * is OPEN, and whenever it ends, messages go by the daemons.
- */
+ * A task that wants a route listens and sends an invitation as an ordinary message. The invited
+ * task connects. If both invite at once, the invitation of the higher tid wins. A task that cannot
+ * connect sends one invitation back, because firewalls often pass only one direction. Neither task
+ * waits, since the other may compute for hours: unless the route is OPEN, messages go through the
+ * daemons. */
 #ifndef DIRECT_LIFE_H
 #define DIRECT_LIFE_H
 
 enum life_state {
     LIFE_NONE,
-    LIFE_INVITING, /* an invitation is under way, or lies unread at the other side */
+    LIFE_INVITING, /* our invitation is not answered yet */
     LIFE_CALLING,  /* connecting to the addresses of an invitation */
-    LIFE_MEETING,  /* both connections stand; the other side has not said READY */
+    LIFE_MEETING,  /* connected; waiting for the peer's READY */
     LIFE_OPEN,
-    LIFE_ENDING, /* nothing can be sent any more; what was on its way here is read to its end */
+    LIFE_ENDING, /* sending has failed; input is read to its end */
     LIFE_STATES
 };
 
 enum life_event {
-    LIFE_WANTED,    /* there is much to say */
-    LIFE_INVITED,   /* an invitation came, and this task is the one to call */
-    LIFE_CROSSED,   /* an invitation came, and our own stands */
-    LIFE_REFUSES,   /* an invitation came that this task may not (PvmDontRoute) or cannot take */
-    LIFE_DECLINED,  /* the other side said no, or that the route is broken */
-    LIFE_MET,       /* both connections stand */
-    LIFE_UNREACHED, /* no address led to the other side */
-    LIFE_UNREACHED_BACK, /* nor did it get through to us before */
+    LIFE_WANTED,    /* the client layer requests a route */
+    LIFE_INVITED,   /* an invitation came, and this task connects */
+    LIFE_CROSSED,   /* an invitation came, but ours wins */
+    LIFE_REFUSES,   /* an invitation came that is forbidden (PvmDontRoute) or unusable */
+    LIFE_DECLINED,  /* the peer declined, or reported the route as broken */
+    LIFE_MET,       /* both connections are established */
+    LIFE_UNREACHED, /* no address reached the peer */
+    LIFE_UNREACHED_BACK, /* the same, after the peer failed to reach us */
     LIFE_READY,          /* READY came */
-    LIFE_OUT_LOST,       /* the connection that we send on */
-    LIFE_IN_LOST,        /* the one that we read: all of it was read */
+    LIFE_OUT_LOST,       /* the outgoing connection broke */
+    LIFE_IN_LOST,        /* the incoming connection was read to its end */
     LIFE_EVENTS
 };
 
-/* Before INVITE, CALL, DECLINE and CLOSE what there was of a route is closed; what the other side
- * has not taken goes by the daemons. */
+/* INVITE, CALL, DECLINE and CLOSE first close the old route and resend its unacknowledged messages
+ * through the daemons. */
 enum life_action {
     ACT_NOTHING,
     ACT_INVITE,
     ACT_CALL,
-    ACT_DECLINE, /* and tell the other side */
-    ACT_GREET,   /* say READY */
-    ACT_USE,     /* for messages */
-    ACT_RESCUE,  /* send by the daemons what was not taken, and go on reading */
+    ACT_DECLINE, /* send TM_DECLINE */
+    ACT_GREET,   /* send READY */
+    ACT_USE,     /* start sending messages */
+    ACT_RESCUE,  /* resend unacknowledged messages through the daemons, but keep reading */
     ACT_CLOSE
 };
 
-/* Moves |state| on and says what is to be done. What cannot be in a state changes nothing. */
+/* Advances |state| and returns the shell's next action. An unexpected event changes nothing. */
 enum life_action life_happens(enum life_state *state, enum life_event event);
 const char *life_state_name(enum life_state state);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Messages to sealed bytes, and what is kept meanwhile: see the header. */
+/* Seals messages into records and keeps them until they are acknowledged. */
 #include "direct/out.h"
 
 #include "base/mem.h"
@@ -26,7 +26,7 @@ int direct_out_init(struct direct_out *out, const struct direct_secret *secret,
     return -1;
 }
 
-/* ---- keeping ---- */
+/* ---- the unacknowledged queue ---- */
 
 static void unacked_drop(struct direct_out *out, struct unacked *unacked)
 {
@@ -51,7 +51,7 @@ void direct_out_fini(struct direct_out *out)
     out->bytes = NULL;
 }
 
-/* Long messages want a larger buffer; it stays. 0 or -1. */
+/* Enlarges the buffer for long messages; it never shrinks. Returns 0 or -1. */
 static int grow(struct direct_out *out)
 {
     if (out->capacity == DIRECT_OUT_LARGE_BYTES)
@@ -117,7 +117,7 @@ static bool seal_due(struct direct_out *out, enum record_kind first, enum record
     return seal_record(out, kind, payload, wr.length);
 }
 
-/* The head, and the body if it is short: made where it will lie. */
+/* Builds and seals the head record in place, with the body if that is short. */
 static void seal_head(struct direct_out *out, struct unacked *unacked)
 {
     const struct msg_desc *desc = &unacked->desc;
@@ -143,7 +143,7 @@ static void seal_head(struct direct_out *out, struct unacked *unacked)
         out->current = unacked;
 }
 
-/* Up to |room| bytes of |current| in one piece: where they are, or copied together at |place|. */
+/* Points *bytes at up to |room| bytes of |current|. Several pieces are gathered at |place|. */
 static size_t next_bytes(struct direct_out *out, size_t room, uint8_t *place, const uint8_t **bytes)
 {
     const struct msg_desc *desc = &out->current->desc;
@@ -170,7 +170,7 @@ static size_t next_bytes(struct direct_out *out, size_t room, uint8_t *place, co
     return length;
 }
 
-/* |next|, or nothing, is the one whose body is still the program's. */
+/* Copies the previous zero-copy message; |next|, which may be NULL, takes its role. */
 static void settle(struct direct_out *out, struct unacked *next)
 {
     if (out->zero_copy)
@@ -197,7 +197,7 @@ static bool seal_more(struct direct_out *out)
     return !out->is_broken;
 }
 
-/* The first that has not begun; they are at the end of the list. */
+/* The oldest message that has not begun. Those are at the end of the list. */
 static struct unacked *next_message(const struct direct_out *out)
 {
     struct unacked *next = NULL;
@@ -265,7 +265,7 @@ bool direct_out_is_idle(const struct direct_out *out)
            LIST_ENTRY(last, struct unacked, link)->was_given;
 }
 
-/* ---- the other side ---- */
+/* ---- acknowledgements ---- */
 
 int direct_out_taken(struct direct_out *out, uint64_t count)
 {
@@ -288,9 +288,9 @@ void direct_out_say(struct direct_out *out, enum record_kind kind)
     out->due |= bit_of(kind);
 }
 
-/* ---- another way ---- */
+/* ---- diverting ---- */
 
-/* Its rest is called off; the place in the count stays, without a body. */
+/* Cancels the rest of a message. Its empty entry stays, because acknowledgements count it. */
 static void call_off(struct direct_out *out, struct unacked *unacked)
 {
     if (out->current == unacked) {

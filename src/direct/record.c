@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Records and preambles of a direct route: see the header. */
+/* Derives the keys of a direct route, and seals and opens its records and preambles. */
 #include "direct/record.h"
 
 #include "base/check.h"
@@ -38,7 +38,7 @@ void record_seal_fini(struct record_seal *seal)
     *seal = (struct record_seal){.mode = SEAL_OFF};
 }
 
-/* Both ends come here at the same record. The old key cannot be found from the new one. */
+/* Both ends change the key at the same record. The new key does not reveal the old one. */
 static int turn_key(struct record_seal *seal)
 {
     if (seal->mode == SEAL_OFF || seal->number == 0 || seal->number % RECORDS_PER_KEY != 0)
@@ -61,7 +61,7 @@ static size_t tag_bytes(const struct record_seal *seal)
     return seal->mode == SEAL_OFF ? 0 : SEAL_TAG_BYTES;
 }
 
-/* None belongs to two pieces. */
+/* A record never spans two pieces. */
 size_t record_share(size_t length, size_t done)
 {
     const size_t piece = MIN_OF(length - done, DIRECT_PIECE_BYTES - done % DIRECT_PIECE_BYTES);
@@ -127,8 +127,8 @@ int record_open(struct record_seal *seal, const uint8_t *record, size_t length, 
 
 /* ---- the preamble ---- */
 
-/* The proof is a tag over the clear part; without sealing it is the secret itself, as everything
- * else is there to be read too. */
+/* The proof is a MAC over the clear part. With sealing off it is the secret itself, since all
+ * traffic is readable anyway. */
 static void prove(const struct direct_secret *secret, const uint8_t *clear, uint8_t *proof)
 {
     if (secret->mode == SEAL_OFF) {
@@ -167,7 +167,7 @@ int preamble_check(const struct direct_secret *secret, const uint8_t preamble[PR
     if (id != secret->id || side > DIRECT_CALLED)
         return -1;
     prove(secret, preamble, proof);
-    /* All bytes are looked at: how long it takes says nothing about where they differ. */
+    /* Compare in constant time. */
     for (size_t i = 0; i < sizeof(proof); i++)
         difference |= proof[i] ^ preamble[PREAMBLE_CLEAR_BYTES + i];
     *direction = (enum direct_side)side;

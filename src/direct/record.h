@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a direct route between tasks of two hosts carries (docs/protocol.md, "Direct routes"): two
- * connections, one for each direction, each a sequence of sealed records.
+/* The wire format of a direct TCP route (docs/protocol.md, "Direct routes"): one connection for
+ * each direction (docs/decisions/0033), each a sequence of sealed records.
  *
- * A record is a header of 4 bytes in the clear (kind, length of the payload), the payload sealed,
- * and a tag. The number of the record in its connection is the nonce and is not sent: a record
- * that is repeated, left out, or put elsewhere does not open. All keys come from one secret that
- * travelled sealed between the daemons and is used for one route only.
- */
+ * A record has a clear header of 4 bytes (kind, payload length), the sealed payload and a tag. Its
+ * number in the connection is the implicit nonce, so a replayed, missing or reordered record fails
+ * to open. All keys derive from one secret per route, which travels sealed between the daemons. */
 #ifndef DIRECT_RECORD_H
 #define DIRECT_RECORD_H
 
@@ -18,33 +15,32 @@
 #include <stdint.h>
 
 enum record_kind {
-    RECORD_WELCOME = 1, /* this is the right place: id of the invitation */
-    RECORD_READY,       /* its sender has both connections, and may be sent messages */
-    RECORD_CANCEL,      /* the rest of the last one will not come: it takes another way */
+    RECORD_WELCOME = 1, /* accepts the preamble; holds the invitation's id */
+    RECORD_READY,       /* the sender has both connections and accepts messages */
+    RECORD_CANCEL,      /* the rest of the last message takes another route */
     RECORD_MESSAGE,     /* head of a message, and its body when that is short */
     RECORD_MORE,        /* the next bytes of a long body */
-    RECORD_TAKEN,       /* how many messages of the other direction were taken */
+    RECORD_TAKEN,       /* acknowledges a total number of messages */
     RECORD_BYE,         /* the last one; asks for a TAKEN */
     RECORD_KINDS
 };
 
 enum {
     RECORD_HEADER_BYTES = 4,
-    /* A seventeenth of a piece. Where the system takes 64 KiB as one packet, headers and all, a
-     * record is one. */
+    /* A seventeenth of a piece, so that a record and its TCP headers fit a 64 KiB packet. */
     RECORD_PAYLOAD_MAX = 61696,
     RECORD_OVERHEAD = RECORD_HEADER_BYTES + SEAL_TAG_BYTES,
     RECORD_BYTES_MAX = RECORD_PAYLOAD_MAX + RECORD_OVERHEAD,
     /* Far below what AES-GCM allows (RFC 9001 appendix B.1.1); then the next key is made. */
     RECORDS_PER_KEY = 1 << 16,
     PREAMBLE_BYTES = 32,
-    DIRECT_PIECE_BYTES = 1024 * 1024 /* all pieces of a body are as long, but the last */
+    DIRECT_PIECE_BYTES = 1024 * 1024 /* the size of each piece of a body but the last */
 };
 
-/* Who opened the connections, and who listened. Names the direction that it sends in. */
+/* The task that connected, or the one that listened. A direction is named after its sender. */
 enum direct_side { DIRECT_CALLER, DIRECT_CALLED };
 
-/* What both sides know before they meet. */
+/* Both tasks know this from the invitation. */
 struct direct_secret {
     const struct seal_crypto *crypto; /* not used with SEAL_OFF */
     enum seal_mode mode;
@@ -52,11 +48,10 @@ struct direct_secret {
     uint8_t key[SEAL_KEY_BYTES];
 };
 
-/* Where the bodies of messages lie: a buffer of |wanted| bytes, at most DIRECT_PIECE_BYTES. NULL
- * without memory. */
+/* Allocates |wanted| bytes, at most DIRECT_PIECE_BYTES, for a body. Returns NULL without memory. */
 typedef struct buf *(*direct_room_f)(size_t wanted);
 
-/* One direction: the same at both ends. */
+/* The cipher state of one direction. */
 struct record_seal {
     const struct seal_crypto *crypto;
     enum seal_mode mode;
@@ -65,33 +60,33 @@ struct record_seal {
     uint64_t number; /* of the next record */
 };
 
-/* For what |sender| sends. 0 or -1 without memory. */
+/* Returns 0, or -1 without memory. */
 int record_seal_init(struct record_seal *seal, const struct direct_secret *secret,
                      enum direct_side sender);
 void record_seal_fini(struct record_seal *seal);
 
-/* Of a long body whose first |done| bytes went before: so many are in the next record. */
+/* The payload size of the next record, after |done| bytes of a body of |length|. */
 size_t record_share(size_t length, size_t done);
 
-/* Makes the next record at |record|, which has room for |length| + RECORD_OVERHEAD bytes. |payload|
- * may be where it will lie, at |record| + RECORD_HEADER_BYTES. Returns its length; 0 when sealing
- * failed: then nothing may be sent any more. */
+/* Seals the next record into |record|, which holds |length| + RECORD_OVERHEAD bytes. |payload| may
+ * be at |record| + RECORD_HEADER_BYTES. Returns the record's length, or 0 on failure, after which
+ * nothing more may be sent. */
 size_t record_write(struct record_seal *seal, enum record_kind kind, const void *payload,
                     size_t length, uint8_t *record);
-/* Length of the whole record that begins with |header|, or 0: no record begins so. */
+/* Returns the length of the record that begins with |header|, or 0 if the header is invalid. */
 size_t record_length(const struct record_seal *seal, const uint8_t *header, enum record_kind *kind,
                      size_t *payload_length);
-/* Opens the next record, all of whose |length| bytes are there, to |payload| (any place of the
- * payload's length, or in the record itself). 0; -1: it is not genuine. */
+/* Opens the next complete record into |payload|, which may be in place. Returns 0, or -1 if
+ * authentication fails. */
 int record_open(struct record_seal *seal, const uint8_t *record, size_t length, uint8_t *payload);
 
-/* The first bytes of a connection, by which the one who calls proves that it was invited.
- * |direction|: who will send records on it. */
+/* Writes the caller's proof that it was invited. |direction| is the side that will send on this
+ * connection. */
 void preamble_write(const struct direct_secret *secret, enum direct_side direction,
                     uint8_t preamble[PREAMBLE_BYTES]);
-/* Whose invitation it speaks of, before anything is believed. */
+/* The invitation id that the preamble claims; not authenticated yet. */
 uint64_t preamble_id(const uint8_t preamble[PREAMBLE_BYTES]);
-/* 0 and the direction; -1: it does not know the secret. */
+/* Returns 0 and *direction, or -1 if the proof is wrong. */
 int preamble_check(const struct direct_secret *secret, const uint8_t preamble[PREAMBLE_BYTES],
                    enum direct_side *direction);
 

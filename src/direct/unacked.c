@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a sender keeps of a message: see the header. */
+/* Retains the body of an unacknowledged message, by reference or by copy. */
 #include "direct/unacked.h"
 
 #include "base/mem.h"
@@ -31,7 +31,7 @@ static struct unacked *keep_short(const struct msg_desc *desc)
     return unacked;
 }
 
-/* The pieces from |first| on, each to the room it has. */
+/* Copies the pieces from |first| on into their reserved buffers. */
 static void copy_from(struct unacked *unacked, size_t first)
 {
     for (size_t i = first; i < unacked->desc.piece_count; i++) {
@@ -48,7 +48,7 @@ void unacked_copy(struct unacked *unacked)
     unacked->is_zero_copy = false;
 }
 
-/* More pieces: the program's |length| at |bytes|, with |room| for a copy of each. 0 or -1. */
+/* Appends the program's |bytes| as pieces and reserves a buffer for each. Returns 0 or -1. */
 static int add_room(direct_room_f room, struct unacked *unacked, const uint8_t *bytes,
                     size_t length)
 {
@@ -63,7 +63,7 @@ static int add_room(direct_room_f room, struct unacked *unacked, const uint8_t *
     return 0;
 }
 
-/* Several pieces, or one in a buffer: held where they lie, but for those of the program. */
+/* References the pieces that lie in buffers, and copies those of the program. */
 static int hold_pieces(direct_room_f room, struct unacked *unacked, const struct slice *pieces,
                        size_t count)
 {
@@ -91,7 +91,7 @@ static size_t pieces_needed(const struct slice *pieces, size_t count)
     return needed;
 }
 
-/* Memory in no buffer is the program's: it may change when all is sent. */
+/* Data outside any buffer belongs to the program, which may change it after the send. */
 static struct unacked *keep_long(direct_room_f room, const struct msg_desc *desc)
 {
     const struct slice whole = {.data = desc->bytes, .length = desc->length};

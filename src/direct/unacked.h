@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A message that its sender keeps until the other side has taken it, whatever carries it. A body in
- * buffers is held where it lies; short ones and memory of the program's own are copied.
- */
+/* An entry of the unacknowledged queue, for TCP and the fabric alike. It references a body that
+ * lies in buffers, and copies short bodies and the program's own memory. */
 #ifndef DIRECT_UNACKED_H
 #define DIRECT_UNACKED_H
 
@@ -18,23 +16,24 @@ struct unacked {
     struct list link;
     struct msg_desc desc; /* its bytes or pieces lie behind this struct */
     uint64_t end;         /* of its last record in the connection; 0 = not all sealed */
-    unsigned under_way;   /* sends of a network that still read it */
+    unsigned under_way;   /* fabric sends that still read it */
     bool has_begun;
-    bool was_given; /* goes another way */
-    bool is_orphan; /* to be freed when nothing is under way */
-    bool is_zero_copy; /* the pieces lie in the program's memory, and have room in their buffers */
+    bool was_given; /* diverted to another route */
+    bool is_orphan; /* free it when |under_way| reaches 0 */
+    /* the pieces still point to the program's memory; their buffers are reserved */
+    bool is_zero_copy;
     struct slice pieces[];
 };
 
-/* Takes a message that goes another way. 0, or an error that ends the giving. */
+/* Sends a diverted message by another route. Returns 0 or an error. */
 typedef int (*direct_give_f)(void *context, const struct msg_desc *desc);
 
-/* NULL without memory. Without |room| the program's memory is not copied, but for a short
- * body: it has to stay as it is as long as the message is kept. */
+/* Returns NULL without memory. If |room| is NULL, a long body in the program's memory is never
+ * copied and must not change while the entry lives. */
 struct unacked *unacked_create(const struct msg_desc *desc, direct_room_f room);
-/* Copies what still lies in the program's memory: before the program has it back. */
+/* Makes the deferred copy of the program's memory. Call it before the send returns. */
 void unacked_copy(struct unacked *unacked);
-/* Lets go of the body; mem_free() frees the rest. */
+/* Drops the body. The caller frees the entry with mem_free(). */
 void unacked_empty(struct unacked *unacked);
 
 #endif

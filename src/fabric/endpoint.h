@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a network of nodes offers: datagrams of any length that arrive whole, once and, for one tag,
- * in order; operations that are begun here and are over later. None of these calls waits.
+/* The interface to a fabric: reliable tagged datagrams of any length, matched in order within a
+ * tag. Operations are posted and complete later. No call blocks; one thread at a time may call.
  *
- * The libraries of networks stand behind it (src/ofi); tests have one that stalls as they like.
- */
+ * src/ofi implements it with libfabric. Tests implement it too, to stall and run out of handles on
+ * demand. */
 #ifndef FABRIC_ENDPOINT_H
 #define FABRIC_ENDPOINT_H
 
@@ -16,11 +15,11 @@ enum { ENDPOINT_NAME_BYTES_MAX = 256, ENDPOINT_NETWORK_WORDS = 8 };
 
 enum endpoint_result {
     ENDPOINT_OK = 1,
-    ENDPOINT_AGAIN = 0, /* no handle is left: later, after some operation is over */
+    ENDPOINT_AGAIN = 0, /* out of handles: retry after a completion */
     ENDPOINT_LOST = -1
 };
 
-/* One operation under way: the network's own until an event names it. */
+/* A posted operation. The caller allocates it; the endpoint owns it until its completion event. */
 struct endpoint_op {
     void *network[ENDPOINT_NETWORK_WORDS];
 };
@@ -39,41 +38,42 @@ struct endpoint_event {
 struct endpoint;
 
 struct endpoint_ops {
-    /* What others know this endpoint by; its length. */
+    /* Writes the endpoint's name for peers and returns its length. */
     size_t (*name)(struct endpoint *endpoint, uint8_t name[ENDPOINT_NAME_BYTES_MAX]);
-    /* |address| is how the endpoint of that name is reached from here. ENDPOINT_OK or LOST. */
+    /* Resolves a peer's name to *address. Returns ENDPOINT_OK or ENDPOINT_LOST. */
     enum endpoint_result (*insert)(struct endpoint *endpoint, const uint8_t *name, size_t length,
                                    uint64_t *address);
-    /* The pieces, not the array, stay unchanged until it is over. */
+    /* Posts a send. The data, but not the array, must stay valid until completion. */
     enum endpoint_result (*send)(struct endpoint *endpoint, uint64_t address, uint64_t tag,
                                  const struct endpoint_piece *pieces, size_t count,
                                  struct endpoint_op *op);
-    /* The next datagram with |tag| that no earlier receive takes. */
+    /* Posts a receive for the next unmatched datagram with |tag|. */
     enum endpoint_result (*receive)(struct endpoint *endpoint, uint64_t tag, void *place,
                                     size_t length, struct endpoint_op *op);
-    /* It is over soon, as failed, unless it was over already. */
+    /* Makes |op| complete soon as failed, unless it has completed. */
     void (*cancel)(struct endpoint *endpoint, struct endpoint_op *op);
-    /* Moves what can be moved. How many events, or -1: the endpoint is broken. */
+    /* Makes progress. Returns the number of completions, or -1 if the endpoint is broken. */
     int (*poll)(struct endpoint *endpoint, struct endpoint_event *events, int max);
-    /* Readable when poll() has something to do; -1: nothing tells, it is to be called now and
-     * then. */
+    /* A descriptor that is readable when poll() has work, or -1: the caller must poll
+     * periodically. */
     int (*descriptor)(struct endpoint *endpoint);
-    /* False: poll() is to be called once more before anybody sleeps on the descriptor. */
+    /* Returns false if the caller must poll again before it sleeps on the descriptor. */
     bool (*may_sleep)(struct endpoint *endpoint);
-    /* Whatever was under way is over, without an event. */
+    /* Frees the endpoint and ends all operations without events. */
     void (*close)(struct endpoint *endpoint);
 };
 
 struct endpoint {
     const struct endpoint_ops *ops;
-    const char *provider; /* the network's name for itself */
+    const char *provider; /* as libfabric names it */
     uint64_t tag_mask;    /* the bits of a tag that count */
     size_t pieces_max;    /* of one send */
-    size_t at_once;       /* what is longer waits at its sender until the receiver fetches it */
+    /* the eager limit: longer datagrams wait for the receiver to fetch them */
+    size_t at_once;
 };
 
-/* What a module with an endpoint exports as "pvm_port_open". |provider| NULL: the best there is.
- * NULL and *why: there is none. */
+/* The module exports this as "pvm_port_open". |provider| NULL selects the best one. On failure it
+ * returns NULL and sets *why. */
 typedef struct endpoint *(*endpoint_open_f)(const char *provider, const char **why);
 
 #endif

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Datagrams to one peer's messages: see fabric/fabric.h. Nothing that came is believed. */
+/* Validates a peer's datagrams and reassembles its messages. */
 #include "base/mem.h"
 #include "fabric/state.h"
 #include "wire/rw.h"
 
 #define BODY_BYTES_MAX ((uint32_t)INT32_MAX)
 
-/* |number| was taken, or is not to come. Without memory to remember it the route is given up. */
+/* Records message |number| as received or cancelled. Without memory the peer counts as lost. */
 static void had(struct fabric_peer *peer, uint64_t number)
 {
     if (number != peer->had + 1) {
@@ -42,7 +42,7 @@ void in_drop(struct coming *coming)
     mem_free(coming);
 }
 
-/* False: later, for want of memory or of a handle. */
+/* Returns false without memory or a handle. */
 static bool post_fragment(struct fabric *fabric, struct coming *coming)
 {
     struct endpoint *endpoint = fabric->config.endpoint;
@@ -71,7 +71,7 @@ static bool post_fragment(struct fabric *fabric, struct coming *coming)
     return true;
 }
 
-/* In the order in which they are sent: they all have one tag. The sender is told of the places. */
+/* Posts in sending order, because all fragments have one tag, and then notifies the sender. */
 void in_push(struct fabric_peer *peer)
 {
     const uint64_t before = peer->placed;
@@ -106,7 +106,7 @@ void in_over(struct fragment_in *in, bool has_failed)
         list_push_back(&coming->peer->fabric->ready, &coming->ready);
 }
 
-/* What the endpoint may still write to stays until it says that it will not. */
+/* Do not free posted buffers before the endpoint has cancelled them. */
 static void leave(struct fabric *fabric, struct coming *coming)
 {
     struct endpoint *endpoint = fabric->config.endpoint;
@@ -130,7 +130,8 @@ void in_close(struct fabric_peer *peer)
     map_fini(&peer->early);
 }
 
-/* The last long message, whose places are all empty. 0; -1: it is none. */
+/* Cancels the last long message. Returns -1 if |number| is another one or a fragment has
+ * arrived. */
 static int called_off(struct fabric_peer *peer, uint64_t number)
 {
     struct coming *last = LIST_ENTRY(peer->coming.prev, struct coming, link);
@@ -152,7 +153,7 @@ static void aim(struct fabric *fabric, struct coming *coming)
     fabric->targeted = coming->target ? coming : NULL;
 }
 
-/* 0, or -1 without memory: then those that were copied stay so. */
+/* After a failure, the pieces already copied stay copied. */
 int in_copy_out(struct coming *coming)
 {
     for (size_t i = 0; i < coming->posted; i++) {
@@ -169,7 +170,7 @@ int in_copy_out(struct coming *coming)
 
 /* ---- heads ---- */
 
-/* Its fragments get their places. 0; -1: no memory; 1: it cannot be so. */
+/* Posts buffers for a long message. Returns 0, -1 without memory, or 1 if the head is invalid. */
 static int begin_long(struct fabric_peer *peer, const struct fabric_news *news, struct rd *rd,
                       size_t fragments, bool is_zero_copy)
 {
@@ -207,7 +208,8 @@ static int begin_long(struct fabric_peer *peer, const struct fabric_news *news, 
     return 0;
 }
 
-/* Who takes the message may keep its body for long: a small one does not keep a whole landing. */
+/* Copies a small body, because the program could otherwise pin the whole receive buffer for
+ * long. */
 static void body_inline(const struct landing *landing, const struct rd *rd,
                         struct fabric_news *news, struct slice *piece)
 {
@@ -271,7 +273,7 @@ enum fabric_kind in_read(struct fabric *fabric, const struct landing *landing,
         return read_call(&rd, news);
     struct fabric_peer *peer = map_get(&fabric->peers, news->tid);
     if (!peer || peer->id != news->id || peer->is_lost)
-        return FABRIC_NOTHING; /* of a route that is over */
+        return FABRIC_NOTHING; /* from a closed route */
     if (out_told(peer, taken, places) < 0 ||
         (word == WORD_CANCEL && called_off(peer, rd_u64(&rd)) < 0)) {
         peer_lost(peer);

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The insides of fabric/fabric.h, for its files only.
+/* The private state of fabric/fabric.h.
  *
- *   fabric.c  the endpoint: what is posted, what is over, who it concerns
- *   out.c     one peer's messages to datagrams
- *   in.c      datagrams to one peer's messages
- */
+ *   fabric.c  posted receives and completions
+ *   out.c     a peer's messages to datagrams
+ *   in.c      datagrams to a peer's messages */
 #ifndef FABRIC_STATE_H
 #define FABRIC_STATE_H
 
@@ -13,53 +11,51 @@
 #include "fabric/fabric.h"
 
 enum {
-    /* What every datagram for a head begins with: kind, own tid, id; of the other direction,
-     * how many messages were taken and how many fragments have had places. */
+    /* Every head and control datagram begins with its kind, the sender's tid, the invitation id,
+     * and the totals of messages received and fragment buffers posted. */
     WORD_BYTES = 4 + 4 + 8 + 8 + 8,
-    /* And of a message: its number of this route, sequence, tag, context, encoding, wait id,
-     * length, fragments; their lengths or the body follow. */
+    /* A head adds the message number, sequence, tag, context, encoding, wait id, length and
+     * fragment count. The fragment lengths or the body follow. */
     HEAD_BYTES = WORD_BYTES + 8 + 8 + 6 * 4,
-    INLINE_BYTES_MAX = 64 * 1024, /* a body that travels with its head, if the endpoint has it so */
+    INLINE_BYTES_MAX = 64 * 1024, /* largest body in a head, if the eager limit allows */
     LANDING_BYTES = HEAD_BYTES + INLINE_BYTES_MAX,
-    FRAGMENTS_MAX = 15 * 1024 / 4,      /* a head with their lengths goes at once everywhere */
-    UNACKED_BYTES_MAX = 256 * 1024 * 1024, /* not taken yet; beyond, messages go another way */
-    TELL_MESSAGES = 64, /* taken: the other side is told, so that it can forget them */
+    FRAGMENTS_MAX = 15 * 1024 / 4,      /* so that a head is below every eager limit */
+    UNACKED_BYTES_MAX = 256 * 1024 * 1024, /* beyond this, messages take another route */
+    TELL_MESSAGES = 64, /* acknowledge after this many messages or bytes */
     TELL_BYTES = 256 * 1024,
-    /* From here on a copy costs more than to wait until the receiver has what the program
-     * wants_zero_copy. */
+    /* From this size on, a copy costs more than waiting for the receiver. */
     ZERO_COPY_BYTES_MIN = 256 * 1024
 };
 
-/* WORD_CANCEL: the fragments of a message do not come, it takes another way. */
-/* Of the count of fragments in a head: the sender waits until they were taken. */
+/* A flag in the fragment count of a head. */
 #define IS_ZERO_COPY 0x80000000u
 
 enum word { WORD_CALL = 1, WORD_READY, WORD_CANCEL, WORD_TAKEN, WORD_BYE, WORD_MESSAGE };
 
-/* An operation of the endpoint, and what it is for. */
+/* A posted operation and its purpose. */
 struct errand {
-    struct endpoint_op op; /* first: events name it */
+    struct endpoint_op op; /* completion events point here */
     enum { ERRAND_SEND, ERRAND_LANDING, ERRAND_FRAGMENT } kind;
-    struct list link; /* among its like */
+    struct list link; /* in one of the lists of struct fabric */
 };
 
 /* A datagram on its way out. */
 struct sending {
     struct errand errand;
     struct fabric_peer *peer; /* NULL: closed meanwhile */
-    struct unacked *unacked;        /* what it reads from; NULL: a word */
+    struct unacked *unacked;        /* the message that it reads; NULL for a control datagram */
     size_t length;
     uint8_t bytes[]; /* the head */
 };
 
-/* Room for a head. */
+/* A receive buffer for heads and control datagrams. */
 struct landing {
     struct errand errand;
     struct buf *buf;
-    size_t length; /* came */
+    size_t length; /* bytes received */
 };
 
-/* A fragment that has a place. */
+/* A posted receive for a fragment. */
 struct fragment_in {
     struct errand errand;
     struct coming *coming;
@@ -67,8 +63,8 @@ struct fragment_in {
 
 /* A long message, from its head to its last fragment. */
 struct coming {
-    struct list link;  /* of the peer's, or among those left */
-    struct list ready; /* whole, and not taken */
+    struct list link;  /* in the peer's list, or in fabric->left */
+    struct list ready; /* in fabric->ready once complete */
     struct fabric *fabric;
     struct fabric_peer *peer; /* NULL: closed meanwhile */
     struct msg_desc desc;
@@ -76,7 +72,7 @@ struct coming {
     size_t posted, under_way; /* fragments */
     size_t posted_bytes;
     bool is_zero_copy;    /* its sender waits */
-    uint8_t *target; /* memory of the program in which they land; NULL: buffers */
+    uint8_t *target; /* the program's buffer, or NULL */
     struct fragment_in *ins;
     struct slice pieces[]; /* those that are posted have a buffer */
 };
@@ -93,24 +89,25 @@ struct fabric_peer {
     struct list unacked;
     size_t unacked_bytes;
     struct unacked *next; /* the first that is not sent whole */
-    size_t fragment;   /* of |next|: what goes next; 0 = the head */
-    /* lies in the program's memory: whoever sends it waits for its end */
+    size_t fragment;   /* the next datagram of |next|; 0 = the head */
+    /* The message in the program's memory whose sender is blocked, or NULL. */
     struct unacked *zero_copy;
-    bool is_fetched;   /* that is under way whole */
+    bool is_fetched;   /* all its fragments are posted */
     uint64_t begun, taken;
-    uint64_t fragments, places; /* sent, and those that may be */
+    uint64_t fragments, places; /* totals: fragments sent, and buffers that the peer has posted */
     unsigned under_way;         /* sends of messages */
-    uint32_t due;               /* words: a bit for each */
-    uint64_t held_at;           /* was stuck when so many sends were over; 0 = never */
+    uint32_t due;               /* control datagrams to send: a bit for each kind */
+    /* stats.over at the last diversion; refuse messages until it changes */
+    uint64_t held_at;
 
     /* in.c */
     struct list coming; /* struct coming, oldest first */
-    /* Short datagrams overtake longer ones, so messages have numbers: all up to |had| were
-     * taken, and those in |early|. */
+    /* A short datagram can complete before an earlier long one, so messages are numbered. All up to
+     * |had| are received, and also those in |early|. Only |had| is acknowledged. */
     uint64_t had;
     struct map early;
-    uint64_t placed; /* fragments */
-    uint64_t told;   /* the other side knows that so many were taken */
+    uint64_t placed; /* total of fragment buffers posted */
+    uint64_t told;   /* the last acknowledgement sent */
     size_t untold_bytes;
 };
 
@@ -121,27 +118,27 @@ struct fabric {
     struct fabric_stats stats;
     struct map peers; /* by tid */
     struct list sendings;
-    struct list posted;   /* landings that wait for a head */
-    struct list landed;   /* that have one, oldest first */
-    struct list unposted; /* for which the endpoint had no handle, or there was no memory */
+    struct list posted;   /* receive buffers: posted */
+    struct list landed;   /* filled, oldest first */
+    struct list unposted; /* waiting for a handle or memory */
     struct list left;     /* struct coming of closed peers, whose buffers the endpoint still has */
     struct list ready;    /* struct coming, whole */
-    /* What fabric_next() said last, which is looked at until the next call. */
-    struct coming *given;       /* a long message, or */
-    struct landing *read;       /* a datagram for a head, */
-    struct fabric_peer *reader; /* of this peer, NULL: closed meanwhile; */
-    bool is_message;            /* with a message */
-    uint64_t read_number;       /* of this number */
-    size_t read_bytes;          /* and so many bytes */
-    struct slice piece;         /* that lies here, if it is not short */
-    bool must_tend; /* the endpoint had no handle for something, or there was no memory */
-    bool has_lost;              /* a peer, which is to be said */
-    bool has_returned;          /* memory that the program had lent, which is to be said */
+    /* The source of the last result of fabric_next(), valid until the next call. */
+    struct coming *given;       /* a long message, or NULL */
+    struct landing *read;       /* else a single datagram */
+    struct fabric_peer *reader; /* its sender; NULL if closed meanwhile */
+    bool is_message;            /* the datagram holds a message */
+    uint64_t read_number;
+    size_t read_bytes;
+    struct slice piece;         /* its body, unless that is short */
+    bool must_tend; /* an operation lacked a handle or memory */
+    bool has_lost;              /* FABRIC_LOST is due */
+    bool has_returned;          /* FABRIC_RETURNED is due */
     bool is_broken;
-    struct coming *targeted; /* has a target: one at a time */
-    unsigned zero_copy;           /* messages whose senders wait until they are here */
-    unsigned fetched;  /* and those of this task that are on their way to who waits for them */
-    unsigned expected; /* fragments that have places */
+    struct coming *targeted; /* the one message that uses the program's buffer */
+    unsigned zero_copy;           /* incoming zero-copy sends */
+    unsigned fetched;  /* outgoing zero-copy sends in flight */
+    unsigned expected; /* posted fragment receives */
     struct endpoint_event events[EVENTS_MAX];
     int event_count, event_next;
 };
@@ -160,13 +157,13 @@ static inline uint64_t heads_tag(const struct fabric *fabric, uint64_t tag)
 void out_push(struct fabric_peer *peer);
 void out_say(struct fabric_peer *peer, enum word word);
 void out_over(struct sending *sending, bool has_failed);
-/* What the other side has taken, and has places for. -1: that cannot be. */
+/* Applies the peer's totals of messages received and buffers posted. Returns -1 if invalid. */
 int out_told(struct fabric_peer *peer, uint64_t taken, uint64_t places);
 void out_close(struct fabric_peer *peer);
 
 /* ---- in.c ---- */
 
-/* What came: NOTHING = it was dealt with, or concerns nobody. */
+/* Parses a datagram. Returns FABRIC_NOTHING if the shell need not know of it. */
 enum fabric_kind in_read(struct fabric *fabric, const struct landing *landing,
                          struct fabric_news *news);
 /* Posts receives for the fragments of long messages. */
@@ -178,13 +175,13 @@ static inline bool in_is_whole(const struct coming *coming)
 {
     return coming->under_way == 0 && coming->posted == coming->desc.piece_count;
 }
-/* Out of the memory of the program, in which it has landed whole. 0 or -1 without memory. */
+/* Copies a complete message out of the program's buffer. Returns 0, or -1 without memory. */
 int in_copy_out(struct coming *coming);
 void in_close(struct fabric_peer *peer);
 
 /* ---- fabric.c ---- */
 
-/* The other side broke the rules, or cannot be reached. */
+/* Marks a peer that is unreachable or has violated the protocol. */
 void peer_lost(struct fabric_peer *peer);
 
 #endif

@@ -27,7 +27,7 @@ typedef void reducer(int *datatype, void *x, void *y, int *num, int *info);
 #define DATA_INOUT void *
 #define HANDLER handler *
 #define REDUCER reducer *
-/* Older compilers pass an int: what is above its 32 bits may then be anything. */
+/* Older compilers pass an int, so only the low 32 bits are valid. */
 #define SIZE size_t
 
 #define ROUTINE(routine, parameters, ...)                                                          \
@@ -46,7 +46,7 @@ typedef void reducer(int *datatype, void *x, void *y, int *num, int *info);
         return;                                                                                    \
     }
 
-/* The C string of a Fortran text, whose trailing blanks mean nothing; false when it is too long. */
+/* Converts a Fortran string to C, without trailing blanks. Returns false if it is too long. */
 static inline bool name_take(char name[NAME_MAX_BYTES + 1], const char *text, size_t size)
 {
     size_t size_bytes = (unsigned)size;

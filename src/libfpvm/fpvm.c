@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The Fortran routines that libpvm3 answers (FTN-3, FTN-4): fpvm.def says what each does, and what
- * takes more than a call is here.
- */
+/* The Fortran routines for libpvm3 (FTN-3, FTN-4): expands fpvm.def, and has the helpers for
+ * routines that need more than one call. */
 #include "libfpvm/fortran.h"
 
 #include "pvm3.h"
@@ -28,11 +26,9 @@ static void room_fill(struct room room, const char *text)
     memset(room.text + length, ' ', size_bytes - length);
 }
 
-/*
- * Lists come row by row: a call gives the next one and their count. The rows are those of the first
- * call until all were given, or the caller sets the count to -1; so they are copied, since the
- * library's own are gone when anybody asks again.
- */
+/* Fortran gets a list one row per call. The first call copies the rows, because the library's own
+ * arrays last only until the next query. The copy serves until the last row, or until the caller
+ * sets the count to -1. */
 struct row {
     int numbers[4];
     char *texts[2];
@@ -42,7 +38,7 @@ struct list {
     struct row *rows;
     int count;
     int next;
-    int total; /* what the caller is told: hosts, tasks, classes */
+    int total; /* the count reported: hosts, tasks or classes */
 };
 
 static void list_clear(struct list *list)
@@ -68,7 +64,7 @@ static int list_add(struct list *list, const int numbers[4], const char *first, 
     return row->texts[0] && row->texts[1] ? PvmOk : PvmNoMem;
 }
 
-/* Whether the rows are to be asked for anew; if so the list is empty. */
+/* Returns true, and empties the list, if the rows must be fetched anew. */
 static bool list_begins(struct list *list, int count)
 {
     if (count != -1 && list->next < list->count)
@@ -77,7 +73,7 @@ static bool list_begins(struct list *list, int count)
     return true;
 }
 
-/* 1 and the next row, 0 when there is none, or what asking for them said. */
+/* Returns 1 and the next row, 0 for an empty list, or the error |status|. */
 static int list_next(struct list *list, int status, int *count, const struct row **row)
 {
     if (status < 0) {
@@ -192,7 +188,7 @@ static int start_pvmd(char *arguments, int block)
     return pvm_start_pvmd(count, words, block);
 }
 
-/* What pvm_addhosts() or pvm_delhosts() says of a single host. */
+/* Calls pvm_addhosts() or pvm_delhosts() for one host and returns that host's result. */
 static int for_one(int (*call)(char **, int, int *), char *host)
 {
     int result = 0;
@@ -213,13 +209,13 @@ static int host_clock(int host, int *clock_s, int *clock_us, int *delta_s, int *
     return status;
 }
 
-/* A place that begins with an asterisk is anywhere. */
+/* A |where| that begins with '*' means any host. */
 static int spawn(char *task, int flags, char *where, int count, int *tids)
 {
     return pvm_spawn(task, NULL, flags, where[0] == '*' ? NULL : where, count, tids);
 }
 
-/* The blanks behind belong to the message. */
+/* Trailing blanks are part of the message. */
 static int print_error(const char *text, size_t size)
 {
     char message[1024];
@@ -245,7 +241,7 @@ static int message_fields(int bufid, int *len, int *ctx, int *tag, int *wid, int
     return status;
 }
 
-/* Types are numbered as in C, but for a CHARACTER, whose bytes go without length or end. */
+/* Types are numbered as in C. A CHARACTER is packed as plain bytes, without length or NUL. */
 static int pack(int type, void *items, int count, int stride)
 {
     switch (type) {

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Collective operations (API-76, API-77): ordinary messages with the program's tag in the context
- * of groups, each received from the one who owes it. So calls that follow each other never mix,
- * whoever is late. A message begins with a status: one who cannot give his part says so, and one
- * who has died is known to have; nobody waits for ever. And with the group, in case a root was no
- * more when others gave.
+/* Collective operations (API-76, API-77). They use ordinary messages with the program's tag in the
+ * context of groups. Each receive names its sender, so successive calls never mix and a dead member
+ * is noticed. A message begins with the group's id, which exposes stale messages, and with a
+ * status, so a member that fails does not leave others waiting.
  *
- * A reduction of a frozen group goes along a tree: inside each host, then over the hosts. An open
- * group has no tree, for two members may have asked at different moments who is in it, while one of
- * them was lost: there everybody sends to the root.
- */
+ * A frozen group reduces along a tree: within each host, then across hosts. In an open group every
+ * member sends to the root, because two members may have different views of the membership. */
 #include "libgpvm/plain.h"
 
 #include "wire/tid.h"
@@ -40,7 +36,7 @@ typedef void (*operator_f)(int *type, void *x, void *y, int *count, int *info);
     X(PVM_CPLX, cplx, 2 * sizeof(float))                                                           \
     X(PVM_DCPLX, dcplx, 2 * sizeof(double))
 
-/* 0: no such type here. */
+/* Returns 0 for an invalid type. */
 static size_t size_of(int type)
 {
 #define SIZE_CASE(name, packed, size)                                                              \
@@ -79,7 +75,7 @@ static int unpack(void *items, int count, int type)
 
 /* ---- messages ---- */
 
-/* What the caller finds again as it was. */
+/* The caller's state, restored at the end of the operation. */
 struct surroundings {
     bool is_entered;
     int context;
@@ -88,7 +84,7 @@ struct surroundings {
     int (*matcher)(int mid, int tid, int tag);
 };
 
-/* Before anything is packed or received, and only then. */
+/* Saves that state, only once a buffer is needed. */
 static void enter(struct surroundings *around)
 {
     if (!around->is_entered)
@@ -115,7 +111,7 @@ static void leave(const struct surroundings *around)
     pvm_setcontext(around->context);
 }
 
-/* What passes between two members in one operation. */
+/* Describes the messages of one operation. */
 struct transfer {
     int group;
     int tag;
@@ -132,20 +128,20 @@ static int begin(const struct transfer *transfer, int status)
     return mid < 0 ? mid : pvm_pkint(head, 2, 1);
 }
 
-/* The |items| go along when |status| says that they are good. 0, or an error of the sending. */
+/* Sends |status|, and the |items| if it is 0. Returns 0 or the error of the send. */
 static int give_message(const struct transfer *transfer, int tid, int status, void *items)
 {
     enter(transfer->around);
     int failed = begin(transfer, status);
     if (failed == 0 && status == 0)
         failed = pack(items, transfer->count, transfer->type);
-    if (failed < 0) /* they cannot be sent, as a long that does not fit: that can */
+    if (failed < 0) /* packing failed, so send that error instead */
         begin(transfer, failed);
     const int sent = pvm_send(tid, transfer->tag);
     return failed < 0 ? failed : sent;
 }
 
-/* Waits for what |tid| gives; |items| may be NULL. 0 or an error, his or ours. */
+/* Receives from |tid|; |items| may be NULL. Returns 0, the sender's status or a local error. */
 static int take_message(const struct transfer *transfer, int tid, void *items)
 {
     int head[2];
@@ -164,7 +160,7 @@ static int take_message(const struct transfer *transfer, int tid, void *items)
 
 /* ---- few items ---- */
 
-/* The same message as it lies in memory, for a member with whom it is shared. */
+/* The same message in native layout, for a member that shares memory. */
 struct few {
     int head[2];
     char items[FEW_BYTES];
@@ -175,7 +171,7 @@ static bool are_few(const struct transfer *transfer)
     return transfer->bytes <= FEW_BYTES && transfer->tag >= 0;
 }
 
-/* A long that no message could hold is an error here, too. */
+/* A long that overflows XDR must fail on this path too. */
 static bool do_fit(const struct transfer *transfer, const void *items)
 {
     const long *longs = items;
@@ -218,7 +214,7 @@ static int take(const struct transfer *transfer, int tid, void *items)
     return 0;
 }
 
-/* ---- who ---- */
+/* ---- members ---- */
 
 struct meeting {
     struct pvmi_group group;
@@ -246,7 +242,7 @@ static int meet(struct meeting *meeting, const char *name, int root, int count, 
     return PvmNotInGroup;
 }
 
-/* Instance and place in the data are the same: there may be no hole. */
+/* Instances index the data, so they must have no gaps. */
 static int meet_in_order(struct meeting *meeting, const char *name, int root, int count, int type)
 {
     const int status = meet(meeting, name, root, count, type);
@@ -263,14 +259,14 @@ static int meet_in_order(struct meeting *meeting, const char *name, int root, in
 
 /* ---- the tree of a reduction ---- */
 
-/* An open group is as if on one host. */
+/* An open group counts as one host. */
 static int host_of(const struct meeting *meeting, int tid)
 {
     return meeting->group.is_frozen ? tid & (int)TID_HOST : 0;
 }
 
-/* Who speaks for each host: the root for his, which comes first, else the member with the lowest
- * tid (GRP-6). How many. */
+/* Lists one leader for each host and returns their number: first the root, then the lowest tid of
+ * each other host (GRP-6). */
 static int line_up_leaders(const struct meeting *meeting, int *line)
 {
     int count = 1;
@@ -288,7 +284,7 @@ static int line_up_leaders(const struct meeting *meeting, int *line)
     return count;
 }
 
-/* |leader|, then the others of his host by instance. How many. */
+/* Lists |leader| and then the other members of its host, by instance. Returns their number. */
 static int line_up_members(const struct meeting *meeting, int leader, int *line)
 {
     int count = 1;
@@ -305,10 +301,10 @@ struct branch {
     int parent; /* tid, 0 = this is the root */
     int *children;
     int child_count;
-    int few[3 * FEW]; /* |children| and what it takes to find them, where that is enough */
+    int few[3 * FEW]; /* storage for small groups */
 };
 
-/* Adds what |self| has to do with the others in |line|, of whom the first is the root of a tree. */
+/* Adds this task's parent and children in the tree over |line|, whose root is line[0]. */
 static void grow(struct branch *branch, const struct meeting *meeting, const int *line, int count)
 {
     const int fan = meeting->group.is_frozen ? TREE_FAN : count;
@@ -348,8 +344,7 @@ static int find_branch(struct branch *branch, const struct meeting *meeting)
 
 /* ---- operations ---- */
 
-/* All children are heard, whatever is wrong with one: nothing of them may be left for the next
- * call. */
+/* Receives from all children even after an error, so that no message is left for the next call. */
 static int combine(const struct transfer *transfer, const struct branch *branch,
                    operator_f operator, void * data, void *other)
 {
@@ -400,8 +395,8 @@ int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), void *data
     return result("pvm_reduce", status);
 }
 
-/* |whole| is the root's: a part for each member, in order; |mine| everybody's own part. The root
- * hears all, whatever is wrong with one. */
+/* Scatters or gathers between the root's |whole| and each member's |mine|. The root serves all
+ * members even after an error. */
 static int exchange(const struct transfer *transfer, const struct meeting *meeting, bool is_scatter,
                     char *whole, char *mine)
 {

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * libgpvm3: groups for programs (API-70 to API-75, API-79). Nothing is kept here: who is in a group
- * is the daemon's to say, and libpvm3 remembers it where it cannot change. Collective operations:
- * collect.c; operators: operator.c.
- */
+/* The public group calls (API-70 to API-75, API-79). They keep no state: the daemons know the
+ * members (docs/decisions/0030), and libpvm3 caches them. */
 #include "libgpvm/plain.h"
 
 #include "libgpvm/extra.h"
@@ -81,7 +78,7 @@ int pvm_getinst(char *name, int tid)
     return tid == -1 ? group.count : pvmi_group_error(PvmNotInGroup);
 }
 
-/* A multicast in the caller's context, which says what else may be wrong. */
+/* A multicast in the caller's context; pvm_mcast() checks the other arguments. */
 int pvm_bcast(char *name, int tag)
 {
     struct pvmi_group group;
@@ -102,10 +99,10 @@ int pvm_bcast(char *name, int tag)
     return status;
 }
 
-/* ---- which hosts ---- */
+/* ---- hosts ---- */
 
-/* One entry for each host that has members, by the first instance there: the member with the lowest
- * tid, and how many. Both arrays have room for all. How many hosts. */
+/* Gets the lowest tid and the member count of each host, in the order of their first instances.
+ * Returns the number of hosts. */
 static int by_host(const struct pvmi_group *group, int *coordinators, int *members)
 {
     int hosts = 0;

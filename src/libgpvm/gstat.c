@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * pvm_gstat: who is in the groups of the virtual machine, and who waits at their barriers, in the
- * words of the original's (CON-31). Names as arguments: of those alone.
- */
+/* pvm_gstat lists the members of groups and those that wait at barriers, in the format of PVM 3.4
+ * (CON-31). Arguments select groups by name. */
 #include "base/version.h"
 #include "libpvm/group.h"
 

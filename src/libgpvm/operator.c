@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What pvm_reduce() does with two values (API-78): x = x op y, item by item. */
+/* The operators of pvm_reduce() (API-78): x = x op y, item by item. */
 #include "pvm3.h"
 
 struct float_pair {
@@ -67,7 +67,7 @@ void PvmMin(int *type, void *x, void *y, int *count, int *info)
 #define MULTIPLY_PAIRS(pair)                                                                       \
     (a[i] = (pair){a[i].re * b[i].re - a[i].im * b[i].im, a[i].re * b[i].im + a[i].im * b[i].re})
 
-/* Integers wrap round, as the machine's do: through unsigned ones, for which C says so. */
+/* Integers wrap around. Unsigned arithmetic makes that defined behaviour. */
 void PvmSum(int *type, void *x, void *y, int *count, int *info)
 {
     *info = PvmOk;

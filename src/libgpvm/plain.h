@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * As libpvm/plain.h, for the calls that this library defines: what one of them calls is no event of
- * the program's.
- */
+/* As libpvm/plain.h: renames this library's calls, so that its internal calls are not traced. */
 #ifndef LIBGPVM_PLAIN_H
 #define LIBGPVM_PLAIN_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The calls of groups that can be traced, and what is told of each: see libpvm/traced.def. */
+/* The traced wrappers of the group calls. libpvm/traced.def explains the rows. */
 #include "libpvm/group.h"
 #include "libpvm/traced.h"
 
@@ -31,8 +31,8 @@ TRACED(scatter, scatter,
        (void *whole, void *data, int count, int type, int tag, char *group, int root),
        (whole, data, count, type, tag, group, root), TEXT(GN, group) INT(MC, tag), INT(CC, result))
 
-/* Those in the group |name| but the caller, in memory of the caller's. How many; 0 also without
- * memory. */
+/* Lists the other members of |name| in *tids, which the caller frees. Returns their number, or 0 on
+ * failure. */
 static int receivers(char *name, int **tids)
 {
     struct pvmi_group group;

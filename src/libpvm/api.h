@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How every public call begins and ends: the lock round it (libpvm/lock.h), and its result, which
- * is reported when the lock is free again, since reporting may end the program.
+/* The start and end of every public call. It takes the lock (libpvm/lock.h), and reports its result
+ * after releasing it, because reporting may end the program.
  *
  *     lock_enter();
- *     return api_leave("pvm_send", send_message(tid, tag));
- */
+ *     return api_leave("pvm_send", send_message(tid, tag)); */
 #ifndef LIBPVM_API_H
 #define LIBPVM_API_H
 
@@ -29,9 +27,9 @@ static inline int api_leave_parts(const char *call, int status)
     return result_of_parts(call, status);
 }
 
-/* Memory of a call's result, empty, valid until the same thread's next call of it (CONV-11). */
+/* Empties and returns the thread's arena for one kind of result (CONV-11). */
 struct arena *api_memory(enum lock_result result);
-/* |hosts| as the program gets them, in the memory of |result|; NULL without memory. */
+/* Converts |hosts| for the program, in the arena of |result|. Returns NULL without memory. */
 struct pvmhostinfo *api_hosts(enum lock_result result, const struct wire_host_list *hosts);
 
 /* The body of a call that needs no daemon, and may be the first one of the program. |expression|

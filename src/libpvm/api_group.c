@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Contexts of the virtual machine (API-59); and what libgpvm3 needs of the daemon: see group.h. */
+/* Allocates contexts (API-59), and makes the group requests for libgpvm3 (group.h). */
 #include "libpvm/api.h"
 #include "libpvm/group.h"
 #include "libpvm/barrier.h"
@@ -45,7 +45,7 @@ int pvmi_group_error(int status)
     return result_quiet(status);
 }
 
-/* 0, or why nothing can be asked about |name|. */
+/* Checks |name| and enrols. Returns 0 or an error. */
 static int begin(const char *name)
 {
     return name && *name ? task_enrol() : PvmNullGroup;
@@ -86,7 +86,7 @@ static int ask(const char *name, struct message *answer)
     return answer->tm_groupinfo.status;
 }
 
-/* Who is in a frozen group is known from then on. */
+/* Caches the members of a group that has just been frozen. Returns its size. */
 static int frozen(const struct wire_tm_groupinfo *answer)
 {
     const struct wire_group_info *info = &answer->groups.items[0];
@@ -109,7 +109,7 @@ static bool pass_in_barrier(const char *name, int *count, uint32_t *generation, 
         context_request(TID_CONTEXT_CONTROL);
     if (!HAVE_SHARE || !barrier_in_memory(name, count, generation, status))
         return false;
-    task_pump_before_wait(); /* the next call reports a lost link */
+    task_pump_before_wait(); /* the next call reports a lost connection */
     client_see_all(task_client());
     task_update_fd();
     return true;
@@ -179,7 +179,7 @@ static int describe_whole(const struct wire_group_info *info, struct arena *memo
     return group->name && group->waiting ? status : PvmNoMem;
 }
 
-/* What was kept and still is so, or NULL. */
+/* The cached members if they are still valid, else NULL. */
 static const struct wire_group_info *kept_group(const char *name)
 {
     const struct wire_group_info *info = client_cached_group(task_client(), name);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* pvm_addmhf() and pvm_delmhf() (API-57), and how handlers are called: see libpvm/handler.h. */
+/* Adds, deletes and calls message handlers (API-57). */
 #include "libpvm/api.h"
 #include "libpvm/handler.h"
 #include "libpvm/trace.h"
@@ -10,7 +10,7 @@
 
 #include <stdio.h>
 
-/* Both calls enrol, as ever, and work as well when that fails. */
+/* As in PVM 3.4, both calls enrol, and work even if that fails. */
 int pvm_addmhf(int source, int tag, int context, int (*handler)(int mid))
 {
     lock_enter();
@@ -28,8 +28,7 @@ int pvm_delmhf(int handler)
     return api_leave("pvm_delmhf", client ? client_delete_handler(client, handler) : PvmNoMem);
 }
 
-/* The handler is in the context of its message, as pvm_getcontext() tells it and pvm_send() uses
- * it. */
+/* Runs a handler in the context of its message, without the lock. */
 static void call(client_handler_f function, int mid, int context)
 {
     trace_handler(mid);
@@ -42,12 +41,12 @@ static void call(client_handler_f function, int mid, int context)
 
 int handler_safe_point(struct client *client)
 {
-    /* Who has just enrolled does not know its own name yet. */
+    /* No handler may run before enrolment has set pvmmytid. */
     if (!client || !client_has_handlers(client) || pvmmytid != task_tid())
         return 0;
     const int status = client_run_handlers(client, call);
     if (status > 0)
-        lock_news(); /* others may have looked while a handler held back what is theirs */
+        lock_news(); /* other threads may wait for messages that were staged */
     return MIN_OF(status, 0);
 }
 
@@ -55,7 +54,7 @@ int handler_poll(int status)
 {
     struct client *client = status < 0 ? NULL : task_client();
     if (client && client_has_handlers(client))
-        task_pump(); /* a connection that was lost is told by the next call */
+        task_pump(); /* the next call reports a lost connection */
     return status;
 }
 
@@ -68,8 +67,7 @@ void handler_clear(void)
 
 int pvmdisplaymhfinfo(char *where, char *words, int tid);
 
-/* Prints what handlers there are, for who looks for a mistake; |where|, |words| and |tid| are the
- * caller's, to know the list by. */
+/* Lists the handlers for debugging. |where|, |words| and |tid| only label the output. */
 int pvmdisplaymhfinfo(char *where, char *words, int tid)
 {
     lock_enter();

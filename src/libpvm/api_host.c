@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Hosts come, go and stop (API-10, API-11, API-16). */
+/* Adds and deletes hosts, and halts the virtual machine (API-10, API-11, API-16). */
 #include "base/mem.h"
 #include "libpvm/api.h"
 
@@ -9,15 +9,15 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The daemon's words on each host of the last pvm_addhosts(). Its codes do not say why ssh
+/* The daemon's error text for each host of the last pvm_addhosts(). A code cannot say why ssh
  * failed. */
 static struct {
     char **texts;
     size_t count;
 } host_errors;
 
-/* Exported, but not in pvm3.h: why host |index| of the last pvm_addhosts() did not come; "" when it
- * did or nothing is known. Valid until the next pvm_addhosts(). */
+/* Exported, but not in pvm3.h. Returns why host |index| of the last pvm_addhosts() failed, or "".
+ * The text is valid until the next pvm_addhosts(). */
 const char *pvmhosterror(int index);
 
 const char *pvmhosterror(int index)
@@ -36,7 +36,7 @@ static void host_errors_forget(void)
     host_errors.count = 0;
 }
 
-/* Without memory there are fewer words, nothing worse. */
+/* Without memory some texts are missing. */
 static void host_errors_keep(const struct wire_added_list *hosts)
 {
     host_errors.texts = mem_calloc(hosts->count, sizeof(*host_errors.texts));
@@ -160,8 +160,8 @@ int pvm_delhosts(char **names, int count, int *results)
     return api_leave_parts("pvm_delhosts", delhosts(names, count, results));
 }
 
-/* There is no answer: the daemon ends its tasks, us among them, and closes the connection. Who does
- * not die of it returns when the connection is gone. */
+/* TM_HALT has no answer: the daemon signals its tasks, this one included. A task that survives
+ * returns when the connection closes. */
 static int halt(void)
 {
     int status = task_enrol();

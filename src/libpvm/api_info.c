@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the virtual machine looks like: hosts, tasks, clocks (API-9, API-12 to API-14, API-17,
- * API-18). */
+/* Queries about hosts, tasks and clocks (API-9, API-12 to API-14, API-17, API-18). */
 #include "base/mem.h"
 #include "libpvm/api.h"
 #include "libpvm/direct.h"
@@ -154,7 +153,8 @@ int pvm_tasks(int where, int *ntask, struct pvmtaskinfo **infos)
     return api_leave("pvm_tasks", tasks(where, ntask, infos));
 }
 
-/* |expected| and |expected2| are news and no errors: neither printed nor kept (CONV-5). */
+/* |expected| and |expected2| are ordinary answers, so they are neither printed nor stored
+ * (CONV-5). */
 static int report_status(const char *call, int status, int expected, int expected2)
 {
     return status == expected || status == expected2 ? status : result(call, status);
@@ -185,7 +185,7 @@ static int64_t microseconds(const struct timeval *time)
     return (int64_t)time->tv_sec * 1000000 + time->tv_usec;
 }
 
-/* The field of microseconds is 0..999999 also before zero: -1 us is (-1, 999999). */
+/* Microseconds are 0..999999 even for negative times: -1 us is (-1, 999999). */
 static struct timeval timeval_of(int64_t us)
 {
     int64_t seconds = us / 1000000, rest = us % 1000000;
@@ -220,7 +220,7 @@ static int hostsync(int host, struct timeval *clock, struct timeval *delta)
                            answer.tm_clock.microseconds;
     if (clock)
         *clock = timeval_of(remote);
-    /* A time between question and answer is what an equal clock would say. */
+    /* A remote time between request and answer is consistent with equal clocks. */
     const int64_t asked = microseconds(&before), answered = microseconds(&after);
     const bool is_equal = asked <= remote && remote <= answered;
     if (delta)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Mailboxes (API-63 to API-68), and what is kept in them: PvmNoReset, pvmreset() (API-61,
- * API-69). */
+/* Mailboxes (API-63 to API-68), and PvmNoReset and pvmreset(), which use them (API-61, API-69). */
 #include "base/mem.h"
 #include "libpvm/api.h"
 #include "libpvm/mbox.h"
@@ -25,7 +24,7 @@ static int mbox_leave(const char *call, int status, int quiet)
     return result(call, status);
 }
 
-/* The end of a request whose answer is an index: |wait| or an error. */
+/* Waits for the index that answers |wait|. Passes on an error in |wait|. */
 static int index_of(int wait)
 {
     return wait < 0 ? wait : task_done(wait);
@@ -56,7 +55,7 @@ int pvm_putinfo(char *name, int mid, int flags)
     return mbox_leave("pvm_putinfo", put(name, mid, flags), QUIET_DENIED);
 }
 
-/* The buffer that was active is freed first, also when there will be no other. */
+/* Frees the active receive buffer first, even if no entry is found. */
 static int take(char *name, int index, int flags)
 {
     int status = task_enrol();
@@ -214,9 +213,9 @@ static int noreset_settle(int64_t deadline_ns)
     return 0;
 }
 
-/* Puts this task on the list, or takes it off. The index is kept: the original remembers another
- * number and takes away whatever stands at 0 (QRK-14). Every console begins with this, and must
- * start on a host that reaches no majority, too: there the entry is made later. */
+/* Remembers the entry's index; PVM 3.4 deletes entry 0 instead (QRK-14). The wait is bounded
+ * because every console calls this, even on a host without a majority. The entry is then made
+ * later. */
 int mbox_set_noreset(bool on)
 {
     struct client *client = task_client();
@@ -282,7 +281,7 @@ static bool is_among(int tid, const int *tids, int count)
     return false;
 }
 
-/* Ends every task but |mytid| and those that said PvmNoReset; *ended are their tids. */
+/* Kills every task but |mytid| and those with PvmNoReset, and lists them in *ended. */
 static int end_tasks(int mytid, struct arena *memory, int **ended, int *ended_count)
 {
     int *spared;

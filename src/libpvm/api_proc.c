@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tasks: who am I, start, end, be told (API-1 to API-5, API-15, API-26 to API-34), environment
- * to export. */
+/* Task identity, spawning, signals, notices and exported variables (API-1 to API-5, API-15, API-26
+ * to API-34). */
 #include "base/mem.h"
 #include "base/str.h"
 #include "libpvm/api.h"
@@ -33,7 +33,7 @@ int pvm_parent(void)
     return status < 0 ? result("pvm_parent", status) : parent;
 }
 
-/* Output of tasks that were collected is waited for (API-2). */
+/* Waits for the end of the output that pvm_catchout() collects (API-2). */
 static void drain(void)
 {
     if (output_is_expected() && pvmshowtaskid) {
@@ -47,8 +47,8 @@ static void drain(void)
     fflush(stderr);
 }
 
-/* A signal handler that interrupts a call in its middle leaves at once: no queue of the task's is
- * fit to be looked at. */
+/* A signal handler that has interrupted a call leaves at once, because the queues may be
+ * inconsistent. */
 static int leave(void)
 {
     if (task_tid() == 0)
@@ -124,7 +124,7 @@ static void export_remove(const char *name)
     const char *rest = found + strlen(name);
     struct strbuf text;
     strbuf_init(&text);
-    /* The colon before it goes with it, or the one behind it when it is the first. */
+    /* Also remove the colon before the name, or after it if it is the first. */
     if (found > list)
         strbuf_add(&text, list, (size_t)(found - list) - 1);
     else if (*rest == ':')
@@ -165,7 +165,7 @@ static int environment_add(struct arena *arena, char **list, size_t *count, cons
     return list[(*count)++] ? 0 : -1;
 }
 
-/* What a child is given beyond its daemon's environment. NULL without memory. */
+/* The variables that a child gets on top of its daemon's environment. NULL without memory. */
 static char **environment_make(struct arena *arena)
 {
     const char *names = export_list();
@@ -254,7 +254,7 @@ static int spawn(const char *file, char **argv, int flags, const char *where, in
         return answer.tm_spawned.status;
     const struct wire_i32s *results = &answer.tm_spawned.tids;
     const int started = tids_deal(results, count, tids);
-    /* They wait for it in pvm_siblings(); the tasks run whatever becomes of it. */
+    /* For pvm_siblings(). The spawn has succeeded even if this fails. */
     siblings_of(results);
     return started;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Meeting in memory: see the header. */
+/* Maps the shared-memory barriers that the daemon offers, and waits at them. */
 #include "libpvm/barrier.h"
 
 #include "base/list.h"
@@ -17,10 +17,11 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Who waits longer does not mind a call of the daemon, which then knows who waits for whom. */
+/* After this long the cost of asking the daemon no longer matters, and `why` can then show the
+ * wait. */
 #define PATIENCE_NS 1000000000
 
-enum { LOOKS_BETWEEN = 32 }; /* looks between two looks at the clock */
+enum { LOOKS_BETWEEN = 32 }; /* polls between two clock readings */
 
 struct barrier {
     struct list link; /* in barriers */
@@ -28,14 +29,14 @@ struct barrier {
     struct share_barrier shared;
     struct shm_participant participant;
     struct spin spin;
-    uint32_t seats; /* of members */
-    uint32_t size;  /* of the group: more when others are on other hosts */
+    uint32_t seats; /* members on this host */
+    uint32_t size;  /* members on all hosts */
 };
 
 #define BARRIER_OF(pos) LIST_ENTRY(pos, struct barrier, link)
 
 static struct list barriers = {&barriers, &barriers};
-static bool has_failed; /* to map one: then there is no use in more */
+static bool has_failed; /* mapping a barrier failed, so accept no more */
 
 const struct shm_participant *barrier_waiter;
 
@@ -80,15 +81,14 @@ bool barrier_is_possible(void)
     return LOCK_ALONE && pairs.index && !has_failed;
 }
 
-/* Nobody is on another host. */
 static bool is_whole(const struct barrier *barrier)
 {
     return barrier->seats == barrier->size;
 }
 
-/* ---- invitations ---- */
+/* ---- offers ---- */
 
-/* Sleeping needs the set of wait.h, which comes with the segment. */
+/* Sleeping needs the epoll set, which is created with the own segment. */
 static int enter(struct barrier *barrier, const struct wire_tm_shm_barrier *invitation,
                  const int *fds)
 {
@@ -116,11 +116,12 @@ int barrier_control(const struct message *message, struct xport *xport)
     if (invitation->fds != SHARE_BARRIER_FDS || xport_take(xport, fds, SHARE_BARRIER_FDS) < 0)
         return 1;
     const struct wire_group_info *kept = client_cached_group(routes.client, invitation->name);
-    /* of another barrier: it is not who is in this one */
+    /* The cached members belong to an earlier barrier. */
     if (kept && !client_group_is_frozen(kept))
         client_forget_group(routes.client, invitation->name);
     struct barrier *old = find(invitation->name);
-    if (old && &old->participant == barrier_waiter) { /* a handler came back to its group */
+    /* a message handler called the barrier at which we wait */
+    if (old && &old->participant == barrier_waiter) {
         fds_close(fds);
         return 1;
     }
@@ -144,7 +145,7 @@ int barrier_control(const struct message *message, struct xport *xport)
 
 /* ---- barriers ---- */
 
-/* Nobody passes any more without the daemon: unless all have just come. */
+/* Closes the barrier, so that all ask the daemon. The last member may have arrived just before. */
 static enum shm_barrier_state give_up(struct barrier *barrier)
 {
     shm_barrier_close(barrier->shared.memory);
@@ -152,8 +153,7 @@ static enum shm_barrier_state give_up(struct barrier *barrier)
     return shm_barrier_poll(&barrier->participant);
 }
 
-/* While all can run at once nobody is much later than the others, and is there before any other
- * wait has begun. */
+/* With a core for each member, all arrive within less time than a general wait takes to begin. */
 static enum shm_barrier_state look_eagerly(struct barrier *barrier)
 {
     const uint64_t ticks = spin_budget(&barrier->spin);
@@ -172,7 +172,7 @@ static enum shm_barrier_state look_eagerly(struct barrier *barrier)
     return state;
 }
 
-/* What became of the generation; *status is an error when this task left the machine meanwhile. */
+/* Returns the outcome of the generation. *status is an error if the task left meanwhile. */
 static enum shm_barrier_state wait_for_others(struct barrier *barrier, int *status)
 {
     static const struct want others = {.tid = -1, .tag = -1, .request = TM_BARRIER};
@@ -191,11 +191,11 @@ static enum shm_barrier_state wait_for_others(struct barrier *barrier, int *stat
     barrier_waiter = NULL;
     *status = is_left ? PvmSysErr : MIN_OF(waited, 0);
     if (is_left)
-        list_push_back(&barriers, &barrier->link); /* to be destroyed as others are */
+        list_push_back(&barriers, &barrier->link); /* so that destroy() can unlink it */
     return state == SHM_BARRIER_WAITS ? give_up(barrier) : state;
 }
 
-/* The others are on other hosts: the daemon asks for them. */
+/* Reports the local arrivals to the daemon, which waits for the other hosts. */
 static int say_all_here(const struct barrier *barrier)
 {
     struct message message = {.type = TM_ALL_HERE};
@@ -206,8 +206,8 @@ static int say_all_here(const struct barrier *barrier)
     return status < 0 ? status : task_flush();
 }
 
-/* True: passed, or *status is an error. Else *generation is the one for which this task waited; 0 =
- * the barrier was closed before. */
+/* Returns true if the barrier is passed or *status is an error. Else *generation is the one that
+ * this task waited for, or 0 if the barrier was already closed. */
 static bool pass(struct barrier *barrier, uint32_t *generation, int *status)
 {
     const struct shm_barrier_arrival arrival = shm_barrier_arrive(&barrier->participant);
@@ -230,14 +230,14 @@ static bool pass(struct barrier *barrier, uint32_t *generation, int *status)
 
 bool barrier_in_memory(const char *group, int *count, uint32_t *generation, int *status)
 {
-    /* A message handler may be called in the middle of a wait for another. */
+    /* A message handler may call a barrier while the program waits at another. */
     struct barrier *barrier = LOCK_ALONE && !barrier_waiter ? find(group) : NULL;
     *status = 0;
     *generation = 0;
     if (!barrier)
         return false;
     if (*count != -1 && *count != (int)barrier->size) {
-        /* Who is there already has said how many it takes. */
+        /* A member that is already waiting has fixed the count. */
         *status = shm_barrier_has_waiter(&barrier->participant) ? PvmMismatch : 0;
         return *status < 0;
     }
@@ -256,7 +256,7 @@ void barriers_leave(void)
     LIST_EACH(pos, following, &barriers) {
         struct barrier *barrier = BARRIER_OF(pos);
         if (&barrier->participant == barrier_waiter)
-            list_remove(pos); /* it is being looked at, below this call */
+            list_remove(pos); /* the interrupted wait still reads it */
         else
             destroy(barrier);
     }

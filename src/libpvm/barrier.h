@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Barriers in memory (shm/barrier.h), where the daemon made a barrier for a group. A task with
- * threads has none: one thread waits for all, and it can watch one place. Where memory is not
- * shared absent_share.c stands in. All calls with the lock held.
- */
+/* A task's side of shared-memory barriers (shm/barrier.h). Only single-threaded programs use them,
+ * because the one polling thread can watch only one barrier. Callers hold the library lock. Without
+ * HAVE_SHARE only barrier_is_over() exists. */
 #ifndef LIBPVM_BARRIER_H
 #define LIBPVM_BARRIER_H
 
@@ -13,29 +11,29 @@
 
 #pragma GCC visibility push(hidden)
 
-/* Where this task waits; NULL = nowhere. */
+/* The barrier at which this task waits, or NULL. */
 extern const struct shm_participant *barrier_waiter;
 
-/* The wait for others in memory is over. */
+/* True if that barrier is passed or closed. */
 static inline bool barrier_is_over(void)
 {
     return HAVE_SHARE && barrier_waiter && shm_barrier_poll(barrier_waiter) != SHM_BARRIER_WAITS;
 }
-/* This task is about to sleep: then barrier_is_over() is to be asked once more. */
+/* Announces a sleep. The caller must then check barrier_is_over() again. */
 void barrier_arm(void);
 
-/* A control message of the daemon: 1 = it was TM_SHM_BARRIER and is dealt with; 0 = not ours. */
+/* Handles TM_SHM_BARRIER and returns 1. Returns 0 for any other message. */
 int barrier_control(const struct message *message, struct xport *xport);
-/* Members meet in memory: as long as they do nobody comes or goes. */
+/* While this is true, the group's members have not changed. */
 bool barrier_is_open(const char *group);
-/* Whether the daemon may invite this task. */
+/* May the daemon offer this task a barrier? */
 bool barrier_is_possible(void);
-/* pvm_barrier() in memory. True: that was it, with *status. False: the daemon is to be asked, for
- * *count; *generation is the one for which this task waited here, or 0. */
+/* Tries pvm_barrier() in shared memory; blocks for up to a second. Returns true with the result in
+ * *status. If it returns false, the caller asks the daemon with *count and *generation. */
 bool barrier_in_memory(const char *group, int *count, uint32_t *generation, int *status);
-/* The connection is gone. */
+/* Unmaps all barriers. */
 void barriers_leave(void);
-/* In the child of a fork: descriptors are closed, everything else is forgotten. */
+/* As route_ops.forked. */
 void barriers_forked(void);
 
 #pragma GCC visibility pop

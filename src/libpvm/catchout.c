@@ -19,7 +19,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* pvm3.h says so only to those who included <stdio.h> before it. */
+/* pvm3.h declares this only after <stdio.h>. */
 int pvm_catchout(FILE *file);
 
 /* One task whose output comes here. */
@@ -28,7 +28,7 @@ struct source {
     bool has_begun;     /* BEGIN was written */
     bool is_spawned;    /* its spawner knows of it */
     bool has_ended;     /* the end of its output came */
-    struct strbuf line; /* what has no newline yet */
+    struct strbuf line; /* the incomplete last line */
 };
 
 static struct {
@@ -97,8 +97,7 @@ static void source_begin(struct source *source)
     source->has_begun = true;
 }
 
-/* Over when its output has ended and its spawner has said that it was its: the two come by
- * different ways, in any order. */
+/* A source ends after both its EOF and the spawn report, which arrive in any order. */
 static void source_check_end(struct source *source)
 {
     if (!source->has_ended || !source->is_spawned)
@@ -173,7 +172,7 @@ void output_message(struct client *client)
     fflush(output.file);
 }
 
-/* XDR pads each call's bytes to four: pieces of a multiple of four read on where the last ended. */
+/* XDR pads each unpack to four bytes, so chunks must be a multiple of four. */
 _Static_assert(4096 % 4 == 0, "see output_bytes()");
 
 static void catch_output(FILE *file)

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Frames between the client layer and the daemon's socket. What is about shared memory is taken out
- * on the way, and what must not overtake the daemon's own pair waits for it (docs/datapath.md,
- * "Order, ends and deaths").
- */
+/* The daemon's route: moves frames between the socket and the client layer. Notices and aborts must
+ * not overtake messages in the pair with the daemon, so that pair is drained first
+ * (docs/datapath.md, "Order, ends and deaths"). */
 #include "libpvm/conn.h"
 
 #include "libpvm/direct.h"
@@ -49,8 +47,7 @@ static void conn_forked(void)
 
 /* ---- in ---- */
 
-/* A control message is for the client layer unless it is about shared memory; the answer to
- * enrolment is for both. */
+/* Control messages about shared memory are handled here; the others go to the client layer. */
 static int input_control(struct client *client, const struct frame *frame)
 {
     struct arena arena;
@@ -105,7 +102,7 @@ static int conn_poll(bool will_sleep)
     (void)will_sleep;
     if (!is_read_due())
         return 0;
-    /* What came before a loss is looked at before the loss is: an answer, a refusal, a message. */
+    /* Input that preceded a loss is reported first. The next poll reports the loss. */
     for (int came = 0;; came = 1) {
         struct daemon_conn *conn = &task_conn;
         if (!conn->xport)
@@ -138,7 +135,7 @@ int conn_flush(void)
         if (client_out_is_empty(client)) {
             if (!HAVE_SHARE || !(routes.busy & ROUTE_SHM))
                 return 0;
-            /* Its frames are the next to go, as their descriptors want. */
+            /* The outbox is empty, so descriptors will travel with the right frame. */
             pairs_work(xport);
             if (client_out_is_empty(client))
                 return 0;

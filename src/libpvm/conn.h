@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The socket to the daemon: frames out of the client layer's outbox, frames into it. */
+/* The task's connection to its daemon, the row daemon_route of route.h. Callers hold the library
+ * lock. No call blocks. */
 #ifndef LIBPVM_CONN_H
 #define LIBPVM_CONN_H
 
@@ -11,7 +12,7 @@
 
 struct daemon_conn {
     struct xport *xport; /* NULL = no daemon */
-    struct frame held;   /* came, and there was no memory to take it in */
+    struct frame held;   /* received, but the client had no memory for it */
     bool has_held;
     unsigned polls;
 };

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How the two connections of a direct route come about (docs/protocol.md, "Direct routes").
+/* Establishes the two TCP connections of a direct route (docs/protocol.md, "Direct routes").
  *
- * Who was invited calls all addresses at once, each with a preamble; who listens takes the first
- * that proves to know the secret, and says WELCOME on it. So an address that leads to a stranger,
- * as private ones do, costs nothing. The second connection goes where the first one went.
- *
- * A caller that proves nothing has a place among a few until it is needed by another.
- */
+ * The invited task connects to all addresses at once and sends a preamble on each. The listener
+ * answers the first valid preamble with WELCOME. So a private address that leads to some other
+ * machine does no harm. The second connection uses the same address as the first. At most
+ * GUESTS_MAX connections wait unauthenticated; a new one displaces an old one. */
 #include "libpvm/direct_state.h"
 
 #include "base/check.h"
@@ -19,7 +16,7 @@
 
 enum { GUESTS_MAX = 64 };
 
-/* Somebody who called and has not said who he is. */
+/* An accepted connection whose preamble is incomplete. */
 struct guest {
     struct list link;
     struct socket socket;
@@ -27,7 +24,7 @@ struct guest {
     size_t length;
 };
 
-/* One address that is being called. */
+/* A connection attempt to one address. */
 struct trial {
     struct list link;
     struct socket socket;
@@ -35,7 +32,7 @@ struct trial {
     struct wire_address address;
     uint8_t ip[16];
     enum direct_side direction; /* CALLED: the first connection, on which WELCOME comes */
-    struct direct_in in;        /* there, once the call is through */
+    struct direct_in in;        /* initialised once connected */
 };
 
 static struct {
@@ -55,11 +52,11 @@ static void guest_drop(struct guest *guest)
     mem_free(guest);
 }
 
-/* The direction is the caller's word for who will send: CALLED = this task. */
+/* |direction| is the side that will send; DIRECT_CALLED is this task. */
 static int let_in(struct direct *route, enum direct_side direction, int fd)
 {
     if (direction == DIRECT_CALLED ? route->writing.fd >= 0 : route->reading.fd >= 0) {
-        close(fd); /* by another address he was faster */
+        close(fd); /* another address was faster */
         return 0;
     }
     if (direction == DIRECT_CALLER)
@@ -192,7 +189,7 @@ void connect_tend(void)
     connect_leave();
 }
 
-/* ---- calling ---- */
+/* ---- connecting ---- */
 
 static void trial_drop(struct trial *trial)
 {
@@ -238,7 +235,7 @@ static int trial_begin(struct direct *route, const struct wire_address *address,
     return 0;
 }
 
-/* The second connection stands. */
+/* The second connection is established. */
 static void second_through(struct trial *trial)
 {
     struct direct *route = trial->route;
@@ -247,8 +244,7 @@ static void second_through(struct trial *trial)
     direct_happens(route, stream_open_out(route, fd) < 0 ? LIFE_OUT_LOST : LIFE_MET, NULL);
 }
 
-/* The first to answer is the way to the other task: other addresses are dropped, and the second
- * connection is begun. */
+/* The first WELCOME wins: drops the other attempts and starts the second connection. */
 static void welcomed(struct trial *trial)
 {
     struct direct *route = trial->route;
@@ -263,7 +259,6 @@ static void welcomed(struct trial *trial)
         direct_happens(route, LIFE_IN_LOST, NULL);
 }
 
-/* Sends the preamble when the call is through. */
 static void send_preamble(struct trial *trial)
 {
     uint8_t preamble[PREAMBLE_BYTES];
@@ -272,7 +267,7 @@ static void send_preamble(struct trial *trial)
                              ? tcp_write(trial->socket.fd, preamble, sizeof(preamble))
                              : -1;
     if (sent == 0)
-        return; /* it is not */
+        return; /* still connecting */
     socket_want_write(&trial->socket, false);
     if (sent != sizeof(preamble) ||
         direct_in_init(&trial->in, &trial->route->secret, DIRECT_CALLED, direct_room) < 0)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The variables of the binary interface: see libpvm/data.h. Their sizes are checked by
- * tests/abi. */
+/* Defines and updates the variables of the binary interface. tests/abi checks their sizes. */
 #include "client/client.h"
 #include "libpvm/task.h"
 #include "libpvm/trace.h"
@@ -44,7 +43,7 @@ int pvmtoplvl = 1;
 int pvm_useruid = -1;
 int *pvmsibtids;
 char *pvmmytaskname;
-/* Pointers to structures of the original: nothing of ours has their shape. */
+/* These point to internal structures in PVM 3.4. Here they stay NULL. */
 void *pvmrbuf, *pvmsbuf, *pvmrxlist, *pvmmboxclasses, *waitlist, *pvmtrccodef;
 
 static void tracer_refresh(struct Pvmtracer *tracer, const struct wire_sink *output,

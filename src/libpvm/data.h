@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Variables of the original that programs and tools read by name (surface ABI-10). Names and sizes
- * are part of the binary interface; the library keeps those true that mean something here. pvmmyctx
- * and pvmautoerr are not copies: what a program writes there counts.
- */
+/* Variables of PVM 3.4 that programs and tools read by name (ABI-10). Their names and sizes are
+ * part of the binary interface. Most are read-only copies, but programs may assign to pvmmyctx and
+ * pvmautoerr. */
 #ifndef LIBPVM_DATA_H
 #define LIBPVM_DATA_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The books of direct routes, invitations, and what direct/life.h says: see libpvm/direct.h. */
+/* The table of direct routes, their invitations, and the actions of direct/life.h. */
 #include "libpvm/direct_state.h"
 
 #include "base/mem.h"
@@ -27,7 +27,7 @@ enum {
     PATIENCE_NS = 50 * 1000 * 1000 /* how long a send or an exit waits for a silent peer */
 };
 
-/* ---- books ---- */
+/* ---- the table ---- */
 
 static struct direct *route_of(int tid)
 {
@@ -50,7 +50,7 @@ static struct direct *route_create(int tid)
     return route;
 }
 
-/* Somebody further up may still look at it. */
+/* Defers the free, because a caller may still hold the pointer. */
 static void route_bury(struct direct *route)
 {
     if (map_remove(&books.by_tid, (uint32_t)route->tid))
@@ -86,7 +86,7 @@ static int pack_bytes(struct client *client, void *argument)
     return status < 0 ? status : client_pack(client, CLIENT_BYTE, bytes->data, length, 1);
 }
 
-/* By the daemons. One that cannot be sent for want of memory is as good as unread. */
+/* Sends through the daemons. A failure has the same effect as a peer that never answers. */
 static void invitation_send(int tid, const struct message *message)
 {
     struct wr wr;
@@ -104,7 +104,7 @@ static void decline(int tid, uint64_t id, bool again)
     invitation_send(tid, &message);
 }
 
-/* The fields of an invitation, as far as they are sound. */
+/* Copies the valid fields of an invitation. */
 static void read_offer(struct invitation *invitation, const struct wire_tm_invite *invite)
 {
     invitation->is_offer = true;
@@ -131,7 +131,7 @@ static void read_offer(struct invitation *invitation, const struct wire_tm_invit
     }
 }
 
-/* The client layer is in the middle of something: it is read later, by direct_flush(). */
+/* Runs inside the client layer, so it only queues the invitation for direct_flush(). */
 void direct_message(struct client *client, int source)
 {
     int length, bytes;
@@ -172,7 +172,7 @@ static struct ports read_ports(const struct wire_address_list *list)
     return (struct ports){list->items[list->count - 2].port, list->items[list->count - 1].port};
 }
 
-/* Asks the daemon once. True when it is known. */
+/* Asks the daemon once for this host's addresses. Returns true when they are known. */
 static bool is_home_known(void)
 {
     if (books.is_reach_known)
@@ -202,7 +202,7 @@ static bool is_home_known(void)
     return books.is_reach_known;
 }
 
-/* ---- what is done at each step of a life ---- */
+/* ---- actions ---- */
 
 static void unuse(struct direct *route)
 {
@@ -221,7 +221,7 @@ static void rescue(struct direct *route)
              (unsigned)route->tid);
 }
 
-/* What was there of a route is closed. */
+/* Closes the route's connections and resends its unacknowledged messages. */
 static void shut(struct direct *route, bool is_lost)
 {
     bool is_torn = false;
@@ -235,7 +235,7 @@ static void shut(struct direct *route, bool is_lost)
         client_direct_closed(routes.client, route->tid, is_lost || is_torn);
 }
 
-/* 0; -1: nobody could call this task. */
+/* Returns -1 if this task cannot accept connections. */
 static int invite(struct direct *route, bool is_back)
 {
     struct message message = {
@@ -274,7 +274,7 @@ void direct_happens(struct direct *route, enum life_event event,
                     const struct invitation *invitation)
 {
     const enum life_state before = route->state;
-    /* The other side may not have noticed; one that has left does not read it. */
+    /* The peer may not have noticed the loss, so notify it unless it has left. */
     const bool tells = event == LIFE_IN_LOST && before >= LIFE_MEETING && !route->heard_bye;
     const uint64_t id = route->secret.id;
     switch (life_happens(&route->state, event)) {
@@ -307,7 +307,7 @@ void direct_happens(struct direct *route, enum life_event event,
         break;
     case ACT_CLOSE:
         if (!route->is_used && (!invitation || invitation->again))
-            client_set_direct(routes.client, route->tid, NULL); /* another may be wanted */
+            client_set_direct(routes.client, route->tid, NULL); /* allow a new request */
         shut(route, tells);
         if (tells)
             decline(route->tid, id, true);
@@ -318,8 +318,8 @@ void direct_happens(struct direct *route, enum life_event event,
 
 /* ---- work ---- */
 
-/* An invitation that was sent before ours was read there. Both at once: that of the higher tid
- * stands. Where something came of ours already, the other is only late. */
+/* True if the peer invited us before it read our invitation, and ours wins: because our tid is
+ * higher, or because ours has already been answered. */
 static bool is_crossed(const struct direct *route, const struct invitation *invitation)
 {
     const bool has_invited = route->side == DIRECT_CALLED && route->state != LIFE_NONE;
@@ -362,14 +362,15 @@ static void take_wants(void)
     for (size_t i = 0; i < books.want_count; i++) {
         struct direct *route = route_of(books.wants[i]);
         if (pairs_may_share(books.wants[i]))
-            client_set_direct(routes.client, books.wants[i], NULL); /* asks again if it is not */
+            /* the client asks again if sharing fails */
+            client_set_direct(routes.client, books.wants[i], NULL);
         else if (route || (route = route_create(books.wants[i])))
             direct_happens(route, LIFE_WANTED, NULL);
     }
     books.want_count = 0;
 }
 
-/* Who ended before it read the invitation will not call. */
+/* A task that ended before it read the invitation will never connect. */
 static void take_ended(void)
 {
     for (size_t i = 0; i < books.ended_count; i++) {
@@ -391,8 +392,8 @@ static void take_lost(void)
     }
 }
 
-/* What a node said before it ended may still be on its way: no end of a connection tells
- * when all is here, so it is heard for as long as it takes to find nothing. */
+/* The fabric has no end of stream, and an ended task's last messages may still be in flight. So its
+ * route stays open until its BYE or for QUIET_NS. */
 static void take_quiet(void)
 {
     for (size_t i = books.by_tid.count; i > 0; i--) {
@@ -433,7 +434,8 @@ int direct_poll(void (*serve)(void))
     return books.taken ? 1 : books.status;
 }
 
-/* Without the lock, so only by what is never freed: who was heard last is whom one waits for. */
+/* Called without the lock: may read only memory that is never freed. We spin only for the peer that
+ * sent last. */
 bool direct_may_hear(int tid)
 {
     return tid <= 0 || tid == direct_heard_tid;
@@ -447,7 +449,7 @@ bool direct_hears(int tid)
 
 /* ---- memory of the program ---- */
 
-/* What has begun to land was for a call that the program has jumped out of. */
+/* A transfer still in progress belongs to a call that the program left by longjmp(). */
 void direct_post_buffer(const struct want *want)
 {
     network_drop_target();
@@ -462,7 +464,7 @@ void direct_reclaim(void)
     stream_reclaim();
 }
 
-/* With one thread, who waits takes the message before anybody else can. */
+/* Only with a single thread is the waiting call certain to get the message. */
 uint8_t *direct_target(void *route, const struct msg_desc *desc)
 {
     const struct want *want = routes.posted;
@@ -539,8 +541,8 @@ void direct_host_gone(int host)
     connect_tend();
 }
 
-/* The other side holds back the notice of this task's end until the route has ended. The end of the
- * connection may not get there, so the daemons bring the word too, after all messages. */
+/* The peer holds back this task's exit notice until the route has ended. The TCP close may get
+ * lost, so also send TM_DECLINE through the daemons, after all messages. */
 static void hand_over(struct direct *route)
 {
     rescue(route);

@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The direct routes that this task has: to tasks of other hosts two sealed TCP connections each
- * (docs/datapath.md, "Between hosts"), to tasks on other nodes of its machine that machine's own
- * network ("Between nodes").
+/* Direct routes, which bypass the daemons: two sealed TCP connections to a task of another host, or
+ * the fabric to a task on another compute node (docs/datapath.md). Both kinds use the same
+ * invitations, acknowledgements and fallback. They exist only with HAVE_SHARE.
  *
- *   direct.c   the books: by tid, the callbacks of the client layer, invitations, what life.h says
- *   connect.c     listening, calling, authenticating: until both connections stand
- *   stream.c   messages over them
- *   stall.c    connections that stand still: their messages go by the daemons
- *   sockets.c  slots and TCP
- *   fabric.c   the network of the nodes: how it is opened, messages over it
- *   progress.c    a thread for it, if that is wanted
- *   module.c   modules, loaded when they are first needed; sealing.c: the one with the cryptography
+ *   direct.c    the table of routes, invitations, the actions of direct/life.h
+ *   connect.c   TCP: listening, connecting, authenticating
+ *   stream.c    TCP: messages
+ *   stall.c     TCP: detecting stalled connections
+ *   sockets.c   TCP: system calls
+ *   fabric.c    the fabric: opening it, messages
+ *   progress.c  the optional progress thread
+ *   module.c    loading modules on demand; sealing.c loads the ciphers
  *
- * All calls with the lock held (libpvm/lock.h).
- */
+ * Callers hold the library lock (libpvm/lock.h) unless noted. */
 #ifndef LIBPVM_DIRECT_H
 #define LIBPVM_DIRECT_H
 
@@ -25,26 +23,26 @@
 
 #pragma GCC visibility push(hidden)
 
-/* Adds its callbacks to those of client_create(). */
+/* Fills in these routes' callbacks for client_create(). */
 void direct_callbacks(struct client_routes *callbacks);
-/* An invitation or its answer is the active receive buffer. */
+/* Handles the TM_INVITE or TM_DECLINE in the active receive buffer. */
 void direct_message(struct client *client, int source);
 
-/* Something came over the network of the nodes: a few looks, no call of the system. */
+/* Polls the fabric once, for a spin. */
 bool direct_has_fabric_news(void);
-/* Whether something may come from |tid| that way; -1: from anybody. */
+/* Is it worth polling TCP in a spin for |tid| (-1 = any)? Needs no lock. */
 bool direct_may_hear(int tid);
-/* A call waits for |want|: a long message may land in memory of the program, until
- * direct_reclaim(). */
+/* Between these two calls a long message for |want| may be written straight into want->memory.
+ * direct_reclaim() may wait up to 50 ms for the fabric to finish writing. */
 void direct_post_buffer(const struct want *want);
 void direct_reclaim(void);
-/* Whether something has come from |tid|, and from nobody else: one call of the system, not two. */
+/* Reads from the connection of |tid|, which saves a call of epoll. Returns true on input. */
 bool direct_hears(int tid);
 
-/* |host| is gone: what is here of its tasks is taken in, and their routes are closed. */
+/* Reads the remaining input from the tasks of a lost |host|, then closes their routes. */
 void direct_host_gone(int host);
 
-/* The descriptors that are read from, at most |max|. */
+/* Gets up to |max| incoming sockets for pvm_getfds(). Returns their number. */
 int direct_descriptors(int *fds, int max);
 
 #pragma GCC visibility pop

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The insides of libpvm/direct.h, for its files only. */
+/* The private state of direct routes (libpvm/direct.h). */
 #ifndef LIBPVM_DIRECT_STATE_H
 #define LIBPVM_DIRECT_STATE_H
 
@@ -16,11 +16,11 @@
 
 enum { ADDRESSES_MAX = 8, CIPHER_NAME_BYTES = 16, NETWORK_NAME_BYTES = 64 };
 
-/* What came from another task about a route, or lies here to be sent. */
+/* A decoded TM_INVITE or TM_DECLINE. */
 struct invitation {
     struct list link;
     int tid;
-    bool is_offer; /* else it declines */
+    bool is_offer; /* TM_INVITE */
     bool is_back;
     bool again;
     uint64_t id, seen;
@@ -38,38 +38,39 @@ struct invitation {
 
 struct direct;
 
-/* What a route is made of: two connections (stream.c), or the network of a multiprocessor
- * (fabric.c). */
+/* The operations on one peer in which TCP (stream.c) and the fabric (fabric.c) differ. All run with
+ * the lock held and none sleeps. From rescue() to close() they accept a route in any state. */
 struct carrier {
     const struct route_ops *row;
-    /* Says in |invite| how this task is reached. 0; -1: it cannot be. */
+    /* Writes this task's address into |invite|. Returns 0, or -1 if it has none. */
     int (*invite)(struct direct *route, struct wire_tm_invite *invite);
     bool (*can_answer)(const struct invitation *invitation);
     void (*call)(struct direct *route, const struct invitation *invitation);
-    /* It stands: the other side is told that this one listens. */
+    /* Sends READY on a route that is connected. */
     void (*greet)(struct direct *route);
-    /* What was not taken, or with |all| false not sent, goes by the daemon. 0 or an error. */
+    /* Resends through the daemon: |all| unacknowledged messages, else the unsent ones. Returns 0 or
+     * PvmNoMem. */
     int (*rescue)(struct direct *route, bool all);
-    /* Takes in all that is there. */
+    /* Passes all pending input to the client. */
     void (*read)(struct direct *route);
-    /* Something may have come until now; *is_torn: it was cut off. */
+    /* True if the route can have input. *is_torn: a message is incomplete. */
     bool (*is_heard)(const struct direct *route, bool *is_torn);
     void (*close_out)(struct direct *route);
     void (*close)(struct direct *route);
     bool (*has_untold)(const struct direct *route);
     void (*tell)(struct direct *route);
-    /* Asks what was taken. True: an answer is due. */
+    /* Sends BYE once. Returns true while messages are unacknowledged. */
     bool (*farewell)(struct direct *route);
 };
 extern const struct carrier by_stream, by_network;
 
-/* How far the connection that is written to has come: stall.c. */
+/* The progress of the outgoing connection: stall.c. */
 struct write_progress {
     bool is_open;
     bool is_stalled;
     uint64_t written_bytes;
     uint64_t acked_bytes; /* by the other host, at the last check */
-    int64_t since_ns;     /* an acknowledgement is awaited since then; 0 = none is */
+    int64_t since_ns;     /* start of the wait for a TCP acknowledgement, or 0 */
 };
 
 /* The state of deferred TCP acknowledgements on the incoming connection: stream.c. */
@@ -82,36 +83,36 @@ struct peek {
 
 struct direct {
     struct client_route base;
-    struct list link; /* among the dead */
+    struct list link; /* in books.dead */
     int tid;
     const struct carrier *carrier;
     enum life_state state;
     struct direct_secret secret;
-    uint64_t seen;            /* id of its last invitation */
+    uint64_t seen;            /* id of the peer's last invitation */
     enum direct_side side;    /* of this task */
-    bool is_back;             /* the invitation came because ours led nowhere */
-    struct list trials;       /* connect.c: calls under way */
+    bool is_back;             /* the peer invited us because it could not connect */
+    struct list trials;       /* connect.c: connection attempts */
     struct fabric_peer *peer; /* fabric.c */
-    int64_t quiet_at_ns;      /* has ended, and is heard until then; 0 = lives */
+    int64_t quiet_at_ns;      /* when to close the route of an ended peer, or 0 */
 
     struct socket reading, writing;
     struct direct_in in;
     struct direct_out out;
     struct peek peek;
     struct write_progress progress;
-    bool is_used;     /* the client layer sends by it */
+    bool is_used;     /* set as the client's route */
     bool is_unsent;   /* counted in routes.unsent */
-    bool is_out_lost; /* found where nothing could be done about it */
+    bool is_out_lost; /* the next flush raises LIFE_OUT_LOST */
     bool said_bye, heard_bye;
-    bool was_read;       /* by a glance, and not taken in yet */
-    size_t untold_bytes; /* of messages taken since the other side was last told */
+    bool was_read;       /* stream_try_read() has buffered bytes */
+    size_t untold_bytes; /* received since the last acknowledgement */
 };
 
 extern struct direct_books {
     struct map by_tid;
-    struct list dead;    /* struct direct: freed when nobody looks at them any more */
-    struct list invitations; /* came and not read */
-    int *wants;          /* tids the client layer would like to have a route to */
+    struct list dead;    /* struct direct, freed after the current poll or flush */
+    struct list invitations; /* received, to be handled by the next flush */
+    int *wants;          /* tids for which the client has requested a route */
     size_t want_count, want_capacity;
     int *ended; /* tids that have ended */
     size_t ended_count, ended_capacity;
@@ -126,15 +127,15 @@ extern struct direct_books {
     unsigned stall_users;
     int64_t stall_check_ns; /* when it expires; 0 = it does not run */
 
-    struct direct *landing; /* a message lands, or has, in memory of the program: stream.c */
+    struct direct *landing; /* the TCP route that writes into the program's buffer, or NULL */
 
-    int taken;  /* messages, in this pump */
-    int status; /* of the first that failed */
+    int taken;  /* messages received in this poll */
+    int status; /* error of this poll, or 0 */
     uint64_t sent_bytes;
     bool program_has_fds; /* from pvm_getfds() or a PvmRouteAdd notice */
 } books;
 
-/* A message of this task was the last that came by a direct route. Also read without the lock. */
+/* The last sender on a TCP route. Also read without the lock. */
 extern _Atomic int direct_heard_tid;
 
 /* ---- direct.c ---- */
@@ -149,22 +150,22 @@ void direct_forked(void);
 /* Runs |serve|, which counts in books.taken and books.status. Returns as route_ops.poll. */
 int direct_poll(void (*serve)(void));
 
-/* |invitation| is the invitation where there is one. */
+/* Runs the state machine and its action. |invitation| is NULL unless one caused the event. */
 void direct_happens(struct direct *route, enum life_event event,
                     const struct invitation *invitation);
-/* The route whose invitation |id| waits for a call, or NULL. */
+/* The route whose invitation |id| is still unanswered, or NULL. */
 struct direct *direct_inviting(uint64_t id);
 int direct_send_again(void *context, const struct msg_desc *desc);
 void direct_count_unsent(struct direct *route, bool is_unsent);
 
-/* Where the program waits for just this message of |route|, or NULL. */
+/* The program's buffer if it waits for exactly this message, else NULL. */
 uint8_t *direct_target(void *route, const struct msg_desc *desc);
 
 /* ---- connect.c ---- */
 
-/* Nobody listens when no route is INVITING. */
+/* Closes the listener if no route is INVITING. */
 void connect_tend(void);
-/* Calls all addresses at once. */
+/* Connects to all addresses at once. */
 void connect_call(struct direct *route, const struct invitation *invitation);
 int connect_invite(struct direct *route, struct wire_tm_invite *invite);
 bool connect_can_answer(const struct invitation *invitation);
@@ -177,27 +178,27 @@ void connect_forked(void);
 
 struct buf *direct_room(size_t wanted);
 
-/* The connection that stands becomes one of the two of |route|. 0 or -1 without memory. */
+/* These take over |fd| as one of the route's connections. They return 0 or -1. */
 int stream_open_in(struct direct *route, int fd);
-/* The same when something was read from it already: |in| is moved. */
+/* Also takes over |in|, which holds bytes already read. */
 int stream_adopt_in(struct direct *route, int fd, struct direct_in *in);
 int stream_open_out(struct direct *route, int fd);
-/* Reads once what has come from there. True: there is something to be taken in. */
+/* Reads the socket once. Returns true if the next poll has work. */
 bool stream_try_read(struct direct *route);
 /* Removes bytes that were only peeked at from the socket, so that it is no longer readable. */
 void stream_drop_peeked(struct direct *route);
-/* Sends what goes without waiting. */
+/* Writes as much as the socket takes. */
 void stream_push(struct direct *route);
-/* As direct_post_buffer() and direct_reclaim(). */
+/* The TCP parts of direct_post_buffer() and direct_reclaim(). */
 void stream_drop_target(void);
 void stream_reclaim(void);
 
 /* ---- stall.c ---- */
 
-/* With the connection that |route| writes to. 0, or -1: there is no timer. */
+/* Starts monitoring the outgoing connection. Returns -1 if no timer can be created. */
 int stall_open(struct direct *route);
 void stall_close(struct direct *route);
-/* A message was written. If the connection stalls, all that was not taken goes by the daemon. */
+/* Call after each write. If the connection stalls, its messages are resent through the daemon. */
 void stall_watch(struct direct *route);
 /* The connection has stalled and has not caught up yet. */
 bool stall_lasts(struct direct *route);
@@ -214,21 +215,19 @@ void network_reclaim(void);
 
 /* ---- progress.c ---- */
 
-/* A thread of its own moves messages, if that is wanted; |network| is what it sleeps on. */
+/* Starts the progress thread if PVM_FABRIC_THREAD=1. It sleeps on |network|, unless that is -1. */
 void progress_start(int network);
 void progress_end(void);
 void progress_forked(void);
 
 /* ---- module.c ---- */
 
-/* |symbol| of the library |name|, which lies beside this one or where the system looks; NULL: it is
- * not there. */
+/* Loads the module |name| and returns its |symbol|, or NULL. */
 void *module_symbol(const char *name, const char *symbol);
 
 /* ---- sealing.c ---- */
 
-/* The primitives with the cipher of that name, NULL = the one that is fast here. NULL: there are
- * none. */
+/* The primitives for |cipher_name|; NULL names the fastest here. Returns NULL if unavailable. */
 const struct seal_crypto *sealing(const char *cipher_name);
 
 #pragma GCC visibility pop

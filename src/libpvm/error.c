@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Errors as programs see them: see the header; pvm_perror(), pvm_strerror(), the table of texts. */
+/* Stores and prints errors; pvm_perror(), pvm_strerror() and the table of texts. */
 #include "libpvm/error.h"
 
 #include "base/str.h"
@@ -31,7 +31,7 @@ char *pvm_errlist[ERROR_TEXTS] = {[1] = "Error 1",
 #undef ERROR_ROW
 };
 
-/* "[t40001]", or the process as long as there is no tid; -1 until enrolment was tried. */
+/* "[t40001]", or "[pid123]" without a tid. The pid is -1 before the first enrolment. */
 static const char *label(char text[LABEL_BYTES])
 {
     lock_enter();
@@ -91,7 +91,7 @@ static void keep(int code)
         *last_error() = code;
 }
 
-/* Without the label in brackets, by which scripts know the lines of PVM 3. */
+/* Omits the label in brackets, by which scripts recognise the error lines of PVM 3. */
 static void print_reasons(void)
 {
     for (const char *line = pvm_reason(), *end; (end = strchr(line, '\n')); line = end + 1)
@@ -135,7 +135,7 @@ int lpvmerr(const char *call, int code)
     str_format(subject, sizeof(subject), "%s()", call ? call : "(null)");
     print_error(subject, code);
     if (mode == 2) {
-        pvmautoerr = 1; /* leaving must not come back here */
+        pvmautoerr = 1; /* an error in pvm_exit() must not recurse */
         pvm_exit();
         exit(code);
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Descriptors by way of the node agent: see the header. */
+/* The task's side of the descriptor broker's protocol. */
 #include "libpvm/fd_broker.h"
 
 #include "base/str.h"
@@ -15,12 +15,12 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-enum { TID_BYTES = 4, PATIENCE_S = 1 /* with a node agent that is stopped */ };
+enum { TID_BYTES = 4, PATIENCE_S = 1 /* in case the node agent is stopped */ };
 
 static char own_path[4096], peer_path[4096];
-static int visit = -1; /* lasts as long as what was left */
+static int visit = -1; /* the broker keeps our descriptors while this connection is open */
 
-/* Beside the socket that is this task's way to its daemon, or nowhere. */
+/* The broker's socket lies beside PVMSOCK. */
 const char *broker_path(void)
 {
     const char *socket_path = getenv("PVMSOCK");
@@ -36,7 +36,7 @@ bool broker_is_used(void)
     return *broker_path() && access(own_path, W_OK) == 0;
 }
 
-/* A visit that begins with |tid| and |count| descriptors; -1. */
+/* Connects and sends |tid| with |count| descriptors. Returns the socket or -1. */
 static int go(const char *path, uint32_t tid, const int *fds, size_t count)
 {
     uint8_t bytes[TID_BYTES];

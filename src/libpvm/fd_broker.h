@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Descriptors of tasks on a compute node that is far from its daemon: they cannot go through that,
- * so each task leaves its own with the node agent it has there (pvmd/fd_broker.h), where others of
- * the node get them. The daemon tells who shares with whom, as ever, and where (TM_BROKER).
- */
+/* Exchanges shared-memory descriptors between tasks on a remote compute node, where they cannot
+ * pass through the daemon. Each task deposits its descriptors with its node agent
+ * (pvmd/fd_broker.h). The daemon still introduces peers, and sends the path of the peer's broker
+ * first (TM_BROKER). Callers hold the library lock. */
 #ifndef LIBPVM_FD_BROKER_H
 #define LIBPVM_FD_BROKER_H
 
@@ -14,17 +13,17 @@
 
 #pragma GCC visibility push(hidden)
 
-/* This task has such a node agent. */
+/* True if this task has a broker. */
 bool broker_is_used(void);
-/* Where others find what broker_put() left; valid for good. */
+/* The path of that broker, in static memory. */
 const char *broker_path(void);
-/* Until broker_clear(), or the end of this process. 0 or -1. */
+/* Deposits copies of |fds| until broker_clear() or the end of the process. Returns 0 or -1. */
 int broker_put(uint32_t tid, const int fds[SHARE_FDS]);
 void broker_clear(void);
-/* The daemon said where those of the next peer are. */
+/* Sets the path for the next broker_get(). */
 void broker_heard(const char *path);
-/* Those of |tid| from there, the caller's from now on: 0, or -1: they are not to be had, or not
- * within a second. */
+/* Fetches the descriptors of |tid|, which the caller then owns. Blocks for up to a second. Returns
+ * 0 or -1. */
 int broker_get(uint32_t tid, int fds[SHARE_FDS]);
 
 #pragma GCC visibility pop

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Paths of the daemon's socket: see the header. */
+/* Computes the paths of the daemon's socket. */
 #include "libpvm/find.h"
 
 #include "base/str.h"
@@ -17,7 +17,7 @@ const char *find_tmp(void)
     return tmp && *tmp ? tmp : "/tmp";
 }
 
-/* A directory that is ours and nobody else's: what stands in it can be trusted. */
+/* Only a directory that this user alone can access is trusted. */
 static int check_directory(const char *path, struct find *find)
 {
     struct stat status;

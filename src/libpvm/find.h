@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How a process finds the daemon of its user: PVMSOCK, or the names of architecture.md, "Names on
- * the machine". Only paths; connecting is task.c's.
- */
+/* Finds the socket of the user's daemon, from PVMSOCK or in the directory under PVM_TMP. It does
+ * not connect. */
 #ifndef LIBPVM_FIND_H
 #define LIBPVM_FIND_H
 
@@ -20,7 +18,7 @@ struct find {
 
 /* Fills |find| from the environment. Directories of others, or open to others, are refused. */
 void find_daemon(struct find *find);
-/* `${PVM_TMP:-/tmp}`; the caller's memory. */
+/* `${PVM_TMP:-/tmp}`. The caller must not free it. */
 const char *find_tmp(void);
 
 #endif

@@ -1,22 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Where message handlers of the program run (API-57, API-58). In which order: client/handlers.h.
+/* Runs the program's message handlers (API-57, API-58); client/handlers.h defines their order.
  *
- * A safe point is where nothing of the library is half done: a handler may call anything, wait, and
- * leave the virtual machine. It runs without the lock.
- */
+ * Handlers run only at safe points, where the library's state is consistent, and without the lock.
+ * So a handler may call anything, even wait or pvm_exit(). Callers hold the lock. */
 #ifndef LIBPVM_HANDLER_H
 #define LIBPVM_HANDLER_H
 
 #include "client/client.h"
 
-/* A safe point: whoever has taken in messages comes here before it looks for one. The handlers for
- * what was delivered run. 0 or an error. */
+/* Runs the handlers of all delivered messages. Call it after polling and before matching. Returns 0
+ * or PvmNoMem. */
 int handler_safe_point(struct client *client);
-/* The end of a call that may not have looked at what came, as a send: with handlers there, it does.
- * Returns |status|. */
+/* Ends a call that does not poll, such as a send: polls if there are handlers. Returns |status|. */
 int handler_poll(int status);
-/* pvm_exit(): all go. */
+/* Deletes all handlers. */
 void handler_clear(void);
 
 #endif

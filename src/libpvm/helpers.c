@@ -49,7 +49,7 @@ void pvmsleep(int seconds)
         continue;
 }
 
-/* The text is copied: unlike putenv() the caller may do with it as it likes afterwards. */
+/* Unlike putenv(), copies the text. */
 int pvmputenv(char *assignment)
 {
     const char *equals = strchr(assignment, '=');
@@ -110,7 +110,7 @@ static const struct {
                            "SM_STHOSTACK", "SM_STTASK"}},
 };
 
-/* The name of a reserved tag, or its number in text of the calling thread's own. */
+/* The name of a reserved tag, else its number in a thread-local buffer. */
 char *pvmnametag(int tag, int *found)
 {
     static _Thread_local char number[16];
@@ -144,7 +144,7 @@ int pvmendtask(void)
     return 0;
 }
 
-/* A name in the directory for such files that no file has yet. */
+/* Returns an unused file name in PVM_TMP. */
 char *pvmtmpnam(char *name)
 {
     static _Thread_local char own[128];
@@ -158,8 +158,8 @@ char *pvmtmpnam(char *name)
     return to;
 }
 
-/* `idump` of the original's console: what the program has of its heap. Its libraries may list block
- * by block, as |how| says, where they were built so; Debian's were not. */
+/* For `idump` of the console of PVM 3.4: prints the heap size. Like Debian's build, ignores
+ * |how|. */
 void i_dump(int how)
 {
     size_t used = 0;
@@ -170,7 +170,7 @@ void i_dump(int how)
     note("i_dump() %zu bytes total", used);
 }
 
-/* Nobody traces: an event begins with "no", and nothing follows. */
+/* Callers of PVM 3.4's internal trace interface get "not traced". */
 int tev_begin(int kind, int entry_exit)
 {
     (void)kind;

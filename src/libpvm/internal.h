@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Messages of the library's own, in the context TC: output of tasks that pvm_catchout() collects,
- * and the list of siblings that a spawner sends to those it started.
- */
+/* The library's own messages, in TID_CONTEXT_CONTROL: output for pvm_catchout() (catchout.c), and
+ * the list of siblings that a parent sends to its children (siblings.c). Callers hold the library
+ * lock. */
 #ifndef LIBPVM_INTERNAL_H
 #define LIBPVM_INTERNAL_H
 
@@ -10,22 +9,22 @@
 
 #include <stdbool.h>
 
-/* Hooks itself into a new client. */
+/* Installs the hook for these messages in a new client. */
 void internal_start(struct client *client);
-/* The task has left: siblings and what output was expected are of the past. */
+/* Forgets siblings and expected output when the task leaves. */
 void internal_reset(void);
-/* Output of some task is collected here and has not come to its end. */
+/* True until all collected output has ended. */
 bool output_is_expected(void);
-/* A message about a task's output is the active receive buffer. */
+/* Handles the output message in the active receive buffer. */
 void output_message(struct client *client);
 void output_reset(void);
-/* |host| is gone: the output of its tasks has ended where it is. */
+/* Ends the output of the tasks of a lost |host|. */
 void output_host_lost(int host);
-/* Sends each of |tids| a message of the library's own, whose body |pack| packs; the program's
- * buffers, context and options are as before. Queued: 0 or an error. */
+/* Queues a message, packed by |pack|, for each of |tids|. The program's buffers, context and
+ * options do not change. Returns 0 or an error. */
 typedef int (*internal_pack_f)(struct client *client, void *argument);
 int internal_send(const int *tids, int count, int tag, internal_pack_f pack, void *argument);
-/* Tells each of |tids| who was started with it. 0 or an error. */
+/* Sends the list |tids| to each task in it. Returns 0 or an error. */
 int siblings_tell(const int *tids, int count);
 
 #endif

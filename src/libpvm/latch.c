@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The latch: see the header. As in U. Drepper, "Futexes are tricky" (mutex 3), with the owner's
- * number in place of the 1; futex(2). Where there is no futex who waits looks again after a
- * moment.
- */
+/* Mutex 3 of U. Drepper, "Futexes are tricky", with the owner's id in place of the 1. Without
+ * futexes a waiter sleeps briefly and retries. */
 #include "libpvm/latch.h"
 
 #include <errno.h>
@@ -70,7 +67,7 @@ static bool try_take(struct latch *latch, uint32_t word)
                                                    memory_order_acquire, memory_order_relaxed);
 }
 
-/* Who slept takes it as waited for: others may still sleep. */
+/* A thread that has slept sets LATCH_WAITED, because others may still sleep. */
 static void take_late(struct latch *latch, uint32_t owner)
 {
     while (!try_take(latch, owner | LATCH_WAITED)) {

@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A lock whose owner is known from the instant it is taken: a signal handler that interrupts the
- * taking can tell whether its thread has it. pthread mutexes write down the owner a few
- * instructions later, and a handler in between would wait for its own thread for ever.
- *
- * Not recursive; the lock round the library (libpvm/lock.h) counts on top of it.
- */
+/* A mutex that records its owner atomically with locking, so a signal handler can always tell
+ * whether its thread holds it. A pthread mutex records the owner a few instructions later, and a
+ * handler in between would deadlock. The latch is not recursive; libpvm/lock.h adds that. */
 #ifndef LIBPVM_LATCH_H
 #define LIBPVM_LATCH_H
 
@@ -21,15 +17,15 @@ struct latch {
     _Atomic uint32_t word; /* 0 = free; else the owner, and the highest bit when waited for */
 };
 
-/* Free, whatever it was: also in the child of a fork. */
+/* Resets the latch to free, also in the child of fork(). */
 void latch_init(struct latch *latch);
-/* |owner| is 1 to LATCH_OWNER_MAX, another one for each thread. */
+/* Blocks until it holds the latch. |owner| identifies the thread: 1 to LATCH_OWNER_MAX. */
 void latch_take(struct latch *latch, uint32_t owner);
-/* Nothing when it is not |owner|'s: a signal handler of the same thread may have given it. */
+/* Does nothing unless |owner| holds the latch, which a signal handler may have released. */
 void latch_give(struct latch *latch, uint32_t owner);
-/* Somebody may sleep until it is given; asked by its owner. Where there is no futex: always. */
+/* For the owner: may another thread be waiting? Always true without futexes. */
 bool latch_is_wanted(const struct latch *latch);
-/* Asked by |owner| itself: nobody else writes its name. */
+/* Reliable only in the thread |owner| itself. */
 bool latch_is_of(struct latch *latch, uint32_t owner);
 
 #pragma GCC visibility pop

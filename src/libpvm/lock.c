@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The lock round the library and the waiting of its threads: see the header. Who does not poll
- * sleeps on a semaphore of its own; a descriptor gets pollers out of their polls, which exists
- * only while there are threads.
+/* The library lock, and the hand-over of polling between threads.
  *
- * All of it may be interrupted by a signal handler that calls the library. So there is no
- * condition variable (one that was interrupted inside holds up all others), and nothing is kept
- * for a thread that a second wait of the same thread could not put on top.
- */
+ * A thread that does not poll sleeps on its own semaphore. A "kick" descriptor, created only in
+ * programs with threads, interrupts the pollers. A signal handler may call the library at any
+ * point. So there is no condition variable, which would block all threads if interrupted, and the
+ * state of a wait allows a nested wait of the same thread. */
 #include "libpvm/lock.h"
 
 #include "base/list.h"
@@ -51,12 +48,12 @@ static struct {
     struct lock_thread *poller; /* polls for all */
     unsigned polling;           /* polls under way, the poller's among them */
     struct list sleepers;
-    unsigned closers; /* wait for polls to end: nobody begins one */
+    unsigned closers; /* threads in lock_wait_out(); no new poll may begin */
     uint64_t news;
     int kick[2]; /* read end, write end: the same one where there is eventfd; -1 = not there */
     bool is_kicked;
     bool is_fork_held; /* by lock_fork_prepare() */
-    pthread_key_t leaving; /* its destructor tells of the end of a thread */
+    pthread_key_t leaving; /* its destructor runs when a thread ends */
     bool has_leaving;
 } lock = {.sleepers = {&lock.sleepers, &lock.sleepers}, .kick = {-1, -1}};
 
@@ -75,7 +72,7 @@ static struct lock_thread *thread_meet(void)
     while (other_thread.id <= MAIN_ID);
     for (size_t i = 0; i < LOCK_RESULTS; i++)
         arena_init(&other_thread.results[i]);
-    if (lock.has_leaving) /* if not: what is active when it ends stays until the task's end */
+    if (lock.has_leaving) /* else the thread's active buffers stay until the task ends */
         pthread_setspecific(lock.leaving, &other_thread);
     return this_thread;
 }
@@ -87,7 +84,7 @@ struct lock_thread *lock_thread(void)
     return this_thread ? this_thread : thread_meet();
 }
 
-/* The client is told whose call this is. A thread begins in the context that the main one is in. */
+/* Selects the calling thread in the client. A new thread starts in the main thread's context. */
 static void client_tell(struct lock_thread *me)
 {
     if (!lock.client)
@@ -111,8 +108,8 @@ static bool is_owner(const struct lock_thread *me)
     return latch_is_of(&lock.latch, me->id);
 }
 
-/* A signal handler that comes when the latch is taken and the depth not yet written finds it in
- * |taking|, and leaves both as they would have been; lock_enter_shared(). */
+/* A signal handler may arrive after the latch is taken and before the depth is stored.
+ * lock_enter_shared() then finds the depth in |taking|. */
 static void acquire(struct lock_thread *me, unsigned depth)
 {
     const unsigned outer = me->taking;
@@ -126,8 +123,8 @@ static void acquire(struct lock_thread *me, unsigned depth)
     client_tell(me);
 }
 
-/* The depth goes first: a handler that comes then gives the latch itself. Returns how deep the
- * holder was. */
+/* Returns the depth. Clears it first, so that a signal handler in between releases the latch
+ * itself. */
 static unsigned release(struct lock_thread *me)
 {
     const unsigned depth = lock_inside.depth;
@@ -146,7 +143,7 @@ void lock_enter_shared(void)
         lock_inside.depth++;
         return;
     }
-    /* A thread that is cancelled inside would take the lock or the others' poll with it. */
+    /* A thread cancelled inside the library would never release the lock or hand over the poll. */
     if (me->entries++ == 0)
         pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &me->cancel_state);
     acquire(me, 1);
@@ -156,13 +153,13 @@ void lock_leave_shared(void)
 {
     struct lock_thread *me = lock_thread();
     if (!is_owner(me))
-        return; /* it entered alone */
+        return; /* it entered while the process had one thread */
     release(me);
     if (me->entries > 0 && --me->entries == 0)
         pthread_setcancelstate(me->cancel_state, NULL);
 }
 
-/* Gives up whatever the caller has, held or alone. Returns how deep it was. */
+/* Leaves the library at any depth, with or without the latch. Returns the depth. */
 static unsigned let_go(void)
 {
     struct lock_thread *me = lock_thread();
@@ -192,7 +189,7 @@ static void wake_all(void)
     }
 }
 
-/* Who runs the program's code may take long over it: others poll meanwhile. */
+/* The program's code may run for long, so another thread takes over polling. */
 unsigned lock_drop(void)
 {
     if (lock.poller == lock_thread()) {
@@ -214,9 +211,8 @@ void lock_hold(void)
         acquire(me, lock_inside.depth);
 }
 
-/* The end of a thread: what is active is freed as its next pvm_recv() and pvm_initsend() would
- * have. Should another destructor call the library, the thread is seen anew, and this comes again.
- */
+/* Frees the active buffers of a thread that ends. If another destructor calls the library later,
+ * the thread registers again and this runs again. */
 static void thread_leave(void *argument)
 {
     struct lock_thread *thread = argument;
@@ -267,7 +263,7 @@ static void kick_open(void)
 }
 #endif
 
-/* Gets all pollers out. It stays readable until the last of them is. */
+/* Interrupts all pollers. The descriptor stays readable until the last one has returned. */
 static void kick(void)
 {
     const uint64_t one = 1;
@@ -303,8 +299,7 @@ static bool sleep_until(sem_t *wake, int64_t deadline_ns)
     return sem_clockwait(wake, CLOCK_MONOTONIC, &until) == 0 || errno == EINTR;
 }
 #else
-/* POSIX semaphores know the time of day only, which may be set: no sleep is longer than a second.
- */
+/* sem_timedwait() uses the wall clock, which can jump, so sleep at most a second at a time. */
 static bool sleep_until(sem_t *wake, int64_t deadline_ns)
 {
     if (deadline_ns == INT64_MAX)
@@ -321,7 +316,7 @@ static bool sleep_until(sem_t *wake, int64_t deadline_ns)
 }
 #endif
 
-/* Without the lock, until the next change, or for no reason. False when |deadline_ns| has come. */
+/* Sleeps without the lock until woken, perhaps spuriously. Returns false at |deadline_ns|. */
 static bool doze(struct lock_thread *me, int64_t deadline_ns)
 {
     struct sleeper sleeper = {0};
@@ -424,9 +419,9 @@ bool lock_wait_out(void)
     return lock.polling <= me->polls;
 }
 
-/* ---- fork, the beginning ---- */
+/* ---- fork and initialisation ---- */
 
-/* A thread may fork inside: in a matcher, or the library itself. */
+/* The forking thread may already hold the lock: in a matcher, or in pvm_start_pvmd(). */
 static void lock_fork_prepare(void)
 {
     struct lock_thread *me = lock_thread();
@@ -460,7 +455,7 @@ void lock_forked(void)
     lock.polling = lock.closers = 0;
     list_init(&lock.sleepers);
     lock.is_fork_held = false;
-    if (depth > 0) /* the call that forked comes to its end in the child too */
+    if (depth > 0) /* the call that forked also returns in the child */
         acquire(&main_thread, depth);
 }
 

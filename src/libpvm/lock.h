@@ -1,38 +1,31 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Threads in one task (decision D14): one lock round the library, one waiter at a time.
+/* Threads in a task (docs/decisions/0019): one lock for the whole library, and one thread that
+ * polls for all.
  *
- * Every public call that touches the task begins with lock_enter() and ends with lock_leave().
- * While the C library says that the process has one thread (glibc does), no lock is taken: both
- * count, that is all. They nest: a call may call another, a matcher calls the library, a signal
- * handler may interrupt a call.
+ * Every public call begins with lock_enter() and ends with lock_leave(). They nest, because calls,
+ * matchers and signal handlers call the library. While glibc reports a single thread, they only
+ * count the depth.
  *
- * A call that must wait asks lock_wait_begin(): who gets true polls for all, without the lock, and
- * says lock_wait_end(), deals with what came, and says lock_wait_done(); who gets false has slept
- * until something came, until the poller left, or until its deadline, and looks again too. So a
- * message goes to exactly one matching receive, and when the poller leaves another takes over.
- * Whatever is taken in, by whomever, is told by lock_news(): the poller too may wait for it.
+ * Of the threads that wait, one becomes the poller. The others sleep until input arrives, the
+ * poller leaves or their deadline passes. Each then checks its own condition, so a message goes to
+ * exactly one matching receive.
  *
  *     struct lock_wait wait;
  *     if (lock_wait_begin(&wait, deadline_ns, false)) {
- *         poll(what the task waits for and, when it is not -1, wait.kick, until wait.deadline_ns);
+ *         poll(the routes and wait.kick, until wait.deadline_ns);
  *         lock_wait_end(&wait);
- *         push, pump: lock_news() when something was taken in;
+ *         read the input, and call lock_news() if there was any;
  *         lock_wait_done(&wait);
  *     }
- *     whoever comes here looks again: for his message, and whether the task still is the one it was
- *     (pvm_exit by another thread, and perhaps a new enrolment)
+ *     check for the message, and whether another thread has called pvm_exit();
  *
- * Who closes what others may poll takes it out of the task first, then calls lock_wait_out(), then
- * closes.
+ * To close a descriptor that others may poll: detach it, call lock_wait_out(), then close it.
  *
- * Threads may appear at any time but one: while the only thread is inside a call. Only functions
- * of the program that the library calls could do that, so the library calls lock_drop() and
- * lock_take() round message handlers and lock_hold() before matchers.
+ * A second thread must not appear while the only thread is inside a call. Only the program's
+ * callbacks could start one, so handlers run between lock_drop() and lock_take(), and matchers
+ * after lock_hold().
  *
- * The main thread is the one that loaded the library, and after fork() the one that is left. What
- * belongs to another thread is struct lock_thread.
- */
+ * The main thread is the one that loaded the library, or after fork() the only one. */
 #ifndef LIBPVM_LOCK_H
 #define LIBPVM_LOCK_H
 
@@ -47,16 +40,16 @@
 #define LOCK_ALONE (__libc_single_threaded)
 #endif
 #endif
-#ifndef LOCK_ALONE /* nobody tells: the lock is always taken */
+#ifndef LOCK_ALONE /* unknown, so always lock */
 #define LOCK_ALONE 0
 #endif
 
 #pragma GCC visibility push(hidden)
 
-/* For the functions below only. Written by the thread that is inside. */
+/* Private to the functions below. Written only with the lock held. */
 struct lock_inside {
-    unsigned depth; /* of calls in calls */
-    bool is_shared; /* the lock was taken before: the process had more threads than one */
+    unsigned depth; /* of nested calls */
+    bool is_shared; /* the latch has been used */
 };
 extern struct lock_inside lock_inside;
 void lock_enter_shared(void);
@@ -77,8 +70,8 @@ static inline void lock_leave(void)
         lock_leave_shared();
 }
 
-/* The caller, who is inside, interrupts a call of the same thread that neither waits nor runs a
- * message handler: nothing of the task may be changed beyond what a signal handler may. */
+/* True if this call has interrupted another one of the same thread outside a wait or handler. The
+ * task's state may then be inconsistent and must not be changed. */
 static inline bool lock_is_nested(void)
 {
     return lock_inside.depth > 1;
@@ -87,49 +80,47 @@ static inline bool lock_is_nested(void)
 /* ---- waiting ---- */
 
 struct lock_wait {
-    int64_t deadline_ns; /* for the poller: not later than its own */
-    int kick;            /* becomes readable when the poller is to look again; or -1 */
-    unsigned depth;      /* the rest is for the functions below */
+    int64_t deadline_ns; /* when the poll must end; at most the caller's deadline */
+    int kick;            /* a descriptor that interrupts the poll, or -1 */
+    unsigned depth;      /* private from here on */
     bool is_poller;
     struct lock_thread *outer;
 };
 
-/* True: the lock is released, the caller waits for events, then calls lock_wait_end(). False: has
- * waited for another thread's poll, at most until |deadline_ns| (of task_now_ns(); INT64_MAX = for
- * ever); the lock is held again. |must_poll|: the caller waits for something that the poller does
- * not (room for its output), so it polls whether or not another does. */
+/* Returns true with the lock released: the caller polls, then calls lock_wait_end(). Returns false
+ * with the lock held, after sleeping while another thread polled, at most until |deadline_ns| of
+ * task_now_ns(). With |must_poll| the caller polls in any case, because it waits for something
+ * else, such as room for output. */
 bool lock_wait_begin(struct lock_wait *wait, int64_t deadline_ns, bool must_poll);
 /* Takes the lock again. */
 void lock_wait_end(struct lock_wait *wait);
-/* Others may poll now, and look for what is theirs. */
+/* Wakes the other threads, so that one of them can take over polling. */
 void lock_wait_done(struct lock_wait *wait);
 /* The caller holds the lock, and another thread waits for it. */
 bool lock_is_wanted(void);
-/* Another thread polls, so what makes its poll end must stay armed. */
+/* True while another thread polls, so the routes must stay armed. */
 bool lock_is_polled(void);
-/* Something was taken in, or what is to be polled has changed, or the connection was lost: all who
- * wait look again. */
+/* Wakes all waiting threads. Call it after input, a change of descriptors or a lost connection. */
 static inline void lock_news(void)
 {
     if (lock_inside.is_shared)
         lock_news_shared();
 }
-/* Makes all polls of other threads end, and waits until they have, with the lock released. False:
- * nested (lock_is_nested()), so it could not wait, and what they poll must stay open. */
+/* Interrupts the polls of other threads and waits for them with the lock released. Returns false if
+ * lock_is_nested() prevented the wait. */
 bool lock_wait_out(void);
 
-/* ---- functions of the program ---- */
+/* ---- callbacks of the program ---- */
 
-/* Round a message handler: the lock is dropped whole. lock_take() is given what lock_drop()
- * returned. */
+/* lock_drop() releases the lock at any depth and returns that depth for lock_take(). */
 unsigned lock_drop(void);
 void lock_take(unsigned depth);
-/* The lock is held really from here to the end of the call. */
+/* Takes the latch until the end of the call, even with a single thread. */
 void lock_hold(void);
 
-/* ---- what belongs to a thread ---- */
+/* ---- state of a thread ---- */
 
-/* Memory of the library's that calls return. */
+/* The calls that return memory owned by the library. */
 enum lock_result {
     LOCK_RESULT_CONFIG,
     LOCK_RESULT_TASKS,
@@ -142,16 +133,16 @@ enum lock_result {
 };
 
 struct lock_thread {
-    uint32_t id; /* among threads */
+    uint32_t id; /* for the latch */
     bool is_known;
     bool is_main;
-    unsigned polls;              /* of its own under way: more than one when a handler polls */
-    unsigned taking;             /* the depth to be, while it takes the lock; else 0 */
-    unsigned entries;            /* calls with the lock, and calls that interrupted them */
+    unsigned polls;              /* in progress; more than one if a signal handler polls */
+    unsigned taking;             /* the future depth while it takes the lock, else 0 */
+    unsigned entries;            /* calls in progress that took the latch */
     int cancel_state;            /* outside of the library */
-    int error;                   /* its last; the main thread's is pvm_errno */
+    int error;                   /* last error; the main thread uses pvm_errno */
     struct client_thread client; /* the main thread uses the client's own */
-    struct arena results[LOCK_RESULTS]; /* of calls that return memory of the library's */
+    struct arena results[LOCK_RESULTS];
 };
 
 /* The calling thread's. With one thread no thread-local memory is touched. */
@@ -160,14 +151,12 @@ static inline bool lock_is_main(void)
 {
     return LOCK_ALONE || lock_thread()->is_main;
 }
-/* The task's client from now on (NULL = none): the lock tells it whose call it is. The lock is
- * held. */
+/* Sets the client, or NULL, in which each lock_enter() selects the thread. Needs the lock. */
 void lock_set_client(struct client *client);
 
 /* ---- fork ---- */
 
-/* lock.c has fork() wait until no other thread is inside. In the child this is called first: as if
- * nobody held anything, the client forgotten. */
+/* Resets the lock and forgets the client in the child. fork() first waits for the lock. */
 void lock_forked(void);
 
 #pragma GCC visibility pop

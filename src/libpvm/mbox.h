@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What other calls need of mailboxes. */
+/* The part of api_mbox.c that pvm_setopt() uses. */
 #ifndef LIBPVM_MBOX_H
 #define LIBPVM_MBOX_H
 
 #include <stdbool.h>
 
-/* This task is to be left alone by pvmreset(), or no more. It is enrolled, the lock is held. 0 or
- * PvmSysErr. */
+/* Sets whether pvmreset() spares this task. Needs an enrolled task and the lock; may block. Returns
+ * 0 or PvmSysErr. */
 int mbox_set_noreset(bool on);
 
 #endif

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Modules, loaded when they are needed for the first time: this library itself needs nothing but
- * libc (decision D3).
- */
+/* Loads modules on first use, so that the library itself depends only on libc. */
 #include "libpvm/direct_state.h"
 
 #include "base/str.h"
@@ -11,7 +8,7 @@
 #include <dlfcn.h>
 #include <string.h>
 
-/* A program that is linked statically has no loader, and is not to be told so when it is made. */
+/* Weak, so that a static program links without the loader and without a warning. */
 #pragma weak dlopen
 #pragma weak dlsym
 #pragma weak dladdr
@@ -27,7 +24,7 @@ static void *open_in(const char *directory, size_t length, const char *name)
     return dlopen(path, RTLD_NOW | RTLD_LOCAL);
 }
 
-/* Beside this library, where it was installed, or where the system looks. */
+/* Searches beside this library, in the installation folder, then in the system's path. */
 static void *open_module(const char *name)
 {
     Dl_info own;

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The public calls as this library defines and uses them: without a trace of them being told. Those
- * that programs see are made by libpvm/traced.c, which calls these. Included before pvm3.h
- * (libpvm/api.h does), it renames the declarations there too.
+/* Renames the public calls to their untraced versions, which the library defines and uses itself.
+ * So internal calls produce no trace events. traced.c defines the public names as wrappers.
  *
- * One line for each row of libpvm/traced.def: without it the program does not link.
- */
+ * Include it before pvm3.h, as api.h does. Each row of traced.def needs a line here, or linking
+ * fails. */
 #ifndef LIBPVM_PLAIN_H
 #define LIBPVM_PLAIN_H
 

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A thread that moves what comes and goes over the network of the nodes while the program computes:
- * most networks do nothing by themselves. Only on request (PVM_FABRIC_THREAD): it makes a process
- * that had one thread take locks.
- */
+/* The progress thread drives the fabric while the program computes, because most providers do
+ * nothing by themselves. It runs only with PVM_FABRIC_THREAD=1, since a second thread makes every
+ * call take the lock. */
 #include "libpvm/direct_state.h"
 
 #include "libpvm/conn.h"
@@ -19,9 +17,9 @@
 
 enum { LOOK_MS = 1 };
 
-/* Belongs to the thread, which outlives the network by a moment. */
+/* Owned by the thread, which briefly outlives the endpoint. */
 struct progress {
-    int network; /* readable when something came; or never */
+    int network; /* the endpoint's descriptor, or -1 */
     int end;     /* readable when the network is closed */
 };
 
@@ -38,7 +36,7 @@ static void progress_free(struct progress *progress)
     free(progress);
 }
 
-/* False: the network that it served is closed. */
+/* Polls once. Returns false when the endpoint is closed. */
 static bool move(const struct progress *progress, bool *is_busy)
 {
     lock_enter();
@@ -49,7 +47,8 @@ static bool move(const struct progress *progress, bool *is_busy)
     if (is_open && task_conn.xport)
         conn_flush();
     bool must_poll = true;
-    /* A descriptor that is readable and brings nothing is not to be asked again at once. */
+    /* After a wake-up without input, wait on the timer, because the descriptor may stay
+     * readable. */
     *is_busy = is_open && (!network_may_sleep(&must_poll) || must_poll || !(came || *is_busy));
     lock_leave();
     return is_open;
@@ -68,8 +67,8 @@ static void *run(void *argument)
     return NULL;
 }
 
-/* The program's signals are for its own threads. A process that had one thread may not get another
- * while it is inside, so it steps out; the new one waits for it. */
+/* The thread blocks all signals. A process must not get its second thread inside the library
+ * (lock.h), so the caller drops the lock meanwhile. */
 static bool start(struct progress *progress)
 {
     pthread_t thread;
@@ -107,11 +106,11 @@ void progress_end(void)
 {
     const uint64_t one = 1;
     if (moving.current && write(moving.current->end, &one, sizeof(one)) < 0)
-        return; /* cannot be: it is read by nobody */
+        return; /* impossible: the counter is 0 */
     moving.current = NULL;
 }
 
-/* It was the parent's. */
+/* The child has no such thread. */
 void progress_forked(void)
 {
     if (moving.current)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Descriptors beside bytes: see the header. */
+/* Passes descriptors over a UNIX socket. */
 #include "libpvm/scm.h"
 
 #include "base/check.h"

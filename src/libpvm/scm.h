@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Reading and writing a UNIX stream socket with descriptors beside the bytes (SCM_RIGHTS, unix(7)),
- * and the queue of those that came. Where memory is not shared nobody passes any, and
- * absent_share.c has the plain calls instead.
- */
+/* Reads and writes a UNIX stream socket together with descriptors (SCM_RIGHTS, unix(7)). Without
+ * HAVE_SHARE no descriptors are passed. */
 #ifndef LIBPVM_SCM_H
 #define LIBPVM_SCM_H
 
@@ -14,8 +11,8 @@
 
 enum { SCM_FDS_MAX = 12 };
 
-/* Descriptors that came, oldest first, with the place in the stream where the bytes they came with
- * end. */
+/* Received descriptors, oldest first. |until| is the stream position after the read that brought
+ * one. */
 struct scm_queue {
     struct {
         int fd;
@@ -24,15 +21,16 @@ struct scm_queue {
     size_t count;
 };
 
-/* As readv(2). |position| is how many bytes of the stream were read before. What does not fit the
- * queue is closed. */
+/* As readv(2). |position| counts the bytes read so far. Descriptors that overflow |queue| are
+ * closed. */
 ssize_t scm_read(int fd, struct iovec *vectors, int count, uint64_t position,
                  struct scm_queue *queue);
 /* As writev(2), without a signal; the |fd_count| descriptors |fds| go with the first byte. */
 ssize_t scm_write(int fd, struct iovec *vectors, int count, const int *fds, size_t fd_count);
-/* Takes the |count| oldest; 0, or -1: there are not so many (then none is taken). */
+/* Hands the caller the |count| oldest descriptors. Returns 0, or -1 without a change if there are
+ * fewer. */
 int scm_take(struct scm_queue *queue, int *fds, size_t count);
-/* Closes what came with bytes before |position|. */
+/* Closes the descriptors that came before |position|. */
 void scm_expire(struct scm_queue *queue, uint64_t position);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The module that seals direct routes between hosts. Without it there are none. */
+/* Loads the module with the ciphers for direct TCP routes. */
 #include "libpvm/direct_state.h"
 
 #include <string.h>
@@ -10,7 +10,7 @@ static module_f load(void)
 {
     module_f function = NULL;
     void *symbol = module_symbol("libpvm3seal.so", "pvm_seal_crypto");
-    memcpy(&function, &symbol, sizeof(function)); /* ISO C has no other way */
+    memcpy(&function, &symbol, sizeof(function)); /* ISO C forbids the cast */
     return function;
 }
 

@@ -11,8 +11,7 @@
 #include "pvmtev.h"
 #include "libpvm/data.h"
 
-/* Body: how many, then their tids. Part of the message is no list at all: it is as if it never
- * came. */
+/* The body is a count and the tids. A truncated message is ignored. */
 static void siblings_message(struct client *client)
 {
     int count, bytes;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sockets of direct routes: see the header. */
+/* The table of socket slots, and the TCP system calls. */
 #include "libpvm/sockets.h"
 
 #include "base/check.h"
@@ -19,7 +19,7 @@
 enum {
     WORD_BITS = 64,
     BACKLOG = 128,
-    /* A host that went without a word is noticed after 30 s + 3 times 5 s. */
+    /* A silent host is detected after 30 s + 3 times 5 s. */
     KEEPALIVE_IDLE_S = 30,
     KEEPALIVE_EVERY_S = 5,
     KEEPALIVE_COUNT = 3
@@ -151,7 +151,7 @@ static int listen_at(const union any_address *address, socklen_t length, uint16_
     if (fd < 0)
         return -1;
     prepare(fd);
-    /* Routes that were accepted on a port do not keep others from listening there. */
+    /* Connections accepted on a port must not keep other tasks from listening there. */
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     if (address->any.sa_family == AF_INET6)
         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));

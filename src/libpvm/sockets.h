@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The TCP sockets of direct routes: none of these calls ever waits. Each socket has a slot, by
- * which the set that this task sleeps on (libpvm/wait.h) says that something is to be done there.
- */
+/* Non-blocking TCP sockets for direct routes. Each registered socket has a slot number, under which
+ * the epoll set (libpvm/wait.h) reports its events. Callers hold the library lock unless noted. */
 #ifndef LIBPVM_SOCKETS_H
 #define LIBPVM_SOCKETS_H
 
@@ -16,9 +14,9 @@
 
 #pragma GCC visibility push(hidden)
 
-enum { SOCKETS_MAX = 1024 }; /* beyond, messages go by the daemons */
+enum { SOCKETS_MAX = 1024 }; /* beyond this, messages go through the daemons */
 
-/* Who has a slot; the first member of what does. */
+/* Embedded in its owner; must not move while it is registered. */
 struct socket {
     int fd;
     int slot;
@@ -26,18 +24,17 @@ struct socket {
     void (*ready)(struct socket *socket);
 };
 
-/* A slot for |socket|, whose |fd| and |ready| are set: 0; -1: none is left, or the system refused:
- * |fd| is closed. */
+/* Registers |socket|, whose |fd| and |ready| are set. Returns 0, or closes |fd| and returns -1. */
 int socket_add(struct socket *socket);
-/* Its descriptor, which leaves the slot and stays open. */
+/* Unregisters |socket| and hands the caller its descriptor. */
 int socket_release(struct socket *socket);
-/* Closes it. Harmless when it has no slot. */
+/* Unregisters and closes |socket|, unless its |fd| is -1. */
 void socket_close(struct socket *socket);
-/* Whether |ready| is to be called when it can be written to, too. */
+/* Sets whether |ready| is also called when the socket is writable. */
 void socket_want_write(struct socket *socket, bool wants);
-/* |ready| is to be called at the next occasion. */
+/* Has the next sockets_serve() call |ready|. */
 void socket_again(const struct socket *socket);
-/* Something came for |slot|: from any thread. */
+/* Records an event for |slot|. Needs no lock. */
 void sockets_signal(unsigned slot);
 /* Calls |ready| of all that were signalled. */
 void sockets_serve(void);
@@ -45,14 +42,14 @@ bool sockets_have_news(void);
 /* In the child of a fork: closes the descriptors, forgets the rest. */
 void sockets_forked(void);
 
-/* Descriptors, or -1. A listener for everybody, or for this computer only, on the first of |ports|
- * that is free. */
+/* These return a descriptor or -1. The listener takes the first free port of |ports|; with
+ * |is_local| only on loopback. */
 int tcp_listen(bool is_local, struct ports ports, uint16_t *port);
 int tcp_accept(int listener);
 int tcp_connect(const struct wire_address *address, uint16_t port);
-/* After it became writable. */
+/* The result of tcp_connect(), once the socket is writable. */
 bool tcp_is_connected(int fd);
-/* Bytes, 0 = none now, -1 = ended or broken. */
+/* These return a byte count, 0 if the call would block, or -1 if the connection has ended. */
 ssize_t tcp_read(int fd, void *bytes, size_t length);
 ssize_t tcp_write(int fd, const void *bytes, size_t length);
 /* As tcp_read(), but the bytes stay in the socket. */
@@ -63,7 +60,7 @@ void tcp_delay_acks(int fd);
 int64_t tcp_round_trip_ns(int fd);
 /* Written, and not yet acknowledged by the other host. */
 size_t tcp_unacked_bytes(int fd);
-/* Of a connection that is only written to. */
+/* Detects the end of a connection that is only written to. */
 bool tcp_has_ended(int fd);
 
 #pragma GCC visibility pop

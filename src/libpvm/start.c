@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * pvm_start_pvmd() (API-19): finds the daemon's program, starts it apart from this process, reads
- * the path of its socket from the line it prints, and enrols. What the daemon writes to its
- * standard error until then becomes the reason of the call.
- */
+/* pvm_start_pvmd() (API-19): finds the daemon's program, starts it detached, reads the path of its
+ * socket from its first line of output, and enrols. The daemon's error output until then becomes
+ * the reason for a failure. */
 #include "base/mem.h"
 #include "base/str.h"
 #include "libpvm/api.h"
@@ -35,7 +33,7 @@ enum {
     START_WAIT_S = 30,
     ASK_FIRST_MS = 20, /* between two questions about the hostfile */
     ASK_LAST_MS = 500,
-    PATIENCE_S = 5     /* then a person is told what is waited for */
+    PATIENCE_S = 5     /* before a terminal shows the hosts still awaited */
 };
 
 /* ---- where the program is ---- */
@@ -145,7 +143,8 @@ static void close_end(int *end)
     *end = -1;
 }
 
-/* In the grandchild: nothing of the starter's is kept but what it prints to. Its pid goes first. */
+/* Runs in the grandchild: writes its pid to the pipe, redirects its streams and executes the
+ * daemon. */
 static void become_daemon(char **argv, const struct launch *launch)
 {
     const pid_t pid = getpid();
@@ -165,7 +164,7 @@ static void become_daemon(char **argv, const struct launch *launch)
     _exit(127);
 }
 
-/* Starts the program in a grandchild, so that it is nobody's zombie. 0, or an errno value. */
+/* Starts the program in a grandchild, so that it leaves no zombie. Returns 0 or an errno value. */
 static int launch_begin(struct launch *launch, char **argv)
 {
     *launch = (struct launch){.output = {-1, -1}, .errors = {-1, -1}};
@@ -219,7 +218,7 @@ static void launch_listen(struct launch *launch)
     launch->line[strcspn(launch->line, "\n")] = '\0';
 }
 
-/* PVM 3.4 prints another kind of address, or gives up in words of its own. */
+/* Recognises the daemon of PVM 3.4 by its address or its error message. */
 static bool is_foreign(const struct launch *launch)
 {
     const char *name = strrchr(launch->line, '/');
@@ -228,7 +227,7 @@ static bool is_foreign(const struct launch *launch)
     return strstr(launch->said, "pvmbailout") != NULL;
 }
 
-/* Lines of its log, which begin with a bracket, come as reasons of their own. */
+/* Skips log lines, which begin with a bracket, because the daemon sends those as reasons. */
 static void explain_warnings(const char *said)
 {
     for (const char *end; (end = strchr(said, '\n')); said = end + 1) {
@@ -237,8 +236,8 @@ static void explain_warnings(const char *said)
     }
 }
 
-/* Starts argv[0] and points PVMSOCK to it. 0; PvmBadVersion: it is no pvmd of ours, and was ended;
- * or another error. */
+/* Starts argv[0] and points PVMSOCK to it. Returns 0 or an error; PvmBadVersion means that it was
+ * another PVM's daemon and has been stopped. */
 static int try_program(char **argv)
 {
     struct launch launch;
@@ -313,8 +312,7 @@ static int start_program(int argc, char **argv)
 
 /* ---- the call ---- */
 
-/* A daemon of this virtual machine listens. A socket that nobody listens at is what a killed one
- * left. */
+/* Tests by connecting, because a killed daemon leaves its socket behind. */
 static bool is_there(void)
 {
     struct find find;
@@ -329,14 +327,14 @@ static bool is_there(void)
     return false;
 }
 
-/* Hosts of the hostfile that are still being tried; 0 = all have had their chance. */
+/* The number of hosts of the hostfile that are still starting. */
 static int starting_count(void)
 {
     struct message request = {.type = TM_STARTING};
     return task_done(client_request(task_client(), &request));
 }
 
-/* News that come meanwhile are taken in. */
+/* Keeps receiving while it waits. */
 static int wait_for_hosts(void)
 {
     const int64_t tell_at_ns = task_now_ns() + (int64_t)PATIENCE_S * 1000000000;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Messages over the two connections of a direct route: see libpvm/direct.h. */
+/* The TCP route: moves messages between the two sockets of a peer and the client layer. */
 #include "libpvm/direct_state.h"
 
 #include "base/check.h"
@@ -11,14 +11,14 @@
 #include <unistd.h>
 
 enum {
-    UNACKED_BYTES_MAX = 256 * 1024 * 1024, /* not taken yet; beyond, messages go by the daemons */
-    UNACKED_LOOK_BYTES = 1024 * 1024, /* not known to be taken: time to look whether they were */
-    TELL_MESSAGES = 64, /* taken: the other side is told, so that it can forget them */
+    UNACKED_BYTES_MAX = 256 * 1024 * 1024, /* beyond this, messages go through the daemons */
+    UNACKED_LOOK_BYTES = 1024 * 1024, /* beyond this, a send polls for acknowledgements */
+    TELL_MESSAGES = 64, /* acknowledge after this many messages or bytes */
     TELL_BYTES = 256 * 1024,
-    READ_BYTES_MAX = 8 * 1024 * 1024 /* of one route before the next has its turn */
+    READ_BYTES_MAX = 8 * 1024 * 1024 /* from one peer in one poll */
 };
 
-/* As for packing: memory that is warm, and can be lent to the daemon. */
+/* Prefers the segment, whose blocks are warm and can be lent to the daemon. */
 struct buf *direct_room(size_t wanted)
 {
     struct buf *buf = pairs_room(wanted);
@@ -66,8 +66,8 @@ static ssize_t read_or_peek(struct direct *route, uint8_t *bytes, size_t *room)
 
 /* ---- out ---- */
 
-/* A connection that broke is dealt with where nothing else is under way: the client layer may be
- * in the middle of sending. */
+/* Leaves the handling to the next flush, because the client layer may be in the middle of a
+ * send. */
 static void out_lost(struct direct *route)
 {
     route->is_out_lost = true;
@@ -188,7 +188,7 @@ static void aim(struct direct *route)
         books.landing = route;
 }
 
-/* 0; 1 = the connection is of no use any more; or PvmNoMem. */
+/* Returns 0, 1 if the connection must be closed, or PvmNoMem. */
 static int take(struct direct *route, enum direct_in_result result)
 {
     int status = 0;
@@ -251,7 +251,8 @@ static bool is_landing(void)
     return books.landing && books.landing->in.target;
 }
 
-/* Who may have changed what has landed is not asked: the daemon brings it again. */
+/* The program may have changed the partial body. Close the route, so that the peer resends it
+ * through the daemon. */
 void stream_drop_target(void)
 {
     if (is_landing())
@@ -268,7 +269,7 @@ void stream_reclaim(void)
 
 /* ---- reading ---- */
 
-/* With |was_read| what has come is here, and what comes now the set says again. */
+/* With |was_read| the spin has just read the socket, and epoll reports any further input. */
 static void stream_read(struct direct *route, bool was_read)
 {
     if (route->in.target && !routes.posted) {
@@ -295,7 +296,7 @@ static void stream_read(struct direct *route, bool was_read)
         status = take_all(route);
         total += (size_t)got;
         if (status == 0 && ((size_t)got < room || total > READ_BYTES_MAX))
-            return; /* what else is there the set says again */
+            return; /* epoll reports the rest */
     }
     if (status < 0) {
         books.status = status;
@@ -333,8 +334,8 @@ int stream_open_in(struct direct *route, int fd)
 
 /* ---- the carrier ---- */
 
-/* Long bodies want the segment, also where no memory is shared: of what malloc() gets back the
- * system takes the pages, and makes new ones for the next message. */
+/* Creates the segment for long bodies even if no memory is shared: malloc() would return their
+ * pages to the system and fault in new ones for each message. */
 static void greet(struct direct *route)
 {
     own_open();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What is told of traced calls, when, and to whom: see the header. */
+/* Decides which events are traced, and buffers and sends their records. */
 #include "libpvm/trace.h"
 
 #include "base/str.h"
@@ -19,10 +19,10 @@ _Static_assert(TRACE_EVENTS == TEV_MAX + 1 && TRACE_FIELDS == TEV_DID_MAX + 1 &&
 
 enum { KNOWN_ENTRY = 1, KNOWN_EXIT = 2 }; /* in pvmtevinfo[].desc_status */
 
-_Atomic unsigned char pvmi_trace_is_off[TRACE_EVENTS]; /* at first nothing is known to be */
+_Atomic unsigned char pvmi_trace_is_off[TRACE_EVENTS]; /* all 0 until the task has enrolled */
 
-static struct wr kept;        /* records that wait for more, behind the mark of a buffer */
-static struct wire_sink told; /* where names and types were told */
+static struct wr kept;        /* buffered records, after a buffer mark */
+static struct wire_sink told; /* the sink that has received the event descriptions */
 
 static int64_t now_us(void)
 {
@@ -45,7 +45,7 @@ static int option(int what)
 
 /* ---- which events ---- */
 
-/* Calls that work without a daemon are none of a task's while there is none. */
+/* These calls do not enrol, so they are not traced before enrolment. */
 static bool never_enrols(int event)
 {
     return (event >= TRACE_pkbyte && event <= TRACE_pkstr) ||
@@ -74,7 +74,7 @@ static void mask_take(char *mask, const char *text)
 
 enum { ABSENT = INT32_MIN };
 
-/* Of the environment, or ABSENT. */
+/* The value of an environment variable, or ABSENT. */
 static int number_of(const char *name)
 {
     int64_t value;
@@ -82,7 +82,7 @@ static int number_of(const char *name)
     return text && str_to_i64(text, &value) == 0 ? (int)value : ABSENT;
 }
 
-/* For this task and those it spawns. What cannot be changes nothing. */
+/* Applies trace settings to this task and its children. Ignores invalid values. */
 static void adopt(struct client *client, const char *mask, int buffer, int options)
 {
     mask_take(pvmtrc.tmask, mask);
@@ -95,13 +95,13 @@ static void adopt(struct client *client, const char *mask, int buffer, int optio
     client_setopt(client, PvmTraceOptions, options, NULL);
 }
 
-/* A task does as its spawner said. Whom nobody else traces is the registered tracer's, and does as
- * that one wants. */
+/* A task inherits its parent's settings. One without a sink takes those of the registered
+ * tracer. */
 void trace_inherit(struct client *client)
 {
     const struct client_identity *identity = client_identity(client);
     const struct client_tracer *tracer = &identity->tracer;
-    wr_fini(&kept); /* of a parent that forked, or for a daemon that was lost */
+    wr_fini(&kept); /* left from before a fork or a lost daemon */
     adopt(client, getenv("PVMTMASK"), number_of("PVMTRCBUF"), number_of("PVMTRCOPT"));
     if (identity->trace.tid == 0 && tracer->tid > 0) {
         struct wire_sink sinks[2] = {
@@ -118,8 +118,7 @@ void trace_inherit(struct client *client)
 
 /* ---- sending ---- */
 
-/* Sends what is kept, which is empty before message handlers can run and tell more. What cannot be
- * told is not worth failing for. */
+/* Empties the buffer before flushing, because message handlers may add records. Ignores errors. */
 static void send_kept(void)
 {
     const int status = client_trace(task_client(), sink(), &kept);
@@ -136,7 +135,7 @@ static void flush_kept(void)
     send_kept();
 }
 
-/* Another reader has to be told the names of fields again. */
+/* A new sink needs the event descriptions again. */
 static void connect_sink(void)
 {
     const struct wire_sink *now = sink();
@@ -161,13 +160,13 @@ static void write_record(struct wr *wr, uint32_t event, int64_t time_us,
     *known |= bit;
 }
 
-/* One record: at once, or when enough have come together. */
+/* Sends or buffers one record. */
 static void tell(uint32_t event, int64_t time_us, const struct trace_field *fields)
 {
     const int buffer = option(PvmSelfTraceBuffer);
     connect_sink();
     if (buffer <= 0)
-        flush_kept(); /* of before, when there was one */
+        flush_kept(); /* buffering was just turned off */
     else if (kept.length == 0)
         wr_u32(&kept, (uint32_t)TRACE_MARK_BUFFER);
     write_record(&kept, event, time_us, fields);
@@ -256,7 +255,7 @@ static void tell_step(const struct trace_call *call, uint32_t step, int64_t time
         count(call->event, step == TRACE_EXIT ? time_us - call->entry_us : 0);
 }
 
-/* Signal handlers may come in the middle of a call: they find nothing that could be changed. */
+/* A signal handler that has interrupted a call must not touch the buffer. */
 static bool may_tell(const struct trace_call *call)
 {
     return !lock_is_nested() && task_tid() != 0 && is_on(call->event);
@@ -292,7 +291,7 @@ void pvmi_trace_leave(struct trace_call *call, const struct trace_field *exit)
     lock_leave();
 }
 
-/* Which of the program's handlers it is for: the first that would get it, as there is one only. */
+/* Finds the pattern of the handler that matches |info|. */
 static void find_handler(const struct client_minfo *info, int *source, int *tag, int *context)
 {
     int status = 0;
@@ -328,7 +327,7 @@ void trace_handler(int mid)
     tell_step(&call, TRACE_ENTRY, call.entry_us, fields);
 }
 
-/* ---- events of the program's own ---- */
+/* ---- user-defined events ---- */
 
 int trace_user_begin(struct client *client, int mid)
 {
@@ -339,14 +338,14 @@ int trace_user_begin(struct client *client, int mid)
 int trace_user(void)
 {
     if (task_tid() != 0 && is_on(TRACE_user_defined)) {
-        flush_kept(); /* in the order in which they came */
+        flush_kept(); /* keep events in order */
         if (client_trace_user(task_client(), sink()) == 0)
             task_flush();
     }
     return 0;
 }
 
-/* ---- what a tracer wants ---- */
+/* ---- requests of a tracer ---- */
 
 static void control_sinks(struct client *client)
 {
@@ -367,8 +366,7 @@ static void control_sinks(struct client *client)
     client_setopt(client, PvmSelfTraceOptions, how[1], NULL);
 }
 
-/* What is under way is told by the old rules as far as it was recorded; nothing can be sent from
- * where messages are taken in. */
+/* Runs inside the client layer, so it cannot flush the records already buffered. */
 void trace_control(struct client *client, int tag)
 {
     int number;

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Tracing: a task tells its trace sink what it calls (surface API-62, PLG-4, PLG-5).
+/* Reports a task's calls to its trace sink, in the record format of PVM 3.4 (API-62, PLG-4, PLG-5).
  *
- * A public call is a function of libpvm/traced.c that looks whether its event is off. That is all
- * it costs then. Else it says trace_enter(), does the call, says trace_leave(). An event is on when
- * the task has a sink other than itself, and the event is in its mask. Before the task has enrolled
- * nobody knows, so an entry may be kept until the exit.
+ * Each public call is a wrapper in traced.c. If its event is off, the wrapper costs one test. Else
+ * it brackets the call with pvmi_trace_enter() and pvmi_trace_leave(). Unlike an interposed
+ * library, this works in static programs and lets the mask change at run time.
  *
- * What is told follows the options of the task: a record of each entry and exit, at once or
- * PvmSelfTraceBuffer bytes at a time; or, at the end, how often each call was made, or how long
- * all of them took.
- */
+ * An event is on if it is in the task's mask and the sink is another task. That is unknown before
+ * enrolment, so an entry record may be deferred to the exit. Depending on its options, a task sends
+ * each record at once, sends PvmSelfTraceBuffer bytes at a time, or sends only counts and total
+ * times at its end. */
 #ifndef LIBPVM_TRACE_H
 #define LIBPVM_TRACE_H
 
@@ -25,16 +23,16 @@ struct client;
 /* One call under way. */
 struct trace_call {
     enum trace_event event;
-    const struct trace_field *entry; /* stays valid until trace_leave() */
+    const struct trace_field *entry; /* must stay valid until pvmi_trace_leave() */
     int64_t entry_us;
-    bool is_told;  /* the entry was */
-    bool is_inner; /* of a call that another one made, or interrupted: of no interest */
+    bool is_told;  /* the entry is recorded */
+    bool is_inner; /* nested in another call, so not traced */
 };
 
-/* [event]: it need not be told. Exported for libgpvm3, as all with that prefix. */
+/* Indexed by event. Names with pvmi_ are exported for libgpvm3. */
 extern _Atomic unsigned char pvmi_trace_is_off[TRACE_EVENTS];
 
-/* What every call asks, without the lock. */
+/* These three need no lock. */
 static inline bool trace_is_off(enum trace_event event)
 {
     return atomic_load_explicit(&pvmi_trace_is_off[event], memory_order_relaxed);
@@ -42,25 +40,25 @@ static inline bool trace_is_off(enum trace_event event)
 
 void pvmi_trace_enter(struct trace_call *call, enum trace_event event,
                       const struct trace_field *entry);
-/* |exit| NULL: none is told. */
+/* With |exit| NULL there is no exit record. */
 void pvmi_trace_leave(struct trace_call *call, const struct trace_field *exit);
 
-/* All with the lock held. */
+/* The remaining calls need the lock. */
 
-/* The task has enrolled: mask, buffer and options come from its spawner. */
+/* Takes mask, buffer size and options from the parent, after enrolment. */
 void trace_inherit(struct client *client);
-/* Task, sink or mask have changed: which events are off now? */
+/* Recomputes pvmi_trace_is_off after the tid, the sink or the mask has changed. */
 void trace_refresh(void);
-/* Tells what was kept back. */
+/* Sends the buffered records and counts. May block. */
 void trace_flush(void);
-/* A message handler of the program is about to get |mid|. */
+/* Records that a message handler is about to get |mid|. */
 void trace_handler(int mid);
-/* pvm_send() to PVM_TRACE_TID: the active send buffer is an event of the program's. 0 always: a
- * program does not fail for being traced, or for not being it. */
+/* Sends the active send buffer as a user-defined event (pvm_send() to PVM_TRACE_TID). Always
+ * returns 0, because tracing must not make a program fail. */
 int trace_user(void);
-/* Begins the message |mid| as such events begin. Returns |mid|, or an error. */
+/* Writes the header of such an event to |mid|. Returns |mid| or an error. */
 int trace_user_begin(struct client *client, int mid);
-/* A tracer's message (TC_SETTRACE and others) is the active receive buffer. */
+/* Handles a tracer's request, such as TC_SETTRACE, in the active receive buffer. */
 void trace_control(struct client *client, int tag);
 
 #endif

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The public calls that can be traced, made of the rows of libpvm/traced.def: each does the call
- * of the library (libpvm/plain.h) and, unless its event is off, tells of it.
- */
+/* The public names of the calls that can be traced: wrappers generated from traced.def. */
 #include "libpvm/traced.h"
 
 #include "pvm3.h"
@@ -14,9 +11,9 @@ int pvmi_getminfo(int mid, struct pvmminfo *info);
 int pvmi_getsbuf(void);
 int pvmi_getcontext(void);
 
-/* ---- what fields tell ---- */
+/* ---- values of fields ---- */
 
-/* Of a message that there is not: -1 all over, in the current context. */
+/* For a missing message, the current context and -1 in the other fields. */
 static struct pvmminfo message(int mid)
 {
     struct pvmminfo info;
@@ -31,7 +28,7 @@ static int sent_bytes(void)
     return mid > 0 ? message(mid).len : 0;
 }
 
-/* What a call that ended with |result| wrote to |where|. */
+/* The value of the output parameter |where|, or the error |result|. */
 static int said(const int *where, int result)
 {
     return result < 0 ? result : where ? *where : 0;
@@ -44,7 +41,7 @@ static int said(const int *where, int result)
 int pvmi_precv(int tid, int tag, void *items, int count, int type, int *source, int *found_tag,
                 int *length);
 
-/* What was found is told also to a program that does not want to know. */
+/* Traces source, tag and length even if the program passes NULL for them. */
 int pvm_precv(int tid, int tag, void *items, int count, int type, int *source, int *found_tag,
               int *length)
 {

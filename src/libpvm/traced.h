@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What rows of traced calls are made with: TRACED defines the public call round the one that does
- * the work, which plain.h has renamed; the others are its fields. For libpvm/traced.def and
- * libgpvm/traced.c, where a row is explained.
- */
+/* The macros for the rows of libpvm/traced.def and libgpvm/traced.c. TRACED wraps the untraced call
+ * of plain.h; the others build fields. */
 #ifndef LIBPVM_TRACED_H
 #define LIBPVM_TRACED_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What this task waits for: see the header. */
+/* Keeps a record of each waiting thread and answers TM_ASK. */
 #include "libpvm/want.h"
 
 #include "base/check.h"
@@ -7,9 +7,9 @@
 #include "libpvm/task.h"
 
 enum {
-    THREADS_SHOWN = 16, /* others share a place with one of these */
+    THREADS_SHOWN = 16, /* further threads reuse these records */
     KINDS_SHOWN = 4,    /* of unread messages */
-    QUESTIONS_MAX = 8   /* more at a time find no answer */
+    QUESTIONS_MAX = 8   /* further questions get no answer */
 };
 
 struct want_flags want_flags;
@@ -93,7 +93,7 @@ void want_answer(struct client *client)
         if (wants.questions[i] & WIRE_QUESTION_TAKES_UNREAD)
             tell_unread(client, wants.questions[i]);
         answer.tm_wants.question = wants.questions[i];
-        (void)client_request(client, &answer); /* without memory it seems to run */
+        (void)client_request(client, &answer); /* if this fails, the task appears to be running */
     }
     wants.question_count = 0;
     want_flags.is_asked = false;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What the threads of this task wait for, for people who ask (TM_ASK, `why` of the console). A
- * thread that is about to sleep notes it and answers what was asked; who does not sleep in the
- * library answers nothing, which is an answer too. Calls that find their message at once pay a
- * look at one flag.
+/* Records what the task's threads wait for, to answer the console's `why` (TM_ASK).
  *
- * With the lock held. Nothing here points to a stack: a signal handler may jump out of a wait.
- */
+ * A thread notes its wait and answers pending questions just before it sleeps. A task that computes
+ * does not answer, and the daemon reports that. Asking works without shared memory, and costs a
+ * call that does not sleep only one flag test.
+ *
+ * Callers hold the library lock. The records are copies, because a signal handler may leave a wait
+ * by longjmp(). */
 #ifndef LIBPVM_WANT_H
 #define LIBPVM_WANT_H
 
@@ -18,33 +18,32 @@
 
 #pragma GCC visibility push(hidden)
 
-/* What a wait is for. */
+/* The object of a wait: a message, an answer, or something else. */
 struct want {
-    int tid; /* who can end it, -1 = anybody */
-    int tag; /* a message with that, -1 = any; */
-    enum message_type request; /* or the answer to this; */
-    bool is_other;             /* or something else */
-    void *memory;              /* of the program, where the message is to lie; */
-    size_t memory_bytes;       /* 0 = anywhere */
+    int tid; /* the sender; -1 = any */
+    int tag; /* -1 = any */
+    enum message_type request; /* the request whose answer is awaited, or 0 */
+    bool is_other;             /* neither a message nor an answer */
+    void *memory;              /* the buffer of pvm_precv() */
+    size_t memory_bytes;       /* 0 = none */
     int context;               /* 0 = the current one */
 };
 
 struct client;
 
 extern struct want_flags {
-    bool is_noted; /* somebody has slept in a call that is not over */
+    bool is_noted; /* some thread has a record */
     bool is_asked; /* there is a question to answer */
 } want_flags;
 
-/* The daemon asks. */
+/* Stores a TM_ASK. */
 void want_ask(uint32_t question);
-/* The calling thread is about to sleep for |want| until |deadline_ns| of task_now_ns(): its first
- * time in this call counts. */
+/* Records that the calling thread is about to sleep. The wait is dated from its first sleep. */
 void want_note(const struct want *want, int64_t deadline_ns);
 /* Queues the answers to all questions. */
 void want_answer(struct client *client);
 void want_forget(void);
-/* The call in which the thread may have slept is over. */
+/* Drops the thread's record at the end of a call. */
 static inline void want_end(void)
 {
     if (want_flags.is_noted)

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The transport over a UNIX stream socket: vectored writes, large reads. Frames are handed out as
- * slices of the read buffer; the body of a large frame that is not all there is read right into its
- * place.
- */
+/* Frames over a UNIX socket, with vectored writes and large reads. Frames are slices of the read
+ * buffer; the rest of a large frame is read straight into a buffer of its own. */
 #include "libpvm/xport.h"
 
 #include "base/mem.h"
@@ -22,7 +19,7 @@
 enum {
     READ_BUFFER_BYTES = 64 * 1024,
     LARGE_BODY_BYTES =
-        8 * 1024, /* from here on a body that is not all there gets a buffer of its own */
+        8 * 1024, /* an incomplete body of this size gets its own buffer */
     PIECES_MAX = 64
 };
 
@@ -30,8 +27,8 @@ struct xport {
     int fd;
     enum xport_result ended; /* XPORT_OK while it lives */
 
-    bool is_drained;    /* the last read left nothing: another would only say so */
-    struct buf *buffer; /* what was read ahead: bytes [start, end) */
+    bool is_drained;    /* the last read emptied the socket, so skip the next */
+    struct buf *buffer; /* bytes [start, end) are read ahead */
     size_t start;
     size_t end;
 
@@ -72,7 +69,7 @@ enum xport_result xport_send(struct xport *xport, const struct client_piece *pie
         written = scm_write(xport->fd, vectors, (int)count, xport->given, xport->given_count);
     while (written < 0 && errno == EINTR);
     if (written < 0)
-        /* A lost peer is reported by receive(), after what it sent before. */
+        /* |ended| stays unset, so that the peer's last frames can still be received. */
         return is_temporary(errno) ? XPORT_AGAIN : XPORT_LOST;
     *sent = (size_t)written;
     xport->given_count = 0;
@@ -100,8 +97,7 @@ static int buffer_room(struct xport *xport)
         xport->start = xport->end = 0;
         return 0;
     }
-    /* All that may follow the bytes at hand before they are taken: a header, or a body up to
-     * LARGE. */
+    /* Enough room to complete any frame that is not large. */
     if (buffer && buffer->capacity - xport->end >= LARGE_BODY_BYTES + FRAME_HEADER_BYTES)
         return 0;
     struct buf *fresh = buf_create(READ_BUFFER_BYTES);
@@ -144,7 +140,7 @@ static enum xport_result fill(struct xport *xport)
         return XPORT_LOST;
     }
     xport->read += (size_t)got;
-    /* A read ends where descriptors came with the bytes; more may be there. */
+    /* A read stops short at descriptors, even if more bytes are waiting. */
     xport->is_drained = (size_t)got < missing + xport->buffer->capacity - xport->end &&
                         xport->came.count == fds_before;
     const size_t into_body = MIN_OF((size_t)got, missing);
@@ -177,7 +173,7 @@ static enum xport_result take_large(struct xport *xport, struct frame *frame)
     return XPORT_OK;
 }
 
-/* The head of a large frame is in the buffer and its end is not: its body gets its own place. */
+/* Moves the start of an incomplete large body into its own buffer. */
 static enum xport_result begin_large(struct xport *xport, const struct frame_header *header,
                                      size_t available)
 {
@@ -220,7 +216,7 @@ enum xport_result xport_receive(struct xport *xport, struct frame *frame)
 {
     if (xport->ended == XPORT_BAD)
         return XPORT_BAD;
-    /* What came with frames that are all handed out was not wanted. */
+    /* Close unclaimed descriptors of earlier frames. */
     if (xport->came.count)
         scm_expire(&xport->came, xport->taken);
     for (;;) {
@@ -265,8 +261,7 @@ struct xport *xport_create(int fd)
     return xport;
 }
 
-/* A path too long for an address is reached through a descriptor of its directory (Linux), or
- * not. */
+/* On Linux, a path too long for an address is reached through a descriptor of its directory. */
 static int address_fill(struct sockaddr_un *address, const char *path, int *directory)
 {
     *directory = -1;

@@ -13,8 +13,8 @@
 enum xport_result {
     XPORT_OK = 1,
     XPORT_AGAIN = 0,     /* nothing moved: wait for the descriptor */
-    XPORT_LOST = -1,     /* the other side closed or failed; every later call says so too */
-    XPORT_BAD = -2,      /* the other side sent what is no frame; then as lost */
+    XPORT_LOST = -1,     /* the peer closed or failed; permanent */
+    XPORT_BAD = -2,      /* the peer sent an invalid frame; permanent */
     XPORT_NO_MEMORY = -3 /* nothing changed: call again later */
 };
 

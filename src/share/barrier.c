@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Barriers as memory and descriptors: see the header. */
+/* Creates and maps the page and the doorbell of a shared-memory barrier. */
 #include "share/barrier.h"
 
 #include "share/map.h"
@@ -36,7 +36,7 @@ int share_barrier_create(struct share_barrier *barrier, int fds[SHARE_BARRIER_FD
     fds[0] = share_file_create("pvm-barrier", barrier->size_bytes);
     fds[1] = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     barrier->doorbell = fds[1] < 0 ? -1 : fcntl(fds[1], F_DUPFD_CLOEXEC, 0);
-    /* Pages that are there cannot lack when they are touched. */
+    /* Allocate the page now, so that touching it cannot raise SIGBUS. */
     if (fds[0] >= 0 && barrier->doorbell >= 0 &&
         fallocate(fds[0], 0, 0, (off_t)barrier->size_bytes) == 0 &&
         barrier_map(barrier, fds[0]) == 0)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Making a barrier (shm/barrier.h) and mapping it: its memory, and one doorbell for all members.
- * Whoever waits has the doorbell in the set on which he sleeps, edge-triggered, and never reads it:
- * so one write wakes all.
- */
+/* The system calls behind shm/barrier.h: the daemon creates a barrier, tasks open it.
+ *
+ * All participants have the same doorbell in their epoll sets, edge-triggered, and never read it,
+ * so one write wakes them all. A futex would not do: a task at a barrier must also wake for
+ * messages. */
 #ifndef SHARE_BARRIER_H
 #define SHARE_BARRIER_H
 
@@ -17,9 +17,9 @@ struct share_barrier {
     int doorbell;
 };
 
-/* |fds| are for passing on, and the caller's. 0, or -1 and errno. */
+/* The caller owns |fds| and passes them to the tasks. Returns 0, or -1 and errno. */
 int share_barrier_create(struct share_barrier *barrier, int fds[SHARE_BARRIER_FDS]);
-/* Takes over |fds|, also on failure. 0, or -1 and errno (EPROTO: that is no barrier). */
+/* Takes over |fds|, even on failure. Returns 0, or -1 and errno (EPROTO: invalid descriptors). */
 int share_barrier_open(struct share_barrier *barrier, const int fds[SHARE_BARRIER_FDS]);
 void share_barrier_close(struct share_barrier *barrier);
 

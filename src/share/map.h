@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The parts of which segment.c and barrier.c make shared memory. Each fails with errno. */
+/* Helpers for segment.c and barrier.c. Each sets errno on failure. */
 #ifndef SHARE_MAP_H
 #define SHARE_MAP_H
 
 #include <stdint.h>
 
-/* A sealed file in memory, or -1. */
+/* Creates a memfd whose size is sealed. Returns it, or -1. */
 int share_file_create(const char *name, uint64_t size_bytes);
-/* Nothing is populated by it, nothing inherited, nothing dumped. Or NULL. */
+/* Maps |fd| without populating it, and excludes it from fork() and core dumps. NULL on failure. */
 uint8_t *share_map(int fd, uint64_t size_bytes, int protection);
-/* A file in memory, of ordinary pages, that will for ever have |*size_bytes|. Huge pages could lack
- * when they are read. 0, or -1. */
+/* Checks that |fd| is a memfd of sealed size, and gets the size. Rejects huge pages, because
+ * reading one can raise SIGBUS. Returns 0 or -1. */
 int share_file_check(int fd, uint64_t *size_bytes);
 
 #endif

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Segments, inboxes and doorbells of this process and of others: see the header. What each call may
- * refuse: memfd_create(2), fcntl(2) "File sealing", mmap(2), madvise(2), eventfd(2). */
+/* Creates and maps segments, inboxes and doorbells. */
 #include "share/segment.h"
 
 #include "base/check.h"
@@ -30,13 +29,13 @@
 
 enum {
     RESERVED_BYTES = 4096,    /* the header's part of the first area */
-    SLACK_AREAS = 8,          /* blocks of one size never fill the last area of each */
-    SIZE_TRIED_MIN = 64 << 20 /* below it, trying smaller ones makes no sense */
+    SLACK_AREAS = 8,          /* each block size can leave one area partly used */
+    SIZE_TRIED_MIN = 64 << 20 /* the smallest segment worth trying */
 };
 #define SIZE_MAX_BYTES (SHARE_LIMIT_MAX + (uint64_t)SLACK_AREAS * SHM_AREA_BYTES)
 #define SEALS (F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL)
 
-/* What outlives share_own_close() until the last buffer is dropped. */
+/* Outlives share_own_close() until the last buffer is dropped. */
 struct share_memory {
     uint8_t *base;
     uint64_t size_bytes;
@@ -64,7 +63,7 @@ static void fd_close(int *fd)
 
 /* ---- limits ---- */
 
-/* "512m"; -1 when it is no such number. */
+/* Parses a size such as "512m". Returns -1 if it is invalid. */
 static int bytes_parse(const char *text, uint64_t *bytes)
 {
     char *end;
@@ -95,8 +94,8 @@ uint64_t share_limit_bytes(void)
     return MIN_OF(limit, SHARE_LIMIT_MAX);
 }
 
-/* Address space and files as the process is allowed them: to grow a file beyond RLIMIT_FSIZE is a
- * signal (setrlimit(2)), and of RLIMIT_AS the program wants the larger part. */
+/* Applies the resource limits: exceeding RLIMIT_FSIZE raises a signal, and most of RLIMIT_AS
+ * belongs to the program. */
 static uint64_t size_allowed(uint64_t wanted)
 {
     struct rlimit limit;
@@ -111,7 +110,7 @@ static uint64_t size_allowed(uint64_t wanted)
 
 /* ---- mapping ---- */
 
-/* mlockall(MCL_FUTURE) was called: what is mapped is populated at once. */
+/* Detects mlockall(MCL_FUTURE), under which every new mapping is populated at once. */
 static bool is_future_locked(void)
 {
     const size_t size = (size_t)page_bytes();
@@ -124,8 +123,8 @@ static bool is_future_locked(void)
     return resident & 1;
 }
 
-/* What cannot be accessed yet cannot be populated, and then it is unlocked (mlock(2)). Not the way
- * for all: to valgrind the change of protection is a visit to each byte. */
+/* Avoids that by mapping with PROT_NONE and unlocking first. Used only when needed, because
+ * valgrind visits every byte on mprotect(). */
 static void *map_unlocked(int fd, size_t size, int protection)
 {
     void *base = mmap(NULL, size, PROT_NONE, MAP_SHARED | MAP_NORESERVE, fd, 0);
@@ -161,7 +160,7 @@ uint8_t *share_map(int fd, uint64_t size_bytes, int protection)
     return base;
 }
 
-/* The whole pages round (|inside|: inside of) the bytes. */
+/* Rounds a range to whole pages: inwards with |inside|, else outwards. */
 static uint64_t to_pages(uint64_t *offset, uint64_t length, bool inside)
 {
     const uint64_t page = page_bytes(), end = *offset + length;
@@ -206,7 +205,7 @@ static void gone(void *context)
     mem_free(memory);
 }
 
-/* ---- what this process owns ---- */
+/* ---- the own segment ---- */
 
 int share_file_create(const char *name, uint64_t size_bytes)
 {
@@ -221,8 +220,7 @@ int share_file_create(const char *name, uint64_t size_bytes)
     return -1;
 }
 
-/* The same file open for reading only, for others; where that cannot be had (no /proc) they get one
- * they could write by, and only their good manners protect us. */
+/* Returns a read-only descriptor for peers. Without /proc they get a writable one. */
 static int reopen_read_only(int fd)
 {
     char path[64];
@@ -231,7 +229,7 @@ static int reopen_read_only(int fd)
     return again >= 0 ? again : fcntl(fd, F_DUPFD_CLOEXEC, 0);
 }
 
-/* The file and its mapping, as large as can be had. */
+/* Creates and maps the file, halving its size until that succeeds. */
 static struct share_memory *memory_create(uint64_t size_bytes, const char **step)
 {
     struct share_memory *memory = mem_calloc(1, sizeof(*memory));
@@ -294,7 +292,6 @@ static int segment_create(struct share_own *own, uint64_t limit_bytes, const cha
     return own->heap ? 0 : -1;
 }
 
-/* A page can have no hole and no end inside: touched here, so that its lack is an error. */
 static struct shm_inbox *inbox_map(int fd)
 {
     struct shm_inbox *inbox = (struct shm_inbox *)(void *)share_map(fd, page_bytes(),
@@ -309,7 +306,7 @@ static int inbox_create(struct share_own *own, const char **step)
     own->fds[1] = share_file_create("pvm-inbox", page_bytes());
     if (own->fds[1] < 0)
         return -1;
-    /* EINVAL, ENOSYS: fallocate() is in every kernel that has seals. */
+    /* Allocate the page now, so that touching it cannot raise SIGBUS. */
     if (fallocate(own->fds[1], 0, 0, (off_t)page_bytes()) < 0)
         return -1;
     own->inbox = inbox_map(own->fds[1]);
@@ -356,7 +353,7 @@ void share_own_forget(struct share_own *own)
         fd_close(&own->memory->fd);
 }
 
-/* ---- another's ---- */
+/* ---- a peer's segment ---- */
 
 struct peer_view {
     void *base;
@@ -479,7 +476,7 @@ void share_doorbell(int doorbell)
 {
     const uint64_t one = 1;
     ssize_t written;
-    /* EAGAIN: it rings already, 2^64 - 2 times. */
+    /* EAGAIN means that the counter is full, so the doorbell is already ringing. */
     do
         written = write(doorbell, &one, sizeof(one));
     while (written < 0 && errno == EINTR);

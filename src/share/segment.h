@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Memory of one process for others: making it, passing it, mapping another's. The only code of the
- * shared-memory route that calls the system, for the library and the daemon alike; Linux only
- * (memfd, seals, eventfd).
+/* The system calls of the shared-memory route, for the library and the daemon: creating the own
+ * segment and mapping those of peers. Linux only.
  *
- * A segment is a sparse memfd of fixed size, sealed against shrinking and growing, so that no
- * access inside it can fail but for lack of memory, and memory is populated before use. Mappings
- * are not inherited by fork() and not dumped; descriptors close on exec.
- */
+ * A segment is a sparse memfd whose size is sealed and whose pages are populated before use, so no
+ * access to it can fault. Mappings are excluded from fork() and core dumps, and descriptors close
+ * on exec. */
 #ifndef SHARE_SEGMENT_H
 #define SHARE_SEGMENT_H
 
@@ -21,7 +18,7 @@
 /* Segment (read only), inbox, doorbell: in this order in TM_ATTACH and TM_PEER. */
 enum { SHARE_FDS = 3 };
 
-/* ---- what this process owns ---- */
+/* ---- the own segment ---- */
 
 struct share_own {
     struct shm_header *header;
@@ -29,43 +26,41 @@ struct share_own {
     struct shm_inbox *inbox;
     uint64_t size_bytes;
     int fds[SHARE_FDS];          /* for passing on; fds[2] is the eventfd that wakes the owner */
-    struct share_memory *memory; /* segment.c's own */
+    struct share_memory *memory; /* private to segment.c */
 };
 
-/* The most a segment may hold: half of the memory this process may use (machine, cgroup), at most
- * SHARE_LIMIT_MAX; PVM_SHM_LIMIT (bytes, suffixes k m g) says otherwise, 0 = no shared memory. */
+/* The capacity of a segment: PVM_SHM_LIMIT (bytes, with k, m or g; 0 = no shared memory), else half
+ * of the memory that this process may use. At most SHARE_LIMIT_MAX. */
 #define SHARE_LIMIT_MAX (UINT64_C(64) << 30)
 uint64_t share_limit_bytes(void);
-/* 0, or -1 and errno: then there is no shared memory here, and *step says what failed ("memfd"). */
+/* Returns 0, or -1 and errno; *step then names the step that failed, such as "memfd". */
 int share_own_create(struct share_own *own, uint64_t limit_bytes, const char **step);
 /* Closes descriptors and the inbox; the segment goes when its last buffer is dropped. */
 void share_own_close(struct share_own *own);
-/* In the child of a fork(), where the mappings are not: closes the descriptors, frees nothing that
- * the child must not touch. */
+/* In the child of fork(), which lacks the mappings: closes the descriptors only. */
 void share_own_forget(struct share_own *own);
 
-/* ---- another's ---- */
+/* ---- a peer's segment ---- */
 
 struct share_peer {
-    struct shm_view view; /* .context and .gone are filled: they unmap */
+    struct shm_view view; /* its gone() unmaps the segment */
     const struct shm_header *header;
     struct shm_inbox *inbox;
-    int doorbell; /* eventfd; -1 = too many descriptors: wake through the daemon */
+    int doorbell; /* eventfd, or -1: wake the peer through the daemon */
 };
 
-/* Takes over |fds| (also on failure): checks seals, size, magic and version, maps, closes what is
- * not needed. |keep_doorbell| false: the doorbell is closed. 0, or -1 and errno (EPROTO: not a
- * segment as it must be). */
+/* Checks seals, size, magic and version, and maps the peer. Takes over |fds|, even on failure, and
+ * keeps only the doorbell, if |keep_doorbell|. Returns 0, or -1 and errno (EPROTO: invalid
+ * segment). */
 int share_peer_open(struct share_peer *peer, const int fds[SHARE_FDS], bool keep_doorbell);
-/* Unmaps the inbox and closes the doorbell; the view is unmapped by its gone(), or here when it was
- * never given to a pair. */
+/* Unmaps the inbox and closes the doorbell. Pass |view_too| if no pair has taken over the view. */
 void share_peer_close(struct share_peer *peer, bool view_too);
-/* Wakes the owner. */
+/* Wakes the owner. Blocks only if that process, of the same user, has cleared O_NONBLOCK and filled
+ * its own doorbell. */
 void share_doorbell(int doorbell);
 
-/* A clock that runs alike on all cores, cheap to read, at a rate of the machine's own; never 0. On
- * x86 the time stamp counter, which every machine of the last fifteen years runs at a constant rate
- * and in step; on ARM the virtual counter, which is so by definition. */
+/* A cheap clock that agrees across cores and is never 0; its rate depends on the machine. It is the
+ * time stamp counter on x86 and the virtual counter on ARM. */
 uint64_t share_ticks_slow(void);
 static inline uint64_t share_ticks(void)
 {
