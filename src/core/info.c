@@ -191,14 +191,7 @@ void tasks_answer(struct node *node, uint64_t peer, const struct message *messag
     wait_answered(node, wait, part);
 }
 
-/* The tasks of a host that died meanwhile are left out (API-13). */
-void tasklist_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
-{
-    (void)node;
-    (void)wait;
-    (void)part;
-}
-
+/* The tasks of a host that was removed meanwhile are left out (API-13). */
 void tasklist_finish(struct node *node, struct wait *wait)
 {
     struct message answer = {.type = TM_TASKLIST};

@@ -8,7 +8,7 @@
 #ifndef CORE_INFO_H
 #define CORE_INFO_H
 
-#include "core/state.h"
+#include "core/wait.h"
 
 void config_request(struct node *node, struct conn *conn, const struct message *message);
 void reach_request(struct node *node, struct conn *conn, const struct message *message);
@@ -26,5 +26,11 @@ void status_answer(struct node *node, uint64_t peer, const struct message *messa
 void clock_question(struct node *node, uint64_t peer, const struct message *message);
 void clock_answer(struct node *node, uint64_t peer, const struct message *message);
 void signal_message(struct node *node, uint64_t peer, const struct message *message);
+
+/* For the table in core/wait.c. */
+void status_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
+void status_finish(struct node *node, struct wait *wait);
+void tasklist_finish(struct node *node, struct wait *wait);
+void clock_finish(struct node *node, struct wait *wait);
 
 #endif

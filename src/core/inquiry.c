@@ -3,7 +3,6 @@
 #include "core/inquiry.h"
 
 #include "base/report.h"
-#include "core/replicated/mbox_state.h"
 #include "core/wait.h"
 
 #include <string.h>

@@ -17,7 +17,7 @@
 #ifndef CORE_INQUIRY_H
 #define CORE_INQUIRY_H
 
-#include "core/state.h"
+#include "core/wait.h"
 
 void inquire_request(struct node *node, struct conn *conn, const struct message *message);
 /* TM_UNREAD, TM_WANTS. */
@@ -27,5 +27,9 @@ void inquire_question(struct node *node, uint64_t peer, const struct message *me
 void report_answer(struct node *node, uint64_t peer, const struct message *message);
 /* EVENT_LOOKED. */
 void looked(struct node *node, const struct event *event);
+
+/* For the table in core/wait.c. */
+void inquiry_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
+void inquiry_finish(struct node *node, struct wait *wait);
 
 #endif

@@ -7,11 +7,13 @@
 #include "core/download.h"
 #include "core/hosts/add.h"
 #include "core/hosts/addfile.h"
+#include "core/hosts/addhosts.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/delete.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/hoster.h"
 #include "core/hosts/join.h"
+#include "core/hosts/leave.h"
 #include "core/hosts/master.h"
 #include "core/hosts/member.h"
 #include "core/hosts/rejoin.h"
@@ -20,6 +22,7 @@
 #include "core/inquiry.h"
 #include "core/messages/flow.h"
 #include "core/messages/mcast.h"
+#include "core/messages/mcast_tree.h"
 #include "core/messages/route.h"
 #include "core/messages/service_msg.h"
 #include "core/messages/share.h"
@@ -29,12 +32,15 @@
 #include "core/replicated/command.h"
 #include "core/replicated/group_request.h"
 #include "core/replicated/mbox_request.h"
+#include "core/replicated/mbox_state.h"
 #include "core/replicated/replica.h"
 #include "core/tasks/child.h"
+#include "core/tasks/context.h"
 #include "core/tasks/enrol.h"
 #include "core/tasks/life.h"
 #include "core/tasks/notify.h"
 #include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
 #include "core/tickle.h"
 #include "core/wait.h"
 
@@ -230,7 +236,7 @@ static void fire_halt(struct node *node, struct timer *timer)
 }
 
 static void (*const fire[TIMER_KINDS])(struct node *node, struct timer *timer) = {
-    [TIMER_COMMANDS] = commands_timer, [TIMER_MASTER] = master_timer, [TIMER_MCAST] = mcast_timer,
+    [TIMER_COMMANDS] = commands_timer, [TIMER_TRANSFER] = leave_timer, [TIMER_MCAST] = mcast_timer,
     [TIMER_BARRIERS] = group_calls_timer, [TIMER_MPP] = mpp_timer,
     [TIMER_SUSPEND] = suspend_timer, [TIMER_LAUNCH] = launch_timer,
     [TIMER_WAIT] = wait_timer, [TIMER_JOIN] = fire_join,         [TIMER_HALT] = fire_halt,
@@ -443,7 +449,7 @@ struct node *node_create(const struct node_config *config)
     contexts_init(&node->contexts);
     list_init(&node->watches.all);
     host_table_init(&node->hosts);
-    master_init(&node->lead);
+    master_init(node);
     heap_init(&node->timers);
     timer_init(&node->timer, TIMER_JOIN);
     timer_init(&node->mcast_timer, TIMER_MCAST);
@@ -508,6 +514,24 @@ void node_destroy(struct node *node)
     mem_free(node);
 }
 
+struct node *node_rejoin(struct node *old)
+{
+    struct node_config config = old->config;
+    CHECK(old->state == NODE_LOST);
+    config.is_founder = false;
+    config.hostfile_text = NULL;
+    config.number = 0;
+    config.epoch = node_random(old);
+    struct node *node = node_create(&config);
+    if (node && rejoin_remember_hosts(node, old) < 0) {
+        node_destroy(node);
+        node = NULL;
+    }
+    if (node)
+        node_destroy(old);
+    return node;
+}
+
 /* ---- views ---- */
 
 bool node_is_halting(const struct node *node)
@@ -568,6 +592,27 @@ uint64_t node_chain(const struct node *node)
 uint64_t node_term(const struct node *node)
 {
     return node->log ? log_term(node->log) : 0;
+}
+
+bool node_is_master(const struct node *node)
+{
+    return node->log && node->master == node->config.epoch && log_is_leader(node->log) &&
+           node->master_term == log_term(node->log) &&
+           (node->state == NODE_RUNNING || node->state == NODE_HALTING);
+}
+
+uint64_t node_master(const struct node *node)
+{
+    const struct peer *peer = peer_find(node, node->master);
+    if (!node->log || !node->master || !host_by_epoch(&node->hosts, node->master) ||
+        (peer && peer->is_dead))
+        return 0;
+    if (node->master == node->config.epoch)
+        return node_is_master(node) ? node->master : 0;
+    /* A voter knows of an election before its result is applied. */
+    if (log_is_voter(node->log, node->config.epoch) && log_leader(node->log) != node->master)
+        return 0;
+    return node->master;
 }
 
 uint64_t node_lease_until(const struct node *node)

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Creates effects, encodes and sends messages, and writes log lines. */
-#include "core/state.h"
+#include "core/node_io.h"
 
 #include "base/mem.h"
 #include "core/hosts/member.h"
+#include "core/state.h"
 
 #include <stdarg.h>
 #include <string.h>
 
-static void drop_lost_effect(struct node *node)
+void node_drop_lost(struct node *node)
 {
     slice_drop(&node->lost_effect.bytes);
     frame_drop(&node->lost_effect.frame);
@@ -28,13 +29,8 @@ struct effect *node_effect(struct node *node, enum effect_kind kind)
     if (effect)
         return effect;
     node_fatal(node, "no memory");
-    drop_lost_effect(node);
+    node_drop_lost(node);
     return &node->lost_effect;
-}
-
-void node_drop_lost(struct node *node)
-{
-    drop_lost_effect(node);
 }
 
 const char *node_text(struct node *node, const char *text)
@@ -135,16 +131,4 @@ uint64_t node_random(struct node *node)
     while (value == 0)
         node->config.random_bytes(node->config.random_context, (uint8_t *)&value, sizeof(value));
     return value;
-}
-
-/* ---- timers ---- */
-
-int timer_set(struct node *node, struct timer *timer, uint64_t at_ns)
-{
-    return heap_set(&node->timers, &timer->heap, MAX_OF(at_ns, node->stood_ns) - node->stood_ns);
-}
-
-void timer_stop(struct node *node, struct timer *timer)
-{
-    heap_remove(&node->timers, &timer->heap);
 }

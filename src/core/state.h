@@ -10,6 +10,7 @@
 #define CORE_STATE_H
 
 #include "base/heap.h"
+#include "base/str.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/host.h"
@@ -20,6 +21,7 @@
 #include "core/hosts/suspend.h"
 #include "core/messages/conn.h"
 #include "core/node.h"
+#include "core/node_io.h"
 #include "core/replicated/command.h"
 #include "core/replicated/group_call.h"
 #include "core/replicated/mbox.h"
@@ -84,6 +86,23 @@ struct watches {
     struct map lists; /* (subject, watcher) -> struct list: core/tasks/notify.h */
     struct list all;      /* struct watch, oldest first */
     size_t count;
+};
+
+/* The master's work in progress. tools/rooms.txt names the files that may touch each part. */
+struct adding {
+    struct list jobs;      /* struct add_job */
+    struct strbuf reasons; /* about the founder's hostfile, until a task fetches them */
+};
+
+struct leaving {
+    struct list all;          /* struct leave */
+    uint64_t transfer_target; /* 0 = no transfer in progress */
+    struct timer timer;       /* TIMER_TRANSFER */
+};
+
+struct all_applied {
+    struct list queries;
+    uint64_t removal_index; /* of the last removal, even if only proposed */
 };
 
 /* A multicast: the task and its number for it. */
@@ -169,6 +188,9 @@ struct node {
     uint32_t debug_mask;
 
     struct master_state lead;   /* core/hosts/master.h */
+    struct adding adding;       /* core/hosts/addjob.h */
+    struct leaving leaving;     /* core/hosts/leave.h */
+    struct all_applied all_applied; /* core/replicated/all_applied.h */
     struct alive alive;         /* core/hosts/alive.h */
     struct suspension suspension; /* core/hosts/suspend.h */
     struct launches launches;   /* core/tasks/launch.h */
@@ -178,34 +200,6 @@ struct node {
     struct timer timer;         /* JOIN, then HALT */
     struct node_counters counters;
 };
-
-/* ---- speaking ---- */
-
-/* Appends an effect. Never NULL: without memory it calls node_fatal() and returns a dummy. */
-struct effect *node_effect(struct node *node, enum effect_kind kind);
-/* Frees the buffers stored in that dummy. */
-void node_drop_lost(struct node *node);
-/* Logs |why|, discards all further effects, and ends the step with EFFECT_STOP. */
-void node_fatal(struct node *node, const char *why);
-/* Make copies that live as long as the effects of this step. Without memory they call node_fatal()
- * and return "" or NULL. */
-const char *node_text(struct node *node, const char *text);
-struct wire_address *node_addresses(struct node *node, const struct wire_address *addresses,
-                                    size_t count);
-/* Sends |message| to another daemon; does nothing if |peer| is unknown. */
-void node_send(struct node *node, uint64_t peer, const struct message *message);
-/* Send |message|, or a TM_DONE, to the task on |conn|; do nothing if |conn| is NULL. */
-void node_answer(struct node *node, struct conn *conn, const struct message *message);
-void node_answer_done(struct node *node, struct conn *conn, uint32_t wait, int32_t status);
-/* Encodes |message|. The caller drops the slice; its .buf is NULL without memory. */
-struct slice node_encode(const struct message *message);
-void node_log(const struct node *node, enum log_level level, const char *format, ...)
-    PRINTF_LIKE(3, 4);
-
-uint64_t node_ticket(struct node *node);
-uint64_t node_random(struct node *node); /* never 0 */
-
-/* ---- who ---- */
 
 static inline bool node_is_own_tid(const struct node *node, uint32_t tid)
 {

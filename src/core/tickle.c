@@ -3,7 +3,6 @@
 #include "core/tickle.h"
 
 #include "core/hosts/member.h"
-#include "core/replicated/mbox_state.h"
 #include "core/wait.h"
 
 enum {

@@ -3,7 +3,14 @@
 #include "core/wait.h"
 
 #include "base/mem.h"
+#include "core/hosts/addfile.h"
+#include "core/info.h"
+#include "core/inquiry.h"
+#include "core/replicated/all_applied.h"
+#include "core/replicated/group_request.h"
 #include "core/tasks/manager.h"
+#include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
 
 /* For each kind: how to handle a lost part (NULL = omit it), and how to answer. */
 static const struct {
@@ -12,11 +19,11 @@ static const struct {
     bool has_timeout;
 } rules[WAIT_KINDS] = {
     [WAIT_SPAWN] = {spawn_part_lost, spawn_finish, true},
-    [WAIT_TASKS] = {tasklist_part_lost, tasklist_finish, true},
+    [WAIT_TASKS] = {NULL, tasklist_finish, true},
     [WAIT_PSTAT] = {status_part_lost, status_finish, true},
     [WAIT_MSTAT] = {status_part_lost, status_finish, true},
     [WAIT_CLOCK] = {status_part_lost, clock_finish, true},
-    [WAIT_ALL_APPLIED] = {all_applied_part_lost, all_applied_finish, false},
+    [WAIT_ALL_APPLIED] = {NULL, all_applied_finish, false},
     [WAIT_GROUPS] = {status_part_lost, groups_finish, true},
     [WAIT_INQUIRY] = {inquiry_part_lost, inquiry_finish, false},
     [WAIT_HOSTFILE] = {status_part_lost, addfile_finish, false},
@@ -135,7 +142,8 @@ static void lose_parts(struct node *node, struct wait *wait, uint64_t host)
         wait->parts_open--;
         lost = true;
         struct wait_part part = wait->parts[i];
-        rules[wait->kind].part_lost(node, wait, &part);
+        if (rules[wait->kind].part_lost)
+            rules[wait->kind].part_lost(node, wait, &part);
     }
     wait->is_started = was_started;
     if (lost)

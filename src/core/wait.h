@@ -100,21 +100,4 @@ void wait_timer(struct node *node, struct timer *timer);
 /* Sends |message| to the requester. */
 void asker_answer(struct node *node, const struct asker *asker, const struct message *message);
 
-/* What each kind does: rows of the table in wait.c. */
-void spawn_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
-void spawn_finish(struct node *node, struct wait *wait);
-void start_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
-void start_finish(struct node *node, struct wait *wait);
-void status_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
-void status_finish(struct node *node, struct wait *wait);
-void tasklist_finish(struct node *node, struct wait *wait);
-void tasklist_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
-void inquiry_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
-void inquiry_finish(struct node *node, struct wait *wait);
-void addfile_finish(struct node *node, struct wait *wait);
-void clock_finish(struct node *node, struct wait *wait);
-void groups_finish(struct node *node, struct wait *wait);
-void all_applied_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
-void all_applied_finish(struct node *node, struct wait *wait);
-
 #endif

@@ -61,7 +61,7 @@ void add_item_fail(struct node *node, struct add_item *item, int32_t status, con
 static struct add_item *item_by_ticket(const struct node *node, uint64_t ticket,
                                        enum add_state state)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++) {
             if (job->items[i].ticket == ticket && job->items[i].state == state)
@@ -73,7 +73,7 @@ static struct add_item *item_by_ticket(const struct node *node, uint64_t ticket,
 
 static struct add_item *item_by_epoch(const struct node *node, uint64_t epoch)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++) {
             if (job->items[i].epoch == epoch)
@@ -87,7 +87,7 @@ static struct add_item *item_by_epoch(const struct node *node, uint64_t epoch)
 static size_t hosts_expected(const struct node *node)
 {
     size_t count = node->hosts.count;
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         const struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++)
             count += job->items[i].epoch && !add_item_is_over(&job->items[i]);
@@ -140,7 +140,7 @@ void add_item_start(struct node *node, struct add_item *item)
     memcpy(effect->start.master_key, config->public_key, WIRE_KEY_BYTES);
 }
 
-void add_item_begin(struct node *node, struct add_item *item)
+static void add_item_begin(struct node *node, struct add_item *item)
 {
     enum host_starter starter = host_spec_starter(&item->spec);
     /* These starters need no address. */
@@ -182,7 +182,7 @@ static bool is_duplicate(const struct node *node, const struct add_item *item,
         if (share_an_ip(event->addresses, event->address_count, known->items, known->count))
             return true;
     }
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         const struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++) {
             const struct add_item *other = &job->items[i];
@@ -322,7 +322,7 @@ void add_token_made(struct node *node, const struct event *event)
 
 static struct add_item *item_by_token(const struct node *node, uint64_t token)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++) {
             if (job->items[i].token == token)
@@ -489,7 +489,7 @@ void add_begin(struct node *node, struct add_job *job)
             add_item_begin(node, &job->items[i]);
     }
     job->is_begun = true;
-    node->lead.is_stirred = true;
+    master_wake(node);
 }
 
 /* Completes |item|, or fails it if it is not in the table. True if it has just been added. */
@@ -529,7 +529,7 @@ static void applied(struct node *node, struct add_job *job)
     replicate_announce_parents(node, epochs, count); /* without memory: at the next DM_READY */
     job->is_proposed = false;
     if (has_more && node_is_master(node))
-        node->lead.is_stirred = true;
+        master_wake(node);
     else
         give_up(node, job);
 }
@@ -541,7 +541,7 @@ static void give_up(struct node *node, struct add_job *job)
 
 void add_run(struct node *node)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         if (is_to_propose(job))
             propose(node, job);
@@ -554,7 +554,7 @@ void add_run(struct node *node)
 /* Proposed jobs stay, because the next master may still commit them. */
 void add_master_ended(struct node *node)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         if (!job->is_proposed)
             give_up(node, job);
@@ -563,7 +563,7 @@ void add_master_ended(struct node *node)
 
 void add_term_began(struct node *node)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         if (job->is_proposed && job->term < node->master_term)
             give_up(node, job);
@@ -591,7 +591,7 @@ void add_timer(struct node *node, struct timer *timer)
 
 void add_cancel(struct node *node)
 {
-    LIST_EACH(pos, following, &node->lead.jobs)
+    ADD_JOBS_EACH(pos, following, node)
         finish(node, ADD_JOB_OF(pos), "this host is halting");
 }
 
@@ -601,7 +601,7 @@ static int fill_rejoined(struct node *node, struct add_job *job,
                          const struct wire_dm_rejoin *request, const struct wire_key *key)
 {
     struct host_spec spec;
-    const struct host_spec *known = hostfile_own(&node->lead.hostfile, request->name);
+    const struct host_spec *known = hostfile_own(master_hostfile(node), request->name);
     if (host_spec_copy(&spec, known) < 0)
         return -1;
     mem_free(spec.name);

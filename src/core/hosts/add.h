@@ -8,28 +8,17 @@
 
 #include "core/wait.h"
 
-/* TM_ADDHOSTS. */
-void addhosts_request(struct node *node, struct conn *conn, const struct message *message);
-/* The same for the resource manager |service|, whose message has the id |wait|. */
-void addhosts_for(struct node *node, uint32_t service, uint32_t wait,
-                  const struct wire_texts *names);
-/* DM_ADDHOSTS, at the master. */
-void addhosts_work(struct node *node, const struct command_id *id, const struct message *request);
-/* TM_STARTING: answers with the number of hosts that are still being added. */
-void starting_request(struct node *node, struct conn *conn, const struct message *message);
+struct add_item;
+struct add_job;
+
 /* DM_READY, DM_ARRIVED. */
 void ready_message(struct node *node, uint64_t peer, const struct message *message);
 void arrived_message(struct node *node, uint64_t peer, const struct message *message);
 
-/* Starts adding the hosts of the founder's hostfile. */
-void add_hostfile(struct node *node);
 /* Admits a removed host again. Returns 0, PvmBadParam (its epoch is in use), or PvmDupHost or
  * PvmNoMem with a static text in |*why|. */
 int32_t add_rejoined(struct node *node, const struct wire_dm_rejoin *request,
                      const struct wire_key *key, const char **why);
-/* Records the answer after CMD_HOSTS_ADD was applied. Returns 0, or -1 without memory. */
-int added_answer(struct node *node, struct command_origin *origin,
-                 const struct wire_cmd_hosts_add *add);
 
 /* EVENT_RESOLVED, EVENT_HOST_STARTED, EVENT_HOST_TOKEN, and a lost link to a new daemon. */
 void add_resolved(struct node *node, const struct event *event);
@@ -45,6 +34,12 @@ void add_term_began(struct node *node);
 void add_timer(struct node *node, struct timer *timer);
 /* Abandons all jobs, because the daemon halts. */
 void add_cancel(struct node *node);
-void add_fini(struct node *node);
+
+/* Starts work on all items of |job|. */
+void add_begin(struct node *node, struct add_job *job);
+/* Starts the daemon of |item|, through the hoster if one applies. */
+void add_item_start(struct node *node, struct add_item *item);
+/* Ends |item| with |status| and a copy of |why|, unless it is over already. */
+void add_item_fail(struct node *node, struct add_item *item, int32_t status, const char *why);
 
 #endif

@@ -2,6 +2,8 @@
 /* Turns a hostfile into a job at the master and reports its failures. */
 #include "core/hosts/addfile.h"
 
+#include "core/hosts/add.h"
+#include "core/info.h"
 #include "core/reason.h"
 
 #include <string.h>
@@ -16,7 +18,7 @@ static void tell(struct node *node, const struct asker *asker, const char *reaso
     if (asker->peer)
         reason_tell(node, asker, "%s", reason);
     else
-        strbuf_addf(&node->lead.untold, "%s\n", reason);
+        strbuf_addf(&node->adding.reasons, "%s\n", reason);
 }
 
 void addfile_host_failed(struct node *node, const struct add_item *item, const char *why)
@@ -48,12 +50,12 @@ static void tell_bad_line(void *context, enum log_level level, const char *line)
 void starting_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct asker asker = {.conn = conn, .wait = message->tm_starting.wait};
-    const char *line = strbuf_text(&node->lead.untold);
+    const char *line = strbuf_text(&node->adding.reasons);
     int32_t trying = 0;
     for (const char *end; (end = strchr(line, '\n')); line = end + 1)
         reason_tell(node, &asker, "%.*s", (int)(end - line), line);
-    strbuf_fini(&node->lead.untold);
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    strbuf_fini(&node->adding.reasons);
+    ADD_JOBS_EACH(pos, following, node) {
         const struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; job->kind != ADD_REJOIN && i < job->count; i++)
             trying += !add_item_is_over(&job->items[i]);

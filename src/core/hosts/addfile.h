@@ -21,4 +21,12 @@ void addfile_done(struct node *node, uint64_t peer, const struct message *messag
 void addfile_host_failed(struct node *node, const struct add_item *item, const char *why);
 void addfile_answer(struct node *node, const struct asker *asker, int32_t result);
 
+/* Starts adding the hosts of the founder's hostfile. */
+void add_hostfile(struct node *node);
+/* TM_STARTING: answers with the number of hosts that are still being added. */
+void starting_request(struct node *node, struct conn *conn, const struct message *message);
+
+/* For the table in core/wait.c. */
+void addfile_finish(struct node *node, struct wait *wait);
+
 #endif

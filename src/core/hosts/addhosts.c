@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Carries pvm_addhosts() to the master and builds its answer. */
-#include "core/hosts/add.h"
+#include "core/hosts/addhosts.h"
 
+#include "core/hosts/add.h"
 #include "core/hosts/addjob.h"
 #include "core/hosts/member.h"
 #include "core/replicated/all_applied.h"
@@ -86,7 +87,7 @@ int added_answer(struct node *node, struct command_origin *origin,
 
 static bool is_busy(const struct node *node)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         if (ADD_JOB_OF(pos)->kind == ADD_ASKED)
             return true;
     }

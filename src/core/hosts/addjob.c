@@ -3,6 +3,7 @@
 #include "core/hosts/addjob.h"
 
 #include "base/mem.h"
+#include "core/hosts/add.h"
 
 #include <string.h>
 
@@ -17,7 +18,7 @@ struct add_job *addjob_create(struct node *node, enum add_kind kind, const struc
     if (id)
         job->id = *id;
     arena_init(&job->arena);
-    list_push_back(&node->lead.jobs, &job->link);
+    list_push_back(&node->adding.jobs, &job->link);
     return job;
 }
 
@@ -54,7 +55,7 @@ bool addjob_name_is_taken(const struct node *node, const char *name)
 {
     if (host_by_name(&node->hosts, name))
         return true;
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         const struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++) {
             if (!add_item_is_over(&job->items[i]) && str_equal(job->items[i].name, name))
@@ -136,7 +137,7 @@ int addjob_add_name(struct node *node, struct add_job *job, const char *text)
         job->asked_count++;
         return 0;
     }
-    int failed = hostfile_complete(&node->lead.hostfile, &spec);
+    int failed = hostfile_complete(master_hostfile(node), &spec);
     if (!failed)
         failed = addjob_add_spec(node, job, &spec);
     host_spec_fini(&spec);
@@ -161,9 +162,14 @@ const struct wire_added *addjob_results(const struct add_job *job, struct arena 
     return results;
 }
 
-void add_fini(struct node *node)
+void addjobs_init(struct node *node)
 {
-    strbuf_fini(&node->lead.untold);
-    LIST_EACH(pos, following, &node->lead.jobs)
+    list_init(&node->adding.jobs);
+}
+
+void addjobs_fini(struct node *node)
+{
+    strbuf_fini(&node->adding.reasons);
+    ADD_JOBS_EACH(pos, following, node)
         addjob_destroy(node, ADD_JOB_OF(pos));
 }

@@ -66,6 +66,7 @@ struct add_job {
     uint64_t term;                 /* in which it was proposed */
 };
 
+#define ADD_JOBS_EACH(pos, following, node) LIST_EACH(pos, following, &(node)->adding.jobs)
 #define ADD_JOB_OF(pos) LIST_ENTRY(pos, struct add_job, link)
 
 static inline bool add_item_is_over(const struct add_item *item)
@@ -86,11 +87,7 @@ bool addjob_name_is_taken(const struct node *node, const char *name);
 const struct wire_added *addjob_results(const struct add_job *job, struct arena *arena);
 void addjob_destroy(struct node *node, struct add_job *job);
 
-/* Starts work on all items of |job|. */
-void add_begin(struct node *node, struct add_job *job);
-void add_item_begin(struct node *node, struct add_item *item);
-/* Starts the daemon of |item|, through the hoster if one applies. */
-void add_item_start(struct node *node, struct add_item *item);
-void add_item_fail(struct node *node, struct add_item *item, int32_t status, const char *why);
+void addjobs_init(struct node *node);
+void addjobs_fini(struct node *node);
 
 #endif

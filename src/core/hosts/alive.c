@@ -6,7 +6,7 @@
 #include "core/hosts/member.h"
 #include "core/hosts/suspend.h"
 #include "core/state.h"
-#include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
 
 #include <string.h>
 

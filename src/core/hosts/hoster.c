@@ -2,6 +2,7 @@
 /* Writes SM_STHOST and reads SM_STHOSTACK. */
 #include "core/hosts/hoster.h"
 
+#include "core/hosts/add.h"
 #include "core/hosts/addjob.h"
 #include "core/hosts/answer.h"
 #include "core/messages/service_msg.h"
@@ -18,7 +19,7 @@ bool hoster_wants(const struct node *node, const struct add_item *item)
 
 static struct add_item *item_without_command(const struct node *node, uint64_t ticket)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++) {
             struct add_item *item = &job->items[i];
@@ -99,7 +100,7 @@ static void ask(struct node *node, struct add_job *job, size_t count)
 
 void hoster_run(struct node *node)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         size_t count;
         if (is_complete(job, &count) && count)
@@ -126,7 +127,7 @@ static void take_line(struct node *node, const struct add_item *item, const char
 
 static struct add_item *item_asked(const struct node *node, uint32_t service_msg, uint32_t host_tid)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++) {
             struct add_item *item = &job->items[i];
@@ -156,7 +157,7 @@ void hoster_answer(struct node *node, struct service_msg *service_msg)
 
 void hoster_changed(struct node *node)
 {
-    LIST_EACH(pos, following, &node->lead.jobs) {
+    ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         for (size_t i = 0; i < job->count; i++) {
             struct add_item *item = &job->items[i];

@@ -3,7 +3,7 @@
 #include "core/hosts/join.h"
 
 #include "base/mem.h"
-#include "core/hosts/add.h"
+#include "core/hosts/addfile.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/member.h"
@@ -241,10 +241,8 @@ void join_done(struct node *node, const struct wire_host *info)
 static void read_hostfile(struct node *node)
 {
     const struct node_config *config = &node->config;
-    struct hostfile *hostfile = &node->lead.hostfile;
-    if (hostfile_read(hostfile, config->hostfile_name, config->hostfile_text, config->log) < 0)
-        node_fatal(node, "no memory for the hostfile");
-    const struct host_spec *own = hostfile_own(hostfile, config->name);
+    master_read_hostfile(node, config->log);
+    const struct host_spec *own = hostfile_own(master_hostfile(node), config->name);
     configure(node, own->path, own->directory, own->debugger);
     if (own->speed_given)
         node->config.speed = own->speed;

@@ -36,14 +36,14 @@ int leave_begin(struct node *node, const struct command_id *id, int32_t reason,
         leave_destroy(leave);
         return -1;
     }
-    list_push_back(&node->lead.leaving, &leave->link);
-    node->lead.is_stirred = true;
+    list_push_back(&node->leaving.all, &leave->link);
+    master_wake(node);
     return 0;
 }
 
 bool leave_wants(const struct node *node, uint64_t epoch)
 {
-    LIST_EACH(pos, following, &node->lead.leaving) {
+    LIST_EACH(pos, following, &node->leaving.all) {
         const struct leave *leave = LEAVE_OF(pos);
         for (size_t i = 0; i < leave->count; i++) {
             if (leave->epochs[i] == epoch)
@@ -104,15 +104,15 @@ static void refuse_own(const struct node *node, struct leave *leave)
 static void give_away(struct node *node)
 {
     const struct log_voters *voters = log_voters(node->log);
-    if (node->lead.transfer_target || !log_voters_settled(node->log))
+    if (node->leaving.transfer_target || !log_voters_settled(node->log))
         return;
     for (size_t i = 0; i < voters->count; i++) {
         uint64_t to = voters->ids[i];
         if (to == node->config.epoch || leave_wants(node, to) ||
             log_transfer(node->log, to, node->now_ns) < 0)
             continue;
-        node->lead.transfer_target = to;
-        if (timer_set(node, &node->lead.timer, node->now_ns + node->config.dead_after_ns) < 0)
+        node->leaving.transfer_target = to;
+        if (timer_set(node, &node->leaving.timer, node->now_ns + node->config.dead_after_ns) < 0)
             node_fatal(node, "no memory for a deadline");
         node_log(node, LOG_LEVEL_INFO, "this host goes: another one becomes master");
         return;
@@ -123,8 +123,8 @@ static void give_away(struct node *node)
 static void keep_place(struct node *node)
 {
     log_transfer_cancel(node->log);
-    node->lead.transfer_target = 0;
-    node->lead.is_stirred = true;
+    node->leaving.transfer_target = 0;
+    master_wake(node);
 }
 
 static void propose(struct node *node, struct leave *leave, const uint32_t *numbers, size_t count)
@@ -161,30 +161,42 @@ static void advance(struct node *node, struct leave *leave)
 void leave_run(struct node *node)
 {
     const bool is_to_go = leave_wants(node, node->config.epoch);
-    if (node->lead.transfer_target && leave_wants(node, node->lead.transfer_target))
+    if (node->leaving.transfer_target && leave_wants(node, node->leaving.transfer_target))
         keep_place(node);
     if (is_to_go && somebody_stays(node)) {
         give_away(node);
         return;
     }
-    LIST_EACH(pos, following, &node->lead.leaving) {
+    LIST_EACH(pos, following, &node->leaving.all) {
         if (is_to_go)
             refuse_own(node, LEAVE_OF(pos));
         advance(node, LEAVE_OF(pos));
     }
 }
 
-void leave_fini(struct node *node)
+void leave_timer(struct node *node, struct timer *timer)
 {
-    LIST_EACH(pos, following, &node->lead.leaving)
-        leave_destroy(LEAVE_OF(pos));
+    (void)timer;
+    node->leaving.transfer_target = 0;
 }
 
-void leave_master_ended(struct node *node)
+void leave_master_began(struct node *node)
 {
-    leave_fini(node);
-    timer_stop(node, &node->lead.timer);
-    node->lead.transfer_target = 0;
+    node->leaving.transfer_target = 0;
+}
+
+void leave_init(struct node *node)
+{
+    list_init(&node->leaving.all);
+    timer_init(&node->leaving.timer, TIMER_TRANSFER);
+}
+
+void leave_fini(struct node *node)
+{
+    LIST_EACH(pos, following, &node->leaving.all)
+        leave_destroy(LEAVE_OF(pos));
+    timer_stop(node, &node->leaving.timer);
+    node->leaving.transfer_target = 0;
 }
 
 /* ---- at the leaving host ---- */

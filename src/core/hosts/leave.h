@@ -32,7 +32,11 @@ int leave_begin(struct node *node, const struct command_id *id, int32_t reason,
 bool leave_wants(const struct node *node, uint64_t epoch);
 /* Advances all removals. The master calls it in every step. */
 void leave_run(struct node *node);
-void leave_master_ended(struct node *node);
+/* Both forget the last leadership transfer, so that another can start. */
+void leave_timer(struct node *node, struct timer *timer);
+void leave_master_began(struct node *node);
+void leave_init(struct node *node);
+/* Drops all removals, when this daemon stops being the master or ends. */
 void leave_fini(struct node *node);
 
 /* ---- at the leaving host (core/hosts/halt.c) ---- */

@@ -14,49 +14,30 @@
 
 #include <string.h>
 
-void master_init(struct master_state *lead)
+void master_init(struct node *node)
 {
-    hostfile_init(&lead->hostfile);
-    list_init(&lead->jobs);
-    list_init(&lead->leaving);
-    list_init(&lead->told);
-    timer_init(&lead->timer, TIMER_MASTER);
+    hostfile_init(&node->lead.hostfile);
+    addjobs_init(node);
+    leave_init(node);
+    all_applied_init(node);
 }
 
 void master_fini(struct node *node)
 {
-    add_fini(node);
+    addjobs_fini(node);
     all_applied_fini(node);
     leave_fini(node);
-    timer_stop(node, &node->lead.timer);
     hostfile_fini(&node->lead.hostfile);
 }
 
 /* ---- the role ---- */
 
-bool node_is_master(const struct node *node)
+const struct hostfile *master_hostfile(const struct node *node)
 {
-    return node->log && node->master == node->config.epoch && log_is_leader(node->log) &&
-           node->master_term == log_term(node->log) &&
-           (node->state == NODE_RUNNING || node->state == NODE_HALTING);
+    return &node->lead.hostfile;
 }
 
-uint64_t node_master(const struct node *node)
-{
-    const struct peer *peer = peer_find(node, node->master);
-    if (!node->log || !node->master || !host_by_epoch(&node->hosts, node->master) ||
-        (peer && peer->is_dead))
-        return 0;
-    if (node->master == node->config.epoch)
-        return node_is_master(node) ? node->master : 0;
-    /* A voter knows of an election before its result is applied. */
-    if (log_is_voter(node->log, node->config.epoch) && log_leader(node->log) != node->master)
-        return 0;
-    return node->master;
-}
-
-/* A later master parses the replicated text. The founder has already logged its invalid lines. */
-static void read_hostfile(struct node *node)
+void master_read_hostfile(struct node *node, const struct log_sink *log)
 {
     struct hostfile *hostfile = &node->lead.hostfile;
     const struct slice *text = &node->hostfile_text;
@@ -64,17 +45,17 @@ static void read_hostfile(struct node *node)
         return;
     const char *copy =
         arena_strndup(&node->scratch, (const char *)text->data, text->length);
-    if (!copy || hostfile_read(hostfile, node->hostfile_name, copy, NULL) < 0)
+    if (!copy || hostfile_read(hostfile, node->hostfile_name, copy, log) < 0)
         node_fatal(node, "no memory for the hostfile");
 }
 
 static void begin(struct node *node)
 {
     node->lead.is_begun = true;
-    node->lead.transfer_target = 0;
-    node->lead.removal_index = log_applied_index(node->log);
+    leave_master_began(node);
+    all_applied_master_began(node);
     node->members_changed = true;
-    read_hostfile(node);
+    master_read_hostfile(node, NULL); /* the founder has logged the invalid lines */
     if (node->master_term > 1)
         node_log(node, LOG_LEVEL_INFO, "this host is master now, term %llu",
                  (unsigned long long)node->master_term);
@@ -86,7 +67,7 @@ static void end(struct node *node)
     node_log(node, LOG_LEVEL_INFO, "this host is master no more");
     add_master_ended(node);
     all_applied_fini(node);
-    leave_master_ended(node);
+    leave_fini(node);
     pending_barriers_master_ended(node);
 }
 
@@ -94,20 +75,20 @@ static void look_who_leads(struct node *node)
 {
     struct master_state *lead = &node->lead;
     uint64_t master = node_master(node);
-    if (lead->is_begun && !(node_is_master(node) && lead->told_term == node->master_term))
+    if (lead->is_begun && !(node_is_master(node) && lead->announced_term == node->master_term))
         end(node);
     if (!lead->is_begun && node_is_master(node))
         begin(node);
-    if (master == lead->told_master && node->master_term == lead->told_term)
+    if (master == lead->announced_master && node->master_term == lead->announced_term)
         return;
     const struct host *host = host_by_epoch(&node->hosts, master);
     if (host && master != node->config.epoch)
         node_log(node, LOG_LEVEL_INFO, "host \"%s\" is master, term %llu", host->info.name,
                  (unsigned long long)node->master_term);
-    if (node->master_term != lead->told_term)
+    if (node->master_term != lead->announced_term)
         add_term_began(node);
-    lead->told_master = master;
-    lead->told_term = node->master_term;
+    lead->announced_master = master;
+    lead->announced_term = node->master_term;
     node->alive.is_due = true;
     if (master)
         commands_master_changed(node);
@@ -214,15 +195,19 @@ void master_members_changed(struct node *node)
     alive_members_changed(node);
 }
 
-void master_timer(struct node *node, struct timer *timer)
+void master_wake(struct node *node)
 {
-    (void)timer;
-    node->lead.transfer_target = 0;
+    node->lead.has_work = true;
+}
+
+bool master_has_work(const struct node *node)
+{
+    return node->lead.has_work;
 }
 
 void master_run(struct node *node)
 {
-    node->lead.is_stirred = false;
+    node->lead.has_work = false;
     look_who_leads(node);
     if (!node->lead.is_begun || halt_is_for_all(node))
         return;

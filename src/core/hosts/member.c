@@ -13,9 +13,10 @@
 #include "core/hosts/master.h"
 #include "core/hosts/suspend.h"
 #include "core/messages/flow.h"
-#include "core/messages/mcast.h"
+#include "core/messages/mcast_tree.h"
 #include "core/messages/route.h"
 #include "core/messages/unknown_host.h"
+#include "core/replicated/all_applied.h"
 #include "core/replicated/replica.h"
 #include "core/tasks/manager.h"
 #include "core/tasks/notify.h"
@@ -346,7 +347,7 @@ static void settle(struct node *node)
         if (!node->is_broken)
             master_run(node);
     } while (!node->is_broken && (commands_run(node) || group_calls_run(node) ||
-                                  node->lead.is_stirred ||
+                                  master_has_work(node) ||
                                   log_next_committed(node->log, &entry)));
 }
 
@@ -403,7 +404,7 @@ uint64_t member_propose_removal(struct node *node, const uint32_t *numbers, size
         if (host)
             log_follower_remove(node->log, host->info.epoch);
     }
-    node->lead.removal_index = MAX_OF(node->lead.removal_index, index);
+    all_applied_note_removal(node, index);
     return index;
 }
 

@@ -3,7 +3,6 @@
 #include "core/hosts/rejoin.h"
 
 #include "core/hosts/add.h"
-#include "core/hosts/addjob.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/join.h"
@@ -167,7 +166,7 @@ void rejoined_message(struct node *node, uint64_t peer, const struct message *me
 
 /* ---- the new node ---- */
 
-static int keep_hosts(struct node *node, const struct node *old)
+int rejoin_remember_hosts(struct node *node, const struct node *old)
 {
     struct rejoin *rejoin = arena_calloc(&node->keep, 1, sizeof(*rejoin));
     if (!rejoin)
@@ -189,24 +188,6 @@ static int keep_hosts(struct node *node, const struct node *old)
             return -1;
     }
     return 0;
-}
-
-struct node *node_rejoin(struct node *old)
-{
-    struct node_config config = old->config;
-    CHECK(old->state == NODE_LOST);
-    config.is_founder = false;
-    config.hostfile_text = NULL;
-    config.number = 0;
-    config.epoch = node_random(old);
-    struct node *node = node_create(&config);
-    if (node && keep_hosts(node, old) < 0) {
-        node_destroy(node);
-        node = NULL;
-    }
-    if (node)
-        node_destroy(old);
-    return node;
 }
 
 /* ---- at a remaining host ---- */

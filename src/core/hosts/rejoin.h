@@ -29,6 +29,8 @@ struct rejoin {
 
 /* Emits EFFECT_REJOIN, because this host was removed as failed. */
 void rejoin_lost(struct node *node);
+/* Copies the hosts of |old| into its successor. Returns 0, or -1 without memory. */
+int rejoin_remember_hosts(struct node *node, const struct node *old);
 /* EVENT_START of a node made by node_rejoin(). */
 void rejoin_begin(struct node *node);
 void rejoin_timer(struct node *node);

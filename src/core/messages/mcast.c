@@ -3,6 +3,7 @@
 #include "core/messages/mcast.h"
 
 #include "base/mem.h"
+#include "core/messages/mcast_tree.h"
 #include "core/messages/route.h"
 #include "core/messages/unknown_host.h"
 

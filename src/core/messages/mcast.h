@@ -72,36 +72,10 @@ bool mcast_from_task(struct node *node, struct task *task, const struct frame *f
 /* A MCAST or ABORT frame for this daemon; takes over the reference to |credit|. */
 void mcast_from_peer(struct node *node, uint64_t peer, const struct frame *frame,
                      struct credit *credit);
-/* DM_MCAST */
-void mcast_message(struct node *node, uint64_t peer, const struct message *message);
-void mcast_timer(struct node *node, struct timer *timer);
 /* Aborts the unfinished multicasts of |sender| at all receivers. */
 void mcasts_abort(struct node *node, struct sender *sender);
 /* Frees them without sending anything, for node_destroy(). */
 void mcasts_drop(struct sender *sender);
-/* Drops the unfinished multicasts of the tasks of |peer|, and reroutes those that it forwarded. */
-void mcasts_forget_peer(struct node *node, uint64_t peer);
 void mcasts_fini(struct node *node);
-
-/* ---- mcast_tree.c, for mcast.c ---- */
-
-/* Finds the other hosts of the list; at the source, also picks the forwarders. Returns 0, or -1
- * without memory. */
-int mcast_plan(struct node *node, struct mcast *mcast);
-/* Sends a fragment to all hosts that get it from here. |rest| is the body after the list, and
- * |shared| is as for flow_send(). */
-void mcast_pass_on(struct node *node, struct mcast *mcast, const struct frame *frame,
-                   struct slice rest, struct credit *shared);
-/* Keeps fragment number |seen|; takes over the reference to |credit|. */
-void mcast_keep(struct node *node, struct mcast *mcast, const struct frame *frame,
-                struct slice rest, struct credit *credit);
-/* Sends due confirmations and drops confirmed fragments. Returns true if it has freed |mcast|. */
-bool mcast_settle(struct node *node, struct mcast *mcast);
-/* Stops forwarding and confirming; local delivery continues. */
-void mcast_stand_alone(struct node *node, struct mcast *mcast);
-/* Tells |peer| not to wait for confirmations of this multicast. */
-void mcast_refuse(struct node *node, uint64_t peer, const struct frame *frame);
-void mcast_destroy(struct node *node, struct mcast *mcast);
-void mcast_watch(struct node *node);
 
 #endif

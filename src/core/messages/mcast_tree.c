@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "core/hosts/member.h"
 #include "core/messages/flow.h"
-#include "core/messages/mcast.h"
+#include "core/messages/mcast_tree.h"
 
 #include <string.h>
 
@@ -276,12 +276,19 @@ static void report(struct node *node, struct mcast *mcast)
     tell(node, mcast->peer, mcast, MCAST_HAS, count);
 }
 
+static void arm_timer(struct node *node)
+{
+    if (node->mcast_timer.heap.position == HEAP_NOT_QUEUED &&
+        timer_set(node, &node->mcast_timer, node->now_ns + MCAST_STALL_NS / 2) < 0)
+        node_fatal(node, "no memory for a timer");
+}
+
 bool mcast_settle(struct node *node, struct mcast *mcast)
 {
     kept_trim(node, mcast);
     report(node, mcast);
     if (mcast->is_tree)
-        mcast_watch(node);
+        arm_timer(node);
     if (!mcast->is_whole || (is_awaiting(mcast) && confirmed_by_all(mcast) < mcast->seen))
         return false;
     if (!is_own(mcast)) {
@@ -391,13 +398,6 @@ static bool is_stuck(const struct node *node, const struct mcast *mcast)
     for (size_t i = 0; i < mcast->host_count; i++)
         since_ns = MAX_OF(since_ns, mcast->hosts[i].since_ns);
     return mcast->host_count && node->now_ns >= since_ns + MCAST_STUCK_NS;
-}
-
-void mcast_watch(struct node *node)
-{
-    if (node->mcast_timer.heap.position == HEAP_NOT_QUEUED &&
-        timer_set(node, &node->mcast_timer, node->now_ns + MCAST_STALL_NS / 2) < 0)
-        node_fatal(node, "no memory for a timer");
 }
 
 void mcast_timer(struct node *node, struct timer *timer)

@@ -74,13 +74,6 @@ void all_applied_resend(struct node *node)
     }
 }
 
-void all_applied_part_lost(struct node *node, struct wait *wait, struct wait_part *part)
-{
-    (void)node;
-    (void)wait;
-    (void)part;
-}
-
 void all_applied_finish(struct node *node, struct wait *wait)
 {
     asker_answer(node, &wait->asker, &wait->answer);
@@ -88,11 +81,26 @@ void all_applied_finish(struct node *node, struct wait *wait)
 
 /* ---- at the master ---- */
 
-struct told {
+struct query {
     struct list link; /* in node->all_applied.queries, oldest first */
     uint64_t asker;
     uint64_t index;
 };
+
+void all_applied_init(struct node *node)
+{
+    list_init(&node->all_applied.queries);
+}
+
+void all_applied_master_began(struct node *node)
+{
+    node->all_applied.removal_index = log_applied_index(node->log);
+}
+
+void all_applied_note_removal(struct node *node, uint64_t index)
+{
+    node->all_applied.removal_index = MAX_OF(node->all_applied.removal_index, index);
+}
 
 /* A former leader need not answer, because the sender asks the next one. An index beyond our log is
  * invalid, and its answer might wait for ever. */
@@ -104,45 +112,46 @@ void all_applied_question(struct node *node, uint64_t peer, const struct message
         node->counters.peer_malformed++;
         return;
     }
-    struct told *told = mem_calloc(1, sizeof(*told));
-    if (!told) {
+    struct query *query = mem_calloc(1, sizeof(*query));
+    if (!query) {
         node_fatal(node, "no memory to tell who waits for all hosts");
         return;
     }
-    *told = (struct told){.asker = peer, .index = message->dm_ask_all_applied.index};
-    list_push_back(&node->lead.told, &told->link);
+    *query = (struct query){.asker = peer, .index = message->dm_ask_all_applied.index};
+    list_push_back(&node->all_applied.queries, &query->link);
 }
 
-static void told_destroy(struct told *told)
+static void query_destroy(struct query *query)
 {
-    list_remove(&told->link);
-    mem_free(told);
+    list_remove(&query->link);
+    mem_free(query);
 }
 
 static bool all_have_applied(const struct node *node, uint64_t index)
 {
     const uint64_t tree_index =
-        MAX_OF(node->lead.removal_index, log_voters_index(node->log));
+        MAX_OF(node->all_applied.removal_index, log_voters_index(node->log));
     return log_applied_by_all(node->log, MAX_OF(index, tree_index));
 }
 
 void all_applied_run(struct node *node)
 {
-    LIST_EACH(pos, following, &node->lead.told) {
-        struct told *told = LIST_ENTRY(pos, struct told, link);
-        struct message message = {.type = DM_ALL_APPLIED, .dm_all_applied = {.index = told->index}};
-        if (!all_have_applied(node, told->index))
+    LIST_EACH(pos, following, &node->all_applied.queries) {
+        struct query *query = LIST_ENTRY(pos, struct query, link);
+        struct message message = {.type = DM_ALL_APPLIED,
+                                  .dm_all_applied = {.index = query->index}};
+        if (!all_have_applied(node, query->index))
             return;
-        if (told->asker == node->config.epoch)
-            all_have(node, told->index);
+        if (query->asker == node->config.epoch)
+            all_have(node, query->index);
         else
-            node_send(node, told->asker, &message);
-        told_destroy(told);
+            node_send(node, query->asker, &message);
+        query_destroy(query);
     }
 }
 
 void all_applied_fini(struct node *node)
 {
-    LIST_EACH(pos, following, &node->lead.told)
-        told_destroy(LIST_ENTRY(pos, struct told, link));
+    LIST_EACH(pos, following, &node->all_applied.queries)
+        query_destroy(LIST_ENTRY(pos, struct query, link));
 }

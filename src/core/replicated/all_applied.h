@@ -30,6 +30,13 @@ void all_applied_message(struct node *node, uint64_t peer, const struct message 
 void all_applied_resend(struct node *node);
 /* DM_ASK_ALL_APPLIED. */
 void all_applied_question(struct node *node, uint64_t peer, const struct message *message);
+/* Record the last removal: a new master assumes the last applied entry, then notes its own. */
+void all_applied_master_began(struct node *node);
+void all_applied_note_removal(struct node *node, uint64_t index);
+void all_applied_init(struct node *node);
 void all_applied_fini(struct node *node);
+
+/* For the table in core/wait.c. */
+void all_applied_finish(struct node *node, struct wait *wait);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "core/hosts/add.h"
+#include "core/hosts/addhosts.h"
 #include "core/hosts/delete.h"
 #include "core/hosts/member.h"
 #include "core/replicated/all_applied.h"

@@ -185,18 +185,6 @@ void groups_finish(struct node *node, struct wait *wait)
     answer_info(node, wait->asker.conn, answer);
 }
 
-/* ---- contexts ---- */
-
-void context_request(struct node *node, struct conn *conn, const struct message *message)
-{
-    const struct wire_tm_context *request = &message->tm_context;
-    const uint32_t tid = conn->task->tid;
-    const int32_t status =
-        request->context ? context_free(&node->contexts, request->context, tid)
-                         : context_new(&node->contexts, node->config.number, tid);
-    node_answer_done(node, conn, request->wait, status);
-}
-
 /* ---- applying ---- */
 
 static int answer_changed(struct node *node, struct command_origin *origin, int32_t status)

@@ -7,13 +7,12 @@
 #ifndef CORE_REPLICATED_GROUP_REQUEST_H
 #define CORE_REPLICATED_GROUP_REQUEST_H
 
-#include "core/state.h"
+#include "core/wait.h"
 
-/* TM_JOINGROUP, TM_LVGROUP, TM_GROUP, TM_CONTEXT. */
+/* TM_JOINGROUP, TM_LVGROUP, TM_GROUP. */
 void joingroup_request(struct node *node, struct conn *conn, const struct message *message);
 void lvgroup_request(struct node *node, struct conn *conn, const struct message *message);
 void group_request(struct node *node, struct conn *conn, const struct message *message);
-void context_request(struct node *node, struct conn *conn, const struct message *message);
 /* DM_GROUPS, DM_GROUPLIST. */
 void groups_question(struct node *node, uint64_t peer, const struct message *message);
 void groups_answer(struct node *node, uint64_t peer, const struct message *message);
@@ -24,5 +23,8 @@ int group_describe(const struct node *node, const struct group *group, struct ar
 
 /* Applies a group command and ignores any other. Returns 0, or -1 without memory. */
 int group_apply(struct node *node, struct command_origin *origin, const struct message *command);
+
+/* For the table in core/wait.c. */
+void groups_finish(struct node *node, struct wait *wait);
 
 #endif

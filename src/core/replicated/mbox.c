@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/mem.h"
-#include "core/replicated/mbox_state.h"
 #include "wire/status.h"
 #include "wire/tid.h"
 

@@ -107,6 +107,11 @@ struct mboxes {
     uint64_t changes;      /* counts changes of entries; not replicated */
 };
 
+#define MBOX_CLASS_OF(pos) LIST_ENTRY(pos, struct mbox_class, link)
+#define MBOX_BODY_OF(pos) LIST_ENTRY(pos, struct mbox_body, link)
+#define MBOX_WAITER_OF(pos) LIST_ENTRY(pos, struct mbox_waiter, link)
+#define MBOX_TAKEN_OF(pos) LIST_ENTRY(pos, struct mbox_taken, link)
+
 void mboxes_init(struct mboxes *mboxes);
 void mboxes_fini(struct mboxes *mboxes);
 
@@ -131,10 +136,6 @@ enum mbox_read mboxes_recv(struct mboxes *mboxes, const struct mbox_asker *asker
                            int32_t *status);
 /* Returns the index, PvmBadParam, PvmNotFound or PvmDenied. */
 int32_t mboxes_delete(struct mboxes *mboxes, uint32_t tid, const char *name, int32_t index);
-/* The classes whose names match (API-66), pointing into |mboxes| and |arena|. 0, -1 without
- * memory. */
-int mboxes_list(const struct mboxes *mboxes, const char *pattern, struct arena *arena,
-                struct wire_mbox_class_list *classes);
 /* Removes persistent entries whose owner ended or is one of |tids|; "" = of all classes, -1 = all
  * indices. */
 void mboxes_reset(struct mboxes *mboxes, const char *name, int32_t index,
@@ -154,17 +155,23 @@ const struct mbox_taken *mboxes_taken(const struct mboxes *mboxes, uint64_t epoc
                                       uint64_t number);
 bool mboxes_waits(const struct mboxes *mboxes, uint64_t epoch, uint64_t number);
 
-/* Write and read the mailbox fields of a snapshot. Saved fields point into |mboxes| and |arena|.
- * Both return 0, or -1 without memory or for an invalid snapshot. */
-int mboxes_save(const struct mboxes *mboxes, struct arena *arena, struct wire_cmd_state *state);
-int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
-                   const struct slices *pieces);
-/* Adds the pieces of all bodies, which |state| only counts. 0, -1 without memory. */
-int mboxes_save_pieces(const struct mboxes *mboxes, struct slices *pieces);
-uint64_t mboxes_hash(const struct mboxes *mboxes);
+/* ---- for restoring a snapshot: these check no limits and return NULL or -1 on failure ---- */
 
-/* True if |pattern| matches a substring of |name| (API-66). '*' matches anything. "\*" is a literal
- * star, except at the start or right after a wildcard. "" matches every name. */
-bool mbox_pattern_matches(const char *pattern, const char *name);
+/* An empty body with one reference, the caller's. |number| must exceed all others. */
+struct mbox_body *mbox_body_create(struct mboxes *mboxes, uint64_t number, size_t length);
+/* The rest of |body| is to come from |tid|. Takes a reference of its own. */
+int mbox_upload_begin(struct mboxes *mboxes, struct mbox_body *body, uint32_t tid, uint32_t upload);
+void mbox_body_drop(struct mboxes *mboxes, struct mbox_body *body);
+/* Appends an empty class. */
+struct mbox_class *mbox_class_create(struct mboxes *mboxes, const char *name);
+/* Takes over the reference to the body. */
+int mbox_entry_insert(struct mboxes *mboxes, struct mbox_class *class,
+                      const struct mbox_entry *entry);
+struct mbox_waiter *mbox_waiter_create(struct mboxes *mboxes, const struct mbox_asker *asker,
+                                       const char *name, int32_t index, uint32_t flags);
+void mbox_waiter_destroy(struct mboxes *mboxes, struct mbox_waiter *waiter);
+/* Takes a reference of its own to |body|. */
+struct mbox_taken *mbox_taken_create(struct mboxes *mboxes, uint64_t epoch, uint64_t number,
+                                     int32_t status, struct mbox_body *body);
 
 #endif

@@ -4,10 +4,9 @@
 
 #include "core/hosts/hoster.h"
 #include "core/replicated/mbox_request.h"
-#include "core/replicated/mbox_state.h"
 #include "core/tasks/life.h"
 #include "core/tasks/place.h"
-#include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
 #include "wire/packed.h"
 #include "wire/reserved.h"
 

@@ -8,7 +8,7 @@
 #include "core/messages/route.h"
 #include "core/reason.h"
 #include "core/tasks/life.h"
-#include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
 
 #include <string.h>
 

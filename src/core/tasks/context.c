@@ -3,6 +3,7 @@
 #include "core/tasks/context.h"
 
 #include "base/mem.h"
+#include "core/state.h"
 #include "wire/status.h"
 #include "wire/tid.h"
 
@@ -66,4 +67,14 @@ void contexts_task_ended(struct contexts *contexts, uint32_t tid)
 {
     for (size_t i = contexts->owners.count; i-- > 0;)
         context_free(contexts, (uint32_t)contexts->owners.entries[i].key, tid);
+}
+
+void context_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    const struct wire_tm_context *request = &message->tm_context;
+    const uint32_t tid = conn->task->tid;
+    const int32_t status =
+        request->context ? context_free(&node->contexts, request->context, tid)
+                         : context_new(&node->contexts, node->config.number, tid);
+    node_answer_done(node, conn, request->wait, status);
 }

@@ -8,6 +8,10 @@
 
 #include <stdint.h>
 
+struct conn;
+struct message;
+struct node;
+
 struct contexts {
     struct map owners; /* context -> struct owner */
     uint32_t last;     /* allocation is round robin */
@@ -20,5 +24,8 @@ int32_t context_new(struct contexts *contexts, uint32_t host, uint32_t tid);
 /* Returns 0, or PvmNotFound if |tid| does not own |context|. */
 int32_t context_free(struct contexts *contexts, uint32_t context, uint32_t tid);
 void contexts_task_ended(struct contexts *contexts, uint32_t tid);
+
+/* TM_CONTEXT. */
+void context_request(struct node *node, struct conn *conn, const struct message *message);
 
 #endif

@@ -3,7 +3,7 @@
 #include "core/tasks/launch.h"
 
 #include "core/tasks/child.h"
-#include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
 
 void launches_init(struct launches *launches)
 {

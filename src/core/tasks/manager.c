@@ -2,10 +2,10 @@
 /* Reads and writes the resource manager's messages. */
 #include "core/tasks/manager.h"
 
-#include "core/hosts/add.h"
+#include "core/hosts/addhosts.h"
 #include "core/replicated/service.h"
 #include "core/tasks/place.h"
-#include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
 
 #include <string.h>
 

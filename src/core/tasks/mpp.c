@@ -8,7 +8,7 @@
 #include "core/tasks/child.h"
 #include "core/tasks/life.h"
 #include "core/tasks/place.h"
-#include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
 #include "core/wait.h"
 
 #include <string.h>

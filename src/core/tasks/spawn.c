@@ -6,6 +6,7 @@
 #include "core/reason.h"
 #include "core/tasks/child.h"
 #include "core/tasks/place.h"
+#include "core/tasks/start.h"
 
 static void fill(struct wait *wait, uint32_t first, uint32_t count, int32_t result)
 {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Creates the tasks of one part of a spawn and builds their arguments and environment. */
-#include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
 
 #include "core/tasks/child.h"
 #include "core/tasks/life.h"
 #include "core/tasks/place.h"
+#include "core/tasks/spawn.h"
 
 #include <inttypes.h>
 #include <string.h>

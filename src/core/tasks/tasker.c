@@ -4,7 +4,7 @@
 
 #include "core/messages/service_msg.h"
 #include "core/tasks/child.h"
-#include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
 
 #include <string.h>
 

@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
+#include "core/replicated/mbox_state.h"
 #include "wire/status.h"
 #include "tap.h"
 

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Sends a multicast (core/messages/mcast.h) to other hosts. Up to mcast_width hosts get it from the
+ * source. With more, that many become forwarders: each also gets the receivers of its subtree and
+ * passes every fragment on as it arrives.
+ *
+ * - Hosts confirm fragments to their forwarder (DM_MCAST), which confirms the minimum to the
+ *   source. The source keeps each fragment until all forwarders have confirmed it.
+ * - If a forwarder is removed or stalls for MCAST_STALL_NS, the source sends to its subtree
+ *   directly, from the last confirmed fragment. The list of such a resumed stream begins with tid 0
+ *   and the index of the next fragment.
+ * - A host skips fragments that it has, and ignores forwarders once the source sends to it. It
+ *   remembers the last finished multicasts; the library drops older duplicates by their sequence
+ *   numbers (docs/decisions/0005).
+ * - Slow hosts get direct copies for MCAST_SLOW_NS, so a sleeping task delays other hosts by one
+ *   stall at most.
+ * - A forwarder returns credit when its subtree has a fragment, so it holds at most one flow window
+ *   for each sending task. It skips a host whose flow is full. The source holds as much again.
+ *   There is no deadlock, because the source can do without any forwarder. */
+#ifndef CORE_MESSAGES_MCAST_TREE_H
+#define CORE_MESSAGES_MCAST_TREE_H
+
+#include "core/messages/mcast.h"
+
+/* Finds the other hosts of the list; at the source, also picks the forwarders. Returns 0, or -1
+ * without memory. */
+int mcast_plan(struct node *node, struct mcast *mcast);
+/* Sends a fragment to all hosts that get it from here. |rest| is the body after the list, and
+ * |shared| is as for flow_send(). */
+void mcast_pass_on(struct node *node, struct mcast *mcast, const struct frame *frame,
+                   struct slice rest, struct credit *shared);
+/* Keeps fragment number |seen|; takes over the reference to |credit|. */
+void mcast_keep(struct node *node, struct mcast *mcast, const struct frame *frame,
+                struct slice rest, struct credit *credit);
+/* Sends due confirmations and drops confirmed fragments. Returns true if it has freed |mcast|. */
+bool mcast_settle(struct node *node, struct mcast *mcast);
+/* Stops forwarding and confirming; local delivery continues. */
+void mcast_stand_alone(struct node *node, struct mcast *mcast);
+/* Tells |peer| not to wait for confirmations of this multicast. */
+void mcast_refuse(struct node *node, uint64_t peer, const struct frame *frame);
+void mcast_destroy(struct node *node, struct mcast *mcast);
+
+/* DM_MCAST */
+void mcast_message(struct node *node, uint64_t peer, const struct message *message);
+void mcast_timer(struct node *node, struct timer *timer);
+/* Drops the unfinished multicasts of the tasks of |peer|, and reroutes those that it forwarded. */
+void mcasts_forget_peer(struct node *node, uint64_t peer);
+
+#endif

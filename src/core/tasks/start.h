@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Starts one part of a spawn (core/tasks/spawn.h) on this host. It creates the tasks, queues their
+ * processes (core/tasks/launch.h), and reports a tid or an error for each. A WAIT_START holds the
+ * request meanwhile, with one wait part for each task. */
+#ifndef CORE_TASKS_START_H
+#define CORE_TASKS_START_H
+
+#include "core/wait.h"
+
+/* DM_SPAWN. */
+void start_request(struct node *node, uint64_t peer, const struct message *message);
+/* Copies |spawn| and starts its tasks once this host has a lease. The result goes to |asker|; our
+ * own epoch as its peer means a local wait. */
+void start_part(struct node *node, struct asker asker, const struct wire_dm_spawn *spawn);
+/* Starts the first |placed| tasks of the part |wait| on compute nodes; there is no room for the
+ * others.
+ * Tasks without a place get the status |shortage|. */
+void start_on_nodes(struct node *node, struct wait *wait, const struct pool_place *places,
+                    uint32_t placed, int32_t shortage);
+/* Starts the parts that waited for this host's lease. */
+void start_held(struct node *node);
+/* True if the resource manager requested the part with this wait number. */
+bool start_is_for_service(const struct node *node, uint32_t wait);
+/* The parameters for the process of |task|. They live as long as the effects of this step. */
+struct child_start start_of(struct node *node, const struct task *task,
+                            const struct wire_dm_spawn *spawn);
+/* Emits EFFECT_CHILD_START for |child|. */
+void start_process(struct node *node, const struct child *child,
+                   const struct wire_dm_spawn *spawn);
+/* Records a tid or an error for the task at index |part| of the wait's parts. */
+void start_resolved(struct node *node, uint32_t wait, uint32_t part, int32_t result);
+
+/* For the table in core/wait.c. */
+void start_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
+void start_finish(struct node *node, struct wait *wait);
+
+#endif

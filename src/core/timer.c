@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Keeps the timers of a node in a heap, by running time. */
+#include "core/timer.h"
+
+#include "core/state.h"
+
+int timer_set(struct node *node, struct timer *timer, uint64_t at_ns)
+{
+    return heap_set(&node->timers, &timer->heap, MAX_OF(at_ns, node->stood_ns) - node->stood_ns);
+}
+
+void timer_stop(struct node *node, struct timer *timer)
+{
+    heap_remove(&node->timers, &timer->heap);
+}
