@@ -103,7 +103,7 @@ static void look(struct node *node, struct wait *wait, struct wait_part *part,
     effect->pid = task ? task->pid : 0;
 }
 
-void looked(struct node *node, const struct event *event)
+void inquiry_looked(struct node *node, const struct event *event)
 {
     struct wait_part *part;
     struct strbuf report;
@@ -195,7 +195,7 @@ static void report_call(struct strbuf *report, enum message_type type)
 }
 
 /* The first host that has not answered a request of |conn|. */
-static const struct host *who_owes(const struct node *node, const struct conn *conn)
+static const struct host *first_awaited_host(const struct node *node, const struct conn *conn)
 {
     LIST_EACH(pos, following, &node->waits.all) {
         const struct wait *wait = LIST_ENTRY(pos, struct wait, link);
@@ -224,7 +224,7 @@ static const char *group_call_name(enum group_call_kind kind)
 static void report_request(const struct node *node, const struct conn *conn,
                            enum message_type request, struct strbuf *report)
 {
-    const struct host *host = who_owes(node, conn);
+    const struct host *host = first_awaited_host(node, conn);
     const struct mbox_waiter *waiter = mailbox_of(node, conn->task->tid);
     enum group_call_kind kind = GROUP_CALL_BARRIER;
     const struct group *group = group_call_of(node, conn->task->tid, &kind);
@@ -260,8 +260,8 @@ static void report_want(const struct node *node, const struct conn *conn,
 
 /* The inquiry that sent |question| to the task of |conn|, or NULL. It takes two lookups, because
  * the wait number itself may contain the flag bit. */
-static struct wait *asked(struct node *node, const struct conn *conn, uint32_t question,
-                          struct wait_part **part)
+static struct wait *find_inquiry(struct node *node, const struct conn *conn, uint32_t question,
+                                 struct wait_part **part)
 {
     const uint64_t self = node->config.epoch;
     struct wait *wait = wait_find(node, question, WAIT_INQUIRY, self, part);
@@ -294,7 +294,7 @@ void unread_request(struct node *node, struct conn *conn, const struct message *
 {
     struct wait_part *part;
     struct strbuf kinds, report;
-    struct wait *wait = asked(node, conn, message->tm_unread.question, &part);
+    struct wait *wait = find_inquiry(node, conn, message->tm_unread.question, &part);
     if (!wait || part->text)
         return;
     strbuf_init(&kinds);
@@ -313,7 +313,7 @@ void wants_request(struct node *node, struct conn *conn, const struct message *m
     const struct wire_tm_wants *wants = &message->tm_wants;
     struct wait_part *part;
     struct strbuf report;
-    struct wait *wait = asked(node, conn, wants->question, &part);
+    struct wait *wait = find_inquiry(node, conn, wants->question, &part);
     if (!wait)
         return;
     strbuf_init(&report);
@@ -357,7 +357,7 @@ static void wait_look(struct node *node, struct wait *wait, struct wait_part *pa
 
 /* ---- pending barriers ---- */
 
-static bool has_come(const struct pending_barrier *pending, size_t seat)
+static bool has_arrived(const struct pending_barrier *pending, size_t seat)
 {
     for (size_t i = 0; i < pending->call_count; i++)
         if (pending->calls[i].seat == seat)
@@ -372,7 +372,7 @@ static void report_pending(const struct pending_barrier *pending, const struct g
     size_t shown = 0;
     strbuf_init(&missing);
     for (size_t i = 0; i < group->seat_count && shown < MISSING_SHOWN; i++) {
-        if (group->seats[i].tid && !has_come(pending, i))
+        if (group->seats[i].tid && !has_arrived(pending, i))
             strbuf_addf(&missing, "%st%x", shown++ ? " " : "", group->seats[i].tid);
     }
     report_text(report, "group", group->name);
@@ -426,7 +426,7 @@ void inquiry_part_lost(struct node *node, struct wait *wait, struct wait_part *p
 
 static const struct topic {
     const char *name;
-    enum { OF_HOST, OF_TASK, OF_MASTER } whom;
+    enum { OF_HOST, OF_TASK, OF_MASTER } scope;
     void (*look)(struct node *node, struct wait *wait, struct wait_part *part,
                  const struct question *question);
 } topics[] = {
@@ -449,23 +449,23 @@ static int32_t check(const struct node *node, const struct topic *topic, uint32_
 {
     if (!topic)
         return STATUS_NOT_FOUND;
-    if (topic->whom == OF_TASK && !tid_is_task(tid))
+    if (topic->scope == OF_TASK && !tid_is_task(tid))
         return STATUS_BAD_PARAM;
     if (tid && !host_by_tid(&node->hosts, tid))
-        return topic->whom == OF_TASK ? STATUS_NO_TASK : STATUS_NO_HOST;
-    if (topic->whom == OF_TASK && node_is_own_tid(node, tid) && !task_find(&node->tasks, tid))
+        return topic->scope == OF_TASK ? STATUS_NO_TASK : STATUS_NO_HOST;
+    if (topic->scope == OF_TASK && node_is_own_tid(node, tid) && !task_find(&node->tasks, tid))
         return STATUS_NO_TASK;
     return STATUS_OK;
 }
 
-static bool is_meant(const struct node *node, const struct topic *topic, uint32_t tid,
-                     const struct host *host)
+static bool is_addressed(const struct node *node, const struct topic *topic, uint32_t tid,
+                         const struct host *host)
 {
     if (tid)
         return host->info.number == tid_host_number(tid);
     if (node->suspension.is_on) /* the others may not answer for hours */
         return host->info.epoch == node->config.epoch;
-    return topic->whom != OF_MASTER || host->info.epoch == node_master(node);
+    return topic->scope != OF_MASTER || host->info.epoch == node_master(node);
 }
 
 static int ask_host(struct node *node, struct wait *wait, const struct topic *topic,
@@ -496,7 +496,7 @@ static void inquire(struct node *node, struct asker asker, const struct question
     int failed = !wait;
     HOSTS_EACH(pos, following, &node->hosts) {
         const struct host *host = HOST_OF(pos);
-        if (!failed && is_meant(node, topic, question->tid, host))
+        if (!failed && is_addressed(node, topic, question->tid, host))
             failed = ask_host(node, wait, topic, host, question);
     }
     if (!failed) {

@@ -26,7 +26,7 @@ void wants_request(struct node *node, struct conn *conn, const struct message *m
 void inquire_question(struct node *node, uint64_t peer, const struct message *message);
 void report_answer(struct node *node, uint64_t peer, const struct message *message);
 /* EVENT_LOOKED. */
-void looked(struct node *node, const struct event *event);
+void inquiry_looked(struct node *node, const struct event *event);
 
 /* For the table in core/wait.c. */
 void inquiry_part_lost(struct node *node, struct wait *wait, struct wait_part *part);

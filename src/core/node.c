@@ -83,7 +83,7 @@ static void task_message(struct node *node, struct conn *conn, const struct fram
         handler = task_handlers[message.type];
     if (!handler || (!conn->task && message.type != TM_ENROL)) {
         node->counters.task_malformed++;
-        conn_close(node, conn, "a message that cannot be");
+        conn_close(node, conn, "it sent an invalid message");
         return;
     }
     node->counters.task_messages++;
@@ -171,14 +171,14 @@ static const struct peer_rule {
     [DM_REPORT] = {report_answer, FROM_HOST},
 };
 
-static bool may_say(const struct node *node, uint64_t peer, unsigned from)
+static bool has_role(const struct node *node, uint64_t peer, unsigned from)
 {
     const struct peer *known = peer_find(node, peer);
     return known && (from & 1u << known->role);
 }
 
 /* Counts and logs an invalid message but keeps the link, which the peer's tasks still need. */
-static void hear(struct node *node, uint64_t peer, struct slice bytes)
+static void dispatch_peer_message(struct node *node, uint64_t peer, struct slice bytes)
 {
     struct message message;
     const struct peer_rule *rule = NULL;
@@ -186,15 +186,14 @@ static void hear(struct node *node, uint64_t peer, struct slice bytes)
         rule = &peer_rules[message.type];
     if (!rule || !rule->handle) {
         node->counters.peer_malformed++;
-        node_log(node, LOG_LEVEL_WARN, "a message of a host cannot be read: %zu bytes",
-                 bytes.length);
+        node_log(node, LOG_LEVEL_WARN, "a host sent an invalid message: %zu bytes", bytes.length);
         return;
     }
-    if (!may_say(node, peer, rule->from)) {
+    if (!has_role(node, peer, rule->from)) {
         if ((rule->from & FROM_HOST) && join_hold(node, peer, bytes))
             return;
         node->counters.peer_malformed++;
-        node_log(node, LOG_LEVEL_DEBUG, "%s from one who may not say it",
+        node_log(node, LOG_LEVEL_DEBUG, "%s ignored: its sender's role does not allow it",
                  message_name(message.type));
         return;
     }
@@ -206,16 +205,16 @@ static void hear(struct node *node, uint64_t peer, struct slice bytes)
 
 static void peer_message(struct node *node, const struct event *event)
 {
-    hear(node, event->peer, event->bytes);
+    dispatch_peer_message(node, event->peer, event->bytes);
 }
 
 /* Handles the messages that arrived before this host had joined. */
-static void hear_held(struct node *node)
+static void dispatch_held(struct node *node)
 {
     uint64_t peer;
     struct slice bytes;
     while (join_next_held(node, &peer, &bytes)) {
-        hear(node, peer, bytes);
+        dispatch_peer_message(node, peer, bytes);
         slice_drop(&bytes);
         member_run_log(node);
     }
@@ -247,7 +246,7 @@ static void deadline(struct node *node, const struct event *event)
 {
     struct heap_node *first;
     (void)event;
-    while ((first = heap_first(&node->timers)) && first->key + node->stood_ns <= node->now_ns) {
+    while ((first = heap_first(&node->timers)) && first->key + node->stalled_ns <= node->now_ns) {
         struct timer *timer = CONTAINER_OF(first, struct timer, heap);
         heap_remove(&node->timers, first);
         fire[timer->kind](node, timer);
@@ -293,7 +292,7 @@ static void (*const handlers[EVENT_KINDS])(struct node *node, const struct event
     [EVENT_STOP] = halt_signal,
     [EVENT_CHILD_FOUND] = tasker_found,
     [EVENT_HOST_COMMAND] = hoster_command,
-    [EVENT_LOOKED] = looked,
+    [EVENT_LOOKED] = inquiry_looked,
     [EVENT_POOL_OPENED] = mpp_opened,
     [EVENT_POOL_ALLOCATED] = mpp_allocated,
     [EVENT_POOL_LOST] = mpp_lost,
@@ -302,11 +301,11 @@ static void (*const handlers[EVENT_KINDS])(struct node *node, const struct event
 };
 
 /* A step long after the deadline means that the daemon was not running in between. */
-static void time_goes(struct node *node, uint64_t now_ns)
+static void advance_time(struct node *node, uint64_t now_ns)
 {
     const uint64_t due_ns = node_deadline(node);
-    if (due_ns != UINT64_MAX && now_ns > due_ns && now_ns - due_ns > STOOD_NS)
-        node->stood_ns += now_ns - due_ns;
+    if (due_ns != UINT64_MAX && now_ns > due_ns && now_ns - due_ns > STALL_NS)
+        node->stalled_ns += now_ns - due_ns;
     node->now_ns = now_ns;
 }
 
@@ -315,7 +314,7 @@ void node_step(struct node *node, const struct event *event, struct effects *eff
     CHECK(event->kind < EVENT_KINDS && event->now_ns >= node->now_ns);
     if (node->state == NODE_STOPPED || node->state == NODE_LOST)
         return;
-    time_goes(node, event->now_ns);
+    advance_time(node, event->now_ns);
     node->wall_clock_us = event->wall_clock_us;
     node->effects = effects;
     if (event->kind <= EVENT_PEER_NOTE && event->kind >= EVENT_PEER_MESSAGE)
@@ -323,7 +322,7 @@ void node_step(struct node *node, const struct event *event, struct effects *eff
     if (handlers[event->kind])
         handlers[event->kind](node, event);
     member_run_log(node);
-    hear_held(node);
+    dispatch_held(node);
     launch_run(node);
     halt_check(node);
     if (node->state == NODE_HALTING)
@@ -345,7 +344,7 @@ void node_step(struct node *node, const struct event *event, struct effects *eff
 uint64_t node_deadline(const struct node *node)
 {
     const struct heap_node *first = heap_first(&node->timers);
-    uint64_t at = first ? first->key + node->stood_ns : UINT64_MAX;
+    uint64_t at = first ? first->key + node->stalled_ns : UINT64_MAX;
     if (node->state == NODE_STOPPED || node->state == NODE_LOST)
         return UINT64_MAX;
     if (node->is_broken)
@@ -430,7 +429,7 @@ struct node *node_create(const struct node_config *config)
 {
     const char *fault = config_fault(config);
     if (fault) {
-        log_line(config->log, LOG_LEVEL_ERROR, "cannot be a host: %s", fault);
+        log_line(config->log, LOG_LEVEL_ERROR, "invalid configuration: %s", fault);
         return NULL;
     }
     struct node *node = mem_calloc(1, sizeof(*node));

@@ -54,7 +54,7 @@ enum {
 };
 
 #define NODE_SECOND UINT64_C(1000000000)
-#define STOOD_NS (NODE_SECOND / 2)           /* a step this late: the daemon was not running */
+#define STALL_NS (NODE_SECOND / 2)           /* a step this late: the daemon was not running */
 #define HALT_TASKS_NS NODE_SECOND            /* between SIGTERM and SIGKILL */
 #define HALT_HOSTS_NS (2 * NODE_SECOND)      /* for the other hosts to halt */
 #define ADD_ANSWER_NS (2 * NODE_SECOND)      /* for all hosts to apply the new table */
@@ -135,7 +135,7 @@ struct node {
     struct slice current;       /* the bytes of the message being handled */
 
     struct heap timers;         /* keys are in running time: core/timer.h */
-    uint64_t stood_ns;          /* total time in which this daemon was not running */
+    uint64_t stalled_ns;          /* total time in which this daemon was not running */
     uint64_t last_ticket;
     struct host_table hosts;
     struct log *log;

@@ -6,7 +6,8 @@
 
 int timer_set(struct node *node, struct timer *timer, uint64_t at_ns)
 {
-    return heap_set(&node->timers, &timer->heap, MAX_OF(at_ns, node->stood_ns) - node->stood_ns);
+    return heap_set(&node->timers, &timer->heap,
+                    MAX_OF(at_ns, node->stalled_ns) - node->stalled_ns);
 }
 
 void timer_stop(struct node *node, struct timer *timer)

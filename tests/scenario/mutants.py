@@ -117,7 +117,7 @@ MUTANTS = [
                   "    return !context && !tid;\n}\n",
            seed=1),
     Mutant("nothing is asked again of a new master", "src/core/replicated/command.c",
-           "    map_init(&node->commands.in_work);\n    say_all_again(node);",
+           "    map_init(&node->commands.in_work);\n    resend_all(node);",
            "    map_init(&node->commands.in_work);", "crashes",
            seed=18),
     Mutant("what was taken out of a mailbox stays in it", "src/core/replicated/mbox.c",

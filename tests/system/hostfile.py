@@ -31,7 +31,7 @@ five 'wd=/never ends
 one
 """
 ERRORS = {11: "unknown option \"zz=1\"", 12: "sp= takes a positive number",
-          13: "a quote without its partner", 14: "this host is named above"}
+          13: "an unmatched quote", 14: "this host is named above"}
 
 
 def rows(machine):

@@ -24,7 +24,7 @@ static const char *const state_names[ADD_STATES] = {
     [ADD_DONE] = "done",         [ADD_FAILED] = "failed",
 };
 
-static void move(struct node *node, struct add_item *item, enum add_state state)
+static void set_state(struct node *node, struct add_item *item, enum add_state state)
 {
     node_log(node, LOG_LEVEL_DEBUG, "host \"%s\": %s", item->name, state_names[state]);
     item->state = state;
@@ -39,7 +39,7 @@ void add_item_fail(struct node *node, struct add_item *item, int32_t status, con
     node_log(node, LOG_LEVEL_WARN, "host \"%s\": not added, %s", item->name, why);
     if (job->kind == ADD_HOSTFILE)
         addfile_host_failed(node, item, why);
-    move(node, item, ADD_FAILED);
+    set_state(node, item, ADD_FAILED);
     timer_stop(node, &item->timer);
     item->status = status;
     const char *words = arena_strndup(&job->arena, why, strlen(why));
@@ -47,7 +47,7 @@ void add_item_fail(struct node *node, struct add_item *item, int32_t status, con
     if (item->ticket && (before == ADD_STARTING || before == ADD_WELCOMED))
         node_effect(node, EFFECT_HOST_CANCEL)->ticket = item->ticket;
     if (item->token) {
-        peer_part(node, item->token);
+        peer_remove_later(node, item->token);
         item->token = 0;
     }
     if (item->is_peer) {
@@ -121,7 +121,7 @@ void add_item_start(struct node *node, struct add_item *item)
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
         return;
     }
-    move(node, item, ADD_STARTING);
+    set_state(node, item, ADD_STARTING);
     struct effect *effect = node_effect(node, EFFECT_HOST_START);
     effect->ticket = item->ticket;
     effect->start = (struct host_start){
@@ -154,14 +154,14 @@ static void add_item_begin(struct node *node, struct add_item *item)
                  "host \"%s\": so=pw is left to ssh, which asks for no password here: use a key",
                  item->spec.name);
     item->ticket = node_ticket(node);
-    move(node, item, ADD_RESOLVING);
+    set_state(node, item, ADD_RESOLVING);
     struct effect *effect = node_effect(node, EFFECT_RESOLVE);
     effect->ticket = item->ticket;
     effect->text = node_text(node, item->spec.address ? item->spec.address : item->spec.name);
 }
 
-static bool share_an_ip(const struct wire_address *a, size_t a_count, const struct wire_address *b,
-                        size_t b_count)
+static bool have_common_ip(const struct wire_address *a, size_t a_count,
+                           const struct wire_address *b, size_t b_count)
 {
     for (size_t i = 0; i < a_count; i++) {
         for (size_t j = 0; j < b_count; j++) {
@@ -179,7 +179,7 @@ static bool is_duplicate(const struct node *node, const struct add_item *item,
 {
     HOSTS_EACH(pos, following, &node->hosts) {
         const struct wire_address_list *known = &HOST_OF(pos)->info.addresses;
-        if (share_an_ip(event->addresses, event->address_count, known->items, known->count))
+        if (have_common_ip(event->addresses, event->address_count, known->items, known->count))
             return true;
     }
     ADD_JOBS_EACH(pos, following, node) {
@@ -187,8 +187,8 @@ static bool is_duplicate(const struct node *node, const struct add_item *item,
         for (size_t i = 0; i < job->count; i++) {
             const struct add_item *other = &job->items[i];
             if (!add_item_is_over(other) &&
-                share_an_ip(event->addresses, event->address_count, other->addresses.items,
-                            other->addresses.count))
+                have_common_ip(event->addresses, event->address_count, other->addresses.items,
+                               other->addresses.count))
                 return true;
         }
     }
@@ -211,7 +211,7 @@ void add_resolved(struct node *node, const struct event *event)
     if (event->status < 0)
         add_item_fail(node, item, STATUS_NO_HOST, event->text ? event->text : "no such host");
     else if (event->is_own && names_the_master(item))
-        move(node, item, ADD_DONE);
+        set_state(node, item, ADD_DONE);
     else if (!item->spec.duplicate_allowed && (event->is_own || is_duplicate(node, item, event)))
         add_item_fail(node, item, STATUS_DUP_HOST,
                       "its address is in the virtual machine already; for a second daemon there, "
@@ -235,7 +235,7 @@ static void welcome(struct node *node, struct add_item *item)
         .directory = item->spec.directory,
         .debugger = item->spec.debugger,
     };
-    move(node, item, ADD_WELCOMED);
+    set_state(node, item, ADD_WELCOMED);
     node_send(node, item->epoch, &message);
 }
 
@@ -361,7 +361,7 @@ void arrived_message(struct node *node, uint64_t peer, const struct message *mes
         .status = item->status, .error = item->error, .public_key = arrived->public_key};
     item->token = 0;
     node_send(node, peer, &answer);
-    peer_part(node, peer);
+    peer_remove_later(node, peer);
 }
 
 void ready_message(struct node *node, uint64_t peer, const struct message *message)
@@ -378,7 +378,7 @@ void ready_message(struct node *node, uint64_t peer, const struct message *messa
                       says_why ? ready->error : "its daemon speaks another version");
         return;
     }
-    move(node, item, ADD_READY);
+    set_state(node, item, ADD_READY);
     timer_stop(node, &item->timer);
     if (item->job->kind == ADD_HOSTFILE)
         set_limit(node, item, GATHER_NS);
@@ -413,7 +413,7 @@ void add_peer_down(struct node *node, uint64_t peer)
     if (item && is_cut_off(node, item))
         fail_cut_off(node, item);
     else if (item && item->is_peer && item->state != ADD_PROPOSED)
-        add_item_fail(node, item, STATUS_CANT_START, "its daemon went away");
+        add_item_fail(node, item, STATUS_CANT_START, "the link to its daemon was lost");
 }
 
 /* ---- all hosts of the request ---- */
@@ -452,7 +452,7 @@ static uint64_t append(struct node *node, struct add_job *job, struct wire_host_
 }
 
 /* Abandons |job| without memory or leadership. The requester asks again. */
-static void give_up(struct node *node, struct add_job *job);
+static void abandon_job(struct node *node, struct add_job *job);
 
 static void propose(struct node *node, struct add_job *job)
 {
@@ -462,17 +462,17 @@ static void propose(struct node *node, struct add_job *job)
         if (job->items[i].state != ADD_READY)
             continue;
         timer_stop(node, &job->items[i].timer);
-        move(node, &job->items[i], ADD_PROPOSED);
+        set_state(node, &job->items[i], ADD_PROPOSED);
     }
     job->is_due = false;
     job->is_proposed = true;
     job->term = log_term(node->log);
     job->index = hosts.items && results ? append(node, job, hosts, results) : 0;
     if (!job->index)
-        give_up(node, job);
+        abandon_job(node, job);
 }
 
-static bool is_to_propose(const struct add_job *job)
+static bool should_propose(const struct add_job *job)
 {
     bool has_ready = false, has_coming = false;
     for (size_t i = 0; i < job->count; i++) {
@@ -493,13 +493,13 @@ void add_begin(struct node *node, struct add_job *job)
 }
 
 /* Completes |item|, or fails it if it is not in the table. True if it has just been added. */
-static bool settle(struct node *node, struct add_item *item, const char *why)
+static bool complete_item(struct node *node, struct add_item *item, const char *why)
 {
     if (!host_by_epoch(&node->hosts, item->epoch))
         add_item_fail(node, item, STATUS_CANT_START, why);
     if (add_item_is_over(item))
         return false;
-    move(node, item, ADD_DONE);
+    set_state(node, item, ADD_DONE);
     item->job->added_count++;
     return true;
 }
@@ -507,7 +507,7 @@ static bool settle(struct node *node, struct add_item *item, const char *why)
 static void finish(struct node *node, struct add_job *job, const char *why)
 {
     for (size_t i = 0; i < job->count; i++)
-        settle(node, &job->items[i], why);
+        complete_item(node, &job->items[i], why);
     if (job->kind == ADD_HOSTFILE)
         addfile_answer(node, &job->asker, job->added_count);
     addjob_destroy(node, job);
@@ -522,7 +522,7 @@ static void applied(struct node *node, struct add_job *job)
     for (size_t i = 0; i < job->count; i++) {
         struct add_item *item = &job->items[i];
         if (item->state == ADD_PROPOSED &&
-            settle(node, item, "nobody wants it any more, or its name is taken") && epochs)
+            complete_item(node, item, "the requester is gone, or the name is in use") && epochs)
             epochs[count++] = item->epoch;
         has_more |= !add_item_is_over(item);
     }
@@ -531,19 +531,19 @@ static void applied(struct node *node, struct add_job *job)
     if (has_more && node_is_master(node))
         master_wake(node);
     else
-        give_up(node, job);
+        abandon_job(node, job);
 }
 
-static void give_up(struct node *node, struct add_job *job)
+static void abandon_job(struct node *node, struct add_job *job)
 {
-    finish(node, job, "this host is no master any more");
+    finish(node, job, "this host is no longer the master");
 }
 
 void add_run(struct node *node)
 {
     ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
-        if (is_to_propose(job))
+        if (should_propose(job))
             propose(node, job);
         else if (job->is_proposed && log_applied_index(node->log) >= job->index)
             applied(node, job);
@@ -557,7 +557,7 @@ void add_master_ended(struct node *node)
     ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         if (!job->is_proposed)
-            give_up(node, job);
+            abandon_job(node, job);
     }
 }
 
@@ -566,7 +566,7 @@ void add_term_began(struct node *node)
     ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
         if (job->is_proposed && job->term < node->master_term)
-            give_up(node, job);
+            abandon_job(node, job);
     }
 }
 
@@ -581,11 +581,11 @@ void add_timer(struct node *node, struct timer *timer)
         item->awaits_link = false;
         set_limit(node, item, ADD_ITEM_NS);
     } else if (item->token) {
-        add_item_fail(node, item, STATUS_CANT_START, "nobody came with its token in time");
+        add_item_fail(node, item, STATUS_CANT_START, "its join token expired unused");
     } else {
         add_item_fail(node, item, STATUS_CANT_START,
                       item->hoster ? "the hoster did not start it in time"
-                                   : "it did not come in time");
+                                   : "its daemon did not join in time");
     }
 }
 

@@ -65,7 +65,7 @@ bool addjob_name_is_taken(const struct node *node, const char *name)
     return false;
 }
 
-static bool names(const struct add_job *job, const char *name)
+static bool job_has_name(const struct add_job *job, const char *name)
 {
     for (size_t i = 0; i < job->count; i++) {
         if (str_equal(job->items[i].name, name))
@@ -84,7 +84,7 @@ static int name_local(const struct node *node, struct add_item *item)
         item->job->local_last = i;
         str_format(name, sizeof(name), "%.240s-%u",
                    item->spec.by_slurm ? "slurm" : node->config.name, i);
-        if (item->job->kind == ADD_HOSTFILE ? !names(item->job, name)
+        if (item->job->kind == ADD_HOSTFILE ? !job_has_name(item->job, name)
                                             : !addjob_name_is_taken(node, name))
             break;
     }

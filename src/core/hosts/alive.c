@@ -54,7 +54,7 @@ static size_t list_voters(const struct log_voters *now, struct detect_voter *lis
     return count;
 }
 
-static int tell_members(struct node *node)
+static int sync_members(struct node *node)
 {
     size_t count = 0;
     uint64_t *members = arena_calloc(&node->scratch, node->hosts.count, sizeof(*members));
@@ -75,7 +75,7 @@ static uint64_t leader_here(const struct node *node)
     return node->master;
 }
 
-static void tell_log(struct node *node)
+static void sync_log_state(struct node *node)
 {
     uint64_t leader = leader_here(node);
     uint64_t term = log_term(node->log);
@@ -93,11 +93,11 @@ void alive_members_changed(struct node *node)
     struct detect_voter voters[2 * LOG_VOTERS_MAX];
     if (!node->detect)
         return;
-    tell_log(node); /* first, because the new configuration came from this leader */
+    sync_log_state(node); /* first, because the new configuration came from this leader */
     size_t count = list_voters(log_voters(node->log), voters);
     if (detect_set_voters(node->detect, voters, count, log_voters_index(node->log),
                           node->now_ns) < 0 ||
-        tell_members(node) < 0)
+        sync_members(node) < 0)
         node_fatal(node, "no memory to watch the hosts");
     node->alive.is_due = node->alive.has_new_members = true;
 }
@@ -119,7 +119,7 @@ void alive_note(struct node *node, const struct event *event)
         return;
     }
     node->alive.is_due = true;
-    tell_log(node);
+    sync_log_state(node);
     if (message_decode(event->bytes.data, event->bytes.length, &node->scratch, &message) < 0 ||
         detect_receive(node->detect, event->peer, &message, node->now_ns) < 0)
         node->counters.peer_malformed++;
@@ -137,12 +137,12 @@ void alive_dead(struct node *node, uint64_t epoch, const char *why)
 
 void alive_death_notice(struct node *node, const struct event *event)
 {
-    alive_dead(node, event->peer, "its watchdog says that it is dead");
+    alive_dead(node, event->peer, "its watchdog reports that it is dead");
 }
 
 /* ---- findings ---- */
 
-static void hear(struct node *node, const struct detect_news *news)
+static void handle_finding(struct node *node, const struct detect_news *news)
 {
     const struct host *host = host_by_epoch(&node->hosts, news->id);
     struct peer *peer = peer_find(node, news->id);
@@ -156,7 +156,7 @@ static void hear(struct node *node, const struct detect_news *news)
         node_log(node, LOG_LEVEL_INFO, "host \"%s\": silent", name);
         break;
     case DETECT_REFUTED:
-        node_log(node, LOG_LEVEL_INFO, "host \"%s\": lives after all", name);
+        node_log(node, LOG_LEVEL_INFO, "host \"%s\": responds again", name);
         master_mark_for_removal(node, news->id, false);
         break;
     case DETECT_REMOVE:
@@ -184,16 +184,16 @@ static void hear(struct node *node, const struct detect_news *news)
     }
 }
 
-void alive_listen(struct node *node)
+void alive_poll(struct node *node)
 {
     struct detect_news news;
     if (!node->detect || (!node->alive.is_due && node->now_ns < detect_deadline(node->detect)))
         return;
     node->alive.is_due = true;
-    tell_log(node);
+    sync_log_state(node);
     detect_expire(node->detect, node->now_ns);
     while (detect_next(node->detect, &news))
-        hear(node, &news);
+        handle_finding(node, &news);
 }
 
 /* ---- output ---- */
@@ -211,7 +211,7 @@ void alive_send_note(struct node *node, uint64_t to, const struct message *messa
     slice_drop(&bytes);
 }
 
-static void tell_lease(struct node *node)
+static void publish_lease(struct node *node)
 {
     uint64_t until_ns = detect_lease_until(node->detect);
     if (until_ns == node->alive.lease_until_ns || node->suspension.is_on)
@@ -220,8 +220,7 @@ static void tell_lease(struct node *node)
     node_effect(node, EFFECT_LEASE)->until_ns = until_ns;
 }
 
-static size_t add_death_notice(const struct node *node, uint64_t *peers, size_t count,
-                               uint64_t epoch)
+static size_t add_recipient(const struct node *node, uint64_t *peers, size_t count, uint64_t epoch)
 {
     if (epoch == node->config.epoch || !peer_find(node, epoch) || count == DEATH_NOTICES_MAX)
         return count;
@@ -236,19 +235,19 @@ static size_t add_death_notice(const struct node *node, uint64_t *peers, size_t 
 /* The recipients are the master and the voters, which can act on the notice, and the hosts that
  * watch this one. The shell can seal a notice only for a peer with a session. The watchers matter
  * most, because they forward it (docs/faults.md). */
-static void tell_death_notices(struct node *node)
+static void publish_recipients(struct node *node)
 {
     uint64_t peers[DEATH_NOTICES_MAX];
     uint64_t watchers[DETECT_WATCHERS_MAX];
     const struct log_voters *voters = log_voters(node->log);
     struct alive *alive = &node->alive;
     alive->has_new_members = false;
-    size_t count = add_death_notice(node, peers, 0, node->master);
+    size_t count = add_recipient(node, peers, 0, node->master);
     for (size_t i = 0; i < voters->count; i++)
-        count = add_death_notice(node, peers, count, voters->ids[i]);
+        count = add_recipient(node, peers, count, voters->ids[i]);
     size_t watcher_count = detect_watchers(node->detect, watchers);
     for (size_t i = 0; i < watcher_count; i++)
-        count = add_death_notice(node, peers, count, watchers[i]);
+        count = add_recipient(node, peers, count, watchers[i]);
     if (count == alive->death_notice_count &&
         memcmp(peers, alive->death_notices, count * sizeof(peers[0])) == 0)
         return;
@@ -264,19 +263,19 @@ static void tell_death_notices(struct node *node)
     effect->peer_count = copy ? count : 0;
 }
 
-void alive_speak(struct node *node)
+void alive_flush(struct node *node)
 {
     struct message message;
     uint64_t to;
     if (!node->detect || !node->alive.is_due)
         return;
     node->alive.is_due = false;
-    tell_log(node);
+    sync_log_state(node);
     while (!node->is_broken && detect_pull(node->detect, &node->scratch, &to, &message))
         alive_send_note(node, to, &message);
-    tell_lease(node);
+    publish_lease(node);
     if (node->alive.has_new_members)
-        tell_death_notices(node);
+        publish_recipients(node);
     if (!node->alive.may_act && alive_may_act(node)) {
         node->alive.may_act = true;
         start_held(node);

@@ -36,12 +36,12 @@ void alive_members_changed(struct node *node);
 /* Records an authenticated message from |peer| as a sign of life. */
 void alive_heard(struct node *node, uint64_t peer);
 /* Acts on the detector's findings. Call in every step, before running the log. */
-void alive_listen(struct node *node);
+void alive_poll(struct node *node);
 /* Sends |message| to a host as a note, which may be lost. */
 void alive_send_note(struct node *node, uint64_t to, const struct message *message);
 /* Sends the detector's notes and updates the watchdog. Call in every step, after running the
  * log. */
-void alive_speak(struct node *node);
+void alive_flush(struct node *node);
 /* Reports that host |epoch| is certainly dead, and logs |why|. */
 void alive_dead(struct node *node, uint64_t epoch, const char *why);
 /* Both return UINT64_MAX for "never". */

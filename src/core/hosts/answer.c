@@ -215,7 +215,7 @@ static int parse_error_name(const char *line, int32_t *status)
     return -1;
 }
 
-/* Names like LINUX64 or AIX46K: letters, digits and a few marks (ENV-6). */
+/* Names like LINUX64 or AIX46K: alphanumeric characters and a few marks (ENV-6). */
 static bool is_arch(const char *text, size_t length)
 {
     static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"

@@ -37,7 +37,7 @@ static bool is_named_before(const struct wire_texts *names, size_t index)
 
 /* "." means the master's host and is refused (API-11): after the leadership transfer it would mean
  * another host. The master can be deleted by its name. */
-static int32_t judge(const struct node *node, const struct wire_texts *names, size_t index)
+static int32_t check_name(const struct node *node, const struct wire_texts *names, size_t index)
 {
     const char *name = names->items[index];
     if (str_equal(name, "."))
@@ -63,7 +63,7 @@ static size_t choose(const struct node *node, const struct wire_texts *names, in
 {
     size_t count = 0;
     for (size_t i = 0; i < names->count; i++) {
-        results[i] = judge(node, names, i);
+        results[i] = check_name(node, names, i);
         count += results[i] == STATUS_OK;
     }
     keep_master(node, names, count, results);

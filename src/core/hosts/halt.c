@@ -49,31 +49,31 @@ static void set_timer(struct node *node, uint64_t at_ns)
         node->halting.tasks_are_killed = true;
 }
 
-void halt_tell(struct node *node, uint64_t peer)
+void halt_send_order(struct node *node, uint64_t peer)
 {
     struct message halt = {.type = DM_HALT, .dm_halt = {.order = 1}};
     node_send(node, peer, &halt);
 }
 
 /* A removed host counts only while it has a link, because it is asking to rejoin. */
-static bool is_there(const struct peer *peer)
+static bool is_awaited(const struct peer *peer)
 {
     return peer->role != PEER_LOST || (peer->was_up && !peer->is_down);
 }
 
-static void tell_all(struct node *node)
+static void order_all(struct node *node)
 {
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.entries[i].value;
-        if (is_there(peer))
-            halt_tell(node, peer->epoch);
+        if (is_awaited(peer))
+            halt_send_order(node, peer->epoch);
     }
 }
 
-static bool nobody_is_there(const struct node *node)
+static bool none_is_awaited(const struct node *node)
 {
     for (size_t i = 0; i < node->peers.count; i++) {
-        if (is_there(node->peers.entries[i].value))
+        if (is_awaited(node->peers.entries[i].value))
             return false;
     }
     return true;
@@ -86,8 +86,8 @@ void halt_begin(struct node *node, enum halt_kind kind, int32_t status, const ch
         return;
     if (node->state == NODE_HALTING) {
         /* A leaving host has received the order to halt. */
-        if (halting->kind == HALT_LEAVES && kind == HALT_TOLD)
-            halting->kind = HALT_TOLD;
+        if (halting->kind == HALT_LEAVES && kind == HALT_ORDERED)
+            halting->kind = HALT_ORDERED;
         return;
     }
     node_log(node, LOG_LEVEL_INFO, "halting: %s", why);
@@ -102,8 +102,8 @@ void halt_begin(struct node *node, enum halt_kind kind, int32_t status, const ch
     if (was_running)
         set_timer(node, node->now_ns + HALT_TASKS_NS);
     add_cancel(node);
-    if (kind == HALT_SAYS)
-        tell_all(node);
+    if (kind == HALT_ORDERS)
+        order_all(node);
     signal_tasks(node);
 }
 
@@ -113,10 +113,10 @@ bool halt_is_for_all(const struct node *node)
 }
 
 /* The master has not ordered the halt in time. */
-static void say_it_ourselves(struct node *node)
+static void halt_without_master(struct node *node)
 {
     if (node->halting.is_asked)
-        halt_begin(node, HALT_SAYS, EXIT_STATUS_OK, "a task asked for it, and no master answers");
+        halt_begin(node, HALT_ORDERS, EXIT_STATUS_OK, "a task asked for it, and no master answers");
 }
 
 /* The first expiry kills the remaining children; the second ends the wait for other hosts. */
@@ -124,13 +124,13 @@ void halt_timer(struct node *node)
 {
     struct halting *halting = &node->halting;
     if (node->state != NODE_HALTING) {
-        say_it_ourselves(node);
+        halt_without_master(node);
         return;
     }
     if (!halting->tasks_are_killed) {
         halting->tasks_are_killed = true;
         signal_children(node, SIGNAL_KILL);
-        if (halting->kind != HALT_TOLD)
+        if (halting->kind != HALT_ORDERED)
             set_timer(node, halting->until_ns);
         return;
     }
@@ -147,11 +147,11 @@ static bool others_are_done(struct node *node)
 {
     struct message goodbye = {.type = DM_GOODBYE};
     switch (node->halting.kind) {
-    case HALT_SAYS:
-        return nobody_is_there(node);
+    case HALT_ORDERS:
+        return none_is_awaited(node);
     case HALT_LEAVES:
         return leave_is_done(node);
-    case HALT_TOLD:
+    case HALT_ORDERED:
         goodbye.dm_goodbye =
             (struct wire_dm_goodbye){.reason = node->halting.status, .text = "stopping"};
         node_send(node, node->halting.told, &goodbye);
@@ -184,13 +184,13 @@ void halt_request(struct node *node, struct conn *conn, const struct message *me
     if (node->state == NODE_HALTING || node->halting.is_asked)
         return;
     if (!master || master == node->config.epoch) {
-        halt_begin(node, HALT_SAYS, EXIT_STATUS_OK, "a task asked for it");
+        halt_begin(node, HALT_ORDERS, EXIT_STATUS_OK, "a task asked for it");
         return;
     }
     node->halting.is_asked = true;
     timer_init(&node->timer, TIMER_HALT);
     if (timer_set(node, &node->timer, node->now_ns + HALT_ASK_NS) < 0)
-        say_it_ourselves(node);
+        halt_without_master(node);
     else
         node_send(node, master, &halt);
 }
@@ -200,17 +200,17 @@ void halt_message(struct node *node, uint64_t peer, const struct message *messag
     bool is_order = message->dm_halt.order != 0;
     /* If two daemons order each other to halt, only the one with the greater epoch waits. */
     if (node->state == NODE_HALTING && is_order && peer > rejoin_known_as(node))
-        node->halting.kind = HALT_TOLD;
-    halt_begin(node, is_order ? HALT_TOLD : HALT_SAYS, EXIT_STATUS_OK,
-               is_order ? "another host says so" : "a host asked for it");
-    if (is_order && node->halting.kind == HALT_TOLD)
+        node->halting.kind = HALT_ORDERED;
+    halt_begin(node, is_order ? HALT_ORDERED : HALT_ORDERS, EXIT_STATUS_OK,
+               is_order ? "another host ordered it" : "a host asked for it");
+    if (is_order && node->halting.kind == HALT_ORDERED)
         node->halting.told = peer;
 }
 
 void halt_signal(struct node *node, const struct event *event)
 {
     if (node->state == NODE_RUNNING)
-        halt_begin(node, HALT_LEAVES, event->signal, "told by a signal");
+        halt_begin(node, HALT_LEAVES, event->signal, "received a signal");
     else
         node_stop(node, event->signal);
 }

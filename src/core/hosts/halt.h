@@ -18,8 +18,8 @@ struct message;
 struct timer;
 
 enum halt_kind {
-    HALT_TOLD,   /* on another host's order, or after removal */
-    HALT_SAYS,   /* orders all other hosts to halt and waits for them */
+    HALT_ORDERED,   /* on another host's order, or after removal */
+    HALT_ORDERS,   /* orders all other hosts to halt and waits for them */
     HALT_LEAVES  /* only this host ends */
 };
 
@@ -36,7 +36,7 @@ struct halting {
 /* Starts the shutdown and logs |why|. Repeated calls are harmless. */
 void halt_begin(struct node *node, enum halt_kind kind, int32_t status, const char *why);
 /* Orders |peer| to halt. */
-void halt_tell(struct node *node, uint64_t peer);
+void halt_send_order(struct node *node, uint64_t peer);
 /* True while this daemon halts for any reason other than HALT_LEAVES. */
 bool halt_is_for_all(const struct node *node);
 /* Stops the node once tasks and peers are done. Call at the end of every step. */

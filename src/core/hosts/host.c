@@ -155,7 +155,7 @@ static int index_host(struct host_table *table, struct host *host)
     return -1;
 }
 
-static bool host_is_possible(const struct host_table *table, const struct wire_host *info)
+static bool host_is_valid(const struct host_table *table, const struct wire_host *info)
 {
     return info->number >= 1 && info->number <= HOST_NUMBER_MAX && info->epoch != 0 &&
            !host_by_number(table, info->number) && !host_by_epoch(table, info->epoch) &&
@@ -186,7 +186,7 @@ static int host_add(struct host_table *table, const struct wire_host *given,
     struct wire_host info = *given;
     if (info.number == 0)
         info.number = hosts_free_number(table, table->last_number);
-    if (!host_is_possible(table, &info))
+    if (!host_is_valid(table, &info))
         return 0;
     struct host *host = mem_calloc(1, sizeof(*host));
     if (!host)

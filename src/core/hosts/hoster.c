@@ -152,7 +152,7 @@ void hoster_answer(struct node *node, struct service_msg *service_msg)
             take_line(node, item, line);
     }
     while (service_msg->wait_id && (item = item_asked(node, service_msg->wait_id, 0)))
-        add_item_fail(node, item, STATUS_CANT_START, "the hoster said nothing of it");
+        add_item_fail(node, item, STATUS_CANT_START, "the hoster's answer omits it");
 }
 
 void hoster_changed(struct node *node)

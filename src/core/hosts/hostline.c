@@ -114,7 +114,7 @@ static int next_word(struct reader *reader)
             reader->word[length++] = c;
     }
     reader->word[length] = '\0';
-    return quote ? refuse(reader, "a quote without its partner: close it with %c", quote) : 1;
+    return quote ? refuse(reader, "an unmatched quote: close it with %c", quote) : 1;
 }
 
 /* ---- options ---- */
@@ -203,7 +203,7 @@ static int take_name(struct reader *reader, struct host_line *line)
     const char *name = reader->word;
     for (; *name == '&' || *name == '$'; name++) {
         if (line->count > 0)
-            return refuse(reader, "\"%.64s\": & and $ stand at the start of a line", reader->word);
+            return refuse(reader, "\"%.64s\": put & and $ at the start of a line", reader->word);
         reader->common.deferred |= *name == '&';
         reader->common.duplicate_allowed |= *name == '$';
     }
@@ -219,8 +219,10 @@ static int take_name(struct reader *reader, struct host_line *line)
         return -1;
     name = at ? at + 1 : name;
     if (!*name || strlen(name) > HOST_NAME_BYTES_MAX || strchr(name, '='))
-        return refuse(reader, "\"%.64s\" is no host name: begin with a name, or with * for options "
-                              "of all hosts", reader->word);
+        return refuse(reader,
+                      "\"%.64s\" is not a host name: begin with a name, or with * for options "
+                      "of all hosts",
+                      reader->word);
     if (keep_first(reader, &spec->name, name, strlen(name)) < 0)
         return -1;
     return take_local_count(reader, spec);
@@ -256,13 +258,17 @@ static int take_as_address(struct reader *reader, struct host_spec *spec)
 {
     const char *name = spec->name;
     if (strpbrk(name + 1, "[{"))
-        return refuse(reader, "\"%.64s\": ranges are not written out here; name each host "
-                              "(`scontrol show hostnames` lists those of Slurm)", name);
+        return refuse(reader,
+                      "\"%.64s\": ranges are not expanded; name each host "
+                      "(`scontrol show hostnames` lists those of Slurm)",
+                      name);
     if (split_port(reader, spec) < 0)
         return -1;
     if (is_number(name) || *name == '-' || strpbrk(name, "/ "))
-        return refuse(reader, "\"%.64s\" is no host name: write one as in node7 or "
-                              "login@node7, and # before a comment", name);
+        return refuse(reader,
+                      "\"%.64s\" is not a host name: write one as in node7 or "
+                      "login@node7, and # before a comment",
+                      name);
     if (*name != '[')
         return 0;
     if (name[strlen(name) - 1] != ']')
@@ -280,7 +286,8 @@ static int complete(struct reader *reader, struct host_spec *spec)
     if (!is_label && take_as_address(reader, spec) < 0)
         return -1;
     if (spec->port && !port_of(spec->port))
-        return refuse(reader, "\"%.64s\" is no port: write a number from 1 to 65535", spec->port);
+        return refuse(reader, "\"%.64s\" is not a port: write a number from 1 to 65535",
+                      spec->port);
     return 0;
 }
 
@@ -296,7 +303,7 @@ static int read_line(struct reader *reader, struct host_line *line)
         if (reader->follows_comma && line->count == 0)
             return refuse(reader, "begin the line with a host, and write # before a comment");
         if (is_listed && reader->option_count > 0)
-            return refuse(reader, "\"%.64s\" stands behind options: give it a line of its own",
+            return refuse(reader, "\"%.64s\" comes after options: give it a line of its own",
                           reader->word);
         if ((line->count == 0 || is_listed ? take_name(reader, line) : take_option(reader)) < 0)
             return -1;

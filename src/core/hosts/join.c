@@ -81,7 +81,7 @@ static void give_up(struct node *node, const char *why)
 }
 
 /* Repeating it keeps the link busy, so the link notices if the welcomer dies. */
-static void say_ready(struct node *node)
+static void send_ready(struct node *node)
 {
     struct message ready = {.type = DM_READY, .dm_ready = {.version = PROTOCOL_DAEMON_VERSION}};
     node_send(node, node->joining.welcomer, &ready);
@@ -96,10 +96,11 @@ void join_timer(struct node *node)
         return;
     }
     if (node->now_ns >= joining->until_ns) {
-        give_up(node, joining->welcomer ? "nobody made this a host" : "the master did not call");
+        give_up(node, joining->welcomer ? "the master did not add this host in time"
+                                        : "the master did not contact this host");
         return;
     }
-    say_ready(node);
+    send_ready(node);
 }
 
 void join_peer_down(struct node *node, uint64_t peer)
@@ -138,14 +139,14 @@ void join_welcome(struct node *node, uint64_t peer, const struct message *messag
         refuse(node, peer, STATUS_BAD_VERSION,
                words ? words : "another version of the daemon protocol");
     } else if (welcome->epoch != node->config.epoch) {
-        refuse(node, peer, STATUS_CANT_START, "the master means another host");
+        refuse(node, peer, STATUS_CANT_START, "the welcome is for another host");
     } else {
         node->joining.welcomer = peer;
         if (node->rejoin)
             node->joining.until_ns = node->rejoin->until_ns;
         node->config.majority_wait_ns = welcome->majority_wait_ns;
         configure(node, welcome->path, welcome->directory, welcome->debugger);
-        say_ready(node);
+        send_ready(node);
     }
 }
 
@@ -168,7 +169,7 @@ bool join_hold(struct node *node, uint64_t peer, struct slice bytes)
     struct held_message *held = mem_calloc(1, sizeof(*held));
     if (!held || joining->held_bytes + bytes.length > HELD_BYTES_MAX) {
         mem_free(held);
-        node_fatal(node, "no room for what is said to a host that is not one yet");
+        node_fatal(node, "no room for messages that arrived before the join");
         return true;
     }
     *held = (struct held_message){.peer = peer, .bytes = slice_hold(bytes)};
@@ -228,7 +229,7 @@ void join_done(struct node *node, const struct wire_host *info)
     timer_stop(node, &node->timer);
     node->state = NODE_RUNNING;
     if (take_number(node, info->number) < 0 || alive_begin(node) < 0)
-        node_fatal(node, "no memory to be a host");
+        node_fatal(node, "no memory to complete the join");
     node_log(node, LOG_LEVEL_INFO, "host \"%s\": ready", info->name);
     member_drop_welcomers(node);
     mpp_begin(node);
@@ -264,7 +265,7 @@ static void propose_self(struct node *node)
         self.public_key.bytes[i] = config->public_key[i];
     struct message add = {.type = CMD_HOSTS_ADD, .cmd_hosts_add = {.hosts = {1, &self}}};
     if (!member_propose(node, &add))
-        node_fatal(node, "no memory to begin");
+        node_fatal(node, "no memory to start the virtual machine");
 }
 
 /* The key and the hostfile are not set by commands; other hosts get them in the first snapshot. */
@@ -273,14 +274,14 @@ void join_begin_founder(struct node *node)
     node->config.random_bytes(node->config.random_context, node->hosts.psk, WIRE_KEY_BYTES);
     node->hosts.psk_epoch = 1;
     if (create_log(node) < 0 || log_found(node->log, node->now_ns) < 0) {
-        node_fatal(node, "no memory to begin");
+        node_fatal(node, "no memory to start the virtual machine");
         return;
     }
     read_hostfile(node);
     propose_self(node);
     member_run_log(node);
     if (!node->is_broken && member_compact(node) < 0)
-        node_fatal(node, "no memory to begin");
+        node_fatal(node, "no memory to start the virtual machine");
     if (!node->is_broken)
         add_hostfile(node);
 }

@@ -41,7 +41,7 @@ int leave_begin(struct node *node, const struct command_id *id, int32_t reason,
     return 0;
 }
 
-bool leave_wants(const struct node *node, uint64_t epoch)
+bool leave_includes(const struct node *node, uint64_t epoch)
 {
     LIST_EACH(pos, following, &node->leaving.all) {
         const struct leave *leave = LEAVE_OF(pos);
@@ -74,10 +74,10 @@ static bool has_voter(const struct node *node, const struct leave *leave)
     return false;
 }
 
-static bool somebody_stays(const struct node *node)
+static bool any_host_stays(const struct node *node)
 {
     HOSTS_EACH(pos, following, &node->hosts) {
-        if (!leave_wants(node, HOST_OF(pos)->info.epoch))
+        if (!leave_includes(node, HOST_OF(pos)->info.epoch))
             return true;
     }
     return false;
@@ -101,26 +101,26 @@ static void refuse_own(const struct node *node, struct leave *leave)
 }
 
 /* Picks a voter that stays. Proposals fail until the transfer has succeeded or failed. */
-static void give_away(struct node *node)
+static void transfer_leadership(struct node *node)
 {
     const struct log_voters *voters = log_voters(node->log);
     if (node->leaving.transfer_target || !log_voters_settled(node->log))
         return;
     for (size_t i = 0; i < voters->count; i++) {
         uint64_t to = voters->ids[i];
-        if (to == node->config.epoch || leave_wants(node, to) ||
+        if (to == node->config.epoch || leave_includes(node, to) ||
             log_transfer(node->log, to, node->now_ns) < 0)
             continue;
         node->leaving.transfer_target = to;
         if (timer_set(node, &node->leaving.timer, node->now_ns + node->config.dead_after_ns) < 0)
             node_fatal(node, "no memory for a deadline");
-        node_log(node, LOG_LEVEL_INFO, "this host goes: another one becomes master");
+        node_log(node, LOG_LEVEL_INFO, "this host is leaving: transferring leadership");
         return;
     }
 }
 
 /* The transfer target is leaving too and will not take over. */
-static void keep_place(struct node *node)
+static void cancel_transfer(struct node *node)
 {
     log_transfer_cancel(node->log);
     node->leaving.transfer_target = 0;
@@ -160,15 +160,15 @@ static void advance(struct node *node, struct leave *leave)
  * request to delete this host is then refused; if it leaves by itself, it does so last. */
 void leave_run(struct node *node)
 {
-    const bool is_to_go = leave_wants(node, node->config.epoch);
-    if (node->leaving.transfer_target && leave_wants(node, node->leaving.transfer_target))
-        keep_place(node);
-    if (is_to_go && somebody_stays(node)) {
-        give_away(node);
+    const bool is_leaving = leave_includes(node, node->config.epoch);
+    if (node->leaving.transfer_target && leave_includes(node, node->leaving.transfer_target))
+        cancel_transfer(node);
+    if (is_leaving && any_host_stays(node)) {
+        transfer_leadership(node);
         return;
     }
     LIST_EACH(pos, following, &node->leaving.all) {
-        if (is_to_go)
+        if (is_leaving)
             refuse_own(node, LEAVE_OF(pos));
         advance(node, LEAVE_OF(pos));
     }
@@ -201,7 +201,7 @@ void leave_fini(struct node *node)
 
 /* ---- at the leaving host ---- */
 
-static void say_goodbye(struct node *node, uint64_t master)
+static void send_goodbye(struct node *node, uint64_t master)
 {
     struct message goodbye = {.type = DM_GOODBYE};
     goodbye.dm_goodbye =
@@ -213,10 +213,10 @@ static void say_goodbye(struct node *node, uint64_t master)
 static void hand_over(struct node *node)
 {
     struct command_id nobody = {0};
-    if (!leave_wants(node, node->config.epoch) &&
+    if (!leave_includes(node, node->config.epoch) &&
         leave_begin(node, &nobody, REMOVAL_LEFT, &node->config.epoch, 1, NULL, 0) < 0)
         node_fatal(node, "no memory to leave");
-    give_away(node);
+    transfer_leadership(node);
 }
 
 bool leave_is_done(struct node *node)
@@ -229,7 +229,7 @@ bool leave_is_done(struct node *node)
     if (log_is_leader(node->log))
         hand_over(node);
     else if (master && master != node->halting.told)
-        say_goodbye(node, master);
+        send_goodbye(node, master);
     return false;
 }
 

@@ -29,7 +29,7 @@ struct leave {
 int leave_begin(struct node *node, const struct command_id *id, int32_t reason,
                 const uint64_t *epochs, size_t count, const int32_t *results, size_t result_count);
 /* True if |epoch| is being removed. */
-bool leave_wants(const struct node *node, uint64_t epoch);
+bool leave_includes(const struct node *node, uint64_t epoch);
 /* Advances all removals. The master calls it in every step. */
 void leave_run(struct node *node);
 /* Both forget the last leadership transfer, so that another can start. */

@@ -64,14 +64,14 @@ static void begin(struct node *node)
 static void end(struct node *node)
 {
     node->lead.is_begun = false;
-    node_log(node, LOG_LEVEL_INFO, "this host is master no more");
+    node_log(node, LOG_LEVEL_INFO, "this host is no longer the master");
     add_master_ended(node);
     all_applied_fini(node);
     leave_fini(node);
     pending_barriers_master_ended(node);
 }
 
-static void look_who_leads(struct node *node)
+static void update_role(struct node *node)
 {
     struct master_state *lead = &node->lead;
     uint64_t master = node_master(node);
@@ -137,7 +137,7 @@ static bool stays(const void *context, uint64_t epoch)
     const struct node *node = context;
     const struct peer *peer = peer_find(node, epoch);
     return epoch == node->config.epoch ||
-           (!(peer && peer->is_marked_for_removal) && !leave_wants(node, epoch));
+           (!(peer && peer->is_marked_for_removal) && !leave_includes(node, epoch));
 }
 
 static bool answers(const void *context, uint64_t epoch)
@@ -208,7 +208,7 @@ bool master_has_work(const struct node *node)
 void master_run(struct node *node)
 {
     node->lead.has_work = false;
-    look_who_leads(node);
+    update_role(node);
     if (!node->lead.is_begun || halt_is_for_all(node))
         return;
     remove_marked(node);

@@ -53,8 +53,8 @@ void peer_destroy(struct node *node, struct peer *peer)
 }
 
 /* psk| is the virtual machine's key of |peer->psk_epoch|, or NULL. */
-static void tell_mesh(struct node *node, const struct peer *peer, const struct wire_host *info,
-                      uint64_t self, const uint8_t *psk)
+static void add_to_mesh(struct node *node, const struct peer *peer, const struct wire_host *info,
+                        uint64_t self, const uint8_t *psk)
 {
     struct effect *effect = node_effect(node, EFFECT_PEER_ADD);
     effect->peer = peer->epoch;
@@ -73,7 +73,7 @@ struct peer *peer_add_as(struct node *node, enum peer_role role, const struct wi
 {
     struct peer *peer = peer_create(node, info->epoch, role);
     if (peer)
-        tell_mesh(node, peer, info, self, NULL);
+        add_to_mesh(node, peer, info, self, NULL);
     return peer;
 }
 
@@ -90,7 +90,7 @@ void peer_remove(struct node *node, uint64_t epoch, bool say_goodbye)
     effect->flag = say_goodbye;
 }
 
-void peer_part(struct node *node, uint64_t epoch)
+void peer_remove_later(struct node *node, uint64_t epoch)
 {
     struct peer *peer = peer_find(node, epoch);
     if (!peer)
@@ -109,7 +109,7 @@ static void add_with_key(struct node *node, enum peer_role role, const struct wi
         return;
     }
     peer->psk_epoch = psk_epoch;
-    tell_mesh(node, peer, host, 0, psk);
+    add_to_mesh(node, peer, host, 0, psk);
 }
 
 void member_expect(struct node *node, const struct wire_host *host, const uint8_t *psk,
@@ -186,7 +186,7 @@ static void forget_host_counts(struct node *node, uint32_t number)
 
 /* Voters order a deleted host to halt and wait briefly for its goodbye. A host that may not know of
  * its removal gets no goodbye on the link, or it could not connect again (core/hosts/suspend.h). */
-static void part_from(struct node *node, uint64_t epoch, int32_t reason)
+static void disconnect_removed(struct node *node, uint64_t epoch, int32_t reason)
 {
     struct peer *peer = peer_find(node, epoch);
     struct message halt = {.type = DM_HALT, .dm_halt = {.order = 1}};
@@ -212,12 +212,12 @@ static void host_gone(struct node *node, const struct host *host, int32_t reason
         return;
     }
     if (epoch == node->config.epoch) {
-        halt_begin(node, HALT_TOLD, EXIT_STATUS_OK,
+        halt_begin(node, HALT_ORDERED, EXIT_STATUS_OK,
                    "this host was removed from the virtual machine");
         return;
     }
     node_log(node, LOG_LEVEL_INFO, "host \"%s\": %s", host->info.name, removal_words(reason));
-    part_from(node, epoch, reason);
+    disconnect_removed(node, epoch, reason);
     waits_host_gone(node, epoch);
     waits_forget_peer(node, epoch);
     route_host_gone(node, host->info.number);
@@ -230,7 +230,7 @@ static void host_gone(struct node *node, const struct host *host, int32_t reason
         log_follower_remove(node->log, epoch);
 }
 
-static void host_came(struct node *node, const struct wire_host *info)
+static void host_added(struct node *node, const struct wire_host *info)
 {
     node_log(node, LOG_LEVEL_INFO, "host \"%s\": added, number %u, %s", info->name, info->number,
              info->arch);
@@ -247,7 +247,7 @@ static void table_changed(struct node *node, const struct hosts_change *change)
     LIST_EACH(pos, following, &change->removed)
         host_gone(node, HOST_OF(pos), change->reason);
     LIST_EACH(pos, following, &change->added)
-        host_came(node, &HOST_ADDED(pos)->info);
+        host_added(node, &HOST_ADDED(pos)->info);
     if (!list_is_empty(&change->removed)) { /* the key has changed */
         HOSTS_EACH(pos, following, &node->hosts)
             sync_peer(node, &HOST_OF(pos)->info);
@@ -332,13 +332,13 @@ static bool snapshot_holds_garbage(const struct node *node)
 }
 
 /* Proposals of a master that is its own majority are applied in the same step. */
-static void settle(struct node *node)
+static void run_until_idle(struct node *node)
 {
     struct log_entry entry;
     do {
         apply_committed(node);
         if (!node->is_broken)
-            services_look(node);
+            services_refresh(node);
         if (node->voters_mark != log_voters_index(node->log))
             node->members_changed = true;
         node->voters_mark = log_voters_index(node->log);
@@ -366,16 +366,16 @@ void member_run_log(struct node *node)
     struct message message;
     if (!node->log || node->state == NODE_LOST || node->state == NODE_STOPPED)
         return;
-    alive_listen(node);
+    alive_poll(node);
     suspend_run(node);
     if (log_deadline(node->log) <= node->now_ns)
         log_expire(node->log, node->now_ns);
-    settle(node);
+    run_until_idle(node);
     if (log_wants_compaction(node->log) || snapshot_holds_garbage(node))
         member_compact(node); /* without memory: tried again at the next step */
     while (!node->is_broken && log_pull(node->log, node->now_ns, &node->scratch, &to, &message))
         send_for_log(node, to, &message);
-    alive_speak(node);
+    alive_flush(node);
 }
 
 uint64_t member_propose(struct node *node, const struct message *command)
@@ -480,7 +480,7 @@ void member_goodbye(struct node *node, uint64_t epoch, const struct message *mes
         return;
     if (peer->role == PEER_PARTING || halt_is_for_all(node))
         peer_remove(node, epoch, true); /* our goodbye lets it stop */
-    else if (node_is_master(node) && host && !leave_wants(node, epoch) &&
+    else if (node_is_master(node) && host && !leave_includes(node, epoch) &&
              leave_begin(node, &nobody, REMOVAL_LEFT, &epoch, 1, NULL, 0) < 0)
         node_fatal(node, "no memory to remove a host");
 }

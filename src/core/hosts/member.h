@@ -41,7 +41,7 @@ struct peer *peer_add_as(struct node *node, enum peer_role role, const struct wi
 /* Drops the peer with its link and flows, if it exists. */
 void peer_remove(struct node *node, uint64_t epoch, bool say_goodbye);
 /* Drops the peer after PARTING_NS, so that our last message can arrive. */
-void peer_part(struct node *node, uint64_t epoch);
+void peer_remove_later(struct node *node, uint64_t epoch);
 void peer_destroy(struct node *node, struct peer *peer);
 
 /* Appends a command to the log. Returns its index, or 0 without memory or leadership. */

@@ -39,7 +39,7 @@ static struct rejoin_host *rejoin_find(const struct node *node, uint64_t epoch)
     return NULL;
 }
 
-static void say_lost(struct node *node, uint64_t to)
+static void send_rejoin(struct node *node, uint64_t to)
 {
     const struct node_config *config = &node->config;
     struct message message = {.type = DM_REJOIN};
@@ -63,7 +63,7 @@ static void reach(struct node *node, const struct rejoin_host *host)
         !peer_add_as(node, PEER_WELCOMER, &host->info, node->rejoin->old_epoch))
         node_fatal(node, "no memory to join again");
     if (host->is_asked)
-        say_lost(node, host->info.epoch);
+        send_rejoin(node, host->info.epoch);
 }
 
 static void reach_all(struct node *node)
@@ -119,7 +119,7 @@ void rejoin_peer_down(struct node *node, uint64_t peer)
 static void accepted(struct node *node, uint64_t peer)
 {
     const struct rejoin_host *host = rejoin_find(node, peer);
-    node_log(node, LOG_LEVEL_INFO, "the master takes us as a new host");
+    node_log(node, LOG_LEVEL_INFO, "the master admits this host again");
     forget_peers(node);
     node->rejoin->accepted_by = peer;
     if (!peer_add_as(node, PEER_WELCOMER, &host->info, 0))
@@ -208,7 +208,7 @@ static void name_master(struct node *node, uint64_t peer, const struct host *mas
     node_send(node, peer, &message);
 }
 
-static bool is_possible(const struct wire_dm_rejoin *request, uint64_t peer)
+static bool is_valid(const struct wire_dm_rejoin *request, uint64_t peer)
 {
     size_t length = strlen(request->name);
     return request->old_epoch == peer && request->epoch && request->epoch != peer && length > 0 &&
@@ -221,13 +221,13 @@ void rejoin_message(struct node *node, uint64_t peer, const struct message *mess
     const struct host *master = host_by_epoch(&node->hosts, node_master(node));
     const struct wire_lost *lost = lost_find(&node->lost, peer);
     if (halt_is_for_all(node)) {
-        halt_tell(node, peer);
+        halt_send_order(node, peer);
         return;
     }
     if (node->state == NODE_JOINING)
         return;
     if (lost && lost->reason == REMOVAL_DELETED) {
-        halt_tell(node, peer);
+        halt_send_order(node, peer);
     } else if (!lost || node->state != NODE_RUNNING) {
         answer(node, peer, REJOIN_LATER, "");
     } else if (!node_is_master(node)) {
@@ -237,8 +237,8 @@ void rejoin_message(struct node *node, uint64_t peer, const struct message *mess
             answer(node, peer, REJOIN_LATER, "");
     } else if (request->version != PROTOCOL_DAEMON_VERSION) {
         answer(node, peer, STATUS_BAD_VERSION, "the master speaks another version");
-    } else if (!is_possible(request, peer)) {
-        answer(node, peer, STATUS_BAD_PARAM, "a request that cannot be");
+    } else if (!is_valid(request, peer)) {
+        answer(node, peer, STATUS_BAD_PARAM, "the request is invalid");
     } else {
         const char *why = NULL;
         int32_t status = add_rejoined(node, request, &lost->public_key, &why);

@@ -66,9 +66,9 @@ static void probe_hosts(struct node *node)
     size_t at = 0;
     HOSTS_EACH(pos, following, &node->hosts) {
         const uint64_t epoch = HOST_OF(pos)->info.epoch;
-        const bool is_turn = at >= suspension->probed && at < suspension->probed + PROBES_MAX;
+        const bool is_due = at >= suspension->probed && at < suspension->probed + PROBES_MAX;
         at++;
-        if (!is_turn || !peer_find(node, epoch))
+        if (!is_due || !peer_find(node, epoch))
             continue;
         accept_bare_link(node, epoch, true);
         const struct message probe = {
@@ -79,7 +79,7 @@ static void probe_hosts(struct node *node)
                                                                 : 0;
 }
 
-static void look_again_later(struct node *node)
+static void probe_and_wait(struct node *node)
 {
     struct suspension *suspension = &node->suspension;
     const uint64_t wait_ns = MIN_OF(node->config.dead_after_ns, suspension->left_ns);
@@ -108,10 +108,10 @@ void suspend_begin(struct node *node)
              "until one can");
     tell_tasks(node);
     accept_bare_links(node, true);
-    look_again_later(node);
+    probe_and_wait(node);
 }
 
-static void go_on(struct node *node)
+static void resume(struct node *node)
 {
     struct suspension *suspension = &node->suspension;
     node_log(node, LOG_LEVEL_INFO,
@@ -132,7 +132,7 @@ static void returned(struct node *node, struct command *command, struct message 
     const struct suspension *suspension = &node->suspension;
     (void)answer;
     if (suspension->is_on && command->wait == suspension->number && detect_may_act(node->detect))
-        go_on(node);
+        resume(node);
 }
 
 void suspend_run(struct node *node)
@@ -229,7 +229,7 @@ void suspend_timer(struct node *node, struct timer *timer)
 {
     (void)timer;
     if (node->suspension.left_ns && !most_voters_are_dead(node))
-        look_again_later(node);
+        probe_and_wait(node);
     else
         give_up(node);
 }
@@ -254,7 +254,7 @@ void suspend_tell_removed(struct node *node, uint64_t peer)
     const struct message message = {.type = DM_REMOVED, .dm_removed = {.epoch = peer}};
     const struct wire_lost *lost = lost_find(&node->lost, peer);
     if (lost && lost->reason == REMOVAL_DELETED)
-        halt_tell(node, peer);
+        halt_send_order(node, peer);
     else
         node_send(node, peer, &message);
 }

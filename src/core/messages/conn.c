@@ -273,7 +273,7 @@ static void conn_end(struct node *node, struct conn *conn)
     if (!task)
         return;
     task->conn = NULL;
-    life_happens(node, task, TASK_CLOSES);
+    life_advance(node, task, TASK_CLOSES);
 }
 
 void conn_close(struct node *node, struct conn *conn, const char *why)

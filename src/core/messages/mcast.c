@@ -48,11 +48,11 @@ static struct mcast *read_list(const struct frame *frame, struct slice *rest, ui
 /* ---- delivering ---- */
 
 /* Receivers on unknown hosts get all fragments as ordinary data frames. */
-static void set_apart(const struct node *node, struct mcast *mcast)
+static void mark_unknown_hosts(const struct node *node, struct mcast *mcast)
 {
     for (size_t i = 0; i < mcast->count; i++) {
         struct mcast_entry *entry = &mcast->entries[i];
-        entry->is_apart = tid_is_task(entry->tid) && unknown_host_may_join(node, entry->tid);
+        entry->host_is_unknown = tid_is_task(entry->tid) && unknown_host_may_join(node, entry->tid);
     }
 }
 
@@ -60,18 +60,18 @@ static void set_apart(const struct node *node, struct mcast *mcast)
  * refuses, and the source sends to its whole subtree. */
 static void refuse_unknown(struct node *node, struct mcast *mcast, const struct frame *frame)
 {
-    for (size_t i = 0; i < mcast->count && mcast->told == 0; i++) {
+    for (size_t i = 0; i < mcast->count && mcast->reported == 0; i++) {
         if (!tid_is_task(mcast->entries[i].tid) ||
             !unknown_host_may_join(node, mcast->entries[i].tid))
             continue;
-        mcast->told = UINT64_MAX;
+        mcast->reported = UINT64_MAX;
         mcast_refuse(node, mcast->peer, frame);
     }
 }
 
 /* Sends a fragment or an abort to each receiver on this host or on an unknown one. */
-static void deal_here(struct node *node, const struct mcast *mcast, const struct frame *frame,
-                      struct slice body, struct credit *credit)
+static void deliver_here(struct node *node, const struct mcast *mcast, const struct frame *frame,
+                         struct slice body, struct credit *credit)
 {
     struct frame copy = {.kind = frame->kind == FRAME_ABORT ? FRAME_ABORT : FRAME_DATA,
                          .flags = frame->flags, .source = mcast->source, .body = body,
@@ -80,7 +80,7 @@ static void deal_here(struct node *node, const struct mcast *mcast, const struct
         const struct mcast_entry *entry = &mcast->entries[i];
         copy.destination = entry->tid;
         copy.sequence = entry->sequence;
-        if (entry->is_apart)
+        if (entry->host_is_unknown)
             route_frame(node, &copy);
         else if (node_is_own_tid(node, entry->tid) && tid_is_task(entry->tid))
             route_deliver(node, &copy, credit_hold(credit));
@@ -93,12 +93,12 @@ static void handle_fragment(struct node *node, struct mcast *mcast, const struct
 {
     /* Without memory for it the body counts once for each receiver. */
     struct credit *shared = credit ? credit_hold(credit) : credit_create(0, 0, 0, 0);
-    deal_here(node, mcast, frame, rest, shared);
-    mcast_pass_on(node, mcast, frame, rest, shared);
+    deliver_here(node, mcast, frame, rest, shared);
+    mcast_forward(node, mcast, frame, rest, shared);
     credit_drop(node, shared);
     mcast_keep(node, mcast, frame, rest, credit);
     mcast->seen++;
-    mcast->untold_bytes += frame->body.length;
+    mcast->unconfirmed_bytes += frame->body.length;
     mcast->is_whole = frame->kind == FRAME_ABORT || (frame->flags & FRAME_LAST);
 }
 
@@ -144,7 +144,7 @@ static struct mcast *begin_own(struct node *node, struct sender *sender, const s
             node_fatal(node, "no memory for a multicast");
         return NULL;
     }
-    set_apart(node, mcast);
+    mark_unknown_hosts(node, mcast);
     if (!(frame->flags & FRAME_LAST)) {
         list_push_back(&sender->mcasts, &mcast->link);
         sender->open_count++;
@@ -204,7 +204,7 @@ static struct mcast *adopt(struct node *node, struct mcast *old, uint64_t peer)
 {
     old->peer = peer;
     old->next = 0;
-    mcast_stand_alone(node, old);
+    mcast_stop_forwarding(node, old);
     return old;
 }
 

@@ -18,25 +18,25 @@
 
 enum {
     MCAST_WIDTH = 8,               /* default of node_config.mcast_width */
-    MCAST_TELL_BYTES = 16 * 1024   /* a host confirms after this many, and at the end */
+    MCAST_CONFIRM_BYTES = 16 * 1024   /* a host confirms after this many, and at the end */
 };
 
 struct mcast_entry {
     uint32_t tid;
     uint64_t sequence;
     /* core/messages/unknown_host.h */
-    bool is_apart;
+    bool host_is_unknown;
 };
 
 /* Another host that has receivers in the list. */
 struct mcast_host {
     uint32_t number;
     uint64_t epoch;
-    size_t behind; /* index of its forwarder; its own index = we send to it */
+    size_t parent; /* index of its forwarder; its own index = we send to it */
     bool is_awaited;     /* we expect confirmations from it */
     uint64_t confirmed;  /* fragments that it and its subtree have */
     uint64_t since_ns;   /* time of the last send or confirmation */
-    bool is_passed_over; /* its flow is full; the source must send to it */
+    bool is_skipped; /* its flow is full; the source must send to it */
 };
 
 /* An unconfirmed fragment. The source keeps the frame to resend it; a forwarder only the credit. */
@@ -59,8 +59,8 @@ struct mcast {
     uint64_t next;      /* index of the next one from |peer| */
     bool is_whole;      /* the last fragment or an abort has arrived */
     bool is_tree;       /* uses forwarders; at the source it is in node->mcasts_out */
-    uint64_t told;      /* fragments confirmed to |peer|; UINT64_MAX = confirm no more */
-    uint64_t untold_bytes;
+    uint64_t reported;      /* fragments confirmed to |peer|; UINT64_MAX = confirm no more */
+    uint64_t unconfirmed_bytes;
     struct mcast_kept *kept; /* fragments [kept_from, kept_from + kept_count) */
     uint64_t kept_from;
     size_t kept_count;

@@ -41,7 +41,7 @@ static int find_hosts(struct node *node, struct mcast *mcast)
         if (status == 0) {
             mcast->hosts[mcast->host_count] = (struct mcast_host){
                 .number = host->info.number, .epoch = host->info.epoch,
-                .behind = mcast->host_count};
+                .parent = mcast->host_count};
             mcast->host_count++;
         }
     }
@@ -73,7 +73,7 @@ static void choose_forwarders(struct node *node, struct mcast *mcast)
             group = at * width / fast;
             forwarder = i;
         } else {
-            host->behind = forwarder;
+            host->parent = forwarder;
             mcast->hosts[forwarder].is_awaited = true;
         }
         at++;
@@ -92,7 +92,7 @@ int mcast_plan(struct node *node, struct mcast *mcast)
     for (size_t i = 0; i < mcast->host_count; i++) {
         struct mcast_host *host = &mcast->hosts[i];
         host->is_awaited = true;
-        host->is_passed_over =
+        host->is_skipped =
             flow_is_over(node, host->epoch, mcast->source, tid_of_daemon(host->number));
     }
     return 0;
@@ -107,7 +107,7 @@ static bool is_for(const struct mcast *mcast, size_t host, uint32_t number)
         return true;
     for (size_t i = 0; mcast->hosts[host].is_awaited && i < mcast->host_count; i++) {
         if (mcast->hosts[i].number == number)
-            return mcast->hosts[i].behind == host;
+            return mcast->hosts[i].parent == host;
     }
     return false;
 }
@@ -160,12 +160,12 @@ static void send_to_host(struct node *node, const struct mcast *mcast, const str
     frame_drop(&copy);
 }
 
-void mcast_pass_on(struct node *node, struct mcast *mcast, const struct frame *frame,
+void mcast_forward(struct node *node, struct mcast *mcast, const struct frame *frame,
                    struct slice rest, struct credit *shared)
 {
     for (size_t i = 0; i < mcast->host_count; i++) {
         struct mcast_host *host = &mcast->hosts[i];
-        if (host->behind != i || host->is_passed_over)
+        if (host->parent != i || host->is_skipped)
             continue;
         host->since_ns = node->now_ns;
         send_to_host(node, mcast, frame, 0, rest, i, shared);
@@ -252,8 +252,8 @@ void mcast_destroy(struct node *node, struct mcast *mcast)
 
 /* ---- confirming ---- */
 
-static void tell(struct node *node, uint64_t peer, const struct mcast *mcast, uint8_t what,
-                 uint64_t count)
+static void send_status(struct node *node, uint64_t peer, const struct mcast *mcast, uint8_t what,
+                        uint64_t count)
 {
     struct message message = {.type = DM_MCAST,
                               .dm_mcast = {.source = mcast->source, .number = mcast->number,
@@ -268,12 +268,12 @@ static void report(struct node *node, struct mcast *mcast)
     if (is_own(mcast) || (mcast->peer == mcast->source_epoch && !mcast->is_tree))
         return;
     uint64_t count = confirmed_by_all(mcast);
-    if (count <= mcast->told ||
-        (mcast->untold_bytes < MCAST_TELL_BYTES && !(mcast->is_whole && count == mcast->seen)))
+    if (count <= mcast->reported || (mcast->unconfirmed_bytes < MCAST_CONFIRM_BYTES &&
+                                     !(mcast->is_whole && count == mcast->seen)))
         return;
-    mcast->told = count;
-    mcast->untold_bytes = 0;
-    tell(node, mcast->peer, mcast, MCAST_HAS, count);
+    mcast->reported = count;
+    mcast->unconfirmed_bytes = 0;
+    send_status(node, mcast->peer, mcast, MCAST_HAS, count);
 }
 
 static void arm_timer(struct node *node)
@@ -301,19 +301,19 @@ bool mcast_settle(struct node *node, struct mcast *mcast)
     return true;
 }
 
-void mcast_stand_alone(struct node *node, struct mcast *mcast)
+void mcast_stop_forwarding(struct node *node, struct mcast *mcast)
 {
     for (size_t i = 0; i < mcast->host_count; i++)
         mcast->hosts[i].is_awaited = false;
     mcast->host_count = 0;
-    mcast->told = UINT64_MAX;
+    mcast->reported = UINT64_MAX;
     kept_trim(node, mcast);
 }
 
 void mcast_refuse(struct node *node, uint64_t peer, const struct frame *frame)
 {
     struct mcast mcast = {.source = frame->source, .number = frame->sequence};
-    tell(node, peer, &mcast, MCAST_REFUSED, 0);
+    send_status(node, peer, &mcast, MCAST_REFUSED, 0);
 }
 
 /* ---- replacing a forwarder ---- */
@@ -336,9 +336,9 @@ static void take_over(struct node *node, struct mcast *mcast, size_t forwarder)
 {
     mcast->hosts[forwarder].is_awaited = false;
     for (size_t i = 0; i < mcast->host_count; i++) {
-        if (i == forwarder || mcast->hosts[i].behind != forwarder)
+        if (i == forwarder || mcast->hosts[i].parent != forwarder)
             continue;
-        mcast->hosts[i].behind = i;
+        mcast->hosts[i].parent = i;
         /* While more is to come, the stream must begin again even if nothing is missing. */
         uint64_t from = mcast->hosts[forwarder].confirmed;
         if (from == mcast->seen && from > 0 && !mcast->is_whole) {
@@ -352,7 +352,7 @@ static void take_over(struct node *node, struct mcast *mcast, size_t forwarder)
 
 static void dismiss(struct node *node, struct mcast *mcast, size_t forwarder)
 {
-    tell(node, mcast->hosts[forwarder].epoch, mcast, MCAST_ALONE, 0);
+    send_status(node, mcast->hosts[forwarder].epoch, mcast, MCAST_ALONE, 0);
     take_over(node, mcast, forwarder);
 }
 
@@ -360,7 +360,7 @@ static void mark_slow(struct node *node, const struct mcast *mcast, size_t forwa
 {
     for (size_t i = 0; i < mcast->host_count; i++) {
         struct peer *peer =
-            mcast->hosts[i].behind == forwarder ? peer_find(node, mcast->hosts[i].epoch) : NULL;
+            mcast->hosts[i].parent == forwarder ? peer_find(node, mcast->hosts[i].epoch) : NULL;
         if (peer)
             peer->direct_until_ns = node->now_ns + MCAST_SLOW_NS;
     }
@@ -372,7 +372,7 @@ static uint64_t patience_ns(const struct mcast *mcast, const struct mcast_host *
     uint64_t bytes = 0;
     for (uint64_t i = host->confirmed; i < mcast->seen; i++)
         bytes += mcast->kept[i - mcast->kept_from].frame.body.length;
-    bool is_due = mcast->is_whole || bytes >= 2 * MCAST_TELL_BYTES;
+    bool is_due = mcast->is_whole || bytes >= 2 * MCAST_CONFIRM_BYTES;
     return is_due ? MCAST_STALL_NS : MCAST_IDLE_NS;
 }
 
@@ -383,7 +383,7 @@ static void stalls_find(struct node *node, struct mcast *mcast)
         if (!host->is_awaited || host->confirmed == mcast->seen ||
             node->now_ns < host->since_ns + patience_ns(mcast, host))
             continue;
-        node_log(node, LOG_LEVEL_INFO, "multicast %llu of t%x: host %u does not pass it on",
+        node_log(node, LOG_LEVEL_INFO, "multicast %llu of t%x: host %u does not forward it",
                  (unsigned long long)mcast->number, (unsigned)mcast->source, host->number);
         mark_slow(node, mcast, i);
         dismiss(node, mcast, i);
@@ -413,7 +413,7 @@ void mcast_timer(struct node *node, struct timer *timer)
         if (!mcast->is_tree)
             continue;
         if (is_stuck(node, mcast))
-            mcast_stand_alone(node, mcast);
+            mcast_stop_forwarding(node, mcast);
         mcast_settle(node, mcast);
     }
 }
@@ -431,22 +431,22 @@ static struct mcast_host *awaited_find(struct mcast *mcast, uint64_t epoch)
 
 void mcast_message(struct node *node, uint64_t peer, const struct message *message)
 {
-    const struct wire_dm_mcast *said = &message->dm_mcast;
-    struct mcast *mcast = node_is_own_tid(node, said->source)
-                              ? map_get2(&node->mcasts_out, said->source, said->number)
-                              : map_get2(&node->mcasts_in, said->source, said->number);
+    const struct wire_dm_mcast *status = &message->dm_mcast;
+    struct mcast *mcast = node_is_own_tid(node, status->source)
+                              ? map_get2(&node->mcasts_out, status->source, status->number)
+                              : map_get2(&node->mcasts_in, status->source, status->number);
     if (!mcast)
         return; /* already finished */
     struct mcast_host *host = awaited_find(mcast, peer);
-    if (said->what == MCAST_ALONE && mcast->peer == peer) {
-        mcast_stand_alone(node, mcast);
-    } else if (said->what == MCAST_REFUSED && host && is_own(mcast)) {
+    if (status->what == MCAST_ALONE && mcast->peer == peer) {
+        mcast_stop_forwarding(node, mcast);
+    } else if (status->what == MCAST_REFUSED && host && is_own(mcast)) {
         dismiss(node, mcast, (size_t)(host - mcast->hosts));
-    } else if (said->what == MCAST_REFUSED && host) {
+    } else if (status->what == MCAST_REFUSED && host) {
         host->is_awaited = false;
-    } else if (said->what == MCAST_HAS && host && said->count > host->confirmed &&
-               said->count <= mcast->seen) {
-        host->confirmed = said->count;
+    } else if (status->what == MCAST_HAS && host && status->count > host->confirmed &&
+               status->count <= mcast->seen) {
+        host->confirmed = status->count;
         host->since_ns = node->now_ns;
     } else {
         return;
@@ -454,7 +454,7 @@ void mcast_message(struct node *node, uint64_t peer, const struct message *messa
     mcast_settle(node, mcast);
 }
 
-static void incoming_without(struct node *node, struct mcast *mcast, uint64_t peer)
+static void incoming_forget_peer(struct node *node, struct mcast *mcast, uint64_t peer)
 {
     if (mcast->source_epoch == peer) {
         map_remove2(&node->mcasts_in, mcast->source, mcast->number);
@@ -467,7 +467,7 @@ static void incoming_without(struct node *node, struct mcast *mcast, uint64_t pe
     /* If the host is still in the table, only our link to it is gone, perhaps because this host is
      * deleted. Stop confirming; the source will then send to it directly. */
     if (host_by_epoch(&node->hosts, peer))
-        mcast_stand_alone(node, mcast);
+        mcast_stop_forwarding(node, mcast);
     else
         host->is_awaited = false;
     mcast_settle(node, mcast);
@@ -476,7 +476,7 @@ static void incoming_without(struct node *node, struct mcast *mcast, uint64_t pe
 void mcasts_forget_peer(struct node *node, uint64_t peer)
 {
     for (size_t i = node->mcasts_in.count; i-- > 0;)
-        incoming_without(node, node->mcasts_in.entries[i].value, peer);
+        incoming_forget_peer(node, node->mcasts_in.entries[i].value, peer);
     for (size_t i = node->mcasts_out.count; i-- > 0;) {
         struct mcast *mcast = node->mcasts_out.entries[i].value;
         struct mcast_host *host = awaited_find(mcast, peer);

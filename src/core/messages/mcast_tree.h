@@ -26,7 +26,7 @@
 int mcast_plan(struct node *node, struct mcast *mcast);
 /* Sends a fragment to all hosts that get it from here. |rest| is the body after the list, and
  * |shared| is as for flow_send(). */
-void mcast_pass_on(struct node *node, struct mcast *mcast, const struct frame *frame,
+void mcast_forward(struct node *node, struct mcast *mcast, const struct frame *frame,
                    struct slice rest, struct credit *shared);
 /* Keeps fragment number |seen|; takes over the reference to |credit|. */
 void mcast_keep(struct node *node, struct mcast *mcast, const struct frame *frame,
@@ -34,7 +34,7 @@ void mcast_keep(struct node *node, struct mcast *mcast, const struct frame *fram
 /* Sends due confirmations and drops confirmed fragments. Returns true if it has freed |mcast|. */
 bool mcast_settle(struct node *node, struct mcast *mcast);
 /* Stops forwarding and confirming; local delivery continues. */
-void mcast_stand_alone(struct node *node, struct mcast *mcast);
+void mcast_stop_forwarding(struct node *node, struct mcast *mcast);
 /* Tells |peer| not to wait for confirmations of this multicast. */
 void mcast_refuse(struct node *node, uint64_t peer, const struct frame *frame);
 void mcast_destroy(struct node *node, struct mcast *mcast);

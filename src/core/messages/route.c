@@ -15,7 +15,7 @@ enum { INT_BYTES = 4 };
 /* ---- to a task of this host ---- */
 
 /* Drops a frame whose task has ended, and resets its flow. */
-static void deliver_nowhere(struct node *node, const struct frame *frame, struct credit *credit)
+static void drop_frame(struct node *node, const struct frame *frame, struct credit *credit)
 {
     node->counters.frames_dropped++;
     if (credit && credit->destination == frame->destination && peer_find(node, credit->peer)) {
@@ -51,7 +51,7 @@ void route_deliver(struct node *node, const struct frame *frame, struct credit *
     else if (task && (task->state == TASK_STARTING || task->state == TASK_STARTED))
         deliver_later(node, task, frame, credit);
     else
-        deliver_nowhere(node, frame, credit);
+        drop_frame(node, frame, credit);
 }
 
 static struct pending_frame *take_pending(struct node *node, struct task *task)
@@ -130,7 +130,7 @@ void route_from_task(struct node *node, struct conn *conn, const struct frame *f
     struct task *task = conn->task;
     bool taken = false;
     if (!task || frame->source != task->tid) {
-        conn_close(node, conn, "a frame that is not its own");
+        conn_close(node, conn, "it sent a frame with a wrong source tid");
         return;
     }
     if (frame->kind == FRAME_DATA)
@@ -139,7 +139,7 @@ void route_from_task(struct node *node, struct conn *conn, const struct frame *f
         taken = mcast_from_task(node, task, frame);
     if (!taken) {
         node->counters.task_malformed++;
-        conn_close(node, conn, "a data frame that cannot be");
+        conn_close(node, conn, "it sent an invalid data frame");
         return;
     }
     if (!frame->is_lent && node->queued_bytes > node->config.queue_bytes_max)
@@ -151,7 +151,7 @@ void route_from_task(struct node *node, struct conn *conn, const struct frame *f
 /* A daemon may send only for its own host, except when it forwards a multicast. We cannot check
  * that the source chose it as forwarder (docs/security.md), only that the source is a remote
  * task. */
-static bool may_speak_for(const struct node *node, uint64_t peer, const struct frame *frame)
+static bool may_send_for(const struct node *node, uint64_t peer, const struct frame *frame)
 {
     const struct host *host = host_by_tid(&node->hosts, frame->source);
     bool is_passed_on = (frame->destination & TID_DAEMON) && host_by_epoch(&node->hosts, peer) &&
@@ -170,7 +170,7 @@ void route_from_peer(struct node *node, const struct event *event)
         return;
     }
     bool is_ours = node_is_own_tid(node, frame->destination);
-    if (!is_ours || !may_speak_for(node, event->peer, frame)) {
+    if (!is_ours || !may_send_for(node, event->peer, frame)) {
         node->counters.peer_malformed++;
         credit_drop(node, credit);
     } else if (frame->destination & TID_DAEMON) {
@@ -244,8 +244,8 @@ static size_t send_own_frame(struct node *node, struct frame *frame,
     return length;
 }
 
-void route_own_service_msg(struct node *node, uint32_t tid, const struct message_head *head,
-                           const void *bytes)
+void route_own_with_head(struct node *node, uint32_t tid, const struct message_head *head,
+                         const void *bytes)
 {
     struct frame frame = {.kind = FRAME_DATA, .source = node_daemon_tid(node), .destination = tid};
     const uint8_t *at = bytes;
@@ -268,7 +268,7 @@ void route_own_message(struct node *node, uint32_t tid, uint32_t context, int32_
 {
     const struct message_head head = {
         .encoding = ENCODING_XDR, .tag = tag, .context = context, .length = length};
-    route_own_service_msg(node, tid, &head, bytes);
+    route_own_with_head(node, tid, &head, bytes);
 }
 
 void route_notice(struct node *node, uint32_t tid, uint32_t source, uint64_t after,

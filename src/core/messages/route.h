@@ -26,8 +26,8 @@ void route_abort_open(struct node *node, struct sender *sender);
 void route_own_message(struct node *node, uint32_t tid, uint32_t context, int32_t tag,
                        const void *bytes, size_t length);
 /* The same with a given head; |bytes| has head->length bytes. */
-void route_own_service_msg(struct node *node, uint32_t tid, const struct message_head *head,
-                           const void *bytes);
+void route_own_with_head(struct node *node, uint32_t tid, const struct message_head *head,
+                         const void *bytes);
 /* Sends a notice of |count| ints to the local task |tid|. Its library delivers it after message
  * |after| of |source|, or at once if both are 0. */
 void route_notice(struct node *node, uint32_t tid, uint32_t source, uint64_t after,

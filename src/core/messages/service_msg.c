@@ -17,34 +17,36 @@
 static const struct {
     enum service_msg_tag tag;
     enum service from;
-    void (*take)(struct node *node, struct service_msg *service_msg);
+    void (*dispatch)(struct node *node, struct service_msg *service_msg);
 } rules[] = {
     {SM_EXEC, SERVICE_MANAGER, manager_exec},
     {SM_ADD, SERVICE_MANAGER, manager_add},
     {SM_HANDOFF, SERVICE_MANAGER, manager_handoff},
     {SM_STHOSTACK, SERVICE_HOSTER, hoster_answer},
-    {SM_TASKX, SERVICE_COUNT, tasker_says_ended},
+    {SM_TASKX, SERVICE_COUNT, tasker_task_exited},
 };
 
-static bool may_say(const struct node *node, const struct service_msg *service_msg,
-                    enum service from)
+static bool may_send(const struct node *node, const struct service_msg *service_msg,
+                     enum service from)
 {
     return from == SERVICE_COUNT || service_tid(node, from) == service_msg->source;
 }
 
-static void take(struct node *node, struct service_msg *service_msg)
+static void dispatch(struct node *node, struct service_msg *service_msg)
 {
     for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
-        if (rules[i].tag != service_msg->tag || !may_say(node, service_msg, rules[i].from))
+        if (rules[i].tag != service_msg->tag || !may_send(node, service_msg, rules[i].from))
             continue;
-        rules[i].take(node, service_msg);
+        rules[i].dispatch(node, service_msg);
         if (!rd_ok(&service_msg->body))
             node_log(node, LOG_LEVEL_WARN, "task t%x: its message with tag %d to the daemon has "
-                     "not all its fields", service_msg->source, service_msg->tag);
+                     "too few fields", service_msg->source, service_msg->tag);
         return;
     }
-    node_log(node, LOG_LEVEL_WARN, "task t%x: a message with tag %d to the daemon, from one that "
-             "is not registered for it", service_msg->source, service_msg->tag);
+    node_log(node, LOG_LEVEL_WARN,
+             "task t%x: a message with tag %d to the daemon, but the task "
+             "is not registered for it",
+             service_msg->source, service_msg->tag);
 }
 
 /* ---- reassembling ---- */
@@ -112,7 +114,7 @@ static void deliver(struct node *node, uint32_t source, const struct open_servic
     }
     struct service_msg service_msg = {source, head.tag, head.wait_id, rd};
     if (number == 0 || number == node->config.number) {
-        take(node, &service_msg);
+        dispatch(node, &service_msg);
     } else if (host) {
         struct message message = {.type = DM_SERVICE_MSG};
         message.dm_service_msg = (struct wire_dm_service_msg){
@@ -149,7 +151,7 @@ void service_msg_message(struct node *node, uint64_t peer, const struct message 
     struct service_msg service_msg = {came->source, came->tag, came->wait_id,
                             rd_init(came->body.data, came->body.length)};
     if (host && host->info.epoch == peer)
-        take(node, &service_msg);
+        dispatch(node, &service_msg);
 }
 
 /* ---- sending ---- */
@@ -162,6 +164,6 @@ void service_msg_send(struct node *node, uint32_t tid, enum service_msg_tag tag,
     if (body->bad)
         node_fatal(node, "no memory for a message to a service");
     else
-        route_own_service_msg(node, tid, &head, body->bytes);
+        route_own_with_head(node, tid, &head, body->bytes);
     wr_fini(body);
 }

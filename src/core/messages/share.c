@@ -54,8 +54,8 @@ void share_begin(struct node *node, struct conn *conn, uint32_t signature)
 
 /* ---- sending ---- */
 
-static void say(struct node *node, struct conn *conn, const struct message *message,
-                uint64_t fds_of)
+static void send_control(struct node *node, struct conn *conn, const struct message *message,
+                         uint64_t fds_of)
 {
     struct frame frame = {.kind = FRAME_CONTROL, .source = node_daemon_tid(node),
                           .destination = conn->task->tid};
@@ -70,12 +70,12 @@ static void say(struct node *node, struct conn *conn, const struct message *mess
 static void refuse(struct node *node, struct conn *conn, uint32_t tid, int32_t status)
 {
     struct message peer = {.type = TM_PEER, .tm_peer = {.tid = tid, .status = status}};
-    say(node, conn, &peer, 0);
+    send_control(node, conn, &peer, 0);
 }
 
 /* index| is that of |tid| in the receiver's inbox. |fds_of| is 0 with a descriptor broker. */
-static void say_peer(struct node *node, struct conn *conn, uint32_t tid, uint32_t index,
-                     const struct share_offer *offer, uint64_t fds_of)
+static void send_peer(struct node *node, struct conn *conn, uint32_t tid, uint32_t index,
+                      const struct share_offer *offer, uint64_t fds_of)
 {
     struct message peer = {.type = TM_PEER};
     peer.tm_peer = (struct wire_tm_peer){.tid = tid,
@@ -84,7 +84,7 @@ static void say_peer(struct node *node, struct conn *conn, uint32_t tid, uint32_
                                          .ring_slots = offer->ring_slots,
                                          .back_offset = offer->back_offset,
                                          .fds = fds_of ? SHARE_FDS_COUNT : 0};
-    say(node, conn, &peer, fds_of);
+    send_control(node, conn, &peer, fds_of);
 }
 
 /* ---- pairs ---- */
@@ -109,16 +109,16 @@ static bool are_together(const struct conn *conn, const struct conn *other)
            (!conn->is_far || (child && second && child->place.node == second->place.node));
 }
 
-static void say_broker(struct node *node, struct conn *other, const struct conn *conn)
+static void send_broker(struct node *node, struct conn *other, const struct conn *conn)
 {
     struct message broker = {.type = TM_BROKER,
                             .tm_broker = {.tid = conn->task->tid, .path = conn->broker}};
-    say(node, other, &broker, 0);
+    send_control(node, other, &broker, 0);
 }
 
 /* Passes |conn|'s side to |other|. */
-static void pass_on(struct node *node, struct conn *conn, struct conn *other,
-                    const struct share_offer *offer)
+static void forward_offer(struct node *node, struct conn *conn, struct conn *other,
+                          const struct share_offer *offer)
 {
     const bool is_new = side_of(other, conn) == 0;
     if (set_side(conn, other, SHARE_ASKED) < 0 ||
@@ -128,8 +128,8 @@ static void pass_on(struct node *node, struct conn *conn, struct conn *other,
         return;
     }
     if (conn->broker)
-        say_broker(node, other, conn);
-    say_peer(node, other, conn->task->tid, conn->share_index, offer, conn->is_far ? 0 : conn->id);
+        send_broker(node, other, conn);
+    send_peer(node, other, conn->task->tid, conn->share_index, offer, conn->is_far ? 0 : conn->id);
 }
 
 static bool waits_already(const struct task *task, const struct conn *conn)
@@ -141,8 +141,8 @@ static bool waits_already(const struct task *task, const struct conn *conn)
     return false;
 }
 
-static void ask_later(struct node *node, struct conn *conn, struct task *task,
-                      const struct share_offer *offer)
+static void queue_offer(struct node *node, struct conn *conn, struct task *task,
+                        const struct share_offer *offer)
 {
     struct waiting_attach *waiting = mem_calloc(1, sizeof(*waiting));
     if (!waiting) {
@@ -177,7 +177,7 @@ void share_task_enrolled(struct node *node, struct task *task)
     struct share_offer offer;
     for (struct conn *conn; (conn = take_waiting(node, task, &offer));) {
         if (task->conn->share_index && are_together(conn, task->conn))
-            pass_on(node, conn, task->conn, &offer);
+            forward_offer(node, conn, task->conn, &offer);
         else
             refuse(node, conn, task->tid, STATUS_NOT_IMPL);
     }
@@ -217,9 +217,9 @@ static void attach_to_task(struct node *node, struct conn *conn, uint32_t tid,
     else if (is_here ? side_of(conn, task->conn) == SHARE_ASKED : waits_already(task, conn))
         conn_close(node, conn, "it asked twice to share memory with the same task");
     else if (is_here)
-        pass_on(node, conn, task->conn, offer);
+        forward_offer(node, conn, task->conn, offer);
     else
-        ask_later(node, conn, task, offer);
+        queue_offer(node, conn, task, offer);
 }
 
 static void attach_to_daemon(struct node *node, struct conn *conn, const struct share_offer *offer)
@@ -259,7 +259,7 @@ void broker_request(struct node *node, struct conn *conn, const struct message *
         return;
     }
     if (!conn->is_far || conn->broker) {
-        conn_close(node, conn, "a place for its descriptors that cannot be");
+        conn_close(node, conn, "it sent an unexpected TM_BROKER");
         return;
     }
     conn->broker = mem_strdup(broker->path); /* without memory it is refused later */
@@ -272,7 +272,7 @@ void attach_request(struct node *node, struct conn *conn, const struct message *
                                       .ring_slots = attach->ring_slots,
                                       .back_offset = attach->back_offset};
     if (attach->fds && (attach->fds != SHARE_FDS_COUNT || conn->has_fds)) {
-        conn_close(node, conn, "descriptors of shared memory that cannot be");
+        conn_close(node, conn, "it sent invalid descriptors of shared memory");
         return;
     }
     conn->has_fds = conn->has_fds || node->fds_came == SHARE_FDS_COUNT || conn->broker;
@@ -294,7 +294,7 @@ void share_attached(struct node *node, const struct event *event)
     if (event->status)
         refuse(node, conn, node_daemon_tid(node), event->status);
     else
-        say_peer(node, conn, node_daemon_tid(node), 0, &event->offer, EFFECT_FDS_DAEMON);
+        send_peer(node, conn, node_daemon_tid(node), 0, &event->offer, EFFECT_FDS_DAEMON);
 }
 
 /* Works only within a pair. The other task may just have ended. */

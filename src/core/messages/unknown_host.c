@@ -29,7 +29,7 @@ bool unknown_host_hold(struct node *node, const struct frame *frame)
         return false;
     struct held_frame *held = mem_calloc(1, sizeof(*held));
     if (!held) {
-        node_fatal(node, "no memory for a frame to a host that is yet to come");
+        node_fatal(node, "no memory for a frame to an unknown host");
         return true;
     }
     held->frame = frame_hold(frame);

@@ -35,7 +35,7 @@ void all_applied_answer(struct node *node, struct command *command, struct messa
         .conn = command->conn, .wait = command->wait, .service = command->service};
     if (!command->conn && !command->service)
         return;
-    command_number(answer, command->wait);
+    command_set_wait(answer, command->wait);
     struct wait *wait = patience_ns ? wait_create(node, WAIT_ALL_APPLIED, asker) : NULL;
     if (!wait || keep_answer(wait, answer) < 0 || !wait_expect(node, wait, 0, 0, 0) ||
         (patience_ns != ALL_APPLIED_NO_TIMEOUT &&
@@ -114,7 +114,7 @@ void all_applied_question(struct node *node, uint64_t peer, const struct message
     }
     struct query *query = mem_calloc(1, sizeof(*query));
     if (!query) {
-        node_fatal(node, "no memory to tell who waits for all hosts");
+        node_fatal(node, "no memory for a DM_ASK_ALL_APPLIED");
         return;
     }
     *query = (struct query){.asker = peer, .index = message->dm_ask_all_applied.index};

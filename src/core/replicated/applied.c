@@ -69,7 +69,7 @@ static struct applied_lane *lane_of(const struct applied *applied, const struct 
     return asker ? &asker->lanes[id->lane] : NULL;
 }
 
-static bool can_be(const struct command_id *id)
+static bool is_valid(const struct command_id *id)
 {
     return id->asker != 0 && id->lane < COMMAND_LANES && id->floor >= 1 &&
            id->number >= id->floor && id->number - id->floor < COMMANDS_OPEN_MAX;
@@ -92,7 +92,7 @@ static struct known *known_find(struct applied_lane *lane, uint64_t number)
 
 bool applied_knows(const struct applied *applied, const struct command_id *id)
 {
-    if (!can_be(id))
+    if (!is_valid(id))
         return true;
     struct applied_lane *lane = lane_of(applied, id);
     return lane && (id->number < lane->floor || known_find(lane, id->number));

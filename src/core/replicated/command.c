@@ -90,7 +90,7 @@ int command_ask(struct node *node, const struct command_ask *ask, const struct m
     return 0;
 }
 
-void command_say(struct node *node, uint32_t order, const struct message *command)
+void command_submit(struct node *node, uint32_t order, const struct message *command)
 {
     struct command_ask ask = {.lane = COMMAND_SHORT, .order = order};
     if (command_ask(node, &ask, command) < 0)
@@ -132,7 +132,7 @@ static void open_command(struct commands *commands, struct command *command)
     list_push_back(&commands->open, &command->link);
 }
 
-static void open_what_may(struct commands *commands)
+static void open_ready(struct commands *commands)
 {
     bool full[COMMAND_LANES] = {false};
     LIST_EACH(pos, following, &commands->queued) {
@@ -148,7 +148,7 @@ static void open_what_may(struct commands *commands)
     }
 }
 
-static bool take_on(struct node *node, const struct command_id *id, struct slice request);
+static bool accept_request(struct node *node, const struct command_id *id, struct slice request);
 
 /* True when it went into our own log. */
 static bool propose(struct node *node, uint64_t master, struct command *command)
@@ -157,7 +157,7 @@ static bool propose(struct node *node, uint64_t master, struct command *command)
     id.floor = floor_of(&node->commands, id.lane);
     command->is_sent = true;
     if (master == node->config.epoch)
-        return take_on(node, &id, command->body);
+        return accept_request(node, &id, command->body);
     struct message message = {.type = DM_PROPOSE};
     message.dm_propose = (struct wire_dm_propose){
         .lane = (uint8_t)id.lane,
@@ -175,7 +175,7 @@ bool commands_run(struct node *node)
     bool appended = false;
     if (!commands->count || !master || commands->is_held || node->state == NODE_STOPPED)
         return false;
-    open_what_may(commands);
+    open_ready(commands);
     LIST_EACH(pos, following, &commands->open) {
         if (!COMMAND_OF(pos)->is_sent && !commands->is_held)
             appended |= propose(node, master, COMMAND_OF(pos));
@@ -183,7 +183,7 @@ bool commands_run(struct node *node)
     return appended;
 }
 
-static void say_all_again(struct node *node)
+static void resend_all(struct node *node)
 {
     LIST_EACH(pos, following, &node->commands.open)
         COMMAND_OF(pos)->is_sent = false;
@@ -195,13 +195,13 @@ void commands_master_changed(struct node *node)
 {
     map_fini(&node->commands.in_work);
     map_init(&node->commands.in_work);
-    say_all_again(node);
+    resend_all(node);
 }
 
 void commands_peer_up(struct node *node, uint64_t peer)
 {
     if (peer == node_master(node))
-        say_all_again(node);
+        resend_all(node);
 }
 
 static void forget_conn(struct node *node, struct list *commands, const struct conn *conn,
@@ -284,7 +284,7 @@ bool command_is_in_work(const struct node *node, const struct command_id *id)
     return node_is_master(node) && map_get2(&node->commands.in_work, id->asker, work_key(id));
 }
 
-static void work_is_void(struct node *node, const struct command_id *id)
+static void request_retry(struct node *node, const struct command_id *id)
 {
     struct message message = {.type = DM_PROPOSE_AGAIN};
     message.dm_propose_again.lane = (uint8_t)id->lane;
@@ -309,7 +309,7 @@ static uint64_t append(struct node *node, const struct command_id *id, struct wi
                                                   .answer = answer};
     uint64_t index = node_is_master(node) ? member_propose(node, &entry) : 0;
     if (!index)
-        work_is_void(node, id);
+        request_retry(node, id);
     return index;
 }
 
@@ -329,7 +329,7 @@ uint64_t command_append(struct node *node, const struct command_id *id,
     if (answer)
         said = node_encode(answer);
     if ((command && !what.buf) || (answer && !said.buf))
-        work_is_void(node, id);
+        request_retry(node, id);
     else
         index = append(node, id, bytes_of(what), bytes_of(said));
     slice_drop(&what);
@@ -349,7 +349,7 @@ static bool find_work(enum message_type type, command_work_f *work)
 }
 
 /* Starts on a request unless it is a duplicate. True if the log has grown. */
-static bool take_on(struct node *node, const struct command_id *id, struct slice request)
+static bool accept_request(struct node *node, const struct command_id *id, struct slice request)
 {
     static char marker;
     struct commands *commands = &node->commands;
@@ -364,7 +364,7 @@ static bool take_on(struct node *node, const struct command_id *id, struct slice
         return false;
     }
     if (map_put2(&commands->in_work, id->asker, work_key(id), &marker) < 0)
-        work_is_void(node, id);
+        request_retry(node, id);
     else if (work)
         work(node, id, &message);
     else
@@ -382,7 +382,7 @@ void propose_message(struct node *node, uint64_t peer, const struct message *mes
         return;
     }
     if (node_is_master(node) && host_by_epoch(&node->hosts, peer))
-        take_on(node, &id, request);
+        accept_request(node, &id, request);
 }
 
 /* ---- applying ---- */
@@ -428,7 +428,7 @@ int commands_open(struct node *node, const struct message *entry, struct command
 }
 
 /* The wait number is the first field of every answer. */
-void command_number(struct message *answer, uint32_t wait)
+void command_set_wait(struct message *answer, uint32_t wait)
 {
     switch ((int)answer->type) {
     case TM_DONE:
@@ -456,7 +456,7 @@ void command_finish(struct node *node, struct command *command, struct message *
     if (command->finish) {
         command->finish(node, command, answer);
     } else if (command->conn) {
-        command_number(answer, command->wait);
+        command_set_wait(answer, command->wait);
         node_answer(node, command->conn, answer);
     }
     command_destroy(node, command);
@@ -563,7 +563,7 @@ static void restored(struct node *node, struct command *command)
     } else if (command->conn || command->service || command->finish) {
         ask_anew(node, command);
     } else {
-        command_destroy(node, command); /* command_say(): there is no answer to miss */
+        command_destroy(node, command); /* command_submit(): there is no answer to miss */
     }
 }
 

@@ -80,7 +80,7 @@ struct command_ask {
 int command_ask(struct node *node, const struct command_ask *ask, const struct message *request);
 
 /* Queues a command of the daemon itself. Without memory the daemon stops. */
-void command_say(struct node *node, uint32_t order, const struct message *command);
+void command_submit(struct node *node, uint32_t order, const struct message *command);
 
 /* Proposes the requests that are ready. Returns true if it appended to this daemon's own log.
  * core/hosts/member.c calls it in every step until it returns false. */
@@ -139,7 +139,7 @@ void command_waits(struct node *node, struct command_origin *origin);
 /* This daemon's deferred request |number| in the short lane, or NULL. */
 struct command *command_waiting(const struct node *node, uint64_t number);
 /* Writes the wait number of the task's request into |answer|. */
-void command_number(struct message *answer, uint32_t wait);
+void command_set_wait(struct message *answer, uint32_t wait);
 /* Answers and frees |command|. */
 void command_finish(struct node *node, struct command *command, struct message *answer);
 /* Frees the request unanswered, because applying ran out of memory. */

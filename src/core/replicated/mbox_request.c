@@ -50,7 +50,7 @@ static void ask_put(struct node *node, struct conn *conn, const struct wire_tm_p
     } else if (!ask(node, conn, put->wait, &command) && put->offset) {
         /* A piece without a name fails on all hosts, which drops the pieces before it. */
         command.cmd_mbox_put = (struct wire_cmd_mbox_put){.tid = tid, .upload = put->wait};
-        command_say(node, tid, &command);
+        command_submit(node, tid, &command);
     }
 }
 
@@ -116,7 +116,7 @@ void resetinfo_request(struct node *node, struct conn *conn, const struct messag
 static void confirm(struct node *node, uint64_t number)
 {
     struct message command = {.type = CMD_MBOX_CONFIRM, .cmd_mbox_confirm = {.number = number}};
-    command_say(node, 0, &command);
+    command_submit(node, 0, &command);
 }
 
 void mbox_confirm_own(struct node *node)
@@ -143,16 +143,16 @@ static struct slice info_head(uint32_t wait, int32_t status, size_t length)
 }
 
 /* Starts a download and suppresses the ordinary answer of |command|. */
-static void let_fetch(struct node *node, struct command *command, struct slice head,
-                      const struct slices *rest)
+static void start_download(struct node *node, struct command *command, struct slice head,
+                           const struct slices *rest)
 {
     download_begin(node, command->conn, command->wait, head, rest);
     command->conn = NULL;
 }
 
 /* Builds the answer to a read. |body| is NULL after an error. */
-static struct message give(struct node *node, struct command *command, int32_t status,
-                           const struct mbox_body *body)
+static struct message read_answer(struct node *node, struct command *command, int32_t status,
+                                  const struct mbox_body *body)
 {
     struct message answer = {.type = TM_INFO, .tm_info = {.status = status}};
     if (!body || !command->conn)
@@ -160,7 +160,7 @@ static struct message give(struct node *node, struct command *command, int32_t s
     if (body->pieces.count > 1 ||
         (body->length > SHORT_ANSWER_BYTES && download_is_possible(command->wait))) {
         struct slice head = info_head(command->wait, status, body->length);
-        let_fetch(node, command, head, &body->pieces);
+        start_download(node, command, head, &body->pieces);
         slice_drop(&head);
     } else {
         answer.tm_info.message = (struct wire_bytes){body->pieces.items[0].data, body->length};
@@ -193,7 +193,7 @@ void mbox_answer_waiters(struct node *node, const struct list *last)
             continue;
         struct command *command = command_waiting(node, taken->number);
         if (command) {
-            struct message answer = give(node, command, taken->status, taken->body);
+            struct message answer = read_answer(node, command, taken->status, taken->body);
             command_finish(node, command, &answer);
         }
         confirm(node, taken->number);
@@ -212,7 +212,7 @@ bool mbox_restored(struct node *node, struct command_origin *origin)
     const struct mbox_taken *taken = mboxes_taken(&node->mboxes, id->asker, id->number);
     if (!taken)
         return false;
-    struct message answer = give(node, origin->own, taken->status, taken->body);
+    struct message answer = read_answer(node, origin->own, taken->status, taken->body);
     command_answer_read(node, origin, &answer);
     return true;
 }
@@ -260,7 +260,7 @@ static int apply_recv(struct node *node, struct command_origin *origin,
         break;
     }
     if (origin->own) {
-        struct message answer = give(node, origin->own, status, body);
+        struct message answer = read_answer(node, origin->own, status, body);
         command_answer_read(node, origin, &answer);
     }
     return 0;
@@ -278,7 +278,7 @@ static void apply_list(struct node *node, struct command_origin *origin, const c
         list->status = STATUS_NO_MEM;
     struct slice bytes = node_encode(&answer);
     if (bytes.length > SHORT_ANSWER_BYTES && download_is_possible(list->wait))
-        let_fetch(node, origin->own, bytes, NULL);
+        start_download(node, origin->own, bytes, NULL);
     else if (!bytes.buf || bytes.length > FRAME_CONTROL_BYTES_MAX)
         list->status = STATUS_NO_MEM;
     if (list->status < 0)

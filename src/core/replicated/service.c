@@ -224,7 +224,7 @@ static void note_own(struct node *node, uint32_t tid)
     if (task)
         task->is_in_log = true;
     else
-        life_tell_log(node, tid, false);
+        life_propose_end(node, tid, false);
 }
 
 static struct services read_all(const struct node *node)
@@ -239,7 +239,7 @@ static struct services read_all(const struct node *node)
     return now;
 }
 
-void services_look(struct node *node)
+void services_refresh(struct node *node)
 {
     const struct services before = node->services;
     if (before.seen == node->mboxes.changes || node->state != NODE_RUNNING)

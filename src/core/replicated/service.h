@@ -47,7 +47,7 @@ void service_hand_over(struct node *node, enum service service, uint32_t tid);
 /* Applies |command| when it is CMD_SERVICE. 0, -1 without memory. */
 int service_apply(struct node *node, struct command_origin *origin, const struct message *command);
 /* Refreshes the cache and notifies those affected. Call after applying commands. */
-void services_look(struct node *node);
+void services_refresh(struct node *node);
 /* Sends TM_SERVICES to a task if needed. For a new task, call before TM_ENROLLED. */
 void services_tell(struct node *node, struct conn *conn);
 /* Starts the configured services, once this daemon has joined (DMN-12). */

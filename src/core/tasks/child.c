@@ -96,7 +96,7 @@ static void start_failed(struct node *node, struct child *child, const struct ev
     child->task = NULL;
     if (task) {
         task->child = NULL;
-        life_undo(node, task);
+        life_discard(node, task);
     }
     start_resolved(node, child->wait, child->part, status);
     child_destroy(node, child);
@@ -117,7 +117,7 @@ void child_started(struct node *node, const struct event *event)
     child->is_running = true;
     if (child->task) {
         note_pid(child->task, event->pid);
-        life_happens(node, child->task, TASK_GETS_PROCESS);
+        life_advance(node, child->task, TASK_GETS_PROCESS);
     }
     if (child->task)
         tracing_began(node, child->task);
@@ -146,7 +146,7 @@ void child_exited(struct node *node, const struct event *event)
         child->task->wait_status = event->wait_status;
         child->task->user_us = event->usage.user_us;
         child->task->system_us = event->usage.system_us;
-        life_happens(node, child->task, TASK_LOSES_PROCESS);
+        life_advance(node, child->task, TASK_LOSES_PROCESS);
     }
     child_destroy(node, child);
 }

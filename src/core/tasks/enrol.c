@@ -79,8 +79,9 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
         return;
     }
     if (tasker_gave_up(node, enrol->cookie)) {
-        refuse(node, conn, STATUS_SYS_ERR, "the tasker that started it ended before it came, and "
-                                           "its task was given up");
+        refuse(node, conn, STATUS_SYS_ERR,
+               "the tasker that started it ended too early, and "
+               "its task was given up");
         return;
     }
     struct task *task = find_or_begin(node, enrol, conn->pid, &status);
@@ -99,7 +100,7 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
     task->pid = conn->pid;
     task->conn = conn;
     conn->task = task;
-    life_happens(node, task, TASK_ENROLS);
+    life_advance(node, task, TASK_ENROLS);
     node_log(node, LOG_LEVEL_DEBUG, "task t%x: enrolled, pid %u", task->tid, task->pid);
     share_begin(node, conn, enrol->signature);
     services_tell(node, conn);
@@ -109,14 +110,14 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
     route_flush_pending(node, task);
     share_task_enrolled(node, task);
     if (!task->was_forked)
-        manager_task_came(node, task);
+        manager_task_enrolled(node, task);
 }
 
 void exit_request(struct node *node, struct conn *conn, const struct message *message)
 {
     share_end(node, conn);
     notify_own_exit(node, conn->task);
-    life_happens(node, conn->task, TASK_LEAVES);
+    life_advance(node, conn->task, TASK_LEAVES);
     node_answer_done(node, conn, message->tm_exit.wait, STATUS_OK);
 }
 

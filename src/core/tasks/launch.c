@@ -23,7 +23,7 @@ static void launch(struct node *node, const struct child *child)
         const struct event refusal = {.kind = EVENT_CHILD_STARTED, .ticket = child->ticket,
                                       .status = STATUS_HOST_FAIL, .text = "this host is halting"};
         child_started(node, &refusal);
-    } else if (child->is_on_node || !tasker_now(node)) {
+    } else if (child->is_on_node || !tasker_connected(node)) {
         start_process(node, child, &wait->request.dm_spawn);
     } else { /* a tasker needs the program's path */
         struct effect *effect = node_effect(node, EFFECT_CHILD_FIND);

@@ -12,14 +12,14 @@
 #include "core/tasks/notify.h"
 
 /* An ended sender keeps its tid, because a watch may still ask about it (promise 3). */
-bool life_is_taken(const struct node *node, uint32_t tid)
+bool life_tid_in_use(const struct node *node, uint32_t tid)
 {
     return map_get(&node->senders, tid) != NULL;
 }
 
 static bool is_taken(void *context, uint32_t tid)
 {
-    return life_is_taken(context, tid);
+    return life_tid_in_use(context, tid);
 }
 
 struct task *life_begin(struct node *node, uint32_t tid, enum task_state state, const char *name,
@@ -114,11 +114,11 @@ static void detach(struct node *node, struct task *task)
 }
 
 /* The tid as order key puts this after all requests of the task. */
-void life_tell_log(struct node *node, uint32_t tid, bool is_lost)
+void life_propose_end(struct node *node, uint32_t tid, bool is_lost)
 {
     struct message command = {.type = CMD_TASKS_ENDED};
     command.cmd_tasks_ended = (struct wire_cmd_tasks_ended){.tids = {1, &tid}, .is_lost = is_lost};
-    command_say(node, tid, &command);
+    command_submit(node, tid, &command);
 }
 
 static void end(struct node *node, struct task *task)
@@ -130,7 +130,7 @@ static void end(struct node *node, struct task *task)
     notify_forget_watcher(node, task->tid);
     notify_task_ended(node, task);
     if (task->is_in_log)
-        life_tell_log(node, task->tid, !task->has_left);
+        life_propose_end(node, task->tid, !task->has_left);
     contexts_task_ended(&node->contexts, task->tid);
     tasker_gone(node, task->tid);
     sender_forget(node->own, task->tid);
@@ -141,11 +141,11 @@ static void end(struct node *node, struct task *task)
     sweep_senders(node);
 }
 
-void life_happens(struct node *node, struct task *task, enum task_happening happening)
+void life_advance(struct node *node, struct task *task, enum task_event event)
 {
     enum task_state before = task->state;
-    task->has_left |= happening == TASK_LEAVES;
-    enum task_state after = task_happens(task, happening);
+    task->has_left |= event == TASK_LEAVES;
+    enum task_state after = task_advance(task, event);
     if (is_attached(before) && !is_attached(after))
         detach(node, task);
     if (after == TASK_CLOSING && before != TASK_CLOSING)
@@ -156,12 +156,12 @@ void life_happens(struct node *node, struct task *task, enum task_happening happ
     }
 }
 
-void life_undo(struct node *node, struct task *task)
+void life_discard(struct node *node, struct task *task)
 {
     if (task->conn) {
         /* The start was reported as failed, but a process has enrolled with this cookie: let that
          * one end with its connection. */
-        life_happens(node, task, TASK_LOSES_PROCESS);
+        life_advance(node, task, TASK_LOSES_PROCESS);
         return;
     }
     task->state = TASK_ENDED;

@@ -8,17 +8,17 @@
 #include "core/state.h"
 
 /* True if a task or an ended sender has |tid|. */
-bool life_is_taken(const struct node *node, uint32_t tid);
+bool life_tid_in_use(const struct node *node, uint32_t tid);
 /* Creates task |tid|; 0 = the next free tid. Fails as task_create() does. */
 struct task *life_begin(struct node *node, uint32_t tid, enum task_state state, const char *name,
                         int32_t *status);
-/* Applies |happening| to |task|. If that ends the task, it is freed. */
-void life_happens(struct node *node, struct task *task, enum task_happening happening);
+/* Applies |event| to |task|. If that ends the task, it is freed. */
+void life_advance(struct node *node, struct task *task, enum task_event event);
 /* Discards a task whose process could not be started. */
-void life_undo(struct node *node, struct task *task);
+void life_discard(struct node *node, struct task *task);
 /* Proposes to remove the ended task |tid| from mailboxes and groups. |is_lost|: it did not call
  * pvm_exit(). */
-void life_tell_log(struct node *node, uint32_t tid, bool is_lost);
+void life_propose_end(struct node *node, uint32_t tid, bool is_lost);
 /* Frees the oldest ended senders beyond ENDED_SENDERS_MAX, except those with flows. */
 void ended_senders_trim(struct node *node);
 void life_fini(struct node *node);

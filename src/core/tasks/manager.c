@@ -134,7 +134,7 @@ static void tell(struct node *node, uint32_t about, enum service_msg_tag tag, co
 }
 
 /* Uses the same message as for a task that the manager started. */
-void manager_task_came(struct node *node, const struct task *task)
+void manager_task_enrolled(struct node *node, const struct task *task)
 {
     const int32_t ints[] = {1, (int32_t)task->tid};
     tell(node, task->tid, SM_EXECACK, ints, ARRAY_LEN(ints));

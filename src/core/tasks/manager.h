@@ -21,7 +21,7 @@ void manager_handoff(struct node *node, struct service_msg *service_msg);
 void manager_answer(struct node *node, const struct asker *asker, const struct message *message);
 
 /* Report a task that enrolled without being spawned, and the end of any task. */
-void manager_task_came(struct node *node, const struct task *task);
+void manager_task_enrolled(struct node *node, const struct task *task);
 void manager_task_ended(struct node *node, const struct task *task);
 /* Reports the removal of host |number|, if this daemon is the master. */
 void manager_host_gone(struct node *node, uint32_t number);

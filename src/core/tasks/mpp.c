@@ -207,7 +207,7 @@ uint32_t mpp_tid(struct node *node, struct pool_place place)
     for (uint32_t left = pool_rounds(&mpp->pool); left > 0; left--) {
         const uint32_t tid = tid_of_host(node->config.number) | TID_NODE |
                              pool_address(&mpp->pool, place, (*round)++);
-        if (!task_find(&node->tasks, tid) && !life_is_taken(node, tid))
+        if (!task_find(&node->tasks, tid) && !life_tid_in_use(node, tid))
             return tid;
     }
     return 0;
@@ -395,7 +395,7 @@ void mpp_lost(struct node *node, const struct event *event)
 void mpp_job_ended(struct node *node, const struct event *event)
 {
     (void)event;
-    halt_begin(node, HALT_SAYS, EXIT_STATUS_OK, "its Slurm job has ended");
+    halt_begin(node, HALT_ORDERS, EXIT_STATUS_OK, "its Slurm job has ended");
 }
 
 /* ---- spawns that nobody waits for ---- */

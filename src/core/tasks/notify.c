@@ -126,7 +126,7 @@ static void ask_host(struct node *node, const struct host *host, const struct wa
 }
 
 /* The log has caught up, so a host that is still unknown does not exist. */
-static void not_come(struct node *node, struct command *command, struct message *answer)
+static void host_never_joined(struct node *node, struct command *command, struct message *answer)
 {
     struct message barrier;
     (void)answer;
@@ -144,7 +144,7 @@ static void not_come(struct node *node, struct command *command, struct message 
  * memory. */
 static bool wait_for_host(struct node *node, struct watch *watch)
 {
-    struct command_ask ask = {.lane = COMMAND_SHORT, .finish = not_come};
+    struct command_ask ask = {.lane = COMMAND_SHORT, .finish = host_never_joined};
     watch->host_is_unknown = unknown_host_may_join(node, watch->subject) &&
                              unknown_host_ask(node, &ask, watch->subject) == 0;
     return watch->host_is_unknown;
@@ -276,7 +276,7 @@ void notify_request(struct node *node, struct conn *conn, const struct message *
     }
     /* TM_NOTIFY has no answer, and a notice that never comes would be worse than this. */
     if (failed)
-        conn_close(node, conn, "no memory for what it wants to be told of");
+        conn_close(node, conn, "no memory for its pvm_notify()");
 }
 
 void notify_ended(struct node *node, uint64_t peer, const struct message *message)

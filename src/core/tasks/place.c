@@ -45,8 +45,8 @@ size_t place_choose(const struct host_table *table, uint32_t flags, const char *
     return count;
 }
 
-size_t place_deal(const uint32_t *numbers, size_t number_count, uint32_t count, uint32_t *next,
-                  struct spawn_part *parts)
+size_t place_divide(const uint32_t *numbers, size_t number_count, uint32_t count, uint32_t *next,
+                    struct spawn_part *parts)
 {
     size_t used = MIN_OF(number_count, (size_t)count);
     size_t first = 0;

@@ -28,8 +28,8 @@ size_t place_choose(const struct host_table *table, uint32_t flags, const char *
 /* Divides |count| tasks evenly among the hosts |numbers|, round robin from the first number not
  * below |*next|, and advances |*next|. Fills |parts| (room for number_count) and returns their
  * number. */
-size_t place_deal(const uint32_t *numbers, size_t number_count, uint32_t count, uint32_t *next,
-                  struct spawn_part *parts);
+size_t place_divide(const uint32_t *numbers, size_t number_count, uint32_t count, uint32_t *next,
+                    struct spawn_part *parts);
 /* The part of |where| behind the first ':' that is not in brackets, "" when there is none. */
 const char *place_directory(const char *where);
 

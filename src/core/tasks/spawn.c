@@ -70,7 +70,7 @@ static void tell_no_host(struct node *node, const struct wait *wait)
 }
 
 /* Places |count| tasks, from index |first|, on the hosts that are eligible now. */
-static void deal(struct node *node, struct wait *wait, uint32_t first, uint32_t count)
+static void place_tasks(struct node *node, struct wait *wait, uint32_t first, uint32_t count)
 {
     const struct wire_tm_spawn *request = &wait->request.tm_spawn;
     size_t hosts = node->hosts.count;
@@ -83,12 +83,12 @@ static void deal(struct node *node, struct wait *wait, uint32_t first, uint32_t 
     size_t chosen = place_choose(&node->hosts, request->flags, request->where,
                                  node->config.number, numbers);
     chosen = leave_out_dead(node, request->flags, numbers, chosen);
-    size_t dealt = place_deal(numbers, chosen, count, &node->placement_next, parts);
-    if (dealt == 0) {
+    size_t part_count = place_divide(numbers, chosen, count, &node->placement_next, parts);
+    if (part_count == 0) {
         tell_no_host(node, wait);
         fill(wait, first, count, STATUS_NO_HOST);
     }
-    for (size_t i = 0; i < dealt; i++) {
+    for (size_t i = 0; i < part_count; i++) {
         const struct host *host = host_by_number(&node->hosts, parts[i].number);
         send_part(node, wait, host, first, parts[i].count);
         first += parts[i].count;
@@ -121,7 +121,7 @@ void spawn_request(struct node *node, struct conn *conn, const struct message *m
     }
     wait->tid_count = request->count;
     wait->parent = (int32_t)conn->task->tid;
-    deal(node, wait, 0, request->count);
+    place_tasks(node, wait, 0, request->count);
     wait_start(node, wait);
 }
 
@@ -131,7 +131,7 @@ void spawn_part_lost(struct node *node, struct wait *wait, struct wait_part *par
     bool is_default = wait->request.type == TM_SPAWN &&
                       !(wait->request.tm_spawn.flags & (SPAWN_HOST | SPAWN_ARCH));
     if (is_default)
-        deal(node, wait, part->first, part->count);
+        place_tasks(node, wait, part->first, part->count);
     else
         fill(wait, part->first, part->count, STATUS_HOST_FAIL);
 }

@@ -33,7 +33,7 @@ static bool is_given(const struct wire_texts *environment, const char *variable)
 }
 
 /* Returns |text|; NULL means that formatting ran out of memory. */
-static const char *made(struct node *node, const char *text)
+static const char *must_have(struct node *node, const char *text)
 {
     if (!text)
         node_fatal(node, "no memory for an environment");
@@ -53,19 +53,19 @@ static const char *const *make_environment(struct node *node, const struct wire_
         node_fatal(node, "no memory for an environment");
         return NULL;
     }
-    items[count++] = made(node, arena_format(arena, "PVMEPID=%" PRIu64, cookie));
+    items[count++] = must_have(node, arena_format(arena, "PVMEPID=%" PRIu64, cookie));
     for (size_t i = 0; i < spawn->environment.count; i++)
         items[count++] = node_text(node, spawn->environment.items[i]);
     for (size_t i = 0; i < ARRAY_LEN(defaults); i++) {
         if (!is_given(&spawn->environment, defaults[i]))
             items[count++] = defaults[i];
     }
-    items[count++] = made(node, arena_format(arena, "PVMCTX=0x%" PRIx32, spawn->context));
+    items[count++] = must_have(node, arena_format(arena, "PVMCTX=0x%" PRIx32, spawn->context));
     if (*spawn->directory)
-        items[count++] = made(node, arena_format(arena, "PVMSPAWNWD=%s", spawn->directory));
+        items[count++] = must_have(node, arena_format(arena, "PVMSPAWNWD=%s", spawn->directory));
     if (child->is_on_node) {
-        items[count++] = made(node, arena_format(arena, "PVM_NODE=%u", child->place.node));
-        items[count++] = made(node, arena_format(arena, "PVM_ARCH=%s", node->config.arch));
+        items[count++] = must_have(node, arena_format(arena, "PVM_NODE=%u", child->place.node));
+        items[count++] = must_have(node, arena_format(arena, "PVM_ARCH=%s", node->config.arch));
         for (size_t i = 0; i < ARRAY_LEN(node_defaults); i++) {
             if (!is_given(&spawn->environment, node_defaults[i]))
                 items[count++] = node_defaults[i];
@@ -74,7 +74,7 @@ static const char *const *make_environment(struct node *node, const struct wire_
     if (child->proxy)
         items[count++] = "PVMPROXIED=1";
     if (child->is_on_node && fabric)
-        items[count++] = made(node, arena_format(arena, "PVM_FABRIC=%s", fabric));
+        items[count++] = must_have(node, arena_format(arena, "PVM_FABRIC=%s", fabric));
     return items;
 }
 
@@ -94,8 +94,8 @@ static void take_sinks(struct task *task, const struct wire_sink_list *sinks)
         task->sinks[i] = sinks->items[i];
 }
 
-struct child_start start_of(struct node *node, const struct task *task,
-                            const struct wire_dm_spawn *spawn)
+struct child_start start_parameters(struct node *node, const struct task *task,
+                                    const struct wire_dm_spawn *spawn)
 {
     const struct child *child = task->child;
     return (struct child_start){
@@ -116,7 +116,7 @@ void start_process(struct node *node, const struct child *child, const struct wi
 {
     struct effect *effect = node_effect(node, EFFECT_CHILD_START);
     effect->ticket = child->ticket;
-    effect->child = start_of(node, child->task, spawn);
+    effect->child = start_parameters(node, child->task, spawn);
 }
 
 bool start_is_for_service(const struct node *node, uint32_t number)
@@ -168,7 +168,7 @@ static int32_t start_one(struct node *node, struct wait *wait, uint32_t instance
             child->is_on_node = false;
             child_destroy(node, child);
         }
-        life_undo(node, task);
+        life_discard(node, task);
         return STATUS_NO_MEM;
     }
     if (!child->is_on_node && node->children.count == instance + 1) /* no others run here */
@@ -229,12 +229,12 @@ static struct child *start_proxy(struct node *node, const struct wire_dm_spawn *
     task->cookie = node_random(node) >> 2 | 1;
     struct child *child = child_create(node, task);
     if (!child) {
-        life_undo(node, task);
+        life_discard(node, task);
         return NULL;
     }
     struct effect *effect = node_effect(node, EFFECT_CHILD_START);
     effect->ticket = child->ticket;
-    effect->child = start_of(node, task, spawn);
+    effect->child = start_parameters(node, task, spawn);
     effect->child.is_proxy = true;
     return child;
 }

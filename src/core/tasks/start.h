@@ -22,8 +22,8 @@ void start_held(struct node *node);
 /* True if the resource manager requested the part with this wait number. */
 bool start_is_for_service(const struct node *node, uint32_t wait);
 /* The parameters for the process of |task|. They live as long as the effects of this step. */
-struct child_start start_of(struct node *node, const struct task *task,
-                            const struct wire_dm_spawn *spawn);
+struct child_start start_parameters(struct node *node, const struct task *task,
+                                    const struct wire_dm_spawn *spawn);
 /* Emits EFFECT_CHILD_START for |child|. */
 void start_process(struct node *node, const struct child *child,
                    const struct wire_dm_spawn *spawn);

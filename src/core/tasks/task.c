@@ -9,7 +9,7 @@
 /* A BOUND task is a child that enrolled itself; it ends with its process. An UNBOUND task was
  * started by hand, or through a shell or debugger; it ends with its connection. */
 enum { UNBOUND, BOUND };
-static const uint8_t life[2][TASK_STATES][TASK_HAPPENINGS] = {
+static const uint8_t life[2][TASK_STATES][TASK_EVENTS] = {
 #define STAY(state) state, state, state, state, state
     /*                  gets process    enrols          leaves       closes       loses process */
     [BOUND] = {
@@ -30,10 +30,10 @@ static const uint8_t life[2][TASK_STATES][TASK_HAPPENINGS] = {
     },
 };
 
-enum task_state task_happens(struct task *task, enum task_happening happening)
+enum task_state task_advance(struct task *task, enum task_event event)
 {
     int bound = task->child && !task->is_wrapped ? BOUND : UNBOUND;
-    task->state = (enum task_state)life[bound][task->state][happening];
+    task->state = (enum task_state)life[bound][task->state][event];
     return task->state;
 }
 

@@ -27,13 +27,13 @@ enum task_state {
     TASK_STATES
 };
 
-enum task_happening {
+enum task_event {
     TASK_GETS_PROCESS, /* the child runs */
     TASK_ENROLS,
     TASK_LEAVES,       /* TM_EXIT */
     TASK_CLOSES,       /* its connection is gone */
     TASK_LOSES_PROCESS,
-    TASK_HAPPENINGS
+    TASK_EVENTS
 };
 
 /* ti_flag bits, CST-14 */
@@ -101,7 +101,7 @@ struct task *task_find(const struct task_table *table, uint32_t tid);
 /* The one that waits for |cookie|, or NULL. */
 struct task *task_find_cookie(const struct task_table *table, uint64_t cookie);
 /* Makes the transition and returns the new state. An invalid transition changes nothing. */
-enum task_state task_happens(struct task *task, enum task_happening happening);
+enum task_state task_advance(struct task *task, enum task_event event);
 uint32_t task_flags(const struct task *task);
 const char *task_state_name(enum task_state state);
 

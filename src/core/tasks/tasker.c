@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-uint32_t tasker_now(const struct node *node)
+uint32_t tasker_connected(const struct node *node)
 {
     const uint32_t tid = service_tid(node, SERVICE_TASKER);
     const struct task *task = tid ? task_find(&node->tasks, tid) : NULL;
@@ -50,7 +50,7 @@ static void write_process(struct node *node, struct wr *wr, const char *path,
 static void hand_over(struct node *node, struct child *child, const char *path,
                       const struct wire_dm_spawn *spawn, uint32_t instance)
 {
-    struct child_start start = start_of(node, child->task, spawn);
+    struct child_start start = start_parameters(node, child->task, spawn);
     struct event started = {.kind = EVENT_CHILD_STARTED, .ticket = child->ticket};
     struct wr wr;
     if (node->is_broken)
@@ -62,7 +62,7 @@ static void hand_over(struct node *node, struct child *child, const char *path,
     pack_int(&wr, (int32_t)(spawn->instance + instance));
     pack_int(&wr, (int32_t)spawn->count);
     pack_int(&wr, (int32_t)spawn->total);
-    child->tasker = tasker_now(node);
+    child->tasker = tasker_connected(node);
     node->taskers.child_count++;
     service_msg_send(node, child->tasker, SM_STTASK, child->wait, &wr);
     child_started(node, &started);
@@ -75,7 +75,7 @@ void tasker_found(struct node *node, const struct event *event)
     if (!child || child->is_running || !wait || !child->task)
         return;
     const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
-    if (tasker_now(node))
+    if (tasker_connected(node))
         hand_over(node, child, event->text, spawn, wait->parts[child->part].first);
     else
         start_process(node, child, spawn);
@@ -91,7 +91,7 @@ static void ended(struct node *node, struct child *child, int32_t wait_status)
 }
 
 /* Tid, status, and the times it used. */
-void tasker_says_ended(struct node *node, struct service_msg *service_msg)
+void tasker_task_exited(struct node *node, struct service_msg *service_msg)
 {
     const uint32_t tid = rd_u32(&service_msg->body);
     const int32_t status = unpack_int(&service_msg->body);
@@ -108,8 +108,7 @@ static void give_up(struct node *node, struct child *child)
 {
     struct taskers *taskers = &node->taskers;
     taskers->cookies[taskers->next_cookie++ % TASKER_COOKIES_MAX] = child->task->cookie;
-    node_log(node, LOG_LEVEL_INFO, "task t%x: given up, the tasker that had it is gone",
-             child->tid);
+    node_log(node, LOG_LEVEL_INFO, "task t%x: abandoned, because its tasker ended", child->tid);
 }
 
 /* Ending one child may end others, so the loop restarts after each. */

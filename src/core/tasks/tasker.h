@@ -28,11 +28,11 @@ struct taskers {
 };
 
 /* The tid of the connected tasker, or 0. */
-uint32_t tasker_now(const struct node *node);
+uint32_t tasker_connected(const struct node *node);
 /* EVENT_CHILD_FOUND. */
 void tasker_found(struct node *node, const struct event *event);
 /* SM_TASKX. */
-void tasker_says_ended(struct node *node, struct service_msg *service_msg);
+void tasker_task_exited(struct node *node, struct service_msg *service_msg);
 /* Call when any task ends. If |tid| was a tasker, releases its children. */
 void tasker_gone(struct node *node, uint32_t tid);
 /* True if the task with |cookie| was abandoned. */

@@ -24,7 +24,7 @@ static void send(struct node *node, const struct wire_sink *sink, struct wr *bod
     wr_fini(body);
 }
 
-static void meet(struct node *node, const struct wire_sink *sink)
+static void send_names_once(struct node *node, const struct wire_sink *sink)
 {
     struct wr names;
     if (is_same(&node->tracing.told, sink))
@@ -35,12 +35,12 @@ static void meet(struct node *node, const struct wire_sink *sink)
     send(node, sink, &names);
 }
 
-static void tell(struct node *node, const struct wire_sink *sink, uint32_t event, uint8_t bit,
-                 uint32_t tid, const struct trace_field *fields)
+static void send_event(struct node *node, const struct wire_sink *sink, uint32_t event, uint8_t bit,
+                       uint32_t tid, const struct trace_field *fields)
 {
     if (sink->tid <= 0 || !tid_is_task((uint32_t)sink->tid))
         return;
-    meet(node, sink);
+    send_names_once(node, sink);
     const struct trace_record record = {.event = event,
                                         .is_known = node->tracing.known & bit,
                                         .time_us = (int64_t)node->wall_clock_us,
@@ -73,13 +73,13 @@ void tracing_began(struct node *node, const struct task *task)
         {TRACE_FIELD_TN, TRACE_STRING, 0, task->name && *task->name ? task->name : "-"},
         {0},
     };
-    tell(node, &task->sinks[1], TRACE_newtask, KNOWN_BEGAN, task->tid, fields);
+    send_event(node, &task->sinks[1], TRACE_newtask, KNOWN_BEGAN, task->tid, fields);
 }
 
 void tracing_spawned(struct node *node, const struct wire_sink *sink, uint32_t tid, int32_t parent)
 {
     const struct trace_field fields[] = {{TRACE_FIELD_PT, TRACE_INT, parent, NULL}, {0}};
-    tell(node, sink, TRACE_spntask, KNOWN_SPAWNED, tid, fields);
+    send_event(node, sink, TRACE_spntask, KNOWN_SPAWNED, tid, fields);
 }
 
 void tracing_ended(struct node *node, const struct task *task)
@@ -92,7 +92,7 @@ void tracing_ended(struct node *node, const struct task *task)
         {TRACE_FIELD_TSU, TRACE_INT, (int)(task->system_us % 1000000), NULL},
         {0},
     };
-    tell(node, &task->sinks[1], TRACE_endtask, KNOWN_ENDED, task->tid, fields);
+    send_event(node, &task->sinks[1], TRACE_endtask, KNOWN_ENDED, task->tid, fields);
 }
 
 void tracing_moved(struct node *node, const struct task *task, const struct wire_sink *before)

@@ -237,7 +237,7 @@ static void test_token_not_used(void)
     ask_by_token(fake, a, "b so=tk:20");
     fake_advance(fake, 21 * second);
     EQUAL(fake_answer(fake, a).tm_added.hosts.items[0].result, STATUS_CANT_START, "it expires");
-    OK(fake_logged(fake, "nobody came with its token in time"), "in words");
+    OK(fake_logged(fake, "its join token expired unused"), "in words");
     arrive(fake, 1, fake->token, fake->nodes[1].epoch);
     EQUAL(node_host_count(fake->nodes[0].node), 1, "and is good for nothing then");
     ask_by_token(fake, a, "c so=tk:20");

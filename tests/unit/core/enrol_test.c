@@ -79,8 +79,8 @@ static void test_malformed(void)
     fake_send_frame(fake, task, &frame);
     frame_drop(&frame);
     fake_run(fake);
-    OK(!task->is_open, "a message that cannot be closes the connection");
-    OK(fake_logged(fake, "a message that cannot be"), "with a line in the log");
+    OK(!task->is_open, "an invalid message closes the connection");
+    OK(fake_logged(fake, "it sent an invalid message"), "with a line in the log");
     EQUAL(node_task_count(fake->nodes[0].node), 0, "its task is gone");
     fake_destroy(fake);
 }

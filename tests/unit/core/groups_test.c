@@ -341,7 +341,7 @@ static void test_shm_barrier_of_some(void)
     struct fake_task *tasks[3];
     struct fake *fake = create_shm_barrier_of_two(tasks);
     const struct fake_node *node = &fake->nodes[0];
-    OK(node->shm_barriers == 1 && fake->nodes[1].shm_barriers == 0, "nobody meets himself");
+    OK(node->shm_barriers == 1 && fake->nodes[1].shm_barriers == 0, "a lone member has none");
     struct message invitation = fake_answer(fake, tasks[0]);
     OK(invitation.type == TM_SHM_BARRIER && invitation.tm_shm_barrier.seats == 2 &&
            invitation.tm_shm_barrier.size == 3,
@@ -356,7 +356,7 @@ static void test_shm_barrier_of_some(void)
     call(fake, tasks[2], GROUP_CALL_BARRIER, 3);
     all_here(fake, tasks[0], 2);
     OK(node->shm_barrier_generation == 2 && answered(fake, tasks[2]) == 0, "and again");
-    EQUAL(come_from_shm_barrier(fake, tasks[0], 2), 0, "who had closed it before gets his answer");
+    EQUAL(come_from_shm_barrier(fake, tasks[0], 2), 0, "the task that closed it is answered");
     EQUAL(node->shm_barriers, 0, "it is closed for all");
     EQUAL(come_from_shm_barrier(fake, tasks[1], 2), 0, "they get theirs");
     EQUAL(come_from_shm_barrier(fake, tasks[0], 0), 1000, "once");

@@ -93,7 +93,7 @@ static void test_refusals(void)
     line[sizeof(line) - 1] = '\0';
     refused(line, "longer than 4096 bytes");
     line[300] = '\0';
-    refused(line, "is no host name");
+    refused(line, "is not a host name");
     str_copy(line, sizeof(line), "node");
     for (int i = 0; i < HOST_WORDS_MAX; i++)
         str_copy(line + strlen(line), sizeof(line) - strlen(line), " lo=a");
@@ -184,22 +184,22 @@ static void test_mistakes(void)
     static const char *const mistakes[][2] = {
         {"a:4", "write \"a port=4\" for a port of ssh, or \"a\" if it counts processes"},
         {"a:70000", "from 1 to 65535"},
-        {"a:/home/me", "is no port"},
-        {"a port=ssh", "is no port"},
+        {"a:/home/me", "is not a port"},
+        {"a port=ssh", "is not a port"},
         {"a speed=3", "write sp=3"},
         {"a user=me", "write lo=me"},
         {"a lo = me", "without blanks"},
         {"a b c", "commas between hosts"},
         {"192.0.2.1 a", "unknown option \"a\""},
-        {"a,4", "\"4\" is no host name"},
+        {"a,4", "\"4\" is not a host name"},
         {"a lo=me, b", "a line of its own"},
         {"a,&b", "at the start of a line"},
         {"node[01-04,07]", "name each host"},
         {"node{1..4}", "name each host"},
         {"[2001:db8::7", "as in [2001:db8::7]"},
         {"lo=me", "with * for options"},
-        {"me@", "is no host name"},
-        {"-oBatchMode", "is no host name"},
+        {"me@", "is not a host name"},
+        {"-oBatchMode", "is not a host name"},
         {"//old", "before a comment"},
         {";old", "before a comment"},
         {"a 'wd=/x", "close it with '"},

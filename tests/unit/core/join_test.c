@@ -30,7 +30,7 @@ static void test_nobody_calls(void)
     fake_advance(fake, 301 * second);
     OK(fake->nodes[1].is_stopped, "a daemon that is not called gives up");
     EQUAL(fake->nodes[1].stop_status, 1, "with a status that says so");
-    OK(fake_logged(fake, "the master did not call"), "and words");
+    OK(fake_logged(fake, "the master did not contact this host"), "and words");
     fake_destroy(fake);
 }
 

@@ -332,8 +332,8 @@ static void test_strangers(void)
     slice_drop(&event.bytes);
     fake_run(fake);
     EQUAL(node_host_count(fake->nodes[0].node), 2,
-          "bytes that cannot be read cost nobody his link");
-    OK(fake_logged(fake, "cannot be read"), "but are told");
+          "invalid bytes do not close the link");
+    OK(fake_logged(fake, "sent an invalid message"), "but are told");
     struct message welcome = {.type = DM_WELCOME};
     fake_peer_message(fake, 0, 1, &welcome);
     fake_run(fake);

@@ -127,7 +127,7 @@ static void test_own_exit(void)
     struct message exit = {.type = TM_EXIT};
     fake_notify(fake, a, NOTIFY_TASK_EXIT, TAG, 1, &a->tid, 1);
     fake_request(fake, a, &exit);
-    EQUAL(notice(a, TAG), (int32_t)a->tid, "who watches himself is told as he leaves");
+    EQUAL(notice(a, TAG), (int32_t)a->tid, "a task is notified of its own exit");
     fake_destroy(fake);
 }
 

@@ -67,7 +67,7 @@ static void dealt(const uint32_t *numbers, size_t count, uint32_t tasks, uint32_
 {
     struct spawn_part parts[3];
     char text[64] = "";
-    size_t used = place_deal(numbers, count, tasks, next, parts);
+    size_t used = place_divide(numbers, count, tasks, next, parts);
     for (size_t i = 0; i < used; i++)
         str_format(text + strlen(text), 16, "%s%u:%u", i ? " " : "", parts[i].number,
                    parts[i].count);

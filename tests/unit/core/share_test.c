@@ -157,7 +157,7 @@ static void test_refusals(void)
     fake_attach(fake, a, 0, 4096, 0);
     EQUAL(next(fake, a).tm_peer.status, STATUS_NO_TASK, "nor 0");
     fake_attach(fake, a, a->tid, 4096, 0);
-    EQUAL(next(fake, a).tm_peer.status, STATUS_BAD_PARAM, "nobody shares with himself");
+    EQUAL(next(fake, a).tm_peer.status, STATUS_BAD_PARAM, "no task shares with itself");
     OK(a->is_open, "all that is forgiven");
     fake_destroy(fake);
 }

@@ -49,23 +49,23 @@ static void test_limit(void)
     task_table_fini(&table);
 }
 
-/* Plays happenings, one service message each: p process, e enrols, l leaves, c closes, x loses
+/* Plays happenings, one character each: p process, e enrols, l leaves, c closes, x loses
  * process. */
 static const char *live(bool is_child, bool is_wrapped, const char *happenings)
 {
-    static const char service_msgs[] = "pelcx";
+    static const char codes[] = "pelcx";
     struct child child = {0};
     struct task task = {.state = is_child ? TASK_STARTING : TASK_STARTED,
                         .child = is_child ? &child : NULL, .is_wrapped = is_wrapped};
     for (const char *at = happenings; *at; at++)
-        task_happens(&task, (enum task_happening)(strchr(service_msgs, *at) - service_msgs));
+        task_advance(&task, (enum task_event)(strchr(codes, *at) - codes));
     return task_state_name(task.state);
 }
 
 static void test_life(void)
 {
-    SAME_TEXT(live(false, false, "e"), "connected", "who comes by himself is connected");
-    SAME_TEXT(live(false, false, "el"), "ended", "and ends when he leaves");
+    SAME_TEXT(live(false, false, "e"), "connected", "a task started by hand is connected");
+    SAME_TEXT(live(false, false, "el"), "ended", "and ends when it leaves");
     SAME_TEXT(live(false, false, "ec"), "ended", "or closes");
     SAME_TEXT(live(true, false, "p"), "started", "a child runs");
     SAME_TEXT(live(true, false, "px"), "ended", "and may end without a word");
@@ -92,7 +92,7 @@ static void test_cookies_and_flags(void)
     OK(task_find_cookie(&table, 77) == task, "a cookie finds its task");
     task->was_forked = true;
     EQUAL(task_flags(task), 2, "spawned, not enrolled: 2");
-    task_happens(task, TASK_ENROLS);
+    task_advance(task, TASK_ENROLS);
     EQUAL(task_flags(task), 6, "enrolled: 6");
     task->was_forked = false;
     EQUAL(task_flags(task), 4, "from a shell: 4");
