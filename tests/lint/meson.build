@@ -1,5 +1,6 @@
 # Taste and layering by machine. The symbol check only means something in a plain build.
 foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
+                        'rooms of the core': 'check-rooms.py',
                         'protocol documented': 'check-protocol.py',
                         'manual pages': 'check-man.py', 'documents': 'check-docs.py',
                         'surface': 'check-surface.py', 'python': 'check-python.py',
