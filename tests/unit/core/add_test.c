@@ -178,7 +178,7 @@ static void test_same_name_again(void)
     fake_destroy(fake);
 }
 
-/* What the daemon |index| says when it comes with |token|. */
+/* The DM_ARRIVED of daemon |index| with |token|. */
 static void arrive(struct fake *fake, int index, uint64_t token, uint64_t epoch)
 {
     uint8_t ip[16] = {[10] = 0xff, [11] = 0xff, 10, 0, 0, 9};

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Machines drawn from a seed: a test lets their tasks ask for things and loses hosts, and says what
- * is wrong. What one seed does it does again: PVM_TEST_SEED=N plays that one alone.
- */
+/* Random machines: a test makes their tasks send requests, removes hosts, and reports errors. A
+ * seed is reproducible: PVM_TEST_SEED=N runs only that one. */
 #ifndef TESTS_UNIT_CORE_DRAWN_H
 #define TESTS_UNIT_CORE_DRAWN_H
 

@@ -30,7 +30,7 @@ struct fake;
 struct fake_item {
     struct fake_item *next;
     int node;              /* index; who it happens to */
-    uint64_t as;           /* what the sender calls the receiver; 0 = of no interest */
+    uint64_t as;           /* the receiver's id at the sender; 0 = any */
     struct event event;    /* holds its slices and frames */
     uint8_t ips[8][16];
     struct wire_address addresses[8];
@@ -46,7 +46,7 @@ struct fake_task {
     int32_t parent;
     bool is_open;
     bool is_paused;
-    bool takes_nothing;    /* what is written to it stays untaken */
+    bool takes_nothing;    /* it takes no frames */
     uint64_t untaken;
     enum frame_kind order[FAKE_ORDER_MAX]; /* kinds of what was written to it, oldest first */
     int order_count;
@@ -95,20 +95,20 @@ struct fake_node {
     uint8_t key[WIRE_KEY_BYTES];
     uint64_t old_epoch;    /* of before it joined again */
     uint64_t known[FAKE_NODES_MAX * 4]; /* epochs it was told of */
-    uint64_t self[FAKE_NODES_MAX * 4];  /* what they call it */
+    uint64_t self[FAKE_NODES_MAX * 4];  /* its id at each peer */
     uint32_t psk_epoch[FAKE_NODES_MAX * 4];
     size_t known_count;
     bool is_stopped;
     bool is_lost;          /* EFFECT_REJOIN: fake_rejoin() */
     uint64_t lease_until_ns;
-    uint64_t death_notices[16]; /* who is to be told when it dies */
+    uint64_t death_notices[16]; /* recipients of its death notice */
     size_t death_notice_count;
     uint64_t notes;        /* it sent so many */
     int32_t stop_status;
-    bool is_cut;           /* what it sends is lost, and what is sent to it */
+    bool is_cut;           /* all its traffic is lost */
     bool is_dark;          /* the same for a while: links keep what is under way, notes are lost */
     bool drops_notes;      /* notes to it are lost */
-    bool is_behind;        /* what others send it waits */
+    bool is_behind;        /* messages to it are delayed */
     bool keeps_acks;       /* nothing it sends is acknowledged for now */
     int shm_barriers;             /* made and not closed */
     int shm_barrier_generation;         /* that was opened last */
@@ -132,7 +132,7 @@ struct fake {
     uint64_t random;
     uint64_t steps;
     struct arena arena;    /* answers decoded; until fake_destroy() */
-    /* what the world does */
+    /* behaviour of the environment */
     const char *hostfile;
     uint64_t dead_after_ns;
     uint64_t majority_wait_ns; /* 0 = as the node has it */

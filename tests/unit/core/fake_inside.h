@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the two halves of the tiny shell say to each other: fake.c the world, fake_effects.c what
- * nodes want done. Tests use fake.h. */
+/* The interface between fake.c, the environment, and fake_effects.c, which performs effects. Tests
+ * use fake.h. */
 #ifndef TESTS_UNIT_CORE_FAKE_INSIDE_H
 #define TESTS_UNIT_CORE_FAKE_INSIDE_H
 

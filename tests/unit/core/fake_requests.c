@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What tests of the core ask for most often: see fake.h. */
+/* Common requests for tests of the core. */
 #include "fake.h"
 
 #include "base/check.h"

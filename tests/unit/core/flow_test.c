@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who sends more than his window is not read from until the link took it. */
+/* A task that exceeds its window is paused until the link has delivered its frames. */
 #include "fake.h"
 
 #include "base/str.h"
@@ -201,7 +201,7 @@ static void test_small_waits_for_sleeper_here(void)
     fake_destroy(fake);
 }
 
-/* What a sharing task sends before it shares goes over its socket. */
+/* A task uses its socket until it has a pair. */
 static void test_first_message_waits_for_nobody(void)
 {
     struct fake *fake = fake_create_unstarted();

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Groups of a whole machine: members on several hosts meet at barriers while tasks, hosts and
- * masters are lost. Random machines end with everybody who lives having all his answers.
- */
+/* Groups across hosts: members pass barriers while tasks, hosts and masters are lost. At the end of
+ * a random run, every live task must have all its answers. */
 #include "drawn.h"
 
 #include "core/state.h"
@@ -73,7 +71,7 @@ static void test_members(void)
     fake_destroy(fake);
 }
 
-/* Whoever is told of a member finds it, however far behind his host is. */
+/* A task that learns of a member finds it, however far its own host lags. */
 static void test_join_waits_for_all(void)
 {
     struct fake *fake = fake_create("");
@@ -482,7 +480,7 @@ static void disturb(struct game *game)
     }
 }
 
-/* What the open barrier takes, 0 = there is none. */
+/* The count of the open barrier; 0 = there is none. */
 static int32_t barrier_count(struct game *game, int task)
 {
     struct message request = {.type = TM_GROUP, .tm_group = {.name = ""}};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What people ask of daemons: here, elsewhere, of all; of tasks that wait, run, or are gone. */
+/* Inquiries about this host, another one and all; about blocked, running and ended tasks. */
 #include "fake.h"
 
 #include "base/str.h"

@@ -107,7 +107,7 @@ static void test_all_applied(void)
     fake_destroy(fake);
 }
 
-/* Whoever waits, waits on all hosts; the master is one of them. */
+/* All hosts know a waiting reader, so it does not depend on the master. */
 static void test_waiting_outlives_the_master(void)
 {
     struct fake *fake = fake_create("");
@@ -436,7 +436,7 @@ static void feed_waiters(struct game *game)
     fault(game->drawn, "somebody waits in vain");
 }
 
-/* What is left is taken too. */
+/* Takes the remaining entries too. */
 static void drain(struct game *game)
 {
     int task = 0;

@@ -526,7 +526,7 @@ static void step(struct both *both)
     }
 }
 
-/* ---- what stands in both ---- */
+/* ---- comparing both ---- */
 
 static size_t model_count(const struct model *model)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What children print: to a sink as messages, else to the master's log (INT-11, API-35, DMN-10). */
+/* Output of children: to a sink as messages, else to the master's log (INT-11, API-35, DMN-10). */
 #include "fake.h"
 
 #include "base/str.h"

@@ -107,7 +107,7 @@ static void test_hopeless(void)
     end(&desk);
 }
 
-/* Who is lost after he called does not count; those who are left may be enough. */
+/* The call of a lost member does not count; the remaining members may suffice. */
 static void test_lost_callers(void)
 {
     struct desk desk;

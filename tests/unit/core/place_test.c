@@ -30,7 +30,7 @@ static void chosen(uint32_t flags, const char *where, const char *wanted)
     SAME_TEXT(text, wanted, where);
 }
 
-/* What runs on a service node runs on its compute nodes, not the other way round. */
+/* A program for a service node runs on its compute nodes, but not the reverse. */
 static void test_multiprocessor(void)
 {
     host_table_fini(&table);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What is known of the messages a task sent. */
+/* The record of a task's messages. */
 #include "core/messages/sender.h"
 
 #include "tap.h"

@@ -74,7 +74,7 @@ static int32_t enlist(struct fake *fake, struct fake_task *task, enum service se
                                     : -1000;
 }
 
-/* What |task| was told last of services. */
+/* The last TM_SERVICES that |task| received. */
 static struct message news_of(struct fake *fake, struct fake_task *task)
 {
     struct message news = {.type = MESSAGE_NONE}, next;
@@ -91,7 +91,7 @@ static uint32_t flags_of(struct fake *fake, struct fake_task *task, uint32_t tid
     return answer.type == TM_TASKLIST && tasks->count ? tasks->items[0].flags : 0;
 }
 
-/* ---- who ---- */
+/* ---- registration ---- */
 
 static void test_registration(void)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who shares memory with whom: indexes, offers and descriptors passed on, the word of an end. */
+/* Setting up shared memory: indexes, forwarded offers and descriptors, TM_GONE. */
 #include "fake.h"
 
 #include "core/messages/share.h"

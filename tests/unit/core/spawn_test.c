@@ -106,7 +106,7 @@ static void test_lost_part(void)
     fake_destroy(fake);
 }
 
-/* What is dealt again may fail at once, in the middle of what ends the rest. */
+/* A part that is placed again may fail at once, while the other lost parts are being closed. */
 static void test_lost_part_that_fails_here(void)
 {
     struct fake *fake = fake_create_unstarted();

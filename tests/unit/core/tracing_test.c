@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a trace sink hears from daemons: that a task began, was spawned and ended; the names of
- * fields once; that a task has another sink; and that the registered tracer is everybody's who has
- * no other.
- */
+/* Trace events from daemons: begin, spawn and end of a task, field names sent once, a change of
+ * sink, and the registered tracer as the default sink. */
 #include "fake.h"
 
 #include "core/replicated/service.h"

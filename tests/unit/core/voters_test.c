@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who should vote: the rule alone. */
+/* The rule for choosing voters. */
 #include "core/hosts/voters.h"
 
 #include "tap.h"
