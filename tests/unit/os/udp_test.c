@@ -80,6 +80,8 @@ static bool was_unreachable(void *context)
 static void send_one(struct udp *udp, uint16_t port, size_t length, uint8_t fill)
 {
     struct net_address to = local(port);
+    if (!udp_place(udp))
+        udp_flush(udp);
     uint8_t *place = udp_place(udp);
     memset(place, fill, length);
     udp_add(udp, &to, length);
@@ -202,11 +204,8 @@ static void test_many_refusals(void)
     struct udp *one = open_udp(&a, 0), *two = open_udp(&b, 0);
     uint16_t closed_port = udp_port(two);
     udp_close(two);
-    for (size_t i = 0; i < 8 * UDP_BATCH_MAX; i++) {
-        if (!udp_place(one))
-            udp_flush(one);
+    for (size_t i = 0; i < 8 * UDP_BATCH_MAX; i++)
         send_one(one, closed_port, 100, 1);
-    }
     udp_flush(one);
     /* As a call that was told of one of them leaves it: no error is due, but the queue is full. */
     int error;
