@@ -275,7 +275,7 @@ static void barrier(int count)
 
 static int usage(void)
 {
-    fputs("usage: floor line|wake, copy|shared|unix|udp|tcp SIZE, or spawn|barrier COUNT\n", stderr);
+    fputs("usage: floor line|wake, copy|shared|unix|udp|tcp SIZE, spawn|barrier COUNT\n", stderr);
     return 2;
 }
 

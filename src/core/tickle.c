@@ -158,7 +158,8 @@ static void perform(struct node *node, const struct wire_i32s *args, struct resu
         break;
     case TICKLE_WAITS:
         log_waits(node);
-        log_commands(node, &node->commands.queued, "not proposed yet");
+        for (size_t lane = 0; lane < COMMAND_LANES; lane++)
+            log_commands(node, &node->commands.queued[lane], "not proposed yet");
         log_commands(node, &node->commands.open, "proposed");
         log_commands(node, &node->commands.waiting, "waits for a mailbox");
         break;

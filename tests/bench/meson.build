@@ -3,6 +3,11 @@ plain = get_option('b_sanitize') == 'none' and not get_option('b_coverage')
 if plain and not get_option('fuzz') and is_variable('pvm3_dep') and host_machine.system() == 'linux'
   test('bench-quick', python, args: files('quick.py'), suite: 'bench', protocol: 'tap',
        env: test_env, timeout: 260, is_parallel: false)
+  growth_program = executable('growth', 'growth.c', '../unit/core/fake.c',
+    '../unit/core/fake_effects.c', '../unit/core/fake_requests.c', c_args: '-DFAKE_ROOM=16',
+    include_directories: [pub_inc, '../unit/core'], dependencies: core_dep)
+  test('growth', python, args: files('growth.py'), suite: 'bench', protocol: 'tap', env: test_env,
+       timeout: 120, depends: growth_program)
   if host_machine.cpu_family() in ['x86_64', 'aarch64']
     icount_program = executable('icount', 'icount.c', dependencies: [gpvm3_dep, pvm3_dep],
                                 c_args: ['-D_GNU_SOURCE'])

@@ -54,8 +54,11 @@ static void all_have(struct node *node, uint64_t index)
 {
     LIST_EACH(pos, following, &node->waits.all) {
         struct wait *wait = LIST_ENTRY(pos, struct wait, link);
-        if (wait->kind == WAIT_ALL_APPLIED && wait->index <= index)
-            wait_answered(node, wait, &wait->parts[0]);
+        if (wait->kind != WAIT_ALL_APPLIED)
+            continue;
+        if (wait->index > index)
+            return; /* these waits are in the order of the log */
+        wait_answered(node, wait, &wait->parts[0]);
     }
 }
 

@@ -28,7 +28,8 @@ static const struct {
 void commands_init(struct commands *commands)
 {
     *commands = (struct commands){0};
-    list_init(&commands->queued);
+    for (size_t lane = 0; lane < COMMAND_LANES; lane++)
+        list_init(&commands->queued[lane]);
     list_init(&commands->open);
     list_init(&commands->waiting);
     timer_init(&commands->timer, TIMER_COMMANDS);
@@ -54,7 +55,8 @@ static void destroy_all(struct node *node, struct list *commands)
 void commands_fini(struct node *node)
 {
     struct commands *commands = &node->commands;
-    destroy_all(node, &commands->queued);
+    for (size_t lane = 0; lane < COMMAND_LANES; lane++)
+        destroy_all(node, &commands->queued[lane]);
     destroy_all(node, &commands->open);
     destroy_all(node, &commands->waiting);
     timer_stop(node, &commands->timer);
@@ -83,7 +85,7 @@ int command_ask(struct node *node, const struct command_ask *ask, const struct m
     command->service = ask->service;
     command->finish = ask->finish;
     command->body = body;
-    list_push_back(&commands->queued, &command->link);
+    list_push_back(&commands->queued[command->id.lane], &command->link);
     commands->bytes += body.length;
     commands->count++;
     node->counters.requests++;
@@ -132,19 +134,15 @@ static void open_command(struct commands *commands, struct command *command)
     list_push_back(&commands->open, &command->link);
 }
 
-static void open_ready(struct commands *commands)
+static void open_queued(struct commands *commands, enum command_lane lane)
 {
-    bool full[COMMAND_LANES] = {false};
-    LIST_EACH(pos, following, &commands->queued) {
+    LIST_EACH(pos, following, &commands->queued[lane]) {
         struct command *command = COMMAND_OF(pos);
-        enum command_lane lane = command->id.lane;
-        if (full[COMMAND_LONG] && full[COMMAND_SHORT])
-            return;
-        if (full[lane] || order_is_open(commands, command->order))
+        if (order_is_open(commands, command->order))
             continue;
-        full[lane] = lane_is_full(commands, lane, command->body.length);
-        if (!full[lane])
-            open_command(commands, command);
+        if (lane_is_full(commands, lane, command->body.length))
+            return;
+        open_command(commands, command);
     }
 }
 
@@ -175,7 +173,8 @@ bool commands_run(struct node *node)
     bool appended = false;
     if (!commands->count || !master || commands->is_held || node->state == NODE_STOPPED)
         return false;
-    open_ready(commands);
+    open_queued(commands, COMMAND_SHORT);
+    open_queued(commands, COMMAND_LONG);
     LIST_EACH(pos, following, &commands->open) {
         if (!COMMAND_OF(pos)->is_sent && !commands->is_held)
             appended |= propose(node, master, COMMAND_OF(pos));
@@ -219,7 +218,8 @@ static void forget_conn(struct node *node, struct list *commands, const struct c
 
 void commands_forget_conn(struct node *node, const struct conn *conn)
 {
-    forget_conn(node, &node->commands.queued, conn, true);
+    for (size_t lane = 0; lane < COMMAND_LANES; lane++)
+        forget_conn(node, &node->commands.queued[lane], conn, true);
     forget_conn(node, &node->commands.open, conn, false);
     forget_conn(node, &node->commands.waiting, conn, true);
 }
@@ -545,7 +545,7 @@ static void ask_anew(struct node *node, struct command *command)
 {
     command->id.number = 0;
     command->is_sent = false;
-    list_push_back(&node->commands.queued, &command->link);
+    list_push_back(&node->commands.queued[command->id.lane], &command->link);
 }
 
 static void restored(struct node *node, struct command *command)

@@ -48,7 +48,7 @@ struct command {
 
 /* A part of struct node. */
 struct commands {
-    struct list queued;       /* struct command, oldest first: not proposed yet */
+    struct list queued[COMMAND_LANES]; /* struct command, oldest first: not proposed yet */
     struct list open;         /* proposed, not applied */
     struct list waiting;      /* applied, not answered: mailboxes */
     uint64_t bytes;           /* of all bodies */

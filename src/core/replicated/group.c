@@ -24,17 +24,10 @@ struct membership {
     int32_t instance;
 };
 
-static uint64_t hash_name(const char *name)
-{
-    return hash_bytes(HASH_BEGIN, name, strlen(name));
-}
-
 struct group *group_find(const struct groups *groups, const char *name)
 {
-    struct group *group = map_get(&groups->by_name_hash, hash_name(name));
-    while (group && strcmp(group->name, name) != 0)
-        group = group->same_hash;
-    return group;
+    struct name_link *link = name_map_get(&groups->by_name, name);
+    return link ? CONTAINER_OF(link, struct group, by_name) : NULL;
 }
 
 struct group *group_by_id(const struct groups *groups, uint64_t id)
@@ -46,28 +39,6 @@ int32_t group_instance(const struct group *group, uint32_t tid)
 {
     const struct membership *membership = map_get(&group->members, tid);
     return membership ? membership->instance : -1;
-}
-
-static int index_group(struct groups *groups, struct group *group, uint64_t id, const char *name)
-{
-    const uint64_t hash = hash_name(name);
-    group->same_hash = map_get(&groups->by_name_hash, hash);
-    if (map_put(&groups->by_id, id, group) == 0 && map_put(&groups->by_name_hash, hash, group) == 0)
-        return 0;
-    map_remove(&groups->by_id, id);
-    return -1;
-}
-
-static void unindex_group(struct groups *groups, const struct group *group)
-{
-    const uint64_t hash = hash_name(group->name);
-    struct group *first = map_remove(&groups->by_name_hash, hash), **at = &first;
-    while (*at != group)
-        at = &(*at)->same_hash;
-    *at = group->same_hash;
-    if (first) /* the removal made room for it */
-        CHECK(map_put(&groups->by_name_hash, hash, first) == 0);
-    map_remove(&groups->by_id, group->id);
 }
 
 static int index_member(struct groups *groups, struct group *group, uint32_t tid, size_t instance)
@@ -105,7 +76,9 @@ static struct group *group_create(struct groups *groups, uint64_t id, const char
 {
     struct group *group = mem_calloc(1, sizeof(*group));
     char *copy = mem_strdup(name);
-    if (!group || !copy || index_group(groups, group, id, name) < 0) {
+    if (!group || !copy || map_put(&groups->by_id, id, group) < 0 ||
+        name_map_add(&groups->by_name, &group->by_name, copy) < 0) {
+        map_remove(&groups->by_id, id);
         mem_free(group);
         mem_free(copy);
         return NULL;
@@ -122,7 +95,8 @@ static void group_destroy(struct groups *groups, struct group *group)
 {
     groups->bytes -= bytes_of(group->name, group->seat_count);
     list_remove(&group->link);
-    unindex_group(groups, group);
+    map_remove(&groups->by_id, group->id);
+    name_map_remove(&groups->by_name, &group->by_name);
     map_free_values(&group->members);
     mem_free(group->seats);
     mem_free(group->name);
@@ -134,7 +108,7 @@ void groups_fini(struct groups *groups)
     LIST_EACH(pos, following, &groups->all)
         group_destroy(groups, GROUP_OF(pos));
     map_fini(&groups->by_id);
-    map_fini(&groups->by_name_hash);
+    map_fini(&groups->by_name);
     map_free_values(&groups->by_tid);
     CHECK(groups->bytes == 0);
 }

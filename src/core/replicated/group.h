@@ -16,7 +16,7 @@
 #define CORE_REPLICATED_GROUP_H
 
 #include "base/list.h"
-#include "base/map.h"
+#include "base/name_map.h"
 #include "wire/msgs.h"
 
 #include <stdbool.h>
@@ -58,13 +58,13 @@ struct group {
     uint64_t revision;
     size_t first_free;       /* all seats below it are taken */
     struct map members;      /* by tid */
-    struct group *same_hash; /* the next group whose name has the same hash */
+    struct name_link by_name;
 };
 
 struct groups {
     struct list all;
     struct map by_id;
-    struct map by_name_hash;
+    struct map by_name;
     struct map by_tid; /* a struct list of the task's memberships */
     uint64_t last_id;
     uint64_t last_revision;

@@ -3,7 +3,6 @@
 #include "core/replicated/mbox.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/mem.h"
 #include "wire/status.h"
 #include "wire/tid.h"
@@ -48,9 +47,10 @@ void mbox_body_drop(struct mboxes *mboxes, struct mbox_body *body)
 
 /* This list makes cleanup after a task independent of the other tasks' entries. */
 static int body_own(struct mboxes *mboxes, struct mbox_body *body, uint32_t tid,
-                    struct mbox_class *class)
+                    struct mbox_class *class, int32_t index)
 {
     body->class = class;
+    body->index = index;
     if (!tid)
         return 0;
     struct list *owned = map_make(&mboxes->owners, tid, sizeof(*owned));
@@ -64,7 +64,7 @@ static int body_own(struct mboxes *mboxes, struct mbox_body *body, uint32_t tid,
 
 int mbox_upload_begin(struct mboxes *mboxes, struct mbox_body *body, uint32_t tid, uint32_t upload)
 {
-    if (map_get2(&mboxes->uploads, tid, upload) || body_own(mboxes, body, tid, NULL) < 0 ||
+    if (map_get2(&mboxes->uploads, tid, upload) || body_own(mboxes, body, tid, NULL, 0) < 0 ||
         map_put2(&mboxes->uploads, tid, upload, body) < 0)
         return -1;
     body->uploader = tid;
@@ -91,29 +91,10 @@ static uint64_t item_bytes(const char *name)
     return MBOX_ITEM_BYTES + strlen(name);
 }
 
-static uint64_t name_key(const char *name)
-{
-    return hash_bytes(HASH_BEGIN, name, strlen(name));
-}
-
 static struct mbox_class *class_find(const struct mboxes *mboxes, const char *name)
 {
-    struct mbox_class *class = map_get(&mboxes->by_name, name_key(name));
-    while (class && strcmp(class->name, name) != 0)
-        class = class->same_hash;
-    return class;
-}
-
-/* The put cannot fail: it takes the place that was just freed. */
-static void class_unname(struct mboxes *mboxes, const struct mbox_class *class)
-{
-    const uint64_t key = name_key(class->name);
-    struct mbox_class *first = map_remove(&mboxes->by_name, key);
-    struct mbox_class **at = &first;
-    while (*at != class)
-        at = &(*at)->same_hash;
-    *at = class->same_hash;
-    CHECK(!first || map_put(&mboxes->by_name, key, first) == 0);
+    struct name_link *link = name_map_get(&mboxes->by_name, name);
+    return link ? CONTAINER_OF(link, struct mbox_class, by_name) : NULL;
 }
 
 struct mbox_class *mbox_class_create(struct mboxes *mboxes, const char *name)
@@ -122,8 +103,7 @@ struct mbox_class *mbox_class_create(struct mboxes *mboxes, const char *name)
     if (!class)
         return NULL;
     class->name = mem_strdup(name);
-    class->same_hash = map_get(&mboxes->by_name, name_key(name));
-    if (!class->name || map_put(&mboxes->by_name, name_key(name), class) < 0) {
+    if (!class->name || name_map_add(&mboxes->by_name, &class->by_name, class->name) < 0) {
         mem_free(class->name);
         mem_free(class);
         return NULL;
@@ -138,7 +118,7 @@ static void class_destroy_if_empty(struct mboxes *mboxes, struct mbox_class *cla
     if (class->count)
         return;
     mboxes->table_bytes -= item_bytes(class->name);
-    class_unname(mboxes, class);
+    name_map_remove(&mboxes->by_name, &class->by_name);
     list_remove(&class->link);
     mem_free(class->entries);
     mem_free(class->name);
@@ -178,7 +158,7 @@ int mbox_entry_insert(struct mboxes *mboxes, struct mbox_class *class,
 {
     if (mem_grow((void **)&class->entries, &class->capacity, class->count + 1,
                  sizeof(*class->entries)) < 0 ||
-        body_own(mboxes, entry->body, entry->owner, class) < 0)
+        body_own(mboxes, entry->body, entry->owner, class, entry->index) < 0)
         return -1;
     size_t at = place_of(class, entry->index);
     memmove(class->entries + at + 1, class->entries + at,
@@ -446,7 +426,7 @@ static struct mbox_class *store(struct mboxes *mboxes, const char *name,
         mbox_body_drop(mboxes, replaced->body);
         *replaced = *entry;
         mboxes->changes++;
-        return body_own(mboxes, entry->body, entry->owner, class) < 0 ? NULL : class;
+        return body_own(mboxes, entry->body, entry->owner, class, entry->index) < 0 ? NULL : class;
     }
     if (class && mbox_entry_insert(mboxes, class, entry) == 0)
         return class;
@@ -604,16 +584,30 @@ static bool ends_with_owner(struct mbox_entry *entry, const void *context)
     return false;
 }
 
-/* |tid| is one of |owners|. */
+static void disown_entry(struct mboxes *mboxes, const struct mbox_body *body,
+                         const struct owners *owners)
+{
+    struct mbox_class *class = body->class;
+    struct mbox_entry *entry = entry_find(class, body->index, false);
+    if (ends_with_owner(entry, owners))
+        entry_remove(mboxes, class, entry);
+    class_destroy_if_empty(mboxes, class);
+}
+
+/* |tid| is one of |owners|. Each single removal moves the entries behind it, so a task with many
+ * entries is served faster by one pass over the class. */
 static void disown(struct mboxes *mboxes, uint32_t tid, const struct owners *owners)
 {
+    enum { SINGLE_REMOVALS = 16 };
     struct list *owned = map_remove(&mboxes->owners, tid);
-    while (owned && !list_is_empty(owned)) {
+    for (size_t done = 0; owned && !list_is_empty(owned); done++) {
         struct mbox_body *body = LIST_ENTRY(owned->next, struct mbox_body, owned);
-        if (body->class)
-            entries_sweep(mboxes, body->class, ends_with_owner, owners);
-        else
+        if (!body->class)
             mbox_body_drop(mboxes, upload_end(mboxes, body));
+        else if (owners->tid && done < SINGLE_REMOVALS)
+            disown_entry(mboxes, body, owners);
+        else
+            entries_sweep(mboxes, body->class, ends_with_owner, owners);
     }
     mem_free(owned);
 }

@@ -15,7 +15,7 @@
 
 #include "base/buf.h"
 #include "base/list.h"
-#include "base/map.h"
+#include "base/name_map.h"
 #include "wire/msgs.h"
 
 #include <stdbool.h>
@@ -49,6 +49,7 @@ struct mbox_body {
     uint32_t upload;       /* its request */
     struct list owned;     /* in mboxes.owners, while it is an upload or the entry of a live task */
     struct mbox_class *class; /* of that entry */
+    int32_t index;            /* likewise */
 };
 
 struct mbox_entry {
@@ -60,7 +61,7 @@ struct mbox_entry {
 
 struct mbox_class {
     struct list link;      /* in mboxes.classes, in the order of creation */
-    struct mbox_class *same_hash; /* the next whose name has the same hash */
+    struct name_link by_name;
     struct mbox_entry *entries; /* ascending index, at least one */
     size_t count;
     size_t capacity;
@@ -98,7 +99,7 @@ struct mboxes {
     struct list waiters;
     struct list taken;
     uint64_t last_body;
-    struct map by_name;    /* hash of a name -> struct mbox_class */
+    struct map by_name;    /* of the classes: base/name_map.h */
     struct map owners;     /* tid -> struct list of bodies */
     struct map uploads;    /* (tid, request) -> struct mbox_body */
     uint64_t table_bytes;  /* charged against the limits */

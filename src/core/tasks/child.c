@@ -263,6 +263,16 @@ static void output_eof(struct node *node, struct child *child, const int32_t *wa
                    wants_status(&child->sink) ? wait_status : NULL);
 }
 
+static bool sink_is_slow(const struct node *node, uint32_t sink)
+{
+    if (node_is_own_tid(node, sink)) {
+        const struct task *task = task_find(&node->tasks, sink);
+        return task && task->conn && task->conn->is_slow;
+    }
+    const struct host *host = host_by_tid(&node->hosts, sink);
+    return host && flow_is_over(node, host->info.epoch, node_daemon_tid(node), sink);
+}
+
 void child_output(struct node *node, const struct event *event)
 {
     struct child *child = child_find(node, event->ticket);
@@ -279,7 +289,8 @@ void child_output(struct node *node, const struct event *event)
             send_piece(node, child, bytes + done, piece);
             done += piece;
         }
-        children_update_pause(node, (uint32_t)child->sink.tid);
+        if (child->is_paused != sink_is_slow(node, (uint32_t)child->sink.tid))
+            children_update_pause(node, (uint32_t)child->sink.tid);
     } else {
         collect_lines(node, child, bytes, length);
     }
@@ -294,16 +305,6 @@ void output_for_log(struct node *node, uint64_t peer, const struct message *mess
 }
 
 /* ---- a slow sink ---- */
-
-static bool sink_is_slow(const struct node *node, uint32_t sink)
-{
-    if (node_is_own_tid(node, sink)) {
-        const struct task *task = task_find(&node->tasks, sink);
-        return task && task->conn && task->conn->is_slow;
-    }
-    const struct host *host = host_by_tid(&node->hosts, sink);
-    return host && flow_is_over(node, host->info.epoch, node_daemon_tid(node), sink);
-}
 
 void children_update_pause(struct node *node, uint32_t sink)
 {

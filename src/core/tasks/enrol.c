@@ -95,7 +95,7 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
         conn->pid = task->child->pid;
         conn->is_far = task->child->is_far;
     }
-    task->cookie = 0;
+    task_set_cookie(&node->tasks, task, 0);
     task->is_wrapped = task->child && task->child->pid && conn->pid != task->child->pid;
     task->pid = conn->pid;
     task->conn = conn;

@@ -110,7 +110,8 @@ static void detach(struct node *node, struct task *task)
     route_abort_open(node, task->sender);
     service_msgs_drop(task);
     notify_forget_watcher(node, task->tid);
-    children_update_pause(node, task->tid);
+    if (conn && conn->is_slow)
+        children_update_pause(node, task->tid);
 }
 
 /* The tid as order key puts this after all requests of the task. */

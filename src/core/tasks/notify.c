@@ -316,27 +316,13 @@ void notify_watch(struct node *node, uint64_t peer, const struct message *messag
         tell_ended(node, peer, subject, watcher);
         return;
     }
-    LIST_EACH(pos, following, &task->watchers) {
-        const struct remote_watch *known = LIST_ENTRY(pos, struct remote_watch, link);
-        if (known->peer == peer && known->watcher == watcher)
-            return;
-    }
-    struct remote_watch *watch = mem_calloc(1, sizeof(*watch));
-    if (!watch) {
+    if (map_put2(&task->watchers, peer, watcher, task) < 0)
         node_fatal(node, "no memory for a watch");
-        return;
-    }
-    watch->peer = peer;
-    watch->watcher = watcher;
-    list_push_back(&task->watchers, &watch->link);
 }
 
 void notify_drop_remote(struct task *task)
 {
-    LIST_EACH(pos, following, &task->watchers) {
-        list_remove(pos);
-        mem_free(LIST_ENTRY(pos, struct remote_watch, link));
-    }
+    map_fini(&task->watchers);
 }
 
 void notify_task_ended(struct node *node, struct task *task)
@@ -345,9 +331,9 @@ void notify_task_ended(struct node *node, struct task *task)
         if (watch->what == NOTIFY_TASK_EXIT)
             watch_fire(node, watch, sender_last(task->sender, watch->watcher));
     }
-    LIST_EACH(pos, following, &task->watchers) {
-        const struct remote_watch *watch = LIST_ENTRY(pos, struct remote_watch, link);
-        tell_ended(node, watch->peer, task->tid, watch->watcher);
+    for (size_t i = 0; i < task->watchers.count; i++) {
+        const struct map_entry *watch = &task->watchers.entries[i];
+        tell_ended(node, watch->key, task->tid, (uint32_t)watch->key2);
     }
     notify_drop_remote(task);
 }
@@ -360,12 +346,10 @@ void notify_own_exit(struct node *node, const struct task *task)
 void notify_forget_peer(struct node *node, uint64_t peer)
 {
     TASKS_EACH(pos, following, &node->tasks) {
-        LIST_EACH(at, next, &TASK_OF(pos)->watchers) {
-            struct remote_watch *watch = LIST_ENTRY(at, struct remote_watch, link);
-            if (watch->peer != peer)
-                continue;
-            list_remove(at);
-            mem_free(watch);
+        struct map *watchers = &TASK_OF(pos)->watchers;
+        for (size_t i = watchers->count; i-- > 0;) {
+            if (watchers->entries[i].key == peer)
+                map_remove2(watchers, peer, watchers->entries[i].key2);
         }
     }
 }

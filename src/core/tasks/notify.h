@@ -31,13 +31,6 @@ struct watch {
     int32_t left;     /* host add: notices still to come, negative = without end */
 };
 
-/* At the subject's daemon: a watcher on another host. */
-struct remote_watch {
-    struct list link;
-    uint64_t peer;
-    uint32_t watcher;
-};
-
 /* Notifies the local and remote watchers of |task|. */
 void notify_task_ended(struct node *node, struct task *task);
 /* Notifies a task that watches itself when it calls pvm_exit() (NTF-2). */

@@ -146,6 +146,17 @@ static struct child *make_child(struct node *node, struct task *task, const stru
     return child;
 }
 
+/* As life_begin(), with a cookie. The cookie also fits a signed number. */
+static struct task *begin_task(struct node *node, uint32_t tid, const char *name, int32_t *status)
+{
+    struct task *task = life_begin(node, tid, TASK_STARTING, name, status);
+    if (!task || task_set_cookie(&node->tasks, task, node_random(node) >> 2 | 1) == 0)
+        return task;
+    life_discard(node, task);
+    *status = STATUS_NO_MEM;
+    return NULL;
+}
+
 /* Returns 0 or an error. After an error the caller still holds the place of |seat|. */
 static int32_t start_one(struct node *node, struct wait *wait, uint32_t instance,
                          const struct wire_dm_spawn *spawn, const struct seat *seat)
@@ -153,13 +164,12 @@ static int32_t start_one(struct node *node, struct wait *wait, uint32_t instance
     int32_t status = STATUS_OUT_OF_RES;
     const uint32_t tid = seat ? mpp_tid(node, seat->place) : 0;
     struct task *task = seat && !tid ? NULL
-                                     : life_begin(node, tid, TASK_STARTING, spawn->file, &status);
+                                     : begin_task(node, tid, spawn->file, &status);
     if (!task)
         return status;
     task->was_forked = true;
     task->parent = spawn->parent;
     task->spawn_flags = spawn->flags;
-    task->cookie = node_random(node) >> 2 | 1; /* nonzero, and fits a signed number */
     take_sinks(task, &spawn->sinks);
     tracing_default(node, task->sinks);
     struct child *child = make_child(node, task, seat);
@@ -221,12 +231,11 @@ static struct child *start_proxy(struct node *node, const struct wire_dm_spawn *
 {
     int32_t status;
     const char *name = arena_format(&node->scratch, "%s.host", spawn->file);
-    struct task *task = name ? life_begin(node, 0, TASK_STARTING, name, &status) : NULL;
+    struct task *task = name ? begin_task(node, 0, name, &status) : NULL;
     if (!task)
         return NULL;
     task->was_forked = true;
     task->parent = spawn->parent;
-    task->cookie = node_random(node) >> 2 | 1;
     struct child *child = child_create(node, task);
     if (!child) {
         life_discard(node, task);

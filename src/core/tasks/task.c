@@ -55,6 +55,7 @@ void task_table_fini(struct task_table *table)
     TASKS_EACH(pos, following, table)
         task_destroy(table, TASK_OF(pos));
     map_fini(&table->by_tid);
+    map_fini(&table->by_cookie);
 }
 
 struct task *task_find(const struct task_table *table, uint32_t tid)
@@ -64,11 +65,14 @@ struct task *task_find(const struct task_table *table, uint32_t tid)
 
 struct task *task_find_cookie(const struct task_table *table, uint64_t cookie)
 {
-    TASKS_EACH(pos, following, table) {
-        if (cookie && TASK_OF(pos)->cookie == cookie)
-            return TASK_OF(pos);
-    }
-    return NULL;
+    return map_get(&table->by_cookie, cookie);
+}
+
+int task_set_cookie(struct task_table *table, struct task *task, uint64_t cookie)
+{
+    map_remove(&table->by_cookie, task->cookie);
+    task->cookie = cookie;
+    return cookie ? map_put(&table->by_cookie, cookie, task) : 0;
 }
 
 /* Round-robin (API-3). */
@@ -111,7 +115,6 @@ struct task *task_create(struct task_table *table, uint32_t tid, enum task_state
     task->tid = tid;
     task->state = state;
     list_init(&task->pending);
-    list_init(&task->watchers);
     list_init(&task->attaches);
     list_init(&task->service_msgs);
     timer_init(&task->linger, TIMER_LINGER);
@@ -125,8 +128,9 @@ struct task *task_create(struct task_table *table, uint32_t tid, enum task_state
 
 void task_destroy(struct task_table *table, struct task *task)
 {
-    CHECK(list_is_empty(&task->pending) && list_is_empty(&task->watchers) &&
+    CHECK(list_is_empty(&task->pending) && !task->watchers.entries &&
           list_is_empty(&task->attaches) && list_is_empty(&task->service_msgs));
+    task_set_cookie(table, task, 0);
     map_remove(&table->by_tid, task->tid);
     list_remove(&task->link);
     table->count--;

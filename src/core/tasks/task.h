@@ -60,7 +60,7 @@ struct task {
     struct child *child;   /* its process, while that lives */
     struct sender *sender; /* owned until the end */
     struct list pending;   /* struct pending_frame: came before it enrolled */
-    struct list watchers;  /* struct remote_watch: core/tasks/notify.h */
+    struct map watchers;   /* the set of (daemon's epoch, tid) of its watchers on other hosts */
     /* being reassembled: core/messages/service_msg.h */
     struct list service_msgs;
     /* offers that wait for its enrolment: core/messages/share.c */
@@ -80,6 +80,7 @@ struct task_table {
     struct list tasks;
     size_t count;
     struct map by_tid;
+    struct map by_cookie;
     uint32_t host_number;
     uint32_t last_local; /* last local number; tids are round robin (promise 3) */
     uint32_t tasks_max;  /* 0 = only the space of tids */
@@ -100,6 +101,8 @@ void task_destroy(struct task_table *table, struct task *task);
 struct task *task_find(const struct task_table *table, uint32_t tid);
 /* The one that waits for |cookie|, or NULL. */
 struct task *task_find_cookie(const struct task_table *table, uint64_t cookie);
+/* 0 removes the cookie and cannot fail. Returns 0, or -1 without memory. */
+int task_set_cookie(struct task_table *table, struct task *task, uint64_t cookie);
 /* Makes the transition and returns the new state. An invalid transition changes nothing. */
 enum task_state task_advance(struct task *task, enum task_event event);
 uint32_t task_flags(const struct task *task);

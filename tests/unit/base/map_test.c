@@ -3,6 +3,7 @@
 #include "base/map.h"
 
 #include "base/mem.h"
+#include "base/name_map.h"
 #include "base/rng.h"
 #include "tap.h"
 
@@ -77,8 +78,25 @@ static void test_values_of_its_own(void)
     EQUAL(map.count, 0, "all are gone");
 }
 
+/* Equal names stand in for names with the same hash. */
+static void test_names(void)
+{
+    struct map map = {0};
+    struct name_link links[3];
+    for (size_t i = 0; i < ARRAY_LEN(links); i++)
+        name_map_add(&map, &links[i], "a");
+    OK(name_map_get(&map, "a") == &links[2] && !name_map_get(&map, "b"), "the newest is found");
+    name_map_remove(&map, &links[1]);
+    name_map_remove(&map, &links[2]);
+    OK(name_map_get(&map, "a") == &links[0], "removals leave the rest of a chain");
+    name_map_remove(&map, &links[0]);
+    EQUAL(map.count, 0, "the last removal drops the key");
+    map_fini(&map);
+}
+
 int main(void)
 {
+    TEST(test_names);
     TEST(test_against_array);
     TEST(test_replace_and_order);
     TEST(test_without_memory);

@@ -17,10 +17,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#ifndef FAKE_ROOM
+#define FAKE_ROOM 1 /* a test with many tasks compiles the shell with more */
+#endif
+
 enum {
     FAKE_NODES_MAX = 16,
-    FAKE_TASKS_MAX = 64,
-    FAKE_CHILDREN_MAX = 256,
+    FAKE_TASKS_MAX = 64 * FAKE_ROOM,
+    FAKE_CHILDREN_MAX = 256 * FAKE_ROOM,
     FAKE_ORDER_MAX = 16,
     FAKE_LOG_BYTES = 65536
 };

@@ -230,6 +230,12 @@ static void test_bad_snapshots(void)
     const struct wire_cmd_state state = {.last_group = 1, .groups = {1, &group}};
     groups_init(&groups);
     EQUAL(groups_restore(&groups, &state), 0, "a state");
+    group.seats = (struct wire_group_seat_list){2, (struct wire_group_seat[]){seat, seat}};
+    EQUAL(groups_restore(&groups, &state), -1, "a member with two seats");
+    group.seats = (struct wire_group_seat_list){1, &seat};
+    group.id = 2;
+    EQUAL(groups_restore(&groups, &state), -1, "an id that the next group would get too");
+    group.id = 1;
     seat.was_lost = 1;
     EQUAL(groups_restore(&groups, &state), -1, "a member that was lost");
     seat = (struct wire_group_seat){0};

@@ -88,7 +88,7 @@ static void test_cookies_and_flags(void)
     task_table_init(&table, 1, 0);
     struct task *task = create(&table, &status);
     OK(!task_find_cookie(&table, 0), "cookie 0 is nobody's");
-    task->cookie = 77;
+    task_set_cookie(&table, task, 77);
     OK(task_find_cookie(&table, 77) == task, "a cookie finds its task");
     task->was_forked = true;
     EQUAL(task_flags(task), 2, "spawned, not enrolled: 2");
