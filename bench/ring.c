@@ -8,7 +8,7 @@
  *   ring [ROUNDS] [SIZE]
  */
 #include "pair_pair.h"
-#include "shm/hints.h"
+#include "base/hints.h"
 #include "timing.h"
 
 #include <pthread.h>

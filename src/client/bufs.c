@@ -6,7 +6,7 @@
 
 enum { MIDS_INITIAL = 16 }; /* a power of two, as every capacity after it */
 
-static int bufs_grow(struct client *client)
+static COLD int bufs_grow(struct client *client)
 {
     const size_t capacity = client->mid_capacity ? client->mid_capacity * 2 : MIDS_INITIAL;
     if (capacity > INT32_MAX)

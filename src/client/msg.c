@@ -45,7 +45,7 @@ struct msg *msg_create(struct msg_pool *pool, uint32_t encoding)
 
 void msg_clear(struct msg *msg)
 {
-    if (is_small(msg))
+    if (msg->fragment_count == 1 && !msg->fragments[0].slice.buf)
         msg->fragment_count = 0;
     for (size_t i = 0; i < msg->fragment_count; i++)
         slice_drop(&msg->fragments[i].slice);
@@ -141,7 +141,7 @@ static struct fragment *fragment_own(struct msg *msg, struct buf *buf)
 }
 
 /* Moves a small body into a buffer with room for |wanted| more bytes. Returns 0 or -1. */
-static int outgrow(struct msg *msg, size_t wanted)
+static NOINLINE int outgrow(struct msg *msg, size_t wanted)
 {
     const size_t length = msg->first.slice.length;
     msg->fragment_count = 0;
@@ -156,7 +156,7 @@ static int outgrow(struct msg *msg, size_t wanted)
     return 0;
 }
 
-uint8_t *msg_room(struct msg *msg, size_t wanted, size_t *room)
+NOINLINE uint8_t *msg_room(struct msg *msg, size_t wanted, size_t *room)
 {
     size_t open = open_room(msg);
     if (open == 0 || (open < wanted && is_small(msg))) {
@@ -174,24 +174,13 @@ uint8_t *msg_room(struct msg *msg, size_t wanted, size_t *room)
     return (uint8_t *)(uintptr_t)last->data + last->length;
 }
 
-/* Fixed sizes: no call for a few bytes. Reads and writes nothing beyond |length|. */
-static void copy_short(uint8_t *to, const uint8_t *from, size_t length)
-{
-    if (length == 4)
-        memcpy(to, from, 4);
-    else if (length == 8)
-        memcpy(to, from, 8);
-    else
-        memcpy(to, from, length);
-}
-
 int msg_append(struct msg *msg, const void *bytes, size_t length)
 {
     if (length == 0)
         return 0;
     uint8_t *place = msg->fragment_count == 0 ? msg_room_short(msg, length) : NULL;
     if (place) {
-        copy_short(place, bytes, length);
+        msg_copy(place, bytes, length);
         msg_commit(msg, length);
         return 0;
     }
@@ -275,7 +264,7 @@ const uint8_t *msg_peek(struct msg *msg, size_t *length)
 void msg_read(struct msg *msg, void *bytes, size_t length)
 {
     if (is_small(msg)) {
-        copy_short(bytes, msg->small + msg->read_offset, length);
+        msg_copy(bytes, msg->small + msg->read_offset, length);
         msg_skip(msg, length);
         return;
     }

@@ -8,11 +8,13 @@
 #define CLIENT_MSG_H
 
 #include "base/buf.h"
+#include "base/hints.h"
 #include "base/list.h"
 #include "wire/frame.h"
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 enum {
     /* A full fragment and a message head make one full frame. */
@@ -120,6 +122,17 @@ int msg_append_slice(struct msg *msg, struct slice slice);
  * unless |share_in_place|. Returns as msg_append(). */
 int msg_append_body(struct msg *msg, const struct msg *from, size_t copied_bytes,
                     bool share_in_place);
+
+/* As memcpy(), without a call for one or two numbers. */
+static inline void msg_copy(void *to, const void *from, size_t length)
+{
+    if (length == 8)
+        memcpy(to, from, 8);
+    else if (length == 4)
+        memcpy(to, from, 4);
+    else
+        memcpy(to, from, length);
+}
 
 struct msg_mark {
     size_t fragment_count;

@@ -52,7 +52,7 @@ static bool pack_short(const struct client *client, struct msg *msg, enum client
     if (!space)
         return false;
     if (!xdr)
-        memcpy(space, items, length);
+        msg_copy(space, items, length);
     else if (!types[type].put(space, items, items_count))
         return false;
     msg_commit(msg, length);
@@ -158,8 +158,8 @@ static uint64_t packed_length(const struct msg *msg, enum client_type type, size
     return (uint64_t)count * types[type].xdr_bytes * types[type].parts;
 }
 
-int pack_items(struct client *client, struct msg *msg, enum client_type type, const void *items,
-               int count, int stride)
+NOINLINE int pack_items(struct client *client, struct msg *msg, enum client_type type,
+                        const void *items, int count, int stride)
 {
     if (count < 0)
         return refuse_count(client, count);
@@ -184,8 +184,8 @@ int pack_items(struct client *client, struct msg *msg, enum client_type type, co
 }
 
 /* PvmDataTrace puts the type, and for an array the count, before the items. */
-static int pack_traced(struct client *client, struct msg *msg, enum client_type type,
-                       const void *items, int count, int stride, bool is_array)
+static COLD int pack_traced(struct client *client, struct msg *msg, enum client_type type,
+                            const void *items, int count, int stride, bool is_array)
 {
     uint8_t words[8];
     struct wr wr;
@@ -210,6 +210,9 @@ int client_pack(struct client *client, enum client_type type, const void *items,
     struct msg *msg = bufs_find(client, client->thread->send_mid);
     if (!msg)
         return count < 0 ? CLIENT_PvmBadParam : CLIENT_PvmNoBuf;
+    if (msg->encoding == ENCODING_IN_PLACE && stride == 1 && count > 0 &&
+        count <= MSG_BODY_BYTES_MAX / XDR_ITEM_BYTES_MAX && msg->length == 0)
+        return pack_in_place(msg, items, (size_t)count * pack_native_size(type));
     if (pack_short(client, msg, type, items, count, stride))
         return 0;
     if (msg->encoding == ENCODING_TRACE && count > 0)
@@ -297,8 +300,8 @@ static void unpack_padding(struct msg *msg, size_t length)
     msg_read(msg, padding, (4 - length % 4) % 4);
 }
 
-int unpack_items(struct client *client, struct msg *msg, enum client_type type, void *items,
-                 int count, int stride)
+NOINLINE int unpack_items(struct client *client, struct msg *msg, enum client_type type,
+                          void *items, int count, int stride)
 {
     if (count < 0)
         return refuse_count(client, count);
@@ -316,11 +319,34 @@ int unpack_items(struct client *client, struct msg *msg, enum client_type type, 
     return 0;
 }
 
+/* The common case: one run from a body in one piece. Returns false if it does not apply. */
+static bool unpack_short(const struct client *client, struct msg *msg, enum client_type type,
+                         void *items, int count, int stride)
+{
+    const bool xdr = msg->encoding == ENCODING_XDR && type != CLIENT_BYTE;
+    if (stride != 1 || count <= 0 || msg->fragment_count != 1 ||
+        (!xdr && msg->encoding != client->config.signature))
+        return false;
+    const uint64_t parts = (uint64_t)count * types[type].parts;
+    const uint64_t length = parts * (xdr ? types[type].xdr_bytes : types[type].native_bytes);
+    if (length > msg_left(msg))
+        return false;
+    const uint8_t *from = msg->fragments[0].slice.data + msg->read_offset;
+    msg_skip(msg, (size_t)length);
+    if (xdr)
+        types[type].get(items, from, (size_t)parts);
+    else
+        msg_copy(items, from, (size_t)length);
+    return true;
+}
+
 int client_unpack(struct client *client, enum client_type type, void *items, int count, int stride)
 {
     struct msg *msg = bufs_find(client, client->thread->receive_mid);
     if (!msg)
         return count < 0 ? CLIENT_PvmBadParam : CLIENT_PvmNoBuf;
+    if (unpack_short(client, msg, type, items, count, stride))
+        return 0;
     return unpack_items(client, msg, type, items, count, stride);
 }
 

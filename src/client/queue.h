@@ -50,7 +50,7 @@ static inline bool queue_matches(const struct msg *msg, int source, int tag, int
 /* The slow paths of queue_push(), queue_find() and queue_take(). */
 void queue_push_behind(struct queue *queue, struct msg *msg);
 struct msg *queue_find_behind(struct queue *queue, int source, int tag, int context);
-void queue_take_indexed(struct queue *queue, struct msg *msg);
+NOINLINE void queue_take_indexed(struct queue *queue, struct msg *msg);
 
 static inline void queue_unlink(struct queue *queue, struct msg *msg)
 {
@@ -127,7 +127,7 @@ static inline void queue_see_all(struct queue *queue)
     queue->seen = queue->arrivals;
 }
 
-void queue_index_drop(struct queue *queue);
+NOINLINE void queue_index_drop(struct queue *queue);
 
 /* Must be called when the source, tag or context of |msg| changes. */
 static inline void queue_changed(struct queue *queue, const struct msg *msg)

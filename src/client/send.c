@@ -93,8 +93,8 @@ static size_t cut(struct client *client, const struct msg *msg, struct frame_hea
 
 /* ---- as frames ---- */
 
-static int frames_send(struct client *client, const struct msg *msg, uint64_t sequence, int tid,
-                       const struct message_head *head)
+static NOINLINE int frames_send(struct client *client, const struct msg *msg, uint64_t sequence,
+                                int tid, const struct message_head *head)
 {
     struct msg *gathered = NULL;
     if (must_gather(msg, client->config.copy_in_place)) {
@@ -154,7 +154,7 @@ static struct msg_desc desc_of(const struct message_head *head, int other_tid, u
 }
 
 /* Requests shared-memory routes with the second message to |tid|, or with a large first one. */
-static void want_route(struct client *client, struct peer *peer, int tid, size_t length)
+static NOINLINE void want_route(struct client *client, struct peer *peer, int tid, size_t length)
 {
     enum { LARGE_BYTES = 16 * 1024 };
     const struct client_routes *routes = &client->config.routes;

@@ -30,7 +30,7 @@ static struct peer *peer_create(struct client *client, int tid)
     return peer;
 }
 
-struct peer *peer_lookup(struct client *client, int tid)
+NOINLINE struct peer *peer_lookup(struct client *client, int tid)
 {
     struct peer *peer = map_get(&client->peers, (uint32_t)tid);
     if (!peer && !(peer = peer_create(client, tid)))
@@ -347,7 +347,7 @@ static int input_data(struct client *client, const struct frame *frame)
 
 /* ---- whole messages ---- */
 
-static struct msg *msg_from_desc(struct client *client, int source, const struct msg_desc *desc)
+struct msg *msg_from_desc(struct client *client, int source, const struct msg_desc *desc)
 {
     /* As in msg_from_head(). */
     const uint32_t encoding = desc->encoding == ENCODING_IN_PLACE ? client->config.signature

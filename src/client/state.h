@@ -44,6 +44,8 @@ static inline struct client_route **peer_direct(struct peer *peer)
 /* The record of |tid|, made when new; NULL without memory. Valid until the peer's host ends. */
 struct peer *peer_lookup(struct client *client, int tid);
 void peers_clear(struct client *client);
+/* A complete message with the head and body of |desc|; NULL without memory. */
+struct msg *msg_from_desc(struct client *client, int source, const struct msg_desc *desc);
 
 /* ---- out.c: frames that wait to be sent ---- */
 

@@ -17,7 +17,7 @@ int pvm_mkbuf(int encoding)
     API_CLIENT_CALL("pvm_mkbuf", begin(client, encoding, client_mkbuf(client, encoding)));
 }
 
-int pvm_initsend(int encoding)
+FLATTEN int pvm_initsend(int encoding)
 {
     lock_enter();
     struct client *client = task_client();
@@ -104,11 +104,11 @@ int pvm_upkmesg(void)
 }
 
 #define PACK_CALLS(name, c_type, type)                                                             \
-    int pvm_pk##name(c_type *items, int count, int stride)                                         \
+    FLATTEN int pvm_pk##name(c_type *items, int count, int stride)                                 \
     {                                                                                              \
         API_CLIENT_CALL("pvm_pk" #name, client_pack(client, type, items, count, stride));          \
     }                                                                                              \
-    int pvm_upk##name(c_type *items, int count, int stride)                                        \
+    FLATTEN int pvm_upk##name(c_type *items, int count, int stride)                                \
     {                                                                                              \
         API_CLIENT_CALL("pvm_upk" #name, client_unpack(client, type, items, count, stride));       \
     }

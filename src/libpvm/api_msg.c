@@ -3,8 +3,10 @@
 #include "client/timeout.h"
 #include "libpvm/api.h"
 #include "libpvm/direct.h"
+#include "libpvm/fast_path.h"
 #include "libpvm/group.h"
 #include "libpvm/handler.h"
+#include "libpvm/pairs.h"
 #include "libpvm/trace.h"
 #include "libpvm/want.h"
 
@@ -25,7 +27,7 @@ static int send_message(int tid, int tag)
     return status < 0 ? status : handler_poll(task_flush());
 }
 
-int pvm_send(int tid, int tag)
+FLATTEN int pvm_send(int tid, int tag)
 {
     lock_enter();
     return api_leave("pvm_send", send_message(tid, tag));
@@ -72,7 +74,7 @@ static int psend_length_bad(void)
     return 0;
 }
 
-int pvm_psend(int tid, int tag, void *items, int count, int type)
+FLATTEN int pvm_psend(int tid, int tag, void *items, int count, int type)
 {
     if (count < 0 && type >= PVM_BYTE && type <= PVM_ULONG)
         count = psend_length_bad();
@@ -118,7 +120,7 @@ static int64_t deadline_of(struct timeout *timeout, const struct client *client)
 }
 
 /* Tries the fast path, then polls all routes, then waits up to |timeout_ns|. */
-static int receive_within(int tid, int tag, int64_t timeout_ns)
+static NOINLINE int receive_within(int tid, int tag, int64_t timeout_ns)
 {
     const struct want want = {.tid = tid, .tag = tag};
     struct timeout timeout = {.length_ns = timeout_ns};
@@ -149,6 +151,9 @@ static int receive_within(int tid, int tag, int64_t timeout_ns)
 
 static int receive(int tid, int tag, int64_t timeout_ns)
 {
+    const int mid = HAVE_SHARE && timeout_ns != 0 ? fast_recv(tid, tag) : 0;
+    if (mid)
+        return mid;
     const int status = receive_within(tid, tag, timeout_ns);
     want_end();
     task_update_fd();
@@ -243,11 +248,15 @@ static int precv_until(const struct want *want, void *items, int count, int type
 static int precv(int tid, int tag, void *items, int count, int type, int *source, int *found_tag,
                  int *length)
 {
+    const size_t room = client_items_bytes(count, type);
+    if (HAVE_SHARE && room && fast_precv(tid, tag, items, room, source, found_tag, length))
+        return 0;
     struct want want = {.tid = tid, .tag = tag};
-    const bool may_land = ROUTE_IS_OPEN(ROUTES_DIRECT);
+    const bool may_land = ROUTE_IS_OPEN(ROUTES_DIRECT) || room >= PAIRS_PIPELINE_BYTES_MIN;
     if (HAVE_SHARE && may_land) {
         want.memory = items;
-        want.memory_bytes = client_items_bytes(count, type);
+        want.memory_bytes = room;
+        pipeline_forget();
         direct_post_buffer(&want);
     }
     const int status = precv_until(&want, items, count, type, source, found_tag, length);

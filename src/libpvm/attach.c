@@ -131,6 +131,8 @@ static int join(struct pair *pair, const struct wire_tm_peer *peer, int *fds)
         pair_fail(pair);
         return -1;
     }
+    if (pair->peer.header->is_extended)
+        shm_pair_extend(pair->shm);
     return 0;
 }
 

@@ -6,10 +6,11 @@
 #define LIBPVM_ERROR_H
 
 #include "base/check.h"
+#include "base/hints.h"
 
 /* Stores and prints the error |code| of |call|, and returns it. PvmAutoErr may end the program
  * instead, so the caller must not hold the lock. PVM 3.4 exports this name. */
-int lpvmerr(const char *call, int code);
+COLD int lpvmerr(const char *call, int code);
 /* Returns |status|, after reporting it if it is an error. */
 static inline int result(const char *call, int status)
 {

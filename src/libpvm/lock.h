@@ -30,6 +30,7 @@
 #define LIBPVM_LOCK_H
 
 #include "base/arena.h"
+#include "base/hints.h"
 #include "client/client.h"
 
 #include <stdbool.h>
@@ -52,8 +53,8 @@ struct lock_inside {
     bool is_shared; /* the latch has been used */
 };
 extern struct lock_inside lock_inside;
-void lock_enter_shared(void);
-void lock_leave_shared(void);
+NOINLINE void lock_enter_shared(void);
+NOINLINE void lock_leave_shared(void);
 void lock_news_shared(void);
 
 static inline void lock_enter(void)
@@ -146,7 +147,7 @@ struct lock_thread {
 };
 
 /* The calling thread's. With one thread no thread-local memory is touched. */
-struct lock_thread *lock_thread(void);
+NOINLINE struct lock_thread *lock_thread(void);
 static inline bool lock_is_main(void)
 {
     return LOCK_ALONE || lock_thread()->is_main;

@@ -8,7 +8,7 @@ libpvm_deps = [client_dep]
 if have_share
   libpvm_sources += files('attach.c', 'barrier.c', 'connect.c', 'direct.c', 'fabric.c',
     'fd_broker.c', 'module.c', 'pairs_in.c', 'pairs.c', 'progress.c', 'sealing.c', 'sockets.c',
-    'spin.c', 'stall.c', 'stream.c', 'wait.c')
+    'spin.c', 'stall.c', 'stream.c', 'wait.c', 'busy_wait.c', 'fast_path.c', 'pipeline.c')
   libpvm_deps += [share_dep, direct_dep, fabric_dep]
 else
   libpvm_sources += files('wait_poll.c')
@@ -25,8 +25,16 @@ symbols_file = meson.project_source_root() / 'tests/abi/libpvm3.symbols'
 map_script = 'BEGIN { print "{ global:" } /^[a-zA-Z]/ { print $1 ";" } END { print "local: *; };" }'
 libpvm3_map = custom_target('libpvm3.map', output: 'libpvm3.map', input: symbols_file,
                             capture: true, command: ['awk', map_script, '@INPUT@'])
-libpvm3 = shared_library('pvm3', link_whole: [libpvm_lib], dependencies: libpvm_deps,
-  link_args: ['-Wl,--version-script=' + meson.current_build_dir() / 'libpvm3.map'],
+# A small message crosses three layers. Link-time optimisation makes straight code of that, so the
+# shared library compiles them once more. The archive does without, since any compiler may link it.
+lto_args = ['-flto=auto', '-fno-plt', '-fno-semantic-interposition']
+has_lto = (have_share and get_option('optimization') in ['2', '3'] and
+           get_option('b_sanitize') == 'none' and cc.has_multi_link_arguments(lto_args))
+lto_args = has_lto ? lto_args : []
+libpvm3 = shared_library('pvm3', has_lto ? libpvm_sources + client_sources + shm_sources : [],
+  link_whole: has_lto ? [] : libpvm_lib, dependencies: libpvm_deps,
+  include_directories: libpvm_inc, c_args: os_args + lto_args,
+  link_args: lto_args + ['-Wl,--version-script=' + meson.current_build_dir() / 'libpvm3.map'],
   link_depends: libpvm3_map, soversion: '3', version: '3.4.6', install: true)
 pvm3_dep = declare_dependency(link_with: libpvm3, include_directories: pub_inc)
 

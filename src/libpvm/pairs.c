@@ -13,6 +13,7 @@
 #include "pvm3.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -28,7 +29,7 @@ struct pairs_flags pairs_flags = {.doorbell = -1};
 
 /* ---- the table ---- */
 
-struct pair *pair_find(int tid)
+NOINLINE struct pair *pair_find(int tid)
 {
     struct pair *pair = map_get(&pairs.by_tid, (uint32_t)tid);
     if (pair)
@@ -56,6 +57,7 @@ int own_open(void)
     pairs_flags.doorbell = pairs.own.fds[2];
     route_set_open(ROUTE_SHM, true);
     pairs_flags.has_socket_flag = !broker_is_used();
+    pairs.own.header->is_extended = 1;
     wait_changed();
     if (wait_is_shown())
         shm_ready_sleep(&pairs.ready);
@@ -219,6 +221,35 @@ void pairs_watch_end(void)
 
 /* ---- routes ---- */
 
+static uint32_t processor_of(const struct shm_header *header)
+{
+    return atomic_load_explicit(&header->processor, memory_order_relaxed);
+}
+
+/* Stores only a change, so that the line stays in the caches of the peers. */
+void pairs_publish_processor(void)
+{
+    const uint32_t processor = (uint32_t)(sched_getcpu() + 1);
+    if (ROUTE_IS_OPEN(ROUTE_SHM) && processor_of(pairs.own.header) != processor)
+        pairs.own.header->processor = processor;
+}
+
+void pairs_withdraw_processor(void)
+{
+    pairs.own.header->processor = 0;
+}
+
+bool pairs_share_processor(int tid)
+{
+    if (!ROUTE_IS_OPEN(ROUTE_SHM))
+        return false;
+    pairs_publish_processor();
+    const struct pair *pair = tid > 0 ? pair_of_tid(tid) : pairs.recent;
+    const uint32_t own = processor_of(pairs.own.header);
+    return own && pair && pair->is_joined && !pair->is_bad &&
+           processor_of(pair->peer.header) == own;
+}
+
 static void collect_all(void)
 {
     for (size_t i = 0; i < pairs.by_tid.count; i++) {
@@ -267,9 +298,12 @@ static void route_wanted(void *context, int tid)
     route_set_busy(ROUTE_SHM, true);
 }
 
-static void wake(struct pair *pair)
+/* A peer that has taken the message already needs no signal, which would only make the descriptor
+ * of its pvm_getfds() readable for nothing. */
+static NOINLINE void wake(struct pair *pair)
 {
-    if (!shm_doorbell_must_signal(pair->peer.header, &pair->signalled))
+    if (shm_pair_waiting_slots(pair->shm) == 0 ||
+        !shm_doorbell_must_signal(pair->peer.header, &pair->signalled))
         return;
     if (pair->peer.doorbell >= 0) {
         share_doorbell(pair->peer.doorbell);
@@ -277,6 +311,12 @@ static void wake(struct pair *pair)
     }
     pair->must_wake = true;
     route_set_busy(ROUTE_SHM, true);
+}
+
+void pair_ring(struct pair *pair)
+{
+    if (shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index))
+        wake(pair);
 }
 
 static bool is_behind(const struct pair *pair)
@@ -287,12 +327,12 @@ static bool is_behind(const struct pair *pair)
 
 /* A slow receiver makes the sender's working set outgrow the cache. If a core is spare, the sender
  * spins for a bounded time to let the receiver catch up. */
-static void pace(struct pair *pair)
+static NOINLINE void pace(struct pair *pair)
 {
     pair->unpaced = 0;
     if (shm_pair_lent_bytes(pair->shm) > 0)
         shm_pair_collect(pair->shm);
-    const uint64_t ticks = wait_spin_ticks();
+    const uint64_t ticks = wait_spin_ticks(pair->tid);
     if (ticks == 0 || !is_behind(pair))
         return;
     const uint64_t begin = share_ticks();
@@ -310,20 +350,22 @@ static void pace(struct pair *pair)
 }
 
 /* Frees the loans that peers have returned, then tries again. */
-static int send_short_of_memory(struct pair *pair, const struct msg_desc *desc)
+static COLD int send_short_of_memory(struct pair *pair, const struct msg_desc *desc)
 {
     collect_all();
     const enum shm_result result = shm_pair_send(pair->shm, desc);
     return result == SHM_OK ? 1 : result == SHM_NO_MEMORY ? PvmNoMem : 0;
 }
 
-static int pair_send(struct client_route *route, const struct msg_desc *desc)
+static FLATTEN int pair_send(struct client_route *route, const struct msg_desc *desc)
 {
     struct pair *pair = CONTAINER_OF(route, struct pair, route);
     struct msg_desc stamped = *desc;
     stamped.time = share_ticks();
     int status = 1;
-    const enum shm_result result = shm_pair_send(pair->shm, &stamped);
+    const enum shm_result result = desc->length < PAIRS_PIPELINE_BYTES_MIN
+                                       ? shm_pair_send(pair->shm, &stamped)
+                                       : pipeline_send(pair, &stamped);
     if (result != SHM_OK) {
         status = result == SHM_NO_MEMORY ? send_short_of_memory(pair, &stamped) : 0;
         if (status == 0)
@@ -331,9 +373,12 @@ static int pair_send(struct client_route *route, const struct msg_desc *desc)
         if (status <= 0)
             return status;
     }
-    if (shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index))
-        wake(pair);
-    if (++pair->unpaced >= pair->pace_every || desc->length > SHM_INLINE_BYTES_MAX)
+    shm_pair_prefetch_out(pair->shm);
+    pair_ring(pair);
+    pairs.recent = pair;
+    pairs_flags.sent_bytes = desc->length;
+    if (++pair->unpaced >= pair->pace_every ||
+        (desc->length > SHM_INLINE_BYTES_MAX && shm_pair_lent_bytes(pair->shm) > PACE_BYTES))
         pace(pair);
     /* Sent through the daemon while a pair is being set up: have task_flush() check for it. */
     if (pair == pairs.daemon && pairs.routed < pairs.by_tid.count)

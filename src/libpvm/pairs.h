@@ -4,6 +4,7 @@
  *
  *   pairs.c      the table of pairs; sending
  *   pairs_in.c   receiving, sleeping, returning loans
+ *   pipeline.c   large messages in parts
  *   attach.c     setting pairs up: TM_ATTACH, TM_PEER, TM_GONE
  *   fd_broker.c  passing descriptors on a remote compute node
  *
@@ -19,9 +20,13 @@
 
 #pragma GCC visibility push(hidden)
 
+enum { PAIRS_PIPELINE_BYTES_MIN = 16 * 1024 };
+
 struct pairs_flags {
     bool has_socket_flag; /* the daemon flags its socket writes in the inbox */
     int doorbell;          /* eventfd of the own segment; -1 without */
+    size_t sent_bytes;      /* of the last message sent */
+    uint64_t input_sent_at; /* share_ticks() at which the last message received was sent */
 };
 extern struct pairs_flags pairs_flags;
 
@@ -38,6 +43,16 @@ void pairs_enrolled(uint32_t index);
 /* These bracket a spin. No pair is freed in between, even if a signal handler calls pvm_exit(). */
 void pairs_watch_begin(void);
 void pairs_watch_end(void);
+/* Lets peers know on which processor this task runs, or that it is about to move. */
+void pairs_publish_processor(void);
+void pairs_withdraw_processor(void);
+/* Publishes it, and returns true if |tid| (-1 = the most recent peer) ran on the same one last. */
+bool pairs_share_processor(int tid);
+
+/* ---- pipeline.c ---- */
+
+/* A buffer is posted anew: parts that an earlier call copied there do not count. */
+void pipeline_forget(void);
 
 /* ---- attach.c ---- */
 

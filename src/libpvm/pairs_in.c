@@ -5,6 +5,7 @@
 #include "libpvm/lock.h"
 #include "libpvm/pairs_state.h"
 #include "libpvm/wait.h"
+#include "libpvm/want.h"
 
 #include "pvm3.h"
 
@@ -18,15 +19,23 @@ enum {
 
 /* ---- one pair ---- */
 
-static int deliver(struct pair *pair)
+void pair_taken(struct pair *pair)
 {
-    const int source = pair == pairs.daemon ? (int)pair->desc.other_tid : pair->tid;
-    const int status = client_input_desc(routes.client, source, &pair->desc);
-    if (status < 0)
-        return status;
     pair->owes |= !pair->desc.bytes;
     pair->has_desc = false;
     shm_pair_taken(pair->shm);
+}
+
+static int deliver(struct pair *pair)
+{
+    const int source = pair == pairs.daemon ? (int)pair->desc.other_tid : pair->tid;
+    const struct msg_desc *desc = routes.posted ? pipeline_finish(pair) : &pair->desc;
+    const int status = client_input_desc(routes.client, source, desc);
+    if (status < 0)
+        return status;
+    pairs.recent = pair;
+    pairs_flags.input_sent_at = desc->time;
+    pair_taken(pair);
     return 0;
 }
 
@@ -38,6 +47,10 @@ int pair_take(struct pair *pair, int most)
             const enum shm_result result = shm_pair_receive(pair->shm, &pair->desc);
             if (result == SHM_NONE)
                 break;
+            if (result == SHM_GOT_PART) {
+                pipeline_receive(pair);
+                continue;
+            }
             if (result == SHM_NO_MEMORY)
                 return taken ? taken : PvmNoMem;
             if (result == SHM_BAD) {
@@ -138,6 +151,20 @@ static bool exists_anywhere(void)
     return false;
 }
 
+NOINLINE bool pair_has_rival(const struct pair *pair)
+{
+    shm_ready_collect(&pairs.ready);
+    for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
+        struct pair *other = pair_of_index(i);
+        if (other == pair)
+            continue;
+        if (!other || !other->has_route || has_input(other))
+            return true;
+        quiet(other);
+    }
+    return false;
+}
+
 bool pairs_have_input(int tid)
 {
     if (atomic_load_explicit(&pairs.own.inbox->socket, memory_order_relaxed) != 0)
@@ -185,8 +212,16 @@ void pairs_mark_sleeping(void)
     shm_ready_sleep(&pairs.ready);
 }
 
+static void publish_posted(const struct want *posted)
+{
+    const uint32_t tid = posted && posted->memory_bytes ? (uint32_t)posted->tid : 0;
+    if (pairs.own.header->posted_tid != tid)
+        pairs.own.header->posted_tid = tid;
+}
+
 void pairs_disarm(void)
 {
+    publish_posted(NULL);
     if (!wait_is_shown())
         shm_ready_awake(&pairs.ready);
 }
@@ -211,6 +246,7 @@ static bool has_idle_work(void)
 
 int64_t pairs_arm(void)
 {
+    publish_posted(routes.posted);
     pairs_mark_sleeping();
     barrier_arm();
     if (pairs_have_input(-1) || barrier_is_over())

@@ -3,9 +3,11 @@
 #ifndef LIBPVM_PAIRS_STATE_H
 #define LIBPVM_PAIRS_STATE_H
 
+#include "base/hints.h"
 #include "base/map.h"
 #include "libpvm/pairs.h"
 #include "share/segment.h"
+#include "shm/copy.h"
 
 #pragma GCC visibility push(hidden)
 
@@ -21,12 +23,13 @@ struct pair {
     bool must_attach; /* TM_ATTACH is due */
     bool must_wake;  /* TM_WAKE is due: the peer sleeps and we lack its doorbell */
     bool owes;       /* loans were received since the last idle time */
-    bool has_desc; /* |desc| waits because the client had no memory */
+    bool has_desc; /* |desc| was received, and the client has not taken it yet */
     struct msg_desc desc;
     uint32_t signalled; /* for shm_doorbell_must_signal() */
     unsigned quiet;   /* empty polls since the last message */
     unsigned unpaced; /* sends since the last pace() */
     unsigned pace_every; /* sends between two calls of pace() */
+    struct shm_copy_choice copies[4]; /* by size */
     struct pair *retired; /* next in pairs.retired */
 };
 
@@ -37,7 +40,7 @@ struct pairs {
     struct map by_tid;
     struct pair **by_index;
     size_t index_capacity;
-    struct pair *recent; /* found last by tid */
+    struct pair *recent; /* used last */
     struct pair *daemon;
     unsigned joined;
     unsigned asked;  /* not joined yet */
@@ -79,6 +82,22 @@ int pair_use(struct pair *pair);
 void pair_fail(struct pair *pair);
 /* Passes up to |most| messages to the client. Returns their number, or PvmNoMem. */
 int pair_take(struct pair *pair, int most);
+/* The client has taken the message in pair->desc. */
+void pair_taken(struct pair *pair);
+/* True if another pair than |pair| has input. */
+bool pair_has_rival(const struct pair *pair);
+/* Rings the peer's doorbell after publishing. */
+void pair_ring(struct pair *pair);
+
+/* ---- pipeline.c ---- */
+
+/* As shm_pair_send(), for at least PAIRS_PIPELINE_BYTES_MIN bytes. */
+enum shm_result pipeline_send(struct pair *pair, const struct msg_desc *desc);
+/* Takes the part in pair->desc. */
+void pipeline_receive(struct pair *pair);
+/* Returns the message in pair->desc, with the posted buffer as its body if the parts have filled
+ * that. Valid until the next call. */
+const struct msg_desc *pipeline_finish(struct pair *pair);
 
 #pragma GCC visibility pop
 

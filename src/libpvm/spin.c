@@ -26,7 +26,7 @@ void spin_paid(struct spin *spin, uint64_t time)
 {
     const uint64_t wanted = 2 * MAX_OF(time, spin->budget);
     spin->budget = MIN_OF(wanted, spin->most);
-    spin->needed = SPIN_NEAR_FIRST;
+    spin->needed -= spin->needed > SPIN_NEAR_FIRST; /* one lucky spin proves little */
     spin->is_trial = false;
 }
 
@@ -49,4 +49,18 @@ void spin_slept(struct spin *spin, uint64_t time)
     spin->near = 0;
     spin->needed = MIN_OF(spin->needed * 2, (unsigned)SPIN_NEAR_MAX);
     spin->budget = spin->most;
+}
+
+bool spin_move_is_due(struct spin_move *move)
+{
+    if (++move->shared < SPIN_MOVE_FIRST + move->delay)
+        return false;
+    move->delay = MIN_OF(2 * move->shared, (unsigned)SPIN_MOVE_MAX);
+    move->shared = 0;
+    return true;
+}
+
+void spin_move_paid(struct spin_move *move)
+{
+    move->delay -= move->delay > 0;
 }

@@ -35,4 +35,15 @@ void spin_failed(struct spin *spin);
 /* The wait slept, and took |time| in all. */
 void spin_slept(struct spin *spin, uint64_t time);
 
+/* Decides when a task leaves the processor that it shares with its peer. Each move makes the next
+ * one rarer, until spins that pay have earned it back. Begins as all zeros. */
+enum { SPIN_MOVE_FIRST = 16, SPIN_MOVE_MAX = 16384 };
+struct spin_move {
+    unsigned shared; /* waits on a shared processor since the last move */
+    unsigned delay;  /* so many more than SPIN_MOVE_FIRST make the next move */
+};
+/* Counts one wait on a shared processor. */
+bool spin_move_is_due(struct spin_move *move);
+void spin_move_paid(struct spin_move *move);
+
 #endif

@@ -2,6 +2,7 @@
 /* Enrols the process, polls and flushes its routes, waits, and leaves. */
 #include "libpvm/task.h"
 
+#include "base/hints.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "client/timeout.h"
@@ -81,18 +82,23 @@ static void environment_inherit(void)
         client_setopt(task.client, PvmDebugMask, (int)strtol(mask, NULL, 0), NULL);
 }
 
+static COLD bool create_client(void)
+{
+    const struct client_config config = {.routes = routes_callbacks(),
+                                         .signature = client_signature_native(),
+                                         .wants_reasons = true};
+    routes.client = task.client = client_create(&config);
+    if (!task.client)
+        return false;
+    environment_inherit();
+    internal_start(task.client);
+    return true;
+}
+
 struct client *task_client(void)
 {
-    if (!task.client) {
-        struct client_config config = {.routes = routes_callbacks(),
-                                       .signature = client_signature_native(),
-                                       .wants_reasons = true};
-        routes.client = task.client = client_create(&config);
-        if (!task.client)
-            return NULL;
-        environment_inherit();
-        internal_start(task.client);
-    }
+    if (!task.client && !create_client())
+        return NULL;
     if (lock_is_main()) /* programs assign to pvmmyctx; other threads have their own context */
         client_setcontext(task.client, pvmmyctx);
     return task.client;
@@ -175,7 +181,7 @@ static int pump(bool is_waiting)
     return status < 0 ? status : came;
 }
 
-int task_pump(void)
+NOINLINE int task_pump(void)
 {
     return pump(false);
 }
@@ -183,6 +189,11 @@ int task_pump(void)
 int task_pump_before_wait(void)
 {
     return pump(true);
+}
+
+void task_poll_all_next(void)
+{
+    task.looks = LOOKS_PER_PUMP - 1;
 }
 
 int task_poll_next(int tid)
@@ -223,10 +234,8 @@ static int push(void)
     return pumped < 0 ? pumped : lost();
 }
 
-int task_flush(void)
+static NOINLINE int flush(void)
 {
-    if (client_out_is_empty(task.client) && !(routes.busy | routes.unsent) && task_conn.xport)
-        return 0;
     const bool has_waited = routes.unsent > 0;
     int status = has_waited ? routes_drain(false) : 0;
     if (status >= 0 && (routes.busy & ROUTES_DIRECT))
@@ -240,6 +249,12 @@ int task_flush(void)
         status = task_pump();
     task_update_fd();
     return status < 0 ? status : task_conn.xport ? 0 : PvmSysErr;
+}
+
+int task_flush(void)
+{
+    const bool is_done = client_out_is_empty(task.client) && !(routes.busy | routes.unsent);
+    return is_done && task_conn.xport ? 0 : flush();
 }
 
 void task_update_fd(void)
@@ -296,10 +311,12 @@ static int after_sleep(int ready, uint64_t began)
     disarm();
     if (ready < 0)
         routes_idle();
+    int status = push();
+    if (status >= 0)
+        status = task_pump();
     if (HAVE_SHARE && ready > 0)
         wait_learn(began);
-    const int status = push();
-    return status < 0 ? status : task_pump();
+    return status;
 }
 
 /* The spin has seen input. Usually it is the awaited message, so try to skip the full poll. */
@@ -533,10 +550,10 @@ static int enrolled_by_other(void)
     return task_tid() != 0 ? 0 : PvmSysErr;
 }
 
-int task_enrol(void)
+static COLD int enrol(void)
 {
     if (task_conn.xport)
-        return task_tid() != 0 ? 0 : enrolled_by_other();
+        return enrolled_by_other();
     struct client *client = task_client();
     if (!client)
         return PvmNoMem;
@@ -557,6 +574,11 @@ int task_enrol(void)
     trace_inherit(client);
     data_refresh();
     return 0;
+}
+
+int task_enrol(void)
+{
+    return task_conn.xport && task_tid() != 0 ? 0 : enrol();
 }
 
 /* A signal handler that has interrupted a call must not touch the routes. task_leave() then only

@@ -27,6 +27,8 @@ int task_pump_before_wait(void);
 /* The fast path of a receive: fetches the next message of |tid| (-1 = each peer) from shared
  * memory. Returns 0 or an error. A caller that then finds no match calls task_pump(). */
 int task_poll_next(int tid);
+/* Makes the next task_poll_next() poll every route. */
+void task_poll_all_next(void);
 /* Blocks until all output has left. Returns 0 or an error. */
 int task_flush(void);
 /* Waits for input until |deadline_ns| of task_now_ns(). Returns 1 if the caller should check its

@@ -12,6 +12,7 @@
 #ifndef LIBPVM_TRACE_H
 #define LIBPVM_TRACE_H
 
+#include "base/hints.h"
 #include "wire/trace.h"
 
 #include <stdatomic.h>
@@ -55,9 +56,9 @@ void trace_flush(void);
 void trace_handler(int mid);
 /* Sends the active send buffer as a user-defined event (pvm_send() to PVM_TRACE_TID). Always
  * returns 0, because tracing must not make a program fail. */
-int trace_user(void);
+COLD int trace_user(void);
 /* Writes the header of such an event to |mid|. Returns |mid| or an error. */
-int trace_user_begin(struct client *client, int mid);
+COLD int trace_user_begin(struct client *client, int mid);
 /* Handles a tracer's request, such as TC_SETTRACE, in the active receive buffer. */
 void trace_control(struct client *client, int tag);
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How a task waits (docs/datapath.md, "Waiting"): it spins for a bounded time if that has recently
- * helped and a core is spare, then sleeps on all its routes at once.
+/* A task sleeps on all its routes at once when spinning (libpvm/busy_wait.h) has found no input.
  *
  * At first it sleeps with poll() on the daemon's socket. Once it has another route or pvm_getfds()
  * was called, it sleeps on an epoll set. That holds the socket, the doorbells (edge-triggered and
@@ -11,6 +10,8 @@
  * sleep exist. */
 #ifndef LIBPVM_WAIT_H
 #define LIBPVM_WAIT_H
+
+#include "libpvm/busy_wait.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -36,24 +37,6 @@ void wait_changed(void);
 int wait_add_doorbell(int doorbell);
 void wait_remove_doorbell(int doorbell);
 
-/* The current spin budget in share_ticks(); 0 = sleep at once. */
-uint64_t wait_spin_ticks(void);
-/* The cost of a sleep and wake-up in ticks. 0 if fewer than |count| cores are available or spinning
- * is off. */
-uint64_t wait_moment_ticks(unsigned count);
-/* Spins for input from |tid| (-1 = any task), and returns true if there is some. A single-threaded
- * program releases the lock meanwhile. */
-bool wait_spin(int tid);
-/* Lets the other hardware thread of the core run during a spin. */
-static inline void wait_pause(void)
-{
-#if defined(__x86_64__) || defined(__i386__)
-    __builtin_ia32_pause();
-#elif defined(__aarch64__)
-    __asm__ volatile("yield");
-#endif
-}
-
 struct wait_for {
     int64_t deadline_ns; /* of task_now_ns(); INT64_MAX: for ever */
     bool wants_write;    /* also wake when the socket is writable */
@@ -67,10 +50,6 @@ void wait_prepare(struct wait_for *wait);
 int wait_sleep(const struct wait_for *wait);
 /* Has a sleep found the socket readable since the last call? */
 bool wait_socket_came(void);
-/* wait_moment() is a timestamp. After a sleep, wait_learn() adapts the spin budget to the time
- * since |began|. */
-uint64_t wait_moment(void);
-void wait_learn(uint64_t began);
 
 /* ---- sockets of direct routes ---- */
 

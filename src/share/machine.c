@@ -180,3 +180,23 @@ unsigned machine_cpus_quota(const char *root)
     const uint64_t lowest = cgroup_limit(root, "cpu", quota_of1, quota_of2);
     return (unsigned)MIN_OF(lowest, (uint64_t)UINT32_MAX);
 }
+
+unsigned machine_cpus_online(void)
+{
+    const long count = sysconf(_SC_NPROCESSORS_ONLN);
+    return count > 1 ? (unsigned)count : 1;
+}
+
+void machine_leave_processor(void)
+{
+    cpu_set_t allowed, others, now;
+    const int processor = sched_getcpu();
+    if (processor < 0 || sched_getaffinity(0, sizeof(allowed), &allowed) < 0)
+        return;
+    others = allowed;
+    CPU_CLR(processor, &others);
+    /* The move can take a time slice, in which the user may have set a new affinity. */
+    if (sched_setaffinity(0, sizeof(others), &others) == 0 &&
+        sched_getaffinity(0, sizeof(now), &now) == 0 && CPU_EQUAL(&now, &others))
+        sched_setaffinity(0, sizeof(allowed), &allowed);
+}

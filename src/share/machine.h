@@ -17,5 +17,9 @@ uint64_t machine_memory_bytes(const char *root);
 unsigned machine_cpus_affine(void);
 /* Whole processors that the quota of its cgroups allows, at least 1; UINT32_MAX: no quota. */
 unsigned machine_cpus_quota(const char *root);
+/* Processors of the machine, whether or not this process may use them. At least 1. */
+unsigned machine_cpus_online(void);
+/* Moves the calling thread to another processor of its affinity, which stays as it was. */
+void machine_leave_processor(void);
 
 #endif

@@ -123,8 +123,7 @@ static struct shm_borrow *borrow_create(struct shm_pair *pair)
     return borrow;
 }
 
-/* Returns an empty slice if the piece lies outside the peer's segment. */
-static struct slice piece_open(const struct shm_pair *pair, uint64_t reference)
+struct slice shm_piece_open(const struct shm_pair *pair, uint64_t reference)
 {
     const uint64_t offset = shm_piece_offset(reference);
     const uint32_t length = shm_piece_length(reference);
@@ -145,7 +144,7 @@ static enum shm_result find_references(const struct shm_pair *pair, const struct
     }
     uint64_t list;
     memcpy(&list, slot->payload, sizeof(list));
-    const struct slice where = piece_open(pair, list);
+    const struct slice where = shm_piece_open(pair, list);
     if (slot->count != 1 || slot->pieces == 0 || slot->pieces > SHM_PIECES_MAX ||
         where.length != (size_t)slot->pieces * sizeof(uint64_t))
         return SHM_BAD;
@@ -179,7 +178,7 @@ static enum shm_result pieces_open(const struct shm_pair *pair, const uint8_t *r
         uint64_t reference;
         memcpy(&reference, references + i * sizeof(reference), sizeof(reference));
         atomic_signal_fence(memory_order_seq_cst); /* read once */
-        pieces[i] = piece_open(pair, reference);
+        pieces[i] = shm_piece_open(pair, reference);
         *bytes += pieces[i].length;
         if (pieces[i].length == 0)
             return SHM_BAD;

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "shm/area.h"
-#include "shm/hints.h"
+#include "base/hints.h"
 
 #include <string.h>
 
@@ -61,7 +61,7 @@ static void block_release(struct buf *buf)
     area->emptied_at = heap->epoch;
     area->used--;
     heap->used_bytes -= buf->capacity;
-    if (SHM_UNLIKELY(heap->is_closed)) {
+    if (UNLIKELY(heap->is_closed)) {
         if (heap->used_bytes == heap->reserved_bytes)
             heap_destroy(heap);
         return;
@@ -299,7 +299,7 @@ static struct buf *get_anyhow(struct shm_heap *heap, int size_index)
     return buf;
 }
 
-static SHM_COLD struct buf *heap_get_slow(struct shm_heap *heap, int size_index)
+static COLD struct buf *heap_get_slow(struct shm_heap *heap, int size_index)
 {
     if (heap->is_closed)
         return NULL;
@@ -314,7 +314,7 @@ static inline int size_index_of(size_t wanted)
 {
     if (wanted <= SHM_BLOCK_BYTES_MIN)
         return 0;
-    const int index = (shm_bit_width(wanted - 1) - 7) / 2;
+    const int index = (bit_width(wanted - 1) - 7) / 2;
     return MIN_OF(index, SHM_BLOCK_SIZES - 1);
 }
 
@@ -324,10 +324,10 @@ struct buf *shm_heap_get(struct shm_heap *heap, size_t wanted)
     struct list *first = list_first(&heap->lists[size_index][AREA_WARM]);
     if (!first)
         first = list_first(&heap->lists[size_index][AREA_EMPTY]);
-    if (SHM_LIKELY(first && !heap->is_closed)) {
+    if (LIKELY(first && !heap->is_closed)) {
         struct area *area = LIST_ENTRY(first, struct area, node);
         struct block *block = area->warm;
-        if (SHM_LIKELY(block)) {
+        if (LIKELY(block)) {
             area->warm = block->next;
             return block_give(area, block);
         }
@@ -352,4 +352,24 @@ struct shm_heap_stats shm_heap_stats(const struct shm_heap *heap)
     return (struct shm_heap_stats){.used_bytes = heap->used_bytes - heap->reserved_bytes,
                                    .populated_bytes = heap->populated_bytes,
                                    .limit_bytes = heap->limit_bytes};
+}
+
+size_t shm_heap_block_for(size_t left)
+{
+    size_t bytes = SHM_BLOCK_BYTES_MIN;
+    while (bytes < left && bytes < SHM_BLOCK_BYTES_MAX)
+        bytes *= 4;
+    return bytes > 16384 && left <= bytes / 2 ? bytes / 4 : bytes;
+}
+
+NOINLINE void shm_heap_prefetch(const struct shm_heap *heap, size_t wanted)
+{
+    enum { BYTES_MAX = 16384, LINE_BYTES = 64 };
+    const struct list *lists = heap->lists[size_index_of(wanted)];
+    struct list *first = list_first(&lists[AREA_WARM]);
+    if (!first)
+        first = list_first(&lists[AREA_EMPTY]);
+    const struct block *block = first ? LIST_ENTRY(first, struct area, node)->warm : NULL;
+    for (size_t i = 0; block && wanted <= BYTES_MAX && i < wanted; i += LINE_BYTES)
+        PREFETCH_WRITE(block->buf.data + i);
 }

@@ -5,11 +5,11 @@
 #include "shm/inbox.h"
 
 #include "base/check.h"
-#include "shm/hints.h"
+#include "base/hints.h"
 #include "shm/point.h"
 
 /* Rare: the bit stays set while two processes exchange messages. */
-static SHM_COLD void doorbell_set(struct shm_inbox *inbox, uint32_t word, uint64_t bit)
+static COLD void doorbell_set(struct shm_inbox *inbox, uint32_t word, uint64_t bit)
 {
     SHM_POINT("doorbell word before");
     atomic_fetch_or_explicit(&inbox->words[word], bit, memory_order_seq_cst);
@@ -26,7 +26,7 @@ bool shm_doorbell_ring(struct shm_inbox *inbox, const struct shm_header *header,
     const uint64_t bit = UINT64_C(1) << (index % 64);
     atomic_thread_fence(memory_order_seq_cst);
     SHM_POINT("doorbell fence");
-    if (SHM_UNLIKELY(!(atomic_load_explicit(&inbox->words[word], memory_order_relaxed) & bit)))
+    if (UNLIKELY(!(atomic_load_explicit(&inbox->words[word], memory_order_relaxed) & bit)))
         doorbell_set(inbox, word, bit);
     SHM_POINT("doorbell looks for sleeping");
     return atomic_load_explicit(&header->sleeping, memory_order_relaxed) != 0;
@@ -46,13 +46,13 @@ void shm_ready_init(struct shm_ready_set *ready, struct shm_inbox *inbox, struct
     *ready = (struct shm_ready_set){.inbox = inbox, .header = header};
 }
 
-static SHM_COLD void ready_take(struct shm_ready_set *ready)
+static COLD void ready_take(struct shm_ready_set *ready)
 {
     uint64_t summary =
         atomic_exchange_explicit(&ready->inbox->summary, 0, memory_order_seq_cst);
     SHM_POINT("ready set summary taken");
     for (; summary; summary &= summary - 1) {
-        const int word = shm_lowest_bit(summary);
+        const int word = lowest_bit(summary);
         ready->hot[word] |=
             atomic_load_explicit(&ready->inbox->words[word], memory_order_relaxed);
         SHM_POINT("ready set word read");
@@ -64,7 +64,7 @@ static SHM_COLD void ready_take(struct shm_ready_set *ready)
 bool shm_ready_collect(struct shm_ready_set *ready)
 {
     SHM_POINT("ready set listen");
-    if (SHM_UNLIKELY(atomic_load_explicit(&ready->inbox->summary, memory_order_relaxed) != 0))
+    if (UNLIKELY(atomic_load_explicit(&ready->inbox->summary, memory_order_relaxed) != 0))
         ready_take(ready);
     return ready->hot_words != 0;
 }
@@ -76,12 +76,12 @@ int shm_ready_next(const struct shm_ready_set *ready, int from)
     int word = from / 64;
     const uint64_t rest = ready->hot[word] & (UINT64_MAX << (from % 64));
     if (rest)
-        return word * 64 + shm_lowest_bit(rest);
+        return word * 64 + lowest_bit(rest);
     const uint64_t words = word == 63 ? 0 : ready->hot_words & (UINT64_MAX << (word + 1));
     if (!words)
         return -1;
-    word = shm_lowest_bit(words);
-    return word * 64 + shm_lowest_bit(ready->hot[word]);
+    word = lowest_bit(words);
+    return word * 64 + lowest_bit(ready->hot[word]);
 }
 
 void shm_ready_remove(struct shm_ready_set *ready, uint32_t index)
@@ -141,8 +141,15 @@ void shm_doorbell_socket(struct shm_inbox *inbox)
 
 bool shm_ready_socket(struct shm_ready_set *ready)
 {
-    if (SHM_LIKELY(atomic_load_explicit(&ready->inbox->socket, memory_order_relaxed) == 0))
+    if (LIKELY(atomic_load_explicit(&ready->inbox->socket, memory_order_relaxed) == 0))
         return false;
     SHM_POINT("ready set socket before");
     return atomic_exchange_explicit(&ready->inbox->socket, 0, memory_order_acq_rel) != 0;
+}
+
+bool shm_ready_is_only(const struct shm_ready_set *ready, uint32_t index)
+{
+    return (atomic_load_explicit(&ready->inbox->summary, memory_order_relaxed) |
+            (ready->hot_words & ~(UINT64_C(1) << (index / 64))) |
+            (ready->hot[index / 64] & ~(UINT64_C(1) << (index % 64)))) == 0;
 }

@@ -62,5 +62,7 @@ bool shm_ready_sleeping(const struct shm_ready_set *ready);
 void shm_doorbell_socket(struct shm_inbox *inbox);
 /* Reads and clears that flag. */
 bool shm_ready_socket(struct shm_ready_set *ready);
+/* True if no process but |index| can have published anything. */
+bool shm_ready_is_only(const struct shm_ready_set *ready, uint32_t index);
 
 #endif

@@ -22,11 +22,15 @@ enum {
     SHM_SLOT_BYTES = 128,
     SHM_INLINE_BYTES_MAX = 72,  /* bodies up to here travel in the slot */
     SHM_INLINE_FIRST_LINE = 24, /* up to here only the slot's first cache line moves */
+    SHM_SPAN_STEP_BYTES = SHM_SLOT_BYTES - 8, /* of a body, in each further slot of SHM_SPAN */
+    SHM_SPAN_BYTES_MAX = SHM_INLINE_BYTES_MAX + 4 * SHM_SPAN_STEP_BYTES,
     SHM_PIECES_DIRECT_MAX = 9,  /* more are listed in a block of the segment */
     SHM_PIECES_MAX = 65536,
     SHM_RELEASES_MAX = 18,      /* handles returned by one slot */
     SHM_RING_SLOTS_FIRST = 8,   /* 1 KiB, so that a quiet pair is cheap */
     SHM_RING_SLOTS_STEP = 4,    /* growth factor from a full ring to the next */
+    SHM_RING_TURNS = 32,        /* so is a ring that was used this often, */
+    SHM_RING_SLOTS_BUSY = 128,  /* up to this size: each turn costs both sides a cache miss */
     SHM_RING_SLOTS_MAX = 512,
     SHM_INBOX_WORDS = 64,
     SHM_INDEX_MAX = 64 * SHM_INBOX_WORDS, /* processes of one host that share memory */
@@ -38,7 +42,11 @@ struct shm_header {
     uint32_t magic;
     uint32_t version;
     uint64_t size_bytes; /* of the segment; fixed, sealed */
-    uint8_t unused[SHM_LINE_BYTES - 16];
+    /* Hints that change only speed. The daemon and older libraries leave them 0. */
+    _Atomic uint32_t processor;  /* on which the owner ran last, plus 1 */
+    _Atomic uint32_t is_extended; /* the owner understands SHM_PART and SHM_SPAN */
+    _Atomic uint32_t posted_tid; /* the owner sleeps in pvm_precv() for this task: parts wake it */
+    uint8_t unused[SHM_LINE_BYTES - 28];
     /* Non-zero while senders must signal the doorbell: the owner sleeps, or the program may sleep
      * on pvm_getfds(). Each sleep has a new number, so a sender signals it only once. Peers read it
      * after every message, so it has its own cache line. */
@@ -51,7 +59,15 @@ enum shm_kind {
     SHM_PIECES = 2,  /* a message: |count| piece references in the payload */
     SHM_LIST = 3,    /* a message: payload is one piece, which holds |pieces| u64 references */
     SHM_RELEASE = 4, /* |count| handles (u32) of loans that the reader returns */
-    SHM_MOVE = 5     /* names the next ring: payload is u64 offset, u32 slots */
+    SHM_MOVE = 5,    /* names the next ring: payload is u64 offset, u32 slots */
+    SHM_PART = 6,    /* a preview of the next message: payload is a piece and a struct shm_part */
+    SHM_SPAN = 7     /* as SHM_BYTES; the body goes on in the next slots, after a stamp of 0 */
+};
+
+/* The place of a part in its message. */
+struct shm_part {
+    uint32_t offset;
+    uint32_t total_bytes;
 };
 
 enum {
@@ -59,7 +75,7 @@ enum {
     SHM_IS_MCAST = 2   /* to a daemon: the first piece is the list of FRAME_MCAST */
 };
 
-/* One slot of a ring; each message takes one. Positions count from 0 and continue across rings. The
+/* One slot of a ring; most messages take one. Positions count from 0 and continue across rings. The
  * slot at position p is published when |stamp| is shm_stamp(p). */
 struct shm_slot {
     _Atomic uint32_t stamp;

@@ -85,15 +85,6 @@ static enum shm_result body_lend(struct body *body, struct shm_heap *heap,
     return SHM_OK;
 }
 
-/* The block size for |left| bytes. Avoids large blocks that would be half empty. */
-static size_t block_for(size_t left)
-{
-    size_t bytes = SHM_BLOCK_BYTES_MIN;
-    while (bytes < left && bytes < SHM_BLOCK_BYTES_MAX)
-        bytes *= 4;
-    return bytes >= 16384 && left <= bytes / 2 ? bytes / 4 : bytes;
-}
-
 /* Appends copies of |pieces| to the body; with |is_whole| in a single block. */
 static enum shm_result body_copy(struct body *body, struct shm_heap *heap,
                                  const struct slice *pieces, size_t count, bool is_whole)
@@ -104,7 +95,7 @@ static enum shm_result body_copy(struct body *body, struct shm_heap *heap,
     if (is_whole && left > SHM_BLOCK_BYTES_MAX)
         return SHM_NO_MEMORY;
     for (size_t i = 0, at = 0; left > 0;) {
-        struct buf *buf = shm_heap_get(heap, is_whole ? left : block_for(left));
+        struct buf *buf = shm_heap_get(heap, is_whole ? left : shm_heap_block_for(left));
         if (!buf)
             return SHM_NO_MEMORY;
         const size_t room = MIN_OF(buf->capacity, left);

@@ -6,6 +6,8 @@
 #include "base/mem.h"
 #include "shm/pair_state.h"
 
+enum { PREFETCH_SLOTS = 8 };
+
 /* ---- life ---- */
 
 struct shm_pair *shm_pair_create(struct shm_heap *own, void *cookie)
@@ -72,6 +74,7 @@ void shm_pair_free(struct shm_pair *pair)
     const struct shm_view view = pair->view;
     const bool was_joined = pair->is_joined;
     mem_free(pair->in_pieces);
+    mem_free(pair->in_span);
     mem_free(pair->allocation);
     if (was_joined)
         view.gone(view.context);
@@ -163,10 +166,10 @@ static inline void copy_inline(uint8_t *to, const uint8_t *from, size_t length)
 }
 
 /* The slow path: the ring is full, or the message is large, in pieces or has extra fields. */
-static SHM_NOINLINE enum shm_result send_other(struct shm_pair *pair, const struct msg_desc *desc)
+static NOINLINE enum shm_result send_other(struct shm_pair *pair, const struct msg_desc *desc)
 {
     if (desc->length > SHM_INLINE_BYTES_MAX || desc->is_mcast)
-        return shm_lend(pair, desc);
+        return shm_span_send(pair, desc) ? SHM_OK : shm_lend(pair, desc);
     const enum shm_result room = shm_ring_room(pair);
     if (room != SHM_OK)
         return room;
@@ -185,7 +188,7 @@ enum shm_result shm_pair_send(struct shm_pair *pair, const struct msg_desc *desc
 {
     const size_t length = desc->length;
     const uint8_t *bytes = desc->bytes;
-    if (SHM_UNLIKELY(length > SHM_INLINE_BYTES_MAX || !bytes ||
+    if (UNLIKELY(length > SHM_INLINE_BYTES_MAX || !bytes ||
                      (desc->wait_id | desc->other_tid | desc->is_mcast) != 0 ||
                      pair->out_next == pair->out_limit))
         return send_other(pair, desc);
@@ -195,6 +198,29 @@ enum shm_result shm_pair_send(struct shm_pair *pair, const struct msg_desc *desc
     copy_inline(slot->payload, bytes, length);
     shm_ring_publish(pair, slot);
     return SHM_OK;
+}
+
+enum shm_result shm_pair_send_part(struct shm_pair *pair, const struct msg_desc *desc,
+                                   struct slice bytes, size_t offset)
+{
+    const enum shm_result room = shm_ring_room(pair);
+    if (room != SHM_OK)
+        return room;
+    const uint64_t piece =
+        shm_piece(shm_heap_offset(shm_heap_base(pair->heap), bytes.data), (uint32_t)bytes.length);
+    const struct shm_part part = {(uint32_t)offset, (uint32_t)desc->length};
+    struct shm_slot *slot = pair->out_slot;
+    fill_head(slot, desc, SHM_PART, 0, 0);
+    memcpy(slot->payload, &piece, sizeof(piece));
+    memcpy(slot->payload + sizeof(piece), &part, sizeof(part));
+    shm_ring_publish(pair, slot);
+    return SHM_OK;
+}
+
+void shm_pair_prefetch_out(const struct shm_pair *pair)
+{
+    for (unsigned ahead = 1; ahead < PREFETCH_SLOTS; ahead = 2 * ahead + 1)
+        PREFETCH_WRITE(&pair->out_ring[(pair->out_next + ahead) & pair->out_mask]);
 }
 
 /* ---- receiving ---- */
@@ -230,6 +256,32 @@ static void fill_desc_head(struct msg_desc *desc, const struct shm_slot *slot)
                               .is_mcast = slot->flags & SHM_IS_MCAST,
                               .sequence = slot->sequence,
                               .time = slot->time};
+}
+
+void shm_pair_extend(struct shm_pair *pair)
+{
+    pair->is_extended = true;
+}
+
+struct shm_part shm_pair_part(const struct shm_pair *pair)
+{
+    return pair->in_part;
+}
+
+static enum shm_result take_part(struct shm_pair *pair, const struct shm_slot *slot,
+                                 struct msg_desc *desc)
+{
+    struct shm_part *part = &pair->in_part;
+    uint64_t piece;
+    memcpy(&piece, slot->payload, sizeof(piece));
+    memcpy(part, slot->payload + sizeof(piece), sizeof(*part));
+    const struct slice bytes = shm_piece_open(pair, piece);
+    if (bytes.length == 0 || (uint64_t)part->offset + bytes.length > part->total_bytes)
+        return shm_pair_fail(pair);
+    fill_desc_head(desc, slot);
+    desc->bytes = bytes.data;
+    desc->length = bytes.length;
+    return SHM_GOT_PART;
 }
 
 static enum shm_result take_release(struct shm_pair *pair, const struct shm_slot *slot)
@@ -312,7 +364,7 @@ static inline enum shm_result take_plain(struct shm_pair *pair, struct slot_kind
                               .time = slot->time,
                               .bytes = pair->in_bytes,
                               .length = kind.count};
-    if (SHM_UNLIKELY(kind.flags != 0)) {
+    if (UNLIKELY(kind.flags != 0)) {
         desc->wait_id = slot->wait_id;
         desc->other_tid = slot->other_tid;
     }
@@ -320,7 +372,7 @@ static inline enum shm_result take_plain(struct shm_pair *pair, struct slot_kind
 }
 
 /* The slow path: the slot holds a loan, a RELEASE or a MOVE, or is invalid. */
-static SHM_NOINLINE enum shm_result receive_other(struct shm_pair *pair, struct msg_desc *desc)
+static NOINLINE enum shm_result receive_other(struct shm_pair *pair, struct msg_desc *desc)
 {
     CHECK(!pair->in_borrow); /* shm_pair_taken() was called */
     for (;;) {
@@ -331,6 +383,12 @@ static SHM_NOINLINE enum shm_result receive_other(struct shm_pair *pair, struct 
             const enum shm_result result = shm_borrow(pair, &slot, desc);
             return result == SHM_BAD ? shm_pair_fail(pair) : result;
         }
+        if (slot.kind == SHM_SPAN && pair->is_extended && !(slot.flags & ~SHM_HAS_EXTRA)) {
+            fill_desc_head(desc, &slot);
+            return shm_span_receive(pair, slot.count, desc);
+        }
+        if (slot.kind == SHM_PART && pair->is_extended)
+            return take_part(pair, &slot, desc);
         if (take_control(pair, &slot) != SHM_OK)
             return shm_pair_fail(pair);
         if (!shm_slot_is_published(pair))
@@ -346,12 +404,12 @@ enum shm_result shm_pair_receive(struct shm_pair *pair, struct msg_desc *desc)
     if (!shm_slot_is_published(pair))
         return pair->in_idle;
     const struct slot_kind kind = read_kind(pair->in_slot);
-    if (SHM_UNLIKELY(!is_plain(kind)))
+    if (UNLIKELY(!is_plain(kind)))
         return receive_other(pair, desc);
     return take_plain(pair, kind, desc);
 }
 
-static SHM_NOINLINE void drop_borrow(struct shm_pair *pair)
+static NOINLINE void drop_borrow(struct shm_pair *pair)
 {
     struct shm_borrow *borrow = pair->in_borrow;
     pair->in_borrow = NULL;
@@ -361,7 +419,7 @@ static SHM_NOINLINE void drop_borrow(struct shm_pair *pair)
 void shm_pair_taken(struct shm_pair *pair)
 {
     shm_ring_consume(pair);
-    if (SHM_UNLIKELY(pair->in_borrow != NULL))
+    if (UNLIKELY(pair->in_borrow != NULL))
         drop_borrow(pair);
 }
 

@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 enum shm_result {
+    SHM_GOT_PART = 2, /* only after shm_pair_extend() */
     SHM_OK = 1,
     SHM_NONE = 0,
     SHM_NO_MEMORY = -1, /* nothing changed */
@@ -88,5 +89,29 @@ uint64_t shm_pair_waiting_slots(const struct shm_pair *pair);
 /* Frees the own rings and loans after the peer has gone; receive its last messages first. Borrowed
  * buffers stay readable until they are dropped. */
 void shm_pair_close(struct shm_pair *pair);
+
+/* ---- parts ----
+ *
+ * A sender may show the parts of a large message while it still copies the rest into its segment,
+ * so that both sides copy at once. A part promises nothing: the whole message follows as usual,
+ * unless the sender dies. The bytes are valid only if it follows, with the same |time|. */
+
+/* Publishes |bytes|, which lie in the own segment, with the head of |desc|. As shm_pair_send(). */
+enum shm_result shm_pair_send_part(struct shm_pair *pair, const struct msg_desc *desc,
+                                   struct slice bytes, size_t offset);
+/* Both sides understand SHM_SPAN and SHM_PART. From now on shm_pair_receive() can return
+ * SHM_GOT_PART, with the message's head and the part's |bytes| and |length|. It returns the same
+ * part until shm_pair_taken(). */
+void shm_pair_extend(struct shm_pair *pair);
+struct shm_part shm_pair_part(const struct shm_pair *pair);
+
+/* ---- hints for the cache ---- */
+
+/* After a send: claims slots ahead, or each message of a burst would wait for a cache miss. It does
+ * so at several distances, because the reader's prefetcher takes lines back. */
+void shm_pair_prefetch_out(const struct shm_pair *pair);
+/* For a reader that polls: fetches the further lines that a body of |length| would take in the
+ * ring, so that they arrive together with the stamp and not after it. */
+void shm_pair_prefetch_body(const struct shm_pair *pair, size_t length);
 
 #endif

@@ -3,6 +3,7 @@
  *
  *   pair.c    creating, joining, closing; small messages
  *   ring.c    the chain of rings
+ *   span.c    bodies that take a few slots
  *   lend.c    sending large messages, receiving RELEASE
  *   borrow.c  receiving large messages, sending RELEASE
  *
@@ -11,7 +12,7 @@
 #define SHM_PAIR_STATE_H
 
 #include "base/check.h"
-#include "shm/hints.h"
+#include "base/hints.h"
 #include "shm/pair.h"
 #include "shm/point.h"
 
@@ -76,6 +77,9 @@ struct shm_pair {
     bool is_bad;
     bool is_closed;
     bool is_joined;
+    bool is_extended;
+    struct shm_part in_part;
+    uint8_t *in_span; /* SHM_SPAN_BYTES_MAX, allocated with the first such body */
     struct shm_heap *heap;
     struct shm_view view;
     void *cookie;
@@ -136,7 +140,7 @@ static inline void shm_ring_publish(struct shm_pair *pair, struct shm_slot *slot
 
 static inline enum shm_result shm_ring_room(struct shm_pair *pair)
 {
-    if (SHM_LIKELY(pair->out_next != pair->out_limit))
+    if (LIKELY(pair->out_next != pair->out_limit))
         return SHM_OK;
     return shm_ring_make_room(pair);
 }
@@ -159,6 +163,14 @@ static inline void shm_ring_consume(struct shm_pair *pair)
     pair->in_slot = &pair->in_ring[next & pair->in_mask];
 }
 
+/* ---- span.c ---- */
+
+/* Publishes |desc| as SHM_SPAN. Returns false if it does not fit, and must be lent. */
+bool shm_span_send(struct shm_pair *pair, const struct msg_desc *desc);
+/* Fills in the body of the SHM_SPAN at in_next, and moves in_next to its last slot. Returns as
+ * shm_pair_receive(). */
+enum shm_result shm_span_receive(struct shm_pair *pair, size_t length, struct msg_desc *desc);
+
 /* ---- lend.c ---- */
 
 /* Sends a large message or a multicast as a loan. */
@@ -173,6 +185,8 @@ void shm_slot_fill_head(struct shm_slot *slot, const struct msg_desc *desc, enum
 
 /* ---- borrow.c ---- */
 
+/* The piece in the peer's segment; empty if |reference| points outside of it. */
+struct slice shm_piece_open(const struct shm_pair *pair, uint64_t reference);
 /* Fills the body of |desc| and in_borrow from the copy of a PIECES or LIST slot. Returns SHM_OK,
  * SHM_NO_MEMORY, or SHM_BAD: the caller then fails the pair. */
 enum shm_result shm_borrow(struct shm_pair *pair, const struct shm_slot *slot,

@@ -115,14 +115,19 @@ static enum shm_result ring_move(struct shm_pair *pair)
     return SHM_OK;
 }
 
-SHM_COLD enum shm_result shm_ring_make_room(struct shm_pair *pair)
+COLD enum shm_result shm_ring_make_room(struct shm_pair *pair)
 {
     if (pair->is_bad || read_consumed(pair) != SHM_OK)
         return SHM_BAD;
     const uint64_t limit = pair->out_consumed + pair->out_ring_slots - 1;
     if (limit > pair->out_limit)
         pair->out_limit = limit;
-    return pair->out_next != pair->out_limit ? SHM_OK : ring_move(pair);
+    if (pair->out_next == pair->out_limit)
+        return ring_move(pair);
+    if (pair->out_ring_slots < SHM_RING_SLOTS_BUSY &&
+        pair->out_next >= (uint64_t)pair->out_ring_slots * SHM_RING_TURNS)
+        ring_move(pair); /* without memory the old ring serves on */
+    return SHM_OK;
 }
 
 bool shm_ring_is_sane(const struct shm_view *view, uint64_t offset, uint32_t slots)

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Compiler hints and bit operations for hot paths, with plain C fallbacks. */
+#ifndef BASE_HINTS_H
+#define BASE_HINTS_H
+
+#include <stdint.h>
+
+#if defined(__GNUC__)
+#define LIKELY(condition) __builtin_expect(!!(condition), 1)
+#define UNLIKELY(condition) __builtin_expect(!!(condition), 0)
+#define PREFETCH_READ(address) __builtin_prefetch((address), 0, 3)
+#if defined(__x86_64__) /* the builtin needs -mprfchw; processors without it ignore PREFETCHW */
+#define PREFETCH_WRITE(address) __asm__("prefetchw %0" : : "m"(*(const char *)(address)))
+#else
+#define PREFETCH_WRITE(address) __builtin_prefetch((address), 1, 3)
+#endif
+#define FLATTEN __attribute__((flatten)) /* inlines every callee that is not NOINLINE or COLD */
+#define COLD __attribute__((noinline, cold))
+#define NOINLINE __attribute__((noinline))
+#else
+#define LIKELY(condition) (condition)
+#define UNLIKELY(condition) (condition)
+#define PREFETCH_READ(address) ((void)(address))
+#define PREFETCH_WRITE(address) ((void)(address))
+#define FLATTEN
+#define COLD
+#define NOINLINE
+#endif
+
+/* The lowest set bit of |word|, which is not 0. */
+static inline int lowest_bit(uint64_t word)
+{
+#if defined(__GNUC__)
+    return __builtin_ctzll(word);
+#else
+    int bit = 0;
+    while (!(word >> bit & 1))
+        bit++;
+    return bit;
+#endif
+}
+
+/* The number of significant bits in |word|; 0 for 0. */
+static inline int bit_width(uint64_t word)
+{
+#if defined(__GNUC__)
+    return word ? 64 - __builtin_clzll(word) : 0;
+#else
+    int width = 0;
+    for (; word; word >>= 1)
+        width++;
+    return width;
+#endif
+}
+
+#endif

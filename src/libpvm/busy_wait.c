@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Chooses between spinning and yielding, and does both. */
+#include "libpvm/busy_wait.h"
+
+#include "base/check.h"
+#include "base/hints.h"
+#include "libpvm/barrier.h"
+#include "libpvm/direct.h"
+#include "libpvm/lock.h"
+#include "libpvm/pairs.h"
+#include "libpvm/sockets.h"
+#include "libpvm/spin.h"
+#include "libpvm/task.h"
+#include "libpvm/wait.h"
+#include "share/machine.h"
+#include "share/segment.h"
+
+#include <sched.h>
+#include <stdlib.h>
+
+enum {
+    /* Bounds of the measured cost of a wake-up. They limit the time spent on one wait, and do not
+     * decide between spinning and yielding. */
+    WAKE_NS_MIN = 25000,
+    WAKE_NS_MAX = 100000,
+    QUOTA_NS = 1000000000, /* how long the quota of the cgroup is cached */
+    RATE_NS = 2000000,     /* over which the rate of the ticks is measured */
+    /* A peer copies a large message before it answers, so the budget grows with the size. */
+    BYTES_PER_BUDGET = 128 * 1024,
+    BUDGETS_MAX = 32,
+    POLLS_BETWEEN = 8, /* between two clock readings */
+    POLLS_EAGER = 64   /* without PAUSE, which costs as much as two cache misses */
+};
+
+static struct {
+    struct spin spin;
+    struct spin yields;
+    struct spin_move move;
+    bool is_rate_known;
+    double ticks_per_ns;
+    uint64_t first_ticks;
+    int64_t first_ns;
+    int64_t wake_ns;
+    int64_t fixed_ns; /* PVM_SPIN_US */
+    unsigned quota;   /* processors; 0 before the first wait */
+    uint64_t quota_at;
+} busy = {.wake_ns = WAKE_NS_MIN, .ticks_per_ns = 1};
+
+/* ---- measuring this machine ---- */
+
+void wait_start_clock(void)
+{
+    if (busy.first_ns)
+        return;
+    busy.first_ticks = share_ticks();
+    busy.first_ns = task_now_ns();
+}
+
+uint64_t wait_moment(void)
+{
+    return share_ticks();
+}
+
+static uint64_t ticks_of(int64_t ns)
+{
+    return (uint64_t)((double)ns * busy.ticks_per_ns);
+}
+
+static void scale_budgets(void)
+{
+    spin_scale(&busy.spin, ticks_of(busy.spin.is_fixed ? busy.fixed_ns : 2 * busy.wake_ns));
+    spin_scale(&busy.yields, ticks_of(2 * busy.wake_ns));
+}
+
+static void read_quota(void)
+{
+    busy.quota = machine_cpus_quota("");
+    busy.quota_at = share_ticks();
+}
+
+/* Runs in each wait until enough time has passed to know the rate of the ticks. */
+static COLD void calibrate(void)
+{
+    if (!busy.quota) {
+        const char *given = getenv("PVM_SPIN_US");
+        const bool is_fixed = given && *given >= '0' && *given <= '9';
+        busy.fixed_ns = is_fixed ? strtol(given, NULL, 10) * INT64_C(1000) : 0;
+        spin_init(&busy.spin, 1, is_fixed);
+        spin_init(&busy.yields, 1, false);
+        read_quota();
+    }
+    const int64_t elapsed_ns = task_now_ns() - busy.first_ns;
+    if (elapsed_ns > 0)
+        busy.ticks_per_ns = (double)(share_ticks() - busy.first_ticks) / (double)elapsed_ns;
+    busy.is_rate_known = elapsed_ns > RATE_NS;
+    scale_budgets();
+}
+
+/* Follows the fastest recent wake-ups: slow ones measure the load, not the machine. */
+static void measure_wake(uint64_t ticks)
+{
+    const int64_t took_ns = (int64_t)((double)ticks / busy.ticks_per_ns);
+    const int64_t wake_ns = MIN_OF(took_ns, busy.wake_ns + busy.wake_ns / 8);
+    busy.wake_ns = MIN_OF(MAX_OF(wake_ns, WAKE_NS_MIN), WAKE_NS_MAX);
+    scale_budgets();
+}
+
+static unsigned budgets(void)
+{
+    return (unsigned)MIN_OF(1 + pairs_flags.sent_bytes / BYTES_PER_BUDGET, BUDGETS_MAX);
+}
+
+void wait_learn(uint64_t began)
+{
+    const uint64_t now = share_ticks(), sent_at = pairs_flags.input_sent_at;
+    if (!busy.quota)
+        return;
+    if (began < sent_at && sent_at < now)
+        measure_wake(now - sent_at);
+    spin_slept(&busy.spin, (now - began) / budgets());
+    spin_slept(&busy.yields, now - began);
+    pairs_flags.sent_bytes = 0;
+    pairs_publish_processor();
+}
+
+/* ---- the rule ---- */
+
+uint64_t wait_spin_ticks(int tid)
+{
+    if (!busy.is_rate_known)
+        calibrate();
+    const bool can_peer_run = !pairs_share_processor(tid) && busy.quota > 1;
+    return can_peer_run || busy.spin.is_fixed ? spin_budget(&busy.spin) : 0;
+}
+
+uint64_t wait_moment_ticks(unsigned count)
+{
+    const bool may_spin = wait_spin_ticks(-1) || !busy.spin.is_fixed;
+    const bool can_all_run = MIN_OF(machine_cpus_online(), busy.quota) >= count;
+    return may_spin && can_all_run ? ticks_of(busy.wake_ns) : 0;
+}
+
+void wait_spin_paid(void)
+{
+    spin_paid(&busy.spin, 0);
+    spin_move_paid(&busy.move);
+}
+
+/* ---- polling ---- */
+
+/* False also when a signal handler left the machine. */
+static bool is_open(void)
+{
+    return ROUTE_IS_OPEN(ROUTE_SHM | ROUTES_DIRECT);
+}
+
+static bool input_in_memory(int tid)
+{
+    return ROUTE_IS_OPEN(ROUTE_SHM) && (pairs_have_input(tid) || barrier_is_over());
+}
+
+/* Takes the lock, so that a signal handler cannot enter the library meanwhile. */
+static bool input_on_fabric(void)
+{
+    lock_enter();
+    const bool came = direct_has_fabric_news();
+    lock_leave();
+    return came;
+}
+
+static bool input_from(int tid)
+{
+    lock_enter();
+    const bool came = direct_hears(tid);
+    lock_leave();
+    return came;
+}
+
+/* Costs a system call, so it checks only routes on which input is likely. */
+static bool input_on_network(int tid)
+{
+    if (ROUTE_IS_OPEN(ROUTE_FABRIC) && input_on_fabric())
+        return true;
+    if (!ROUTE_IS_OPEN(ROUTES_DIRECT) || !direct_may_hear(tid))
+        return false;
+    if (tid > 0)
+        return sockets_have_news() || input_from(tid);
+    wait_look();
+    return sockets_have_news();
+}
+
+static bool poll_spinning(int tid, uint64_t end)
+{
+    for (int eager = POLLS_EAGER;;) {
+        for (int i = 0; i < POLLS_BETWEEN; i++) {
+            if (!is_open())
+                return false;
+            if (input_in_memory(tid))
+                return true;
+            if (!LOCK_ALONE && lock_is_wanted())
+                return false;
+            if (eager > 0)
+                eager--;
+            else
+                wait_pause();
+        }
+        if (input_on_network(tid))
+            return true;
+        if (share_ticks() > end)
+            return false;
+    }
+}
+
+static bool poll_yielding(int tid, uint64_t end)
+{
+    do {
+        sched_yield();
+        if (input_in_memory(tid) || input_on_network(tid))
+            return true;
+    } while (is_open() && share_ticks() <= end);
+    return false;
+}
+
+/* Polls for |factor| times the budget of |spin|, and adapts that budget. */
+static bool poll_within(bool (*poll)(int, uint64_t), int tid, struct spin *spin, unsigned factor)
+{
+    const bool is_alone = LOCK_ALONE;
+    const uint64_t began = share_ticks(), ticks = spin_budget(spin) * factor;
+    const unsigned depth = is_alone ? lock_drop() : 0;
+    pairs_watch_begin();
+    const bool came = poll(tid, began + ticks);
+    pairs_watch_end();
+    if (is_alone)
+        lock_take(depth);
+    const uint64_t took = share_ticks() - began;
+    if (came)
+        spin_paid(spin, took);
+    else if (took > ticks)
+        spin_failed(spin);
+    return came;
+}
+
+/* With more tasks than processors a yield is cheaper than a sleep, which also costs the sender a
+ * system call. A quick answer from another processor suggests that a spin would pay again. */
+static bool take_turns(int tid)
+{
+    if (busy.spin.is_fixed || !LOCK_ALONE || !spin_budget(&busy.yields) ||
+        !poll_within(poll_yielding, tid, &busy.yields, 1))
+        return false;
+    if (!pairs_share_processor(tid))
+        spin_slept(&busy.spin, 0);
+    return true;
+}
+
+/* The scheduler puts a task on the processor of the task that wakes it, and sees no reason to part
+ * two that take turns. The published processor is withdrawn first, so that the peer stays. */
+static void consider_moving(int tid)
+{
+    if (busy.spin.is_fixed || busy.quota < 2 || !pairs_share_processor(tid) ||
+        !spin_move_is_due(&busy.move) || machine_cpus_affine() < 2)
+        return;
+    pairs_withdraw_processor();
+    machine_leave_processor();
+    pairs_publish_processor();
+}
+
+bool wait_spin(int tid)
+{
+    bool came;
+    if (wait_spin_ticks(tid)) {
+        came = poll_within(poll_spinning, tid, &busy.spin, busy.spin.is_fixed ? 1 : budgets());
+        if (came)
+            spin_move_paid(&busy.move);
+    } else {
+        consider_moving(tid);
+        came = take_turns(tid);
+    }
+    if (!came && share_ticks() - busy.quota_at > ticks_of(QUOTA_NS))
+        read_quota(); /* before the sleep, when no message is delayed by it */
+    return came;
+}

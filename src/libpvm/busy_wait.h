@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The first part of a wait: the task polls for a bounded time before it sleeps (libpvm/wait.h).
+ *
+ * Each task publishes the processor on which it runs. If the peer runs on another one, the task
+ * spins. If both run on the same one, only a yield lets the peer answer; after some such waits the
+ * task moves to another processor, where its affinity allows. Both ways have a budget of about two
+ * wake-ups, whose cost is measured, and each is given up while it does not pay (libpvm/spin.h).
+ * PVM_SPIN_US replaces all this by a spin of fixed length.
+ *
+ * Times are in share_ticks(). |tid| is the expected sender, -1 = any. Callers hold the library
+ * lock. Exists only with HAVE_SHARE. */
+#ifndef LIBPVM_BUSY_WAIT_H
+#define LIBPVM_BUSY_WAIT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#pragma GCC visibility push(hidden)
+
+/* Begins to measure the rate of the ticks; called at enrolment. */
+void wait_start_clock(void);
+/* How long to spin for |tid| now; 0 = not at all. */
+uint64_t wait_spin_ticks(int tid);
+/* Reports that a spin of the caller's own found input at once. */
+void wait_spin_paid(void);
+/* The cost of a sleep and wake-up. 0 if |count| tasks cannot run at once or spinning is off. */
+uint64_t wait_moment_ticks(unsigned count);
+/* Spins or yields, and returns true if there is input. A single-threaded program releases the lock
+ * meanwhile, so that a signal handler may call the library as during a sleep. */
+bool wait_spin(int tid);
+/* The time now. */
+uint64_t wait_moment(void);
+/* Reports that a wait which began at |began| has slept, and has received its input. */
+void wait_learn(uint64_t began);
+
+/* Lets the other hardware thread of the core run during a spin. */
+static inline void wait_pause(void)
+{
+#if defined(__x86_64__) || defined(__i386__)
+    __builtin_ia32_pause();
+#elif defined(__aarch64__)
+    __asm__ volatile("yield");
+#endif
+}
+
+#pragma GCC visibility pop
+
+#endif

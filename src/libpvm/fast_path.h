@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The short way of a receive: the next message in shared memory is the one that the call asks for.
+ *
+ * These calls check once that nothing else needs attention, poll one ring for a few microseconds,
+ * and hand the message over without queueing it. They make no system call and report no error: if
+ * they receive nothing, the caller takes the general path. |tid| and |tag| may be -1. Callers hold
+ * the library lock and need not be enrolled. Exists only with HAVE_SHARE. */
+#ifndef LIBPVM_FAST_PATH_H
+#define LIBPVM_FAST_PATH_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#pragma GCC visibility push(hidden)
+
+/* As pvm_recv(). Returns the buffer's id, or 0. */
+int fast_recv(int tid, int tag);
+/* As pvm_precv() with |room| bytes. Returns false if it received nothing. */
+bool fast_precv(int tid, int tag, void *memory, size_t room, int *source, int *found_tag,
+                int *length);
+
+#pragma GCC visibility pop
+
+#endif

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Bodies of a few hundred bytes travel in consecutive slots. A loan would cost a second cache miss
+ * after the one for the slot, since only the slot says where the body lies. The stamp of the first
+ * slot publishes them all. */
+#include "shm/pair_state.h"
+
+#include "base/mem.h"
+
+enum { STAMP_BYTES = SHM_SLOT_BYTES - SHM_SPAN_STEP_BYTES };
+
+static size_t further_slots(size_t length)
+{
+    return (length - SHM_INLINE_BYTES_MAX + SHM_SPAN_STEP_BYTES - 1) / SHM_SPAN_STEP_BYTES;
+}
+
+static bool has_room(const struct shm_pair *pair, size_t further)
+{
+    return pair->out_next + further < pair->out_limit;
+}
+
+/* With memmove(), because GCC turns a memcpy() of bounded length into a slow REP MOVS. */
+static void copy_step(uint8_t *to, const uint8_t *from, size_t left)
+{
+    if (left >= SHM_SPAN_STEP_BYTES)
+        memcpy(to, from, SHM_SPAN_STEP_BYTES);
+    else
+        memmove(to, from, left);
+}
+
+bool shm_span_send(struct shm_pair *pair, const struct msg_desc *desc)
+{
+    if (!pair->is_extended || desc->length > SHM_SPAN_BYTES_MAX || desc->is_mcast ||
+        (!desc->bytes && desc->piece_count != 1))
+        return false;
+    const uint8_t *bytes = desc->bytes ? desc->bytes : desc->pieces[0].data;
+    const size_t further = further_slots(desc->length);
+    if (!has_room(pair, further) &&
+        (shm_ring_make_room(pair) != SHM_OK || !has_room(pair, further)))
+        return false;
+    struct shm_slot *slot = pair->out_slot;
+    SHM_POINT("slot before");
+    for (size_t i = 1, done = SHM_INLINE_BYTES_MAX; i <= further; i++) {
+        struct shm_slot *next = &pair->out_ring[(pair->out_next + i) & pair->out_mask];
+        atomic_store_explicit(&next->stamp, 0, memory_order_relaxed);
+        copy_step((uint8_t *)next + STAMP_BYTES, bytes + done, desc->length - done);
+        done += SHM_SPAN_STEP_BYTES;
+    }
+    memcpy(slot->payload, bytes, SHM_INLINE_BYTES_MAX);
+    shm_slot_fill_head(slot, desc, SHM_SPAN, desc->length);
+    shm_ring_publish(pair, slot);
+    pair->out_next += further;
+    pair->out_slot = &pair->out_ring[pair->out_next & pair->out_mask];
+    return true;
+}
+
+enum shm_result shm_span_receive(struct shm_pair *pair, size_t length, struct msg_desc *desc)
+{
+    if (length <= SHM_INLINE_BYTES_MAX || length > SHM_SPAN_BYTES_MAX)
+        return shm_pair_fail(pair);
+    if (!pair->in_span && !(pair->in_span = mem_alloc(SHM_SPAN_BYTES_MAX)))
+        return SHM_NO_MEMORY;
+    memcpy(pair->in_span, pair->in_slot->payload, SHM_INLINE_BYTES_MAX);
+    for (size_t done = SHM_INLINE_BYTES_MAX; done < length; done += SHM_SPAN_STEP_BYTES) {
+        pair->in_slot = &pair->in_ring[++pair->in_next & pair->in_mask];
+        memcpy(pair->in_span + done, (const uint8_t *)pair->in_slot + STAMP_BYTES,
+               SHM_SPAN_STEP_BYTES);
+    }
+    desc->bytes = pair->in_span;
+    desc->length = length;
+    return SHM_OK;
+}
+
+void shm_pair_prefetch_body(const struct shm_pair *pair, size_t length)
+{
+    if (length <= SHM_INLINE_FIRST_LINE || length > SHM_SPAN_BYTES_MAX)
+        return;
+    PREFETCH_READ((const uint8_t *)pair->in_slot + SHM_LINE_BYTES);
+    for (size_t i = 1, done = SHM_INLINE_BYTES_MAX; done < length; done += SHM_SPAN_STEP_BYTES) {
+        const uint8_t *next = (const void *)&pair->in_ring[(pair->in_next + i++) & pair->in_mask];
+        PREFETCH_READ(next);
+        PREFETCH_READ(next + SHM_LINE_BYTES);
+    }
+}
