@@ -74,7 +74,7 @@ void shm_pair_free(struct shm_pair *pair)
     const struct shm_view view = pair->view;
     const bool was_joined = pair->is_joined;
     mem_free(pair->in_pieces);
-    mem_free(pair->in_span);
+    buf_drop(pair->in_span.buf);
     mem_free(pair->allocation);
     if (was_joined)
         view.gone(view.context);

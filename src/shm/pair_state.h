@@ -79,7 +79,7 @@ struct shm_pair {
     bool is_joined;
     bool is_extended;
     struct shm_part in_part;
-    uint8_t *in_span; /* SHM_SPAN_BYTES_MAX, allocated with the first such body */
+    struct slice in_span; /* the copy of the last SHM_SPAN */
     struct shm_heap *heap;
     struct shm_view view;
     void *cookie;

@@ -4,8 +4,6 @@
  * slot publishes them all. */
 #include "shm/pair_state.h"
 
-#include "base/mem.h"
-
 enum { STAMP_BYTES = SHM_SLOT_BYTES - SHM_SPAN_STEP_BYTES };
 
 static size_t further_slots(size_t length)
@@ -53,19 +51,35 @@ bool shm_span_send(struct shm_pair *pair, const struct msg_desc *desc)
     return true;
 }
 
+/* Uses the last buffer again, unless the caller still holds it. NULL without memory. */
+static uint8_t *private_room(struct slice *span, size_t length)
+{
+    const size_t needed = SHM_INLINE_BYTES_MAX + further_slots(length) * SHM_SPAN_STEP_BYTES;
+    if (!span->buf || span->buf->references > 1 || span->buf->capacity < needed) {
+        buf_drop(span->buf);
+        span->buf = buf_create(needed);
+    }
+    if (!span->buf)
+        return NULL;
+    span->data = span->buf->data;
+    span->length = length;
+    return span->buf->data;
+}
+
 enum shm_result shm_span_receive(struct shm_pair *pair, size_t length, struct msg_desc *desc)
 {
     if (length <= SHM_INLINE_BYTES_MAX || length > SHM_SPAN_BYTES_MAX)
         return shm_pair_fail(pair);
-    if (!pair->in_span && !(pair->in_span = mem_alloc(SHM_SPAN_BYTES_MAX)))
+    uint8_t *room = private_room(&pair->in_span, length);
+    if (!room)
         return SHM_NO_MEMORY;
-    memcpy(pair->in_span, pair->in_slot->payload, SHM_INLINE_BYTES_MAX);
+    memcpy(room, pair->in_slot->payload, SHM_INLINE_BYTES_MAX);
     for (size_t done = SHM_INLINE_BYTES_MAX; done < length; done += SHM_SPAN_STEP_BYTES) {
         pair->in_slot = &pair->in_ring[++pair->in_next & pair->in_mask];
-        memcpy(pair->in_span + done, (const uint8_t *)pair->in_slot + STAMP_BYTES,
-               SHM_SPAN_STEP_BYTES);
+        memcpy(room + done, (const uint8_t *)pair->in_slot + STAMP_BYTES, SHM_SPAN_STEP_BYTES);
     }
-    desc->bytes = pair->in_span;
+    desc->pieces = &pair->in_span;
+    desc->piece_count = 1;
     desc->length = length;
     return SHM_OK;
 }

@@ -82,6 +82,26 @@ static void scale(void)
     EQUAL(spin_budget(&spin), 3 * MOST, "of another whole");
 }
 
+static int waits_until_move(struct spin_move *move)
+{
+    int waits = 1;
+    while (!spin_move_is_due(move))
+        waits++;
+    return waits;
+}
+
+static void moves(void)
+{
+    struct spin_move move = {0};
+    EQUAL(waits_until_move(&move), SPIN_MOVE_FIRST, "a task soon leaves its peer's processor");
+    for (int i = 0; i < 10; i++)
+        waits_until_move(&move);
+    EQUAL(waits_until_move(&move), SPIN_MOVE_FIRST + SPIN_MOVE_MAX, "useless moves become rare");
+    for (int i = 0; i < SPIN_MOVE_MAX; i++)
+        spin_move_paid(&move);
+    EQUAL(waits_until_move(&move), SPIN_MOVE_FIRST, "spins that pay earn them back");
+}
+
 int main(void)
 {
     TEST(vain);
@@ -89,5 +109,6 @@ int main(void)
     TEST(crowd);
     TEST(fixed);
     TEST(scale);
+    TEST(moves);
     return tap_done();
 }
