@@ -14,32 +14,32 @@
 #include "pool/pool.h"
 
 enum effect_kind {
-    EFFECT_PEER_ADD,     /* peer, self, addresses, public_key, psk, psk_epoch: allow a link */
-    EFFECT_PEER_PSK,     /* peer, psk, psk_epoch */
+    EFFECT_PEER_ADD,          /* peer, self, addresses, public_key, psk, psk_epoch: allow a link */
+    EFFECT_PEER_PSK,          /* peer, psk, psk_epoch */
     /* peer; flag = also accept a link without the virtual machine's key, because the peer may have
      * removed this host (core/hosts/suspend.h) */
     EFFECT_PEER_BARE,
-    EFFECT_PEER_REMOVE,  /* peer; flag = send a goodbye */
-    EFFECT_PEER_SEND,    /* peer, bytes: one control message */
-    EFFECT_PEER_NOTE,    /* peer, bytes: sent once, may be lost */
-    EFFECT_PEER_FRAME,   /* peer, frame: over flow (frame.source, frame.destination) */
-    EFFECT_PEER_CONSUME, /* origin, count: return credit to the sender */
-    EFFECT_PEER_RESET,   /* origin: this flow has no receiver any more */
+    EFFECT_PEER_REMOVE,       /* peer; flag = send a goodbye */
+    EFFECT_PEER_SEND,         /* peer, bytes: one control message */
+    EFFECT_PEER_NOTE,         /* peer, bytes: sent once, may be lost */
+    EFFECT_PEER_FRAME,        /* peer, frame: over flow (frame.source, frame.destination) */
+    EFFECT_PEER_CONSUME,      /* origin, count: return credit to the sender */
+    EFFECT_PEER_RESET,        /* origin: this flow has no receiver any more */
     /* conn, frame, origin, ticket: write the frame, then report EVENT_CONN_TAKEN. fds_of: also pass
      * the descriptors of that connection */
     EFFECT_CONN_SEND,
-    EFFECT_CONN_PAUSE,   /* conn; flag true = stop reading from the task, false = read again */
-    EFFECT_CONN_CLOSE,   /* conn: close after writing all earlier frames */
+    EFFECT_CONN_PAUSE,        /* conn; flag true = stop reading from the task, false = read again */
+    EFFECT_CONN_CLOSE,        /* conn: close after writing all earlier frames */
     /* conn, offer, count = its index: create the daemon's side of a pair, then report
      * EVENT_SHARE_ATTACHED */
     EFFECT_SHARE_ATTACH,
-    EFFECT_SHARE_PAUSE,  /* conn; flag = stop reading its pair */
-    EFFECT_SHARE_WAKE,   /* conn: ring its doorbell */
-    EFFECT_SHARE_END,    /* conn: the task has left; close its pair */
+    EFFECT_SHARE_PAUSE,       /* conn; flag = stop reading its pair */
+    EFFECT_SHARE_WAKE,        /* conn: ring its doorbell */
+    EFFECT_SHARE_END,         /* conn: the task has left; close its pair */
     /* ticket, count = participants (shm/barrier.h). If this fails, the invitations go without
      * descriptors */
     EFFECT_SHM_BARRIER_MAKE,
-    EFFECT_SHM_BARRIER_OPEN, /* ticket, count = generation: remote members have arrived */
+    EFFECT_SHM_BARRIER_OPEN,  /* ticket, count = generation: remote members have arrived */
     EFFECT_SHM_BARRIER_CLOSE, /* ticket: close it and wake the participants */
     EFFECT_CHILD_START,       /* ticket, child */
     EFFECT_CHILD_SIGNAL,      /* pid, signal: to a process of this host, child or not */
@@ -58,13 +58,13 @@ enum effect_kind {
     /* this host was removed: end all children, drop all connections and links, then call
      * node_rejoin() */
     EFFECT_REJOIN,
-    EFFECT_STOP,          /* status: flush, end the remaining children, remove files, exit */
-    EFFECT_CHILD_FIND,    /* ticket, child.file: search the path; EVENT_CHILD_FOUND */
-    EFFECT_POOL_OPEN,     /* list the compute nodes; EVENT_POOL_OPENED */
+    EFFECT_STOP,              /* status: flush, end the remaining children, remove files, exit */
+    EFFECT_CHILD_FIND,        /* ticket, child.file: search the path; EVENT_CHILD_FOUND */
+    EFFECT_POOL_OPEN,         /* list the compute nodes; EVENT_POOL_OPENED */
     /* ticket, count, text = names of the nodes wanted ("" = any); flag = accept fewer;
      * may_queue = wait without a limit; child.file = the program, or NULL; EVENT_POOL_ALLOCATED */
     EFFECT_POOL_ALLOCATE,
-    EFFECT_POOL_FREE,     /* ticket: of the allocation; flag = it was not answered yet */
+    EFFECT_POOL_FREE,         /* ticket: of the allocation; flag = it was not answered yet */
     /* ticket, text = topic, count = limit, pid: answer an inquiry that needs system calls
      * (core/inquiry.h); EVENT_LOOKED */
     EFFECT_LOOK,
@@ -87,10 +87,10 @@ enum {
 
 /* A process to start (API-30, API-31). */
 struct child_start {
-    const char *file;        /* searched along the path when it has no '/' */
-    const char *directory;   /* "" = the daemon's */
-    bool debug;              /* PvmTaskDebug: run the debugger with file and argv */
-    const char *const *argv; /* without the program's name; NULL-terminated */
+    const char *file;               /* searched along the path when it has no '/' */
+    const char *directory;          /* "" = the daemon's */
+    bool debug;                     /* PvmTaskDebug: run the debugger with file and argv */
+    const char *const *argv;        /* without the program's name; NULL-terminated */
     const char *const *environment; /* NAME=value, NULL-terminated: added to the daemon's own */
     const char *compute_node;       /* NULL = this machine */
     uint64_t allocation;            /* ticket of the allocation that holds the compute node */
@@ -107,7 +107,7 @@ struct host_start {
     size_t address_count;
     uint32_t number;
     uint64_t epoch;
-    uint64_t token;    /* HOST_STARTER_TOKEN: peer id of the link that uses the token */
+    uint64_t token;               /* HOST_STARTER_TOKEN: peer id of the link that uses the token */
     uint32_t token_life_s;
     uint64_t master_epoch;
     uint8_t master_key[WIRE_KEY_BYTES];

@@ -19,47 +19,47 @@
 #include <stdint.h>
 
 enum event_kind {
-    EVENT_START,         /* exactly once, before all others */
-    EVENT_PEER_UP,       /* peer: the link is established */
-    EVENT_PEER_DOWN,     /* peer, text: the link timed out or the peer closed it */
-    EVENT_PEER_MESSAGE,  /* peer, bytes: one control message */
+    EVENT_START,          /* exactly once, before all others */
+    EVENT_PEER_UP,        /* peer: the link is established */
+    EVENT_PEER_DOWN,      /* peer, text: the link timed out or the peer closed it */
+    EVENT_PEER_MESSAGE,   /* peer, bytes: one control message */
     /* peer, frame with .raw set: from the flow (frame.source, frame.destination). The node later
      * returns the raw length as credit by EFFECT_PEER_CONSUME */
     EVENT_PEER_FRAME,
-    EVENT_PEER_ACKED,    /* peer, source, destination, count: bytes acknowledged */
-    EVENT_PEER_RESET,    /* peer, source, destination: the peer refuses this flow */
-    EVENT_PEER_NOTE,     /* peer, bytes: one note, see EFFECT_PEER_NOTE */
+    EVENT_PEER_ACKED,     /* peer, source, destination, count: bytes acknowledged */
+    EVENT_PEER_RESET,     /* peer, source, destination: the peer refuses this flow */
+    EVENT_PEER_NOTE,      /* peer, bytes: one note, see EFFECT_PEER_NOTE */
     EVENT_PEER_DEATH_NOTICE, /* peer: its watchdog reports that it is dead */
-    EVENT_PEER_SESSION,  /* peer: new session keys; our death notice must be sealed again */
-    EVENT_CONN_OPENED,   /* conn, pid, is_far: a process connected; the shell checked its user */
+    EVENT_PEER_SESSION,   /* peer: new session keys; our death notice must be sealed again */
+    EVENT_CONN_OPENED,    /* conn, pid, is_far: a process connected; the shell checked its user */
     /* conn, frame: from the task. fds: how many descriptors of shared memory came with it; the
      * shell has checked and stored them */
     EVENT_CONN_FRAME,
     /* conn, count: bytes of EFFECT_CONN_SEND written in order, headers included. Or conn, ticket:
      * that one frame was written out of order */
     EVENT_CONN_TAKEN,
-    EVENT_CONN_CLOSED,   /* conn, text: the task closed, died, or sent an invalid frame */
+    EVENT_CONN_CLOSED,    /* conn, text: the task closed, died, or sent an invalid frame */
     EVENT_SHARE_ATTACHED, /* conn, offer: the daemon's side of a pair, or status */
-    EVENT_CHILD_STARTED, /* ticket; pid, is_far, or status (PVM error code) and text */
-    EVENT_CHILD_OUTPUT,  /* ticket, bytes: the child's output; length 0 = end of file */
-    EVENT_CHILD_EXITED,  /* ticket, usage, wait_status of waitpid(); after the last output */
-    EVENT_RESOLVED,      /* ticket; addresses and is_own, or status and text */
-    EVENT_HOST_STARTED,  /* ticket; answer, or status and text */
+    EVENT_CHILD_STARTED,  /* ticket; pid, is_far, or status (PVM error code) and text */
+    EVENT_CHILD_OUTPUT,   /* ticket, bytes: the child's output; length 0 = end of file */
+    EVENT_CHILD_EXITED,   /* ticket, usage, wait_status of waitpid(); after the last output */
+    EVENT_RESOLVED,       /* ticket; addresses and is_own, or status and text */
+    EVENT_HOST_STARTED,   /* ticket; answer, or status and text */
     /* ticket, answer.public_key of the token, text = its file. With a token, EVENT_HOST_STARTED
      * reports only failure */
     EVENT_HOST_TOKEN,
-    EVENT_DEADLINE,      /* node_deadline() has passed */
-    EVENT_STOP,          /* signal: the user wants this daemon to end (SIGTERM, SIGINT) */
-    EVENT_CHILD_FOUND,   /* ticket, text = path; failure comes as EVENT_CHILD_STARTED */
-    EVENT_HOST_COMMAND,  /* ticket, text = the command line for a hoster */
-    EVENT_LOOKED,        /* ticket; text, or status and text */
+    EVENT_DEADLINE,       /* node_deadline() has passed */
+    EVENT_STOP,           /* signal: the user wants this daemon to end (SIGTERM, SIGINT) */
+    EVENT_CHILD_FOUND,    /* ticket, text = path; failure comes as EVENT_CHILD_STARTED */
+    EVENT_HOST_COMMAND,   /* ticket, text = the command line for a hoster */
+    EVENT_LOOKED,         /* ticket; text, or status and text */
     /* count of compute nodes, text = their names separated by blanks, or ""; or status and text */
     EVENT_POOL_OPENED,
     EVENT_POOL_ALLOCATED, /* ticket, count; text = their names, "" = the ones asked for; capacities;
                              or status and text */
-    EVENT_POOL_LOST,     /* ticket, text = the dead node; "" = the whole allocation */
-    EVENT_POOL_QUEUED,   /* ticket, text = its place in the scheduler's queue, for the user */
-    EVENT_JOB_ENDED,     /* the Slurm job that this daemon runs in is over */
+    EVENT_POOL_LOST,      /* ticket, text = the dead node; "" = the whole allocation */
+    EVENT_POOL_QUEUED,    /* ticket, text = its place in the scheduler's queue, for the user */
+    EVENT_JOB_ENDED,      /* the Slurm job that this daemon runs in is over */
     EVENT_KINDS
 };
 
@@ -96,7 +96,7 @@ struct host_answer {
 
 struct event {
     enum event_kind kind;
-    uint64_t now_ns;       /* monotonic; never goes back */
+    uint64_t now_ns;        /* monotonic; never goes back */
     uint64_t wall_clock_us; /* for hostsync and traces, nothing else */
     uint64_t peer;
     uint64_t conn;
@@ -111,9 +111,9 @@ struct event {
     struct usage usage;
     uint32_t fds;
     struct share_offer offer;
-    bool is_own;           /* EVENT_RESOLVED: one of this machine's own addresses */
-    bool is_far;           /* on another machine: it shares no memory */
-    const char *text;      /* may be NULL */
+    bool is_own;            /* EVENT_RESOLVED: one of this machine's own addresses */
+    bool is_far;            /* on another machine: it shares no memory */
+    const char *text;       /* may be NULL */
     struct slice bytes;
     struct frame frame;
     struct origin origin;

@@ -24,18 +24,18 @@ struct mpp_config {
     const struct pool_policy *policy; /* NULL = an ordinary host */
     uint32_t cubes_max;               /* 0 = the default of pool/pool.h; likewise partition_min */
     uint32_t partition_min;
-    uint32_t cpus, node_tasks; /* as in struct pool_config */
-    const char *fabric; /* PVM_FABRIC of tasks on nodes; NULL = none */
+    uint32_t cpus, node_tasks;        /* as in struct pool_config */
+    const char *fabric;               /* PVM_FABRIC of tasks on nodes; NULL = none */
 };
 
 struct node_config {
-    bool is_founder;          /* creates a new virtual machine; otherwise it joins one */
-    const char *name;         /* of this host in the table */
-    const char *arch;         /* "LINUX64" */
+    bool is_founder;             /* creates a new virtual machine; otherwise it joins one */
+    const char *name;            /* of this host in the table */
+    const char *arch;            /* "LINUX64" */
     uint32_t signature;
     int32_t speed;
-    uint32_t number;          /* 1 for a founder; otherwise provisional until it has joined */
-    uint64_t epoch;           /* random id of this incarnation; the master picks a new host's */
+    uint32_t number;             /* 1 for a founder; otherwise provisional until it has joined */
+    uint64_t epoch;              /* random id of this incarnation; the master picks a new host's */
     uint8_t public_key[WIRE_KEY_BYTES];
     const struct wire_address *addresses; /* of our own socket, best first */
     size_t address_count;
@@ -44,24 +44,24 @@ struct node_config {
     uint8_t master_key[WIRE_KEY_BYTES];
     const struct wire_address *master_addresses;
     size_t master_address_count;
-    uint64_t join_timeout_ns; /* longest wait for the master; 300 s (DMN-4) */
-    uint64_t dead_after_ns;   /* a silent host is removed within this; 0 = 20 s */
-    uint64_t majority_wait_ns; /* longest wait without a majority; 0 = 24 h */
+    uint64_t join_timeout_ns;    /* longest wait for the master; 300 s (DMN-4) */
+    uint64_t dead_after_ns;      /* a silent host is removed within this; 0 = 20 s */
+    uint64_t majority_wait_ns;   /* longest wait without a majority; 0 = 24 h */
     /* founder: the text of its hostfile ("" = none) and its name for messages */
     const char *hostfile_name;
     const char *hostfile_text;
-    uint64_t flow_window_bytes; /* limit of unacknowledged bytes in our memory, per flow */
-    uint64_t queue_bytes_max; /* limit of undelivered bytes; senders pause above it */
-    uint32_t mcast_width;     /* most hosts that get a multicast from its source; 0 = 8 */
-    uint32_t log_entries_max; /* before the log is compacted; 0 = 256 */
-    uint32_t log_part_bytes;  /* of a snapshot in one message; 0 = 1 MiB */
-    bool shares_memory;       /* tasks with our data signature may use shared memory */
-    struct ports ports;       /* a range is passed on to tasks for their direct routes */
-    uint8_t seal;             /* cipher between hosts, passed on to tasks: link/seal.h */
+    uint64_t flow_window_bytes;  /* limit of unacknowledged bytes in our memory, per flow */
+    uint64_t queue_bytes_max;    /* limit of undelivered bytes; senders pause above it */
+    uint32_t mcast_width;        /* most hosts that get a multicast from its source; 0 = 8 */
+    uint32_t log_entries_max;    /* before the log is compacted; 0 = 256 */
+    uint32_t log_part_bytes;     /* of a snapshot in one message; 0 = 1 MiB */
+    bool shares_memory;          /* tasks with our data signature may use shared memory */
+    struct ports ports;          /* a range is passed on to tasks for their direct routes */
+    uint8_t seal;                /* cipher between hosts, passed on to tasks: link/seal.h */
     const char *const *services; /* command lines of services to start here (DMN-12) */
     size_t service_count;
-    const char *task_socket;  /* for tasks that a tasker starts; NULL = they find it themselves */
-    uint32_t tasks_max;       /* PVM_MAX_TASKS, 0 = no limit but the tid space */
+    const char *task_socket; /* for tasks that a tasker starts; NULL = they find it themselves */
+    uint32_t tasks_max;          /* PVM_MAX_TASKS, 0 = no limit but the tid space */
     struct mpp_config mpp;
     uint64_t request_timeout_ns; /* longest wait for another host's answer; 0 = no limit */
     /* random bytes fit for keys and cookies */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The fields of struct node. Only the files of core/ include this header.
+/* The fields of struct node. The shells do not include this header.
  *
  * All of core/ follows the same rules, which the other headers do not repeat:
  * - Functions run inside node_step() (or while the node is created or destroyed) and never block.
@@ -50,7 +50,7 @@ enum node_state {
 
 enum {
     ENDED_SENDERS_MAX = 1024, /* exceeded only by senders that still have flows */
-    MCASTS_DONE = 256  /* finished multicasts remembered to detect duplicates */
+    MCASTS_DONE = 256         /* finished multicasts remembered to detect duplicates */
 };
 
 #define NODE_SECOND UINT64_C(1000000000)
@@ -84,7 +84,7 @@ struct waits {
 
 struct watches {
     struct map lists; /* (subject, watcher) -> struct list: core/tasks/notify.h */
-    struct list all;      /* struct watch, oldest first */
+    struct list all;  /* struct watch, oldest first */
     size_t count;
 };
 
@@ -134,70 +134,70 @@ struct node {
     bool is_broken;             /* node_fatal() was called */
     struct slice current;       /* the bytes of the message being handled */
 
-    struct heap timers;         /* keys are in running time: core/timer.h */
-    uint64_t stalled_ns;          /* total time in which this daemon was not running */
+    struct heap timers;       /* keys are in running time: core/timer.h */
+    uint64_t stalled_ns;      /* total time in which this daemon was not running */
     uint64_t last_ticket;
     struct host_table hosts;
     struct log *log;
-    struct detect *detect;      /* core/hosts/alive.h; NULL before this is a host */
-    uint64_t chain;             /* hash over all commands applied */
-    uint64_t master;            /* by the last CMD_NOOP applied; 0 = none yet */
+    struct detect *detect;    /* core/hosts/alive.h; NULL before this is a host */
+    uint64_t chain;           /* hash over all commands applied */
+    uint64_t master;          /* by the last CMD_NOOP applied; 0 = none yet */
     uint64_t master_term;
-    struct lost lost;           /* failed hosts that may ask to rejoin */
-    char *hostfile_name;        /* the founder's hostfile, from which every master takes defaults */
+    struct lost lost;         /* failed hosts that may ask to rejoin */
+    char *hostfile_name;      /* the founder's hostfile, from which every master takes defaults */
     struct slice hostfile_text;
-    uint64_t applying;          /* index of the entry that is being applied */
-    bool members_changed;       /* table or voters: core/hosts/master.h */
-    uint64_t voters_mark;       /* detects a change of voters */
-    struct map peers;           /* epoch -> struct peer: core/hosts/member.h */
-    struct map conns;           /* id -> struct conn */
+    uint64_t applying;        /* index of the entry that is being applied */
+    bool members_changed;     /* table or voters: core/hosts/master.h */
+    uint64_t voters_mark;     /* detects a change of voters */
+    struct map peers;         /* epoch -> struct peer: core/hosts/member.h */
+    struct map conns;         /* id -> struct conn */
     struct task_table tasks;
-    struct map children;        /* ticket -> struct child: core/tasks/child.h */
+    struct map children;      /* ticket -> struct child: core/tasks/child.h */
     struct ended_list ended;
     struct waits waits;
     struct commands commands;
-    struct mboxes mboxes;       /* replicated */
-    struct groups groups;       /* replicated */
+    struct mboxes mboxes;     /* replicated */
+    struct groups groups;     /* replicated */
     struct group_calls group_calls;
-    struct list shm_barriers;          /* struct shm_barrier_record */
-    struct contexts contexts;   /* of this host */
-    struct services services;   /* core/replicated/service.h */
-    struct taskers taskers;     /* core/tasks/tasker.h */
-    struct tracing tracing;     /* core/tasks/tracing.h */
-    struct mpp mpp;             /* compute nodes of this host: core/tasks/mpp.h */
+    struct list shm_barriers; /* struct shm_barrier_record */
+    struct contexts contexts; /* of this host */
+    struct services services; /* core/replicated/service.h */
+    struct taskers taskers;   /* core/tasks/tasker.h */
+    struct tracing tracing;   /* core/tasks/tracing.h */
+    struct mpp mpp;           /* compute nodes of this host: core/tasks/mpp.h */
     struct watches watches;
-    struct map senders;         /* tid -> struct sender, of tasks and ended senders */
+    struct map senders;       /* tid -> struct sender, of tasks and ended senders */
     struct list ended_senders;
     size_t ended_sender_count;
-    size_t ends_since_sweep;    /* of tasks: core/tasks/life.c */
+    size_t ends_since_sweep;  /* of tasks: core/tasks/life.c */
     struct map flows; /* (peer, source and destination) -> struct flow: core/messages/flow.h */
-    struct map mcasts_in;       /* (source, number) -> struct mcast under way from another host */
-    struct map mcasts_out;      /* the same for trees that begin here: core/messages/mcast.h */
+    struct map mcasts_in;     /* (source, number) -> struct mcast under way from another host */
+    struct map mcasts_out;    /* the same for trees that begin here: core/messages/mcast.h */
     struct timer mcast_timer;
     struct mcast_name mcasts_done[MCASTS_DONE]; /* a ring, of those from other hosts */
     size_t mcasts_done_next;
     struct list unknown_host_frames; /* core/messages/unknown_host.h */
     uint64_t unknown_host_bytes;
     uint64_t share_used[SHARE_INDEX_MAX / 64]; /* indexes in use: core/messages/share.h */
-    uint32_t fds_came;          /* descriptors received with the current frame */
-    struct sender *own;         /* messages of this daemon itself: output of tasks */
-    size_t conns_waiting;       /* for queued_bytes to shrink */
+    uint32_t fds_came;        /* descriptors received with the current frame */
+    struct sender *own;       /* messages of this daemon itself: output of tasks */
+    size_t conns_waiting;     /* for queued_bytes to shrink */
     /* undelivered bytes in our memory: for local tasks, and copied ones for other hosts */
     uint64_t queued_bytes;
-    uint32_t placement_next;    /* host number where the next spawn begins (API-29) */
+    uint32_t placement_next;  /* host number where the next spawn begins (API-29) */
     uint32_t debug_mask;
 
-    struct master_state lead;   /* core/hosts/master.h */
-    struct adding adding;       /* core/hosts/addjob.h */
-    struct leaving leaving;     /* core/hosts/leave.h */
+    struct master_state lead;       /* core/hosts/master.h */
+    struct adding adding;           /* core/hosts/addjob.h */
+    struct leaving leaving;         /* core/hosts/leave.h */
     struct all_applied all_applied; /* core/replicated/all_applied.h */
-    struct alive alive;         /* core/hosts/alive.h */
-    struct suspension suspension; /* core/hosts/suspend.h */
-    struct launches launches;   /* core/tasks/launch.h */
-    struct joining joining;     /* core/hosts/join.h */
-    struct rejoin *rejoin;      /* core/hosts/rejoin.h; NULL unless it was removed before */
-    struct halting halting;     /* core/hosts/halt.h */
-    struct timer timer;         /* JOIN, then HALT */
+    struct alive alive;             /* core/hosts/alive.h */
+    struct suspension suspension;   /* core/hosts/suspend.h */
+    struct launches launches;       /* core/tasks/launch.h */
+    struct joining joining;         /* core/hosts/join.h */
+    struct rejoin *rejoin;          /* core/hosts/rejoin.h; NULL unless it was removed before */
+    struct halting halting;         /* core/hosts/halt.h */
+    struct timer timer;             /* JOIN, then HALT */
     struct node_counters counters;
 };
 

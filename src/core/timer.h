@@ -15,11 +15,11 @@ enum timer_kind {
     TIMER_HALT,     /* tasks or hosts do not end */
     TIMER_ADD,      /* a host being added is late */
     TIMER_PEER,     /* a deleted host has sent no goodbye */
-    TIMER_TRANSFER,   /* retry a leadership transfer */
+    TIMER_TRANSFER, /* retry a leadership transfer */
     TIMER_LINGER,   /* a task's socket is open though its process is gone */
     TIMER_COMMANDS, /* retry requests that the master had no room for */
     TIMER_MCAST,    /* check the progress of forwarders */
-    TIMER_BARRIERS,    /* send a batch of calls, or fail a barrier */
+    TIMER_BARRIERS, /* send a batch of calls, or fail a barrier */
     TIMER_MPP,      /* release idle compute nodes */
     TIMER_SUSPEND,  /* the wait for a majority is over */
     TIMER_LAUNCH,   /* the next batch of processes may start */

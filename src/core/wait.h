@@ -15,16 +15,16 @@
 #include "core/state.h"
 
 enum wait_kind {
-    WAIT_SPAWN,    /* tasks started by several hosts */
-    WAIT_TASKS,    /* lists of tasks */
-    WAIT_PSTAT,    /* pvm_pstat() */
-    WAIT_MSTAT,    /* pvm_mstat() */
-    WAIT_CLOCK,    /* pvm_hostsync() */
+    WAIT_SPAWN,       /* tasks started by several hosts */
+    WAIT_TASKS,       /* lists of tasks */
+    WAIT_PSTAT,       /* pvm_pstat() */
+    WAIT_MSTAT,       /* pvm_mstat() */
+    WAIT_CLOCK,       /* pvm_hostsync() */
     WAIT_ALL_APPLIED, /* an answer that waits until all hosts have applied its command */
-    WAIT_GROUPS,   /* the list of all groups */
-    WAIT_INQUIRY,  /* core/inquiry.h */
-    WAIT_HOSTFILE, /* core/hosts/addfile.h */
-    WAIT_START,    /* processes of one part of a spawn being started here */
+    WAIT_GROUPS,      /* the list of all groups */
+    WAIT_INQUIRY,     /* core/inquiry.h */
+    WAIT_HOSTFILE,    /* core/hosts/addfile.h */
+    WAIT_START,       /* processes of one part of a spawn being started here */
     WAIT_KINDS
 };
 
@@ -39,18 +39,18 @@ struct asker {
 
 /* One expected answer. */
 struct wait_part {
-    uint64_t host;  /* epoch */
-    uint32_t first; /* spawn: index of its first task */
+    uint64_t host;               /* epoch */
+    uint32_t first;              /* spawn: index of its first task */
     uint32_t count;
     bool is_done;
-    bool wants_host;  /* inquiry: embed the shell's text in a host report */
-    const char *text; /* inquiry: the answer, in the wait's arena */
+    bool wants_host;             /* inquiry: embed the shell's text in a host report */
+    const char *text;            /* inquiry: the answer, in the wait's arena */
     struct wire_task_list tasks; /* task list: the answer, in the wait's arena */
 };
 
 struct wait {
     struct list link;
-    uint32_t number;       /* identifies it in messages to other daemons */
+    uint32_t number;        /* identifies it in messages to other daemons */
     enum wait_kind kind;
     struct asker asker;
     struct timer timer;
@@ -58,18 +58,18 @@ struct wait {
     size_t part_count;
     size_t part_capacity;
     size_t parts_open;
-    bool is_started;       /* all parts are known, so it may end */
-    bool wants_nodes;      /* start: its tasks wait for compute nodes (core/tasks/mpp.h) */
-    uint64_t index;        /* all applied: log index of the command */
-    struct arena arena;    /* holds the results */
+    bool is_started;        /* all parts are known, so it may end */
+    bool wants_nodes;       /* start: its tasks wait for compute nodes (core/tasks/mpp.h) */
+    uint64_t index;         /* all applied: log index of the command */
+    struct arena arena;     /* holds the results */
     struct message request; /* decoded into the arena */
-    struct message answer; /* under construction, in the arena */
-    int32_t status;        /* of the whole request */
-    uint64_t reason_hash;  /* of the last reason sent (core/reason.h) */
-    int32_t *tids;         /* spawn, start: one for each task */
+    struct message answer;  /* under construction, in the arena */
+    int32_t status;         /* of the whole request */
+    uint64_t reason_hash;   /* of the last reason sent (core/reason.h) */
+    int32_t *tids;          /* spawn, start: one for each task */
     size_t tid_count;
-    uint32_t first;        /* start: index of this part's first task in the spawn */
-    int32_t parent;        /* spawn: the task that asked */
+    uint32_t first;         /* start: index of this part's first task in the spawn */
+    int32_t parent;         /* spawn: the task that asked */
 };
 
 /* NULL without memory. */

@@ -25,23 +25,23 @@ struct add_item {
     enum add_state state;
     struct host_spec spec;
     char name[HOST_NAME_BYTES_MAX + 1]; /* for the host table */
-    size_t asked;                  /* index of its name in the request */
-    int32_t status;                /* an error, or 0 */
+    size_t asked;                       /* index of its name in the request */
+    int32_t status;                     /* an error, or 0 */
     const char *error;
     uint64_t ticket;
     uint64_t epoch;
-    uint64_t token;                /* peer id of its join token; 0 = none */
-    uint32_t hoster;               /* tid of the hoster that starts it; 0 = none */
-    const char *command;           /* for the hoster; NULL = not known yet */
+    uint64_t token;                     /* peer id of its join token; 0 = none */
+    uint32_t hoster;                    /* tid of the hoster that starts it; 0 = none */
+    const char *command;                /* for the hoster; NULL = not known yet */
     uint32_t service_msg;               /* id of the message to the hoster; 0 = not sent */
-    uint32_t host_tid;             /* identifies the host in that message */
-    bool is_peer;                  /* the mesh knows it */
-    bool awaits_link;              /* |timer| is the short one for its first packet */
+    uint32_t host_tid;                  /* identifies the host in that message */
+    bool is_peer;                       /* the mesh knows it */
+    bool awaits_link;                   /* |timer| is the short one for its first packet */
     struct wire_address_list addresses; /* resolved; later those that its daemon reports */
     const char *arch;
     uint32_t signature;
     struct wire_key public_key;
-    struct timer timer;            /* TIMER_ADD */
+    struct timer timer;                 /* TIMER_ADD */
 };
 
 enum add_kind { ADD_ASKED, ADD_HOSTFILE, ADD_REJOIN };

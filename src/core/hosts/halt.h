@@ -18,9 +18,9 @@ struct message;
 struct timer;
 
 enum halt_kind {
-    HALT_ORDERED,   /* on another host's order, or after removal */
-    HALT_ORDERS,   /* orders all other hosts to halt and waits for them */
-    HALT_LEAVES  /* only this host ends */
+    HALT_ORDERED, /* on another host's order, or after removal */
+    HALT_ORDERS,  /* orders all other hosts to halt and waits for them */
+    HALT_LEAVES   /* only this host ends */
 };
 
 /* A part of struct node. */

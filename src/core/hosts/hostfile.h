@@ -20,7 +20,7 @@ struct hostfile {
     size_t count;
     size_t capacity;
     struct host_spec defaults; /* of the last line with a `*` */
-    size_t errors;             /* lines left out */
+    size_t errors;           /* lines left out */
 };
 
 void hostfile_init(struct hostfile *hostfile);

@@ -14,7 +14,7 @@ enum {
     HOST_LINE_BYTES_MAX = 4096,
     HOST_WORDS_MAX = 64,
     HOST_NAME_BYTES_MAX = 255,
-    HOST_LOCAL_MAX = 4094, /* N of local:N */
+    HOST_LOCAL_MAX = 4094,   /* N of local:N */
     HOST_TOKEN_LIFE_S = 300, /* of so=tk */
     HOST_SLURM_LIFE_S = 90,  /* longest wait for Slurm to grant a node */
     HOST_TOKEN_LIFE_MAX_S = 86400
@@ -33,22 +33,22 @@ enum host_starter {
 };
 
 struct host_spec {
-    char *name;      /* for the host table */
-    char *login;     /* lo=  */
-    char *daemon;    /* dx=  */
-    char *path;      /* ep=  */
-    char *directory; /* wd=  */
-    char *debugger;  /* bx=  */
-    char *options;   /* so=  */
-    char *address;   /* ip=: the name to resolve and to log in to, else NULL */
-    char *vmid;      /* id=  */
-    char *port;      /* port=: of ssh */
-    uint32_t line;   /* in its hostfile, 0 = in none */
-    int32_t speed;   /* sp=, 1000 by default */
+    char *name;           /* for the host table */
+    char *login;          /* lo=  */
+    char *daemon;         /* dx=  */
+    char *path;           /* ep=  */
+    char *directory;      /* wd=  */
+    char *debugger;       /* bx=  */
+    char *options;        /* so=  */
+    char *address;        /* ip=: the name to resolve and to log in to, else NULL */
+    char *vmid;           /* id=  */
+    char *port;           /* port=: of ssh */
+    uint32_t line;        /* in its hostfile, 0 = in none */
+    int32_t speed;        /* sp=, 1000 by default */
     bool speed_given;
     uint32_t local_count; /* local:N asks for N more hosts of this machine; 0 = an ordinary host */
     bool by_slurm;        /* slurm:N; |local_count| is then N */
-    bool deferred;   /* & : remember, do not start */
+    bool deferred;        /* & : remember, do not start */
     bool duplicate_allowed; /* $ : a second daemon on an address already in the machine */
 };
 

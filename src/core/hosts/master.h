@@ -16,7 +16,7 @@ struct master_state {
     uint64_t announced_master; /* to the rest of the node */
     uint64_t announced_term;
     bool has_work;
-    bool has_marked_hosts; /* some peer may be marked for removal */
+    bool has_marked_hosts;     /* some peer may be marked for removal */
     struct hostfile hostfile;
 };
 

@@ -21,15 +21,15 @@ enum peer_role {
 struct peer {
     uint64_t epoch;
     enum peer_role role;
-    uint32_t psk_epoch;     /* of the key the mesh was given; 0 = none */
-    bool is_down;           /* the link is lost */
-    bool was_up;            /* the link has been up before */
-    bool is_silent;         /* the detector suspects it */
-    bool is_dead;           /* known from a death notice */
-    bool is_marked_for_removal;         /* core/hosts/master.h */
-    uint64_t removal_term;  /* in which that was proposed */
-    uint64_t direct_until_ns; /* multicasts go to it directly: core/messages/mcast.h */
-    struct timer timer;     /* TIMER_PEER: parting */
+    uint32_t psk_epoch;         /* of the key the mesh was given; 0 = none */
+    bool is_down;               /* the link is lost */
+    bool was_up;                /* the link has been up before */
+    bool is_silent;             /* the detector suspects it */
+    bool is_dead;               /* known from a death notice */
+    bool is_marked_for_removal; /* core/hosts/master.h */
+    uint64_t removal_term;      /* in which that was proposed */
+    uint64_t direct_until_ns;   /* multicasts go to it directly: core/messages/mcast.h */
+    struct timer timer;         /* TIMER_PEER: parting */
 };
 
 /* NULL if |epoch| is not a peer. */

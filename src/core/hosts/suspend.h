@@ -37,14 +37,14 @@ struct task;
 /* A part of struct node. */
 struct suspension {
     bool is_on;
-    bool has_asked;       /* CMD_RETURN is on its way */
-    bool was_removed;     /* rejoin_lost() follows at the end of the step */
-    uint64_t removed_by;  /* the sender of DM_REMOVED; 0 = learned from the log */
+    bool has_asked;      /* CMD_RETURN is on its way */
+    bool was_removed;    /* rejoin_lost() follows at the end of the step */
+    uint64_t removed_by; /* the sender of DM_REMOVED; 0 = learned from the log */
     size_t probed;       /* position of the next probe in the host table */
-    uint32_t number;      /* counts suspensions, to ignore answers to earlier ones */
+    uint32_t number;     /* counts suspensions, to ignore answers to earlier ones */
     uint64_t since_ns;
-    uint64_t left_ns;     /* until it gives up */
-    struct timer timer;   /* TIMER_SUSPEND */
+    uint64_t left_ns;    /* until it gives up */
+    struct timer timer;  /* TIMER_SUSPEND */
 };
 
 void suspension_init(struct suspension *suspension);

@@ -17,7 +17,7 @@ struct task;
 
 /* The flow credit of one frame, counted by reference among its receivers. */
 struct credit {
-    uint64_t peer; /* 0 = a local multicast; the credit only counts its body once */
+    uint64_t peer;   /* 0 = a local multicast; the credit only counts its body once */
     uint32_t source;
     uint32_t destination;
     uint64_t bytes;
@@ -34,28 +34,28 @@ struct sent_frame {
 };
 
 struct conn {
-    uint64_t id;            /* the shell's */
+    uint64_t id;             /* the shell's */
     uint32_t pid;
-    bool is_far;            /* on another machine */
-    struct task *task;      /* NULL before enrolment and after TM_EXIT */
+    bool is_far;             /* on another machine */
+    struct task *task;       /* NULL before enrolment and after TM_EXIT */
     struct sent_frame *sent; /* [sent_first, sent_count): oldest first */
     size_t sent_first;
     size_t sent_count;
     size_t sent_capacity;
-    uint64_t sent_ticket;   /* of sent[sent_first] */
-    uint64_t untaken_bytes; /* in our memory */
-    bool is_slow;           /* untaken_bytes passed the window of a flow */
-    bool waits_for_queue;   /* paused because node->queued_bytes is too high */
-    bool is_paused;         /* as last sent to the shell */
-    bool pair_is_paused;    /* the same for its pair in shared memory */
+    uint64_t sent_ticket;    /* of sent[sent_first] */
+    uint64_t untaken_bytes;  /* in our memory */
+    bool is_slow;            /* untaken_bytes passed the window of a flow */
+    bool waits_for_queue;    /* paused because node->queued_bytes is too high */
+    bool is_paused;          /* as last sent to the shell */
+    bool pair_is_paused;     /* the same for its pair in shared memory */
     struct list group_calls; /* core/replicated/group_call.h */
-    struct map downloads;   /* by wait number: core/download.h */
+    struct map downloads;    /* by wait number: core/download.h */
     /* core/messages/share.h */
-    uint32_t share_index;   /* 0 = it cannot share memory */
-    bool has_fds;           /* its descriptors are with the shell, or at |broker| */
+    uint32_t share_index;    /* 0 = it cannot share memory */
+    bool has_fds;            /* its descriptors are with the shell, or at |broker| */
     char *broker;            /* path of its descriptor broker, or NULL */
-    bool asked_daemon;      /* it has asked for a pair with the daemon */
-    struct map sharing;     /* id of another conn -> enum share_side */
+    bool asked_daemon;       /* it has asked for a pair with the daemon */
+    struct map sharing;      /* id of another conn -> enum share_side */
 };
 
 /* One reference; NULL without memory. */

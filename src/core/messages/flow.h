@@ -22,7 +22,7 @@ enum { FLOW_FRAME_COST = 384 }; /* bytes of bookkeeping for each frame */
 /* Frames of one kind that were sent one after the other. */
 struct flow_run {
     uint64_t bytes;
-    uint64_t cost; /* FLOW_SMALL: of node->queued_bytes */
+    uint64_t cost;         /* FLOW_SMALL: of node->queued_bytes */
     enum flow_kind kind;
     struct credit *shared; /* if set, the run is one frame, counted by queued_add() */
     size_t body_bytes;     /* of that frame */
@@ -38,7 +38,7 @@ struct flow {
     size_t first_run;
     size_t run_count;
     size_t run_capacity;
-    bool is_over; /* set when FLOW_READ exceeds the window, cleared at half of it */
+    bool is_over;                 /* set when FLOW_READ exceeds the window, cleared at half of it */
 };
 
 /* Sends |frame| to |peer| and takes its own references. |shared| is the credit of all frames with

@@ -17,8 +17,8 @@
 #define MCAST_STUCK_NS (3 * MCAST_IDLE_NS) /* then a forwarder gives up */
 
 enum {
-    MCAST_WIDTH = 8,               /* default of node_config.mcast_width */
-    MCAST_CONFIRM_BYTES = 16 * 1024   /* a host confirms after this many, and at the end */
+    MCAST_WIDTH = 8,                /* default of node_config.mcast_width */
+    MCAST_CONFIRM_BYTES = 16 * 1024 /* a host confirms after this many, and at the end */
 };
 
 struct mcast_entry {
@@ -32,11 +32,11 @@ struct mcast_entry {
 struct mcast_host {
     uint32_t number;
     uint64_t epoch;
-    size_t parent; /* index of its forwarder; its own index = we send to it */
-    bool is_awaited;     /* we expect confirmations from it */
-    uint64_t confirmed;  /* fragments that it and its subtree have */
-    uint64_t since_ns;   /* time of the last send or confirmation */
-    bool is_skipped; /* its flow is full; the source must send to it */
+    size_t parent;      /* index of its forwarder; its own index = we send to it */
+    bool is_awaited;    /* we expect confirmations from it */
+    uint64_t confirmed; /* fragments that it and its subtree have */
+    uint64_t since_ns;  /* time of the last send or confirmation */
+    bool is_skipped;    /* its flow is full; the source must send to it */
 };
 
 /* An unconfirmed fragment. The source keeps the frame to resend it; a forwarder only the credit. */
@@ -46,20 +46,20 @@ struct mcast_kept {
 };
 
 struct mcast {
-    struct list link;   /* sender->mcasts while it is unfinished here */
+    struct list link;        /* sender->mcasts while it is unfinished here */
     uint32_t source;
     uint64_t number;
-    uint64_t peer;      /* the daemon that sends it to us; 0 = a local task */
+    uint64_t peer;           /* the daemon that sends it to us; 0 = a local task */
     uint64_t source_epoch;
     struct mcast_entry *entries;
     size_t count;
     struct mcast_host *hosts;
     size_t host_count;
-    uint64_t seen;      /* fragments delivered here */
-    uint64_t next;      /* index of the next one from |peer| */
-    bool is_whole;      /* the last fragment or an abort has arrived */
-    bool is_tree;       /* uses forwarders; at the source it is in node->mcasts_out */
-    uint64_t reported;      /* fragments confirmed to |peer|; UINT64_MAX = confirm no more */
+    uint64_t seen;           /* fragments delivered here */
+    uint64_t next;           /* index of the next one from |peer| */
+    bool is_whole;           /* the last fragment or an abort has arrived */
+    bool is_tree;            /* uses forwarders; at the source it is in node->mcasts_out */
+    uint64_t reported;       /* fragments confirmed to |peer|; UINT64_MAX = confirm no more */
     uint64_t unconfirmed_bytes;
     struct mcast_kept *kept; /* fragments [kept_from, kept_from + kept_count) */
     uint64_t kept_from;

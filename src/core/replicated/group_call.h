@@ -26,12 +26,12 @@ struct conn;
 
 /* A part of struct node. */
 struct group_calls {
-    struct list local_arrivals; /* struct local_arrivals: the calls of local tasks, by group */
-    bool has_changed;        /* one of them needs group_calls_run() */
-    struct list pending_barriers;      /* struct pending_barrier: at the master */
+    struct list local_arrivals;   /* struct local_arrivals: the calls of local tasks, by group */
+    bool has_changed;             /* one of them needs group_calls_run() */
+    struct list pending_barriers; /* struct pending_barrier: at the master */
     bool barriers_changed;
-    uint64_t batch_until_ns; /* when to send incomplete batches; 0 = there are none */
-    struct timer timer;     /* TIMER_BARRIERS: that time, or the end of a grace period */
+    uint64_t batch_until_ns;      /* when to send incomplete batches; 0 = there are none */
+    struct timer timer;           /* TIMER_BARRIERS: that time, or the end of a grace period */
 };
 
 void group_calls_init(struct group_calls *calls);

@@ -33,8 +33,8 @@ struct pending_barrier {
     struct wire_group_call *calls;
     size_t call_count;
     size_t call_capacity;
-    struct map known;  /* the set of (seat, number) of all calls that it ever counted */
-    uint64_t revision; /* of the group, when the calls were last checked */
+    struct map known;     /* the set of (seat, number) of all calls that it ever counted */
+    uint64_t revision;    /* of the group, when the calls were last checked */
 };
 
 #define PENDING_OF(pos) LIST_ENTRY(pos, struct pending_barrier, link)

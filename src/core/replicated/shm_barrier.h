@@ -18,11 +18,11 @@ struct node;
 struct conn;
 
 struct shm_barrier_record {
-    struct list link; /* in node->shm_barriers */
+    struct list link;    /* in node->shm_barriers */
     uint64_t ticket;
     uint64_t group;
-    uint32_t changes; /* group.changes at creation */
-    uint32_t generation;    /* of the last TM_ALL_HERE */
+    uint32_t changes;    /* group.changes at creation */
+    uint32_t generation; /* of the last TM_ALL_HERE */
 };
 
 /* The barrier of |group|, or NULL. */

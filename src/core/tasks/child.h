@@ -23,24 +23,24 @@ struct child {
     uint64_t ticket;
     uint32_t tid;
     int32_t parent;
-    uint32_t pid;           /* 0 until it runs */
+    uint32_t pid;            /* 0 until it runs */
     struct list launch_link; /* core/tasks/launch.h */
-    int32_t pending_signal;   /* to send once it runs; 0 = none */
+    int32_t pending_signal;  /* to send once it runs; 0 = none */
     uint64_t started_ns;
     bool is_running;
     bool is_at_eof;
     bool is_paused;
-    struct task *task;      /* NULL once it ended */
-    struct wire_sink sink;  /* of its output */
-    uint32_t tasker;        /* tid of the tasker that runs it; 0 = none */
-    bool is_on_node;        /* a compute node, at |place|: core/tasks/mpp.h */
+    struct task *task;       /* NULL once it ended */
+    struct wire_sink sink;   /* of its output */
+    uint32_t tasker;         /* tid of the tasker that runs it; 0 = none */
+    bool is_on_node;         /* a compute node, at |place|: core/tasks/mpp.h */
     struct pool_place place;
-    bool is_far;            /* its process is on another machine */
-    uint64_t proxy;         /* ticket of its proxy; 0 = none */
-    uint32_t proxied;       /* as a proxy: the number of children that use it */
-    uint32_t wait;          /* WAIT_START under way, 0 = none */
-    uint32_t part;          /* its part of that wait */
-    char *line;             /* output of an unfinished line, for the log */
+    bool is_far;             /* its process is on another machine */
+    uint64_t proxy;          /* ticket of its proxy; 0 = none */
+    uint32_t proxied;        /* as a proxy: the number of children that use it */
+    uint32_t wait;           /* WAIT_START under way, 0 = none */
+    uint32_t part;           /* its part of that wait */
+    char *line;              /* output of an unfinished line, for the log */
     size_t line_length;
 };
 

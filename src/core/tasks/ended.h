@@ -26,7 +26,7 @@ struct ended {
 struct ended_list {
     struct list all; /* newest first */
     size_t count;
-    uint64_t total; /* since the daemon began */
+    uint64_t total;  /* since the daemon began */
 };
 
 void ended_init(struct ended_list *ended);

@@ -26,8 +26,8 @@ enum mpp_state {
 };
 
 struct mpp_node {
-    char *listed; /* the machine's name for this number, if it has one */
-    char *name;   /* while it is held */
+    char *listed;                     /* the machine's name for this number, if it has one */
+    char *name;                       /* while it is held */
     uint32_t rounds[POOL_TID_PLACES]; /* of the next tid of each place: pool_address() */
 };
 

@@ -12,9 +12,7 @@ void start_request(struct node *node, uint64_t peer, const struct message *messa
 /* Copies |spawn| and starts its tasks once this host has a lease. The result goes to |asker|; our
  * own epoch as its peer means a local wait. */
 void start_part(struct node *node, struct asker asker, const struct wire_dm_spawn *spawn);
-/* Starts the first |placed| tasks of the part |wait| on compute nodes; there is no room for the
- * others.
- * Tasks without a place get the status |shortage|. */
+/* Starts the first |placed| tasks of |wait| on compute nodes. The others get |shortage|. */
 void start_on_nodes(struct node *node, struct wait *wait, const struct pool_place *places,
                     uint32_t placed, int32_t shortage);
 /* Starts the parts that waited for this host's lease. */

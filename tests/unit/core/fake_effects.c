@@ -194,7 +194,7 @@ static void perform_signal(struct fake *fake, int index, const struct effect *ef
     }
 }
 
-/* Names resolve by their last service message: "b..1" and "c..1" to 10.0.0.(100 + service message);
+/* Names resolve by their last character: "b..1" and "c..1" to 10.0.0.(100 + character);
  * "no..." to nothing; "self" to the asking host. */
 static void perform_resolve(struct fake *fake, int index, const struct effect *effect)
 {

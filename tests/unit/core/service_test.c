@@ -470,7 +470,7 @@ static void test_manager_hands_over(void)
     fake_destroy(fake);
 }
 
-/* ---- service messages that cannot be ---- */
+/* ---- invalid service messages ---- */
 
 static void test_bad_service_msgs(void)
 {
@@ -490,7 +490,7 @@ static void test_bad_service_msgs(void)
         }
     }
     OK(task->is_open, "nonsense costs nobody anything");
-    OK(fake_logged(fake, "has not all its fields"), "and is said");
+    OK(fake_logged(fake, "has too few fields"), "and is logged");
     fake_send(fake, task, TID_DAEMON, 1000, FRAME_FIRST | FRAME_LAST, "short");
     fake_send(fake, task, tid_of_daemon(9), 1001, FRAME_FIRST, "half");
     fake_run(fake);

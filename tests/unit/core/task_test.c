@@ -49,8 +49,7 @@ static void test_limit(void)
     task_table_fini(&table);
 }
 
-/* Plays happenings, one character each: p process, e enrols, l leaves, c closes, x loses
- * process. */
+/* Plays events, one character each: p process, e enrols, l leaves, c closes, x loses process. */
 static const char *live(bool is_child, bool is_wrapped, const char *happenings)
 {
     static const char codes[] = "pelcx";
