@@ -123,6 +123,9 @@ bool fabric_has_untold(const struct fabric_peer *peer);
 int fabric_put(struct fabric_peer *peer, const struct msg_desc *desc);
 /* A message waits to be sent, and was not given away; or the program's memory is still read. */
 bool fabric_is_unsent(const struct fabric_peer *peer);
+/* Returns true if a short message may be stuck in the endpoint. The sender then waits, or gives it
+ * away, as if it were unsent. */
+bool fabric_is_held(const struct fabric_peer *peer);
 /* Something was not taken yet. */
 bool fabric_has_unacked(const struct fabric_peer *peer);
 /* A long message has begun to come and is not whole. */

@@ -4,7 +4,7 @@
 #include "fabric/state.h"
 #include "wire/rw.h"
 
-enum { BODY_PIECES_MAX = 8 };
+enum { BODY_PIECES_MAX = 8, BUFFERED_BYTES_MIN = 16 * 1024 /* Linux's first TCP send buffer */ };
 
 static uint32_t bit_of(enum word word)
 {
@@ -143,6 +143,18 @@ static bool is_inline(const struct fabric_peer *peer, const struct msg_desc *des
             desc->piece_count <= most);
 }
 
+/* A short message whose send has not completed may be stuck behind full buffers, and most endpoints
+ * would move it only during this task's next call. Waiting for every completion would halve the
+ * message rate, so it is skipped while all unacknowledged bytes fit into any buffer. */
+static bool is_held(const struct fabric_peer *peer, const struct list *link)
+{
+    const uint64_t bytes = peer->unacked_bytes + (peer->begun - peer->taken) * HEAD_BYTES;
+    if (link == &peer->unacked || bytes <= BUFFERED_BYTES_MIN)
+        return false;
+    const struct unacked *unacked = LIST_ENTRY(link, struct unacked, link);
+    return unacked->under_way > 0 && !unacked->was_given && is_inline(peer, &unacked->desc);
+}
+
 static void write_head(struct wr *wr, const struct msg_desc *desc, size_t fragments,
                        bool is_zero_copy)
 {
@@ -243,6 +255,8 @@ void out_over(struct sending *sending, bool has_failed)
     struct unacked *unacked = sending->unacked;
     list_remove(&sending->errand.link);
     mem_free(sending);
+    if (peer && unacked && is_held(peer, &unacked->link))
+        peer->fabric->has_returned = true; /* the sender waits for this */
     if (unacked && --unacked->under_way == 0 && unacked->is_orphan) {
         if (peer)
             returned(peer, unacked);
@@ -359,6 +373,11 @@ bool fabric_is_unsent(const struct fabric_peer *peer)
     return peer->zero_copy || (peer->next && !peer->next->was_given);
 }
 
+bool fabric_is_held(const struct fabric_peer *peer)
+{
+    return is_held(peer, peer->unacked.prev);
+}
+
 bool fabric_has_unacked(const struct fabric_peer *peer)
 {
     return !list_is_empty(&peer->unacked);
@@ -380,6 +399,8 @@ static void call_off(struct fabric_peer *peer, struct unacked *unacked)
 int fabric_give(struct fabric_peer *peer, bool all, direct_give_f give, void *context)
 {
     struct list *first = all ? peer->unacked.next : peer->next ? &peer->next->link : &peer->unacked;
+    while (is_held(peer, first->prev))
+        first = first->prev;
     for (struct list *pos = first, *following; pos != &peer->unacked; pos = following) {
         struct unacked *unacked = LIST_ENTRY(pos, struct unacked, link);
         following = pos->next;

@@ -271,6 +271,11 @@ struct fabric_stats network_stats(void)
     return network.fabric ? fabric_stats(network.fabric) : (struct fabric_stats){0};
 }
 
+static bool must_wait(const struct direct *route)
+{
+    return fabric_is_unsent(route->peer) || fabric_is_held(route->peer);
+}
+
 static void count_unsent(void)
 {
     const uint64_t sends = fabric_stats(network.fabric).sends;
@@ -279,7 +284,7 @@ static void count_unsent(void)
     for (size_t i = 0; routes.unsent > 0 && i < books.by_tid.count; i++) {
         struct direct *route = books.by_tid.entries[i].value;
         if (route->peer)
-            direct_count_unsent(route, fabric_is_unsent(route->peer));
+            direct_count_unsent(route, must_wait(route));
     }
 }
 
@@ -339,11 +344,16 @@ bool network_may_sleep(bool *must_poll)
 
 /* ---- the carrier ---- */
 
+/* As on the CM-5, the groups of a partition talk to each other through the daemon. */
+static bool is_other_group(int tid)
+{
+    return ((tid ^ client_identity(routes.client)->tid) & (int)TID_PLACE) && getenv("PVMPROXIED");
+}
+
 static int network_invite(struct direct *route, struct wire_tm_invite *invite)
 {
     static uint8_t name[ENDPOINT_NAME_BYTES_MAX]; /* until the invitation is packed */
-    (void)route;
-    if (!network_open())
+    if (is_other_group(route->tid) || !network_open())
         return -1;
     memcpy(invite->key.bytes, &network.tag, sizeof(network.tag));
     invite->network = network.endpoint->provider;
@@ -381,7 +391,7 @@ static int network_send(struct client_route *base, const struct msg_desc *desc)
     struct direct *route = CONTAINER_OF(base, struct direct, base);
     const int status = fabric_put(route->peer, desc);
     network.over_since_ns = 0;
-    direct_count_unsent(route, fabric_is_unsent(route->peer));
+    direct_count_unsent(route, must_wait(route));
     return status < 0 ? PvmNoMem : status;
 }
 
@@ -401,7 +411,7 @@ static int network_rescue(struct direct *route, bool all)
     if (!route->peer)
         return 0;
     const int status = fabric_give(route->peer, all, direct_send_again, route);
-    direct_count_unsent(route, fabric_is_unsent(route->peer));
+    direct_count_unsent(route, must_wait(route));
     if (!all && route->is_unsent && status == 0 && is_stuck())
         give_up();
     return status;

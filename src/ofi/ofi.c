@@ -9,6 +9,7 @@
 #include "fabric/endpoint.h"
 
 #include "base/check.h"
+#include "base/list.h"
 
 #include <rdma/fabric.h>
 #include <rdma/fi_cm.h>
@@ -30,6 +31,16 @@ struct ofi {
     struct fid_cq *cq;
     struct fid_ep *ep;
     bool can_wait;
+    size_t pieces_max; /* of one send, as far as the provider goes */
+    struct list copies;
+};
+
+/* The pieces of a send, joined for a provider that takes fewer. Slingshot's cxi takes one, and
+ * Omni-Path's opx has no fi_tsendv(). */
+struct copy {
+    struct list link;
+    struct endpoint_op *op;
+    uint8_t bytes[];
 };
 
 _Static_assert(sizeof(struct fi_context2) <= sizeof(struct endpoint_op), "room for a context");
@@ -64,6 +75,41 @@ static enum endpoint_result result_of(ssize_t status)
     return status == 0 ? ENDPOINT_OK : status == -FI_EAGAIN ? ENDPOINT_AGAIN : ENDPOINT_LOST;
 }
 
+static enum endpoint_result send_copy(struct ofi *ofi, uint64_t address, uint64_t tag,
+                                      const struct endpoint_piece *pieces, size_t count,
+                                      struct endpoint_op *op)
+{
+    size_t length = 0;
+    for (size_t i = 0; i < count; i++)
+        length += pieces[i].length;
+    struct copy *copy = malloc(sizeof(*copy) + length);
+    if (!copy)
+        return ENDPOINT_AGAIN;
+    copy->op = op;
+    for (size_t i = 0, at = 0; i < count; at += pieces[i++].length)
+        memcpy(copy->bytes + at, pieces[i].data, pieces[i].length);
+    const ssize_t status = fi_tsend(ofi->ep, copy->bytes, length, NULL, address, tag, op);
+    if (status == 0)
+        list_push_back(&ofi->copies, &copy->link);
+    else
+        free(copy);
+    return result_of(status);
+}
+
+/* Frees the copy of the finished |op|, if it has one, and returns |op|. */
+static struct endpoint_op *finish(struct ofi *ofi, struct endpoint_op *op)
+{
+    LIST_EACH(pos, following, &ofi->copies) {
+        struct copy *copy = LIST_ENTRY(pos, struct copy, link);
+        if (copy->op == op) {
+            list_remove(pos);
+            free(copy);
+            break;
+        }
+    }
+    return op;
+}
+
 static enum endpoint_result ofi_send(struct endpoint *endpoint, uint64_t address, uint64_t tag,
                                      const struct endpoint_piece *pieces, size_t count,
                                      struct endpoint_op *op)
@@ -76,7 +122,11 @@ static enum endpoint_result ofi_send(struct endpoint *endpoint, uint64_t address
     for (size_t i = 0; i < count; i++)
         vectors[i] = (struct iovec){.iov_base = (void *)(uintptr_t)pieces[i].data,
                                     .iov_len = pieces[i].length};
-    return result_of(fi_tsendv(ofi->ep, vectors, NULL, count, address, tag, op));
+    const ssize_t status = count > ofi->pieces_max
+                               ? -FI_ENOSYS
+                               : fi_tsendv(ofi->ep, vectors, NULL, count, address, tag, op);
+    return status == -FI_ENOSYS ? send_copy(ofi, address, tag, pieces, count, op)
+                                : result_of(status);
 }
 
 static enum endpoint_result ofi_receive(struct endpoint *endpoint, uint64_t tag, void *place,
@@ -97,7 +147,7 @@ static int poll_failed(struct ofi *ofi, struct endpoint_event *event)
     struct fi_cq_err_entry entry = {0};
     if (fi_cq_readerr(ofi->cq, &entry, 0) != 1 || !entry.op_context)
         return 0;
-    *event = (struct endpoint_event){.op = entry.op_context, .has_failed = true};
+    *event = (struct endpoint_event){.op = finish(ofi, entry.op_context), .has_failed = true};
     return 1;
 }
 
@@ -111,7 +161,8 @@ static int ofi_poll(struct endpoint *endpoint, struct endpoint_event *events, in
     if (count < 0)
         return count == -FI_EAGAIN ? 0 : -1;
     for (ssize_t i = 0; i < count; i++)
-        events[i] = (struct endpoint_event){.op = entries[i].op_context, .length = entries[i].len};
+        events[i] = (struct endpoint_event){.op = finish(ofi, entries[i].op_context),
+                                            .length = entries[i].len};
     return (int)count;
 }
 
@@ -147,6 +198,8 @@ static void ofi_close(struct endpoint *endpoint)
     CLOSE(ofi->fabric);
     if (ofi->info)
         fi_freeinfo(ofi->info);
+    LIST_EACH(pos, following, &ofi->copies)
+        free(LIST_ENTRY(pos, struct copy, link));
     free(ofi);
 }
 
@@ -161,8 +214,9 @@ static struct fi_info *hints_create(const char *provider)
     hints->mode = FI_CONTEXT | FI_CONTEXT2;
     hints->ep_attr->type = FI_EP_RDM;
     hints->tx_attr->msg_order = FI_ORDER_SAS;
-    hints->tx_attr->iov_limit = 2;
     hints->rx_attr->msg_order = FI_ORDER_SAS;
+    /* Some providers insist on these rules for registered memory, and we register none. */
+    hints->domain_attr->mr_mode = FI_MR_ENDPOINT | FI_MR_ALLOCATED | FI_MR_PROV_KEY;
     hints->domain_attr->av_type = FI_AV_TABLE;
     hints->domain_attr->threading = FI_THREAD_DOMAIN; /* one thread at a time */
     /* Otherwise there may be a thread of the library's, and the process takes locks. */
@@ -265,6 +319,7 @@ __attribute__((visibility("default"))) struct endpoint *pvm_port_open(const char
         *why = "no memory";
         return NULL;
     }
+    list_init(&ofi->copies);
     ofi->info = choose(provider);
     const int status = ofi->info ? open_all(ofi) : -FI_ENODATA;
     if (status != 0) {
@@ -272,11 +327,12 @@ __attribute__((visibility("default"))) struct endpoint *pvm_port_open(const char
         ofi_close(&ofi->endpoint);
         return NULL;
     }
+    ofi->pieces_max = ofi->info->tx_attr->iov_limit;
     ofi->endpoint = (struct endpoint){
         .ops = &ops,
         .provider = ofi->info->fabric_attr->prov_name,
         .tag_mask = mask_of(ofi->info->ep_attr->mem_tag_format),
-        .pieces_max = MIN_OF(ofi->info->tx_attr->iov_limit, (size_t)PIECES_MAX),
+        .pieces_max = PIECES_MAX,
         .at_once = at_once(ofi->info->fabric_attr->prov_name)};
     return &ofi->endpoint;
 }

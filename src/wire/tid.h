@@ -15,6 +15,7 @@
 #define TID_HOST UINT32_C(0x3ffc0000)
 #define TID_LOCAL UINT32_C(0x0003ffff)
 #define TID_NODE UINT32_C(0x00020000)
+#define TID_PLACE UINT32_C(0x0001c000)
 #define TID_PROCESS_MASK UINT32_C(0x0001ffff) /* local numbers of all other tasks */
 
 enum { TID_HOST_SHIFT = 18, HOST_NUMBER_MAX = 4095 };

@@ -8,6 +8,7 @@
  *   native lands       where pvm_precv() waits for long messages
  *   native gone        the same when their sender ends
  *   native stops       the same while their sender is stopped
+ *   native burst       short messages whose sender makes no further call
  *
  * The program starts the others itself. It prints "name number" lines for the script to judge, and
  * "ok" or what was wrong. Needs the library of tests/nodes.
@@ -592,13 +593,45 @@ static void stops(void)
         printf("busy %d\n", (int)most);
 }
 
+static void await_signal(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGUSR1);
+    need(sigtimedwait(&set, NULL, &(struct timespec){WAIT_S, 0}) > 0, "no signal came", 0);
+}
+
+/* The messages overfill the network's buffers, because their receiver makes no call meanwhile. */
+static void burst(void)
+{
+    enum { COUNT = 400, BYTES = 60000 };
+    sigset_t set;
+    int taken = 0;
+    sigemptyset(&set);
+    sigaddset(&set, SIGUSR1);
+    sigprocmask(SIG_BLOCK, &set, NULL);
+    say(tids[!self], TAG_BACK, getpid());
+    const pid_t other = hear(tids[!self], TAG_BACK);
+    for (int i = 0; self != 0 && i < COUNT; i++)
+        pvm_psend(tids[0], TAG_DATA, body, BYTES, PVM_BYTE);
+    if (self != 0)
+        kill(other, SIGUSR1);
+    await_signal();
+    if (self != 0)
+        return;
+    while (taken < COUNT && pvm_trecv(tids[1], TAG_DATA, &(struct timeval){10, 0}) > 0)
+        taken++;
+    kill(other, SIGUSR1);
+    printf("missing %d\n", COUNT - taken);
+}
+
 static const struct story {
     const char *name;
     int size;
     void (*tell)(void);
 } stories[] = {
     {"routines", 3, every_routine}, {"between", 2, between}, {"step", 2, step}, {"lands", 2, lands},
-    {"gone", 2, lands_no_more},     {"stops", 2, stops}};
+    {"gone", 2, lands_no_more},     {"stops", 2, stops},     {"burst", 2, burst}};
 enum { STORIES = (int)(sizeof(stories) / sizeof(stories[0])) };
 
 int main(int argc, char **argv)

@@ -61,6 +61,11 @@ STORIES = (
     (0, "native lands", "the same in the layer's own way", LAYERED, {"placed": (10, 60)}),
     (0, "native lands", "the same through 4 sends and 1 receive", NARROW, {"placed": (10, 60)}),
     (0, "native stops", "beside a sender that is stopped who waits sleeps", {}, {"busy": (1, 35)}),
+    (0, "native burst", "short messages arrive while their sender computes", {},
+     {"missing": NONE}),
+    (0, "direct opens", "a provider that takes one piece a send", {"ONE_PIECE": "cxi"},
+     {"sends": MANY}),
+    (0, "native routines", "a provider without fi_tsendv", {"ONE_PIECE": "opx"}, ROUTINES),
     (0, "native gone", "nothing lands there when its sender has ended", {}, {"taken": ANY}),
     (36, "direct left", "all of who left or ended arrives, then the notice", {}, {}),
     (0, "direct left", "also where what is long is announced first", ANNOUNCED, {}),
@@ -90,6 +95,8 @@ def settings_for(build, provider, more):
                 "FI_NET_IFACE": "lo", "LD_LIBRARY_PATH": "%s:%s:%s" % (
                     nodes, build.lib, build.lib.parent / "libgpvm")}
     settings.update(more)
+    if "ONE_PIECE" in more:
+        settings["LD_PRELOAD"] = str(nodes / "libone_piece.so")
     if settings["LD_LIBRARY_PATH"] == "alone":
         settings["LD_LIBRARY_PATH"] = str(nodes)
     return settings
