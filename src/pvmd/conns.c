@@ -31,7 +31,8 @@ static void conn_destroy(struct conn *conn)
 {
     map_remove(&conn->daemon->conns, conn->number);
     list_remove(&conn->ready);
-    share_free(conn);
+    if (HAVE_SHARE)
+        share_free(conn);
     slice_drop(&conn->held);
     stream_destroy(conn->stream);
     mem_free(conn);
@@ -55,7 +56,7 @@ static bool is_message(const struct frame *frame, enum message_type type)
  * because nothing is read after it. */
 static bool must_wait(const struct conn *conn, const struct frame *frame)
 {
-    if (frame->kind != FRAME_CONTROL || share_is_read(conn))
+    if (!HAVE_SHARE || frame->kind != FRAME_CONTROL || share_is_read(conn))
         return false;
     return is_message(frame, TM_EXIT) ||
            (conn->held_turns < HELD_TURNS_MAX && !share_is_paused(conn));
@@ -64,7 +65,7 @@ static bool must_wait(const struct conn *conn, const struct frame *frame)
 static void deliver_frame(struct conn *conn, const struct frame *frame)
 {
     struct event event = {.kind = EVENT_CONN_FRAME, .conn = conn->number, .frame = *frame};
-    if (is_message(frame, TM_ATTACH))
+    if (HAVE_SHARE && is_message(frame, TM_ATTACH))
         event.fds = share_accept(conn);
     else if (is_message(frame, TM_HALT))
         conn->asked_halt = true;
@@ -82,7 +83,7 @@ static void got_frame(void *context, struct slice raw)
     struct frame frame;
     if (frame_from_raw(raw, &frame) < 0)
         return; /* unreachable: frame_bytes() has checked the header */
-    if (must_wait(conn, &frame))
+    if (HAVE_SHARE && must_wait(conn, &frame))
         share_turn(conn);
     if (must_wait(conn, &frame)) {
         conn->held = slice_hold(raw);
@@ -158,7 +159,8 @@ static void got_taken(void *context, uint64_t bytes, struct stream_mark mark)
 
 static void got_written(void *context)
 {
-    share_wrote(context);
+    if (HAVE_SHARE)
+        share_wrote(context);
 }
 
 /* ---- accepting ---- */
@@ -265,11 +267,11 @@ int conns_start(struct daemon *daemon)
 
 static bool conn_turn(struct conn *conn)
 {
-    bool more = share_turn(conn);
+    bool more = HAVE_SHARE && share_turn(conn);
     if (conn->held.buf)
         deliver_held(conn);
     more = stream_turn(conn->stream) || more;
-    if (conn->has_ended && !conn->dead && !conn->held.buf && share_is_read(conn))
+    if (conn->has_ended && !conn->dead && !conn->held.buf && (!HAVE_SHARE || share_is_read(conn)))
         report_closed(conn);
     return more;
 }
@@ -326,7 +328,8 @@ void conns_drop(struct daemon *daemon)
 {
     while (daemon->conns.count > 0)
         conn_destroy(daemon->conns.entries[daemon->conns.count - 1].value);
-    barriers_destroy(daemon);
+    if (HAVE_SHARE)
+        barriers_destroy(daemon);
 }
 
 void conns_destroy(struct daemon *daemon)
@@ -343,10 +346,10 @@ void conns_destroy(struct daemon *daemon)
 void perform_conn_send(struct daemon *daemon, struct effect *effect)
 {
     struct conn *conn = map_get(&daemon->conns, effect->conn);
-    if (!conn || conn->dead || share_write(conn, effect))
+    if (!conn || conn->dead || (HAVE_SHARE && share_write(conn, effect)))
         return;
     const struct frame *frame = &effect->frame;
-    struct fds *fds = share_fds(daemon, effect->fds_of);
+    struct fds *fds = HAVE_SHARE ? share_fds(daemon, effect->fds_of) : NULL;
     uint8_t header[FRAME_HEADER_BYTES];
     int result;
     if (frame->raw.buf) {

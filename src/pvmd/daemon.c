@@ -54,6 +54,7 @@ static const perform_f performers[EFFECT_KINDS] = {
     [EFFECT_CONN_SEND] = perform_conn_send,
     [EFFECT_CONN_PAUSE] = perform_conn_pause,
     [EFFECT_CONN_CLOSE] = perform_conn_close,
+#if HAVE_SHARE
     [EFFECT_SHARE_ATTACH] = perform_share_attach,
     [EFFECT_SHARE_PAUSE] = perform_share_pause,
     [EFFECT_SHARE_WAKE] = perform_share_wake,
@@ -61,6 +62,7 @@ static const perform_f performers[EFFECT_KINDS] = {
     [EFFECT_SHM_BARRIER_MAKE] = perform_shm_barrier_make,
     [EFFECT_SHM_BARRIER_OPEN] = perform_shm_barrier_open,
     [EFFECT_SHM_BARRIER_CLOSE] = perform_shm_barrier_close,
+#endif
     [EFFECT_CHILD_START] = perform_child_start,
     [EFFECT_CHILD_SIGNAL] = perform_child_signal,
     [EFFECT_CHILD_PAUSE] = perform_child_pause,
@@ -155,7 +157,7 @@ void daemon_event(struct daemon *daemon, const struct event *event)
             perform_stop(daemon, &(struct effect){.kind = EFFECT_STOP});
         return;
     }
-    if (event->kind == EVENT_CHILD_EXITED)
+    if (HAVE_SHARE && event->kind == EVENT_CHILD_EXITED)
         shares_look(daemon);
     if (daemon->stepping) {
         post(daemon, event);
@@ -219,7 +221,7 @@ static void set_timer(struct daemon *daemon)
     uint64_t at_ns = MIN_OF(mesh_ns, node_ns);
     at_ns = MIN_OF(at_ns, trim_ns);
     at_ns = MIN_OF(at_ns, rejoin_step_deadline(daemon));
-    loop_timer_set(daemon->timer, MIN_OF(at_ns, shares_deadline(daemon)));
+    loop_timer_set(daemon->timer, HAVE_SHARE ? MIN_OF(at_ns, shares_deadline(daemon)) : at_ns);
 }
 
 static bool is_done(struct daemon *daemon)
@@ -245,7 +247,8 @@ static bool turn(void *context)
 {
     struct daemon *daemon = context;
     bool more = true, sends = true;
-    shares_listen(daemon);
+    if (HAVE_SHARE)
+        shares_listen(daemon);
     for (int round = 0; round < TURN_ROUNDS_MAX && more; round++) {
         more = conns_turn(daemon);
         peers_events(daemon);
@@ -263,7 +266,7 @@ static bool turn(void *context)
         loop_stop(daemon->loop);
         return true;
     }
-    if (!more)
+    if (HAVE_SHARE && !more)
         more = !shares_sleep(daemon);
     set_timer(daemon);
     return more;
@@ -350,7 +353,8 @@ static void daemon_fini(struct daemon *daemon)
     names_withdraw(daemon);
     conns_destroy(daemon);
     pool_destroy(daemon);
-    shares_destroy(daemon);
+    if (HAVE_SHARE)
+        shares_destroy(daemon);
     tasks_destroy(daemon);
     looks_end(daemon);
     hosts_destroy(daemon);

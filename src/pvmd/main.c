@@ -383,7 +383,7 @@ static int run(struct parts *parts)
         .hostfile_text = config->hostfile_text ? config->hostfile_text : "",
         .flow_window_bytes = MESH_FLOW_WINDOW_BYTES,
         .queue_bytes_max = memory_bytes() / 2, /* docs/decisions/0012 */
-        .shares_memory = share_is_possible(),
+        .shares_memory = HAVE_SHARE && share_is_possible(),
         .seal = (uint8_t)config->seal,
         .ports = config->ports,
         .tasks_max = config->tasks_max,

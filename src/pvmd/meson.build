@@ -12,8 +12,6 @@ if have_pvmd
   if have_share
     pvmd_sources += files('barrier.c', 'share.c', 'share_in.c', 'share_out.c')
     pvmd_deps += [share_dep]
-  else
-    pvmd_sources += files('noshare.c')
   endif
   pvmd_lib = static_library('pvmd', pvmd_sources, c_args: pvmd_args, include_directories: src_inc,
     dependencies: pvmd_deps)

@@ -7,10 +7,11 @@
  * share_out.c  turns frames for a task into messages in its pair
  *
  * The event loop calls these functions; none blocks. If a task violates the protocol, the daemon
- * logs it, closes the pair and continues on the socket. */
+ * logs it, closes the pair and continues on the socket. They exist only with HAVE_SHARE. */
 #ifndef PVMD_SHARE_H
 #define PVMD_SHARE_H
 
+#include "base/platform.h"
 #include "pvmd/conn.h"
 
 /* True if shared memory is enabled on this host. */
