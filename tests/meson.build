@@ -10,8 +10,8 @@ python = find_program('python3')
 # With a folder and an ending: the names there that end so, without it. So new tests are found.
 names_in = [python, '-c', '''import pathlib, sys
 print(*sorted(p.stem for p in pathlib.Path(sys.argv[1]).glob("*" + sys.argv[2])))''']
-foreach suite : ['unit', 'scenario', 'xport', 'abi', 'api', 'conformance', 'debian', 'lint',
-                 'nodes', 'system', 'fuzz', 'model', 'kill', 'bench', 'random']
+foreach suite : ['unit', 'scenario', 'nodes', 'abi', 'api', 'conformance', 'debian', 'lint',
+                 'xport', 'system', 'fuzz', 'model', 'kill', 'bench', 'random']
   if fs.exists(suite / 'meson.build')
     subdir(suite)
   endif

@@ -1,6 +1,6 @@
 # A libpvm3 for which all tasks of a host are on nodes of one machine: see nodes.h.
 if have_fabric
-  shared_library('pvm3', libpvm_sources, client_sources, 'counts.c', soversion: '3',
+  nodes_libpvm3 = shared_library('pvm3', libpvm_sources, client_sources, 'counts.c', soversion: '3',
     include_directories: libpvm_inc,
     c_args: os_args + ['-include', meson.current_source_dir() / 'nodes.h'],
     objects: client_xdr_lib.extract_all_objects(recursive: false),

@@ -1,4 +1,19 @@
-foreach name : ['unix']
-  test('xport-' + name, executable('xport_' + name + '_test', name + '_test.c', c_args: os_args,
-       include_directories: tap_inc, dependencies: libpvm_dep), suite: 'xport', protocol: 'tap')
+test('xport-unix', executable('xport_unix_test', 'unix_test.c', c_args: os_args,
+     include_directories: tap_inc, dependencies: libpvm_dep), suite: 'xport', protocol: 'tap')
+
+# One battery for every row of the table of routes.
+battery = executable('battery', 'battery.c', c_args: os_args, include_directories: tap_inc,
+                     dependencies: libpvm_dep)
+batteries = {'daemon': battery}
+if have_share
+  batteries += {'shm': battery, 'tcp': battery}
+endif
+if have_fabric
+  batteries += {'fabric': executable('battery_nodes', 'battery.c', c_args: os_args,
+    include_directories: [tap_inc, libpvm_inc], dependencies: libpvm_deps,
+    objects: nodes_libpvm3.extract_all_objects(recursive: false))}
+endif
+foreach row, program : batteries
+  test('route-' + row, python, args: [files('battery.py'), program, row], suite: 'xport',
+       protocol: 'tap', env: test_env, timeout: 120)
 endforeach
