@@ -165,7 +165,7 @@ int life_enrolled(struct client *client, const struct wire_tm_enrolled *answer)
         return enrol_refused(client, CLIENT_PvmBadVersion, "the daemon speaks another version");
     if (!tid_is_task((int)answer->tid))
         return enrol_refused(client, CLIENT_PvmSysErr,
-                             "the daemon gave a number that is no task's");
+                             "the daemon assigned an invalid task id");
     char *host_name = mem_strdup(answer->host_name ? answer->host_name : "");
     if (!host_name)
         return CLIENT_PvmNoMem;

@@ -12,6 +12,7 @@
 #include <stdio.h> /* before pvm3.h, which then declares pvm_catchout() */
 #include <string.h>
 
+/* As in PVM 3.4, a message handler gets its buffer by value. */
 typedef int handler(int bufid);
 typedef void reducer(int *datatype, void *x, void *y, int *num, int *info);
 

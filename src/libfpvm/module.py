@@ -3,6 +3,9 @@
 """Writes the Fortran module pvm3: the constants of fpvm3.h, an explicit interface for each routine
 of fpvm.def, and short forms of pvmfpack and pvmfunpack that know type and size by themselves.
 
+The interfaces are not bind(c): strings would need descriptors, which the routines of PVM 3.4 do not
+take. Compiler directives admit data of any type, because type(*) lets no scalar pass as an array.
+
   module.py fpvm.def fpvm3.h > pvm3.f90
 """
 import pathlib

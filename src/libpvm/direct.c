@@ -217,7 +217,7 @@ static void unuse(struct direct *route)
 static void rescue(struct direct *route)
 {
     if (route->carrier->rescue(route, true) < 0)
-        note("no memory to send t%x again what a broken connection did not bring over",
+        note("out of memory: cannot resend messages to t%x after its direct route broke",
              (unsigned)route->tid);
 }
 

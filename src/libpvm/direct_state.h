@@ -21,9 +21,10 @@ struct invitation {
     struct list link;
     int tid;
     bool is_offer; /* TM_INVITE */
-    bool is_back;
-    bool again;
-    uint64_t id, seen;
+    bool is_back;  /* its sender could not connect to us */
+    bool again;    /* TM_DECLINE: a new invitation is allowed */
+    uint64_t id;
+    uint64_t seen; /* id of our last invitation that its sender has read */
     uint8_t key[SEAL_KEY_BYTES];
     enum seal_mode seal;
     char cipher[CIPHER_NAME_BYTES];
@@ -44,7 +45,9 @@ struct carrier {
     const struct route_ops *row;
     /* Writes this task's address into |invite|. Returns 0, or -1 if it has none. */
     int (*invite)(struct direct *route, struct wire_tm_invite *invite);
+    /* Is the invitation allowed and usable? May load a module. */
     bool (*can_answer)(const struct invitation *invitation);
+    /* Starts connecting. The outcome is an event for direct_happens(), perhaps at once. */
     void (*call)(struct direct *route, const struct invitation *invitation);
     /* Sends READY on a route that is connected. */
     void (*greet)(struct direct *route);
@@ -55,8 +58,10 @@ struct carrier {
     void (*read)(struct direct *route);
     /* True if the route can have input. *is_torn: a message is incomplete. */
     bool (*is_heard)(const struct direct *route, bool *is_torn);
+    /* These close the outgoing direction, or both. They may be repeated. */
     void (*close_out)(struct direct *route);
     void (*close)(struct direct *route);
+    /* Is an acknowledgement due? Only then may the next slot, which sends it, be called. */
     bool (*has_untold)(const struct direct *route);
     void (*tell)(struct direct *route);
     /* Sends BYE once. Returns true while messages are unacknowledged. */

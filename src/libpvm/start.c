@@ -261,7 +261,7 @@ static int try_program(char **argv)
     if (*launch.said && !launch.is_late)
         return explain(PvmCantStart, "%s", launch.said);
     return explain(PvmCantStart, "%s\n%s %s; run it by hand to see why", launch.said, argv[0],
-                   launch.is_late ? "did not get ready in time" : "ended without a word");
+                   launch.is_late ? "did not get ready in time" : "exited without a message");
 }
 
 /* The library tries no other daemon, because the user named this one. */

@@ -425,7 +425,7 @@ static int process_main(struct group *group)
 
 /* ---- the parent ---- */
 
-/* One run: words that say what is wrong, or NULL. What becomes of the hostile one is its affair. */
+/* One run. Returns an error text or NULL. The hostile process may end in any way. */
 static const char *run(void)
 {
     int status[PEERS_MAX];

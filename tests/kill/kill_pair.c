@@ -41,7 +41,7 @@ static struct shared {
     uint32_t passed[POINTS_MAX][PEERS_MAX];
 } * shared;
 
-/* What the run that begins is about. */
+/* The parameters of the next run. */
 static const char *victim_point; /* NULL: nobody dies, points are collected */
 static int victim;
 static uint32_t victim_nth;
@@ -165,7 +165,7 @@ static bool take(struct group *group, int from)
 
 /* ---- a process ---- */
 
-/* What a dead or ended peer left is read, then the pair is closed. */
+/* Reads the last messages of a peer that is gone, then closes the pair. */
 static void bury(struct group *group, int peer)
 {
     struct peer *gone = &group->peers[peer];

@@ -14,7 +14,7 @@
 
 enum { PEERS_MAX = 3 };
 
-/* What a process of the group knows of another. */
+/* A process's record of another one in the group. */
 struct peer {
     struct share_peer share;
     struct shm_pair *pair; /* NULL: gone */

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * How members of a group meet in memory (shm/barrier.h), in every possible order on both memories:
- * two who go from barrier to barrier, and the daemon, who may close the barrier at any moment, or
- * when one of them has died, and opens the gate when they wait for others elsewhere. The programs
- * below are the protocol: who changes shm/barrier.c changes them first. Then each of the mutations
- * must be found to break it.
+/* A model of shm/barrier.h, explored in every order on both memories. Two members pass barrier
+ * after barrier. The daemon may close the barrier at any time or after a death, and arrives for the
+ * members on other hosts. These programs define the protocol, so change them before shm/barrier.c.
+ * Each mutation must break an invariant.
  *
- * What must hold: nobody passes a generation before the other came for it; a generation is passed
- * by both or by neither; nobody sleeps for ever.
- */
+ * Invariants: no member passes a generation before the other has arrived; both pass it or neither;
+ * no member sleeps for ever. */
 #include "prove.h"
 
 #include "base/check.h"
@@ -68,7 +65,7 @@ static void store_shared(struct step *step, int var, uint8_t value)
 
 /* ---- the count ---- */
 
-/* What |self| has seen, and whether he has passed what he came for. */
+/* The local variables of a member. */
 enum { GENERATION, PASSED, CAME };
 
 static uint8_t goal_of(const struct step *step)
@@ -149,7 +146,7 @@ static void arrive(struct step *step)
         model_go(step, scenario.is_outside && before + 2 == goal ? TELL : LOOK);
 }
 
-/* Who came last wakes the others; then |next|. */
+/* The last arrival wakes the others, then continues at |next|. */
 static void wake(struct step *step, int next)
 {
     const uint8_t generation = model_local(step)[GENERATION];
@@ -191,7 +188,7 @@ static void wait(struct step *step)
         if (!is_over(step, model_load(step, COUNT, ORDERED)))
             model_go(step, SLEEP);
         break;
-    case SLEEP: /* the doorbell is one, each member has his own edge of it */
+    case SLEEP: /* one doorbell, but each member sees its own edge */
         step->is_blocked = !(model_change(step, DOORBELL, (uint8_t)~me, 0) & me) ||
                            step->is_blocked;
         model_go(step, LOOK);
@@ -227,7 +224,7 @@ static void outsider(struct step *step)
     }
 }
 
-/* The daemon closes at any moment; where a member may die, when he has or when he has ended. */
+/* The daemon closes at any time; in scenarios with deaths, after the member has died or ended. */
 static void begin(struct step *step)
 {
     if (scenario.is_outside) {

@@ -137,7 +137,7 @@ void machine_tidy(struct machine *machine, enum memory memory, int vars, int pro
     view_shift(&machine->fences, &oldest, vars);
 }
 
-/* ---- what happens on its own ---- */
+/* ---- steps of the memory ---- */
 
 void machine_flush(struct step *step)
 {
@@ -176,7 +176,7 @@ void machine_finish_load(struct step *step)
     process->late_var = process->late_local = 0;
 }
 
-/* ---- what programs do ---- */
+/* ---- steps of programs ---- */
 
 uint8_t model_load(struct step *step, int var, enum order order)
 {

@@ -12,7 +12,7 @@
  *   any old value that the process does not know to be older than something it has seen. A release
  *   store passes on what the writer knows, an acquire load takes it over, a full fence meets all
  *   other full fences (the views of Kang et al., "A promising semantics for relaxed-memory
- *   concurrency", POPL 2017, without promises). What promises are for, a plain load that is
+ *   concurrency", POPL 2017, without promises). The case that needs promises, a plain load that is
  *   finished after a later store, is model_late_load(). A variable that several write is written by
  *   read-modify-writes only: so histories grow at their end only.
  *
@@ -66,7 +66,7 @@ struct machine {
     struct view fences;
 };
 
-/* What a program sees of one step. */
+/* A program's view of one step. */
 struct step {
     struct machine *machine;
     enum memory memory;
@@ -76,7 +76,7 @@ struct step {
     int choice; /* which of the |choices| there turn out to be */
     int choices;
     bool is_blocked;   /* the step cannot happen now */
-    const char *wrong; /* what was found to be broken */
+    const char *wrong; /* the violated invariant */
 };
 
 /* All variables 0 but those of |first|. */
@@ -88,7 +88,7 @@ void machine_unpack(struct machine *machine, enum memory memory, int vars, int p
                     const uint8_t *bytes);
 /* Forgets what nobody can read any more, so that equal states look equal. */
 void machine_tidy(struct machine *machine, enum memory memory, int vars, int processes);
-/* What happens on its own, for process step->self; blocked when there is nothing. */
+/* Steps of the memory itself, for process step->self; blocked if none is pending. */
 void machine_flush(struct step *step);
 void machine_finish_load(struct step *step);
 
@@ -102,7 +102,7 @@ void model_ready(struct step *step);
 void model_store(struct step *step, int var, uint8_t value, enum order order);
 /* Read-modify-write, acquire and release, no more: var = (var & keep) | set. Gives the old one. */
 uint8_t model_change(struct step *step, int var, uint8_t keep, uint8_t set);
-/* What model_change() will find in the same step. */
+/* The value that model_change() will find in the same step. */
 uint8_t model_newest(const struct step *step, int var);
 void model_fence(struct step *step);
 /* 0..count-1: any. One of these or one load in a step, not both. */

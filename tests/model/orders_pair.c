@@ -5,9 +5,9 @@
  * crosses one of the places where rings go wrong: the full ring and its MOVE, a body lent and given
  * back, a sleeper that is rung, a pair that cools, a death.
  *
- * What is freed is overwritten at once, rings with slots that fit the reader's next position. What
- * must hold: messages in order, once, whole; nothing waits for ever; in the end everything that was
- * lent is back and both heaps are empty; after a death the survivor has every slot the dead one
+ * Freed memory is overwritten at once, rings with slots that fit the reader's next position.
+ * Invariants: messages in order, once, whole; nothing waits for ever; in the end everything that
+ * was lent is back and both heaps are empty; after a death the survivor has every slot the dead one
  * stamped.
  *
  *   orders_pair [MORE]    MORE: so many more changes of place than by default; may be negative
@@ -24,8 +24,8 @@
 enum {
     SEGMENT_BYTES = 4 * SHM_AREA_BYTES,
     RESERVED_BYTES = 4096,
-    STALE = 0xa5,  /* what is found in memory */
-    SPOILT = 0xee, /* what was freed */
+    STALE = 0xa5,  /* fills new memory */
+    SPOILT = 0xee, /* fills freed memory */
     SPOILT_TAG = 0x5b5b5b5b,
     LARGE_BYTES = 200,
     ALICE = 0,
@@ -150,7 +150,7 @@ static void places_join(void)
     }
 }
 
-/* ---- what the sides do ---- */
+/* ---- the two sides ---- */
 
 static uint8_t byte_of(int message, size_t at)
 {

@@ -6,11 +6,11 @@
  * steps. The programs below are the protocol; the mutations, each one line of it done wrong, must
  * be found.
  *
- * The rings are tiny: two slots, then three, then the memory of the first again. What is freed is
+ * The rings are tiny: two slots, then three, then the memory of the first again. Freed memory is
  * overwritten at once by bytes that are as bad as can be: a stamp that fits every position. So is
  * what a new ring finds in its memory.
  *
- * What must hold: the receiver takes every message that was published, in order, once and whole;
+ * Invariants: the receiver takes every message that was published, in order, once and whole;
  * it reads no memory that is not its message's; in the end the sender has every body back and no
  * old ring. Also when the other side died: then the survivor ends alone, and the receiver has taken
  * what the dead sender had published.

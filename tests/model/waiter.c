@@ -53,8 +53,8 @@ static const char *const mutation_words[] = {MUTATIONS(MUTATION_WORDS)};
 static const bool only_weak[MUTATION_COUNT] = {
     [NO_FENCE_AFTER_BIT] = true, [SUMMARY_UNLESS_SET] = true, [NO_FENCE_AFTER_COOLING] = true};
 
-/* What is tried. Bounds on how often the owner sleeps and cools keep the histories of the weak
- * memory finite; without bounds on TSO, where there are none. */
+/* Bounds on the owner's sleeps and removals keep the histories of the weak memory finite. TSO has
+ * no histories and needs no bounds. */
 static struct scenario {
     const char *name;
     enum memory memory;
@@ -271,7 +271,7 @@ static void owner_listens(struct step *step)
         else
             model_go(step, TAKE_WORD);
         break;
-    case TAKE_WORD: /* what is set stays set until cooled */
+    case TAKE_WORD: /* a bit stays set until the owner removes it */
         if (local[SUMMARY_SEEN] >> local[AT] & 1)
             local[HOT] |= model_load(step, WORD + local[AT], RELAXED);
         if (++local[AT] < SENDERS)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What this task's library counts of the network of the nodes: see the header. */
+/* Reads the fabric's counters from inside the library. */
 #include "counts.h"
 
 #include "libpvm/direct_state.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a test may ask the library of tests/nodes about the network of the nodes. */
+/* The fabric counters that the library of tests/nodes exports for tests. */
 #ifndef TESTS_NODES_COUNTS_H
 #define TESTS_NODES_COUNTS_H
 

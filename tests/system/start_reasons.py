@@ -104,7 +104,7 @@ def no_start(tap, machine, old):
             ([], {"PVM_VMID": "my vm"}, "PVM_VMID=my vm"),
             ([], {"PVM_DPATH": "/no/pvmd"}, "PVM_DPATH=/no/pvmd is no program"),
             ([], {"PVM_DPATH": old}, "is not the pvmd of this PVM; type `unset PVM_DPATH`"),
-            ([], {"PVM_DPATH": unresponsive}, "unresponsive ended without a word")]:
+            ([], {"PVM_DPATH": unresponsive}, "unresponsive exited without a message")]:
         with tap.story("no daemon starts, and the console says: " + reason):
             outcome = pvm(machine, *words, **settings)
             assert outcome.status != 0 and "Console: Can't start pvmd\n" in outcome.err, outcome

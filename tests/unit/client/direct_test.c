@@ -73,7 +73,7 @@ static int take_number(struct client *client)
     return number;
 }
 
-/* What waits to be sent by the daemon; fed to |to| when that is not NULL. */
+/* Empties the outbox into |to|, which may be NULL. Returns the number of frames. */
 static int frames(struct client *client, struct client *to)
 {
     struct frame frame;

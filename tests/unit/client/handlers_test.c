@@ -4,7 +4,7 @@
 
 static struct room room;
 
-/* What handlers did: "a1 b2 ", the handler's letter and the message's number. */
+/* The calls of handlers, as "a1 b2 ": the handler's letter and the message's number. */
 static char told[512];
 
 static const char *tale(void)
@@ -224,7 +224,7 @@ static void who_is_called(void)
     client_clear_handlers(room.tasks[0]);
 }
 
-/* ---- what a handler may do ---- */
+/* ---- calls from inside a handler ---- */
 
 static int number;
 

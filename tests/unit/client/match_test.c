@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who takes what: wildcards, contexts, probes, functions of the program, hooks, direct receives. */
+/* Matching: wildcards, contexts, probes, the program's matcher, hooks and pvm_precv(). */
 #include "room.h"
 
 static struct room room;

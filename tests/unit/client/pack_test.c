@@ -9,8 +9,7 @@ enum { ENC_XDR = 0, ENC_RAW = 1, ENC_IN_PLACE = 2 };
 
 static struct client *task;
 
-/* What was packed comes back as raw bytes: the receive buffer is the send buffer, read in XDR
- * bytes of a multiple of four, or raw. */
+/* Reads the send buffer back as bytes. In XDR their number must be a multiple of four. */
 static int same_bytes(const uint8_t *wanted, int length)
 {
     uint8_t got[256];

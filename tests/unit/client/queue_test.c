@@ -11,7 +11,7 @@
 
 enum { NAIVE_MAX = 1000, MANY = 100000 };
 
-/* What the queue is to be: an array, oldest first. */
+/* The reference model of the queue: an array, oldest first. */
 static struct {
     struct msg *messages[NAIVE_MAX];
     int count;
@@ -383,7 +383,7 @@ static void long_lists(void)
     empty_queue();
 }
 
-/* What is never received must not make everything after it dear, nor the index grow. */
+/* Messages that are never received must not slow down later ones or make the index grow. */
 static void old_ones_stay(void)
 {
     for (int i = 0; i < 4; i++)

@@ -7,7 +7,7 @@
 
 enum { HELD_MAX = 64, BODY_MAX = 4 * 1024 * 1024 };
 
-/* What a route was given: copies. */
+/* A copy of a message that a route accepted. */
 struct held {
     struct msg_desc desc;
     uint8_t *bytes;

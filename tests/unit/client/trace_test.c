@@ -6,7 +6,7 @@
 
 static const struct wire_sink sink = {.tid = ROOM_TID + 1, .context = 9, .tag = 7};
 
-/* What |task| receives in the sink's context: its body as words. Returns how many. */
+/* Receives a message in the sink's context as |words|. Returns their number. */
 static int receive(struct client *task, int words[64])
 {
     int bytes = 0, tag = 0;

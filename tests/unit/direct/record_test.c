@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What seals a direct route: nothing that was changed, repeated, left out or made up opens. */
+/* Sealed records: a changed, repeated, missing or forged one must not open. */
 #include "ends.h"
 
 static const enum seal_mode modes[] = {SEAL_ENCRYPT, SEAL_INTEGRITY};

@@ -81,7 +81,7 @@ static void lands(void)
        "to where the program waits");
     EQUAL(direct_in_reclaim(&ends.in), 0, "who does not wait any more");
     memset(memory, 0, LANDS);
-    EQUAL(direct_in_next(&ends.in), DIRECT_IN_MESSAGE, "has his memory, and the message is there");
+    EQUAL(direct_in_next(&ends.in), DIRECT_IN_MESSAGE, "has its memory, and the message is there");
     OK(is_message(&ends.in.desc, 1, LANDS), "as it was");
     direct_in_took(&ends.in);
     begin_at(&ends, memory);

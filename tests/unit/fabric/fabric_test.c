@@ -431,7 +431,7 @@ static void who_is_lost(void)
     end();
 }
 
-/* What is taken stands for itself alone, not for what it has overtaken. */
+/* Receiving a message must not acknowledge the ones that it overtook. */
 static void who_is_overtaken(void)
 {
     const struct setting wide = {1000, 1000, 64, 4};
@@ -488,8 +488,8 @@ static void words(void)
     EQUAL(fabric_next(b.fabric, &news), FABRIC_CALL, "who was invited calls");
     OK(news.tid == TID_A && news.id == ID && news.name_length == length &&
            memcmp(news.name, name, length) == 0,
-       "and says who he is");
-    EQUAL(fabric_next(b.fabric, &news), FABRIC_READY, "then that he listens");
+       "and identifies itself");
+    EQUAL(fabric_next(b.fabric, &news), FABRIC_READY, "then that it listens");
     put(&a, 10, 0);
     EQUAL(fabric_next(b.fabric, &news), FABRIC_MESSAGE, "a message");
     EQUAL(fabric_next(b.fabric, &news), FABRIC_MESSAGE, "comes again");
@@ -577,7 +577,7 @@ static void where_the_program_waits(void)
     free(memory);
 }
 
-/* ---- what cannot be ---- */
+/* ---- invalid datagrams ---- */
 
 static void say(const uint32_t *words, size_t count)
 {
@@ -622,7 +622,7 @@ static void liars(void)
         fabric_destroy(b.fabric);
     }
     EQUAL(taken, 0, "no lie is taken for a message");
-    EQUAL(lost, ARRAY_LEN(lies), "and each costs the liar his route");
+    EQUAL(lost, ARRAY_LEN(lies), "and each costs the liar its route");
     begin(&wide);
     static const uint32_t strange[][8] = {{6, 77, 0, ID}, {6, TID_A, 0, 1}, {0}, {99}};
     for (size_t i = 0; i < ARRAY_LEN(strange); i++)

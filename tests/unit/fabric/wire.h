@@ -222,7 +222,7 @@ static inline void wire_close(struct endpoint *base)
     }
     if (!endpoint->peer || endpoint->peer->is_closed)
         return;
-    /* What it sent and is not over reads memory that its owner frees next. */
+    /* Its unfinished sends read memory that is about to be freed. */
     LIST_EACH(pos, following, &endpoint->peer->arriving)
     if (!LIST_ENTRY(pos, struct datagram, link)->copy)
         datagram_free(LIST_ENTRY(pos, struct datagram, link));

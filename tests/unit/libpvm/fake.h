@@ -26,7 +26,7 @@ struct fake {
     pid_t pid;
 };
 
-/* What the daemon has of its one task. */
+/* The fake daemon's connection to its one task. */
 struct fake_conn {
     struct xport *xport;
     struct arena arena;
@@ -159,7 +159,7 @@ static inline void fake_stop(struct fake *fake)
     unsetenv("PVMSOCK");
 }
 
-/* What is written to stderr meanwhile goes to |text|. */
+/* Captures stderr. */
 struct capture {
     int saved;
     FILE *file;

@@ -234,7 +234,7 @@ static void one_polls(void)
     lock_news();
     lock_leave();
     OK(comes_to(&sleepers, THREADS - 1), "news by another wake those who sleep");
-    OK(comes_to(&looked, THREADS), "and him who polls: what came may be his");
+    OK(comes_to(&looked, THREADS), "and the poller, which may wait for that input");
     OK(comes_to(&pollers, 1), "then one polls again");
     lock_enter();
     atomic_store(&may_go, true);

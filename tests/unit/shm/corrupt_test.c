@@ -31,7 +31,7 @@ static void publish(struct shm_slot *slot)
     atomic_store(&slot->stamp, shm_stamp(position++));
 }
 
-/* What was published must end the pair. */
+/* The slot just published must make the pair fail. */
 static void refuse(const char *what)
 {
     struct msg_desc got;
@@ -242,7 +242,7 @@ static void test_double_release(void)
     OK(both.b.ground.is_gone, "every block came back");
 }
 
-/* What was read before stays readable. */
+/* Earlier messages stay readable. */
 static void test_read_stays(void)
 {
     struct msg_desc got;

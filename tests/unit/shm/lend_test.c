@@ -257,7 +257,7 @@ static void test_shared_body(void)
     pair_pair_close(&others);
 }
 
-/* What was received is dropped in some order, and all of it comes back. */
+/* All loans come back, in whatever order they are dropped. */
 static void test_any_order(void)
 {
     enum { MESSAGES = 300 };

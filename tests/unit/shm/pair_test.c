@@ -163,7 +163,7 @@ static void test_never_joined(void)
     OK(both.a.ground.is_gone && !both.a.view_is_gone, "closed without a view");
 }
 
-/* What it costs to know somebody. */
+/* The memory cost of a pair. */
 static void test_cost(void)
 {
     struct shm_pair *pairs[100];
