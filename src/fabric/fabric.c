@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The endpoint of one task: what is posted, what is over, and who it concerns: see the header. */
+/* Keeps receives posted on the endpoint, and dispatches completions to peers. */
 #include "fabric/fabric.h"
 
 #include "base/mem.h"
 #include "fabric/state.h"
 
-/* ---- room for heads ---- */
+/* ---- receive buffers for heads ---- */
 
-/* Posted again, with another buffer if somebody keeps the one it had; or later. */
+/* Reposts a receive, with a new buffer if a message still holds the old one. tend() retries
+ * failures. */
 static void landing_post(struct fabric *fabric, struct landing *landing)
 {
     struct endpoint *endpoint = fabric->config.endpoint;
@@ -74,7 +75,7 @@ void fabric_destroy(struct fabric *fabric)
 {
     while (fabric->peers.count > 0)
         fabric_close(fabric->peers.entries[fabric->peers.count - 1].value);
-    /* After this nobody else reads or writes what is freed below. */
+    /* After this the endpoint no longer touches the memory freed below. */
     fabric->config.endpoint->ops->close(fabric->config.endpoint);
     LIST_EACH(pos, following, &fabric->sendings)
     out_over(LIST_ENTRY(pos, struct sending, errand.link), true);
@@ -140,7 +141,7 @@ void peer_lost(struct fabric_peer *peer)
     peer->fabric->has_lost = true;
 }
 
-/* ---- what is over ---- */
+/* ---- completions ---- */
 
 static void event_take(struct fabric *fabric, const struct endpoint_event *event)
 {
@@ -168,7 +169,7 @@ static void event_take(struct fabric *fabric, const struct endpoint_event *event
     }
 }
 
-/* What the endpoint had no handle for, or there was no memory. */
+/* Retries operations that lacked a handle or memory. */
 static void tend(struct fabric *fabric)
 {
     if (!fabric->must_tend)
@@ -185,7 +186,7 @@ static void tend(struct fabric *fabric)
     }
 }
 
-/* Asks the endpoint, unless something is left of what it said before. */
+/* Polls the endpoint unless events of the last poll remain. */
 static bool has_event(struct fabric *fabric)
 {
     struct endpoint *endpoint = fabric->config.endpoint;
@@ -234,7 +235,7 @@ bool fabric_is_moving(const struct fabric *fabric)
     return fabric->must_tend || !list_is_empty(&fabric->sendings) || fabric->expected > 0;
 }
 
-/* ---- what came ---- */
+/* ---- input ---- */
 
 static enum fabric_kind next_lost(struct fabric *fabric, struct fabric_news *news)
 {
@@ -257,7 +258,7 @@ static enum fabric_kind next_long(struct fabric *fabric, struct fabric_news *new
     return FABRIC_MESSAGE;
 }
 
-/* A message that is not taken is read again. */
+/* A message that the shell has not consumed is parsed again. */
 static enum fabric_kind next_landed(struct fabric *fabric, struct fabric_news *news)
 {
     struct landing *landing = LIST_ENTRY(list_first(&fabric->landed), struct landing, errand.link);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One peer's messages to datagrams, and what is kept of them: see fabric/fabric.h. */
+/* Sends a peer's messages as datagrams and keeps them until they are acknowledged. */
 #include "base/mem.h"
 #include "fabric/state.h"
 #include "wire/rw.h"
@@ -11,7 +11,7 @@ static uint32_t bit_of(enum word word)
     return UINT32_C(1) << word;
 }
 
-/* ---- keeping ---- */
+/* ---- the unacknowledged queue ---- */
 
 static void unacked_free(struct unacked *unacked)
 {
@@ -19,14 +19,14 @@ static void unacked_free(struct unacked *unacked)
     mem_free(unacked);
 }
 
-/* The other side has places for all of what is lent, and stays until they are full. */
+/* Records whether all fragments of the zero-copy send are in flight. */
 static void fetched(struct fabric_peer *peer, bool is_fetched)
 {
     peer->fabric->fetched += (unsigned)is_fetched - (unsigned)peer->is_fetched;
     peer->is_fetched = is_fetched;
 }
 
-/* The program has the memory of |unacked| back, if it had lent it, and need not wait any more. */
+/* If |unacked| is the zero-copy send, lets the program continue. */
 static void returned(struct fabric_peer *peer, const struct unacked *unacked)
 {
     if (peer->zero_copy != unacked)
@@ -36,7 +36,7 @@ static void returned(struct fabric_peer *peer, const struct unacked *unacked)
     fetched(peer, false);
 }
 
-/* The endpoint may still read it. */
+/* Defers the free while the endpoint still reads the message. */
 static void unacked_drop(struct fabric_peer *peer, struct unacked *unacked)
 {
     peer->unacked_bytes -= unacked->desc.length;
@@ -75,7 +75,7 @@ static void write_word(struct fabric_peer *peer, struct wr *wr, enum word word)
     wr_u64(wr, peer->placed);
 }
 
-/* What was said with it is known to the other side from now on. */
+/* Every head and control datagram carries an acknowledgement. */
 static void told(struct fabric_peer *peer)
 {
     peer->told = peer->had;
@@ -83,7 +83,7 @@ static void told(struct fabric_peer *peer)
     peer->due &= ~bit_of(WORD_TAKEN);
 }
 
-/* True: it is under way. */
+/* Returns true if the send was posted. */
 static bool post(struct sending *sending, uint64_t tag, const struct endpoint_piece *pieces,
                  size_t count)
 {
@@ -104,7 +104,8 @@ static bool post(struct sending *sending, uint64_t tag, const struct endpoint_pi
     return true;
 }
 
-/* WORD_CALL says how this endpoint is reached, too, and WORD_CANCEL which message. */
+/* Posts the next control datagram. WORD_CALL adds the endpoint's name, WORD_CANCEL a message
+ * number. */
 static bool post_word(struct fabric_peer *peer)
 {
     const struct fabric *fabric = peer->fabric;
@@ -232,7 +233,7 @@ static bool post_next(struct fabric_peer *peer)
     return true;
 }
 
-/* The other side has not made a place for the next fragment. */
+/* The peer has not posted a buffer for the next fragment yet. */
 static bool lacks_place(const struct fabric_peer *peer)
 {
     return peer->fragment > 0 && peer->fragments == peer->places;
@@ -338,7 +339,7 @@ static bool wants_zero_copy(const struct msg_desc *desc)
     return is_zero_copy && desc->length >= ZERO_COPY_BYTES_MIN;
 }
 
-/* Room for a fragment is at most a piece, and a head lists so many. */
+/* Checks the limits on the size and number of fragments. */
 static bool can_carry(const struct msg_desc *desc)
 {
     size_t longest = 0;
@@ -383,7 +384,8 @@ bool fabric_has_unacked(const struct fabric_peer *peer)
     return !list_is_empty(&peer->unacked);
 }
 
-/* Nobody has asked for its fragments: they need not come. Its place in the count stays. */
+/* Cancels a message whose fragments were not requested yet. Its empty entry stays, because
+ * acknowledgements count it. */
 static void call_off(struct fabric_peer *peer, struct unacked *unacked)
 {
     peer->fragments += unacked->desc.piece_count;
@@ -405,7 +407,7 @@ int fabric_give(struct fabric_peer *peer, bool all, direct_give_f give, void *co
         struct unacked *unacked = LIST_ENTRY(pos, struct unacked, link);
         following = pos->next;
         if (unacked == peer->zero_copy && peer->fragment > 1 && !all)
-            continue; /* it is on its way, and cannot be taken back */
+            continue; /* in flight, and sends cannot be cancelled */
         const int status = unacked->was_given ? 0 : give(context, &unacked->desc);
         if (status < 0)
             return status;
@@ -413,7 +415,7 @@ int fabric_give(struct fabric_peer *peer, bool all, direct_give_f give, void *co
         if (peer->next == unacked && peer->fragment == 1 && !peer->is_lost)
             call_off(peer, unacked);
         if (unacked->has_begun)
-            continue; /* the rest follows as it can: what comes twice is dropped there */
+            continue; /* the rest is still sent; the receiver drops the duplicate */
         if (peer->next == unacked)
             peer->next = unacked_after(peer, unacked);
         unacked_drop(peer, unacked);

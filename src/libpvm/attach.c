@@ -88,7 +88,7 @@ void pairs_work(struct xport *xport)
     for (size_t i = pairs.by_tid.count; i > 0; i--) {
         struct pair *pair = pairs.by_tid.entries[i - 1].value;
         if (pair->is_bad) {
-            note("t%x broke the rules of shared memory: messages take the long way",
+            note("t%x wrote invalid data to shared memory: sending through the daemon",
                  (unsigned)pair->tid);
             pair_close(pair);
             continue;

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The network between the nodes of a multiprocessor, as the second carrier of direct routes: who
- * invites says what his endpoint is called, who gets that calls it. The endpoint is opened when the
- * first route is made, and is one for all.
- */
+/* The fabric route. An invitation carries the name of the inviter's endpoint, and the invited task
+ * answers over the fabric. One endpoint, opened for the first route, serves all peers. */
 #include "libpvm/direct_state.h"
 
 #include "base/check.h"
@@ -23,7 +20,7 @@
 #include <unistd.h>
 
 enum {
-    MESSAGES_MAX = 4096, /* in one go: a caller may have found its own long since */
+    MESSAGES_MAX = 4096, /* in one poll: the caller may already have its match */
     STAY_NS = 50 * 1000 * 1000,
     POLL_NS = 1000 * 1000, /* between two polls when input cannot end a sleep */
     SENDS_PER_POLL = 16,
@@ -37,17 +34,17 @@ static struct {
     struct endpoint *endpoint;
     int descriptor; /* to sleep on; -1 */
     uint64_t tag;
-    uint64_t sends; /* when last looked */
-    uint64_t over;  /* likewise, by who waits for room */
+    uint64_t sends; /* last value seen by count_unsent() */
+    uint64_t over;  /* by is_stuck() */
     int64_t over_since_ns;
-    uint64_t events; /* when last looked, by who stays */
+    uint64_t events; /* by is_lively() */
     int64_t lively_until_ns;
     unsigned daemon_sends;
     bool was_tried;
     bool leaves_at_exit;
 } network = {.descriptor = -1};
 
-/* ---- the end ---- */
+/* ---- failures ---- */
 
 static void lost(struct direct *route)
 {
@@ -66,8 +63,7 @@ static void all_lost(void)
     }
 }
 
-/* No network takes a send back, but an endpoint that is closed reads nothing more. Another is
- * opened when it is wanted. */
+/* Closing the endpoint is the only way to cancel its transfers. The next route opens a new one. */
 static void give_up(void)
 {
     note("%s moves nothing: messages go by the daemon for now", network.endpoint->provider);
@@ -83,8 +79,8 @@ void network_drop_target(void)
         give_up();
 }
 
-/* Whoever was to take it jumped out of his call, or a signal handler looks: an endpoint that is
- * closed writes nothing more, and the message comes by the daemon. */
+/* True if the fabric writes into the buffer of a call that is not the one polling: the program left
+ * that call by longjmp(), or a signal handler polls. The endpoint must then be closed. */
 static bool has_stray_target(void)
 {
     return network.fabric && !routes.posted && fabric_has_target(network.fabric);
@@ -121,7 +117,7 @@ static void listen_to(struct endpoint *endpoint)
     network.descriptor = fd >= 0 && wait_add_doorbell(fd) == 0 ? fd : -1;
 }
 
-/* Libraries of some networks take the program's signals when they are loaded: it gets them back. */
+/* Some providers install signal handlers when they load, so restore the program's. */
 static struct endpoint *endpoint_load(const char *provider, const char **why)
 {
     struct sigaction own[SIGNALS_MAX];
@@ -129,7 +125,7 @@ static struct endpoint *endpoint_load(const char *provider, const char **why)
         sigaction(number, NULL, &own[number]);
     endpoint_open_f function = NULL;
     void *symbol = module_symbol("libpvm3fabric.so", "pvm_port_open");
-    memcpy(&function, &symbol, sizeof(function)); /* ISO C has no other way */
+    memcpy(&function, &symbol, sizeof(function)); /* ISO C forbids the cast */
     struct endpoint *endpoint = function ? function(provider, why) : NULL;
     for (int number = 1; number < SIGNALS_MAX; number++)
         if (number != SIGKILL && number != SIGSTOP)
@@ -177,7 +173,7 @@ static bool network_open(void)
         listen_to(endpoint);
         progress_start(network.descriptor);
     }
-    /* What a network has taken over dies with this process; what sockets have does not. */
+    /* Unlike data in a socket, data in the fabric is lost when the process ends. */
     if (!network.leaves_at_exit)
         network.leaves_at_exit = atexit(task_at_exit) == 0;
     return network.fabric;
@@ -196,8 +192,7 @@ void network_leave(void)
     route_set_open(ROUTE_FABRIC, false);
 }
 
-/* The endpoint is the parent's, and so are its descriptors: to close anything would take it from
- * him. */
+/* Closing the endpoint in the child would break it for the parent. */
 static void network_forked(void)
 {
     progress_forked();
@@ -206,7 +201,7 @@ static void network_forked(void)
     network.was_tried = false;
 }
 
-/* ---- what came ---- */
+/* ---- input ---- */
 
 static int take_message(const struct fabric_news *news)
 {
@@ -219,7 +214,7 @@ static int take_message(const struct fabric_news *news)
     return 0;
 }
 
-/* Who was invited says what his endpoint is called. */
+/* The invited task has sent the name of its endpoint. */
 static void called(const struct fabric_news *news)
 {
     struct direct *route = direct_inviting(news->id);
@@ -230,7 +225,7 @@ static void called(const struct fabric_news *news)
     direct_happens(route, route->peer ? LIFE_MET : LIFE_OUT_LOST, NULL);
 }
 
-/* False: nothing more for now. */
+/* Returns false to end this poll. */
 static bool take(const struct fabric_news *news)
 {
     struct direct *route = news->peer ? fabric_owner(news->peer) : NULL;
@@ -239,7 +234,7 @@ static bool take(const struct fabric_news *news)
         called(news);
         return true;
     case FABRIC_READY:
-        direct_happens(route, LIFE_MET, NULL); /* for who called; the other has met him already */
+        direct_happens(route, LIFE_MET, NULL); /* for the caller; the inviter has had this event */
         direct_happens(route, LIFE_READY, NULL);
         return true;
     case FABRIC_MESSAGE:
@@ -257,7 +252,7 @@ static bool take(const struct fabric_news *news)
     case FABRIC_NO_MEMORY:
         books.status = PvmNoMem;
         return false;
-    case FABRIC_RETURNED: /* who waits for it goes on: he may want what comes next elsewhere */
+    case FABRIC_RETURNED: /* return to the sender, which may post a buffer for the next message */
         books.taken++;
         return false;
     case FABRIC_NOTHING:
@@ -288,7 +283,7 @@ static void count_unsent(void)
     }
 }
 
-/* Who has found a message is not kept waiting while the network is asked for more. */
+/* After a message it does not poll the endpoint again, which would delay the receive. */
 static void take_all(void)
 {
     struct fabric_news news;
@@ -300,7 +295,7 @@ static void take_all(void)
     }
 }
 
-/* Something moved a moment ago. */
+/* True if an operation has completed within STAY_NS. */
 static bool is_lively(void)
 {
     const uint64_t events = fabric_stats(network.fabric).events;
@@ -311,8 +306,8 @@ static bool is_lively(void)
     return now_ns < network.lively_until_ns;
 }
 
-/* Who has made places for what another task lends stays until they are full, and that one until he
- * hears of it. Unless nothing comes: then both sleep, in this call and the next. */
+/* A receiver that posted buffers for a zero-copy send polls until they are full; the sender polls
+ * until it is acknowledged. If nothing moves, both go back to sleeping. */
 static void network_pump(void)
 {
     if (has_stray_target()) {
@@ -334,7 +329,8 @@ bool direct_has_fabric_news(void)
     return network.fabric && fabric_has_news(network.fabric);
 }
 
-/* A network that has something to move first may have it for as long as a peer does not answer. */
+/* A provider may refuse a sleep for as long as a peer is silent, so sleep briefly instead of
+ * spinning. */
 bool network_may_sleep(bool *must_poll)
 {
     *must_poll = network.descriptor < 0 || fabric_is_moving(network.fabric) ||
@@ -361,7 +357,7 @@ static int network_invite(struct direct *route, struct wire_tm_invite *invite)
     return 0;
 }
 
-/* Both use the same network, or none. */
+/* Both tasks must use the same provider. */
 static bool network_can_answer(const struct invitation *invitation)
 {
     return invitation->name_length > 0 && network_open() &&
@@ -395,7 +391,7 @@ static int network_send(struct client_route *base, const struct msg_desc *desc)
     return status < 0 ? PvmNoMem : status;
 }
 
-/* Nothing is over for long, and a program waits for memory that the network still reads. */
+/* True if no send has completed for STUCK_NS. */
 static bool is_stuck(void)
 {
     const int64_t now_ns = task_now_ns();
@@ -440,7 +436,7 @@ static void network_close(struct direct *route)
 
 static void network_close_out(struct direct *route)
 {
-    (void)route; /* who cannot be sent to cannot be heard */
+    (void)route; /* the fabric has no half-closed state */
 }
 
 static bool network_has_untold(const struct direct *route)
@@ -453,7 +449,7 @@ static void network_tell(struct direct *route)
     fabric_tell(route->peer);
 }
 
-/* Who hears it knows that nothing more is to be waited for. */
+/* After BYE the peer need not wait for further messages. */
 static bool network_farewell(struct direct *route)
 {
     if (!route->said_bye)

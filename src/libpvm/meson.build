@@ -1,5 +1,5 @@
 # libpvm3: a shared library that shows only the interface, and an archive of one object whose other
-# symbols are local, so that a program may have functions of its own with our names (decision D3).
+# symbols are local, so that a program may have functions of its own with our names.
 libpvm_sources = files('api_buf.c', 'api_group.c', 'api_handler.c', 'api_host.c', 'api_info.c',
   'api_mbox.c', 'api_msg.c', 'api_opt.c', 'api_proc.c', 'api_service.c', 'catchout.c', 'conn.c',
   'data.c', 'error.c', 'find.c', 'helpers.c', 'latch.c', 'lock.c', 'route.c', 'scm.c',
@@ -38,7 +38,7 @@ libpvm3 = shared_library('pvm3', has_lto ? libpvm_sources + client_sources + shm
   link_depends: libpvm3_map, soversion: '3', version: '3.4.6', install: true)
 pvm3_dep = declare_dependency(link_with: libpvm3, include_directories: pub_inc)
 
-# What the original exports as code and as data; the archive keeps the same names global.
+# The archive keeps global only the names that the shared library exports.
 libpvm3_archive = custom_target('libpvm3.a', output: 'libpvm3.a',
   input: [libpvm_lib, client_lib] + (have_share ? [share_lib, shm_lib, direct_lib, fabric_lib]
                                                  : []) + [wire_lib, base_lib, symbols_file],
@@ -46,12 +46,12 @@ libpvm3_archive = custom_target('libpvm3.a', output: 'libpvm3.a',
             find_program('ld').full_path(), find_program('objcopy').full_path(),
             find_program('ar').full_path(), '@INPUT@'],
   build_by_default: true, install: true, install_dir: get_option('libdir'))
-# What seals direct routes between hosts, loaded when the first is made.
+# The ciphers, loaded for the first direct TCP route.
 if have_share and have_crypto
   shared_module('pvm3seal', files('../crypto/module.c'), include_directories: src_inc,
                 dependencies: crypto_dep, link_args: '-Wl,--exclude-libs,ALL', install: true)
 endif
-# The network of the nodes, loaded when the first message is to go that way.
+# The libfabric endpoint, loaded for the first fabric route.
 if have_fabric
   shared_module('pvm3fabric', files('../ofi/ofi.c'), include_directories: src_inc, c_args: os_args,
                 dependencies: [base_dep, libfabric_dep], link_args: '-Wl,--exclude-libs,ALL',

@@ -48,7 +48,7 @@ int own_open(void)
         return -1;
     }
     if (share_own_create(&pairs.own, limit_bytes, &step) < 0) {
-        note("no memory can be shared here (%s: %s): messages take the long way", step,
+        note("cannot create shared memory (%s: %s): sending through the daemon", step,
              strerror(errno));
         pairs.is_refused = true;
         return -1;

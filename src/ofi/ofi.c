@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The endpoint of fabric/endpoint.h by libfabric: a module of its own, which libpvm3 loads when a
- * message for another node is first to be sent.
- *
- * Providers are asked for what is needed and never for who they are, but for those of |unfit|.
- * Nobody moves data of most of them but their user: poll() does.
- */
+/* Implements fabric/endpoint.h with libfabric. This is a module that libpvm3 loads for the first
+ * message to another compute node. It selects providers by capability, except those in |unfit|.
+ * Most providers move data only inside poll(). */
 #include "fabric/endpoint.h"
 
 #include "base/check.h"
@@ -45,8 +41,9 @@ struct copy {
 
 _Static_assert(sizeof(struct fi_context2) <= sizeof(struct endpoint_op), "room for a context");
 
-/* Chosen only by name: one computer alone; milliseconds for a message; a thousand messages and then
- * silence when the receiver slept; a long message now and then that never ends (1.17). */
+/* Used only if named. In libfabric 1.17, shm serves a single computer, sockets takes milliseconds a
+ * message, ofi_rxd hangs after a receiver has slept, and net sometimes never completes a long
+ * message. */
 static const char *const unfit[] = {"shm", "sockets", "udp;ofi_rxd", "UDP;ofi_rxd", "net"};
 
 /* ---- operations ---- */
@@ -141,7 +138,7 @@ static void ofi_cancel(struct endpoint *endpoint, struct endpoint_op *op)
     fi_cancel(&((struct ofi *)endpoint)->ep->fid, op);
 }
 
-/* What has failed comes by a way of its own, and may concern no operation. */
+/* Errors come from a separate queue, and some belong to no operation. */
 static int poll_failed(struct ofi *ofi, struct endpoint_event *event)
 {
     struct fi_cq_err_entry entry = {0};
@@ -219,7 +216,7 @@ static struct fi_info *hints_create(const char *provider)
     hints->domain_attr->mr_mode = FI_MR_ENDPOINT | FI_MR_ALLOCATED | FI_MR_PROV_KEY;
     hints->domain_attr->av_type = FI_AV_TABLE;
     hints->domain_attr->threading = FI_THREAD_DOMAIN; /* one thread at a time */
-    /* Otherwise there may be a thread of the library's, and the process takes locks. */
+    /* Automatic progress may start a thread, which would make libpvm3 take locks. */
     hints->domain_attr->data_progress = hints->domain_attr->control_progress = FI_PROGRESS_MANUAL;
     hints->fabric_attr->prov_name = provider ? strdup(provider) : NULL;
     return hints;
@@ -233,7 +230,7 @@ static bool is_unfit(const struct fi_info *info)
     return false;
 }
 
-/* They come best first. */
+/* fi_getinfo() lists the best provider first. */
 static struct fi_info *choose(const char *provider)
 {
     struct fi_info *hints = hints_create(provider), *all = NULL;
@@ -278,7 +275,7 @@ static int open_all(struct ofi *ofi)
     return status == 0 ? fi_enable(ofi->ep) : status;
 }
 
-/* The highest bit of the format is the highest that travels (fi_endpoint(3)). */
+/* All tag bits up to the highest bit of the format are significant (fi_endpoint(3)). */
 static uint64_t mask_of(uint64_t format)
 {
     uint64_t mask = format ? format : UINT64_MAX;
@@ -287,11 +284,9 @@ static uint64_t mask_of(uint64_t format)
     return mask;
 }
 
-/*
- * ofi_rxm announces what is longer than its limit, and the receiver fetches it. When the sender
- * ends between the two, the receiver crashes or gets other bytes (1.17). The daemon gives tasks on
- * nodes a higher limit (core/tasks/start.c); only over TCP is it heard.
- */
+/* The eager limit. Above it ofi_rxm uses its own rendezvous, in which the receiver crashes or reads
+ * wrong bytes if the sender ends midway (1.17). The daemon raises the limit for tasks on compute
+ * nodes, but only TCP honours that. */
 static size_t at_once(const char *provider)
 {
     const char *limit = getenv("FI_OFI_RXM_EAGER_LIMIT");

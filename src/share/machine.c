@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Limits of memory and processors: see the header. Files and formats: cgroups(7),
- * Documentation/admin-guide/cgroup-v1 and cgroup-v2.rst of Linux. */
+/* Reads the limits of memory and processors. For the files see cgroups(7), and cgroup-v1 and
+ * cgroup-v2.rst in Linux's Documentation/admin-guide. */
 #include "share/machine.h"
 
 #include "base/check.h"
@@ -64,9 +64,8 @@ static bool list_has(const char *names, size_t length, const char *name)
     return false;
 }
 
-/* Smallest of |limit_of(folder)| for the cgroup |group| under |mount| and all above it. Inside of a
- * container without a namespace of its own the group's path is the host's and not there; the mount
- * then is the container's group. */
+/* The lowest limit of the cgroup |group| and its ancestors under |mount|. In a container without a
+ * cgroup namespace the path does not exist, and the mount itself is the container's group. */
 static uint64_t lowest_above(const char *mount, const char *group,
                              uint64_t (*limit_of)(const char *folder))
 {

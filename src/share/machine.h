@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What of this machine the process may use: memory and processors, as the machine, its cgroups
- * (version 1 and 2, with all those above them) and its affinity say. Files are read each time:
- * callers ask rarely and remember.
- */
+/* The memory and processors that this process may use, given the hardware, its affinity and its
+ * cgroups (versions 1 and 2). Nothing is cached, so callers should keep the results. */
 #ifndef SHARE_MACHINE_H
 #define SHARE_MACHINE_H
 
