@@ -28,7 +28,7 @@ static uint64_t due_bytes(const struct client *client, const struct peer *peer, 
     return (uint64_t)MUCH_BYTES << peer->direct_losses;
 }
 
-void direct_said(struct client *client, struct peer *peer, int tid, size_t length)
+void direct_count_sent(struct client *client, struct peer *peer, int tid, size_t length)
 {
     const struct client_routes *routes = &client->config.routes;
     const int own = client->identity.tid;

@@ -220,7 +220,7 @@ static int send_to(struct client *client, struct peer *peer, const struct msg *m
 {
     int status = offer(peer->route, peer, msg, 0, head);
     if (status == 0 && !peer->is_near) {
-        direct_said(client, peer, tid, msg->length);
+        direct_count_sent(client, peer, tid, msg->length);
         want_route(client, peer, tid, msg->length);
         status = offer(client->daemon_route, peer, msg, tid, head);
     }
@@ -440,7 +440,7 @@ static size_t mcast_routed(struct client *client, const struct msg *msg, uint32_
         if (peer && !peer->is_near)
             want_route(client, peer, tid, msg->length);
         if (is_routed && !peer->route)
-            direct_said(client, peer, tid, msg->length);
+            direct_count_sent(client, peer, tid, msg->length);
         if (is_routed && offer(peer->route, peer, msg, 0, head) == 1)
             peer->sent++;
         else

@@ -185,7 +185,7 @@ int send_msg(struct client *client, struct msg *msg, int tid, int tag);
 /* ---- direct.c ---- */
 
 /* Counts bytes sent to |tid| through the daemon, and requests a direct route when one is due. */
-void direct_said(struct client *client, struct peer *peer, int tid, size_t length);
+void direct_count_sent(struct client *client, struct peer *peer, int tid, size_t length);
 /* pvm_notify() for PvmRouteAdd and PvmRouteDelete. */
 int direct_notify(struct client *client, int what, int tag, int count, const int *tids);
 void direct_clear(struct client *client);

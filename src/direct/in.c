@@ -84,7 +84,7 @@ uint8_t *direct_in_room(struct direct_in *in, size_t *length)
     return in->bytes + in->end;
 }
 
-void direct_in_came(struct direct_in *in, size_t length)
+void direct_in_filled(struct direct_in *in, size_t length)
 {
     CHECK(length <= in->capacity - in->end);
     in->end += length;
@@ -119,7 +119,7 @@ static enum direct_in_result take_head(struct direct_in *in, const uint8_t *payl
     in->is_open = !is_short;
     in->has_desc = is_short;
     desc->bytes = is_short ? rd.at : NULL;
-    return is_short ? DIRECT_IN_MESSAGE : DIRECT_IN_TOLD;
+    return is_short ? DIRECT_IN_MESSAGE : DIRECT_IN_ACK;
 }
 
 /* Allocates the body piece by piece as its records arrive, not by the announced length. */
@@ -160,7 +160,7 @@ bool direct_in_begins(const struct direct_in *in)
     return in->is_open && in->body_filled == 0 && !in->body;
 }
 
-void direct_in_aim(struct direct_in *in, uint8_t *memory)
+void direct_in_set_target(struct direct_in *in, uint8_t *memory)
 {
     in->target = memory;
 }
@@ -188,7 +188,7 @@ static enum direct_in_result take_more(struct direct_in *in, const uint8_t *reco
                                        size_t payload_length)
 {
     const size_t left = in->desc.length - in->body_filled;
-    if (payload_length != record_share(in->desc.length, in->body_filled))
+    if (payload_length != record_payload_bytes(in->desc.length, in->body_filled))
         return DIRECT_IN_BAD;
     uint8_t *place = body_place(in);
     if (!place)
@@ -198,7 +198,7 @@ static enum direct_in_result take_more(struct direct_in *in, const uint8_t *reco
     in->start += length;
     in->body_filled += payload_length;
     if (payload_length < left)
-        return DIRECT_IN_TOLD;
+        return DIRECT_IN_ACK;
     body_whole(in);
     in->is_open = false;
     in->has_desc = true;
@@ -212,7 +212,7 @@ static enum direct_in_result cancel(struct direct_in *in, size_t payload_length)
     body_drop(in);
     in->is_open = false;
     in->taken++;
-    return DIRECT_IN_TOLD;
+    return DIRECT_IN_ACK;
 }
 
 static enum direct_in_result take_record(struct direct_in *in, enum record_kind kind,
@@ -235,7 +235,7 @@ static enum direct_in_result take_record(struct direct_in *in, enum record_kind 
     case RECORD_CANCEL:
         return cancel(in, payload_length);
     case RECORD_TAKEN:
-        return take_count(in, &rd, DIRECT_IN_TOLD);
+        return take_count(in, &rd, DIRECT_IN_ACK);
     case RECORD_BYE:
         return take_count(in, &rd, DIRECT_IN_BYE);
     case RECORD_MORE:
@@ -263,7 +263,7 @@ enum direct_in_result direct_in_next(struct direct_in *in)
     return take_record(in, kind, record, length, payload_length);
 }
 
-void direct_in_took(struct direct_in *in)
+void direct_in_consume(struct direct_in *in)
 {
     CHECK(in->has_desc);
     in->has_desc = false;

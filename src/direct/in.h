@@ -14,10 +14,10 @@
 
 enum direct_in_result {
     DIRECT_IN_NONE = 0,      /* more bytes are needed */
-    DIRECT_IN_MESSAGE = 1,   /* in |desc|; repeats until direct_in_took() */
+    DIRECT_IN_MESSAGE = 1,   /* in |desc|; repeats until direct_in_consume() */
     DIRECT_IN_WELCOME = 5,   /* the listener has accepted the preamble */
     DIRECT_IN_READY = 2,     /* the peer is ready for messages */
-    DIRECT_IN_TOLD = 3,      /* |told| may have changed */
+    DIRECT_IN_ACK = 3,      /* |told| may have changed */
     DIRECT_IN_BYE = 4,       /* as above; the peer leaves and wants an acknowledgement */
     DIRECT_IN_BAD = -1,      /* forged or invalid: close the connection */
     DIRECT_IN_NO_MEMORY = -2 /* nothing changed: call again later */
@@ -50,17 +50,17 @@ void direct_in_fini(struct direct_in *in);
 /* Returns space for *length more bytes, or NULL without memory. Not allowed while a message is
  * pending. */
 uint8_t *direct_in_room(struct direct_in *in, size_t *length);
-void direct_in_came(struct direct_in *in, size_t length);
+void direct_in_filled(struct direct_in *in, size_t length);
 enum direct_in_result direct_in_next(struct direct_in *in);
 /* True between the head of a long message and its body. The shell may then direct the body into the
  * program's |memory|, which must stay valid until the message is consumed. */
 bool direct_in_begins(const struct direct_in *in);
-void direct_in_aim(struct direct_in *in, uint8_t *memory);
+void direct_in_set_target(struct direct_in *in, uint8_t *memory);
 /* Copies the partial body out of the program's memory. Returns 0, or -1 without memory: the
  * connection must then be closed. */
 int direct_in_reclaim(struct direct_in *in);
 /* Consumes the pending message, which invalidates |desc|. */
-void direct_in_took(struct direct_in *in);
+void direct_in_consume(struct direct_in *in);
 /* True in the middle of a record or message. */
 bool direct_in_is_torn(const struct direct_in *in);
 

@@ -10,27 +10,27 @@ static const enum life_action actions[LIFE_STATES][LIFE_EVENTS] = {
     [LIFE_INVITING] = {[LIFE_INVITED] = ACT_CALL,
                        [LIFE_REFUSES] = ACT_DECLINE,
                        [LIFE_DECLINED] = ACT_CLOSE,
-                       [LIFE_MET] = ACT_GREET,
+                       [LIFE_ESTABLISHED] = ACT_SEND_READY,
                        [LIFE_OUT_LOST] = ACT_CLOSE,
                        [LIFE_IN_LOST] = ACT_CLOSE},
     [LIFE_CALLING] = {[LIFE_INVITED] = ACT_CALL,
                       [LIFE_REFUSES] = ACT_DECLINE,
                       [LIFE_DECLINED] = ACT_CLOSE,
-                      [LIFE_MET] = ACT_GREET,
+                      [LIFE_ESTABLISHED] = ACT_SEND_READY,
                       [LIFE_UNREACHED] = ACT_INVITE,
                       [LIFE_UNREACHED_BACK] = ACT_DECLINE,
                       [LIFE_OUT_LOST] = ACT_CLOSE,
                       [LIFE_IN_LOST] = ACT_CLOSE},
-    [LIFE_MEETING] = {[LIFE_INVITED] = ACT_CALL,
+    [LIFE_CONNECTED] = {[LIFE_INVITED] = ACT_CALL,
                       [LIFE_REFUSES] = ACT_DECLINE,
                       [LIFE_DECLINED] = ACT_CLOSE,
                       [LIFE_READY] = ACT_USE,
-                      [LIFE_OUT_LOST] = ACT_RESCUE,
+                      [LIFE_OUT_LOST] = ACT_RESEND,
                       [LIFE_IN_LOST] = ACT_CLOSE},
     [LIFE_OPEN] = {[LIFE_INVITED] = ACT_CALL,
                    [LIFE_REFUSES] = ACT_DECLINE,
                    [LIFE_DECLINED] = ACT_CLOSE,
-                   [LIFE_OUT_LOST] = ACT_RESCUE,
+                   [LIFE_OUT_LOST] = ACT_RESEND,
                    [LIFE_IN_LOST] = ACT_CLOSE},
     [LIFE_ENDING] = {[LIFE_INVITED] = ACT_CALL,
                      [LIFE_REFUSES] = ACT_DECLINE,
@@ -40,11 +40,11 @@ static const enum life_action actions[LIFE_STATES][LIFE_EVENTS] = {
 
 static const enum life_state next[] = {
     [ACT_INVITE] = LIFE_INVITING, [ACT_CALL] = LIFE_CALLING, [ACT_DECLINE] = LIFE_NONE,
-    [ACT_GREET] = LIFE_MEETING,   [ACT_USE] = LIFE_OPEN,     [ACT_RESCUE] = LIFE_ENDING,
+    [ACT_SEND_READY] = LIFE_CONNECTED,   [ACT_USE] = LIFE_OPEN,     [ACT_RESEND] = LIFE_ENDING,
     [ACT_CLOSE] = LIFE_NONE,
 };
 
-enum life_action life_happens(enum life_state *state, enum life_event event)
+enum life_action life_next(enum life_state *state, enum life_event event)
 {
     const enum life_action action = actions[*state][event];
     if (action != ACT_NOTHING)
@@ -56,7 +56,7 @@ const char *life_state_name(enum life_state state)
 {
     static const char *const names[LIFE_STATES] = {
         [LIFE_NONE] = "none",       [LIFE_INVITING] = "inviting", [LIFE_CALLING] = "calling",
-        [LIFE_MEETING] = "meeting", [LIFE_OPEN] = "open",         [LIFE_ENDING] = "ending",
+        [LIFE_CONNECTED] = "meeting", [LIFE_OPEN] = "open",         [LIFE_ENDING] = "ending",
     };
     return names[state];
 }

@@ -13,7 +13,7 @@ enum life_state {
     LIFE_NONE,
     LIFE_INVITING, /* our invitation is not answered yet */
     LIFE_CALLING,  /* connecting to the addresses of an invitation */
-    LIFE_MEETING,  /* connected; waiting for the peer's READY */
+    LIFE_CONNECTED,  /* connected; waiting for the peer's READY */
     LIFE_OPEN,
     LIFE_ENDING, /* sending has failed; input is read to its end */
     LIFE_STATES
@@ -25,7 +25,7 @@ enum life_event {
     LIFE_CROSSED,   /* an invitation came, but ours wins */
     LIFE_REFUSES,   /* an invitation came that is forbidden (PvmDontRoute) or unusable */
     LIFE_DECLINED,  /* the peer declined, or reported the route as broken */
-    LIFE_MET,       /* both connections are established */
+    LIFE_ESTABLISHED,       /* both connections are established */
     LIFE_UNREACHED, /* no address reached the peer */
     LIFE_UNREACHED_BACK, /* the same, after the peer failed to reach us */
     LIFE_READY,          /* READY came */
@@ -41,14 +41,14 @@ enum life_action {
     ACT_INVITE,
     ACT_CALL,
     ACT_DECLINE, /* send TM_DECLINE */
-    ACT_GREET,   /* send READY */
+    ACT_SEND_READY,   /* send READY */
     ACT_USE,     /* start sending messages */
-    ACT_RESCUE,  /* resend unacknowledged messages through the daemons, but keep reading */
+    ACT_RESEND,  /* resend unacknowledged messages through the daemons, but keep reading */
     ACT_CLOSE
 };
 
 /* Advances |state| and returns the shell's next action. An unexpected event changes nothing. */
-enum life_action life_happens(enum life_state *state, enum life_event event);
+enum life_action life_next(enum life_state *state, enum life_event event);
 const char *life_state_name(enum life_state state);
 
 #endif

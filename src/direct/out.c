@@ -185,7 +185,7 @@ static bool seal_more(struct direct_out *out)
         return false;
     const uint8_t *bytes;
     struct unacked *unacked = out->current;
-    const size_t length = next_bytes(out, record_share(unacked->desc.length, out->done),
+    const size_t length = next_bytes(out, record_payload_bytes(unacked->desc.length, out->done),
                                      out->bytes + out->end + RECORD_HEADER_BYTES, &bytes);
     seal_record(out, RECORD_MORE, bytes, length);
     out->done += length;
@@ -262,12 +262,12 @@ bool direct_out_is_idle(const struct direct_out *out)
 {
     const struct list *last = out->unacked.prev;
     return last == &out->unacked || is_sent(out, LIST_ENTRY(last, struct unacked, link)) ||
-           LIST_ENTRY(last, struct unacked, link)->was_given;
+           LIST_ENTRY(last, struct unacked, link)->was_diverted;
 }
 
 /* ---- acknowledgements ---- */
 
-int direct_out_taken(struct direct_out *out, uint64_t count)
+int direct_out_acked(struct direct_out *out, uint64_t count)
 {
     if (count < out->taken || count > out->begun)
         return -1;
@@ -276,14 +276,14 @@ int direct_out_taken(struct direct_out *out, uint64_t count)
     return 0;
 }
 
-void direct_out_tell(struct direct_out *out, uint64_t came, bool at_once)
+void direct_out_ack(struct direct_out *out, uint64_t came, bool at_once)
 {
     if (at_once)
         out->due |= bit_of(RECORD_TAKEN);
     out->came = came;
 }
 
-void direct_out_say(struct direct_out *out, enum record_kind kind)
+void direct_out_control(struct direct_out *out, enum record_kind kind)
 {
     out->due |= bit_of(kind);
 }
@@ -291,13 +291,13 @@ void direct_out_say(struct direct_out *out, enum record_kind kind)
 /* ---- diverting ---- */
 
 /* Cancels the rest of a message. Its empty entry stays, because acknowledgements count it. */
-static void call_off(struct direct_out *out, struct unacked *unacked)
+static void cancel_message(struct direct_out *out, struct unacked *unacked)
 {
     if (out->current == unacked) {
         out->current = NULL;
         out->due |= bit_of(RECORD_CANCEL);
     }
-    unacked->was_given = true;
+    unacked->was_diverted = true;
     unacked_empty(unacked);
     out->unacked_bytes -= unacked->desc.length;
     unacked->desc.length = 0;
@@ -305,18 +305,18 @@ static void call_off(struct direct_out *out, struct unacked *unacked)
         unacked_drop(out, unacked);
 }
 
-int direct_out_give(struct direct_out *out, bool all, direct_give_f give, void *context)
+int direct_out_divert(struct direct_out *out, bool all, direct_divert_f give, void *context)
 {
     LIST_EACH(pos, following, &out->unacked)
     {
         struct unacked *unacked = LIST_ENTRY(pos, struct unacked, link);
-        if (unacked->was_given || (!all && is_sent(out, unacked)))
+        if (unacked->was_diverted || (!all && is_sent(out, unacked)))
             continue;
         unacked_copy(unacked);
         const int status = give(context, &unacked->desc);
         if (status < 0)
             return status;
-        call_off(out, unacked);
+        cancel_message(out, unacked);
     }
     return 0;
 }

@@ -59,15 +59,15 @@ bool direct_out_is_stuck(const struct direct_out *out);
 bool direct_out_is_idle(const struct direct_out *out);
 
 /* Frees messages after the peer has acknowledged |count| in all. Returns -1 if that is invalid. */
-int direct_out_taken(struct direct_out *out, uint64_t count);
+int direct_out_acked(struct direct_out *out, uint64_t count);
 /* Acknowledges |came| messages of the peer: with the next message, or |at_once|. */
-void direct_out_tell(struct direct_out *out, uint64_t came, bool at_once);
+void direct_out_ack(struct direct_out *out, uint64_t came, bool at_once);
 /* Queues a WELCOME, READY or BYE. */
-void direct_out_say(struct direct_out *out, enum record_kind kind);
+void direct_out_control(struct direct_out *out, enum record_kind kind);
 
 /* Passes messages to |give|, oldest first: with |all| the unacknowledged ones, else those not fully
  * sent, whose rest is cancelled. Stops at an error of |give| and returns it; the call may be
  * repeated. */
-int direct_out_give(struct direct_out *out, bool all, direct_give_f give, void *context);
+int direct_out_divert(struct direct_out *out, bool all, direct_divert_f give, void *context);
 
 #endif

@@ -39,7 +39,7 @@ void record_seal_fini(struct record_seal *seal)
 }
 
 /* Both ends change the key at the same record. The new key does not reveal the old one. */
-static int turn_key(struct record_seal *seal)
+static int rotate_key(struct record_seal *seal)
 {
     if (seal->mode == SEAL_OFF || seal->number == 0 || seal->number % RECORDS_PER_KEY != 0)
         return 0;
@@ -62,7 +62,7 @@ static size_t tag_bytes(const struct record_seal *seal)
 }
 
 /* A record never spans two pieces. */
-size_t record_share(size_t length, size_t done)
+size_t record_payload_bytes(size_t length, size_t done)
 {
     const size_t piece = MIN_OF(length - done, DIRECT_PIECE_BYTES - done % DIRECT_PIECE_BYTES);
     return MIN_OF(piece, (size_t)RECORD_PAYLOAD_MAX);
@@ -76,7 +76,7 @@ size_t record_write(struct record_seal *seal, enum record_kind kind, const void 
     struct wr wr;
     wr_init_fixed(&wr, record, RECORD_HEADER_BYTES);
     wr_u32(&wr, (uint32_t)kind << 24 | (uint32_t)length);
-    if (turn_key(seal) < 0)
+    if (rotate_key(seal) < 0)
         return 0;
     int status = 0;
     if (seal->mode == SEAL_ENCRYPT) {
@@ -111,7 +111,7 @@ int record_open(struct record_seal *seal, const uint8_t *record, size_t length, 
 {
     const uint8_t *sealed = record + RECORD_HEADER_BYTES;
     const size_t payload_length = length - RECORD_HEADER_BYTES - tag_bytes(seal);
-    int status = turn_key(seal);
+    int status = rotate_key(seal);
     if (status == 0 && seal->mode == SEAL_ENCRYPT)
         status = seal->crypto->open(seal->cipher, seal->number, record, RECORD_HEADER_BYTES, sealed,
                                     payload_length + SEAL_TAG_BYTES, payload);

@@ -66,7 +66,7 @@ int record_seal_init(struct record_seal *seal, const struct direct_secret *secre
 void record_seal_fini(struct record_seal *seal);
 
 /* The payload size of the next record, after |done| bytes of a body of |length|. */
-size_t record_share(size_t length, size_t done);
+size_t record_payload_bytes(size_t length, size_t done);
 
 /* Seals the next record into |record|, which holds |length| + RECORD_OVERHEAD bytes. |payload| may
  * be at |record| + RECORD_HEADER_BYTES. Returns the record's length, or 0 on failure, after which

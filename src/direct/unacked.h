@@ -18,7 +18,7 @@ struct unacked {
     uint64_t end;         /* of its last record in the connection; 0 = not all sealed */
     unsigned under_way;   /* fabric sends that still read it */
     bool has_begun;
-    bool was_given; /* diverted to another route */
+    bool was_diverted; /* diverted to another route */
     bool is_orphan; /* free it when |under_way| reaches 0 */
     /* the pieces still point to the program's memory; their buffers are reserved */
     bool is_zero_copy;
@@ -26,7 +26,7 @@ struct unacked {
 };
 
 /* Sends a diverted message by another route. Returns 0 or an error. */
-typedef int (*direct_give_f)(void *context, const struct msg_desc *desc);
+typedef int (*direct_divert_f)(void *context, const struct msg_desc *desc);
 
 /* Returns NULL without memory. If |room| is NULL, a long body in the program's memory is never
  * copied and must not change while the entry lives. */

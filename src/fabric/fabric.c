@@ -7,46 +7,46 @@
 
 /* ---- receive buffers for heads ---- */
 
-/* Reposts a receive, with a new buffer if a message still holds the old one. tend() retries
+/* Reposts a receive, with a new buffer if a message still holds the old one. retry() retries
  * failures. */
-static void landing_post(struct fabric *fabric, struct landing *landing)
+static void recv_buf_post(struct fabric *fabric, struct recv_buf *recv_buf)
 {
     struct endpoint *endpoint = fabric->config.endpoint;
-    list_remove(&landing->errand.link);
-    if (landing->buf && landing->buf->references > 1) {
-        buf_drop(landing->buf);
-        landing->buf = NULL;
+    list_remove(&recv_buf->operation.link);
+    if (recv_buf->buf && recv_buf->buf->references > 1) {
+        buf_drop(recv_buf->buf);
+        recv_buf->buf = NULL;
     }
-    if (!landing->buf)
-        landing->buf = buf_create(LANDING_BYTES);
-    const bool is_posted = landing->buf &&
+    if (!recv_buf->buf)
+        recv_buf->buf = buf_create(RECV_BUF_BYTES);
+    const bool is_posted = recv_buf->buf &&
                            endpoint->ops->receive(endpoint, heads_tag(fabric, fabric->config.tag),
-                                                  landing->buf->data, LANDING_BYTES,
-                                                  &landing->errand.op) == ENDPOINT_OK;
-    list_push_back(is_posted ? &fabric->posted : &fabric->unposted, &landing->errand.link);
-    fabric->must_tend |= !is_posted;
+                                                  recv_buf->buf->data, RECV_BUF_BYTES,
+                                                  &recv_buf->operation.op) == ENDPOINT_OK;
+    list_push_back(is_posted ? &fabric->posted : &fabric->unposted, &recv_buf->operation.link);
+    fabric->must_retry |= !is_posted;
 }
 
-static int landings_create(struct fabric *fabric)
+static int recv_bufs_create(struct fabric *fabric)
 {
     for (unsigned i = 0; i < fabric->config.receives; i++) {
-        struct landing *landing = mem_calloc(1, sizeof(*landing));
-        if (!landing)
+        struct recv_buf *recv_buf = mem_calloc(1, sizeof(*recv_buf));
+        if (!recv_buf)
             return -1;
-        landing->errand.kind = ERRAND_LANDING;
-        list_init(&landing->errand.link);
-        landing_post(fabric, landing);
+        recv_buf->operation.kind = OP_RECV_BUF;
+        list_init(&recv_buf->operation.link);
+        recv_buf_post(fabric, recv_buf);
     }
     return 0;
 }
 
-static void landings_free(struct list *landings)
+static void recv_bufs_free(struct list *landings)
 {
     LIST_EACH(pos, following, landings)
     {
-        struct landing *landing = LIST_ENTRY(pos, struct landing, errand.link);
-        buf_drop(landing->buf);
-        mem_free(landing);
+        struct recv_buf *recv_buf = LIST_ENTRY(pos, struct recv_buf, operation.link);
+        buf_drop(recv_buf->buf);
+        mem_free(recv_buf);
     }
 }
 
@@ -65,7 +65,7 @@ struct fabric *fabric_create(const struct fabric_config *config)
                             &fabric->unposted, &fabric->left,   &fabric->ready};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++)
         list_init(lists[i]);
-    if (landings_create(fabric) == 0)
+    if (recv_bufs_create(fabric) == 0)
         return fabric;
     fabric_destroy(fabric);
     return NULL;
@@ -78,13 +78,13 @@ void fabric_destroy(struct fabric *fabric)
     /* After this the endpoint no longer touches the memory freed below. */
     fabric->config.endpoint->ops->close(fabric->config.endpoint);
     LIST_EACH(pos, following, &fabric->sendings)
-    out_over(LIST_ENTRY(pos, struct sending, errand.link), true);
+    out_complete(LIST_ENTRY(pos, struct sending, operation.link), true);
     LIST_EACH(pos, following, &fabric->left)
-    in_drop(LIST_ENTRY(pos, struct coming, link));
+    in_drop(LIST_ENTRY(pos, struct incoming, link));
     slice_drop(&fabric->piece);
-    landings_free(&fabric->posted);
-    landings_free(&fabric->landed);
-    landings_free(&fabric->unposted);
+    recv_bufs_free(&fabric->posted);
+    recv_bufs_free(&fabric->landed);
+    recv_bufs_free(&fabric->unposted);
     map_fini(&fabric->peers);
     mem_free(fabric);
 }
@@ -104,7 +104,7 @@ struct fabric_peer *fabric_open(struct fabric *fabric, uint32_t tid, uint64_t id
     *peer = (struct fabric_peer){
         .fabric = fabric, .owner = owner, .tid = tid, .id = id, .tag = tag};
     list_init(&peer->unacked);
-    list_init(&peer->coming);
+    list_init(&peer->incoming);
     if (endpoint->ops->insert(endpoint, name, name_length, &peer->address) == ENDPOINT_OK &&
         map_put(&fabric->peers, tid, peer) == 0)
         return peer;
@@ -132,7 +132,7 @@ void *fabric_owner(const struct fabric_peer *peer)
 
 bool fabric_is_torn(const struct fabric_peer *peer)
 {
-    return !list_is_empty(&peer->coming);
+    return !list_is_empty(&peer->incoming);
 }
 
 void peer_lost(struct fabric_peer *peer)
@@ -145,41 +145,41 @@ void peer_lost(struct fabric_peer *peer)
 
 static void event_take(struct fabric *fabric, const struct endpoint_event *event)
 {
-    struct errand *errand = CONTAINER_OF(event->op, struct errand, op);
+    struct operation *operation = CONTAINER_OF(event->op, struct operation, op);
     fabric->stats.events++;
-    switch (errand->kind) {
-    case ERRAND_SEND:
+    switch (operation->kind) {
+    case OP_SEND:
         fabric->stats.over++;
-        out_over(CONTAINER_OF(errand, struct sending, errand), event->has_failed);
+        out_complete(CONTAINER_OF(operation, struct sending, operation), event->has_failed);
         break;
-    case ERRAND_FRAGMENT:
-        in_over(CONTAINER_OF(errand, struct fragment_in, errand), event->has_failed);
+    case OP_FRAGMENT:
+        in_complete(CONTAINER_OF(operation, struct fragment_in, operation), event->has_failed);
         break;
-    case ERRAND_LANDING: {
-        struct landing *landing = CONTAINER_OF(errand, struct landing, errand);
+    case OP_RECV_BUF: {
+        struct recv_buf *recv_buf = CONTAINER_OF(operation, struct recv_buf, operation);
         if (event->has_failed) {
-            landing_post(fabric, landing);
+            recv_buf_post(fabric, recv_buf);
             break;
         }
-        landing->length = event->length;
-        list_remove(&errand->link);
-        list_push_back(&fabric->landed, &errand->link);
+        recv_buf->length = event->length;
+        list_remove(&operation->link);
+        list_push_back(&fabric->landed, &operation->link);
         break;
     }
     }
 }
 
 /* Retries operations that lacked a handle or memory. */
-static void tend(struct fabric *fabric)
+static void retry(struct fabric *fabric)
 {
-    if (!fabric->must_tend)
+    if (!fabric->must_retry)
         return;
-    fabric->must_tend = false;
+    fabric->must_retry = false;
     struct list again;
     list_init(&again);
     list_splice_back(&again, &fabric->unposted);
     LIST_EACH(pos, following, &again)
-    landing_post(fabric, LIST_ENTRY(pos, struct landing, errand.link));
+    recv_buf_post(fabric, LIST_ENTRY(pos, struct recv_buf, operation.link));
     for (size_t i = 0; i < fabric->peers.count; i++) {
         in_push(fabric->peers.entries[i].value);
         out_push(fabric->peers.entries[i].value);
@@ -200,7 +200,7 @@ static bool has_event(struct fabric *fabric)
     return fabric->event_count > 0;
 }
 
-bool fabric_has_news(struct fabric *fabric)
+bool fabric_has_input(struct fabric *fabric)
 {
     return has_event(fabric) || fabric->is_broken || fabric->has_lost || fabric->has_returned ||
            !list_is_empty(&fabric->ready) || !list_is_empty(&fabric->landed);
@@ -232,41 +232,42 @@ bool fabric_is_drained(const struct fabric *fabric)
 
 bool fabric_is_moving(const struct fabric *fabric)
 {
-    return fabric->must_tend || !list_is_empty(&fabric->sendings) || fabric->expected > 0;
+    return fabric->must_retry || !list_is_empty(&fabric->sendings) || fabric->expected > 0;
 }
 
 /* ---- input ---- */
 
-static enum fabric_kind next_lost(struct fabric *fabric, struct fabric_news *news)
+static enum fabric_kind next_lost(struct fabric *fabric, struct fabric_event *news)
 {
     for (size_t i = 0; i < fabric->peers.count; i++) {
         struct fabric_peer *peer = fabric->peers.entries[i].value;
         if (!peer->is_lost || peer->was_told_lost)
             continue;
         peer->was_told_lost = true;
-        *news = (struct fabric_news){.peer = peer};
+        *news = (struct fabric_event){.peer = peer};
         return FABRIC_LOST;
     }
     fabric->has_lost = false;
     return FABRIC_NOTHING;
 }
 
-static enum fabric_kind next_long(struct fabric *fabric, struct fabric_news *news)
+static enum fabric_kind next_long(struct fabric *fabric, struct fabric_event *news)
 {
-    fabric->given = LIST_ENTRY(list_first(&fabric->ready), struct coming, ready);
-    *news = (struct fabric_news){.peer = fabric->given->peer, .desc = fabric->given->desc};
+    fabric->given = LIST_ENTRY(list_first(&fabric->ready), struct incoming, ready);
+    *news = (struct fabric_event){.peer = fabric->given->peer, .desc = fabric->given->desc};
     return FABRIC_MESSAGE;
 }
 
 /* A message that the shell has not consumed is parsed again. */
-static enum fabric_kind next_landed(struct fabric *fabric, struct fabric_news *news)
+static enum fabric_kind next_landed(struct fabric *fabric, struct fabric_event *news)
 {
-    struct landing *landing = LIST_ENTRY(list_first(&fabric->landed), struct landing, errand.link);
-    const enum fabric_kind kind = in_read(fabric, landing, news);
+    struct recv_buf *recv_buf = LIST_ENTRY(list_first(&fabric->landed), struct recv_buf,
+                                           operation.link);
+    const enum fabric_kind kind = in_read(fabric, recv_buf, news);
     if (kind == FABRIC_NOTHING) {
-        landing_post(fabric, landing);
+        recv_buf_post(fabric, recv_buf);
     } else if (kind != FABRIC_NO_MEMORY) {
-        fabric->read = landing;
+        fabric->read = recv_buf;
         fabric->is_message = kind == FABRIC_MESSAGE;
         fabric->reader = news->peer;
         fabric->read_bytes = news->desc.length;
@@ -275,7 +276,7 @@ static enum fabric_kind next_landed(struct fabric *fabric, struct fabric_news *n
     return kind;
 }
 
-static enum fabric_kind next(struct fabric *fabric, struct fabric_news *news)
+static enum fabric_kind next(struct fabric *fabric, struct fabric_event *news)
 {
     for (;;) {
         enum fabric_kind kind = FABRIC_NOTHING;
@@ -298,21 +299,21 @@ static enum fabric_kind next(struct fabric *fabric, struct fabric_news *news)
     }
 }
 
-enum fabric_kind fabric_next(struct fabric *fabric, struct fabric_news *news)
+enum fabric_kind fabric_next(struct fabric *fabric, struct fabric_event *news)
 {
     slice_drop(&fabric->piece);
     if (fabric->read && !fabric->is_message)
-        landing_post(fabric, fabric->read);
+        recv_buf_post(fabric, fabric->read);
     fabric->read = NULL;
     fabric->given = NULL;
-    *news = (struct fabric_news){0};
-    tend(fabric);
+    *news = (struct fabric_event){0};
+    retry(fabric);
     const enum fabric_kind kind = next(fabric, news);
     news->kind = kind;
     return kind;
 }
 
-void fabric_took(struct fabric *fabric)
+void fabric_consume(struct fabric *fabric)
 {
     struct fabric_peer *peer = fabric->given ? fabric->given->peer : fabric->reader;
     const size_t length = fabric->given ? fabric->given->desc.length : fabric->read_bytes;
@@ -323,12 +324,12 @@ void fabric_took(struct fabric *fabric)
     if (fabric->given)
         in_drop(fabric->given);
     else
-        landing_post(fabric, fabric->read);
+        recv_buf_post(fabric, fabric->read);
     fabric->given = NULL;
     fabric->read = NULL;
     fabric->stats.taken++;
     if (peer)
-        in_took(peer, number, length);
+        in_consumed(peer, number, length);
     if (peer && is_awaited)
-        fabric_tell(peer);
+        fabric_ack(peer);
 }

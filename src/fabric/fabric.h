@@ -36,7 +36,7 @@ struct fabric_config {
     unsigned receives; /* at least 1 */
     direct_room_f room;
     /* Optional. Returns the program's buffer for this long message, or NULL. The endpoint owns the
-     * buffer until fabric_took() or fabric_reclaim(). |owner| comes from fabric_open(). */
+     * buffer until fabric_consume() or fabric_reclaim(). |owner| comes from fabric_open(). */
     uint8_t *(*target)(void *owner, const struct msg_desc *desc);
 };
 
@@ -54,7 +54,7 @@ enum fabric_kind {
     FABRIC_NOTHING = 0,
     FABRIC_CALL,          /* an invited task introduces itself: |tid|, |id|, |tag|, |name| */
     FABRIC_READY,         /* |peer| accepts messages */
-    FABRIC_MESSAGE,       /* |desc| of |peer|: valid until fabric_took() */
+    FABRIC_MESSAGE,       /* |desc| of |peer|: valid until fabric_consume() */
     FABRIC_BYE,           /* |peer| leaves and wants an acknowledgement */
     FABRIC_RETURNED,      /* a zero-copy send has finished */
     FABRIC_LOST,          /* |peer| cannot be reached */
@@ -65,7 +65,7 @@ enum fabric_kind {
 struct fabric;
 struct fabric_peer;
 
-struct fabric_news {
+struct fabric_event {
     enum fabric_kind kind;
     struct fabric_peer *peer;
     struct msg_desc desc;
@@ -78,15 +78,15 @@ struct fabric_news {
 
 /* Takes over the endpoint. Without memory it closes that and returns NULL. */
 struct fabric *fabric_create(const struct fabric_config *config);
-/* Drops unacknowledged messages, so call fabric_give() first. */
+/* Drops unacknowledged messages, so call fabric_divert() first. */
 void fabric_destroy(struct fabric *fabric);
 struct fabric_stats fabric_stats(const struct fabric *fabric);
 
-/* Makes progress and returns the next event. FABRIC_MESSAGE repeats until fabric_took(). */
-enum fabric_kind fabric_next(struct fabric *fabric, struct fabric_news *news);
-void fabric_took(struct fabric *fabric);
+/* Makes progress and returns the next event. FABRIC_MESSAGE repeats until fabric_consume(). */
+enum fabric_kind fabric_next(struct fabric *fabric, struct fabric_event *news);
+void fabric_consume(struct fabric *fabric);
 /* True if fabric_next() has work. May poll the endpoint. */
-bool fabric_has_news(struct fabric *fabric);
+bool fabric_has_input(struct fabric *fabric);
 
 /* True if all events of the last poll are handled. */
 bool fabric_is_drained(const struct fabric *fabric);
@@ -114,10 +114,10 @@ void *fabric_owner(const struct fabric_peer *peer);
 /* Answers an invitation with this endpoint's name. */
 void fabric_call(struct fabric_peer *peer);
 /* Sends FABRIC_READY or FABRIC_BYE. */
-void fabric_say(struct fabric_peer *peer, enum fabric_kind kind);
+void fabric_control(struct fabric_peer *peer, enum fabric_kind kind);
 /* Sends an acknowledgement if one is due, and returns whether it was. */
-bool fabric_tell(struct fabric_peer *peer);
-bool fabric_has_untold(const struct fabric_peer *peer);
+bool fabric_ack(struct fabric_peer *peer);
+bool fabric_owes_ack(const struct fabric_peer *peer);
 
 /* Returns 1 if the message is accepted, 0 if it must take another route, -1 without memory. */
 int fabric_put(struct fabric_peer *peer, const struct msg_desc *desc);
@@ -131,6 +131,6 @@ bool fabric_has_unacked(const struct fabric_peer *peer);
 bool fabric_is_torn(const struct fabric_peer *peer);
 /* Passes messages to |give|, oldest first: with |all| the unacknowledged ones, else the unsent
  * ones. Stops at an error of |give| and returns it; the call may be repeated. */
-int fabric_give(struct fabric_peer *peer, bool all, direct_give_f give, void *context);
+int fabric_divert(struct fabric_peer *peer, bool all, direct_divert_f give, void *context);
 
 #endif

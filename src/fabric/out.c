@@ -62,7 +62,7 @@ static struct sending *sending_create(struct fabric_peer *peer, size_t length)
     struct sending *sending = mem_alloc(sizeof(*sending) + length);
     if (sending)
         *sending = (struct sending){
-            .errand = {.kind = ERRAND_SEND}, .peer = peer, .length = length};
+            .operation = {.kind = OP_SEND}, .peer = peer, .length = length};
     return sending;
 }
 
@@ -79,7 +79,7 @@ static void write_word(struct fabric_peer *peer, struct wr *wr, enum word word)
 static void told(struct fabric_peer *peer)
 {
     peer->told = peer->had;
-    peer->untold_bytes = 0;
+    peer->ack_due_bytes = 0;
     peer->due &= ~bit_of(WORD_TAKEN);
 }
 
@@ -91,7 +91,7 @@ static bool post(struct sending *sending, uint64_t tag, const struct endpoint_pi
     struct fabric *fabric = peer->fabric;
     struct endpoint *endpoint = fabric->config.endpoint;
     const enum endpoint_result result = endpoint->ops->send(endpoint, peer->address, tag, pieces,
-                                                            count, &sending->errand.op);
+                                                            count, &sending->operation.op);
     if (result != ENDPOINT_OK) {
         mem_free(sending);
         fabric->stats.refused += result == ENDPOINT_AGAIN;
@@ -100,13 +100,13 @@ static bool post(struct sending *sending, uint64_t tag, const struct endpoint_pi
         return false;
     }
     fabric->stats.sends++;
-    list_push_back(&fabric->sendings, &sending->errand.link);
+    list_push_back(&fabric->sendings, &sending->operation.link);
     return true;
 }
 
 /* Posts the next control datagram. WORD_CALL adds the endpoint's name, WORD_CANCEL a message
  * number. */
-static bool post_word(struct fabric_peer *peer)
+static bool post_control(struct fabric_peer *peer)
 {
     const struct fabric *fabric = peer->fabric;
     struct endpoint *endpoint = fabric->config.endpoint;
@@ -153,7 +153,7 @@ static bool is_held(const struct fabric_peer *peer, const struct list *link)
     if (link == &peer->unacked || bytes <= BUFFERED_BYTES_MIN)
         return false;
     const struct unacked *unacked = LIST_ENTRY(link, struct unacked, link);
-    return unacked->under_way > 0 && !unacked->was_given && is_inline(peer, &unacked->desc);
+    return unacked->under_way > 0 && !unacked->was_diverted && is_inline(peer, &unacked->desc);
 }
 
 static void write_head(struct wr *wr, const struct msg_desc *desc, size_t fragments,
@@ -243,18 +243,18 @@ void out_push(struct fabric_peer *peer)
 {
     bool goes_on = !peer->is_lost;
     while (goes_on && peer->due)
-        goes_on = post_word(peer);
+        goes_on = post_control(peer);
     while (goes_on && peer->next && !lacks_place(peer) &&
            peer->under_way < peer->fabric->config.sends_max)
         goes_on = post_next(peer);
-    peer->fabric->must_tend |= !goes_on && !peer->is_lost;
+    peer->fabric->must_retry |= !goes_on && !peer->is_lost;
 }
 
-void out_over(struct sending *sending, bool has_failed)
+void out_complete(struct sending *sending, bool has_failed)
 {
     struct fabric_peer *peer = sending->peer;
     struct unacked *unacked = sending->unacked;
-    list_remove(&sending->errand.link);
+    list_remove(&sending->operation.link);
     mem_free(sending);
     if (peer && unacked && is_held(peer, &unacked->link))
         peer->fabric->has_returned = true; /* the sender waits for this */
@@ -271,7 +271,7 @@ void out_over(struct sending *sending, bool has_failed)
     out_push(peer);
 }
 
-int out_told(struct fabric_peer *peer, uint64_t taken, uint64_t places)
+int out_acked(struct fabric_peer *peer, uint64_t taken, uint64_t places)
 {
     const size_t waiting = peer->fragment > 0 ? peer->next->desc.piece_count + 1 - peer->fragment
                                               : 0;
@@ -291,7 +291,7 @@ void out_close(struct fabric_peer *peer)
     fetched(peer, false);
     LIST_EACH(pos, following, &peer->fabric->sendings)
     {
-        struct sending *sending = LIST_ENTRY(pos, struct sending, errand.link);
+        struct sending *sending = LIST_ENTRY(pos, struct sending, operation.link);
         if (sending->peer == peer)
             sending->peer = NULL;
     }
@@ -300,7 +300,7 @@ void out_close(struct fabric_peer *peer)
     peer->next = NULL;
 }
 
-void out_say(struct fabric_peer *peer, enum word word)
+void out_control(struct fabric_peer *peer, enum word word)
 {
     peer->due |= bit_of(word);
     out_push(peer);
@@ -310,25 +310,25 @@ void out_say(struct fabric_peer *peer, enum word word)
 
 void fabric_call(struct fabric_peer *peer)
 {
-    out_say(peer, WORD_CALL);
+    out_control(peer, WORD_CALL);
 }
 
-void fabric_say(struct fabric_peer *peer, enum fabric_kind kind)
+void fabric_control(struct fabric_peer *peer, enum fabric_kind kind)
 {
-    out_say(peer, kind == FABRIC_READY ? WORD_READY : WORD_BYE);
+    out_control(peer, kind == FABRIC_READY ? WORD_READY : WORD_BYE);
 }
 
-bool fabric_has_untold(const struct fabric_peer *peer)
+bool fabric_owes_ack(const struct fabric_peer *peer)
 {
     return !peer->is_lost && peer->had != peer->told;
 }
 
-bool fabric_tell(struct fabric_peer *peer)
+bool fabric_ack(struct fabric_peer *peer)
 {
-    const bool has_untold = fabric_has_untold(peer);
-    if (has_untold)
-        out_say(peer, WORD_TAKEN);
-    return has_untold;
+    const bool owes_ack = fabric_owes_ack(peer);
+    if (owes_ack)
+        out_control(peer, WORD_TAKEN);
+    return owes_ack;
 }
 
 static bool wants_zero_copy(const struct msg_desc *desc)
@@ -371,7 +371,7 @@ int fabric_put(struct fabric_peer *peer, const struct msg_desc *desc)
 
 bool fabric_is_unsent(const struct fabric_peer *peer)
 {
-    return peer->zero_copy || (peer->next && !peer->next->was_given);
+    return peer->zero_copy || (peer->next && !peer->next->was_diverted);
 }
 
 bool fabric_is_held(const struct fabric_peer *peer)
@@ -386,7 +386,7 @@ bool fabric_has_unacked(const struct fabric_peer *peer)
 
 /* Cancels a message whose fragments were not requested yet. Its empty entry stays, because
  * acknowledgements count it. */
-static void call_off(struct fabric_peer *peer, struct unacked *unacked)
+static void cancel_message(struct fabric_peer *peer, struct unacked *unacked)
 {
     peer->fragments += unacked->desc.piece_count;
     peer->places = MAX_OF(peer->places, peer->fragments);
@@ -395,10 +395,10 @@ static void call_off(struct fabric_peer *peer, struct unacked *unacked)
     unacked->desc.length = 0;
     unacked_empty(unacked);
     returned(peer, unacked);
-    out_say(peer, WORD_CANCEL);
+    out_control(peer, WORD_CANCEL);
 }
 
-int fabric_give(struct fabric_peer *peer, bool all, direct_give_f give, void *context)
+int fabric_divert(struct fabric_peer *peer, bool all, direct_divert_f give, void *context)
 {
     struct list *first = all ? peer->unacked.next : peer->next ? &peer->next->link : &peer->unacked;
     while (is_held(peer, first->prev))
@@ -408,12 +408,12 @@ int fabric_give(struct fabric_peer *peer, bool all, direct_give_f give, void *co
         following = pos->next;
         if (unacked == peer->zero_copy && peer->fragment > 1 && !all)
             continue; /* in flight, and sends cannot be cancelled */
-        const int status = unacked->was_given ? 0 : give(context, &unacked->desc);
+        const int status = unacked->was_diverted ? 0 : give(context, &unacked->desc);
         if (status < 0)
             return status;
-        unacked->was_given = true;
+        unacked->was_diverted = true;
         if (peer->next == unacked && peer->fragment == 1 && !peer->is_lost)
-            call_off(peer, unacked);
+            cancel_message(peer, unacked);
         if (unacked->has_begun)
             continue; /* the rest is still sent; the receiver drops the duplicate */
         if (peer->next == unacked)

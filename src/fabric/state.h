@@ -18,11 +18,11 @@ enum {
      * fragment count. The fragment lengths or the body follow. */
     HEAD_BYTES = WORD_BYTES + 8 + 8 + 6 * 4,
     INLINE_BYTES_MAX = 64 * 1024, /* largest body in a head, if the eager limit allows */
-    LANDING_BYTES = HEAD_BYTES + INLINE_BYTES_MAX,
+    RECV_BUF_BYTES = HEAD_BYTES + INLINE_BYTES_MAX,
     FRAGMENTS_MAX = 15 * 1024 / 4,      /* so that a head is below every eager limit */
     UNACKED_BYTES_MAX = 256 * 1024 * 1024, /* beyond this, messages take another route */
-    TELL_MESSAGES = 64, /* acknowledge after this many messages or bytes */
-    TELL_BYTES = 256 * 1024,
+    ACK_MESSAGES = 64, /* acknowledge after this many messages or bytes */
+    ACK_BYTES = 256 * 1024,
     /* From this size on, a copy costs more than waiting for the receiver. */
     ZERO_COPY_BYTES_MIN = 256 * 1024
 };
@@ -33,15 +33,15 @@ enum {
 enum word { WORD_CALL = 1, WORD_READY, WORD_CANCEL, WORD_TAKEN, WORD_BYE, WORD_MESSAGE };
 
 /* A posted operation and its purpose. */
-struct errand {
+struct operation {
     struct endpoint_op op; /* completion events point here */
-    enum { ERRAND_SEND, ERRAND_LANDING, ERRAND_FRAGMENT } kind;
+    enum { OP_SEND, OP_RECV_BUF, OP_FRAGMENT } kind;
     struct list link; /* in one of the lists of struct fabric */
 };
 
 /* A datagram on its way out. */
 struct sending {
-    struct errand errand;
+    struct operation operation;
     struct fabric_peer *peer; /* NULL: closed meanwhile */
     struct unacked *unacked;        /* the message that it reads; NULL for a control datagram */
     size_t length;
@@ -49,20 +49,20 @@ struct sending {
 };
 
 /* A receive buffer for heads and control datagrams. */
-struct landing {
-    struct errand errand;
+struct recv_buf {
+    struct operation operation;
     struct buf *buf;
     size_t length; /* bytes received */
 };
 
 /* A posted receive for a fragment. */
 struct fragment_in {
-    struct errand errand;
-    struct coming *coming;
+    struct operation operation;
+    struct incoming *incoming;
 };
 
 /* A long message, from its head to its last fragment. */
-struct coming {
+struct incoming {
     struct list link;  /* in the peer's list, or in fabric->left */
     struct list ready; /* in fabric->ready once complete */
     struct fabric *fabric;
@@ -101,14 +101,14 @@ struct fabric_peer {
     uint64_t held_at;
 
     /* in.c */
-    struct list coming; /* struct coming, oldest first */
+    struct list incoming; /* struct incoming, oldest first */
     /* A short datagram can complete before an earlier long one, so messages are numbered. All up to
      * |had| are received, and also those in |early|. Only |had| is acknowledged. */
     uint64_t had;
     struct map early;
     uint64_t placed; /* total of fragment buffers posted */
     uint64_t told;   /* the last acknowledgement sent */
-    size_t untold_bytes;
+    size_t ack_due_bytes;
 };
 
 enum { EVENTS_MAX = 16 };
@@ -121,21 +121,21 @@ struct fabric {
     struct list posted;   /* receive buffers: posted */
     struct list landed;   /* filled, oldest first */
     struct list unposted; /* waiting for a handle or memory */
-    struct list left;     /* struct coming of closed peers, whose buffers the endpoint still has */
-    struct list ready;    /* struct coming, whole */
+    struct list left; /* struct incoming of closed peers, whose buffers the endpoint still has */
+    struct list ready;    /* struct incoming, whole */
     /* The source of the last result of fabric_next(), valid until the next call. */
-    struct coming *given;       /* a long message, or NULL */
-    struct landing *read;       /* else a single datagram */
+    struct incoming *given;       /* a long message, or NULL */
+    struct recv_buf *read;       /* else a single datagram */
     struct fabric_peer *reader; /* its sender; NULL if closed meanwhile */
     bool is_message;            /* the datagram holds a message */
     uint64_t read_number;
     size_t read_bytes;
     struct slice piece;         /* its body, unless that is short */
-    bool must_tend; /* an operation lacked a handle or memory */
+    bool must_retry; /* an operation lacked a handle or memory */
     bool has_lost;              /* FABRIC_LOST is due */
     bool has_returned;          /* FABRIC_RETURNED is due */
     bool is_broken;
-    struct coming *targeted; /* the one message that uses the program's buffer */
+    struct incoming *targeted; /* the one message that uses the program's buffer */
     unsigned zero_copy;           /* incoming zero-copy sends */
     unsigned fetched;  /* outgoing zero-copy sends in flight */
     unsigned expected; /* posted fragment receives */
@@ -155,28 +155,28 @@ static inline uint64_t heads_tag(const struct fabric *fabric, uint64_t tag)
 /* ---- out.c ---- */
 
 void out_push(struct fabric_peer *peer);
-void out_say(struct fabric_peer *peer, enum word word);
-void out_over(struct sending *sending, bool has_failed);
+void out_control(struct fabric_peer *peer, enum word word);
+void out_complete(struct sending *sending, bool has_failed);
 /* Applies the peer's totals of messages received and buffers posted. Returns -1 if invalid. */
-int out_told(struct fabric_peer *peer, uint64_t taken, uint64_t places);
+int out_acked(struct fabric_peer *peer, uint64_t taken, uint64_t places);
 void out_close(struct fabric_peer *peer);
 
 /* ---- in.c ---- */
 
 /* Parses a datagram. Returns FABRIC_NOTHING if the shell need not know of it. */
-enum fabric_kind in_read(struct fabric *fabric, const struct landing *landing,
-                         struct fabric_news *news);
+enum fabric_kind in_read(struct fabric *fabric, const struct recv_buf *recv_buf,
+                         struct fabric_event *news);
 /* Posts receives for the fragments of long messages. */
 void in_push(struct fabric_peer *peer);
-void in_over(struct fragment_in *in, bool has_failed);
-void in_took(struct fabric_peer *peer, uint64_t number, size_t length);
-void in_drop(struct coming *coming);
-static inline bool in_is_whole(const struct coming *coming)
+void in_complete(struct fragment_in *in, bool has_failed);
+void in_consumed(struct fabric_peer *peer, uint64_t number, size_t length);
+void in_drop(struct incoming *incoming);
+static inline bool in_is_whole(const struct incoming *incoming)
 {
-    return coming->under_way == 0 && coming->posted == coming->desc.piece_count;
+    return incoming->under_way == 0 && incoming->posted == incoming->desc.piece_count;
 }
 /* Copies a complete message out of the program's buffer. Returns 0, or -1 without memory. */
-int in_copy_out(struct coming *coming);
+int in_copy_out(struct incoming *incoming);
 void in_close(struct fabric_peer *peer);
 
 /* ---- fabric.c ---- */

@@ -46,7 +46,7 @@ int handler_safe_point(struct client *client)
         return 0;
     const int status = client_run_handlers(client, call);
     if (status > 0)
-        lock_news(); /* other threads may wait for messages that were staged */
+        lock_wake_all(); /* other threads may wait for messages that were staged */
     return MIN_OF(status, 0);
 }
 

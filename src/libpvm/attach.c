@@ -63,7 +63,7 @@ static int attach(struct pair *pair, struct xport *xport)
 static void take_wants(void)
 {
     for (size_t i = 0; i < pairs.want_count; i++) {
-        if (pair_of_tid(pairs.wants[i]) || own_open() < 0)
+        if (pair_of_tid(pairs.wants[i]) || pairs_open_segment() < 0)
             continue;
         struct pair *pair = pair_create(pairs.wants[i]);
         if (pair)
@@ -148,8 +148,8 @@ static void peer_came(const struct wire_tm_peer *peer, int *fds)
     const bool is_ours = !pair;
     const bool is_daemon = (int)peer->tid == client_identity(routes.client)->daemon_tid;
     if ((pair && pair->is_joined) || !is_index_free(peer->index) ||
-        is_daemon != (peer->index == SHM_INDEX_DAEMON) || pairs.watchers || own_open() < 0 ||
-        (!pair && !(pair = pair_create((int)peer->tid)))) {
+        is_daemon != (peer->index == SHM_INDEX_DAEMON) || pairs.watchers ||
+        pairs_open_segment() < 0 || (!pair && !(pair = pair_create((int)peer->tid)))) {
         fds_close(fds);
         return;
     }
@@ -216,7 +216,7 @@ int pairs_control(const struct message *message, struct xport *xport)
     if (!pairs.index)
         return 1;
     if (message->type == TM_BROKER) {
-        broker_heard(message->tm_broker.path);
+        broker_set_peer(message->tm_broker.path);
         return 1;
     }
     if (message->type == TM_PEER) {

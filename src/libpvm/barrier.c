@@ -101,7 +101,8 @@ static int enter(struct barrier *barrier, const struct wire_tm_shm_barrier *invi
         .barrier = barrier->shared.memory,
         .participants = is_whole(barrier) ? barrier->seats : barrier->seats + 1};
     spin_init(&barrier->spin, is_whole(barrier) ? wait_moment_ticks(barrier->size) : 0, false);
-    if (barrier->group && own_open() == 0 && wait_add_doorbell(barrier->shared.doorbell) == 0)
+    if (barrier->group && pairs_open_segment() == 0 &&
+        wait_add_doorbell(barrier->shared.doorbell) == 0)
         return 0;
     share_barrier_close(&barrier->shared);
     return -1;

@@ -163,7 +163,7 @@ static bool input_in_memory(int tid)
 static bool input_on_fabric(void)
 {
     lock_enter();
-    const bool came = direct_has_fabric_news();
+    const bool came = direct_has_fabric_input();
     lock_leave();
     return came;
 }
@@ -171,7 +171,7 @@ static bool input_on_fabric(void)
 static bool input_from(int tid)
 {
     lock_enter();
-    const bool came = direct_hears(tid);
+    const bool came = direct_try_read(tid);
     lock_leave();
     return came;
 }
@@ -181,12 +181,12 @@ static bool input_on_network(int tid)
 {
     if (ROUTE_IS_OPEN(ROUTE_FABRIC) && input_on_fabric())
         return true;
-    if (!ROUTE_IS_OPEN(ROUTES_DIRECT) || !direct_may_hear(tid))
+    if (!ROUTE_IS_OPEN(ROUTES_DIRECT) || !direct_is_likely(tid))
         return false;
     if (tid > 0)
-        return sockets_have_news() || input_from(tid);
+        return sockets_have_events() || input_from(tid);
     wait_look();
-    return sockets_have_news();
+    return sockets_have_events();
 }
 
 static bool poll_spinning(int tid, uint64_t end)

@@ -25,7 +25,7 @@ struct guest {
 };
 
 /* A connection attempt to one address. */
-struct trial {
+struct attempt {
     struct list link;
     struct socket socket;
     struct direct *route;
@@ -40,7 +40,7 @@ static struct {
     uint16_t port;
     struct list guests;
     unsigned guest_count;
-} meeting = {.listener = {.fd = -1}, .guests = {&meeting.guests, &meeting.guests}};
+} listening = {.listener = {.fd = -1}, .guests = {&listening.guests, &listening.guests}};
 
 /* ---- listening ---- */
 
@@ -48,12 +48,12 @@ static void guest_drop(struct guest *guest)
 {
     socket_close(&guest->socket);
     list_remove(&guest->link);
-    meeting.guest_count--;
+    listening.guest_count--;
     mem_free(guest);
 }
 
 /* |direction| is the side that will send; DIRECT_CALLED is this task. */
-static int let_in(struct direct *route, enum direct_side direction, int fd)
+static int adopt(struct direct *route, enum direct_side direction, int fd)
 {
     if (direction == DIRECT_CALLED ? route->writing.fd >= 0 : route->reading.fd >= 0) {
         close(fd); /* another address was faster */
@@ -63,7 +63,7 @@ static int let_in(struct direct *route, enum direct_side direction, int fd)
         return stream_open_in(route, fd);
     if (stream_open_out(route, fd) < 0)
         return -1;
-    direct_out_say(&route->out, RECORD_WELCOME);
+    direct_out_control(&route->out, RECORD_WELCOME);
     stream_push(route);
     return 0;
 }
@@ -87,10 +87,10 @@ static void guest_ready(struct socket *socket)
     guest_drop(guest);
     if (!is_known)
         return;
-    if (let_in(route, direction, fd) < 0)
-        direct_happens(route, LIFE_OUT_LOST, NULL);
+    if (adopt(route, direction, fd) < 0)
+        direct_on_event(route, LIFE_OUT_LOST, NULL);
     else if (route->reading.fd >= 0 && route->writing.fd >= 0)
-        direct_happens(route, LIFE_MET, NULL);
+        direct_on_event(route, LIFE_ESTABLISHED, NULL);
 }
 
 static void listener_ready(struct socket *socket)
@@ -101,15 +101,15 @@ static void listener_ready(struct socket *socket)
             close(fd);
             return;
         }
-        if (meeting.guest_count == GUESTS_MAX)
-            guest_drop(LIST_ENTRY(list_first(&meeting.guests), struct guest, link));
+        if (listening.guest_count == GUESTS_MAX)
+            guest_drop(LIST_ENTRY(list_first(&listening.guests), struct guest, link));
         guest->socket = (struct socket){.fd = fd, .ready = guest_ready};
         if (socket_add(&guest->socket) < 0) {
             mem_free(guest);
             return;
         }
-        list_push_back(&meeting.guests, &guest->link);
-        meeting.guest_count++;
+        list_push_back(&listening.guests, &guest->link);
+        listening.guest_count++;
         guest_ready(&guest->socket);
     }
 }
@@ -125,15 +125,15 @@ static bool is_loopback(const uint8_t ip[16])
 static int connect_listen(uint16_t *port)
 {
     bool is_local = true;
-    for (size_t i = 0; i < books.home.address_count; i++)
-        is_local &= is_loopback(books.home.ips[i]);
-    if (meeting.listener.fd < 0) {
-        const int fd = tcp_listen(is_local, books.ports, &meeting.port);
-        meeting.listener = (struct socket){.fd = fd, .ready = listener_ready};
-        if (fd < 0 || socket_add(&meeting.listener) < 0)
+    for (size_t i = 0; i < directs.home.address_count; i++)
+        is_local &= is_loopback(directs.home.ips[i]);
+    if (listening.listener.fd < 0) {
+        const int fd = tcp_listen(is_local, directs.ports, &listening.port);
+        listening.listener = (struct socket){.fd = fd, .ready = listener_ready};
+        if (fd < 0 || socket_add(&listening.listener) < 0)
             return -1;
     }
-    *port = meeting.port;
+    *port = listening.port;
     return 0;
 }
 
@@ -143,155 +143,155 @@ int connect_invite(struct direct *route, struct wire_tm_invite *invite)
     struct direct_secret *secret = &route->secret;
     uint16_t port;
     secret->crypto = sealing(NULL);
-    secret->mode = books.home.seal;
+    secret->mode = directs.home.seal;
     const bool can_seal = secret->crypto || secret->mode == SEAL_OFF;
-    if (!can_seal || books.home.address_count == 0 ||
+    if (!can_seal || directs.home.address_count == 0 ||
         getrandom(secret->key, sizeof(secret->key), 0) != sizeof(secret->key))
         return -1;
     if (connect_listen(&port) < 0) {
         client_set_direct(routes.client, route->tid, NULL); /* a port may be free later */
         return -1;
     }
-    for (size_t i = 0; i < books.home.address_count; i++) {
-        addresses[i] = books.home.addresses[i];
-        addresses[i].ip.data = books.home.ips[i];
+    for (size_t i = 0; i < directs.home.address_count; i++) {
+        addresses[i] = directs.home.addresses[i];
+        addresses[i].ip.data = directs.home.ips[i];
         addresses[i].port = port;
     }
     memcpy(invite->key.bytes, secret->key, sizeof(secret->key));
     invite->seal = (uint8_t)secret->mode;
     invite->cipher = secret->crypto ? secret->crypto->cipher_name : "";
-    invite->addresses.count = books.home.address_count;
+    invite->addresses.count = directs.home.address_count;
     invite->addresses.items = addresses;
     return 0;
 }
 
 void connect_leave(void)
 {
-    socket_close(&meeting.listener);
-    while (meeting.guest_count > 0)
-        guest_drop(LIST_ENTRY(list_first(&meeting.guests), struct guest, link));
+    socket_close(&listening.listener);
+    while (listening.guest_count > 0)
+        guest_drop(LIST_ENTRY(list_first(&listening.guests), struct guest, link));
 }
 
 void connect_forked(void)
 {
-    meeting.listener.fd = -1;
-    meeting.guest_count = 0;
-    list_init(&meeting.guests);
+    listening.listener.fd = -1;
+    listening.guest_count = 0;
+    list_init(&listening.guests);
 }
 
-void connect_tend(void)
+void connect_update_listener(void)
 {
-    if (meeting.listener.fd < 0)
+    if (listening.listener.fd < 0)
         return;
-    for (size_t i = 0; i < books.by_tid.count; i++)
-        if (((const struct direct *)books.by_tid.entries[i].value)->state == LIFE_INVITING)
+    for (size_t i = 0; i < directs.by_tid.count; i++)
+        if (((const struct direct *)directs.by_tid.entries[i].value)->state == LIFE_INVITING)
             return;
     connect_leave();
 }
 
 /* ---- connecting ---- */
 
-static void trial_drop(struct trial *trial)
+static void attempt_drop(struct attempt *attempt)
 {
-    socket_close(&trial->socket);
-    direct_in_fini(&trial->in);
-    list_remove(&trial->link);
-    mem_free(trial);
+    socket_close(&attempt->socket);
+    direct_in_fini(&attempt->in);
+    list_remove(&attempt->link);
+    mem_free(attempt);
 }
 
 void connect_stop(struct direct *route)
 {
-    LIST_EACH(pos, following, &route->trials)
-    trial_drop(LIST_ENTRY(pos, struct trial, link));
+    LIST_EACH(pos, following, &route->attempts)
+    attempt_drop(LIST_ENTRY(pos, struct attempt, link));
 }
 
-static void trial_failed(struct trial *trial)
+static void attempt_failed(struct attempt *attempt)
 {
-    struct direct *route = trial->route;
-    trial_drop(trial);
-    if (list_is_empty(&route->trials))
-        direct_happens(route, route->is_back ? LIFE_UNREACHED_BACK : LIFE_UNREACHED, NULL);
+    struct direct *route = attempt->route;
+    attempt_drop(attempt);
+    if (list_is_empty(&route->attempts))
+        direct_on_event(route, route->is_back ? LIFE_UNREACHED_BACK : LIFE_UNREACHED, NULL);
 }
 
-static void trial_ready(struct socket *socket);
+static void attempt_ready(struct socket *socket);
 
-static int trial_begin(struct direct *route, const struct wire_address *address,
-                       enum direct_side direction)
+static int attempt_begin(struct direct *route, const struct wire_address *address,
+                         enum direct_side direction)
 {
-    struct trial *trial = mem_calloc(1, sizeof(*trial));
-    if (!trial)
+    struct attempt *attempt = mem_calloc(1, sizeof(*attempt));
+    if (!attempt)
         return -1;
-    *trial = (struct trial){.route = route, .address = *address, .direction = direction};
-    memcpy(trial->ip, address->ip.data, sizeof(trial->ip));
-    trial->address.ip.data = trial->ip;
-    trial->socket = (struct socket){.fd = tcp_connect(address, address->port),
-                                    .ready = trial_ready};
-    if (trial->socket.fd < 0 || socket_add(&trial->socket) < 0) {
-        mem_free(trial);
+    *attempt = (struct attempt){.route = route, .address = *address, .direction = direction};
+    memcpy(attempt->ip, address->ip.data, sizeof(attempt->ip));
+    attempt->address.ip.data = attempt->ip;
+    attempt->socket = (struct socket){.fd = tcp_connect(address, address->port),
+                                    .ready = attempt_ready};
+    if (attempt->socket.fd < 0 || socket_add(&attempt->socket) < 0) {
+        mem_free(attempt);
         return -1;
     }
-    socket_want_write(&trial->socket, true);
-    list_push_back(&route->trials, &trial->link);
+    socket_want_write(&attempt->socket, true);
+    list_push_back(&route->attempts, &attempt->link);
     return 0;
 }
 
 /* The second connection is established. */
-static void second_through(struct trial *trial)
+static void second_through(struct attempt *attempt)
 {
-    struct direct *route = trial->route;
-    const int fd = socket_release(&trial->socket);
+    struct direct *route = attempt->route;
+    const int fd = socket_release(&attempt->socket);
     connect_stop(route);
-    direct_happens(route, stream_open_out(route, fd) < 0 ? LIFE_OUT_LOST : LIFE_MET, NULL);
+    direct_on_event(route, stream_open_out(route, fd) < 0 ? LIFE_OUT_LOST : LIFE_ESTABLISHED, NULL);
 }
 
 /* The first WELCOME wins: drops the other attempts and starts the second connection. */
-static void welcomed(struct trial *trial)
+static void welcomed(struct attempt *attempt)
 {
-    struct direct *route = trial->route;
-    struct wire_address address = trial->address;
-    uint8_t ip[sizeof(trial->ip)];
-    memcpy(ip, trial->ip, sizeof(ip));
+    struct direct *route = attempt->route;
+    struct wire_address address = attempt->address;
+    uint8_t ip[sizeof(attempt->ip)];
+    memcpy(ip, attempt->ip, sizeof(ip));
     address.ip.data = ip;
-    const int fd = socket_release(&trial->socket);
-    const int status = stream_adopt_in(route, fd, &trial->in);
+    const int fd = socket_release(&attempt->socket);
+    const int status = stream_adopt_in(route, fd, &attempt->in);
     connect_stop(route);
-    if (status < 0 || trial_begin(route, &address, DIRECT_CALLER) < 0)
-        direct_happens(route, LIFE_IN_LOST, NULL);
+    if (status < 0 || attempt_begin(route, &address, DIRECT_CALLER) < 0)
+        direct_on_event(route, LIFE_IN_LOST, NULL);
 }
 
-static void send_preamble(struct trial *trial)
+static void send_preamble(struct attempt *attempt)
 {
     uint8_t preamble[PREAMBLE_BYTES];
-    preamble_write(&trial->route->secret, trial->direction, preamble);
-    const ssize_t sent = tcp_is_connected(trial->socket.fd)
-                             ? tcp_write(trial->socket.fd, preamble, sizeof(preamble))
+    preamble_write(&attempt->route->secret, attempt->direction, preamble);
+    const ssize_t sent = tcp_is_connected(attempt->socket.fd)
+                             ? tcp_write(attempt->socket.fd, preamble, sizeof(preamble))
                              : -1;
     if (sent == 0)
         return; /* still connecting */
-    socket_want_write(&trial->socket, false);
+    socket_want_write(&attempt->socket, false);
     if (sent != sizeof(preamble) ||
-        direct_in_init(&trial->in, &trial->route->secret, DIRECT_CALLED, direct_room) < 0)
-        trial_failed(trial);
-    else if (trial->direction == DIRECT_CALLER)
-        second_through(trial);
+        direct_in_init(&attempt->in, &attempt->route->secret, DIRECT_CALLED, direct_room) < 0)
+        attempt_failed(attempt);
+    else if (attempt->direction == DIRECT_CALLER)
+        second_through(attempt);
 }
 
-static void trial_ready(struct socket *socket)
+static void attempt_ready(struct socket *socket)
 {
-    struct trial *trial = CONTAINER_OF(socket, struct trial, socket);
-    if (!trial->in.bytes) {
-        send_preamble(trial);
+    struct attempt *attempt = CONTAINER_OF(socket, struct attempt, socket);
+    if (!attempt->in.bytes) {
+        send_preamble(attempt);
         return;
     }
     size_t room;
-    uint8_t *bytes = direct_in_room(&trial->in, &room);
+    uint8_t *bytes = direct_in_room(&attempt->in, &room);
     const ssize_t got = tcp_read(socket->fd, bytes, room);
-    direct_in_came(&trial->in, got > 0 ? (size_t)got : 0);
-    const enum direct_in_result result = direct_in_next(&trial->in);
+    direct_in_filled(&attempt->in, got > 0 ? (size_t)got : 0);
+    const enum direct_in_result result = direct_in_next(&attempt->in);
     if (result == DIRECT_IN_WELCOME)
-        welcomed(trial);
+        welcomed(attempt);
     else if (got < 0 || result != DIRECT_IN_NONE)
-        trial_failed(trial);
+        attempt_failed(attempt);
 }
 
 bool connect_can_answer(const struct invitation *invitation)
@@ -306,7 +306,7 @@ void connect_call(struct direct *route, const struct invitation *invitation)
     route->secret.mode = invitation->seal;
     memcpy(route->secret.key, invitation->key, sizeof(invitation->key));
     for (size_t i = 0; i < invitation->address_count; i++)
-        trial_begin(route, &invitation->addresses[i], DIRECT_CALLED);
-    if (list_is_empty(&route->trials))
-        direct_happens(route, route->is_back ? LIFE_UNREACHED_BACK : LIFE_UNREACHED, NULL);
+        attempt_begin(route, &invitation->addresses[i], DIRECT_CALLED);
+    if (list_is_empty(&route->attempts))
+        direct_on_event(route, route->is_back ? LIFE_UNREACHED_BACK : LIFE_UNREACHED, NULL);
 }

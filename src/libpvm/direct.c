@@ -17,10 +17,10 @@
 #include <string.h>
 #include <sys/random.h>
 
-struct direct_books books = {.dead = {&books.dead, &books.dead},
-                             .invitations = {&books.invitations, &books.invitations}};
+struct direct_table directs = {.dead = {&directs.dead, &directs.dead},
+                             .invitations = {&directs.invitations, &directs.invitations}};
 
-_Atomic int direct_heard_tid;
+_Atomic int direct_last_sender;
 
 enum {
     QUIET_NS = 200 * 1000 * 1000,
@@ -31,13 +31,13 @@ enum {
 
 static struct direct *route_of(int tid)
 {
-    return map_get(&books.by_tid, (uint32_t)tid);
+    return map_get(&directs.by_tid, (uint32_t)tid);
 }
 
 static struct direct *route_create(int tid)
 {
     struct direct *route = mem_calloc(1, sizeof(*route));
-    if (!route || map_put(&books.by_tid, (uint32_t)tid, route) < 0) {
+    if (!route || map_put(&directs.by_tid, (uint32_t)tid, route) < 0) {
         mem_free(route);
         return NULL;
     }
@@ -46,20 +46,20 @@ static struct direct *route_create(int tid)
                                                                              : &by_stream;
     route->base.send = route->carrier->row->send;
     route->reading.fd = route->writing.fd = -1;
-    list_init(&route->trials);
+    list_init(&route->attempts);
     return route;
 }
 
 /* Defers the free, because a caller may still hold the pointer. */
-static void route_bury(struct direct *route)
+static void route_retire(struct direct *route)
 {
-    if (map_remove(&books.by_tid, (uint32_t)route->tid))
-        list_push_back(&books.dead, &route->link);
+    if (map_remove(&directs.by_tid, (uint32_t)route->tid))
+        list_push_back(&directs.dead, &route->link);
 }
 
 static void free_dead(void)
 {
-    LIST_EACH(pos, following, &books.dead)
+    LIST_EACH(pos, following, &directs.dead)
     {
         list_remove(pos);
         mem_free(LIST_ENTRY(pos, struct direct, link));
@@ -68,8 +68,8 @@ static void free_dead(void)
 
 struct direct *direct_inviting(uint64_t id)
 {
-    for (size_t i = 0; i < books.by_tid.count; i++) {
-        struct direct *route = books.by_tid.entries[i].value;
+    for (size_t i = 0; i < directs.by_tid.count; i++) {
+        struct direct *route = directs.by_tid.entries[i].value;
         if (route->state == LIFE_INVITING && route->secret.id == id)
             return route;
     }
@@ -153,7 +153,7 @@ void direct_message(struct client *client, int source)
             invitation->id = message.tm_decline.id;
             invitation->again = message.tm_decline.again;
         }
-        list_push_back(&books.invitations, &invitation->link);
+        list_push_back(&directs.invitations, &invitation->link);
         route_set_busy(ROUTES_DIRECT, true);
         invitation = NULL;
     }
@@ -175,31 +175,31 @@ static struct ports read_ports(const struct wire_address_list *list)
 /* Asks the daemon once for this host's addresses. Returns true when they are known. */
 static bool is_home_known(void)
 {
-    if (books.is_reach_known)
+    if (directs.is_reach_known)
         return true;
-    if (!books.reach_wait) {
+    if (!directs.reach_wait) {
         struct message request = {.type = TM_REACH};
-        books.reach_wait = MAX_OF(client_request(routes.client, &request), 0);
+        directs.reach_wait = MAX_OF(client_request(routes.client, &request), 0);
         return false;
     }
     struct arena arena;
     struct message answer;
     arena_init(&arena);
-    const int status = client_answer(routes.client, books.reach_wait, &arena, &answer);
+    const int status = client_answer(routes.client, directs.reach_wait, &arena, &answer);
     if (status != 0)
-        books.reach_wait = 0;
+        directs.reach_wait = 0;
     if (status > 0 && answer.type == TM_REACHED) {
         const struct wire_tm_invite invite = {.seal = answer.tm_reached.seal,
                                               .cipher = "",
                                               .addresses = answer.tm_reached.addresses,
                                               .network = ""};
-        books.home = (struct invitation){0};
-        read_offer(&books.home, &invite);
-        books.ports = read_ports(&invite.addresses);
-        books.is_reach_known = true;
+        directs.home = (struct invitation){0};
+        read_offer(&directs.home, &invite);
+        directs.ports = read_ports(&invite.addresses);
+        directs.is_reach_known = true;
     }
     arena_fini(&arena);
-    return books.is_reach_known;
+    return directs.is_reach_known;
 }
 
 /* ---- actions ---- */
@@ -214,9 +214,9 @@ static void unuse(struct direct *route)
         client_route_changed(routes.client, route->tid, -1);
 }
 
-static void rescue(struct direct *route)
+static void resend(struct direct *route)
 {
-    if (route->carrier->rescue(route, true) < 0)
+    if (route->carrier->resend(route, true) < 0)
         note("out of memory: cannot resend messages to t%x after its direct route broke",
              (unsigned)route->tid);
 }
@@ -225,11 +225,11 @@ static void rescue(struct direct *route)
 static void shut(struct direct *route, bool is_lost)
 {
     bool is_torn = false;
-    const bool was_heard = route->carrier->is_heard(route, &is_torn);
+    const bool was_heard = route->carrier->has_input_side(route, &is_torn);
     unuse(route);
-    rescue(route);
+    resend(route);
     route->carrier->close(route);
-    route->said_bye = route->heard_bye = false;
+    route->sent_bye = route->got_bye = false;
     route->quiet_at_ns = 0;
     if (was_heard)
         client_direct_closed(routes.client, route->tid, is_lost || is_torn);
@@ -267,29 +267,30 @@ static void use(struct direct *route)
 {
     route->is_used = client_set_direct(routes.client, route->tid, &route->base) == 0;
     if (route->is_used && route->reading.fd >= 0)
-        books.program_has_fds |= client_route_changed(routes.client, route->tid, route->reading.fd);
+        directs.program_has_fds |= client_route_changed(routes.client, route->tid,
+                                                        route->reading.fd);
 }
 
-void direct_happens(struct direct *route, enum life_event event,
-                    const struct invitation *invitation)
+void direct_on_event(struct direct *route, enum life_event event,
+                     const struct invitation *invitation)
 {
     const enum life_state before = route->state;
     /* The peer may not have noticed the loss, so notify it unless it has left. */
-    const bool tells = event == LIFE_IN_LOST && before >= LIFE_MEETING && !route->heard_bye;
+    const bool tells = event == LIFE_IN_LOST && before >= LIFE_CONNECTED && !route->got_bye;
     const uint64_t id = route->secret.id;
-    switch (life_happens(&route->state, event)) {
+    switch (life_next(&route->state, event)) {
     case ACT_NOTHING:
         return;
-    case ACT_GREET:
+    case ACT_SEND_READY:
         client_direct_opened(routes.client, route->tid);
-        route->carrier->greet(route);
+        route->carrier->send_ready(route);
         break;
     case ACT_USE:
         use(route);
         break;
-    case ACT_RESCUE:
+    case ACT_RESEND:
         unuse(route);
-        rescue(route);
+        resend(route);
         route->carrier->close_out(route);
         break;
     case ACT_INVITE:
@@ -313,7 +314,7 @@ void direct_happens(struct direct *route, enum life_event event,
             decline(route->tid, id, true);
         break;
     }
-    connect_tend();
+    connect_update_listener();
 }
 
 /* ---- work ---- */
@@ -333,22 +334,22 @@ static void handle_invitation(const struct invitation *invitation)
     struct direct *route = route_of(invitation->tid);
     if (!invitation->is_offer) {
         if (route && route->secret.id == invitation->id)
-            direct_happens(route, LIFE_DECLINED, invitation);
+            direct_on_event(route, LIFE_DECLINED, invitation);
         return;
     }
     if (!route && !(route = route_create(invitation->tid)))
         return;
     route->seen = invitation->id;
-    direct_happens(route,
-                   !route->carrier->can_answer(invitation) ? LIFE_REFUSES
-                   : is_crossed(route, invitation)         ? LIFE_CROSSED
-                                                       : LIFE_INVITED,
-                   invitation);
+    direct_on_event(route,
+                    !route->carrier->can_answer(invitation) ? LIFE_REFUSES
+                    : is_crossed(route, invitation)         ? LIFE_CROSSED
+                                                            : LIFE_INVITED,
+                    invitation);
 }
 
 static void handle_invitations(void)
 {
-    LIST_EACH(pos, following, &books.invitations)
+    LIST_EACH(pos, following, &directs.invitations)
     {
         struct invitation *invitation = LIST_ENTRY(pos, struct invitation, link);
         list_remove(pos);
@@ -359,36 +360,36 @@ static void handle_invitations(void)
 
 static void take_wants(void)
 {
-    for (size_t i = 0; i < books.want_count; i++) {
-        struct direct *route = route_of(books.wants[i]);
-        if (pairs_may_share(books.wants[i]))
+    for (size_t i = 0; i < directs.want_count; i++) {
+        struct direct *route = route_of(directs.wants[i]);
+        if (pairs_may_share(directs.wants[i]))
             /* the client asks again if sharing fails */
-            client_set_direct(routes.client, books.wants[i], NULL);
-        else if (route || (route = route_create(books.wants[i])))
-            direct_happens(route, LIFE_WANTED, NULL);
+            client_set_direct(routes.client, directs.wants[i], NULL);
+        else if (route || (route = route_create(directs.wants[i])))
+            direct_on_event(route, LIFE_WANTED, NULL);
     }
-    books.want_count = 0;
+    directs.want_count = 0;
 }
 
 /* A task that ended before it read the invitation will never connect. */
 static void take_ended(void)
 {
-    for (size_t i = 0; i < books.ended_count; i++) {
-        struct direct *route = route_of(books.ended[i]);
+    for (size_t i = 0; i < directs.ended_count; i++) {
+        struct direct *route = route_of(directs.ended[i]);
         if (route && route->state == LIFE_INVITING)
-            direct_happens(route, LIFE_OUT_LOST, NULL);
+            direct_on_event(route, LIFE_OUT_LOST, NULL);
         if (route && route->state == LIFE_NONE)
-            route_bury(route);
+            route_retire(route);
     }
-    books.ended_count = 0;
+    directs.ended_count = 0;
 }
 
 static void take_lost(void)
 {
-    for (size_t i = books.by_tid.count; i > 0; i--) {
-        struct direct *route = books.by_tid.entries[i - 1].value;
+    for (size_t i = directs.by_tid.count; i > 0; i--) {
+        struct direct *route = directs.by_tid.entries[i - 1].value;
         if (route->is_out_lost)
-            direct_happens(route, LIFE_OUT_LOST, NULL);
+            direct_on_event(route, LIFE_OUT_LOST, NULL);
     }
 }
 
@@ -396,12 +397,12 @@ static void take_lost(void)
  * route stays open until its BYE or for QUIET_NS. */
 static void take_quiet(void)
 {
-    for (size_t i = books.by_tid.count; i > 0; i--) {
-        struct direct *route = books.by_tid.entries[i - 1].value;
+    for (size_t i = directs.by_tid.count; i > 0; i--) {
+        struct direct *route = directs.by_tid.entries[i - 1].value;
         if (route->quiet_at_ns == 0)
             continue;
-        if (route->heard_bye || task_now_ns() >= route->quiet_at_ns)
-            direct_happens(route, LIFE_IN_LOST, NULL);
+        if (route->got_bye || task_now_ns() >= route->quiet_at_ns)
+            direct_on_event(route, LIFE_IN_LOST, NULL);
         else
             route_set_busy(ROUTES_DIRECT, true);
     }
@@ -415,7 +416,7 @@ int direct_flush(void)
     take_lost();
     take_quiet();
     take_ended();
-    const bool has_more = books.want_count > 0 || !list_is_empty(&books.invitations);
+    const bool has_more = directs.want_count > 0 || !list_is_empty(&directs.invitations);
     if (has_more && is_home_known()) {
         handle_invitations();
         take_wants();
@@ -428,20 +429,20 @@ int direct_flush(void)
 
 int direct_poll(void (*serve)(void))
 {
-    books.taken = books.status = 0;
+    directs.taken = directs.status = 0;
     serve();
     free_dead();
-    return books.taken ? 1 : books.status;
+    return directs.taken ? 1 : directs.status;
 }
 
 /* Called without the lock: may read only memory that is never freed. We spin only for the peer that
  * sent last. */
-bool direct_may_hear(int tid)
+bool direct_is_likely(int tid)
 {
-    return tid <= 0 || tid == direct_heard_tid;
+    return tid <= 0 || tid == direct_last_sender;
 }
 
-bool direct_hears(int tid)
+bool direct_try_read(int tid)
 {
     struct direct *route = route_of(tid);
     return route && route->reading.fd >= 0 && stream_try_read(route);
@@ -487,13 +488,13 @@ static void note_tid(int **tids, size_t *count, size_t *capacity, int tid)
 static void want(void *context, int tid)
 {
     (void)context;
-    note_tid(&books.wants, &books.want_count, &books.want_capacity, tid);
+    note_tid(&directs.wants, &directs.want_count, &directs.want_capacity, tid);
 }
 
 static void has_ended(void *context, int tid)
 {
     (void)context;
-    note_tid(&books.ended, &books.ended_count, &books.ended_capacity, tid);
+    note_tid(&directs.ended, &directs.ended_count, &directs.ended_capacity, tid);
 }
 
 static void is_ending(void *context, int tid)
@@ -529,49 +530,49 @@ void direct_callbacks(struct client_routes *callbacks)
 
 void direct_host_gone(int host)
 {
-    for (size_t i = books.by_tid.count; i > 0; i--) {
-        struct direct *route = books.by_tid.entries[i - 1].value;
+    for (size_t i = directs.by_tid.count; i > 0; i--) {
+        struct direct *route = directs.by_tid.entries[i - 1].value;
         if (((route->tid ^ host) & (int)TID_HOST) != 0)
             continue;
         route->carrier->read(route);
         shut(route, false);
         route->state = LIFE_NONE;
-        route_bury(route);
+        route_retire(route);
     }
-    connect_tend();
+    connect_update_listener();
 }
 
 /* The peer holds back this task's exit notice until the route has ended. The TCP close may get
  * lost, so also send TM_DECLINE through the daemons, after all messages. */
 static void hand_over(struct direct *route)
 {
-    rescue(route);
-    if (route->carrier != &by_stream || route->state < LIFE_MEETING)
+    resend(route);
+    if (route->carrier != &by_stream || route->state < LIFE_CONNECTED)
         return;
     client_set_direct(routes.client, route->tid, NULL);
     decline(route->tid, route->secret.id, true);
 }
 
-static void close_all(bool must_rescue)
+static void close_all(bool must_resend)
 {
-    while (books.by_tid.count > 0) {
-        struct direct *route = books.by_tid.entries[books.by_tid.count - 1].value;
-        if (must_rescue)
+    while (directs.by_tid.count > 0) {
+        struct direct *route = directs.by_tid.entries[directs.by_tid.count - 1].value;
+        if (must_resend)
             hand_over(route);
         client_set_direct(routes.client, route->tid, NULL);
         route->carrier->close(route);
-        route_bury(route);
+        route_retire(route);
     }
     free_dead();
     connect_leave();
     network_leave();
-    LIST_EACH(pos, following, &books.invitations)
+    LIST_EACH(pos, following, &directs.invitations)
     mem_free(LIST_ENTRY(pos, struct invitation, link));
-    map_fini(&books.by_tid);
-    mem_free(books.wants);
-    mem_free(books.ended);
-    books = (struct direct_books){.dead = {&books.dead, &books.dead},
-                                  .invitations = {&books.invitations, &books.invitations}};
+    map_fini(&directs.by_tid);
+    mem_free(directs.wants);
+    mem_free(directs.ended);
+    directs = (struct direct_table){.dead = {&directs.dead, &directs.dead},
+                                  .invitations = {&directs.invitations, &directs.invitations}};
     route_set_busy(ROUTES_DIRECT, false);
     routes.posted = NULL;
 }
@@ -585,16 +586,16 @@ void direct_forked(void)
 {
     sockets_forked();
     connect_forked();
-    books = (struct direct_books){.dead = {&books.dead, &books.dead},
-                                  .invitations = {&books.invitations, &books.invitations}};
+    directs = (struct direct_table){.dead = {&directs.dead, &directs.dead},
+                                  .invitations = {&directs.invitations, &directs.invitations}};
 }
 
 int direct_descriptors(int *fds, int max)
 {
     int count = 0;
-    books.program_has_fds = true;
-    for (size_t i = 0; i < books.by_tid.count; i++) {
-        struct direct *route = books.by_tid.entries[i].value;
+    directs.program_has_fds = true;
+    for (size_t i = 0; i < directs.by_tid.count; i++) {
+        struct direct *route = directs.by_tid.entries[i].value;
         stream_drop_peeked(route);
         if (route->is_used && route->reading.fd >= 0 && count < max)
             fds[count++] = route->reading.fd;
@@ -606,9 +607,9 @@ int direct_descriptors(int *fds, int max)
 
 int64_t direct_arm(void)
 {
-    for (size_t i = 0; i < books.by_tid.count; i++) {
-        const struct direct *route = books.by_tid.entries[i].value;
-        if (route->quiet_at_ns || route->carrier->has_untold(route))
+    for (size_t i = 0; i < directs.by_tid.count; i++) {
+        const struct direct *route = directs.by_tid.entries[i].value;
+        if (route->quiet_at_ns || route->carrier->owes_ack(route))
             return ROUTE_IDLE_NS;
     }
     return INT64_MAX;
@@ -616,10 +617,10 @@ int64_t direct_arm(void)
 
 void direct_idle(void)
 {
-    for (size_t i = 0; i < books.by_tid.count; i++) {
-        struct direct *route = books.by_tid.entries[i].value;
-        if (route->carrier->has_untold(route))
-            route->carrier->tell(route);
+    for (size_t i = 0; i < directs.by_tid.count; i++) {
+        struct direct *route = directs.by_tid.entries[i].value;
+        if (route->carrier->owes_ack(route))
+            route->carrier->ack(route);
     }
 }
 
@@ -627,9 +628,9 @@ void direct_idle(void)
 static bool say_bye(void)
 {
     bool is_due = false;
-    for (size_t i = 0; i < books.by_tid.count; i++) {
-        struct direct *route = books.by_tid.entries[i].value;
-        is_due |= route->is_used && !route->is_out_lost && route->carrier->farewell(route);
+    for (size_t i = 0; i < directs.by_tid.count; i++) {
+        struct direct *route = directs.by_tid.entries[i].value;
+        is_due |= route->is_used && !route->is_out_lost && route->carrier->send_bye(route);
     }
     return is_due;
 }
@@ -638,10 +639,10 @@ static bool say_bye(void)
 static int divert(void)
 {
     int status = 0;
-    for (size_t i = 0; i < books.by_tid.count && status == 0; i++) {
-        struct direct *route = books.by_tid.entries[i].value;
+    for (size_t i = 0; i < directs.by_tid.count && status == 0; i++) {
+        struct direct *route = directs.by_tid.entries[i].value;
         if (route->is_unsent)
-            status = route->carrier->rescue(route, false);
+            status = route->carrier->resend(route, false);
     }
     return status;
 }
@@ -650,8 +651,8 @@ static int divert(void)
 static int64_t send_patience_ns(void)
 {
     int64_t longest_ns = 0;
-    for (size_t i = 0; i < books.by_tid.count; i++) {
-        const struct direct *route = books.by_tid.entries[i].value;
+    for (size_t i = 0; i < directs.by_tid.count; i++) {
+        const struct direct *route = directs.by_tid.entries[i].value;
         if (route->is_unsent && route->writing.fd >= 0) {
             const int64_t trip_ns = tcp_round_trip_ns(route->writing.fd);
             longest_ns = MAX_OF(longest_ns, trip_ns);
@@ -666,16 +667,16 @@ static int wait_until_sent(void)
     int status = 0;
     const int64_t patience_ns = send_patience_ns();
     int64_t deadline_ns = task_now_ns() + patience_ns;
-    uint64_t sent_bytes = books.sent_bytes;
+    uint64_t sent_bytes = directs.sent_bytes;
     routes_flush();
     while (status >= 0 && task_conn.xport && routes.unsent > 0) {
         status = task_wait(deadline_ns);
-        const bool is_late = task_now_ns() >= deadline_ns && books.sent_bytes == sent_bytes;
+        const bool is_late = task_now_ns() >= deadline_ns && directs.sent_bytes == sent_bytes;
         if (status >= 0 && is_late)
             status = divert();
-        if (is_late || books.sent_bytes != sent_bytes)
+        if (is_late || directs.sent_bytes != sent_bytes)
             deadline_ns = task_now_ns() + patience_ns;
-        sent_bytes = books.sent_bytes;
+        sent_bytes = directs.sent_bytes;
     }
     return MIN_OF(status, 0);
 }

@@ -29,15 +29,15 @@ void direct_callbacks(struct client_routes *callbacks);
 void direct_message(struct client *client, int source);
 
 /* Polls the fabric once, for a spin. */
-bool direct_has_fabric_news(void);
+bool direct_has_fabric_input(void);
 /* Is it worth polling TCP in a spin for |tid| (-1 = any)? Needs no lock. */
-bool direct_may_hear(int tid);
+bool direct_is_likely(int tid);
 /* Between these two calls a long message for |want| may be written straight into want->memory.
  * direct_reclaim() may wait up to 50 ms for the fabric to finish writing. */
 void direct_post_buffer(const struct want *want);
 void direct_reclaim(void);
 /* Reads from the connection of |tid|, which saves a call of epoll. Returns true on input. */
-bool direct_hears(int tid);
+bool direct_try_read(int tid);
 
 /* Reads the remaining input from the tasks of a lost |host|, then closes their routes. */
 void direct_host_gone(int host);

@@ -40,32 +40,32 @@ struct invitation {
 struct direct;
 
 /* The operations on one peer in which TCP (stream.c) and the fabric (fabric.c) differ. All run with
- * the lock held and none sleeps. From rescue() to close() they accept a route in any state. */
+ * the lock held and none sleeps. From resend() to close() they accept a route in any state. */
 struct carrier {
     const struct route_ops *row;
     /* Writes this task's address into |invite|. Returns 0, or -1 if it has none. */
     int (*invite)(struct direct *route, struct wire_tm_invite *invite);
     /* Is the invitation allowed and usable? May load a module. */
     bool (*can_answer)(const struct invitation *invitation);
-    /* Starts connecting. The outcome is an event for direct_happens(), perhaps at once. */
+    /* Starts connecting. The outcome is an event for direct_on_event(), perhaps at once. */
     void (*call)(struct direct *route, const struct invitation *invitation);
     /* Sends READY on a route that is connected. */
-    void (*greet)(struct direct *route);
+    void (*send_ready)(struct direct *route);
     /* Resends through the daemon: |all| unacknowledged messages, else the unsent ones. Returns 0 or
      * PvmNoMem. */
-    int (*rescue)(struct direct *route, bool all);
+    int (*resend)(struct direct *route, bool all);
     /* Passes all pending input to the client. */
     void (*read)(struct direct *route);
     /* True if the route can have input. *is_torn: a message is incomplete. */
-    bool (*is_heard)(const struct direct *route, bool *is_torn);
+    bool (*has_input_side)(const struct direct *route, bool *is_torn);
     /* These close the outgoing direction, or both. They may be repeated. */
     void (*close_out)(struct direct *route);
     void (*close)(struct direct *route);
     /* Is an acknowledgement due? Only then may the next slot, which sends it, be called. */
-    bool (*has_untold)(const struct direct *route);
-    void (*tell)(struct direct *route);
+    bool (*owes_ack)(const struct direct *route);
+    void (*ack)(struct direct *route);
     /* Sends BYE once. Returns true while messages are unacknowledged. */
-    bool (*farewell)(struct direct *route);
+    bool (*send_bye)(struct direct *route);
 };
 extern const struct carrier by_stream, by_network;
 
@@ -88,7 +88,7 @@ struct peek {
 
 struct direct {
     struct client_route base;
-    struct list link; /* in books.dead */
+    struct list link; /* in directs.dead */
     int tid;
     const struct carrier *carrier;
     enum life_state state;
@@ -96,7 +96,7 @@ struct direct {
     uint64_t seen;            /* id of the peer's last invitation */
     enum direct_side side;    /* of this task */
     bool is_back;             /* the peer invited us because it could not connect */
-    struct list trials;       /* connect.c: connection attempts */
+    struct list attempts;       /* connect.c: connection attempts */
     struct fabric_peer *peer; /* fabric.c */
     int64_t quiet_at_ns;      /* when to close the route of an ended peer, or 0 */
 
@@ -108,12 +108,12 @@ struct direct {
     bool is_used;     /* set as the client's route */
     bool is_unsent;   /* counted in routes.unsent */
     bool is_out_lost; /* the next flush raises LIFE_OUT_LOST */
-    bool said_bye, heard_bye;
+    bool sent_bye, got_bye;
     bool was_read;       /* stream_try_read() has buffered bytes */
-    size_t untold_bytes; /* received since the last acknowledgement */
+    size_t ack_due_bytes; /* received since the last acknowledgement */
 };
 
-extern struct direct_books {
+extern struct direct_table {
     struct map by_tid;
     struct list dead;    /* struct direct, freed after the current poll or flush */
     struct list invitations; /* received, to be handled by the next flush */
@@ -138,10 +138,10 @@ extern struct direct_books {
     int status; /* error of this poll, or 0 */
     uint64_t sent_bytes;
     bool program_has_fds; /* from pvm_getfds() or a PvmRouteAdd notice */
-} books;
+} directs;
 
 /* The last sender on a TCP route. Also read without the lock. */
-extern _Atomic int direct_heard_tid;
+extern _Atomic int direct_last_sender;
 
 /* ---- direct.c ---- */
 
@@ -152,12 +152,12 @@ int64_t direct_arm(void);
 void direct_idle(void);
 void direct_close(void);
 void direct_forked(void);
-/* Runs |serve|, which counts in books.taken and books.status. Returns as route_ops.poll. */
+/* Runs |serve|, which counts in directs.taken and directs.status. Returns as route_ops.poll. */
 int direct_poll(void (*serve)(void));
 
 /* Runs the state machine and its action. |invitation| is NULL unless one caused the event. */
-void direct_happens(struct direct *route, enum life_event event,
-                    const struct invitation *invitation);
+void direct_on_event(struct direct *route, enum life_event event,
+                     const struct invitation *invitation);
 /* The route whose invitation |id| is still unanswered, or NULL. */
 struct direct *direct_inviting(uint64_t id);
 int direct_send_again(void *context, const struct msg_desc *desc);
@@ -169,7 +169,7 @@ uint8_t *direct_target(void *route, const struct msg_desc *desc);
 /* ---- connect.c ---- */
 
 /* Closes the listener if no route is INVITING. */
-void connect_tend(void);
+void connect_update_listener(void);
 /* Connects to all addresses at once. */
 void connect_call(struct direct *route, const struct invitation *invitation);
 int connect_invite(struct direct *route, struct wire_tm_invite *invite);

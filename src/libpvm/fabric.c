@@ -37,7 +37,7 @@ static struct {
     uint64_t sends; /* last value seen by count_unsent() */
     uint64_t over;  /* by is_stuck() */
     int64_t over_since_ns;
-    uint64_t events; /* by is_lively() */
+    uint64_t events; /* by is_progressing() */
     int64_t lively_until_ns;
     unsigned daemon_sends;
     bool was_tried;
@@ -49,15 +49,15 @@ static struct {
 static void lost(struct direct *route)
 {
     if (route->state == LIFE_CALLING)
-        direct_happens(route, route->is_back ? LIFE_UNREACHED_BACK : LIFE_UNREACHED, NULL);
+        direct_on_event(route, route->is_back ? LIFE_UNREACHED_BACK : LIFE_UNREACHED, NULL);
     else
-        direct_happens(route, LIFE_IN_LOST, NULL);
+        direct_on_event(route, LIFE_IN_LOST, NULL);
 }
 
 static void all_lost(void)
 {
-    for (size_t i = books.by_tid.count; i > 0; i--) {
-        struct direct *route = books.by_tid.entries[i - 1].value;
+    for (size_t i = directs.by_tid.count; i > 0; i--) {
+        struct direct *route = directs.by_tid.entries[i - 1].value;
         if (route->peer)
             lost(route);
     }
@@ -66,7 +66,8 @@ static void all_lost(void)
 /* Closing the endpoint is the only way to cancel its transfers. The next route opens a new one. */
 static void give_up(void)
 {
-    note("%s moves nothing: messages go by the daemon for now", network.endpoint->provider);
+    note("fabric provider %s has stalled: sending through the daemon for now",
+         network.endpoint->provider);
     all_lost();
     network_leave();
 }
@@ -135,11 +136,11 @@ static struct endpoint *endpoint_load(const char *provider, const char **why)
 
 static struct endpoint *endpoint_open(const char *provider)
 {
-    const char *why = "libpvm3fabric.so or libfabric is not there";
+    const char *why = "libpvm3fabric.so or libfabric is not installed";
     struct endpoint *endpoint = endpoint_load(provider, &why);
     if (!endpoint)
-        note("no messages over the network of the nodes%s%s (%s): they go by the daemon",
-             provider ? " by " : "", provider ? provider : "", why);
+        note("cannot open the fabric%s%s (%s): sending through the daemon; see pvm_fabric(7)",
+             provider ? " with " : "", provider ? provider : "", why);
     return endpoint;
 }
 
@@ -203,30 +204,30 @@ static void network_forked(void)
 
 /* ---- input ---- */
 
-static int take_message(const struct fabric_news *news)
+static int take_message(const struct fabric_event *news)
 {
     const struct direct *route = fabric_owner(news->peer);
     const int status = client_input_desc(routes.client, route->tid, &news->desc);
     if (status < 0)
         return status;
-    books.taken++;
-    fabric_took(network.fabric);
+    directs.taken++;
+    fabric_consume(network.fabric);
     return 0;
 }
 
 /* The invited task has sent the name of its endpoint. */
-static void called(const struct fabric_news *news)
+static void called(const struct fabric_event *news)
 {
     struct direct *route = direct_inviting(news->id);
     if (!route || route->tid != (int)news->tid)
         return;
     route->peer = fabric_open(network.fabric, news->tid, news->id, news->tag, news->name,
                               news->name_length, route);
-    direct_happens(route, route->peer ? LIFE_MET : LIFE_OUT_LOST, NULL);
+    direct_on_event(route, route->peer ? LIFE_ESTABLISHED : LIFE_OUT_LOST, NULL);
 }
 
 /* Returns false to end this poll. */
-static bool take(const struct fabric_news *news)
+static bool take(const struct fabric_event *news)
 {
     struct direct *route = news->peer ? fabric_owner(news->peer) : NULL;
     switch (news->kind) {
@@ -234,14 +235,15 @@ static bool take(const struct fabric_news *news)
         called(news);
         return true;
     case FABRIC_READY:
-        direct_happens(route, LIFE_MET, NULL); /* for the caller; the inviter has had this event */
-        direct_happens(route, LIFE_READY, NULL);
+        /* for the caller; the inviter has had this event */
+        direct_on_event(route, LIFE_ESTABLISHED, NULL);
+        direct_on_event(route, LIFE_READY, NULL);
         return true;
     case FABRIC_MESSAGE:
-        books.status = take_message(news);
-        return books.status == 0 && books.taken < MESSAGES_MAX;
+        directs.status = take_message(news);
+        return directs.status == 0 && directs.taken < MESSAGES_MAX;
     case FABRIC_BYE:
-        route->heard_bye = true;
+        route->got_bye = true;
         return true;
     case FABRIC_LOST:
         lost(route);
@@ -250,10 +252,10 @@ static bool take(const struct fabric_news *news)
         all_lost();
         return false;
     case FABRIC_NO_MEMORY:
-        books.status = PvmNoMem;
+        directs.status = PvmNoMem;
         return false;
     case FABRIC_RETURNED: /* return to the sender, which may post a buffer for the next message */
-        books.taken++;
+        directs.taken++;
         return false;
     case FABRIC_NOTHING:
         break;
@@ -274,10 +276,10 @@ static bool must_wait(const struct direct *route)
 static void count_unsent(void)
 {
     const uint64_t sends = fabric_stats(network.fabric).sends;
-    books.sent_bytes += sends - network.sends;
+    directs.sent_bytes += sends - network.sends;
     network.sends = sends;
-    for (size_t i = 0; routes.unsent > 0 && i < books.by_tid.count; i++) {
-        struct direct *route = books.by_tid.entries[i].value;
+    for (size_t i = 0; routes.unsent > 0 && i < directs.by_tid.count; i++) {
+        struct direct *route = directs.by_tid.entries[i].value;
         if (route->peer)
             direct_count_unsent(route, must_wait(route));
     }
@@ -286,7 +288,7 @@ static void count_unsent(void)
 /* After a message it does not poll the endpoint again, which would delay the receive. */
 static void take_all(void)
 {
-    struct fabric_news news;
+    struct fabric_event news;
     bool goes_on = true;
     while (goes_on) {
         fabric_next(network.fabric, &news);
@@ -296,7 +298,7 @@ static void take_all(void)
 }
 
 /* True if an operation has completed within STAY_NS. */
-static bool is_lively(void)
+static bool is_progressing(void)
 {
     const uint64_t events = fabric_stats(network.fabric).events;
     const int64_t now_ns = task_now_ns();
@@ -315,8 +317,8 @@ static void network_pump(void)
         return;
     }
     take_all();
-    while (fabric_is_awaited(network.fabric) && books.status == 0 && is_lively()) {
-        if (fabric_has_news(network.fabric))
+    while (fabric_is_awaited(network.fabric) && directs.status == 0 && is_progressing()) {
+        if (fabric_has_input(network.fabric))
             take_all();
         else
             sched_yield();
@@ -324,9 +326,9 @@ static void network_pump(void)
     count_unsent();
 }
 
-bool direct_has_fabric_news(void)
+bool direct_has_fabric_input(void)
 {
-    return network.fabric && fabric_has_news(network.fabric);
+    return network.fabric && fabric_has_input(network.fabric);
 }
 
 /* A provider may refuse a sleep for as long as a peer is silent, so sleep briefly instead of
@@ -335,7 +337,7 @@ bool network_may_sleep(bool *must_poll)
 {
     *must_poll = network.descriptor < 0 || fabric_is_moving(network.fabric) ||
                  !network.endpoint->ops->may_sleep(network.endpoint);
-    return !fabric_has_news(network.fabric);
+    return !fabric_has_input(network.fabric);
 }
 
 /* ---- the carrier ---- */
@@ -376,10 +378,10 @@ static void network_call(struct direct *route, const struct invitation *invitati
         lost(route);
 }
 
-static void network_greet(struct direct *route)
+static void network_send_ready(struct direct *route)
 {
     client_watch(routes.client, route->tid);
-    fabric_say(route->peer, FABRIC_READY);
+    fabric_control(route->peer, FABRIC_READY);
 }
 
 static int network_send(struct client_route *base, const struct msg_desc *desc)
@@ -402,11 +404,11 @@ static bool is_stuck(void)
     return now_ns - network.over_since_ns > STUCK_NS;
 }
 
-static int network_rescue(struct direct *route, bool all)
+static int network_resend(struct direct *route, bool all)
 {
     if (!route->peer)
         return 0;
-    const int status = fabric_give(route->peer, all, direct_send_again, route);
+    const int status = fabric_divert(route->peer, all, direct_send_again, route);
     direct_count_unsent(route, must_wait(route));
     if (!all && route->is_unsent && status == 0 && is_stuck())
         give_up();
@@ -420,7 +422,7 @@ static void network_read(struct direct *route)
         network_pump();
 }
 
-static bool network_is_heard(const struct direct *route, bool *is_torn)
+static bool network_has_input_side(const struct direct *route, bool *is_torn)
 {
     *is_torn = route->peer && fabric_is_torn(route->peer);
     return route->peer;
@@ -439,22 +441,22 @@ static void network_close_out(struct direct *route)
     (void)route; /* the fabric has no half-closed state */
 }
 
-static bool network_has_untold(const struct direct *route)
+static bool network_owes_ack(const struct direct *route)
 {
-    return route->peer && fabric_has_untold(route->peer);
+    return route->peer && fabric_owes_ack(route->peer);
 }
 
-static void network_tell(struct direct *route)
+static void network_ack(struct direct *route)
 {
-    fabric_tell(route->peer);
+    fabric_ack(route->peer);
 }
 
 /* After BYE the peer need not wait for further messages. */
-static bool network_farewell(struct direct *route)
+static bool network_send_bye(struct direct *route)
 {
-    if (!route->said_bye)
-        fabric_say(route->peer, FABRIC_BYE);
-    route->said_bye = true;
+    if (!route->sent_bye)
+        fabric_control(route->peer, FABRIC_BYE);
+    route->sent_bye = true;
     return fabric_has_unacked(route->peer);
 }
 
@@ -462,15 +464,15 @@ const struct carrier by_network = {.row = &fabric_route,
                                    .invite = network_invite,
                                    .can_answer = network_can_answer,
                                    .call = network_call,
-                                   .greet = network_greet,
-                                   .rescue = network_rescue,
+                                   .send_ready = network_send_ready,
+                                   .resend = network_resend,
                                    .read = network_read,
-                                   .is_heard = network_is_heard,
+                                   .has_input_side = network_has_input_side,
                                    .close_out = network_close_out,
                                    .close = network_close,
-                                   .has_untold = network_has_untold,
-                                   .tell = network_tell,
-                                   .farewell = network_farewell};
+                                   .owes_ack = network_owes_ack,
+                                   .ack = network_ack,
+                                   .send_bye = network_send_bye};
 
 /* ---- the row ---- */
 
@@ -485,7 +487,7 @@ static int network_poll(bool will_sleep)
 static bool network_wants_poll(void)
 {
     return ++network.daemon_sends % SENDS_PER_POLL == 0 || has_stray_target() ||
-           direct_has_fabric_news();
+           direct_has_fabric_input();
 }
 
 static int64_t network_arm(void)

@@ -70,7 +70,7 @@ void broker_clear(void)
     visit = -1;
 }
 
-void broker_heard(const char *path)
+void broker_set_peer(const char *path)
 {
     str_copy(peer_path, sizeof(peer_path), path);
 }

@@ -21,7 +21,7 @@ const char *broker_path(void);
 int broker_put(uint32_t tid, const int fds[SHARE_FDS]);
 void broker_clear(void);
 /* Sets the path for the next broker_get(). */
-void broker_heard(const char *path);
+void broker_set_peer(const char *path);
 /* Fetches the descriptors of |tid|, which the caller then owns. Blocks for up to a second. Returns
  * 0 or -1. */
 int broker_get(uint32_t tid, int fds[SHARE_FDS]);

@@ -64,7 +64,7 @@ static _Thread_local struct lock_thread *this_thread; /* NULL = not seen yet */
 
 /* ---- threads ---- */
 
-static struct lock_thread *thread_meet(void)
+static struct lock_thread *thread_register(void)
 {
     this_thread = &other_thread;
     do
@@ -81,11 +81,11 @@ struct lock_thread *lock_thread(void)
 {
     if (LOCK_ALONE)
         return &main_thread;
-    return this_thread ? this_thread : thread_meet();
+    return this_thread ? this_thread : thread_register();
 }
 
 /* Selects the calling thread in the client. A new thread starts in the main thread's context. */
-static void client_tell(struct lock_thread *me)
+static void client_select(struct lock_thread *me)
 {
     if (!lock.client)
         return;
@@ -98,7 +98,7 @@ static void client_tell(struct lock_thread *me)
 void lock_set_client(struct client *client)
 {
     lock.client = client;
-    client_tell(lock_thread());
+    client_select(lock_thread());
 }
 
 /* ---- the lock ---- */
@@ -120,7 +120,7 @@ static void acquire(struct lock_thread *me, unsigned depth)
     lock_inside.is_shared = true;
     atomic_signal_fence(memory_order_seq_cst);
     me->taking = outer;
-    client_tell(me);
+    client_select(me);
 }
 
 /* Returns the depth. Clears it first, so that a signal handler in between releases the latch
@@ -317,7 +317,7 @@ static bool sleep_until(sem_t *wake, int64_t deadline_ns)
 #endif
 
 /* Sleeps without the lock until woken, perhaps spuriously. Returns false at |deadline_ns|. */
-static bool doze(struct lock_thread *me, int64_t deadline_ns)
+static bool sleep_unlocked(struct lock_thread *me, int64_t deadline_ns)
 {
     struct sleeper sleeper = {0};
     const int error = errno;
@@ -335,7 +335,7 @@ static bool doze(struct lock_thread *me, int64_t deadline_ns)
 static void sleep_for_news(struct lock_thread *me, int64_t deadline_ns)
 {
     const uint64_t seen = lock.news;
-    while (lock.news == seen && (lock.poller || lock.closers) && doze(me, deadline_ns))
+    while (lock.news == seen && (lock.poller || lock.closers) && sleep_unlocked(me, deadline_ns))
         continue;
 }
 
@@ -392,7 +392,7 @@ bool lock_is_polled(void)
     return lock_inside.is_shared && lock.polling > lock_thread()->polls;
 }
 
-void lock_news_shared(void)
+void lock_wake_all_shared(void)
 {
     lock.news++;
     wake_all();
@@ -409,7 +409,7 @@ bool lock_wait_out(void)
         kick();
     while (may_wait && lock.polling > me->polls) {
         kick();
-        doze(me, lock.kick[1] < 0 ? task_now_ns() + UNKICKED_POLL_NS : INT64_MAX);
+        sleep_unlocked(me, lock.kick[1] < 0 ? task_now_ns() + UNKICKED_POLL_NS : INT64_MAX);
     }
     lock.closers--;
     lock.news++;

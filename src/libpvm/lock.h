@@ -14,7 +14,7 @@
  *     if (lock_wait_begin(&wait, deadline_ns, false)) {
  *         poll(the routes and wait.kick, until wait.deadline_ns);
  *         lock_wait_end(&wait);
- *         read the input, and call lock_news() if there was any;
+ *         read the input, and call lock_wake_all() if there was any;
  *         lock_wait_done(&wait);
  *     }
  *     check for the message, and whether another thread has called pvm_exit();
@@ -55,7 +55,7 @@ struct lock_inside {
 extern struct lock_inside lock_inside;
 NOINLINE void lock_enter_shared(void);
 NOINLINE void lock_leave_shared(void);
-void lock_news_shared(void);
+void lock_wake_all_shared(void);
 
 static inline void lock_enter(void)
 {
@@ -102,10 +102,10 @@ bool lock_is_wanted(void);
 /* True while another thread polls, so the routes must stay armed. */
 bool lock_is_polled(void);
 /* Wakes all waiting threads. Call it after input, a change of descriptors or a lost connection. */
-static inline void lock_news(void)
+static inline void lock_wake_all(void)
 {
     if (lock_inside.is_shared)
-        lock_news_shared();
+        lock_wake_all_shared();
 }
 /* Interrupts the polls of other threads and waits for them with the lock released. Returns false if
  * lock_is_nested() prevented the wait. */

@@ -29,7 +29,7 @@ static void *open_module(const char *name)
 {
     Dl_info own;
     void *module = NULL;
-    if (dladdr && dladdr((void *)(uintptr_t)&books, &own) && own.dli_fname) {
+    if (dladdr && dladdr((void *)(uintptr_t)&directs, &own) && own.dli_fname) {
         const char *slash = strrchr(own.dli_fname, '/');
         module = slash ? open_in(own.dli_fname, (size_t)(slash - own.dli_fname), name) : NULL;
     }

@@ -37,7 +37,7 @@ NOINLINE struct pair *pair_find(int tid)
     return pair;
 }
 
-int own_open(void)
+int pairs_open_segment(void)
 {
     if (pairs.own.heap)
         return 0;

@@ -69,7 +69,7 @@ static inline struct pair *pair_of_index(int index)
     return (size_t)index < pairs.index_capacity ? pairs.by_index[index] : NULL;
 }
 /* Creates the own segment on first use. Returns 0, or -1 if this task cannot share memory. */
-int own_open(void);
+int pairs_open_segment(void);
 /* A pair that is not joined. NULL without memory. */
 struct pair *pair_create(int tid);
 /* Records |pair| as joined under the peer's |index|. Returns 0, or -1 without memory. */

@@ -43,7 +43,7 @@ static bool move(const struct progress *progress, bool *is_busy)
     const bool is_open = moving.current == progress;
     const bool came = is_open && routes_poll(ROUTES_DIRECT, true) != 0;
     if (came)
-        lock_news();
+        lock_wake_all();
     if (is_open && task_conn.xport)
         conn_flush();
     bool must_poll = true;

@@ -87,7 +87,7 @@ void socket_again(const struct socket *socket)
     sockets_signal((unsigned)socket->slot);
 }
 
-bool sockets_have_news(void)
+bool sockets_have_events(void)
 {
     for (size_t i = 0; i < ARRAY_LEN(sockets.news); i++)
         if (atomic_load_explicit(&sockets.news[i], memory_order_relaxed) != 0)

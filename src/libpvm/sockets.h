@@ -38,7 +38,7 @@ void socket_again(const struct socket *socket);
 void sockets_signal(unsigned slot);
 /* Calls |ready| of all that were signalled. */
 void sockets_serve(void);
-bool sockets_have_news(void);
+bool sockets_have_events(void);
 /* In the child of a fork: closes the descriptors, forgets the rest. */
 void sockets_forked(void);
 

@@ -20,8 +20,8 @@ enum {
 static void timer_set(bool runs)
 {
     const struct itimerspec when = {.it_value.tv_nsec = runs ? CHECK_NS : 0};
-    timerfd_settime(books.stall_timer.fd, 0, &when, NULL);
-    books.stall_check_ns = runs ? task_now_ns() + CHECK_NS : 0;
+    timerfd_settime(directs.stall_timer.fd, 0, &when, NULL);
+    directs.stall_check_ns = runs ? task_now_ns() + CHECK_NS : 0;
 }
 
 static void check(struct direct *route, int64_t now_ns)
@@ -36,7 +36,7 @@ static void check(struct direct *route, int64_t now_ns)
     } else if (now_ns - progress->since_ns >= STALL_NS + 2 * tcp_round_trip_ns(route->writing.fd)) {
         progress->is_stalled = true;
         route_set_busy(ROUTES_DIRECT, true); /* frames for the daemon */
-        if (route->carrier->rescue(route, true) == 0)
+        if (route->carrier->resend(route, true) == 0)
             progress->since_ns = 0;
     }
 }
@@ -46,8 +46,8 @@ static void timer_ready(struct socket *timer)
     const int64_t now_ns = task_now_ns();
     bool runs = false;
     (void)timer;
-    for (size_t i = 0; i < books.by_tid.count; i++) {
-        struct direct *route = books.by_tid.entries[i].value;
+    for (size_t i = 0; i < directs.by_tid.count; i++) {
+        struct direct *route = directs.by_tid.entries[i].value;
         if (route->progress.since_ns)
             check(route, now_ns);
         runs |= route->progress.since_ns != 0;
@@ -57,22 +57,22 @@ static void timer_ready(struct socket *timer)
 
 int stall_open(struct direct *route)
 {
-    if (books.stall_users == 0) {
+    if (directs.stall_users == 0) {
         const int fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-        books.stall_timer = (struct socket){.fd = fd, .ready = timer_ready};
-        books.stall_check_ns = 0;
-        if (fd < 0 || socket_add(&books.stall_timer) < 0)
+        directs.stall_timer = (struct socket){.fd = fd, .ready = timer_ready};
+        directs.stall_check_ns = 0;
+        if (fd < 0 || socket_add(&directs.stall_timer) < 0)
             return -1;
     }
-    books.stall_users++;
+    directs.stall_users++;
     route->progress.is_open = true;
     return 0;
 }
 
 void stall_close(struct direct *route)
 {
-    if (route->progress.is_open && --books.stall_users == 0)
-        socket_close(&books.stall_timer);
+    if (route->progress.is_open && --directs.stall_users == 0)
+        socket_close(&directs.stall_timer);
     route->progress = (struct write_progress){0};
 }
 
@@ -81,9 +81,9 @@ void stall_watch(struct direct *route)
     const int64_t now_ns = task_now_ns();
     if (!route->progress.since_ns)
         route->progress.since_ns = now_ns;
-    if (!books.stall_check_ns)
+    if (!directs.stall_check_ns)
         timer_set(true);
-    else if (now_ns >= books.stall_check_ns)
+    else if (now_ns >= directs.stall_check_ns)
         route_set_busy(ROUTES_DIRECT, true); /* a task that only sends would not see the timer */
 }
 

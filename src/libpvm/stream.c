@@ -13,8 +13,8 @@
 enum {
     UNACKED_BYTES_MAX = 256 * 1024 * 1024, /* beyond this, messages go through the daemons */
     UNACKED_LOOK_BYTES = 1024 * 1024, /* beyond this, a send polls for acknowledgements */
-    TELL_MESSAGES = 64, /* acknowledge after this many messages or bytes */
-    TELL_BYTES = 256 * 1024,
+    ACK_MESSAGES = 64, /* acknowledge after this many messages or bytes */
+    ACK_BYTES = 256 * 1024,
     READ_BYTES_MAX = 8 * 1024 * 1024 /* from one peer in one poll */
 };
 
@@ -50,7 +50,7 @@ static ssize_t read_or_peek(struct direct *route, uint8_t *bytes, size_t *room)
     stream_drop_peeked(route);
     if (peek->bytes > 0)
         return -1;
-    const bool peeks = peek->has_sent && peek->was_short && !books.program_has_fds;
+    const bool peeks = peek->has_sent && peek->was_short && !directs.program_has_fds;
     if (peeks)
         *room = MIN_OF(*room, (size_t)PEEK_BYTES_MAX);
     const ssize_t got = (peeks ? tcp_peek : tcp_read)(route->reading.fd, bytes, *room);
@@ -85,7 +85,7 @@ void stream_push(struct direct *route)
         if (sent <= 0)
             break;
         direct_out_sent(&route->out, (size_t)sent);
-        books.sent_bytes += (uint64_t)sent;
+        directs.sent_bytes += (uint64_t)sent;
         route->progress.written_bytes += (uint64_t)sent;
     }
     if (route->out.is_broken)
@@ -103,10 +103,10 @@ static void writing_ready(struct socket *socket)
         stream_push(route);
 }
 
-static void tell(struct direct *route, bool at_once)
+static void ack(struct direct *route, bool at_once)
 {
-    direct_out_tell(&route->out, route->in.taken, at_once);
-    route->untold_bytes = 0;
+    direct_out_ack(&route->out, route->in.taken, at_once);
+    route->ack_due_bytes = 0;
     if (at_once)
         stream_push(route);
 }
@@ -120,7 +120,7 @@ static int stream_send(struct client_route *base, const struct msg_desc *desc)
             stall_watch(route);
         return 0;
     }
-    tell(route, false);
+    ack(route, false);
     if (direct_out_put(&route->out, desc) < 0)
         return PvmNoMem;
     stream_push(route);
@@ -132,11 +132,11 @@ static int stream_send(struct client_route *base, const struct msg_desc *desc)
     return 1;
 }
 
-static int stream_rescue(struct direct *route, bool all)
+static int stream_resend(struct direct *route, bool all)
 {
     if (!route->out.bytes)
         return 0;
-    const int status = direct_out_give(&route->out, all, direct_send_again, route);
+    const int status = direct_out_divert(&route->out, all, direct_send_again, route);
     direct_count_unsent(route, !direct_out_is_idle(&route->out));
     return status;
 }
@@ -170,22 +170,22 @@ static int take_message(struct direct *route)
     const int status = client_input_desc(routes.client, route->tid, &route->in.desc);
     if (status < 0)
         return status;
-    books.taken++;
-    direct_heard_tid = route->tid;
-    route->untold_bytes += route->in.desc.length;
-    direct_in_took(&route->in);
+    directs.taken++;
+    direct_last_sender = route->tid;
+    route->ack_due_bytes += route->in.desc.length;
+    direct_in_consume(&route->in);
     if (route->out.bytes &&
-        (route->in.taken - route->out.came >= TELL_MESSAGES || route->untold_bytes >= TELL_BYTES))
-        tell(route, true);
+        (route->in.taken - route->out.came >= ACK_MESSAGES || route->ack_due_bytes >= ACK_BYTES))
+        ack(route, true);
     return 0;
 }
 
 static void aim(struct direct *route)
 {
     uint8_t *memory = direct_target(route, &route->in.desc);
-    direct_in_aim(&route->in, memory);
+    direct_in_set_target(&route->in, memory);
     if (memory)
-        books.landing = route;
+        directs.landing = route;
 }
 
 /* Returns 0, 1 if the connection must be closed, or PvmNoMem. */
@@ -197,14 +197,14 @@ static int take(struct direct *route, enum direct_in_result result)
         status = take_message(route);
         break;
     case DIRECT_IN_READY:
-        direct_happens(route, LIFE_READY, NULL);
+        direct_on_event(route, LIFE_READY, NULL);
         return 0;
     case DIRECT_IN_BYE:
-        route->heard_bye = true;
+        route->got_bye = true;
         if (route->out.bytes)
-            tell(route, true);
+            ack(route, true);
         break;
-    case DIRECT_IN_TOLD:
+    case DIRECT_IN_ACK:
         if (routes.posted && direct_in_begins(&route->in))
             aim(route);
         break;
@@ -215,7 +215,7 @@ static int take(struct direct *route, enum direct_in_result result)
     case DIRECT_IN_BAD:
         return 1;
     }
-    if (status == 0 && route->out.bytes && direct_out_taken(&route->out, route->in.told) < 0)
+    if (status == 0 && route->out.bytes && direct_out_acked(&route->out, route->in.told) < 0)
         status = 1;
     return status;
 }
@@ -238,7 +238,7 @@ bool stream_try_read(struct direct *route)
     if (got == 0)
         return false;
     if (got > 0)
-        direct_in_came(&route->in, (size_t)got);
+        direct_in_filled(&route->in, (size_t)got);
     route->was_read = got > 0;
     socket_again(&route->reading);
     return true;
@@ -248,7 +248,7 @@ bool stream_try_read(struct direct *route)
 
 static bool is_landing(void)
 {
-    return books.landing && books.landing->in.target;
+    return directs.landing && directs.landing->in.target;
 }
 
 /* The program may have changed the partial body. Close the route, so that the peer resends it
@@ -256,15 +256,15 @@ static bool is_landing(void)
 void stream_drop_target(void)
 {
     if (is_landing())
-        direct_happens(books.landing, LIFE_IN_LOST, NULL);
-    books.landing = NULL;
+        direct_on_event(directs.landing, LIFE_IN_LOST, NULL);
+    directs.landing = NULL;
 }
 
 void stream_reclaim(void)
 {
-    if (is_landing() && direct_in_reclaim(&books.landing->in) < 0)
-        direct_happens(books.landing, LIFE_IN_LOST, NULL);
-    books.landing = NULL;
+    if (is_landing() && direct_in_reclaim(&directs.landing->in) < 0)
+        direct_on_event(directs.landing, LIFE_IN_LOST, NULL);
+    directs.landing = NULL;
 }
 
 /* ---- reading ---- */
@@ -292,18 +292,18 @@ static void stream_read(struct direct *route, bool was_read)
             return;
         if (got < 0)
             break;
-        direct_in_came(&route->in, (size_t)got);
+        direct_in_filled(&route->in, (size_t)got);
         status = take_all(route);
         total += (size_t)got;
         if (status == 0 && ((size_t)got < room || total > READ_BYTES_MAX))
             return; /* epoll reports the rest */
     }
     if (status < 0) {
-        books.status = status;
+        directs.status = status;
         socket_again(&route->reading);
         return;
     }
-    direct_happens(route, LIFE_IN_LOST, NULL);
+    direct_on_event(route, LIFE_IN_LOST, NULL);
 }
 
 static void reading_ready(struct socket *socket)
@@ -336,10 +336,10 @@ int stream_open_in(struct direct *route, int fd)
 
 /* Creates the segment for long bodies even if no memory is shared: malloc() would return their
  * pages to the system and fault in new ones for each message. */
-static void greet(struct direct *route)
+static void send_ready(struct direct *route)
 {
-    own_open();
-    direct_out_say(&route->out, RECORD_READY);
+    pairs_open_segment();
+    direct_out_control(&route->out, RECORD_READY);
     stream_push(route);
     socket_again(&route->reading);
 }
@@ -350,7 +350,7 @@ static void read_last(struct direct *route)
         stream_read(route, false);
 }
 
-static bool is_heard(const struct direct *route, bool *is_torn)
+static bool has_input_side(const struct direct *route, bool *is_torn)
 {
     const bool is_open = route->reading.fd >= 0;
     *is_torn = is_open && direct_in_is_torn(&route->in);
@@ -365,29 +365,29 @@ static void stream_close(struct direct *route)
     route->peek = (struct peek){0};
     socket_close(&route->reading);
     direct_in_fini(&route->in);
-    if (books.landing == route)
-        books.landing = NULL;
+    if (directs.landing == route)
+        directs.landing = NULL;
 }
 
-static bool has_untold(const struct direct *route)
+static bool owes_ack(const struct direct *route)
 {
     return route->out.bytes && route->in.bytes && route->in.taken != route->out.came;
 }
 
-static void tell_at_once(struct direct *route)
+static void ack_at_once(struct direct *route)
 {
-    tell(route, true);
+    ack(route, true);
 }
 
-static bool farewell(struct direct *route)
+static bool send_bye(struct direct *route)
 {
     if (list_is_empty(&route->out.unacked))
         return false;
-    if (!route->said_bye) {
-        direct_out_say(&route->out, RECORD_BYE);
+    if (!route->sent_bye) {
+        direct_out_control(&route->out, RECORD_BYE);
         stream_push(route);
     }
-    route->said_bye = true;
+    route->sent_bye = true;
     return true;
 }
 
@@ -395,19 +395,19 @@ const struct carrier by_stream = {.row = &tcp_route,
                                   .invite = connect_invite,
                                   .can_answer = connect_can_answer,
                                   .call = connect_call,
-                                  .greet = greet,
-                                  .rescue = stream_rescue,
+                                  .send_ready = send_ready,
+                                  .resend = stream_resend,
                                   .read = read_last,
-                                  .is_heard = is_heard,
+                                  .has_input_side = has_input_side,
                                   .close_out = stream_close_out,
                                   .close = stream_close,
-                                  .has_untold = has_untold,
-                                  .tell = tell_at_once,
-                                  .farewell = farewell};
+                                  .owes_ack = owes_ack,
+                                  .ack = ack_at_once,
+                                  .send_bye = send_bye};
 
 static int stream_poll(bool will_sleep)
 {
-    if (!will_sleep && !sockets_have_news())
+    if (!will_sleep && !sockets_have_events())
         wait_look();
     return direct_poll(sockets_serve);
 }

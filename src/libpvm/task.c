@@ -176,7 +176,7 @@ static int pump(bool is_waiting)
     if (client_is_lacking(task.client) && client_skip_missing(task.client, (uint64_t)task_now_ns()))
         came = 1;
     if (came)
-        lock_news();
+        lock_wake_all();
     const int status = handler_safe_point(task.client);
     return status < 0 ? status : came;
 }
@@ -209,7 +209,7 @@ int task_poll_next(int tid)
             taken |= pairs_receive(1);
     }
     if (taken > 0)
-        lock_news();
+        lock_wake_all();
     return handler_safe_point(task.client);
 }
 
@@ -217,7 +217,7 @@ int task_poll_next(int tid)
 static void catch_up(void)
 {
     if (routes_poll(ROUTE_SHM, false) > 0)
-        lock_news();
+        lock_wake_all();
     client_see_all(task.client);
 }
 
@@ -333,7 +333,7 @@ static int after_spin(int tid)
         const int status = task_pump();
         return status < 0 ? status : 1;
     }
-    lock_news();
+    lock_wake_all();
     const int status = handler_safe_point(task.client);
     return status < 0 ? status : 1;
 }

@@ -21,7 +21,7 @@ enum { KNOWN_ENTRY = 1, KNOWN_EXIT = 2 }; /* in pvmtevinfo[].desc_status */
 
 _Atomic unsigned char pvmi_trace_is_off[TRACE_EVENTS]; /* all 0 until the task has enrolled */
 
-static struct wr kept;        /* buffered records, after a buffer mark */
+static struct wr buffered;        /* buffered records, after a buffer mark */
 static struct wire_sink told; /* the sink that has received the event descriptions */
 
 static int64_t now_us(void)
@@ -101,7 +101,7 @@ void trace_inherit(struct client *client)
 {
     const struct client_identity *identity = client_identity(client);
     const struct client_tracer *tracer = &identity->tracer;
-    wr_fini(&kept); /* left from before a fork or a lost daemon */
+    wr_fini(&buffered); /* left from before a fork or a lost daemon */
     adopt(client, getenv("PVMTMASK"), number_of("PVMTRCBUF"), number_of("PVMTRCOPT"));
     if (identity->trace.tid == 0 && tracer->tid > 0) {
         struct wire_sink sinks[2] = {
@@ -119,20 +119,20 @@ void trace_inherit(struct client *client)
 /* ---- sending ---- */
 
 /* Empties the buffer before flushing, because message handlers may add records. Ignores errors. */
-static void send_kept(void)
+static void send_buffered(void)
 {
-    const int status = client_trace(task_client(), sink(), &kept);
-    wr_fini(&kept);
+    const int status = client_trace(task_client(), sink(), &buffered);
+    wr_fini(&buffered);
     if (status == 0)
         task_flush();
 }
 
-static void flush_kept(void)
+static void flush_buffered(void)
 {
-    if (kept.length == 0)
+    if (buffered.length == 0)
         return;
-    wr_u32(&kept, (uint32_t)(TRACE_MARK_BUFFER - 1));
-    send_kept();
+    wr_u32(&buffered, (uint32_t)(TRACE_MARK_BUFFER - 1));
+    send_buffered();
 }
 
 /* A new sink needs the event descriptions again. */
@@ -161,19 +161,19 @@ static void write_record(struct wr *wr, uint32_t event, int64_t time_us,
 }
 
 /* Sends or buffers one record. */
-static void tell(uint32_t event, int64_t time_us, const struct trace_field *fields)
+static void emit(uint32_t event, int64_t time_us, const struct trace_field *fields)
 {
     const int buffer = option(PvmSelfTraceBuffer);
     connect_sink();
     if (buffer <= 0)
-        flush_kept(); /* buffering was just turned off */
-    else if (kept.length == 0)
-        wr_u32(&kept, (uint32_t)TRACE_MARK_BUFFER);
-    write_record(&kept, event, time_us, fields);
+        flush_buffered(); /* buffering was just turned off */
+    else if (buffered.length == 0)
+        wr_u32(&buffered, (uint32_t)TRACE_MARK_BUFFER);
+    write_record(&buffered, event, time_us, fields);
     if (buffer <= 0)
-        send_kept();
-    else if (kept.length >= (size_t)buffer || kept.bad)
-        flush_kept();
+        send_buffered();
+    else if (buffered.length >= (size_t)buffer || buffered.bad)
+        flush_buffered();
 }
 
 /* ---- times and counts instead of records ---- */
@@ -188,7 +188,7 @@ static void count(enum trace_event event, int64_t took_us)
 }
 
 /* How often each call was entered and left, and with PvmTraceTime how long they took. */
-static void tell_counts(void)
+static void emit_counts(void)
 {
     const char *names[TRACE_EVENTS];
     int counts[TRACE_EVENTS], seconds[TRACE_EVENTS], microseconds[TRACE_EVENTS], calls = 0;
@@ -216,21 +216,21 @@ static void tell_counts(void)
     if (calls == 0)
         return;
     connect_sink();
-    write_record(&kept, has_times ? TRACE_timing : TRACE_profiling, now_us(),
+    write_record(&buffered, has_times ? TRACE_timing : TRACE_profiling, now_us(),
                  has_times ? times : profile);
-    send_kept();
+    send_buffered();
 }
 
 void trace_flush(void)
 {
     if (task_tid() == 0 || sink()->tid <= 0)
         return;
-    flush_kept();
-    tell_counts();
+    flush_buffered();
+    emit_counts();
 }
 
 /* A program may end without pvm_exit(). */
-__attribute__((destructor)) static void last_words(void)
+__attribute__((destructor)) static void flush_at_exit(void)
 {
     lock_enter();
     if (!lock_is_nested())
@@ -246,17 +246,17 @@ static bool is_full(void)
     return options != PvmTraceTime && options != PvmTraceCount;
 }
 
-static void tell_step(const struct trace_call *call, uint32_t step, int64_t time_us,
+static void emit_step(const struct trace_call *call, uint32_t step, int64_t time_us,
                       const struct trace_field *fields)
 {
     if (is_full())
-        tell(call->event | step, time_us, fields);
+        emit(call->event | step, time_us, fields);
     else
         count(call->event, step == TRACE_EXIT ? time_us - call->entry_us : 0);
 }
 
 /* A signal handler that has interrupted a call must not touch the buffer. */
-static bool may_tell(const struct trace_call *call)
+static bool may_emit(const struct trace_call *call)
 {
     return !lock_is_nested() && task_tid() != 0 && is_on(call->event);
 }
@@ -271,9 +271,9 @@ void pvmi_trace_enter(struct trace_call *call, enum trace_event event,
     lock_enter();
     if (!lock_is_nested() && task_tid() == 0)
         trace_refresh();
-    call->is_told = may_tell(call);
+    call->is_told = may_emit(call);
     if (call->is_told)
-        tell_step(call, TRACE_ENTRY, call->entry_us, entry);
+        emit_step(call, TRACE_ENTRY, call->entry_us, entry);
     lock_leave();
 }
 
@@ -282,11 +282,11 @@ void pvmi_trace_leave(struct trace_call *call, const struct trace_field *exit)
     if (call->is_inner)
         return;
     lock_enter();
-    if (may_tell(call)) {
+    if (may_emit(call)) {
         if (!call->is_told)
-            tell_step(call, TRACE_ENTRY, call->entry_us, call->entry);
+            emit_step(call, TRACE_ENTRY, call->entry_us, call->entry);
         if (exit)
-            tell_step(call, TRACE_EXIT, now_us(), exit);
+            emit_step(call, TRACE_EXIT, now_us(), exit);
     }
     lock_leave();
 }
@@ -324,7 +324,7 @@ void trace_handler(int mid)
         {TRACE_FIELD_SRC, TRACE_INT, info.source, NULL},
         {0},
     };
-    tell_step(&call, TRACE_ENTRY, call.entry_us, fields);
+    emit_step(&call, TRACE_ENTRY, call.entry_us, fields);
 }
 
 /* ---- user-defined events ---- */
@@ -338,7 +338,7 @@ int trace_user_begin(struct client *client, int mid)
 int trace_user(void)
 {
     if (task_tid() != 0 && is_on(TRACE_user_defined)) {
-        flush_kept(); /* keep events in order */
+        flush_buffered(); /* keep events in order */
         if (client_trace_user(task_client(), sink()) == 0)
             task_flush();
     }

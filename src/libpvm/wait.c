@@ -60,7 +60,7 @@ static void set_open(void)
 void wait_changed(void)
 {
     set_open();
-    lock_news();
+    lock_wake_all();
 }
 
 int wait_add_doorbell(int doorbell)
@@ -196,7 +196,7 @@ bool wait_add(int fd, unsigned slot)
         return false;
     }
     if (is_new)
-        lock_news(); /* a thread that sleeps on the socket alone must switch to the set */
+        lock_wake_all(); /* a thread that sleeps on the socket alone must switch to the set */
     return true;
 }
 

@@ -26,7 +26,7 @@ static void check_message(struct direct_in *in)
     for (size_t i = 0; i < desc->piece_count; i++)
         length += desc->pieces[i].length;
     CHECK(length == desc->length);
-    direct_in_took(in);
+    direct_in_consume(in);
 }
 
 /* False: the connection would be closed here. */
@@ -57,7 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(place && space > 0);
         size_t length = MIN_OF(MIN_OF(size - at, step), space);
         memcpy(place, data + at, length);
-        direct_in_came(&in, length);
+        direct_in_filled(&in, length);
         at += length;
         is_open = read_all(&in);
     }

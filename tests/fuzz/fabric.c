@@ -26,11 +26,11 @@ static void check_message(const struct msg_desc *desc)
 
 static void read_all(struct fabric *fabric)
 {
-    struct fabric_news news;
+    struct fabric_event news;
     while (fabric_next(fabric, &news) > FABRIC_NOTHING)
         if (news.kind == FABRIC_MESSAGE) {
             check_message(&news.desc);
-            fabric_took(fabric);
+            fabric_consume(fabric);
         }
 }
 

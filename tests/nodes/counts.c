@@ -8,8 +8,8 @@
 static long used_routes(void)
 {
     long count = 0;
-    for (size_t i = 0; i < books.by_tid.count; i++) {
-        const struct direct *route = books.by_tid.entries[i].value;
+    for (size_t i = 0; i < directs.by_tid.count; i++) {
+        const struct direct *route = directs.by_tid.entries[i].value;
         count += route->is_used && route->peer;
     }
     return count;

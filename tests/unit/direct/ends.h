@@ -81,7 +81,7 @@ static inline size_t carry(struct ends *ends, size_t most)
         if (length == 0)
             break;
         memcpy(place, bytes, length);
-        direct_in_came(&ends->in, length);
+        direct_in_filled(&ends->in, length);
         direct_out_sent(&ends->out, length);
         carried += length;
         if (length == space)
@@ -109,7 +109,7 @@ static inline enum direct_in_result next(struct ends *ends, size_t step)
 {
     for (;;) {
         const enum direct_in_result result = direct_in_next(&ends->in);
-        if (result == DIRECT_IN_TOLD)
+        if (result == DIRECT_IN_ACK)
             continue;
         if (result != DIRECT_IN_NONE || carry(ends, step) == 0)
             return result;

@@ -7,7 +7,7 @@ static enum life_state state;
 
 static enum life_action go(enum life_event event)
 {
-    return life_happens(&state, event);
+    return life_next(&state, event);
 }
 
 static void who_invites(void)
@@ -15,11 +15,11 @@ static void who_invites(void)
     state = LIFE_NONE;
     EQUAL(go(LIFE_WANTED), ACT_INVITE, "who wants a route invites");
     EQUAL(go(LIFE_CROSSED), ACT_NOTHING, "its invitation stands when the other is to call");
-    EQUAL(go(LIFE_MET), ACT_GREET, "both connections stand");
+    EQUAL(go(LIFE_ESTABLISHED), ACT_SEND_READY, "both connections stand");
     EQUAL(go(LIFE_READY), ACT_USE, "and are used when the other is ready too");
     SAME_TEXT(life_state_name(state), "open", "it is open");
     EQUAL(go(LIFE_WANTED), ACT_NOTHING, "another is not wanted");
-    EQUAL(go(LIFE_OUT_LOST), ACT_RESCUE, "a broken connection: what was not taken is sent again");
+    EQUAL(go(LIFE_OUT_LOST), ACT_RESEND, "a broken connection: what was not taken is sent again");
     EQUAL(go(LIFE_OUT_LOST), ACT_NOTHING, "once");
     EQUAL(go(LIFE_IN_LOST), ACT_CLOSE, "what came is read to its end");
     EQUAL(state, LIFE_NONE, "then all is as before");

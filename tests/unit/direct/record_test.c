@@ -9,7 +9,7 @@ static enum direct_in_result feed(struct ends *ends, const uint8_t *bytes, size_
 {
     size_t space;
     memcpy(direct_in_room(&ends->in, &space), bytes, length);
-    direct_in_came(&ends->in, length);
+    direct_in_filled(&ends->in, length);
     return direct_in_next(&ends->in);
 }
 
@@ -43,7 +43,7 @@ static void changed(void)
             ends.in = in;
         }
         EQUAL(feed(&ends, record, length), DIRECT_IN_MESSAGE, "as it was it opens");
-        direct_in_took(&ends.in);
+        direct_in_consume(&ends.in);
         ends_close(&ends);
     }
     OK(bad, "a record with a changed bit does not open");
@@ -56,7 +56,7 @@ static void repeated(void)
     ends_open(&ends, SEAL_ENCRYPT);
     const size_t first_length = one_record(&ends, first);
     EQUAL(feed(&ends, first, first_length), DIRECT_IN_MESSAGE, "a record opens once");
-    direct_in_took(&ends.in);
+    direct_in_consume(&ends.in);
     EQUAL(feed(&ends, first, first_length), DIRECT_IN_BAD, "and not again");
     ends_close(&ends);
     ends_open(&ends, SEAL_ENCRYPT);
@@ -92,8 +92,8 @@ static void next_key(void)
     for (int i = 0; i < RECORDS_PER_KEY + 10; i++) {
         put(&ends, 3);
         same &= next(&ends, SIZE_MAX) == DIRECT_IN_MESSAGE;
-        direct_in_took(&ends.in);
-        direct_out_taken(&ends.out, ends.in.taken);
+        direct_in_consume(&ends.in);
+        direct_out_acked(&ends.out, ends.in.taken);
     }
     OK(same, "more records than one key may seal");
     OK(memcmp(before, ends.out.seal.key, sizeof(before)) != 0, "the key is another");

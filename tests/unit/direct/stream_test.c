@@ -16,12 +16,12 @@ static void all_sizes_by(enum seal_mode mode, size_t step)
         same &= put(&ends, sizes[i]) == 0;
         same &= next(&ends, step) == DIRECT_IN_MESSAGE;
         same &= is_message(&ends.in.desc, i + 1, sizes[i]);
-        direct_in_took(&ends.in);
+        direct_in_consume(&ends.in);
     }
     OK(same, "messages of all sizes arrive unchanged");
     EQUAL(next(&ends, step), DIRECT_IN_NONE, "and nothing else");
     OK(!direct_in_is_torn(&ends.in), "the connection ends between two records");
-    EQUAL(direct_out_taken(&ends.out, ends.in.taken), 0, "all are taken");
+    EQUAL(direct_out_acked(&ends.out, ends.in.taken), 0, "all are taken");
     EQUAL(ends.out.unacked_bytes, 0, "and forgotten");
     ends_close(&ends);
 }
@@ -38,20 +38,20 @@ static void words(void)
 {
     struct ends ends;
     ends_open(&ends, SEAL_ENCRYPT);
-    direct_out_say(&ends.out, RECORD_BYE);
-    direct_out_say(&ends.out, RECORD_READY);
-    direct_out_say(&ends.out, RECORD_WELCOME);
-    direct_out_tell(&ends.out, 17, false);
+    direct_out_control(&ends.out, RECORD_BYE);
+    direct_out_control(&ends.out, RECORD_READY);
+    direct_out_control(&ends.out, RECORD_WELCOME);
+    direct_out_ack(&ends.out, 17, false);
     put(&ends, 10);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_WELCOME, "welcome comes first");
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_READY, "then that all is ready");
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "then messages");
     EQUAL(ends.in.told, 17, "which say what was taken");
-    direct_in_took(&ends.in);
+    direct_in_consume(&ends.in);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_BYE, "the farewell comes last");
-    direct_out_tell(&ends.out, 18, true);
+    direct_out_ack(&ends.out, 18, true);
     EQUAL(carry(&ends, SIZE_MAX), RECORD_OVERHEAD + 8, "what is to be told at once is");
-    EQUAL(direct_in_next(&ends.in), DIRECT_IN_TOLD, "and is heard");
+    EQUAL(direct_in_next(&ends.in), DIRECT_IN_ACK, "and is heard");
     EQUAL(ends.in.told, 18, "as it was said");
     ends_close(&ends);
 }
@@ -67,7 +67,7 @@ static void begin_at(struct ends *ends, uint8_t *memory)
     while (!direct_in_begins(&ends->in))
         if (direct_in_next(&ends->in) == DIRECT_IN_NONE)
             carry(ends, 200);
-    direct_in_aim(&ends->in, memory);
+    direct_in_set_target(&ends->in, memory);
 }
 
 static void lands(void)
@@ -83,11 +83,11 @@ static void lands(void)
     memset(memory, 0, LANDS);
     EQUAL(direct_in_next(&ends.in), DIRECT_IN_MESSAGE, "has its memory, and the message is there");
     OK(is_message(&ends.in.desc, 1, LANDS), "as it was");
-    direct_in_took(&ends.in);
+    direct_in_consume(&ends.in);
     begin_at(&ends, memory);
     for (int i = 0; i < 25; i++) {
         carry(&ends, 100000);
-        while (direct_in_next(&ends.in) == DIRECT_IN_TOLD)
+        while (direct_in_next(&ends.in) == DIRECT_IN_ACK)
             continue;
     }
     OK(ends.in.body_filled > DIRECT_PIECE_BYTES && !ends.in.has_desc, "the half of the next");
@@ -95,7 +95,7 @@ static void lands(void)
     memset(memory, 0, LANDS);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "the rest comes");
     OK(is_message(&ends.in.desc, 2, LANDS), "behind it");
-    direct_in_took(&ends.in);
+    direct_in_consume(&ends.in);
     OK(!ends.in.target, "the next one lies elsewhere");
     ends_close(&ends);
     free(memory);
@@ -130,19 +130,19 @@ static void connection_breaks(void)
     put(&ends, 100);
     put(&ends, 100000);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "the first comes over");
-    direct_in_took(&ends.in);
-    direct_out_taken(&ends.out, 1);
+    direct_in_consume(&ends.in);
+    direct_out_acked(&ends.out, 1);
     carry(&ends, 30000);
     OK(!direct_out_is_idle(&ends.out), "the second is under way");
     put(&ends, 7);
     given_status = -10;
-    EQUAL(direct_out_give(&ends.out, true, take, NULL), -10, "without memory it is told");
+    EQUAL(direct_out_divert(&ends.out, true, take, NULL), -10, "without memory it is told");
     given_status = 0;
-    EQUAL(direct_out_give(&ends.out, true, take, NULL), 0, "and done the next time");
+    EQUAL(direct_out_divert(&ends.out, true, take, NULL), 0, "and done the next time");
     OK(given_count == 2 && given[0] == 2 && given[1] == 3 && given_same,
        "whatever was not taken goes another way, in order and whole");
     OK(direct_out_is_idle(&ends.out), "nothing is left to do");
-    while (direct_in_next(&ends.in) == DIRECT_IN_TOLD)
+    while (direct_in_next(&ends.in) == DIRECT_IN_ACK)
         continue;
     OK(direct_in_is_torn(&ends.in), "the other side sees where it was cut");
     ends_close(&ends);
@@ -154,13 +154,13 @@ static void memory_is_returned(void)
     given_reset();
     ends_open(&ends, SEAL_ENCRYPT);
     put(&ends, 5000);
-    direct_out_say(&ends.out, RECORD_BYE);
+    direct_out_control(&ends.out, RECORD_BYE);
     while (!direct_out_is_idle(&ends.out))
         carry(&ends, 1);
     OK(direct_out_is_stuck(&ends.out), "the message is sent, and not what follows it");
     put(&ends, 10);
     put(&ends, 5000);
-    EQUAL(direct_out_give(&ends.out, true, take, NULL), 0, "the program has changed its memory");
+    EQUAL(direct_out_divert(&ends.out, true, take, NULL), 0, "the program has changed its memory");
     OK(given_count == 3 && given_same, "what it sent is known as it was");
     ends_close(&ends);
 }
@@ -174,22 +174,22 @@ static void other_does_not_read(void)
     carry(&ends, SIZE_MAX);
     put(&ends, 2000000);
     carry(&ends, 500000);
-    EQUAL(direct_out_give(&ends.out, false, take, NULL), 0, "given away");
+    EQUAL(direct_out_divert(&ends.out, false, take, NULL), 0, "given away");
     OK(given_count == 1 && given[0] == 2 && given_same, "what was sent already is not");
     OK(direct_out_is_idle(&ends.out), "so nobody waits for it");
     OK(direct_out_is_stuck(&ends.out), "but its place is not free yet");
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "the other side reads again: the first");
-    direct_in_took(&ends.in);
+    direct_in_consume(&ends.in);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_NONE, "of the second it hears that it was called off");
     OK(!direct_out_is_stuck(&ends.out), "the place is free");
     put(&ends, 9000);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "and the next comes over");
     OK(is_message(&ends.in.desc, 3, 9000), "unchanged");
-    direct_in_took(&ends.in);
+    direct_in_consume(&ends.in);
     EQUAL(ends.in.taken, 3, "all three count");
-    EQUAL(direct_out_taken(&ends.out, 3), 0, "at both ends");
-    EQUAL(direct_out_taken(&ends.out, 4), -1, "more than there were cannot be");
-    EQUAL(direct_out_taken(&ends.out, 2), -1, "nor fewer than before");
+    EQUAL(direct_out_acked(&ends.out, 3), 0, "at both ends");
+    EQUAL(direct_out_acked(&ends.out, 4), -1, "more than there were cannot be");
+    EQUAL(direct_out_acked(&ends.out, 2), -1, "nor fewer than before");
     ends_close(&ends);
 }
 
@@ -217,7 +217,7 @@ static void held(void)
     slice_drop(&pieces[2]);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "it comes over");
     OK(is_message(&ends.in.desc, 1, 10000), "unchanged");
-    direct_in_took(&ends.in);
+    direct_in_consume(&ends.in);
     ends_close(&ends);
 }
 
@@ -233,7 +233,7 @@ static void no_memory(void)
     put(&ends, 100000);
     size_t space;
     carry(&ends, 300);
-    EQUAL(direct_in_next(&ends.in), DIRECT_IN_TOLD, "a long message is announced");
+    EQUAL(direct_in_next(&ends.in), DIRECT_IN_ACK, "a long message is announced");
     mem_fail_at(1, 1);
     OK(!direct_in_room(&ends.in, &space), "no memory for its records");
     mem_fail_at(0, 0);
@@ -243,7 +243,7 @@ static void no_memory(void)
     mem_fail_at(0, 0);
     EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "it comes when there is memory again");
     OK(is_message(&ends.in.desc, 1, 100000), "unchanged");
-    direct_in_took(&ends.in);
+    direct_in_consume(&ends.in);
     ends_close(&ends);
 }
 

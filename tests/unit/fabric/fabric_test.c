@@ -121,7 +121,7 @@ static int is_message(const struct msg_desc *desc)
  * layer orders them, here those of one length come in order. */
 static int take_in(struct side *side)
 {
-    struct fabric_news news;
+    struct fabric_event news;
     int count = 0;
     for (;;) {
         switch (fabric_next(side->fabric, &news)) {
@@ -129,7 +129,7 @@ static int take_in(struct side *side)
             side->is_right &= is_message(&news.desc) && news.desc.sequence == side->next &&
                               fabric_owner(news.peer) == side;
             side->next++;
-            fabric_took(side->fabric);
+            fabric_consume(side->fabric);
             count++;
             break;
         case FABRIC_READY:
@@ -190,7 +190,7 @@ static void all_sizes(void)
         OK(settled && taken == (int)a.sent, "messages of all sizes are sent");
         EQUAL(b.next - 1, a.sent, "all arrive");
         OK(b.is_right, "unchanged, in order");
-        fabric_tell(b.peer);
+        fabric_ack(b.peer);
         take_in(&a);
         OK(!fabric_has_unacked(a.peer), "and are forgotten when that is known");
         end();
@@ -356,9 +356,9 @@ static void who_does_not_receive(void)
         put(&a, 10, 0);
     OK(fabric_is_unsent(a.peer), "the fifth waits");
     given.status = -5;
-    EQUAL(fabric_give(a.peer, false, give, NULL), -5, "an error ends the giving");
+    EQUAL(fabric_divert(a.peer, false, give, NULL), -5, "an error ends the giving");
     given.status = 0;
-    EQUAL(fabric_give(a.peer, false, give, NULL), 0, "it is given away");
+    EQUAL(fabric_divert(a.peer, false, give, NULL), 0, "it is given away");
     OK(given.count == 1 && given.sequences[0] == 5 && given.is_right, "it alone");
     OK(!fabric_is_unsent(a.peer), "and is waited for no more");
     a.sent = 5;
@@ -378,7 +378,7 @@ static void half_sent(void)
     begin(&narrow);
     b.endpoint.is_stalled = true;
     put(&a, 1000000, 100000);
-    fabric_give(a.peer, false, give, NULL);
+    fabric_divert(a.peer, false, give, NULL);
     OK(given.count == 1 && given.is_right, "a long message nobody has asked for is given whole");
     OK(!fabric_is_unsent(a.peer), "nobody waits for it");
     b.endpoint.is_stalled = false;
@@ -391,7 +391,7 @@ static void half_sent(void)
     take_in(&b);
     take_in(&a);
     OK(fabric_is_unsent(a.peer), "another has begun");
-    fabric_give(a.peer, false, give, NULL);
+    fabric_divert(a.peer, false, give, NULL);
     OK(given.count == 1 && !fabric_is_unsent(a.peer), "it is given, too");
     for (int turns = 0; turns < 20; turns++) {
         take_in(&b);
@@ -415,7 +415,7 @@ static void who_is_lost(void)
     begin(&wide);
     put(&a, 10, 0);
     take_in(&b);
-    fabric_tell(b.peer);
+    fabric_ack(b.peer);
     take_in(&a);
     put(&a, 20, 0);
     put(&a, 30, 0);
@@ -423,7 +423,7 @@ static void who_is_lost(void)
     EQUAL(put(&a, 300000, 100000), 1, "the loss is found by a send");
     take_in(&a);
     EQUAL(a.lost, 1, "and said, once");
-    fabric_give(a.peer, true, give, NULL);
+    fabric_divert(a.peer, true, give, NULL);
     OK(given.count == 3 && given.is_right, "whatever was not taken is given away");
     OK(given.sequences[0] == 2 && given.sequences[2] == 4, "in order");
     EQUAL(put(&a, 10, 0), 0, "nothing more goes this way");
@@ -435,7 +435,7 @@ static void who_is_lost(void)
 static void who_is_overtaken(void)
 {
     const struct setting wide = {1000, 1000, 64, 4};
-    struct fabric_news news;
+    struct fabric_event news;
     given_reset();
     begin(&wide);
     b.endpoint.overtakes = true;
@@ -443,17 +443,17 @@ static void who_is_overtaken(void)
     put(&a, 10, 0);
     OK(fabric_next(b.fabric, &news) == FABRIC_MESSAGE && news.desc.sequence == 2,
        "a short message overtakes");
-    fabric_took(b.fabric);
-    fabric_say(b.peer, FABRIC_READY);
+    fabric_consume(b.fabric);
+    fabric_control(b.peer, FABRIC_READY);
     take_in(&a);
     a.endpoint.is_cut = true;
-    fabric_give(a.peer, true, give, NULL);
+    fabric_divert(a.peer, true, give, NULL);
     OK(given.count == 2 && given.sequences[0] == 1, "the other one is still kept");
     b.endpoint.overtakes = false;
     EQUAL(fabric_next(b.fabric, &news), FABRIC_MESSAGE, "it comes");
-    fabric_took(b.fabric);
+    fabric_consume(b.fabric);
     a.endpoint.is_cut = false;
-    fabric_tell(b.peer);
+    fabric_ack(b.peer);
     take_in(&a);
     OK(!fabric_has_unacked(a.peer), "now both were taken");
     end();
@@ -481,8 +481,8 @@ static void words(void)
     const struct setting wide = {1000, 1000, 64, 4};
     begin(&wide);
     fabric_call(a.peer);
-    fabric_say(a.peer, FABRIC_READY);
-    struct fabric_news news;
+    fabric_control(a.peer, FABRIC_READY);
+    struct fabric_event news;
     uint8_t name[ENDPOINT_NAME_BYTES_MAX];
     const size_t length = wire_name(&a.endpoint.endpoint, name);
     EQUAL(fabric_next(b.fabric, &news), FABRIC_CALL, "who was invited calls");
@@ -493,10 +493,10 @@ static void words(void)
     put(&a, 10, 0);
     EQUAL(fabric_next(b.fabric, &news), FABRIC_MESSAGE, "a message");
     EQUAL(fabric_next(b.fabric, &news), FABRIC_MESSAGE, "comes again");
-    fabric_took(b.fabric);
+    fabric_consume(b.fabric);
     EQUAL(fabric_next(b.fabric, &news), FABRIC_NOTHING, "until it is taken");
-    OK(fabric_has_untold(b.peer), "the sender does not know yet");
-    fabric_say(a.peer, FABRIC_BYE);
+    OK(fabric_owes_ack(b.peer), "the sender does not know yet");
+    fabric_control(a.peer, FABRIC_BYE);
     take_in(&b);
     take_in(&a);
     OK(b.byes == 1 && !fabric_has_unacked(a.peer), "whoever says farewell is told at once");
@@ -515,7 +515,7 @@ static void what_is_zero_copy(void)
     OK(!fabric_is_awaited(a.fabric), "the sender may, as long as nobody has places for it");
     take_in(&a);
     OK(fabric_is_awaited(a.fabric), "and then not");
-    EQUAL(fabric_give(a.peer, false, give, NULL), 0, "what is on its way");
+    EQUAL(fabric_divert(a.peer, false, give, NULL), 0, "what is on its way");
     EQUAL(given.count, 0, "is not given away");
     for (int turns = 0; turns < 10 && fabric_is_unsent(a.peer); turns++) {
         take_in(&b);
@@ -526,7 +526,7 @@ static void what_is_zero_copy(void)
     OK(b.next == 2 && b.is_right && !fabric_is_awaited(b.fabric), "it is whole");
     b.endpoint.is_stalled = true;
     put(&a, 3000000, 0);
-    fabric_give(a.peer, false, give, NULL);
+    fabric_divert(a.peer, false, give, NULL);
     OK(given.count == 1 && given.is_right, "from who does not receive it is taken back");
     OK(!fabric_is_unsent(a.peer), "and the program has its memory again");
     b.endpoint.is_stalled = false;
@@ -536,7 +536,7 @@ static void what_is_zero_copy(void)
 }
 
 /* Until the message is whole at b. */
-static void come(struct fabric_news *news)
+static void come(struct fabric_event *news)
 {
     int turns = 0;
     while (fabric_next(b.fabric, news) != FABRIC_MESSAGE && turns++ < 10)
@@ -547,7 +547,7 @@ static void where_the_program_waits(void)
 {
     enum { LENGTH = 3000000 };
     const struct setting wide = {1000, 0, 64, 4};
-    struct fabric_news news;
+    struct fabric_event news;
     uint8_t *memory = malloc(LENGTH);
     begin(&wide);
     program_waits_at = memory;
@@ -559,11 +559,11 @@ static void where_the_program_waits(void)
     memset(memory, 0, LENGTH);
     EQUAL(fabric_next(b.fabric, &news), FABRIC_MESSAGE, "the message is still there");
     OK(is_message(&news.desc), "in another place");
-    fabric_took(b.fabric);
+    fabric_consume(b.fabric);
     take_in(&a);
     put(&a, LENGTH, 0);
     come(&news);
-    fabric_took(b.fabric);
+    fabric_consume(b.fabric);
     OK(!fabric_has_target(b.fabric), "who takes it has its memory");
     EQUAL(fabric_stats(b.fabric).placed, 1, "which is counted");
     take_in(&a);

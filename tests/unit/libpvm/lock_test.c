@@ -231,14 +231,14 @@ static void one_polls(void)
     EQUAL(pollers, 1, "one of them polls");
     EQUAL(looked, 0, "nobody wakes for nothing");
     lock_enter();
-    lock_news();
+    lock_wake_all();
     lock_leave();
     OK(comes_to(&sleepers, THREADS - 1), "news by another wake those who sleep");
     OK(comes_to(&looked, THREADS), "and the poller, which may wait for that input");
     OK(comes_to(&pollers, 1), "then one polls again");
     lock_enter();
     atomic_store(&may_go, true);
-    lock_news();
+    lock_wake_all();
     lock_leave();
     join(threads, THREADS);
     EQUAL(pollers, 0, "all have gone");
