@@ -146,11 +146,11 @@ static int desc_send(struct client_route *route, struct msg_desc *desc, const st
 static struct msg_desc desc_of(const struct message_head *head, int other_tid, uint64_t sequence)
 {
     return (struct msg_desc){.tag = head->tag,
-                           .context = head->context,
-                           .encoding = head->encoding,
-                           .wait_id = head->wait_id,
-                           .other_tid = (uint32_t)other_tid,
-                           .sequence = sequence};
+                             .context = head->context,
+                             .encoding = head->encoding,
+                             .wait_id = head->wait_id,
+                             .other_tid = (uint32_t)other_tid,
+                             .sequence = sequence};
 }
 
 /* Requests shared-memory routes with the second message to |tid|, or with a large first one. */

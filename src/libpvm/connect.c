@@ -225,7 +225,7 @@ static int attempt_begin(struct direct *route, const struct wire_address *addres
     memcpy(attempt->ip, address->ip.data, sizeof(attempt->ip));
     attempt->address.ip.data = attempt->ip;
     attempt->socket = (struct socket){.fd = tcp_connect(address, address->port),
-                                    .ready = attempt_ready};
+                                      .ready = attempt_ready};
     if (attempt->socket.fd < 0 || socket_add(&attempt->socket) < 0) {
         mem_free(attempt);
         return -1;

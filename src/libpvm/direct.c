@@ -18,7 +18,7 @@
 #include <sys/random.h>
 
 struct direct_table directs = {.dead = {&directs.dead, &directs.dead},
-                             .invitations = {&directs.invitations, &directs.invitations}};
+                               .invitations = {&directs.invitations, &directs.invitations}};
 
 _Atomic int direct_last_sender;
 
@@ -572,7 +572,7 @@ static void close_all(bool must_resend)
     mem_free(directs.wants);
     mem_free(directs.ended);
     directs = (struct direct_table){.dead = {&directs.dead, &directs.dead},
-                                  .invitations = {&directs.invitations, &directs.invitations}};
+                                    .invitations = {&directs.invitations, &directs.invitations}};
     route_set_busy(ROUTES_DIRECT, false);
     routes.posted = NULL;
 }
@@ -587,7 +587,7 @@ void direct_forked(void)
     sockets_forked();
     connect_forked();
     directs = (struct direct_table){.dead = {&directs.dead, &directs.dead},
-                                  .invitations = {&directs.invitations, &directs.invitations}};
+                                    .invitations = {&directs.invitations, &directs.invitations}};
 }
 
 int direct_descriptors(int *fds, int max)

@@ -95,7 +95,7 @@ void progress_start(int network)
     if (!progress)
         return;
     *progress = (struct progress){.network = network < 0 ? -1 : dup(network),
-                            .end = eventfd(0, EFD_CLOEXEC)};
+                                  .end = eventfd(0, EFD_CLOEXEC)};
     if (progress->end >= 0 && start(progress))
         moving.current = progress;
     else

@@ -301,14 +301,14 @@ __attribute__((visibility("default"))) struct endpoint *pvm_port_open(const char
                                                                       const char **why)
 {
     static const struct endpoint_ops ops = {.name = ofi_name,
-                                        .insert = ofi_insert,
-                                        .send = ofi_send,
-                                        .receive = ofi_receive,
-                                        .cancel = ofi_cancel,
-                                        .poll = ofi_poll,
-                                        .descriptor = ofi_descriptor,
-                                        .may_sleep = ofi_may_sleep,
-                                        .close = ofi_close};
+                                            .insert = ofi_insert,
+                                            .send = ofi_send,
+                                            .receive = ofi_receive,
+                                            .cancel = ofi_cancel,
+                                            .poll = ofi_poll,
+                                            .descriptor = ofi_descriptor,
+                                            .may_sleep = ofi_may_sleep,
+                                            .close = ofi_close};
     struct ofi *ofi = calloc(1, sizeof(*ofi));
     if (!ofi) {
         *why = "no memory";

@@ -41,7 +41,7 @@ void perform_shm_barrier_make(struct daemon *daemon, struct effect *effect)
         return;
     }
     barrier->participant = (struct shm_participant){.barrier = barrier->shared.memory,
-                                     .participants = (uint32_t)effect->count + 1};
+                                                    .participants = (uint32_t)effect->count + 1};
     barrier->fds = fds_create(fds, SHARE_BARRIER_FDS);
     if (!barrier->fds || map_put(&daemon->barriers, effect->ticket, barrier) < 0)
         barrier_destroy(barrier);

@@ -15,7 +15,7 @@ struct shm_barrier_arrival shm_barrier_arrive(struct shm_participant *participan
         return (struct shm_barrier_arrival){.state = SHM_BARRIER_CLOSED};
     if (before + 1 != participant->goal)
         return (struct shm_barrier_arrival){.state = SHM_BARRIER_WAITS,
-                                         .missing = (uint32_t)(participant->goal - before - 1)};
+                                            .missing = (uint32_t)(participant->goal - before - 1)};
     atomic_thread_fence(memory_order_seq_cst);
     const uint32_t sleepers =
         atomic_load_explicit(&barrier->sleepers[participant->generation & 1], memory_order_relaxed);

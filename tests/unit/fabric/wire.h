@@ -231,12 +231,12 @@ static inline void wire_close(struct endpoint *base)
 static inline void wire_endpoint_init(struct wire_endpoint *endpoint, int handles, int buffered)
 {
     static const struct endpoint_ops ops = {.name = wire_name,
-                                        .insert = wire_insert,
-                                        .send = wire_send,
-                                        .receive = wire_receive,
-                                        .cancel = wire_cancel,
-                                        .poll = wire_poll,
-                                        .close = wire_close};
+                                            .insert = wire_insert,
+                                            .send = wire_send,
+                                            .receive = wire_receive,
+                                            .cancel = wire_cancel,
+                                            .poll = wire_poll,
+                                            .close = wire_close};
     *endpoint = (struct wire_endpoint){.endpoint = {.ops = &ops,
                                         .provider = "wire",
                                         .tag_mask = UINT64_C(0xffffffffffff),

@@ -67,11 +67,11 @@ static inline void body_drop(struct made_body *body)
 static inline struct msg_desc body_desc(const struct made_body *body, uint64_t sequence)
 {
     return (struct msg_desc){.tag = (int32_t)sequence,
-                           .sequence = sequence,
-                           .time = sequence + 1,
-                           .pieces = body->pieces,
-                           .piece_count = body->count,
-                           .length = body->length};
+                             .sequence = sequence,
+                             .time = sequence + 1,
+                             .pieces = body->pieces,
+                             .piece_count = body->count,
+                             .length = body->length};
 }
 
 static inline bool bytes_are(const uint8_t *bytes, size_t length, uint64_t seed, size_t at)

@@ -156,7 +156,7 @@ static void test_very_many(void)
     shm_pair_taken(both.b.pair);
     /* As many as can be listed stay where they are. */
     const struct msg_desc listed = {.pieces = pieces, .piece_count = SHM_PIECES_MAX,
-                                  .length = SHM_PIECES_MAX};
+                                    .length = SHM_PIECES_MAX};
     EQUAL(shm_pair_send(both.a.pair, &listed), SHM_OK, "as many as can be listed");
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "received");
     EQUAL(got.piece_count, SHM_PIECES_MAX, "each is a piece");
@@ -207,7 +207,7 @@ static void test_mcast(void)
     struct slice pieces[2] = {{.data = list, .length = SHM_BLOCK_BYTES_MAX},
                               {.data = list, .length = 1}};
     struct msg_desc out = {.pieces = pieces, .piece_count = 2, .is_mcast = true,
-                         .length = SHM_BLOCK_BYTES_MAX + 1};
+                           .length = SHM_BLOCK_BYTES_MAX + 1};
     EQUAL(shm_pair_send(both.a.pair, &out), SHM_OK, "the longest list");
     EQUAL(shm_pair_receive(both.b.pair, &got), SHM_OK, "received");
     OK(got.piece_count == 2 && got.pieces[1].length == 1, "in one piece");
