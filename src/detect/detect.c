@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The detector's entries: members, time, messages. What it does with them: lease.c, renewal.c,
- * watch.c and verdict.c, each with its header. */
+/* The detector's entry points: keeps the members and the clocks, and dispatches messages. */
 #include "detect/detect.h"
 
 #include "base/mem.h"
@@ -13,10 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* One point of health comes back in this many thousandths of D without trouble. */
+/* Local health recovers one point in HEALTH_BACK thousandths of dead_after. */
 enum { HEALTH_BACK = 300, HEALTH_OF_LATE = 2 };
 
-/* A mixer (splitmix64's): epochs need not be random for the ring to be. */
+/* The finalizer of splitmix64. It makes the ring random even if the ids are not. */
 static uint64_t hash_of(uint64_t id)
 {
     uint64_t z = id + 0x9e3779b97f4a7c15u;
@@ -79,9 +78,9 @@ unsigned detect_local_health(const struct detect *detect)
     return detect->health;
 }
 
-/* The first thing in every call. Whoever was to be called long ago did not run: that time, since it
- * was due or since the last call, is not silence of the others. */
-static void time_goes(struct detect *detect, uint64_t now_ns)
+/* Runs first in every call. A call long after the deadline shows that this daemon did not run; that
+ * time does not count as the others' silence. */
+static void advance_time(struct detect *detect, uint64_t now_ns)
 {
     uint64_t due_ns = MAX_OF(detect->deadline_ns, detect->now_ns);
     detect->now_ns = MAX_OF(detect->now_ns, now_ns);
@@ -114,7 +113,7 @@ static void deadline_settle(struct detect *detect)
     detect->deadline_ns = at_ns;
 }
 
-/* That the lease is over is found in any call, and must be heard at once. */
+/* Any call may find the lease expired, and the caller must act on that at once. */
 uint64_t detect_deadline(const struct detect *detect)
 {
     return detect->has_loss_news ? detect->now_ns : detect->deadline_ns;
@@ -133,7 +132,7 @@ static void due_run(struct detect *detect)
 
 void detect_expire(struct detect *detect, uint64_t now_ns)
 {
-    time_goes(detect, now_ns);
+    advance_time(detect, now_ns);
     due_run(detect);
     deadline_settle(detect);
 }
@@ -192,7 +191,7 @@ static int ring_compare(const void *a, const void *b)
     return x->id < y->id ? -1 : x->id > y->id;
 }
 
-/* All of |ids| as members, those known already and new ones. 0; -1: *|map| holds what to undo. */
+/* Fills |map| with a member, old or new, for each id. After -1 call members_undo(). */
 static int members_gather(struct detect *detect, const uint64_t *ids, size_t count,
                           struct map *map)
 {
@@ -244,7 +243,6 @@ static void members_replace(struct detect *detect, struct map *map, struct membe
     }
 }
 
-/* What follows from other members or voters. */
 static void members_changed(struct detect *detect)
 {
     lease_update(detect);
@@ -254,7 +252,7 @@ static void members_changed(struct detect *detect)
 
 int detect_set_members(struct detect *detect, const uint64_t *ids, size_t count, uint64_t now_ns)
 {
-    time_goes(detect, now_ns);
+    advance_time(detect, now_ns);
     struct map map;
     map_init(&map);
     struct member **ring = mem_calloc(count ? count : 1, sizeof(struct member *));
@@ -270,7 +268,7 @@ int detect_set_members(struct detect *detect, const uint64_t *ids, size_t count,
     members_replace(detect, &map, ring);
     const struct voters *now = voters_now(detect);
     if (now)
-        (void)voters_set(detect, now->list, now->count, now->index); /* the same: never fails */
+        (void)voters_set(detect, now->list, now->count, now->index); /* unchanged: cannot fail */
     bool is_first = !detect->has_lease;
     members_changed(detect);
     if (is_first)
@@ -282,11 +280,11 @@ int detect_set_members(struct detect *detect, const uint64_t *ids, size_t count,
 int detect_set_voters(struct detect *detect, const struct detect_voter *voters, size_t count,
                       uint64_t index, uint64_t now_ns)
 {
-    time_goes(detect, now_ns);
+    advance_time(detect, now_ns);
     bool is_first = !detect->has_lease, was_voter = detect->me && member_votes(detect->me);
     int status = voters_set(detect, voters, count, index);
     struct member *leader = member_find(detect, detect->leader);
-    /* A voter has it from its leader, which therefore knows it. */
+    /* A voter got the configuration from its leader, so the leader knows it. */
     if (status == 0 && leader && detect->me && member_votes(detect->me))
         leader->voters_index = MAX_OF(leader->voters_index, index);
     if (status == 0) {
@@ -301,7 +299,7 @@ int detect_set_voters(struct detect *detect, const struct detect_voter *voters, 
 
 void detect_set_leader(struct detect *detect, uint64_t leader, uint64_t term, uint64_t now_ns)
 {
-    time_goes(detect, now_ns);
+    advance_time(detect, now_ns);
     bool is_new = leader != detect->leader || term != detect->term;
     detect->leader = leader;
     detect->term = term;
@@ -317,11 +315,11 @@ void detect_set_applied(struct detect *detect, uint64_t index)
     detect->applied = index;
 }
 
-/* ---- what comes in ---- */
+/* ---- input ---- */
 
 void detect_heard(struct detect *detect, uint64_t id, uint64_t now_ns)
 {
-    time_goes(detect, now_ns);
+    advance_time(detect, now_ns);
     struct member *member = member_find(detect, id);
     if (member)
         member_heard(detect, member);
@@ -330,7 +328,7 @@ void detect_heard(struct detect *detect, uint64_t id, uint64_t now_ns)
 
 void detect_dead(struct detect *detect, uint64_t id, uint64_t now_ns)
 {
-    time_goes(detect, now_ns);
+    advance_time(detect, now_ns);
     struct member *member = member_find(detect, id);
     if (member)
         watch_dead(detect, member);
@@ -371,14 +369,14 @@ static int message_take(struct detect *detect, uint64_t from, const struct messa
 int detect_receive(struct detect *detect, uint64_t from, const struct message *message,
                    uint64_t now_ns)
 {
-    time_goes(detect, now_ns);
+    advance_time(detect, now_ns);
     int status = 0;
     if (from != detect->self) {
         struct member *sender = member_find(detect, from);
         if (sender)
             member_heard(detect, sender);
         status = message_take(detect, from, message);
-        /* What is due is done now: perhaps timers are late where messages are not. */
+        /* A busy daemon may deliver messages while its timers are late. */
         if (detect->now_ns >= detect->deadline_ns)
             due_run(detect);
     }

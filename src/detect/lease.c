@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Configurations of voters and the lease: see the header, which has the proof. */
+/* Keeps the recent configurations of voters and computes the lease. lease.h has the proof. */
 #include "detect/lease.h"
 
 #include "base/mem.h"
@@ -46,7 +46,7 @@ bool voters_alone(const struct detect *detect)
 
 bool voters_may_confirm(const struct detect *detect, uint64_t index)
 {
-    /* The oldest one that is newer than what the asker knows: since then it is behind. */
+    /* The requester has been behind since the first configuration that it does not know. */
     uint64_t behind_since_ns = UINT64_MAX;
     for (size_t i = detect->voters_count; i-- > 0 && detect->voters[i].index > index;)
         behind_since_ns = detect->voters[i].since_ns;
@@ -54,7 +54,7 @@ bool voters_may_confirm(const struct detect *detect, uint64_t index)
            detect->now_ns - behind_since_ns <= duration(detect, TIME_STALE_VOTERS);
 }
 
-/* Those replaced longer than OLD_VOTERS ago matter to nobody. */
+/* Counts the configurations that were replaced more than OLD_VOTERS ago. */
 static size_t voters_outdated(const struct detect *detect)
 {
     size_t first = 0;
@@ -161,8 +161,8 @@ static uint64_t lease_start(const struct detect *detect)
     return best;
 }
 
-/* Links call seldom after a minute, and need new keys after hours. That takes seconds, however
- * short dead_after is. */
+/* After a long gap, links retry slowly and may need new keys. That takes seconds, however short
+ * dead_after is. */
 void lease_note_gap(struct detect *detect, uint64_t gap_ns)
 {
     const uint64_t second_ns = 1000000000;
@@ -186,8 +186,8 @@ void lease_expire(struct detect *detect)
     detect->has_loss_news = true;
 }
 
-/* Silence counts only while this member was in touch with a majority itself. Otherwise the first
- * act after a network is whole again would be to remove everybody. */
+/* Silence counts only while this member reached a majority. Otherwise it would remove all others as
+ * soon as the network heals. */
 static void silence_forgive(struct detect *detect, uint64_t gap_ns)
 {
     for (size_t i = 0; i < detect->members.count; i++) {
@@ -217,19 +217,19 @@ void lease_update(struct detect *detect)
         lease_confirm(detect, UINT64_MAX);
         return;
     }
-    /* Who was a majority until now had confirmed itself just now. */
+    /* A member that was a majority alone has confirmed itself until now. */
     if (!detect->has_lease)
         detect->lease_until_ns = detect->now_ns + duration(detect, TIME_FIRST_LEASE);
     else if (detect->lease_until_ns == UINT64_MAX)
         detect->lease_until_ns = detect->now_ns + duration(detect, TIME_LEASE);
     detect->has_lease = true;
-    /* Voters may have confirmed a member without a lease one by one, the first so long ago that the
-     * lease by it is over, or all too soon: then none has begun, and it goes on asking. */
+    /* Confirmations may trickle in so slowly that the lease would be almost over. A member without
+     * a lease then keeps asking. */
     const uint64_t enough_ns = detect->now_ns + duration(detect, TIME_URGENT);
     const uint64_t until_ns = start + duration(detect, TIME_LEASE);
     if (!start || (!detect->is_confirmed && until_ns < enough_ns))
         return;
-    /* From the first confirmation on the lease is one that was given, not the time to get one. */
+    /* The first confirmed lease replaces FIRST_LEASE, even if it ends sooner. */
     lease_confirm(detect, detect->is_confirmed ? MAX_OF(detect->lease_until_ns, until_ns)
                                                : until_ns);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What waits to be sent, and what waits to be told: detect_pull() and detect_next(). */
+/* The output queues: notes for detect_pull(), findings for detect_next(). */
 #include "base/mem.h"
 #include "detect/state.h"
 

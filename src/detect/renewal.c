@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Renewals: see the header. */
+/* Starts, routes, confirms and retries lease renewals. */
 #include "detect/renewal.h"
 
 #include "base/mem.h"
@@ -9,10 +9,10 @@
 #include <string.h>
 
 enum {
-    FORWARDS_PER_HOP = 2,  /* round once for who began it, once more for those who piggybacked */
-    CROWD = 16,         /* so many members do not all begin at once */
-    BATCH = 8,        /* members that go together, those that vote left out */
-    TRIES_UNRESPONSIVE = 2,     /* who did not confirm after so many is unresponsive */
+    FORWARDS_PER_HOP = 2,  /* one lap for the initiator, one more for piggybacked renewals */
+    CROWD = 16,         /* more members than this stagger their first rounds */
+    BATCH = 8,        /* neighbours in the ring that renew together */
+    TRIES_UNRESPONSIVE = 2,     /* unanswered direct requests that make a voter unresponsive */
     FALLBACKS = 2,        /* renewals by way of the leader before the voters are asked directly */
     FALLBACKS_LOSSY = 1,  /* the same when renewals get lost */
     FALLBACKS_FIRST = 8   /* the same until this member may act */
@@ -29,7 +29,7 @@ static uint32_t depart(struct detect *detect)
     return round;
 }
 
-/* A renewal of departure |round| came home. When it left; 0 = that is not one of the last. */
+/* Marks |round| as returned. Returns its departure time, or 0 if it is too old. */
 static uint64_t departure_home(struct detect *detect, uint32_t round)
 {
     struct departure *departure = &detect->departures[round % DEPARTURES_KEPT];
@@ -39,9 +39,8 @@ static uint64_t departure_home(struct detect *detect, uint32_t round)
     return departure->at_ns;
 }
 
-/* Did a renewal of late not come home at all? Then the network loses them, and patience is
- * wrong. */
-static bool renewals_vanish(const struct detect *detect)
+/* Was a recent renewal lost, not just late? */
+static bool renewal_was_lost(const struct detect *detect)
 {
     for (size_t i = 0; i < DEPARTURES_KEPT; i++) {
         const struct departure *departure = &detect->departures[i];
@@ -60,8 +59,8 @@ static bool is_urgent(const struct detect *detect)
            detect->lease_until_ns < detect->now_ns + duration(detect, TIME_URGENT);
 }
 
-/* More and more seldom. Patient at first (REPLY, up to ROUND), for most often all have too much to
- * do, and then asking again makes it worse. Quick when the network loses renewals. */
+/* The retry timeout, with linear backoff. It is long at first, because the usual cause is overload,
+ * which retries make worse. It is short on a lossy network. */
 static uint64_t reply_ns(const struct detect *detect)
 {
     uint64_t reply_ns = duration(detect, TIME_REPLY), most_ns = duration(detect, TIME_ROUND);
@@ -124,7 +123,7 @@ static void renewal_send(struct detect *detect, uint32_t round, const uint64_t *
     renewal_post(detect, &renewal);
 }
 
-/* ---- which way ---- */
+/* ---- choosing the path ---- */
 
 struct candidate {
     uint64_t id;
@@ -137,9 +136,8 @@ static int candidate_compare(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* The leader first if that is wanted; then voters in the order of the ring, beginning behind this
- * member, so that the renewals of neighbours go the same way. Each other renewal of a round goes
- * the other way round: one voter that stands still cannot hold up both. */
+/* Orders the voters along the ring from this member on, so that neighbours take the same path.
+ * Retries alternate the direction, so that one stalled voter cannot block them all. */
 static uint64_t candidate_order(const struct detect *detect, const struct member *voter,
                                 bool leader_first)
 {
@@ -183,8 +181,8 @@ static bool is_chosen(const void *context, uint64_t id)
     return false;
 }
 
-/* Writes as many hops as make a majority; 0: those who are not unresponsive are none. A voter goes
- * on to all others while the network is good: then one renewal serves them all. */
+/* Picks enough responsive voters for a majority; returns 0 if there are too few. On a good network
+ * a voter visits all others, so that one note serves them all. */
 static size_t voters_choose(const struct detect *detect, uint64_t *hops, bool leader_first)
 {
     struct candidate candidates[DETECT_VOTERS_MAX];
@@ -198,9 +196,8 @@ static size_t voters_choose(const struct detect *detect, uint64_t *hops, bool le
     return enough ? chosen.count : 0;
 }
 
-/* One that does not vote takes its batch along, while the network is good and near: the way past
- * the voters is then paid for once. The ring is cut into batches, so that each member is asked by
- * its own only, and after a few rounds they go together. */
+/* Lists the other non-voters of this member's batch, so that they can piggyback. Batches are fixed
+ * segments of the ring, and fall into step after a few rounds. */
 static size_t batch_choose(const struct detect *detect, uint64_t *hops, size_t room)
 {
     size_t first = detect->ring_place / BATCH * BATCH, count = 0;
@@ -213,9 +210,8 @@ static size_t batch_choose(const struct detect *detect, uint64_t *hops, size_t r
     return count;
 }
 
-/* By way of the leader and home from there: with it every member has a link from the day it was
- * added, and the voters have links with each other. Hundreds that are added at once, or all find
- * the network lossy, would else begin thousands of handshakes at one moment. */
+/* The fallback path starts and ends at the leader, so it uses only links that exist already.
+ * Otherwise hundreds of hosts could start thousands of handshakes at once. */
 static size_t fallback_choose(const struct detect *detect, uint64_t *hops)
 {
     size_t count = voters_choose(detect, hops, true);
@@ -225,7 +221,7 @@ static size_t fallback_choose(const struct detect *detect, uint64_t *hops)
     return count;
 }
 
-static size_t batch_way_choose(const struct detect *detect, uint64_t *hops)
+static size_t batch_path_choose(const struct detect *detect, uint64_t *hops)
 {
     uint64_t voters[HOPS_MAX];
     size_t count = voters_choose(detect, voters, false);
@@ -236,13 +232,13 @@ static size_t batch_way_choose(const struct detect *detect, uint64_t *hops)
     return batch + count;
 }
 
-static size_t way_choose(struct detect *detect, uint64_t *hops)
+static size_t path_choose(struct detect *detect, uint64_t *hops)
 {
     if (member_votes(detect->me))
         return voters_choose(detect, hops, true);
     bool is_near = detect->trip_ns && detect->trip_ns < duration(detect, TIME_REPLY) / 4;
     if (is_near && !detect->was_hard)
-        return batch_way_choose(detect, hops);
+        return batch_path_choose(detect, hops);
     size_t count = fallback_choose(detect, hops);
     detect->fallbacks = count > 0;
     return count ? count : voters_choose(detect, hops, false);
@@ -250,9 +246,8 @@ static size_t way_choose(struct detect *detect, uint64_t *hops)
 
 /* ---- asking directly ---- */
 
-/* Somebody to ask the others through: a voter that has confirmed since |goal_ns|, or else one of
- * the targets; NULL = none. */
-static struct member *go_between(struct detect *detect)
+/* Picks an intermediary: a voter that has confirmed this round, else a probe target, else NULL. */
+static struct member *intermediary(struct detect *detect)
 {
     const struct voters *now = voters_now(detect);
     size_t from = (size_t)rng_below(&detect->rng, now->count);
@@ -261,15 +256,15 @@ static struct member *go_between(struct detect *detect)
         if (voter && voter != detect->me && voter->granted_ns >= detect->goal_ns)
             return voter;
     }
-    /* One of the few that there are links to anyway: anybody would mean one more each time. */
+    /* Probe targets need no new link. */
     if (!detect->target_count)
         return NULL;
     struct member *any = detect->targets[rng_below(&detect->rng, detect->target_count)];
     return !any->is_dead && !any->is_suspected ? any : NULL;
 }
 
-/* This member may be behind: |other| can tell. */
-static void may_know_more(struct detect *detect, struct member *other)
+/* Reports DETECT_BEHIND, at a limited rate. */
+static void report_behind(struct detect *detect, struct member *other)
 {
     if (detect->now_ns - detect->behind_ns < duration(detect, TIME_TELL))
         return;
@@ -280,11 +275,11 @@ static void may_know_more(struct detect *detect, struct member *other)
 static void ask_directly(struct detect *detect)
 {
     const struct voters *now = voters_now(detect);
-    struct member *through = detect->tries >= TRIES_UNRESPONSIVE ? go_between(detect) : NULL;
+    struct member *through = detect->tries >= TRIES_UNRESPONSIVE ? intermediary(detect) : NULL;
     bool only_leader = detect->lease_start_ns >= detect->goal_ns;
     uint32_t round = depart(detect);
-    if (through && !only_leader) /* those who are unresponsive may have been replaced */
-        may_know_more(detect, through);
+    if (through && !only_leader) /* the unresponsive voters may have been replaced */
+        report_behind(detect, through);
     for (size_t i = 0; i < now->count; i++) {
         struct member *voter = member_find(detect, now->list[i].id);
         if (!voter || voter == detect->me || voter->is_dead ||
@@ -303,8 +298,8 @@ static void ask_directly(struct detect *detect)
         health_change(detect, 1);
 }
 
-/* The renewal is not home. One that does not vote tries the fallback path first; false: enough of
- * that. */
+/* Retries a non-voter's late renewal on the fallback path. Returns false if it must ask
+ * directly. */
 static bool fallback_begin(struct detect *detect)
 {
     uint64_t hops[HOPS_MAX];
@@ -324,13 +319,13 @@ static bool fallback_begin(struct detect *detect)
 static void round_begin(struct detect *detect)
 {
     uint64_t hops[HOPS_MAX];
-    detect->is_lossy = renewals_vanish(detect);
+    detect->is_lossy = renewal_was_lost(detect);
     detect->is_waiting = true;
     detect->is_piggybacking = false;
     detect->goal_ns = detect->now_ns;
     detect->tries = detect->fallbacks = 0;
     detect->renewals = 0;
-    size_t count = way_choose(detect, hops);
+    size_t count = path_choose(detect, hops);
     if (!count) {
         ask_directly(detect);
         return;
@@ -340,7 +335,7 @@ static void round_begin(struct detect *detect)
     detect->round_ns = detect->now_ns + reply_ns(detect);
 }
 
-/* It waits for the leader alone, and meanwhile the next round is due. */
+/* Is the next round due while only the leader's confirmation is missing? */
 static bool round_overtaken(const struct detect *detect)
 {
     uint64_t start = detect->lease_start_ns;
@@ -368,19 +363,19 @@ void renewal_hurry(struct detect *detect, bool spread)
         detect->round_ns = at_ns;
 }
 
-/* ---- arriving ---- */
+/* ---- receiving ---- */
 
-/* A question came back from the only one who was asked, and he did not confirm: this member counts
- * by voters that are no more (voters_may_confirm()). */
+/* A direct request that returns unconfirmed suggests that our configuration is out of date
+ * (voters_may_confirm()). */
 static void refusal_note(struct detect *detect, const struct renewal *renewal,
                          const struct piggyback *piggyback)
 {
     struct member *voter = member_find(detect, renewal->hops[1]);
     if (renewal->hop_count == 2 && !piggyback->seen && voter && member_votes(voter))
-        may_know_more(detect, voter);
+        report_behind(detect, voter);
 }
 
-/* The piggybacked renewal is home: who has seen it has confirmed its departure. */
+/* Records the confirmations of this member's returning renewal. */
 static void piggyback_home(struct detect *detect, const struct renewal *renewal,
                            const struct piggyback *piggyback)
 {
@@ -405,7 +400,7 @@ static void piggyback_home(struct detect *detect, const struct renewal *renewal,
         detect->trip_ns = detect->trip_ns ? (detect->trip_ns * 7 + trip_ns) / 8 : trip_ns;
 }
 
-/* Must the leader confirm too? A voter that does not hear of it would begin an election. */
+/* A voter also needs the leader's confirmation, which is its heartbeat. */
 static bool leader_missing(const struct detect *detect)
 {
     const struct member *leader = member_find(detect, detect->leader);
@@ -413,7 +408,7 @@ static bool leader_missing(const struct detect *detect)
            leader->granted_ns < detect->goal_ns;
 }
 
-/* After departures were confirmed: is the round done? */
+/* Ends the round if it has enough confirmations. */
 static void round_check(struct detect *detect)
 {
     lease_update(detect);
@@ -434,7 +429,7 @@ static void piggyback_confirm(struct detect *detect, struct renewal *renewal,
     if (!member || member->is_dead)
         return;
     if (member_votes(detect->me) && !piggyback->seen)
-        member->renewed_ns = running(detect); /* it will come by again, here first */
+        member->renewed_ns = running(detect); /* its next renewal will come here first too */
     member->voters_index = MAX_OF(member->voters_index, renewal->voters_index);
     member_heard(detect, member);
     if (voters_may_confirm(detect, renewal->voters_index))
@@ -456,7 +451,7 @@ static void piggybacks_pass(struct detect *detect, struct renewal *renewal, size
     renewal->piggyback_count = kept;
 }
 
-/* The leader's word: written by it, taken down by those who follow. */
+/* The heartbeat: the leader writes its term, and its followers set their bits. */
 static void leader_pass(struct detect *detect, struct renewal *renewal, size_t here)
 {
     if (is_leading(detect)) {
@@ -479,8 +474,8 @@ static void leader_pass(struct detect *detect, struct renewal *renewal, size_t h
         renewal->follows |= (uint16_t)(1u << here);
 }
 
-/* Two that were added together depart together, and would for ever: each finds the other's
- * departure too young to piggyback. One of them departs later the next time, and piggybacks. */
+/* Hosts added together renew at the same instant and would never share a round. The one with the
+ * higher id waits longer next time. */
 static void renewal_give_way(struct detect *detect, const struct member *first)
 {
     if (first->id >= detect->self || detect->is_piggybacking)
@@ -491,9 +486,9 @@ static void renewal_give_way(struct detect *detect, const struct member *first)
                                   detect->lease_start_ns + duration(detect, TIME_PIGGYBACK));
 }
 
-/* Whose departure is not young any more piggybacks, if the renewal passes a majority: a voter on
- * renewals of voters, if the leader is on the way (on those of others only some would piggyback,
- * and two renewals cost more than one), others on renewals of others. */
+/* Joins a passing round if our last departure is at least JOIN old and the path covers a majority.
+ * Non-voters join non-voters. Voters join only voters' rounds that visit the leader; other rounds
+ * would serve just some of them. */
 static void self_piggyback(struct detect *detect, struct renewal *renewal, size_t here)
 {
     if (!detect->voters_count || voters_alone(detect) || renewal->piggyback_count == HOPS_MAX ||
@@ -524,9 +519,8 @@ static void self_piggyback(struct detect *detect, struct renewal *renewal, size_
     detect->round_ns = detect->now_ns + reply_ns(detect);
 }
 
-/* Is hop |at| of use to a piggybacked renewal: its home, or one that lives and has not seen it yet?
- * One that does not vote is only to piggyback, on the way out: as long as who began has not passed
- * it. */
+/* A hop is useful if a renewal returns there, or if it is a live voter that has yet to confirm one.
+ * Non-voters are visited on the first lap only, so that they can piggyback. */
 static bool hop_useful(const struct detect *detect, const struct renewal *renewal, size_t at)
 {
     const struct member *member = member_find(detect, renewal->hops[at]);
@@ -584,8 +578,8 @@ static int renewal_read(const struct wire_dm_renewal *message, struct renewal *r
     return 0;
 }
 
-/* A member whose parent is cut off from it hears of no new entry, and so does not know that it is
- * behind: what others have applied tells it. */
+/* A member that is cut off from its parent learns only from the others' applied index that it is
+ * behind. */
 static void compare_logs(struct detect *detect, struct renewal *renewal, uint64_t from)
 {
     struct member *other = member_find(detect, from);
@@ -594,7 +588,7 @@ static void compare_logs(struct detect *detect, struct renewal *renewal, uint64_
         detect->missed_ns = detect->now_ns;
     } else if (renewal->applied > detect->applied && other &&
                detect->now_ns - detect->missed_ns >= duration(detect, TIME_MISSED)) {
-        may_know_more(detect, other);
+        report_behind(detect, other);
     }
     renewal->applied = MAX_OF(renewal->applied, detect->applied);
 }
@@ -608,7 +602,7 @@ int renewal_receive(struct detect *detect, uint64_t from, const struct wire_dm_r
     if (renewal.hops[here] != detect->self || !detect->me)
         return 0;
     compare_logs(detect, &renewal, from);
-    /* The leader's word first: who gets off takes home what followed until here. */
+    /* The heartbeat comes first, because a returning renewal reads |follows|. */
     leader_pass(detect, &renewal, here);
     piggybacks_pass(detect, &renewal, here);
     round_check(detect);

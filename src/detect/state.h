@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a detector knows, for the files of this folder alone. The users' header is detect/detect.h.
+/* The detector's state. Private to this folder; the interface is detect/detect.h.
  *
- * Two clocks: |now_ns| is the caller's. Running time is that less |lost_ns|, the time in which
- * this daemon did not run (its timers fired late): silence of others is counted in running time,
- * so it is never counted longer than it was. The own lease is counted by the caller's clock.
- */
+ * The lease uses the caller's clock, |now_ns|. The silence of others uses "running time", which
+ * excludes the time in which this daemon did not run (|lost_ns|), and so is never overestimated. */
 #ifndef DETECT_STATE_H
 #define DETECT_STATE_H
 
@@ -17,8 +14,8 @@
 
 enum {
     HOPS_MAX = 12,      /* of a renewal: a member, and voters with two majorities */
-    DEPARTURES_KEPT = 64, /* what comes home later than so many departures is not believed */
-    GONE_KEPT = 64       /* members that went: beyond them leases have to run out the long way */
+    DEPARTURES_KEPT = 64, /* confirmations of older departures are ignored */
+    GONE_KEPT = 64       /* former members; a verdict that needs older ones waits for OLD_VOTERS */
 };
 
 /* Bits of member.news. */
@@ -37,10 +34,10 @@ struct member {
     uint32_t weight;       /* by the newest configuration, as in struct detect_voter */
     uint32_t old_weight;
     uint64_t heard_ns;     /* running time */
-    uint64_t renewed_ns;      /* when its own renewal last came by here, running time; 0 = never */
-    uint64_t voters_index; /* the newest configuration that it is known to have known */
+    uint64_t renewed_ns;      /* when its renewal last passed here, in running time; 0 = never */
+    uint64_t voters_index; /* the newest configuration that it is known to have */
     uint64_t granted_ns;   /* the last departure from here that it confirmed; 0 = none */
-    uint64_t unresponsive_until_ns; /* it did not answer: not on the way of renewals until then */
+    uint64_t unresponsive_until_ns; /* rounds avoid it until then */
     bool is_target;
     bool is_suspected;
     bool is_dead;
@@ -48,8 +45,8 @@ struct member {
     uint8_t tries;         /* probes without answer */
     uint32_t probe_round;
     uint64_t probe_ns;     /* when to probe again */
-    uint64_t told_ns;      /* when the leader was last told of the suspicion, or of the death */
-    uint64_t reminded_ns;  /* when the verdict was last said */
+    uint64_t told_ns;      /* when we last reported its suspicion or death */
+    uint64_t reminded_ns;  /* the last DETECT_REMOVE */
     uint8_t news;
     uint64_t voter_heard_ns;
     struct inquiry *inquiry; /* of the leader, or NULL */
@@ -59,7 +56,7 @@ struct member {
     struct list news_node;
 };
 
-/* One that is a member no more. */
+/* A former member. */
 struct gone {
     uint64_t id;
     uint64_t at_ns;
@@ -86,7 +83,7 @@ struct renewal {
     uint16_t follows;
     uint64_t term;
     uint64_t voters_index; /* of all its piggybacked renewals */
-    uint64_t applied;      /* the most that a hop has applied */
+    uint64_t applied;      /* the highest applied index among the hops */
     size_t hop_count;
     uint64_t hops[HOPS_MAX];
     size_t piggyback_count;
@@ -107,7 +104,7 @@ struct outgoing_note {
 
 struct departure {
     uint32_t round;
-    bool is_home; /* a renewal that left then came home, maybe late */
+    bool is_home; /* the renewal returned, perhaps late */
     uint64_t at_ns;
 };
 
@@ -117,14 +114,14 @@ struct detect {
     struct rng rng;
     uint64_t now_ns;
     uint64_t lost_ns;
-    uint64_t deadline_ns; /* as last told */
+    uint64_t deadline_ns; /* of the next timer */
     unsigned health;
     uint64_t health_ns;   /* of its last change */
 
     struct map members;   /* by id; self is one of them */
     struct member **ring; /* by hash */
     size_t ring_place;    /* of self */
-    struct member *me;    /* NULL: not in a machine */
+    struct member *me;    /* NULL until this daemon is a member */
     struct member *targets[DETECT_WATCHERS_MAX];
     size_t target_count;
     size_t target_next;
@@ -138,7 +135,7 @@ struct detect {
     size_t gone_next;
 
     /* the lease: lease.c, renewal.c */
-    bool has_lease;       /* one has begun; else there is nothing to lose */
+    bool has_lease;       /* lease_until_ns is set, if only to FIRST_LEASE */
     bool is_confirmed;    /* by a majority, since the last lease ended */
     bool is_over;         /* the last lease ended, and no other has begun */
     uint64_t lease_start_ns; /* the last departure that a majority confirmed; 0 = none */
@@ -148,28 +145,28 @@ struct detect {
     struct departure departures[DEPARTURES_KEPT];
     uint64_t departed_ns; /* the last one; 0 = none */
     bool is_waiting;      /* for a majority to confirm |goal_ns| */
-    bool was_hard;        /* the last round needed more than a renewal */
+    bool was_hard;        /* the last round needed direct requests */
     bool is_lossy;        /* renewals get lost, not only late */
     bool is_piggybacking;       /* the round was begun by another member's renewal */
     uint64_t goal_ns;
     unsigned tries;       /* how often each voter was asked directly */
     unsigned fallbacks;     /* renewals of this round that went by way of the leader */
-    unsigned renewals;      /* all of this round, the direct questions left out */
+    unsigned renewals;      /* notes of this round, without direct requests */
     uint64_t behind_ns;   /* when this member last found itself behind */
     uint64_t applied;     /* of the log, here */
     uint64_t missed;      /* an entry that others had applied and this member had not, */
     uint64_t missed_ns;   /* and since when */
-    uint64_t round_ns;    /* when to depart next, or, waiting, to ask directly */
-    uint64_t trip_ns;     /* how long renewals take, smoothed; 0 = not known */
+    uint64_t round_ns;    /* when to start the next round, or to retry */
+    uint64_t trip_ns;     /* the smoothed duration of a round; 0 = unknown */
 
     /* watching: watch.c */
     struct list watched;
     struct list asked;
-    uint64_t asked_ns;    /* when to look after those in asked */
+    uint64_t asked_ns;    /* when to probe the members in |asked| again */
     uint64_t probe_ns;    /* when to probe the next target */
-    uint64_t death_notice_ns; /* when to tell of deaths again; UINT64_MAX = nobody is dead */
+    uint64_t death_notice_ns; /* when to repeat death notices, or UINT64_MAX */
 
-    /* the leader's: verdict.c */
+    /* the leader's inquiries: verdict.c */
     struct list inquiries;
     uint64_t inquiry_ns;
     uint32_t inquiry_round;
@@ -189,7 +186,7 @@ static inline uint64_t duration(const struct detect *detect, enum detect_time ti
     return time_of(detect->dead_after_ns, time);
 }
 
-/* For times that only make things prompt, and decide nothing about silence. */
+/* Like duration(), for times that affect only speed; see detect_pace_ns(). */
 static inline uint64_t pace(const struct detect *detect, enum detect_time time)
 {
     return time_of(detect_pace_ns(detect->dead_after_ns), time);
@@ -217,13 +214,13 @@ static inline bool is_leading(const struct detect *detect)
 
 /* A sign of life of |member|. */
 void member_heard(struct detect *detect, struct member *member);
-/* How long it has been silent, at most, in running time. */
+/* How long it has been silent, in running time. */
 uint64_t member_silence(const struct detect *detect, const struct member *member);
 void member_news(struct detect *detect, struct member *member, unsigned bit);
-/* This daemon is less (or, negative, more) to be trusted. */
+/* A positive |by| makes this daemon slower to suspect others. */
 void health_change(struct detect *detect, int by);
 
-/* ---- post.c: what waits to be sent and told ---- */
+/* ---- post.c ---- */
 
 /* A note to fill in; NULL without memory: then it is lost like any other note. */
 struct outgoing_note *post(struct detect *detect, uint64_t to, enum message_type type);

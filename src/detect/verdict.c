@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Inquiries of the leader: see the header; why a verdict is safe: detect/lease.h. */
+/* The leader's inquiries about suspects. lease.h proves that a verdict is safe. */
 #include "detect/verdict.h"
 
 #include "base/mem.h"
@@ -13,7 +13,7 @@ enum {
 struct answer {
     uint64_t id;
     bool has_come;
-    uint64_t until_ns; /* the last sign of life it knows of, by our clock; not too early */
+    uint64_t until_ns; /* its last contact with the suspect, on our clock; never too early */
 };
 
 struct inquiry {
@@ -21,8 +21,8 @@ struct inquiry {
     struct member *about;
     uint32_t round;      /* of the question under way */
     uint64_t asked_ns;   /* T0: when it went out first */
-    uint64_t next_ns;    /* when to do something */
-    uint64_t final_ns;   /* when a verdict may be had, as far as known */
+    uint64_t next_ns;    /* the next step */
+    uint64_t final_ns;   /* the earliest possible verdict */
     bool is_open;        /* the question is under way */
     unsigned tries;
     struct answer *answers;
@@ -64,7 +64,7 @@ void verdict_open(struct detect *detect, struct member *member)
         return;
     struct inquiry *inquiry = mem_calloc(1, sizeof(*inquiry));
     if (!inquiry)
-        return; /* whoever suspects tells us again */
+        return; /* the suspicion will be reported again */
     inquiry->about = member;
     list_push_back(&detect->inquiries, &inquiry->node);
     member->inquiry = inquiry;
@@ -96,7 +96,7 @@ static struct answer *answer_find(struct inquiry *inquiry, uint64_t id)
     return NULL;
 }
 
-/* All whose answers matter: who votes, now or in a configuration that is not outdated. 0, -1. */
+/* Lists the voters of all relevant configurations. Returns -1 without memory. */
 static int answers_prepare(struct detect *detect, struct inquiry *inquiry)
 {
     inquiry->answer_count = 0;
@@ -138,7 +138,7 @@ static void ask_missing(struct detect *detect, struct inquiry *inquiry)
 
 /* ---- judging ---- */
 
-/* A voter of before that went confirms nothing from then on. */
+/* A former voter has confirmed nothing since it left. */
 static bool is_gone_for_long(const struct detect *detect, uint64_t id, uint64_t asked_ns)
 {
     if (member_find(detect, id))
@@ -174,7 +174,7 @@ static bool has_majorities(const struct detect *detect, struct inquiry *inquiry)
     return true;
 }
 
-/* The youngest sign of life that anybody told of. */
+/* The latest sign of life in any answer. */
 static uint64_t newest_sign(const struct inquiry *inquiry)
 {
     uint64_t newest_ns = 0;
@@ -185,7 +185,7 @@ static uint64_t newest_sign(const struct inquiry *inquiry)
     return newest_ns;
 }
 
-/* A voter that lives has not answered. */
+/* Is the answer of a live voter missing? */
 static bool is_missed(const struct detect *detect, const struct inquiry *inquiry)
 {
     for (size_t i = 0; i < inquiry->answer_count; i++) {
@@ -198,7 +198,7 @@ static bool is_missed(const struct detect *detect, const struct inquiry *inquiry
     return false;
 }
 
-/* The question is answered as far as it will be: what now? */
+/* Drops the inquiry if the suspect is alive; otherwise schedules the next question. */
 static void inquiry_conclude(struct detect *detect, struct inquiry *inquiry)
 {
     uint64_t newest_ns = newest_sign(inquiry);
@@ -213,7 +213,7 @@ static void inquiry_conclude(struct detect *detect, struct inquiry *inquiry)
                  MAX_OF(detect->now_ns, MIN_OF(early_ns, inquiry->final_ns)));
 }
 
-/* True when |inquiry| is gone. */
+/* May free |inquiry|. */
 static void inquiry_judge(struct detect *detect, struct inquiry *inquiry)
 {
     uint64_t newest_ns = newest_sign(inquiry);
@@ -227,7 +227,7 @@ static void inquiry_judge(struct detect *detect, struct inquiry *inquiry)
     bool is_enough = has_majorities(detect, inquiry);
     if (is_enough && (!missed || detect->now_ns >= newest_ns + duration(detect, TIME_GIVE_UP))) {
         verdict_mark_for_removal(detect, inquiry->about);
-    } else if (!is_enough && !missed) { /* who could tell is gone: ask anew, later */
+    } else if (!is_enough && !missed) { /* too few voters are alive: ask again later */
         inquiry->is_open = false;
         inquiry_plan(detect, inquiry, detect->now_ns + duration(detect, TIME_PROBE_REPLY));
     }
@@ -319,7 +319,7 @@ void verdict_receive_ask(struct detect *detect, uint64_t from,
         about != detect->me && !lease_is_stale(detect) ? post(detect, from, DM_LAST_HEARD) : NULL;
     if (!note)
         return;
-    /* One who is not a member here was never confirmed anything, or is gone for good. */
+    /* A host that is no member here never got our confirmation, or is removed for good. */
     note->about = asked->about;
     note->round = asked->round;
     note->silent_ns = about ? member_silence(detect, about) : UINT64_MAX;

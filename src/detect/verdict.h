@@ -1,33 +1,30 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The leader's verdict on a suspect. It asks all who vote (and who lately voted: detect/lease.h)
- * when they last heard of it. Whoever was asked and has not heard of it for FRESH probes it too.
- * When the suspect was heard of by anybody within FRESH, that is the end of the inquiry; otherwise
- * the question is asked again, at the latest when the last sign of life that anybody knows of is
- * REMOVE old.
+/* The leader's decision to remove a suspect. Private to this folder; times are in times.h.
  *
- * The verdict is given when, at the moment the question went out, voters with majorities in all
- * configurations that matter had not heard of it for REMOVE, and nobody who answered had. Voters
- * that live but have not answered are waited for until GIVE_UP: not for safety, but because the
- * suspect may be able to reach just them.
- */
+ * In an inquiry the leader asks all current and recent voters when they last heard from the
+ * suspect, and they probe it. A sign of life within FRESH ends the inquiry. Otherwise the leader
+ * asks again, at the latest when the newest sign is REMOVE old.
+ *
+ * It removes the suspect when all answers report REMOVE of silence and form a majority in each
+ * relevant configuration (lease.h). It waits until GIVE_UP for the other live voters, because the
+ * suspect may reach only them. */
 #ifndef DETECT_VERDICT_H
 #define DETECT_VERDICT_H
 
 #include "detect/state.h"
 
-/* Begins an inquiry unless one is under way or |member| was heard of here lately. */
+/* Opens an inquiry, unless one is open or we heard from |member| recently. */
 void verdict_open(struct detect *detect, struct member *member);
-/* |member| was heard of here. */
+/* Ends the inquiry after a sign of life. */
 void verdict_heard(struct detect *detect, struct member *member);
-/* It is to be removed, say so until it is gone. */
+/* Reports DETECT_REMOVE until |member| is removed. */
 void verdict_mark_for_removal(struct detect *detect, struct member *member);
-/* |member| goes, or this member leads no more. */
+/* Frees the inquiry, if any. */
 void verdict_drop(struct detect *detect, struct member *member);
 void verdict_drop_all(struct detect *detect);
 void verdict_run(struct detect *detect);
 uint64_t verdict_deadline(const struct detect *detect);
-/* This daemon did not run: answers get another moment. */
+/* Allows more time for answers after this daemon did not run. */
 void verdict_postpone(struct detect *detect);
 
 void verdict_receive_suspected(struct detect *detect, const struct wire_dm_suspected *suspected);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Probing, suspicion and certain deaths: see the header. */
+/* Probes members, raises suspicions and forwards death notices. */
 #include "detect/watch.h"
 
 #include "detect/lease.h"
@@ -7,9 +7,9 @@
 
 enum {
     TRIES_SUSPECT = 2, /* probes without answer before a suspicion */
-    TRIES_RARE = 6,    /* from then on a suspect is probed as often as the leader is told */
-    THROUGH = 2,       /* so many others are asked to probe too */
-    MANY = 3           /* so many suspects at once: perhaps it is us */
+    TRIES_RARE = 6,    /* after that many probes the interval grows to TELL */
+    THROUGH = 2,       /* intermediaries of an indirect probe */
+    MANY = 3           /* this many suspects lower our local health */
 };
 
 /* ---- the ring ---- */
@@ -24,8 +24,7 @@ size_t detect_watchers(const struct detect *detect, uint64_t *ids)
     return written;
 }
 
-/* The next ones of the ring: with most of them this member shares renewals, and so needs no
- * probe. */
+/* The targets are the next members in the ring. Most are in our batch and so need no probe. */
 void watch_ring(struct detect *detect)
 {
     size_t count = detect->members.count;
@@ -57,19 +56,19 @@ void watch_forget(struct detect *detect, struct member *member)
     list_remove(&member->news_node);
 }
 
-/* Is its silence our business, without being asked? */
+/* Should we hear from |member| regularly? */
 static bool is_expected(const struct detect *detect, const struct member *member)
 {
     if (member == detect->me || member->is_dead)
         return false;
-    bool rides = member->renewed_ns && running(detect) - member->renewed_ns < detect->dead_after_ns;
+    bool renews = member->renewed_ns && running(detect) - member->renewed_ns < detect->dead_after_ns;
     bool leads = member->id == detect->leader && detect->me && member_votes(detect->me);
-    return rides || leads || (is_leading(detect) && member_votes(member));
+    return renews || leads || (is_leading(detect) && member_votes(member));
 }
 
 static void watch(struct detect *detect, struct member *member)
 {
-    /* In the order of signs of life: nearly always the last. */
+    /* The list is sorted by heard_ns, so the place is nearly always at the end. */
     struct list *before = detect->watched.prev;
     while (before != &detect->watched &&
            LIST_ENTRY(before, struct member, watch_node)->heard_ns > member->heard_ns)
@@ -90,7 +89,7 @@ void watch_heard(struct detect *detect, struct member *member)
     verdict_heard(detect, member);
     unlist(member);
     if (list_is_empty(&detect->asked))
-        detect->asked_ns = UINT64_MAX; /* no answer is waited for any more: no timer */
+        detect->asked_ns = UINT64_MAX;
     if (is_expected(detect, member))
         watch(detect, member);
 }
@@ -107,7 +106,7 @@ static void send_probe(struct detect *detect, uint64_t to, const struct member *
     note->round = about->probe_round;
 }
 
-/* Voters: with anybody else there would be one more link each time, just when there is trouble. */
+/* Uses voters, because other intermediaries would need new links just when the network is bad. */
 static void probe_through_others(struct detect *detect, const struct member *about)
 {
     const struct voters *now = voters_now(detect);
@@ -151,7 +150,7 @@ void watch_receive_probe(struct detect *detect, uint64_t from, const struct wire
     if (!member_find(detect, from))
         return;
     bool is_for_us = asked->about == detect->self;
-    /* Passed on once, and only for whom we have it from: never a chain. */
+    /* Forward only a probe that comes straight from its origin, so that no chain forms. */
     if (!is_for_us && (asked->origin != from || !member_find(detect, asked->about)))
         return;
     struct outgoing_note *note =
@@ -171,7 +170,7 @@ void watch_receive_probed(struct detect *detect, uint64_t from,
         return;
     if (probed->origin == detect->self) {
         if (about->is_asked && about->probe_round == probed->round) {
-            about->renewed_ns = 0; /* it lives, but its renewals go another way now */
+            about->renewed_ns = 0; /* it is alive, but renews along another path */
             member_heard(detect, about);
         }
     } else if (probed->about == from && member_find(detect, probed->origin)) {
@@ -239,7 +238,7 @@ static void asked_run(struct detect *detect)
     detect->asked_ns = next_ns;
 }
 
-/* The watched that have been silent for FRESH are asked now. */
+/* Probes the watched members that have been silent for FRESH. */
 static void watched_run(struct detect *detect)
 {
     uint64_t enough_ns = duration(detect, TIME_FRESH) - duration(detect, TIME_TOGETHER);
@@ -262,7 +261,7 @@ static void targets_run(struct detect *detect)
     if (member_silence(detect, target) >= duration(detect, TIME_FRESH))
         watch_ask(detect, target);
     uint64_t step_ns = duration(detect, TIME_PROBE);
-    /* In random order, drawn anew for each round of all of them. */
+    /* Shuffle the targets after each cycle. */
     if (detect->target_next % detect->target_count == 0) {
         size_t other = (size_t)rng_below(&detect->rng, detect->target_count);
         struct member *moved = detect->targets[0];
@@ -272,7 +271,7 @@ static void targets_run(struct detect *detect)
     detect->probe_ns = detect->now_ns + step_ns - rng_below(&detect->rng, step_ns / 16 + 1);
 }
 
-/* ---- certain deaths ---- */
+/* ---- death notices ---- */
 
 static void tell_dead(struct detect *detect, struct member *dead)
 {
@@ -285,7 +284,7 @@ static void tell_dead(struct detect *detect, struct member *dead)
             note->about = dead->id;
         return;
     }
-    /* Nobody leads, or the dead one: whoever votes will elect another one the sooner. */
+    /* There is no live leader: notify the voters, so that they elect one sooner. */
     const struct voters *now = voters_now(detect);
     for (size_t i = 0; now && i < now->count; i++) {
         const struct member *voter = member_find(detect, now->list[i].id);
@@ -348,7 +347,7 @@ void watch_leader_changed(struct detect *detect)
     }
 }
 
-/* ---- together ---- */
+/* ---- timers ---- */
 
 void watch_postpone(struct detect *detect)
 {

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Entries coming in (sections 3.5 and 3.6), from the leader or from the member that replicates to
- * this one. What a parent gives is committed, so it can be trusted whoever gives it; only the
- * leader's word holds an election back.
- */
+/* Accepts entries (sections 3.5 and 3.6) from the leader or from a parent. A parent sends only
+ * committed entries, so any parent can be trusted. Only the leader's messages delay an election. */
 #include "log/state.h"
 
 /* ---- answers ---- */
@@ -13,13 +10,12 @@ static void answer(struct log *log, uint64_t to, bool matched, uint64_t index)
     struct message message = {.type = DM_APPENDED};
     message.dm_appended = (struct wire_dm_appended){
         .term = log->term, .index = index, .matched = matched};
-    log_send(log, to, &message); /* |applied| is filled in when it is pulled */
+    log_send(log, to, &message); /* log_pull() fills in |applied| */
     if (matched)
         parent_note(log, to, index);
 }
 
-/* The newer term of one who votes must reach the leader: they could do nothing together otherwise.
- * A leader does not listen to one who does not vote. */
+/* A leader must learn of a voter's newer term, or it could never lead that voter. */
 void accept_refuse(struct log *log, uint64_t from)
 {
     answer(log, from, false, log->commit_index);
@@ -47,8 +43,8 @@ void accept_commit(struct log *log, uint64_t index)
 
 /* ---- entries ---- */
 
-/* Who speaks, and may he? */
-static int hear(struct log *log, uint64_t from, bool from_parent, uint64_t term, uint64_t leader)
+/* Adopts the sender's term and leader. Returns -1 if the sender may not send entries. */
+static int admit(struct log *log, uint64_t from, bool from_parent, uint64_t term, uint64_t leader)
 {
     if (from_parent) {
         election_learn(log, term, leader);
@@ -66,8 +62,8 @@ static int hear(struct log *log, uint64_t from, bool from_parent, uint64_t term,
     return 0;
 }
 
-/* Section 3.5: entries of another term go first, with all behind them. Never what is committed, and
- * never a leader's own (section 3.6: Leader Append-Only). */
+/* Section 3.5: deletes a conflicting entry and all after it. A leader never deletes its own
+ * (section 3.6, Leader Append-Only). */
 static int make_room(struct log *log, uint64_t index)
 {
     if (index > log_last_index(log))
@@ -84,7 +80,7 @@ static int take_entry(struct log *log, const struct wire_entry *entry)
     if (entry->index <= log->commit_index)
         return 0;
     if (entry->term == 0 || entry->term > log->term)
-        return -1; /* there is no such term, or not yet */
+        return -1;
     if (entry_term(log, entry->index) == entry->term)
         return 0;
     if (make_room(log, entry->index) < 0 || log->role == LOG_LEADER ||
@@ -95,7 +91,7 @@ static int take_entry(struct log *log, const struct wire_entry *entry)
     return 0;
 }
 
-/* The last entry that is here now as it is there. */
+/* Returns the index of the last entry that matches the sender's log. */
 static uint64_t take_entries(struct log *log, const struct wire_dm_append *append)
 {
     uint64_t last = append->previous_index;
@@ -108,7 +104,7 @@ static uint64_t take_entries(struct log *log, const struct wire_dm_append *appen
     return last;
 }
 
-/* The consistency check of section 3.5. What is committed here is so everywhere. */
+/* The consistency check of section 3.5. Committed entries always match. */
 static bool fits(const struct log *log, uint64_t index, uint64_t term)
 {
     return index <= log->commit_index ||
@@ -117,7 +113,7 @@ static bool fits(const struct log *log, uint64_t index, uint64_t term)
 
 int accept_append(struct log *log, uint64_t from, const struct wire_dm_append *append)
 {
-    if (hear(log, from, append->from_parent, append->term, append->leader) < 0)
+    if (admit(log, from, append->from_parent, append->term, append->leader) < 0)
         return -1;
     if (!fits(log, append->previous_index, append->previous_term)) {
         answer(log, from, false, log->commit_index);
@@ -129,8 +125,8 @@ int accept_append(struct log *log, uint64_t from, const struct wire_dm_append *a
     return 0;
 }
 
-/* InstallSnapshot (section 5.1). A member that has the entry with which the snapshot ends keeps the
- * entries behind it: it may have confirmed them. */
+/* InstallSnapshot (section 5.1). A member that has the snapshot's last entry keeps the later ones,
+ * because it may have acknowledged them. */
 int accept_snapshot(struct log *log, uint64_t from, const struct wire_dm_snapshot *snapshot)
 {
     struct wire_cmd_voters fields = {snapshot->voters, snapshot->tie, snapshot->old_voters,
@@ -139,7 +135,7 @@ int accept_snapshot(struct log *log, uint64_t from, const struct wire_dm_snapsho
     if (snapshot->index == 0 || snapshot->index_term == 0 ||
         snapshot->index_term > snapshot->term || snapshot->voters_index > snapshot->index ||
         voters_read(&voters, &fields) < 0 ||
-        hear(log, from, snapshot->from_parent, snapshot->term, snapshot->leader) < 0)
+        admit(log, from, snapshot->from_parent, snapshot->term, snapshot->leader) < 0)
         return -1;
     if (fits(log, snapshot->index, snapshot->index_term)) {
         accept_commit(log, MAX_OF(log->commit_index, snapshot->index));

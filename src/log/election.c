@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Who leads: time-outs, pre-votes, votes (chapter 3.4, sections 6.2, 9.6, 3.10). What a leader does
- * then is in lead.c.
- */
+/* Elections: timeouts, pre-votes and votes (sections 3.4, 3.10, 6.2, 9.6). */
 #include "log/state.h"
 
 #include <string.h>
 
-enum { RANK_STEPS = 8 }; /* of election_spread_ns, after a death notice */
+enum { RANK_STEPS = 8 }; /* slots in election_spread_ns, after a death notice */
 
-/* One whom the newest configuration leaves out still stands, and leads, until that is committed:
- * the others may need what only it has (section 4.2.2). Its own vote counts only where it votes. */
+/* A removed voter may campaign and lead until its removal is committed, because it may hold entries
+ * that the others need (section 4.2.2). Its vote counts only in sets that contain it. */
 static bool is_voter_here(const struct log *log)
 {
     uint64_t at;
@@ -27,14 +24,14 @@ bool log_is_voter(const struct log *log, uint64_t id)
 
 /* ---- time-outs ---- */
 
-/* Drawn anew each time, so that two rarely stand at once (section 3.4). */
+/* The timeout is random, so that two members rarely campaign at once (section 3.4). */
 static void set_timer(struct log *log, uint64_t wait_ns)
 {
     log->election_at_ns = log->now_ns + wait_ns +
                           rng_below(&log->rng, log->config.election_spread_ns);
 }
 
-/* A leader was heard of within the shortest time-out, or led here. */
+/* Was there a leader, this member included, within the minimum timeout? */
 static bool contact_is_fresh(const struct log *log)
 {
     return log->had_contact && log->now_ns - log->contact_ns < log->config.election_ns;
@@ -84,8 +81,8 @@ void election_learn(struct log *log, uint64_t term, uint64_t leader)
         become_follower(log);
         set_timer(log, log->config.election_ns);
     } else if (term == log->term && log->role == LOG_CANDIDATE) {
-        /* Its term has a leader. It must not stand on with entries of this term: with them come
-         * voters who did not vote for that leader (tests/model/log.pml, BREAK_REPLICATE). */
+        /* The term has a leader. Its entries may add voters that have not voted in this term, so a
+         * further campaign could elect a second (tests/model/log.pml, BREAK_REPLICATE). */
         become_follower(log);
     }
     if (term == log->term && log->leader == 0 && leader != log->config.self &&
@@ -100,7 +97,7 @@ void election_follow(struct log *log, uint64_t term, uint64_t leader)
     become_follower(log);
     election_learn(log, term, leader);
     if (is_dead(log, leader))
-        return; /* its last words */
+        return; /* a late message */
     log->had_contact = true;
     log->contact_ns = log->now_ns;
     log->dead_leader = 0;
@@ -123,11 +120,10 @@ void election_step_down(struct log *log, uint64_t term)
         set_timer(log, log->config.election_spread_ns);
 }
 
-/* Whoever names a newer term is believed, so one who lies could name the last there is, and nobody
- * could be elected ever after. No honest member is far ahead: who misses more elections than
- * LOG_TERMS_MISSED was removed and begins anew. So a term that is far away is approached in
- * steps with a pause between. The last term is decades of lies away then, and members that were
- * told different ones meet again as fast as they were driven apart. */
+/* Raft adopts any newer term, so a faulty member could end all elections by sending the largest. A
+ * correct member is removed before it misses LOG_TERMS_MISSED terms. Larger jumps are therefore
+ * made in steps with pauses: exhausting the terms takes decades, and members that were driven apart
+ * converge at the same rate. */
 bool election_reaches(struct log *log, uint64_t term)
 {
     const uint64_t missed = term > log->term ? term - log->term : 0;
@@ -151,9 +147,9 @@ void election_role_changed(struct log *log)
     }
 }
 
-/* ---- standing ---- */
+/* ---- campaigns ---- */
 
-static bool may_stand(const struct log *log)
+static bool may_campaign(const struct log *log)
 {
     return log->role != LOG_LEADER && log->role != LOG_LEARNER;
 }
@@ -197,8 +193,8 @@ static void count_votes(struct log *log)
     }
 }
 
-/* Asks everybody, in both sets while they are joint; its own vote it has. */
-static void stand(struct log *log, enum log_role role)
+/* Votes for itself and asks all other voters, of both sets if they are joint. */
+static void request_votes(struct log *log, enum log_role role)
 {
     uint64_t ids[LOG_UNION_MAX];
     size_t count = voters_all(&log->voters, ids);
@@ -214,21 +210,21 @@ static void stand(struct log *log, enum log_role role)
     count_votes(log);
 }
 
-/* Section 3.4: a new term, the own vote, and the others asked. */
+/* Section 3.4. */
 static void begin_campaign(struct log *log)
 {
     enter_term(log, log->term + 1);
     log->voted_for = log->config.self;
     log->campaign_ns = log->now_ns;
-    stand(log, LOG_CANDIDATE);
+    request_votes(log, LOG_CANDIDATE);
 }
 
-/* Section 9.6: first it asks whether it would win; nobody's term changes by that, so one who was
- * cut off, or is no voter any more, disturbs nobody when it comes back. */
+/* Section 9.6: a pre-vote changes no term, so a member that was cut off or lost its vote does not
+ * disrupt the others. */
 static void begin_pre_campaign(struct log *log)
 {
     log->is_transfer = false;
-    stand(log, LOG_PRE_CANDIDATE);
+    request_votes(log, LOG_PRE_CANDIDATE);
 }
 
 void election_retry(struct log *log, uint64_t id)
@@ -238,7 +234,7 @@ void election_retry(struct log *log, uint64_t id)
         ask_for_vote(log, id);
 }
 
-/* ---- a death ---- */
+/* ---- death notices ---- */
 
 static void note_dead(struct log *log, uint64_t id)
 {
@@ -248,8 +244,8 @@ static void note_dead(struct log *log, uint64_t id)
     log->dead_next = (log->dead_next + 1) % LOG_DEAD_MAX;
 }
 
-/* All voters hear of a death at about the same time: those with the lower places go first, so that
- * they do not take each other's votes. */
+/* All voters learn of a death at about the same time. They campaign in the order of their ids to
+ * avoid a split vote. */
 static uint64_t rank(const struct log *log, uint64_t dead)
 {
     uint64_t ids[LOG_UNION_MAX];
@@ -282,8 +278,8 @@ static bool is_up_to_date(const struct log *log, const struct wire_dm_vote *vote
     return vote->last_index >= log_last_index(log);
 }
 
-/* Sections 4.2.3 and 6.2: who has a leader keeps it, and says so by changing nothing at all. A
- * leader itself may let go, and a dead one cannot be kept. */
+/* Sections 4.2.3 and 6.2: a member with a live leader refuses other candidates and keeps its term,
+ * unless the leader asked for the transfer. */
 static bool keeps_its_leader(const struct log *log, uint64_t from, const struct wire_dm_vote *vote)
 {
     if (vote->transfer)
@@ -294,7 +290,7 @@ static bool keeps_its_leader(const struct log *log, uint64_t from, const struct 
            contact_is_fresh(log);
 }
 
-/* Whom this member follows now for good reason. */
+/* The leader, if contact with it is recent; else 0. */
 static uint64_t kept_leader(const struct log *log)
 {
     return log->role == LOG_LEADER || contact_is_fresh(log) ? log->leader : 0;
@@ -310,14 +306,14 @@ static void answer_vote(struct log *log, uint64_t to, const struct wire_dm_vote 
     log_send(log, to, &message);
 }
 
-/* A pre-vote is an opinion: it is given to as many as ask. */
+/* A pre-vote binds nobody, so several candidates may get it. Returns NULL or why it is refused. */
 static bool would_vote(const struct log *log, uint64_t from, const struct wire_dm_vote *vote)
 {
     return vote->term > log->term && !keeps_its_leader(log, from, vote) && is_up_to_date(log, vote);
 }
 
-/* One vote in a term (section 3.4). Members vote for whoever asks, also when they do not know him
- * or themselves for a voter: their log may be older than the one that says so (section 4.2.2). */
+/* One vote in each term (section 3.4). Neither side needs to be a voter in this log, which may be
+ * out of date (section 4.2.2). Returns NULL or why the vote is refused. */
 static bool give_vote(struct log *log, uint64_t from, const struct wire_dm_vote *vote)
 {
     if (vote->term < log->term || (vote->term > log->term && keeps_its_leader(log, from, vote)))
@@ -331,8 +327,8 @@ static bool give_vote(struct log *log, uint64_t from, const struct wire_dm_vote 
     return true;
 }
 
-/* A voter that went on to a newer term, because it won pre-votes and then lost, can follow this
- * leader no more: it goes on too, or would never have that voter back. */
+/* A voter that won a pre-vote and lost the election has a newer term than this leader. The leader
+ * must adopt that term to get the voter back. */
 static bool is_stuck_ahead(const struct log *log, uint64_t from, const struct wire_dm_vote *vote)
 {
     return log->role == LOG_LEADER && vote->pre && vote->term > log->term + 1 &&
@@ -350,8 +346,8 @@ int election_receive_vote(struct log *log, uint64_t from, const struct wire_dm_v
     return 0;
 }
 
-/* Somebody knows a newer term, or a leader of whom this member lost sight: then it asks that one
- * (detect does, when log_leader() names him), and stands again soon if he does not answer. */
+/* A refusal may name a newer term or a leader. The detector then contacts that leader, and this
+ * member campaigns again soon if no answer comes. */
 static void take_refusal(struct log *log, const struct wire_dm_voted *voted)
 {
     if (voted->term > log->term) {
@@ -359,7 +355,7 @@ static void take_refusal(struct log *log, const struct wire_dm_voted *voted)
         election_hurry(log, log->config.election_spread_ns);
     }
     if (voted->leader == 0 || is_dead(log, voted->leader) || voted->term < log->term ||
-        log->leader || !may_stand(log))
+        log->leader || !may_campaign(log))
         return;
     become_follower(log);
     election_learn(log, voted->term, voted->leader);
@@ -376,7 +372,7 @@ int election_receive_voted(struct log *log, uint64_t from, const struct wire_dm_
         return 0;
     }
     if (log->role != role || voted->term != log->term + voted->pre)
-        return -1; /* of an election that is over */
+        return -1; /* the election is over */
     if (has_granted(log, from))
         return 0;
     log->granted[log->granted_count++] = from;
@@ -384,7 +380,7 @@ int election_receive_voted(struct log *log, uint64_t from, const struct wire_dm_
     return 0;
 }
 
-/* Section 3.10: the leader's word stands for the time-out, and for the pre-vote. */
+/* TimeoutNow (section 3.10): campaigns at once, without a pre-vote. */
 int election_receive_take_over(struct log *log, uint64_t from,
                                const struct wire_dm_take_over *order)
 {
@@ -395,7 +391,7 @@ int election_receive_take_over(struct log *log, uint64_t from,
     return 0;
 }
 
-/* ---- what the failure detector says ---- */
+/* ---- input from the failure detector ---- */
 
 void log_leader_heard(struct log *log, uint64_t leader, uint64_t term, uint64_t now_ns)
 {
@@ -418,11 +414,11 @@ void log_dead(struct log *log, uint64_t id, uint64_t now_ns)
 
 void election_expire(struct log *log)
 {
-    if (may_stand(log) && log->now_ns >= log->election_at_ns)
+    if (may_campaign(log) && log->now_ns >= log->election_at_ns)
         begin_pre_campaign(log);
 }
 
 uint64_t election_deadline(const struct log *log)
 {
-    return may_stand(log) ? log->election_at_ns : UINT64_MAX;
+    return may_campaign(log) ? log->election_at_ns : UINT64_MAX;
 }

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The entries that are kept: an array behind a base. What the log itself has to know of a command
- * (who votes, who leads) is read when it is stored, so that nothing can fail later. What may be
- * stored, and when, is decided in lead.c and accept.c.
- */
+/* Stores the entries in an array. Commands that name voters or a leader are decoded when they are
+ * stored, so that no later step can fail. */
 #include "log/state.h"
 
 #include "base/mem.h"
@@ -37,14 +34,14 @@ uint64_t entry_term(const struct log *log, uint64_t index)
     return entry_at(log, index)->term;
 }
 
-static int understand_voters(struct entry *entry, const struct wire_cmd_voters *command)
+static int read_entry_voters(struct entry *entry, const struct wire_cmd_voters *command)
 {
     entry->voters = mem_alloc(sizeof(*entry->voters));
     return entry->voters ? voters_read(entry->voters, command) : -1;
 }
 
-/* Most commands are none of the log's business and may be long: they are not decoded. */
-static int understand(struct entry *entry)
+/* Other commands are opaque to the log. */
+static int parse_entry(struct entry *entry)
 {
     struct rd rd = rd_init(entry->command, entry->length);
     uint16_t type = rd_u16(&rd);
@@ -55,7 +52,7 @@ static int understand(struct entry *entry)
     arena_init(&arena);
     int failed = message_decode(entry->command, entry->length, &arena, &message);
     if (failed == 0 && type == CMD_VOTERS)
-        failed = understand_voters(entry, &message.cmd_voters);
+        failed = read_entry_voters(entry, &message.cmd_voters);
     else if (failed == 0)
         entry->leader = message.cmd_noop.leader;
     arena_fini(&arena);
@@ -68,7 +65,7 @@ int entries_append(struct log *log, uint64_t term, const void *command, size_t l
     if (mem_grow((void **)&log->entries, &log->capacity, log->count + 1, sizeof(entry)) < 0)
         return -1;
     entry.command = mem_dup(command, length);
-    if (!entry.command || understand(&entry) < 0) {
+    if (!entry.command || parse_entry(&entry) < 0) {
         entry_fini(&entry);
         return -1;
     }

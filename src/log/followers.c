@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Those who get entries from this member: the voters when it leads, those below it in the tree, and
- * newcomers. Here is who they are and in which list they stand; what they get is in replicate.c.
- */
+/* Tracks the members to which this one replicates. replicate.c builds their messages. */
 #include "log/state.h"
 
 #include "base/mem.h"
@@ -26,7 +23,7 @@ static struct follower *create(struct log *log, uint64_t id)
     return follower;
 }
 
-/* Where one stands of whom nothing is known is found out by asking from the end (section 3.5). */
+/* The search for a new follower's position starts at the end of the log (section 3.5). */
 struct follower *follower_want(struct log *log, uint64_t id, uint8_t why)
 {
     struct follower *follower = follower_find(log, id);
@@ -72,7 +69,7 @@ void followers_fini(struct log *log)
     map_fini(&log->followers);
 }
 
-/* What is under way to it counts no more: it may be of another kind from now on. */
+/* Stops waiting for an answer, because the follower may need another kind of message now. */
 void follower_wake(struct log *log, struct follower *follower)
 {
     follower->waits = false;
@@ -86,8 +83,8 @@ void followers_wake(struct log *log)
     list_splice_back(&log->ready, &log->idle);
 }
 
-/* Who is sent entries in another one's place counts there: two may do that for each other, and
- * would wait for each other. */
+/* Skips followers for which we only stand in; their own parent counts them. Otherwise two members
+ * that stand in for each other would wait for each other. */
 static uint64_t least_applied(const struct list *list, uint64_t least)
 {
     LIST_EACH(pos, following, list) {
@@ -98,7 +95,7 @@ static uint64_t least_applied(const struct list *list, uint64_t least)
     return least;
 }
 
-/* The idle ones have applied what this member has: else they would not be idle. */
+/* Idle followers have applied as much as this member. */
 uint64_t followers_applied(const struct log *log)
 {
     uint64_t least = least_applied(&log->ready, log->applied_index);
@@ -111,7 +108,7 @@ bool log_applied_by_all(const struct log *log, uint64_t index)
     return followers_applied(log) >= index;
 }
 
-/* ---- for the caller ---- */
+/* ---- public functions ---- */
 
 int log_follower_ask(struct log *log, uint64_t id)
 {

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The leader: it begins its term with an entry, commits what a quorum has, keeps its place only as
- * long as a quorum answers, and gives it away when asked to (sections 3.6.2, 6.2, 3.10, 6.4).
- * Sending entries is in replicate.c, changes of voters in voters.c.
- */
+/* The leader: the first entry of a term, commits, check-quorum and leadership transfer (sections
+ * 6.4, 3.6.2, 6.2, 3.10). */
 #include "log/state.h"
 
 bool log_is_leader(const struct log *log)
@@ -22,8 +19,8 @@ static uint64_t match_of(const void *context, uint64_t id)
     return follower ? follower->match_index : 0;
 }
 
-/* Counting makes an entry of the own term committed, and all before it with it; one of an older
- * term is never counted alone (section 3.6.2, figure 3.7). */
+/* Only an entry of the current term is committed by counting; earlier entries are committed with it
+ * (section 3.6.2, figure 3.7). */
 void lead_advance(struct log *log)
 {
     uint64_t agreed = voters_agree(&log->voters, match_of, log);
@@ -78,8 +75,8 @@ static int begin_followers(struct log *log)
     return 0;
 }
 
-/* A new leader cannot know which entries are committed until one of its own is: so it appends one
- * that does nothing (section 6.4). This one also says who leads. */
+/* A new leader knows the commit index only after it has committed an entry of its own (section
+ * 6.4). This no-op also names the leader. */
 int lead_begin(struct log *log)
 {
     if (begin_followers(log) < 0 || append_noop(log) < 0) {
@@ -161,7 +158,7 @@ uint64_t log_quorum_at(const struct log *log, uint64_t now_ns)
     return log->role == LOG_LEADER ? quorum_at(log, now_ns) : 0;
 }
 
-/* What was known once stays true when the set of voters changes. */
+/* Saves the time of the last quorum before the voters change. */
 void lead_remember_quorum(struct log *log)
 {
     log->quorum_ns = quorum_at(log, log->now_ns);
@@ -174,9 +171,9 @@ void log_voter_heard(struct log *log, uint64_t id, uint64_t began_ns)
         follower->heard_ns = MAX_OF(follower->heard_ns, began_ns);
 }
 
-/* ---- giving the place away ---- */
+/* ---- leadership transfer ---- */
 
-static bool may_inherit(const struct log *log, uint64_t id)
+static bool may_succeed(const struct log *log, uint64_t id)
 {
     const struct follower *follower = follower_find(log, id);
     return id != log->config.self && follower && !follower->is_paused &&
@@ -188,7 +185,7 @@ uint64_t lead_transfer_target(const struct log *log)
     uint64_t best = 0;
     for (size_t i = 0; i < log->voters.count; i++) {
         uint64_t id = log->voters.ids[i];
-        if (may_inherit(log, id) && (best == 0 || match_of(log, id) > match_of(log, best)))
+        if (may_succeed(log, id) && (best == 0 || match_of(log, id) > match_of(log, best)))
             best = id;
     }
     return best;
@@ -201,7 +198,7 @@ int log_transfer(struct log *log, uint64_t to, uint64_t now_ns)
         return -1;
     if (to == 0)
         to = lead_transfer_target(log);
-    if (to == 0 || !may_inherit(log, to) || !voters_contain(&log->voters, to))
+    if (to == 0 || !may_succeed(log, to) || !voters_contain(&log->voters, to))
         return -1;
     log->transfer_to = to;
     log->transfer_until_ns = log->now_ns + log->config.election_ns;
@@ -215,8 +212,7 @@ void log_transfer_cancel(struct log *log)
     log->transfer_to = 0;
 }
 
-/* Section 3.10: no proposals any more, the transfer target gets all there is, then the word to
- * stand. */
+/* Section 3.10: tells the transfer target to campaign once it has all entries. */
 void lead_hand_over(struct log *log)
 {
     struct message order = {.type = DM_TAKE_OVER, .dm_take_over = {.term = log->term}};
@@ -229,8 +225,7 @@ void lead_hand_over(struct log *log)
 
 /* ---- time ---- */
 
-/* Section 6.2: a leader that a quorum has not answered for a time-out is none, and says so to
- * those who ask it by not being one. */
+/* Section 6.2: a leader steps down when no quorum has answered for an election timeout. */
 void lead_expire(struct log *log)
 {
     if (log->role != LOG_LEADER)

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The ordered log, seen from outside: made and ended, messages to their places, entries to be
- * applied, what is to be sent. The ideas are elsewhere: election.c who leads, lead.c what a leader
- * does, voters.c who votes, replicate.c and accept.c entries going out and coming in, followers.c
- * and parents.c who gives them to whom, snapshot.c and entries.c what is kept.
- */
+/* Creates a log, dispatches its messages, and hands out committed entries and outgoing messages.
+ * state.h lists the other files. */
 #include "log/log.h"
 
 #include "base/mem.h"
@@ -12,7 +8,7 @@
 
 #include <string.h>
 
-enum { OUTGOING_MAX = 4096 }; /* more are lost, as if on the way */
+enum { OUTGOING_MAX = 4096 }; /* further messages are dropped */
 
 struct log *log_create(const struct log_config *config)
 {
@@ -42,7 +38,7 @@ void log_destroy(struct log *log)
     mem_free(log);
 }
 
-/* ---- what is so ---- */
+/* ---- queries ---- */
 
 enum log_role log_role(const struct log *log)
 {
@@ -109,7 +105,7 @@ void log_applied(struct log *log)
 
 /* ---- messages ---- */
 
-/* The term in which it was said, 0 when that is nobody's affair here. */
+/* The message's term, or 0 if it is to be ignored. */
 static uint64_t term_of(const struct log *log, uint64_t from, const struct message *message)
 {
     switch ((int)message->type) {
@@ -156,7 +152,7 @@ int log_receive(struct log *log, uint64_t from, const struct message *message, u
     }
 }
 
-/* The place of an answer to |to| that waits to be pulled, or a new one. */
+/* Returns a slot in the output queue. A DM_APPENDED replaces a queued one for the same member. */
 static struct outgoing *place_for(struct log *log, uint64_t to, enum message_type type)
 {
     for (size_t i = log->out_first; type == DM_APPENDED && i < log->out_count; i++) {

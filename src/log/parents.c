@@ -1,19 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The tree of learners, seen from one member: whom it replicates to (log_set_children; who that is,
- * is decided by log/tree.h), and who replicates to it: they are told what it and all below it have
- * applied, when that becomes more.
+/* This member's place in the tree (log/tree.h): sets its children, and reports the applied index of
+ * its subtree to its parents.
  *
- * A member that was cut off for a while may not know who replicates to it now: he joined meanwhile,
- * so there is no link between the two. It asks for entries itself when it comes to know that it is
- * behind (log_ask_for_more), and who gets no answer from it asks others, one after another, to
- * replicate to it for him. When it has heard of him from them, his own entries arrive too.
- */
+ * A member that was cut off may have a new parent that it does not know, and so has no link to. It
+ * then asks others for entries (log_ask_for_more), and the parent asks others in turn to stand in.
+ * Their entries introduce the parent. */
 #include "log/state.h"
 
 #include <string.h>
 
-/* ---- below ---- */
+/* ---- children ---- */
 
 static bool is_named(const uint64_t *ids, size_t count, uint64_t id)
 {
@@ -42,7 +38,7 @@ int log_set_children(struct log *log, const uint64_t *ids, size_t count)
     return 0;
 }
 
-/* ---- above ---- */
+/* ---- parents ---- */
 
 static struct parent *parent_find(struct log *log, uint64_t id)
 {
@@ -53,7 +49,7 @@ static struct parent *parent_find(struct log *log, uint64_t id)
     return NULL;
 }
 
-/* The last one to come takes the place of the one that came first. */
+/* A full table drops its oldest parent. */
 void parent_note(struct log *log, uint64_t from, uint64_t matched)
 {
     struct parent *parent = parent_find(log, from);
@@ -92,7 +88,7 @@ void parent_retry(struct log *log, uint64_t id)
     log->report_due = true;
 }
 
-/* A report says what is committed here: that matches everywhere, also in a newer term. */
+/* Reports only a committed index as matched, because that holds in any later term. */
 bool parents_pull(struct log *log, uint64_t *to, struct message *message)
 {
     uint64_t applied = log->report_due ? followers_applied(log) : 0;
@@ -115,10 +111,9 @@ bool parents_pull(struct log *log, uint64_t *to, struct message *message)
     return false;
 }
 
-/* ---- for others ---- */
+/* ---- stand-ins ---- */
 
-/* The voters and those who are sent entries from here in turn: sooner or later one whom |id|
- * knows. */
+/* Cycles through the voters and followers, so that it eventually picks one that |id| knows. */
 static uint64_t helper_for(struct log *log, uint64_t id)
 {
     uint64_t voters[LOG_UNION_MAX];

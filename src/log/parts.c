@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Snapshots on their way (section 5.1), in parts: the next one goes when the receiver asks for it,
- * so neither a step nor a link is held for long. A place in a snapshot is counted in units: first
- * the bytes of its state, then its attachments.
- */
+/* Transfers snapshots in parts (section 5.1). The receiver requests each part, so a transfer never
+ * occupies a daemon or a link for long. An offset counts the bytes of the state, then the
+ * attachments. */
 #include "log/state.h"
 
 size_t parts_bytes(const struct log *log)
@@ -88,7 +86,7 @@ int parts_next(const struct log *log, struct follower *follower, struct arena *a
     return fill(&message->dm_snapshot, snapshot->image, parts_bytes(log), arena);
 }
 
-/* The second answer to a part that was repeated is ignored: else all later parts would go twice. */
+/* Ignores a duplicate request, which would double all later parts. */
 int parts_receive_more(struct log *log, uint64_t from, const struct wire_dm_snapshot_more *more)
 {
     struct follower *follower = follower_find(log, from);

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Entries going out (section 3.5): to each follower one message at a time, the next one when it has
- * answered. Voters get what the leader has; all others get what was applied here, so that nobody
- * gets a command that removed him, and what a parent gives is committed.
- */
+/* Sends entries (section 3.5), with one unanswered message for each follower. Voters get all of the
+ * leader's entries. Others get only those applied here, so these are committed and no learner
+ * receives its own removal. */
 #include "log/state.h"
 
 static bool is_voter(const struct follower *follower)
@@ -84,8 +82,8 @@ static int make_append(const struct log *log, struct follower *follower, struct 
     return 0;
 }
 
-/* Entries that are kept no more come as the snapshot (section 5.1). Who has nothing begins with it:
- * not all that it holds was made by commands. */
+/* Sends the snapshot if the entries are compacted (section 5.1). An empty follower always gets it,
+ * because it includes the founder's settings, which no command carries. */
 static int make_next(const struct log *log, struct follower *follower, struct arena *arena,
                      struct message *message)
 {
@@ -114,7 +112,7 @@ static void ask_again(struct log *log, struct list *list)
 static bool send_to(struct log *log, struct follower *follower, struct arena *arena,
                     struct message *message)
 {
-    follower->waits = true; /* without memory too: then it is tried again as if it were lost */
+    follower->waits = true; /* also without memory, so that the timeout retries */
     move_to(log, follower, &log->waiting);
     if (make_next(log, follower, arena, message) < 0)
         return false;
@@ -124,7 +122,7 @@ static bool send_to(struct log *log, struct follower *follower, struct arena *ar
     return true;
 }
 
-/* There is nothing to send: does it still have to apply something? */
+/* Files a follower that needs no message as lagging or idle. */
 static void settle(struct log *log, struct follower *follower)
 {
     if (!follower->is_paused && follower->applied_index < commit_for(log, follower)) {
@@ -168,9 +166,8 @@ uint64_t replicate_deadline(const struct log *log)
 
 /* ---- answers ---- */
 
-/* Section 3.5: on success the follower has all up to |index|; else go back to where it stands. A
- * match is never taken back, and what is under way is answered only by an answer that covers it:
- * others are reports of what was applied, or late. */
+/* Section 3.5: advances or rewinds the follower; match_index never decreases. An answer below
+ * sent_index is late or only a progress report, and does not end the wait. */
 static void take_answer(struct log *log, struct follower *follower,
                         const struct wire_dm_appended *answer)
 {
@@ -191,8 +188,8 @@ static void take_answer(struct log *log, struct follower *follower,
         log->report_due = true;
 }
 
-/* Of a voter only what it says in this term counts: before, it may have held other entries. One
- * with a newer term ends this one (section 3.3), if it votes: that of others is their affair. */
+/* A voter's answer counts only in this term, because it may have held other entries before. A
+ * voter's newer term deposes this leader (section 3.3); a learner's is ignored. */
 int replicate_receive_appended(struct log *log, uint64_t from,
                                const struct wire_dm_appended *answer)
 {

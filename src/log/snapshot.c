@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Snapshots (section 5.1): what the commands up to an entry made, in place of the commands, and who
- * votes after that entry. Each member makes its own. A few entries before its end are kept, for
- * those who are only a little late.
- */
+/* Compaction (section 5.1). Each member takes its own snapshots, and keeps a short tail of the
+ * compacted entries for followers that lag a little. */
 #include "log/state.h"
 
 #include "base/mem.h"
@@ -45,7 +42,7 @@ static uint64_t entries_max(const struct log *log)
     return log->config.entries_max ? log->config.entries_max : LOG_ENTRIES_MAX;
 }
 
-/* The entry before those that are kept behind the snapshot. */
+/* The index before the tail. */
 static uint64_t tail_begin(const struct log *log)
 {
     uint64_t index = log->applied_index;
@@ -69,9 +66,8 @@ static uint64_t least_needed(const struct log *log, uint64_t index)
     return index;
 }
 
-/* A snapshot of several parts takes time to send, and the log goes on meanwhile. The entries that
- * followers need are spared while they are shorter than it; else each transfer would end too late
- * and call for another. */
+/* The log grows while a large snapshot is sent. Keeps the entries that followers need, up to the
+ * snapshot's size; otherwise each transfer would be outdated when it ends. */
 static void forget_entries(struct log *log)
 {
     const uint64_t snapshot_bytes = state_bytes(log) + log_attached_bytes(log);

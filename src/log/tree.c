@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who replicates to whom: see the header. */
+/* Computes parents and children in the distribution tree. */
 #include "log/tree.h"
 
-/* The place of |id|; the size of the tree when it has none. */
+/* The index of |id|, or tree->count if it is absent. */
 static size_t place(const struct tree *tree, uint64_t id)
 {
     size_t index = 0;

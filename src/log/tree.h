@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Who replicates to whom with committed entries: a tree over all members, the same for everybody
- * who has applied the same commands (docs/faults.md, "How commands reach everybody").
+/* The tree that distributes committed entries. All members that have applied the same commands
+ * compute the same tree. The functions allocate nothing.
  *
- * The members stand in one array, by host number: element i is sent entries by element (i - 1) /
- * TREE_FAN, so that a thousand are four steps deep. Voters get entries from the leader instead, and
- * a first element that does not vote gets them from the first that does. So the tree hardly changes
- * with those who vote: while a thousand new hosts are being sent entries, the first of them become
- * voters.
- */
+ * The caller lists the members by host number. The parent of element i is element (i - 1) /
+ * TREE_FAN, so a thousand members need four levels. Voters get entries from the leader instead;
+ * element 0, unless it votes, gets them from the first voter. A change of voters thus hardly
+ * changes the tree, which matters while many new hosts are catching up. */
 #ifndef LOG_TREE_H
 #define LOG_TREE_H
 
@@ -28,9 +25,9 @@ struct tree {
     size_t count;
 };
 
-/* Who replicates to |id|; 0: the leader does (a voter), or |id| is no member, or nobody votes. */
+/* Returns 0 if |id| votes or is no member, or if there are no voters. */
 uint64_t tree_parent(const struct tree *tree, uint64_t id);
-/* Whom |id| replicates to, for log_set_children(): how many, written to |children|. */
+/* Writes the children of |id| and returns their number. */
 size_t tree_children(const struct tree *tree, uint64_t id, uint64_t children[TREE_CHILDREN_MAX]);
 
 #endif

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Who votes: sets of members with weights, what a quorum is, and how one set becomes another by way
- * of both (sections 3.3 and 4.3). Which members ought to vote is not decided here
- * (core/hosts/voters.c).
- */
+/* Weighted quorums and joint consensus (sections 3.3 and 4.3). core/hosts/voters.c chooses the
+ * voters. */
 #include "log/state.h"
 
 #include <string.h>
@@ -67,8 +64,7 @@ static void insert_ballot(struct ballot *ballots, size_t count, struct ballot ba
     ballots[at] = ballot;
 }
 
-/* More than half of the weight, not of the number: any two such groups share a member, also when
- * the tie-holder is worth one more. */
+/* Any two groups with more than half of the weight have a member in common. */
 static uint64_t set_agrees(const uint64_t *ids, size_t count, uint64_t tie, voter_value_f value,
                            const void *context)
 {
@@ -157,8 +153,7 @@ int voters_append(struct log *log, const struct log_voters *voters)
     return entries_append_message(log, log->term, &message);
 }
 
-/* A leader gives entries to all voters but itself. The followers of new ones are there already (see
- * log_change_voters), or memory was found for them when this member began to lead. */
+/* Releases former voters. log_change_voters() or lead_begin() has created the new ones. */
 static void sync_followers(struct log *log)
 {
     for (size_t i = log->followers.count; i-- > 0;) {
@@ -206,8 +201,8 @@ bool log_voters_settled(const struct log *log)
     return !voters_are_joint(&log->voters) && log->voters_index <= log->commit_index;
 }
 
-/* The first step of a change: both sets (section 4.3). Not before an entry of the own term is
- * committed: else two leaders could each commit a change of which the other does not know. */
+/* Appends the joint configuration (section 4.3). An entry of this term must be committed first, or
+ * two leaders could commit changes unknown to each other. */
 int log_change_voters(struct log *log, const uint64_t *ids, size_t count, uint64_t tie)
 {
     struct log_voters joint = {.count = count, .tie = tie};
@@ -222,7 +217,7 @@ int log_change_voters(struct log *log, const uint64_t *ids, size_t count, uint64
     joint.old_tie = log->voters.tie;
     lead_remember_quorum(log);
     int failed = want_followers(log, ids, count) < 0 ? -1 : voters_append(log, &joint);
-    voters_changed(log); /* or takes back what was wanted */
+    voters_changed(log); /* after a failure this releases the new followers */
     if (failed < 0)
         return -1;
     followers_wake(log);
@@ -230,7 +225,7 @@ int log_change_voters(struct log *log, const uint64_t *ids, size_t count, uint64
     return 0;
 }
 
-/* The second step, which whoever leads then takes: the new set alone. */
+/* Appends the new set alone. A later leader may be the one to do so. */
 static void finish_change(struct log *log)
 {
     struct log_voters settled = log->voters;
@@ -248,8 +243,8 @@ static void finish_change(struct log *log)
     lead_advance(log);
 }
 
-/* A leader that is not in the new set has managed the others as long as it took; now one of them
- * has to (section 4.2.2). Telling the one that knows most spares them the time-out. */
+/* A leader outside the new set steps down (section 4.2.2). The transfer saves an election
+ * timeout. */
 static void leave(struct log *log)
 {
     struct message order = {.type = DM_TAKE_OVER, .dm_take_over = {.term = log->term}};
