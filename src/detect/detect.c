@@ -87,6 +87,7 @@ static void advance_time(struct detect *detect, uint64_t now_ns)
     if (due_ns != UINT64_MAX && detect->now_ns > due_ns &&
         detect->now_ns - due_ns > duration(detect, TIME_LATE)) {
         detect->lost_ns += detect->now_ns - due_ns;
+        detect->resumed_ns = detect->now_ns;
         lease_note_gap(detect, detect->now_ns - due_ns);
         health_change(detect, HEALTH_OF_LATE);
         watch_postpone(detect);

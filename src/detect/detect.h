@@ -98,6 +98,18 @@ uint64_t detect_lease_until(const struct detect *detect);
 /* Does this member hold a confirmed lease? A new host has none at first, because it may have been
  * removed before it read of its addition. */
 bool detect_may_act(const struct detect *detect);
+
+struct detect_cause {
+    uint64_t id;        /* a voter, or this member */
+    const char *reason; /* a static predicate for the log file, such as "is dead" */
+};
+
+enum { DETECT_CAUSES_MAX = DETECT_VOTERS_MAX + 1 };
+
+/* After DETECT_LEASE_LOST, lists why the lease was not renewed. Returns the number of causes. */
+size_t detect_lease_causes(const struct detect *detect,
+                           struct detect_cause causes[DETECT_CAUSES_MAX]);
+
 /* Lists the members that probe this one, at most DETECT_WATCHERS_MAX, and returns their number.
  * They should get its death notice. */
 size_t detect_watchers(const struct detect *detect, uint64_t *ids);

@@ -233,3 +233,33 @@ void lease_update(struct detect *detect)
     lease_confirm(detect, detect->is_confirmed ? MAX_OF(detect->lease_until_ns, until_ns)
                                                : until_ns);
 }
+
+/* Why |voter| has not confirmed the current round; NULL if it has, or was not asked yet. */
+static const char *why_unconfirmed(const struct detect *detect, const struct member *voter)
+{
+    if (!voter)
+        return "has left the virtual machine";
+    if (voter->is_dead)
+        return "is dead";
+    if (voter == detect->me || !detect->tries || voter->granted_ns >= detect->goal_ns)
+        return NULL;
+    if (voter->refused_ns >= detect->goal_ns)
+        return "refuses: its list of hosts or voters differs from this host's";
+    return "does not answer";
+}
+
+size_t detect_lease_causes(const struct detect *detect,
+                           struct detect_cause causes[DETECT_CAUSES_MAX])
+{
+    const struct voters *now = voters_now(detect);
+    size_t count = 0;
+    if (detect->resumed_ns + duration(detect, TIME_URGENT) >= detect->lease_until_ns)
+        causes[count++] =
+            (struct detect_cause){detect->self, "was itself stopped, asleep or overloaded"};
+    for (size_t i = 0; now && i < now->count; i++) {
+        const char *reason = why_unconfirmed(detect, member_find(detect, now->list[i].id));
+        if (reason)
+            causes[count++] = (struct detect_cause){now->list[i].id, reason};
+    }
+    return count;
+}

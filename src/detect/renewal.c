@@ -371,8 +371,10 @@ static void refusal_note(struct detect *detect, const struct renewal *renewal,
                          const struct piggyback *piggyback)
 {
     struct member *voter = member_find(detect, renewal->hops[1]);
-    if (renewal->hop_count == 2 && !piggyback->seen && voter && member_votes(voter))
+    if (renewal->hop_count == 2 && !piggyback->seen && voter && member_votes(voter)) {
+        voter->refused_ns = detect->now_ns;
         report_behind(detect, voter);
+    }
 }
 
 /* Records the confirmations of this member's returning renewal. */

@@ -38,6 +38,7 @@ struct member {
     uint64_t voters_index; /* the newest configuration that it is known to have */
     uint64_t granted_ns;   /* the last departure from here that it confirmed; 0 = none */
     uint64_t unresponsive_until_ns; /* rounds avoid it until then */
+    uint64_t refused_ns; /* when it last answered a renewal without confirming it */
     bool is_target;
     bool is_suspected;
     bool is_dead;
@@ -114,6 +115,7 @@ struct detect {
     struct rng rng;
     uint64_t now_ns;
     uint64_t lost_ns;
+    uint64_t resumed_ns;  /* when lost_ns last grew */
     uint64_t deadline_ns; /* of the next timer */
     unsigned health;
     uint64_t health_ns;   /* of its last change */

@@ -61,7 +61,8 @@ static bool is_expected(const struct detect *detect, const struct member *member
 {
     if (member == detect->me || member->is_dead)
         return false;
-    bool renews = member->renewed_ns && running(detect) - member->renewed_ns < detect->dead_after_ns;
+    bool renews =
+        member->renewed_ns && running(detect) - member->renewed_ns < detect->dead_after_ns;
     bool leads = member->id == detect->leader && detect->me && member_votes(detect->me);
     return renews || leads || (is_leading(detect) && member_votes(member));
 }

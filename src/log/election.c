@@ -59,6 +59,7 @@ static void enter_term(struct log *log, uint64_t term)
         return;
     log->term = term;
     log->voted_for = 0;
+    log->refusal_count = log->refusals_reported = 0;
     log->leader = 0;
 }
 
@@ -269,6 +270,11 @@ static void leader_died(struct log *log, uint64_t id)
 
 /* ---- voting ---- */
 
+static const char old_term[] = "its term is out of date";
+static const char old_log[] = "its log is older than this host's";
+static const char has_leader[] = "this host still has a master";
+static const char has_voted[] = "this host has voted for another";
+
 /* Section 3.6.1: a log is newer with a later last term, or the same and more entries. */
 static bool is_up_to_date(const struct log *log, const struct wire_dm_vote *vote)
 {
@@ -307,23 +313,50 @@ static void answer_vote(struct log *log, uint64_t to, const struct wire_dm_vote 
 }
 
 /* A pre-vote binds nobody, so several candidates may get it. Returns NULL or why it is refused. */
-static bool would_vote(const struct log *log, uint64_t from, const struct wire_dm_vote *vote)
+static const char *judge_pre_vote(const struct log *log, uint64_t from,
+                                  const struct wire_dm_vote *vote)
 {
-    return vote->term > log->term && !keeps_its_leader(log, from, vote) && is_up_to_date(log, vote);
+    if (vote->term <= log->term)
+        return old_term;
+    if (keeps_its_leader(log, from, vote))
+        return has_leader;
+    return is_up_to_date(log, vote) ? NULL : old_log;
 }
 
 /* One vote in each term (section 3.4). Neither side needs to be a voter in this log, which may be
  * out of date (section 4.2.2). Returns NULL or why the vote is refused. */
-static bool give_vote(struct log *log, uint64_t from, const struct wire_dm_vote *vote)
+static const char *give_vote(struct log *log, uint64_t from, const struct wire_dm_vote *vote)
 {
-    if (vote->term < log->term || (vote->term > log->term && keeps_its_leader(log, from, vote)))
-        return false;
+    if (vote->term < log->term)
+        return old_term;
+    if (vote->term > log->term && keeps_its_leader(log, from, vote))
+        return has_leader;
     if (vote->term > log->term)
         election_step_down(log, vote->term);
-    if ((log->voted_for && log->voted_for != from) || log->leader || !is_up_to_date(log, vote))
-        return false;
+    if ((log->voted_for && log->voted_for != from) || log->leader)
+        return log->leader ? has_leader : has_voted;
+    if (!is_up_to_date(log, vote))
+        return old_log;
     log->voted_for = from;
     set_timer(log, 2 * log->config.election_spread_ns);
+    return NULL;
+}
+
+static void record_refusal(struct log *log, uint64_t candidate, const char *reason)
+{
+    for (size_t i = 0; i < log->refusal_count; i++) {
+        if (log->refusals[i].candidate == candidate && log->refusals[i].reason == reason)
+            return;
+    }
+    if (log->refusal_count < ARRAY_LEN(log->refusals))
+        log->refusals[log->refusal_count++] = (struct log_refusal){candidate, reason};
+}
+
+bool log_next_refusal(struct log *log, struct log_refusal *refusal)
+{
+    if (log->refusals_reported == log->refusal_count)
+        return false;
+    *refusal = log->refusals[log->refusals_reported++];
     return true;
 }
 
@@ -341,8 +374,10 @@ int election_receive_vote(struct log *log, uint64_t from, const struct wire_dm_v
         election_step_down(log, vote->term - 1);
     if (vote->dead)
         leader_died(log, vote->dead);
-    bool granted = vote->pre ? would_vote(log, from, vote) : give_vote(log, from, vote);
-    answer_vote(log, from, vote, granted);
+    const char *refusal = vote->pre ? judge_pre_vote(log, from, vote) : give_vote(log, from, vote);
+    if (refusal)
+        record_refusal(log, from, refusal);
+    answer_vote(log, from, vote, !refusal);
     return 0;
 }
 

@@ -138,6 +138,15 @@ int log_receive(struct log *log, uint64_t from, const struct message *message, u
 /* Runs the timers that are due. */
 void log_expire(struct log *log, uint64_t now_ns);
 
+struct log_refusal {
+    uint64_t candidate;
+    const char *reason; /* a static clause for the log file */
+};
+
+/* Gets a vote or pre-vote that log_receive() has just refused, or returns false. A candidate asks
+ * throughout an outage, so each candidate and reason is reported at most once in a term. */
+bool log_next_refusal(struct log *log, struct log_refusal *refusal);
+
 struct log_entry {
     uint64_t index;
     uint64_t term;

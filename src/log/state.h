@@ -121,6 +121,9 @@ struct log {
     bool had_contact;
     uint64_t granted[LOG_UNION_MAX];
     size_t granted_count;
+    struct log_refusal refusals[2 * LOG_UNION_MAX]; /* the distinct ones of this term */
+    size_t refusal_count;
+    size_t refusals_reported;
     uint64_t campaign_ns;
     bool is_transfer; /* of this campaign */
     uint64_t dead[LOG_DEAD_MAX];

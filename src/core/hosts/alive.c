@@ -142,6 +142,17 @@ void alive_death_notice(struct node *node, const struct event *event)
 
 /* ---- findings ---- */
 
+static void explain_lost_lease(const struct node *node)
+{
+    struct detect_cause causes[DETECT_CAUSES_MAX];
+    const size_t count = detect_lease_causes(node->detect, causes);
+    for (size_t i = 0; i < count; i++) {
+        const struct host *host = host_by_epoch(&node->hosts, causes[i].id);
+        node_log(node, LOG_LEVEL_INFO, "lease not renewed: host \"%s\" %s",
+                 host ? host->info.name : "?", causes[i].reason);
+    }
+}
+
 static void handle_finding(struct node *node, const struct detect_news *news)
 {
     const struct host *host = host_by_epoch(&node->hosts, news->id);
@@ -179,6 +190,7 @@ static void handle_finding(struct node *node, const struct detect_news *news)
         log_ask_for_more(node->log, news->id);
         break;
     case DETECT_LEASE_LOST:
+        explain_lost_lease(node);
         suspend_begin(node);
         break;
     }

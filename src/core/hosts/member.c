@@ -423,6 +423,12 @@ void member_log_message(struct node *node, uint64_t peer, const struct message *
             MAX_OF(node->joining.until_ns, node->now_ns + node->config.dead_after_ns / 2);
     if (!node->log || is_stranger || log_receive(node->log, peer, message, node->now_ns) < 0)
         node->counters.peer_malformed++;
+    for (struct log_refusal refusal; node->log && log_next_refusal(node->log, &refusal);) {
+        const struct host *host = host_by_epoch(&node->hosts, refusal.candidate);
+        node_log(node, LOG_LEVEL_INFO, "host \"%s\": vote refused in term %llu, because %s",
+                 host ? host->info.name : "?", (unsigned long long)log_term(node->log),
+                 refusal.reason);
+    }
 }
 
 /* ---- links ---- */

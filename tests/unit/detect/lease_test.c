@@ -5,6 +5,16 @@
 
 static struct few few;
 
+static bool blames(size_t id, uint64_t other, const char *reason)
+{
+    struct detect_cause causes[DETECT_CAUSES_MAX];
+    for (size_t i = detect_lease_causes(few.at[id], causes); i-- > 0;) {
+        if (causes[i].id == other && strstr(causes[i].reason, reason))
+            return true;
+    }
+    return false;
+}
+
 static void times_fit(void)
 {
     OK(TIME_LEASE * 100 <= TIME_REMOVE * 97, "clocks may differ by three in a hundred");
@@ -210,6 +220,7 @@ static void stale_voters(void)
     OK(few_lease_left_ms(&few, 3) > 600, "one that is behind is confirmed for a while");
     few_run(&few, 1000);
     EQUAL(few_told(&few, 3, DETECT_LEASE_LOST, 3), 1, "but not for ever");
+    OK(blames(3, 1, "refuses"), "the cause is a refusal");
     OK(few_told(&few, 3, DETECT_BEHIND, 1) + few_told(&few, 3, DETECT_BEHIND, 2) >= 1,
        "and hears who could tell it more");
     few_end(&few);
@@ -246,6 +257,10 @@ static void joint(void)
         few.cut[5][i] = few.cut[i][5] = true;
     few_run(&few, 1000);
     EQUAL(few_told(&few, 1, DETECT_LEASE_LOST, 1), 1, "the old majority alone is not enough");
+    OK(blames(1, 4, "does not answer") && !blames(1, 2, "") && !blames(1, 1, ""),
+       "only the silent voters are named");
+    detect_dead(few.at[1], 5, few.now_ns);
+    OK(blames(1, 5, "is dead"), "a dead voter is named as such");
     few_end(&few);
 }
 

@@ -235,6 +235,34 @@ static void test_a_huge_term_ends_nothing(void)
     end();
 }
 
+static bool is_refused(int from, struct wire_dm_vote vote, const char *reason)
+{
+    struct log_refusal refusal;
+    return !ask(3, from, vote)->granted && log_next_refusal(log_of(3), &refusal) &&
+           refusal.candidate == (uint64_t)from && strstr(refusal.reason, reason);
+}
+
+static void test_refusals_have_reasons(void)
+{
+    struct log_refusal refusal;
+    begin(0);
+    OK(is_refused(2, vote_of(2, 5), "has a master"), "the leader is alive");
+    OK(!ask(3, 2, vote_of(2, 5))->granted && !log_next_refusal(log_of(3), &refusal),
+       "a repeated refusal is not reported");
+    cluster.now_ns += 10000 * MS;
+    OK(is_refused(2, (struct wire_dm_vote){.term = 5, .pre = 1}, "log is older"), "an old log");
+    OK(is_refused(2, (struct wire_dm_vote){.term = 5}, "log is older"), "again in a new term");
+    OK(ask(3, 2, vote_of(2, 5))->granted && !log_next_refusal(log_of(3), &refusal),
+       "a granted vote is not reported");
+    OK(is_refused(1, vote_of(1, 5), "voted for another"), "a second candidate");
+    OK(is_refused(1, vote_of(1, 4), "term is out of date"), "an old term");
+    unsigned reported = 0;
+    for (int from = 100; from < 1100; from++)
+        reported += is_refused(from, vote_of(1, 4), "term");
+    OK(reported > 0 && reported < 30, "a thousand candidates cause few reports");
+    end();
+}
+
 int main(void)
 {
     TEST(test_one_vote_a_term);
@@ -247,5 +275,6 @@ int main(void)
     TEST(test_candidate_gets_entries);
     TEST(test_late_snapshot_keeps_entries);
     TEST(test_a_huge_term_ends_nothing);
+    TEST(test_refusals_have_reasons);
     return tap_done();
 }
