@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Memory that is freed all at once: see the header. */
+/* A bump allocator over a chain of blocks. */
 #include "base/arena.h"
 
 #include "base/check.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Counted byte buffers: see the header. */
+/* Reference-counted buffers, slices and lists of slices. */
 #include "base/buf.h"
 
 #include "base/check.h"

@@ -16,8 +16,7 @@ struct buf {
     uint32_t references;
     size_t capacity; /* bytes at |data| */
     uint8_t *data;   /* directly behind this struct, unless it has another owner */
-    /* NULL: made by buf_create(). Else the owner's: called by the drop of the last reference, and
-     * everything, this struct too, is the owner's again. */
+    /* NULL after buf_create(). Otherwise the last drop calls it instead of freeing anything. */
     void (*release)(struct buf *buf);
 };
 
@@ -35,8 +34,7 @@ void buf_hold(struct buf *buf);
 void buf_drop(struct buf *buf);
 /* A new slice over |buf|, taking a reference of its own. */
 struct slice slice_of(struct buf *buf, size_t offset, size_t length);
-/* A slice over a fresh copy of |bytes|; .buf is NULL when there was no memory (length then 0,
- * except that an empty copy is always fine). */
+/* Copies |bytes|. Without memory it returns an empty slice. */
 struct slice slice_copy(const void *bytes, size_t length);
 struct slice slice_hold(struct slice slice);
 /* Part of |slice|, with a reference of its own. */
@@ -45,12 +43,12 @@ void slice_drop(struct slice *slice);
 /* Number of live buffers in this thread: for leak checks in tests and in the simulator. */
 uint64_t buf_live_count(void);
 
-/* Slices in a row, each with a reference of its own. {0} is empty. */
+/* A list of slices, each with its own reference. {0} is empty. */
 struct slices {
     struct slice *items;
     size_t count;
     size_t capacity;
-    uint64_t bytes; /* of all */
+    uint64_t bytes; /* their total length */
 };
 
 /* Appends references to |count| slices, or a copy of |bytes|. 0, -1 without memory (nothing

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Assertions that stay on: see the header. */
+/* Reports a failed assertion and aborts. */
 #include "base/check.h"
 
 #include <stdlib.h>

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Assertions that stay on in release builds, and the few macros every layer uses.
- *
- * CHECK() is for our own mistakes only. What comes from outside (bytes of a peer, a full disk, no
- * memory) is a value that the caller handles, never an assertion.
- */
+/* Assertions that stay on in release builds, and common macros. CHECK() is for bugs only: handle
+ * invalid input, a full disk or a lack of memory as errors. */
 #ifndef BASE_CHECK_H
 #define BASE_CHECK_H
 
 #include <stddef.h>
 
-/* Ends the process by abort() when |cond| is false; the handler below may say where first. */
+/* Aborts if |cond| is false. */
 #define CHECK(cond) ((cond) ? (void)0 : check_failed(#cond, __FILE__, __LINE__))
 
 /* Called once before abort(): programs set it to print; the pure layers print nothing. */

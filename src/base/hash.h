@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * FNV-1a (Fowler, Noll, Vo), 64 bits: to compare states, not to keep anybody out. The same on every
- * machine.
- */
+/* 64-bit FNV-1a, for comparing states. It is the same on every platform, and not cryptographic. */
 #ifndef BASE_HASH_H
 #define BASE_HASH_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Binary min-heap of intrusive nodes: see the header. */
+/* A binary min-heap in an array of node pointers. */
 #include "base/heap.h"
 
 #include "base/check.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* JSON strings: see the header. */
+/* Escapes and unescapes JSON strings. */
 #include "base/json.h"
 
 #include <string.h>
 
-/* Length of the UTF-8 sequence at |text| (RFC 3629, section 4), 0 = there is none. */
+/* The length of the UTF-8 sequence at |text| (RFC 3629, section 4), or 0 if it is invalid. */
 static size_t utf8_length(const unsigned char *text)
 {
     static const struct {
-        unsigned char first, last; /* of the sequence */
+        unsigned char first, last; /* range of the first byte */
         unsigned char second_min, second_max;
         unsigned char length;
     } forms[] = {
@@ -66,7 +66,7 @@ static int code_unit(const char *text)
     return str_from_hex(bytes, sizeof(bytes), text) ? -1 : bytes[0] << 8 | bytes[1];
 }
 
-/* A character of the basic plane; halves of pairs are no characters. */
+/* Appends a character of the basic plane. Surrogates become U+FFFD. */
 static void add_code_point(struct strbuf *sb, int code)
 {
     char bytes[3];
@@ -87,7 +87,7 @@ static void add_code_point(struct strbuf *sb, int code)
     }
 }
 
-/* What follows the backslash at |at|; returns its last character, NULL when it cannot be. */
+/* Decodes the escape after a backslash. Returns its last character, or NULL if it is invalid. */
 static const char *read_escape(const char *at, struct strbuf *sb)
 {
     static const char letters[] = "\"\\/bfnrt";

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * JSON strings (RFC 8259, section 7), written and read. What is no UTF-8 is written as U+FFFD, so
- * that the result is JSON whatever a program printed.
- */
+/* Writes and reads JSON strings (RFC 8259, section 7). Invalid UTF-8 is written as U+FFFD, so the
+ * output is always valid. A lack of memory sets sb->failed. */
 #ifndef BASE_JSON_H
 #define BASE_JSON_H
 
@@ -10,8 +8,8 @@
 
 /* Appends |text| in quotes. */
 void json_add_text(struct strbuf *sb, const char *text);
-/* Appends what the string at |json| says, which begins with its quote. Returns what follows the
- * closing one; NULL when it is no string. */
+/* Appends the value of the quoted string at |json|. Returns the position after its closing quote,
+ * or NULL if it is invalid. */
 const char *json_read_text(const char *json, struct strbuf *sb);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Levelled log lines: see the header. */
+/* Formats log lines and names their levels. */
 #include "base/log.h"
 
 #include "base/str.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The text of a daemon's log: see the header. */
+/* Finds lines in the text of a log file. */
 #include "base/logtext.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Open-addressing hash map over a dense array of entries: see the header. */
+/* A hash map with linear probing over a dense array of entries. */
 #include "base/map.h"
 
 #include "base/check.h"

@@ -28,7 +28,7 @@ struct map {
 void map_init(struct map *map);
 /* Frees the map's own memory, not the values. */
 void map_fini(struct map *map);
-/* And the values, by mem_free(). */
+/* Like map_fini(), and calls mem_free() on each value. */
 void map_free_values(struct map *map);
 /* The value, or NULL. */
 void *map_get(const struct map *map, uint64_t key);
@@ -36,7 +36,7 @@ void *map_get2(const struct map *map, uint64_t key, uint64_t key2);
 /* Sets or replaces. |value| must not be NULL. Returns 0, or -1 without memory (nothing changed). */
 int map_put(struct map *map, uint64_t key, void *value);
 int map_put2(struct map *map, uint64_t key, uint64_t key2, void *value);
-/* The value, |size_bytes| zeros when there was none. NULL without memory (nothing changed). */
+/* Returns the value, after inserting |size_bytes| zeros if it is absent. NULL without memory. */
 void *map_make(struct map *map, uint64_t key, size_t size_bytes);
 /* Removes and returns the value, or NULL. The last entry takes the place of the removed one: in a
  * walk over entries by index go backwards if you remove. */

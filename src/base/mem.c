@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Memory with a switch for failing: see the header. */
+/* Wraps malloc() so that tests can make it fail. */
 #include "base/mem.h"
 
 #include <stdlib.h>

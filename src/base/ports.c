@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Ranges of ports: see the header. */
+/* Parses a range of ports. */
 #include "base/ports.h"
 
-/* Moves |*text| past the number. 0 = it is no port. */
+/* Moves |*text| past the number. Returns 0 for an invalid port. */
 static uint16_t read_port(const char **text)
 {
     uint32_t port = 0;

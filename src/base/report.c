@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reports, written and read: see the header. */
+/* Writes and reads the lines of a report. */
 #include "base/report.h"
 
 #include "base/json.h"

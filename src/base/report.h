@@ -27,13 +27,13 @@ void report_number(struct strbuf *report, const char *name, int64_t value);
 void report_us(struct strbuf *report, const char *name, uint64_t microseconds);
 void report_end(struct strbuf *report);
 
-/* One line as it was read; |value| points into the report and ends with the line. */
+/* |value| points into the report and is not NUL-terminated. */
 struct report_line {
     char name[REPORT_NAME_BYTES_MAX]; /* "" = a record ends */
     const char *value;
     size_t length;
 };
-/* The line at *|at|, which moves on; false at the end. What is no such line is passed over. */
+/* Reads the next valid line and advances *|at|. Returns false at the end. */
 bool report_next(const char **at, struct report_line *line);
 
 #endif

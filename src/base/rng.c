@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Seeded generator with split streams: see the header. */
+/* Implements xoshiro256** and splitmix64. */
 #include "base/rng.h"
 
 static uint64_t splitmix64(uint64_t *state)

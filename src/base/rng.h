@@ -13,7 +13,7 @@ struct rng {
 };
 
 void rng_seed(struct rng *rng, uint64_t seed);
-/* A stream of its own for one purpose: a new draw in one never shifts another. */
+/* Derives an independent stream, so that an added draw for one purpose changes no other. */
 void rng_split(const struct rng *parent, uint64_t purpose, struct rng *child);
 uint64_t rng_next(struct rng *rng);
 /* Uniform in 0..|bound|-1; |bound| 0 gives 0. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Bounded strings: see the header. */
+/* Bounded formatting, number conversion and growing strings. */
 #include "base/str.h"
 
 #include "base/mem.h"

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Names of architectures (ENV-6), as daemons tell them and programs ask for them.
- */
+/* Architecture names (ENV-6 in tests/surface.md). */
 #ifndef WIRE_ARCH_H
 #define WIRE_ARCH_H
 
@@ -9,11 +7,11 @@
 #include <stddef.h>
 #include <string.h>
 
-/* What the architecture of a host with compute nodes ends in: for programs made for these. */
+/* The suffix of a host with compute nodes. */
 #define ARCH_SUFFIX_MPP "MPP"
 
-/* A host of architecture |host| runs programs for the one of |length| bytes at |arch|: compute
- * nodes run what was made for them, and what was made for their service node. */
+/* Can architecture |host| run programs for |arch|, which has |length| bytes? A host with compute
+ * nodes also matches its name without the suffix. */
 static inline bool arch_runs(const char *host, const char *arch, size_t length)
 {
     const size_t own = strlen(host);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames between tasks and daemons: see the header. */
+/* Encodes and validates frame headers and message heads. */
 #include "wire/frame.h"
 
 #include "base/check.h"

@@ -1,31 +1,22 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Frames: what travels between a task and its daemon, and in the flows between daemons. One frame
- * is one fragment of a message, or one control message.
+/* Frames travel between a task and its daemon, and in the flows between daemons. A frame is one
+ * control message or one fragment of a message.
  *
- * Layout, 24 bytes, big-endian: length of the body (u32), kind (u8), flags (u8), zero (u16), source
- * tid (u32), destination tid (u32), sequence (u64). The sequence numbers the messages of one
- * (source, destination) pair from 1; all fragments of a message carry it (decision D4).
+ * The header is big-endian: body length (u32), kind (u8), flags (u8), zero (u16), source tid (u32),
+ * destination tid (u32), sequence (u64). The sequence counts the messages of a (source,
+ * destination) pair from 1 (docs/decisions/0005). The bodies:
+ * - FRAME_CONTROL: a message of wire/msgs.def; sequence 0.
+ * - FRAME_DATA: message bytes. The first fragment starts with a message head.
+ * - FRAME_MCAST: the same, but the head follows a count (u32) and that many { tid (u32), sequence
+ *   (u64) }. The frame's sequence numbers the sender's multicasts. Its destination is 0, or between
+ *   daemons the receiving daemon.
+ * - FRAME_NOTICE: { tid (u32), sequence (u64) }, then a whole message from the daemon. The library
+ *   holds it until that task's message with that sequence is delivered or lost.
+ * - FRAME_ABORT: empty. The sender died within message |sequence|, so the receiver skips it. Sent
+ *   to a daemon, it aborts a multicast. With a host's tid as source and sequence 0, that host is
+ *   gone: the receiver skips all gaps and delivers the complete messages of its tasks.
  *
- * Bodies:
- *   FRAME_CONTROL   a message of wire/msgs.def; sequence 0
- *   FRAME_DATA      bytes of a message; the first fragment starts with a message head (below)
- *   FRAME_MCAST     as DATA for many: the first fragment starts with a count (u32) and that many
- *                   times { tid (u32), sequence (u64) }, then the message head; the frame's own
- *                   sequence is a number of the sender's that holds the fragments together;
- *                   destination 0, or between daemons the tid of the daemon that deals it out
- *   FRAME_NOTICE    a message of the daemon that must not overtake: { source tid (u32), sequence
- *                   (u64) }, then message head and bytes, always one fragment; delivered to the
- *                   program only after that message of that source was delivered or can no longer
- *                   come
- *   FRAME_ABORT     the message |sequence| of the pair ended before its last fragment and will
- *                   never be complete (its sender died): the receiver drops what it has of it and
- *                   goes on. Between daemons, destination the tid of a daemon: the multicast
- *                   |sequence| of the source. From the daemon with a host as source (local part
- *                   0), sequence 0: that host is gone and nothing more comes from any of its
- *                   tasks: the receiver drops what is torn, no longer waits for what is missing,
- *                   and gives out what it holds of them
- */
+ * A struct frame owns references to its slices; release them with frame_drop(). */
 #ifndef WIRE_FRAME_H
 #define WIRE_FRAME_H
 
@@ -61,9 +52,9 @@ struct frame {
     uint32_t destination;
     uint64_t sequence;
     struct slice body;
-    struct slice raw; /* header and body in one piece where the frame came so, else empty */
-    bool by_pair;     /* came through shared memory: its sender is never made to wait for it */
-    bool is_lent;     /* and the body lies in the memory of the sender still, not in ours */
+    struct slice raw; /* header and body if they are contiguous, else empty */
+    bool by_pair;     /* came through shared memory, so its sender is not paused */
+    bool is_lent;     /* the body is still in the sender's memory */
 };
 
 /* Head of a message, 24 bytes: encoding, tag, context, wait id (u32 each), length of the body of
@@ -89,8 +80,7 @@ struct frame_header {
 void frame_header_encode(const struct frame *frame, uint8_t bytes[FRAME_HEADER_BYTES]);
 /* 0; -1 when the kind, the flags or the length are not allowed. */
 int frame_header_decode(const uint8_t bytes[FRAME_HEADER_BYTES], struct frame_header *header);
-/* A frame over |raw| (header and body in one piece, exactly one frame); takes over no reference:
- * the frame holds its own on body and raw. 0 or -1. */
+/* Parses |raw|, which must be exactly one frame, and takes new references. -1 if it is invalid. */
 int frame_from_raw(struct slice raw, struct frame *frame);
 /* Makes frame->raw when it is empty, copying. 0, or -1 without memory. */
 int frame_make_raw(struct frame *frame);

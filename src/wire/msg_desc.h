@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A whole message in memory on its way by a route that moves messages, not frames (shm/pair.h):
- * head, order and body. Nothing is encoded. The body is either |length| bytes at |bytes| or pieces;
- * who gives a message descriptor keeps everything it points to alive for the call, who takes one
- * holds what it keeps.
- */
+/* Describes a whole, unencoded message for routes that do not use frames. The pointers are valid
+ * only during the call that passes it; the callee must copy or hold the data that it keeps. */
 #ifndef WIRE_MSG_DESC_H
 #define WIRE_MSG_DESC_H
 
@@ -20,9 +16,9 @@ struct msg_desc {
     uint32_t wait_id;
     uint32_t other_tid;       /* to a daemon: destination tid; from a daemon: source tid; else 0 */
     bool is_mcast;        /* the first piece is the target list of FRAME_MCAST, the rest the body */
-    uint64_t sequence;    /* of (source, destination), decision D4; of the multicast */
+    uint64_t sequence;    /* as in a frame */
     uint64_t time;        /* of the sender's clock; 0 = none */
-    const uint8_t *bytes; /* NULL: pieces */
+    const uint8_t *bytes; /* the body, or NULL if it is in |pieces| */
     const struct slice *pieces;
     size_t piece_count;
     size_t length; /* of all bytes or pieces together */

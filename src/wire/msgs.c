@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Encode, decode and describe control messages, expanded from wire/msgs.def: see the header. */
+/* Expands wire/msgs.def into encoders, decoders and printers. */
 #include "wire/msgs.h"
 
 #include "base/check.h"
@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Least bytes one item of a list takes on the wire: bounds what a count can make us allocate. */
+/* The minimum encoded size of a list item. It bounds the allocation that a count can cause. */
 enum { ITEM_BYTES_MIN = 4 };
 
 /* ---- writing ---- */

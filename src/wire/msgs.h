@@ -17,12 +17,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* In the wait number of a task's request: its library takes TM_REASON and TM_PIECE. Other libraries
- * never set this bit, and a daemon that does not know it carries it back with the number. */
+/* Set in a request's wait number by a library that understands TM_REASON and TM_PIECE. Older
+ * daemons just echo it. */
 #define WIRE_WAIT_WANTS_REASONS UINT32_C(0x80000000)
-/* In the question of TM_ASK, likewise: the daemon takes TM_UNREAD. */
+/* Set in the question of TM_ASK by a daemon that understands TM_UNREAD. */
 #define WIRE_QUESTION_TAKES_UNREAD UINT32_C(0x80000000)
-/* A reason that begins so is news about a long wait, which the library prints at once. */
+/* A reason with this prefix reports a long wait. The library prints it at once. */
 #define WIRE_REASON_WAITING "waiting: "
 
 enum {

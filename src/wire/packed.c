@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Items as programs pack them: see the header. */
+/* Packs and unpacks XDR integers and strings. */
 #include "wire/packed.h"
 
 #include <string.h>

@@ -15,10 +15,10 @@ void pack_text(struct wr *wr, const char *text);
 /* The count, then the texts. */
 void pack_texts(struct wr *wr, const struct wire_texts *texts);
 
-/* As rd_ functions: nothing but zero once the reader is bad. */
+/* Returns 0 once the reader is bad. */
 int32_t unpack_int(struct rd *rd);
-/* Points into the message; never NULL. "" for what has no NUL at its end: PVM 3's own manager sends
- * such in places that nobody reads. */
+/* Points into the message. Returns "" for an unterminated string, which PVM 3's resource manager
+ * sends in unused fields. */
 const char *unpack_text(struct rd *rd);
 /* The array lies in |arena|; without memory the reader turns bad. */
 struct wire_texts unpack_texts(struct rd *rd, struct arena *arena);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Writing of trace records: see the header. */
+/* Encodes trace records and looks up the names of events and fields. */
 #include "wire/trace.h"
 
 #include "base/str.h"

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Trace records: what a traced task tells of its calls, and a daemon of its tasks, in the format of
- * PVM 3.4 (surface CST-20 to CST-22, PLG-4).
+/* Writes trace records in the format of PVM 3.4 (CST-20 to CST-22 and PLG-4 in tests/surface.md),
+ * for the library and the daemon. src/trc reads them. Errors make the writer bad.
  *
- * The body of a trace message is one record, or several between two marks, packed as any message
- * (XDR). A record has its event, its time, its task, and the fields that wire/trace.def and
- * libpvm/traced.def give it. Whoever writes tells the names and types of the fields with the first
- * record of an event, and leaves them out afterwards; src/trc reads both.
- */
+ * A trace message holds one XDR record, or several between two marks. A record has an event, a
+ * time, a tid and the fields of libpvm/traced.def. Only the first record of each event includes the
+ * fields' ids and types. */
 #ifndef WIRE_TRACE_H
 #define WIRE_TRACE_H
 
@@ -34,7 +31,7 @@ enum trace_field_id {
 /* Or-ed into the event. */
 enum { TRACE_ENTRY = 0x4000, TRACE_EXIT = 0x8000, TRACE_EVENT_BITS = 0x3fff };
 
-/* Each begins a part of a message; the number below it ends that part. */
+/* Mark n opens a section and n - 1 closes it. */
 enum trace_mark {
     TRACE_MARK_BUFFER = -1,      /* several records */
     TRACE_MARK_NAMES = -3,       /* number, name and text of each field */
@@ -72,7 +69,7 @@ struct trace_field {
 
 struct trace_record {
     uint32_t event; /* with TRACE_ENTRY or TRACE_EXIT */
-    bool is_known;  /* names and types of its fields were told before */
+    bool is_known;  /* an earlier record described its fields */
     int64_t time_us; /* since 1970 */
     uint32_t tid;
     const struct trace_field *fields;
@@ -81,12 +78,12 @@ struct trace_record {
 void trace_write(struct wr *wr, const struct trace_record *record);
 /* Names and texts of all fields. */
 void trace_write_names(struct wr *wr);
-/* What stands before the items of a user's event (API-46). */
+/* Writes the head of a user-defined event (API-46). */
 void trace_write_user(struct wr *wr, int64_t time_us);
 
 enum { TRACE_USER_BYTES = 36 }; /* of trace_write_user() */
 
-/* "send"; NULL for a number that is no event's. */
+/* For example "send"; NULL for an invalid event. */
 const char *trace_event_name(uint32_t event);
 /* The event called |name|, with or without "pvm_" before it; -1 = none. */
 int trace_event_find(const char *name);
