@@ -15,6 +15,8 @@ if is_variable('pvmsim')
        protocol: 'tap', timeout: 60)
   test('seeds_hash', python, suite: 'sim', protocol: 'tap', timeout: 120,
        args: [files('seeds_hash.py'), pvmsim])
+  test('reasons', python, suite: 'sim', protocol: 'tap', timeout: 60,
+       args: [files('reasons.py'), pvmsim])
   test('growth', python, suite: 'sim', protocol: 'tap', timeout: 120,
        args: [files('growth.py'), pvmsim])
   # The checkers bite: the program broken on purpose is found out. Links against plain archives.
