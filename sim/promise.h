@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The checkers: they watch from outside what every task does and gets, and say when a promise is
- * broken (docs/invariants.md has the promises by number).
+ * broken (tests/README.md has the promises by number).
  *
  * Safety is checked as things happen: order and exactly once, notices after the last message and
  * once each, every request answered once, no tid given twice. What must have happened by the time

@@ -2,7 +2,7 @@
 /*
  * Stories in text: a file of commands, each followed by what happened, indented by two spaces.
  * Running the file again must tell the same story; what is told is the golden text.
- * docs/simulator.md has the language, with examples; the table of commands is in script.c.
+ * sim/README.md has the language, with examples; the table of commands is in script.c.
  */
 #ifndef SIM_SCRIPT_H
 #define SIM_SCRIPT_H

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks that the documents do not point into the void, and prints TAP: links between files lead
-somewhere, and every test that docs/invariants.md and docs/compatibility.md name exists."""
+somewhere, and every test that tests/README.md and docs/compatibility.md name exists."""
 import pathlib
 import re
 import sys
@@ -55,7 +55,7 @@ def missing_answers(path):
 
 def main():
     pages = [p for p in ROOT.glob("*.md")] + sorted((ROOT / "docs").rglob("*.md"))
-    promises, differences = ROOT / "docs" / "invariants.md", ROOT / "docs" / "compatibility.md"
+    promises, differences = TESTS / "README.md", ROOT / "docs" / "compatibility.md"
     points = Points()
     points.ok((w for page in pages for w in broken_links(page)), "links lead somewhere")
     points.ok(missing_tests(promises), "every promise names tests that exist")

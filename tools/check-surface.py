@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks the table of docs/surface.md that goes through the whole surface of PVM 3.4.6, and
+"""Checks the table of tests/surface.md that goes through the whole surface of PVM 3.4.6, and
 prints TAP: every item has one row, says whether we are the same, and names tests that exist.
 
 With --ran RESULTS, which tools/check.py writes, also that those tests ran and passed: one that was
@@ -25,7 +25,7 @@ from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 TESTS = ROOT / "tests"
-TABLE = ROOT / "docs" / "surface.md"
+TABLE = ROOT / "tests" / "surface.md"
 # How many items each part of the surface has; the console's go on at 30.
 ITEMS = {"CONV": 11, "API": 85, "NTF": 7, "CST": 22, "ABI": 15, "FTN": 6, "DMN": 22, "HF": 8,
          "ENV": 6, "CON": 22, "GRP": 8, "PLG": 5, "INT": 13, "QRK": 26}

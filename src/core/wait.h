@@ -3,7 +3,7 @@
  * results so far. Use: wait_create(), wait_expect() for each part, wait_start(), then
  * wait_answered() as answers arrive.
  *
- * Each wait ends exactly once (docs/invariants.md, promise 2): with its last answer, with the
+ * Each wait ends exactly once (tests/README.md, promise 2): with its last answer, with the
  * removal of the hosts it waits for, after request_timeout_ns, or silently when the requester ends.
  * The node owns the wait and frees it then.
  *

@@ -188,7 +188,7 @@ void perform_peer_remove(struct daemon *daemon, struct effect *effect)
 
 static void could_not_send(struct daemon *daemon, const struct effect *effect)
 {
-    /* No message may be lost between two live daemons (promise 1 of docs/invariants.md). */
+    /* No message may be lost between two live daemons (promise 1 of tests/README.md). */
     if (map_get(&daemon->peers, effect->peer))
         daemon_give_up(daemon, "no memory to send to another host");
 }

@@ -25,7 +25,7 @@ if get_option('b_sanitize') == 'none' and not get_option('b_coverage') and not g
        args: [find_program('nm').full_path()] + pure_archives)
 endif
 
-# The last of all: the tests that docs/surface.md names have run.
+# The last of all: the tests that tests/surface.md names have run.
 test('surface-ran', python, suite: 'surface', protocol: 'tap', env: test_env,
      args: [files('../../tools/check-surface.py'), '--ran',
             meson.project_build_root() / 'check' / 'results.json'])
