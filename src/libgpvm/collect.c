@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TREE_FAN = 16, FEW = 64, FEW_BYTES = FEW * sizeof(double) };
+enum { TREE_FAN = 16, CHILDREN_MAX = 2 * TREE_FAN, FEW = 64, FEW_BYTES = FEW * sizeof(double) };
 
 typedef void (*operator_f)(int *type, void *x, void *y, int *count, int *info);
 
@@ -216,45 +216,61 @@ static int take(const struct transfer *transfer, int tid, void *items)
 
 /* ---- members ---- */
 
-struct meeting {
-    struct pvmi_group group;
-    int self;
-    int root; /* tid */
+/* This task's place in the last group that the thread used. Finding it takes a walk over all
+ * members, so without this cache n members would take n * n steps for each operation. */
+struct place {
+    int version;   /* of the members */
+    bool is_member;
+    int size;      /* PvmNoInst if the instances have a gap */
+    int tree_root; /* the tid for which the rest is valid, or 0 */
+    int parent;
+    int child_count;
+    int children[CHILDREN_MAX];
 };
 
-/* The checks that all operations share, in the order of the original. */
-static int meet(struct meeting *meeting, const char *name, int root, int count, int type)
+struct meeting {
+    struct pvmi_group group;
+    struct place *place; /* valid until the first message, whose handler may use another group */
+    int root;            /* tid */
+};
+
+static void find_place(struct place *place, const struct pvmi_group *group, int version)
 {
+    *place = (struct place){.version = version};
+    for (int i = 0; i < group->count; i++) {
+        place->is_member |= group->tids[i] == group->self;
+        if (group->tids[i])
+            place->size = place->size == i ? i + 1 : PvmNoInst;
+    }
+}
+
+/* The checks that all operations share, in the order of the original. */
+static inline int meet(struct meeting *meeting, const char *name, int root, int count, int type)
+{
+    static _Thread_local struct place place;
     if (count <= 0 || !size_of(type))
         return PvmBadParam;
-    const int status = pvmi_group_members(name, &meeting->group);
-    if (status < 0)
-        return status;
+    const int version = pvmi_group_members(name, &meeting->group);
+    if (version < 0)
+        return version;
     const struct pvmi_group *group = &meeting->group;
     if (root < 0 || root >= group->count || !group->tids[root])
         return PvmNoInst;
     meeting->root = group->tids[root];
-    meeting->self = group->self;
-    for (int i = 0; i < group->count; i++) {
-        if (group->tids[i] == meeting->self)
-            return 0;
-    }
-    return PvmNotInGroup;
+    meeting->place = &place;
+    if (version != meeting->place->version)
+        find_place(meeting->place, group, version);
+    return meeting->place->is_member ? 0 : PvmNotInGroup;
 }
 
 /* Instances index the data, so they must have no gaps. */
 static int meet_in_order(struct meeting *meeting, const char *name, int root, int count, int type)
 {
     const int status = meet(meeting, name, root, count, type);
-    int size = status < 0 ? 0 : meeting->group.count;
-    while (size > 0 && !meeting->group.tids[size - 1])
-        size--;
-    for (int i = 0; i < size; i++) {
-        if (!meeting->group.tids[i])
-            return PvmNoInst;
-    }
-    meeting->group.count = size;
-    return status;
+    if (status < 0)
+        return status;
+    meeting->group.count = meeting->place->size;
+    return meeting->group.count < 0 ? PvmNoInst : 0;
 }
 
 /* ---- the tree of a reduction ---- */
@@ -309,7 +325,7 @@ static void grow(struct branch *branch, const struct meeting *meeting, const int
 {
     const int fan = meeting->group.is_frozen ? TREE_FAN : count;
     int at = 0;
-    while (line[at] != meeting->self)
+    while (line[at] != meeting->group.self)
         at++;
     if (at > 0)
         branch->parent = line[(at - 1) / fan];
@@ -323,8 +339,7 @@ static void drop_branch(struct branch *branch)
         free(branch->children);
 }
 
-/* 0, or PvmNoMem; then drop_branch(). */
-static int find_branch(struct branch *branch, const struct meeting *meeting)
+static int compute_branch(struct branch *branch, const struct meeting *meeting)
 {
     const size_t most = (size_t)meeting->group.count;
     branch->parent = branch->child_count = 0;
@@ -334,19 +349,40 @@ static int find_branch(struct branch *branch, const struct meeting *meeting)
     int *leaders = branch->children + most, *members = leaders + most;
     const int leader_count = line_up_leaders(meeting, leaders);
     int mine = 0;
-    while (host_of(meeting, leaders[mine]) != host_of(meeting, meeting->self))
+    while (host_of(meeting, leaders[mine]) != host_of(meeting, meeting->group.self))
         mine++;
     grow(branch, meeting, members, line_up_members(meeting, leaders[mine], members));
-    if (leaders[mine] == meeting->self)
+    if (leaders[mine] == meeting->group.self)
         grow(branch, meeting, leaders, leader_count);
     return 0;
+}
+
+/* Returns PvmNoMem, or 0 and a branch for drop_branch(). Only the root of a large open group has
+ * too many children for the cache. */
+static int find_branch(struct branch *branch, const struct meeting *meeting)
+{
+    struct place *place = meeting->place;
+    if (place->tree_root == meeting->root) {
+        branch->parent = place->parent;
+        branch->child_count = place->child_count;
+        branch->children = memcpy(branch->few, place->children, sizeof(place->children));
+        return 0;
+    }
+    const int status = compute_branch(branch, meeting);
+    if (status == 0 && branch->child_count <= CHILDREN_MAX) {
+        place->tree_root = meeting->root;
+        place->parent = branch->parent;
+        place->child_count = branch->child_count;
+        memcpy(place->children, branch->children, (size_t)branch->child_count * sizeof(int));
+    }
+    return status;
 }
 
 /* ---- operations ---- */
 
 /* Receives from all children even after an error, so that no message is left for the next call. */
 static int combine(const struct transfer *transfer, const struct branch *branch,
-                   operator_f operator, void * data, void *other)
+                   operator_f operator, void *data, void *other)
 {
     int status = 0, type = transfer->type, count = transfer->count;
     for (int i = 0; i < branch->child_count; i++) {
@@ -360,7 +396,7 @@ static int combine(const struct transfer *transfer, const struct branch *branch,
 }
 
 static int reduce(const struct transfer *transfer, const struct meeting *meeting,
-                  operator_f operator, void * data)
+                  operator_f operator, void *data)
 {
     struct branch branch;
     double few[FEW];
@@ -401,13 +437,13 @@ static int exchange(const struct transfer *transfer, const struct meeting *meeti
                     char *whole, char *mine)
 {
     int status = 0;
-    if (meeting->self != meeting->root)
+    if (meeting->group.self != meeting->root)
         return is_scatter ? take(transfer, meeting->root, mine)
                           : give(transfer, meeting->root, 0, mine);
     for (int i = 0; i < meeting->group.count; i++, whole += transfer->bytes) {
         const int tid = meeting->group.tids[i];
         int done = 0;
-        if (tid == meeting->self)
+        if (tid == meeting->group.self)
             memmove(is_scatter ? mine : whole, is_scatter ? whole : mine, transfer->bytes);
         else
             done = is_scatter ? give(transfer, tid, 0, whole) : take(transfer, tid, whole);
@@ -425,7 +461,7 @@ static int meet_and_exchange(struct transfer transfer, const char *group, int ro
                       : PvmBadParam;
     if (status < 0)
         return status;
-    if (meeting.self == meeting.root && !whole)
+    if (meeting.group.self == meeting.root && !whole)
         return PvmBadParam;
     struct surroundings around = {0};
     transfer.group = meeting.group.id;

@@ -11,6 +11,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+enum { BROADCAST_ON_STACK = 64 };
+
 /* There is no group server. Tools of the original ask for its tid, and set how long they wait for
  * it. */
 int gstid = -1;
@@ -85,17 +87,18 @@ int pvm_bcast(char *name, int tag)
     int status = pvmi_group_members(name, &group);
     if (status < 0)
         return status;
-    const int self = pvm_mytid();
-    int *tids = calloc((size_t)group.count + 1, sizeof(*tids));
+    int few[BROADCAST_ON_STACK];
+    int *tids = group.count > BROADCAST_ON_STACK ? malloc((size_t)group.count * sizeof(int)) : few;
     int count = 0;
     if (!tids)
         return pvmi_group_error(PvmNoMem);
     for (int i = 0; i < group.count; i++) {
-        if (group.tids[i] && group.tids[i] != self)
+        if (group.tids[i] && group.tids[i] != group.self)
             tids[count++] = group.tids[i];
     }
     status = count ? pvm_mcast(tids, count, tag) : pvmi_group_error(PvmNoInst);
-    free(tids);
+    if (tids != few)
+        free(tids);
     return status;
 }
 

@@ -34,6 +34,13 @@ int pvm_freecontext(int context)
 
 /* ---- groups ---- */
 
+/* The last result of pvmi_group_members(). A task with one thread gets it again without a copy. */
+static struct {
+    const struct wire_group_info *source; /* the entry of the client's cache; NULL = not reusable */
+    struct pvmi_group group;
+    int version;
+} last;
+
 static int leave_quietly(int status)
 {
     lock_leave();
@@ -95,6 +102,7 @@ static int frozen(const struct wire_tm_groupinfo *answer)
         return PvmBadMsg;
     for (size_t i = 0; i < info->tids.count; i++)
         size += info->tids.items[i] != 0;
+    last.source = NULL;
     client_forget_group(task_client(), info->name);
     client_cache_group(task_client(), info);
     return size;
@@ -189,10 +197,11 @@ static const struct wire_group_info *kept_group(const char *name)
     return NULL;
 }
 
-static int members(const char *name, struct pvmi_group *group)
+/* Fills |last| from |cached|, or from the daemon if that is NULL. Returns 0 or an error. */
+static int load_members(const char *name, const struct wire_group_info *cached)
 {
     struct message answer;
-    const struct wire_group_info *info = kept_group(name);
+    const struct wire_group_info *info = cached;
     if (!info) {
         const bool is_steady = HAVE_SHARE && barrier_is_open(name);
         const int status = ask(name, &answer);
@@ -202,7 +211,19 @@ static int members(const char *name, struct pvmi_group *group)
         if (is_steady || client_group_is_frozen(info))
             client_cache_group(task_client(), info);
     }
-    return describe(info, api_memory(LOCK_RESULT_GROUPS), group);
+    const int status = describe(info, api_memory(LOCK_RESULT_GROUPS), &last.group);
+    last.source = status == 0 ? cached : NULL;
+    last.version = last.version % INT32_MAX + 1;
+    return status;
+}
+
+static int members(const char *name, struct pvmi_group *group)
+{
+    const struct wire_group_info *cached = kept_group(name);
+    const bool is_loaded = cached && cached == last.source && LOCK_ALONE;
+    const int status = is_loaded ? 0 : load_members(name, cached);
+    *group = last.group;
+    return status < 0 ? status : last.version;
 }
 
 int pvmi_group_members(const char *name, struct pvmi_group *group)
@@ -222,6 +243,7 @@ static int all(struct pvmi_group **groups)
         return status;
     const struct wire_group_info_list *found = &answer.tm_groupinfo.groups;
     struct arena *memory = api_memory(LOCK_RESULT_GROUPS);
+    last.source = NULL;
     *groups = arena_calloc(memory, found->count, sizeof(**groups));
     status = *groups ? 0 : PvmNoMem;
     for (size_t i = 0; i < found->count && status == 0; i++)

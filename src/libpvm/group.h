@@ -27,7 +27,8 @@ int pvmi_group_join(const char *name);
 int pvmi_group_leave(const char *name);
 /* Waits until |count| members (-1 = all) have called. Returns 0, or for a freeze the size. */
 int pvmi_group_gate(const char *name, enum pvmi_group_call call, int count);
-/* Gets the members of |name|, valid until the thread's next call. Returns 0 or an error. */
+/* Gets the members of |name|, valid until the thread's next call. Returns an error, or a
+ * positive version: two results with the same version are equal. */
 int pvmi_group_members(const char *name, struct pvmi_group *group);
 /* The same for all groups. Returns their number or an error. */
 int pvmi_groups(struct pvmi_group **groups);
