@@ -1,9 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# A batch job of Slurm: as many tasks as it has nodes, one on each, whose output is the job's.
+#SBATCH --no-kill
+# A Slurm batch job with one task on each node. With --no-kill it survives the death of a node.
 #
 #     sbatch -N 8 slurm.sh PROGRAM [ARGUMENT ...]
 #
-# pvm starts a daemon on the first node, which has the nodes of the job; see pvm-mpp(7).
+# The program's output and exit status are those of the job, and the virtual machine ends with the
+# job. See pvm-mpp(7).
 pvm spawn "-$SLURM_JOB_NUM_NODES" --follow "$@"
-pvm halt

@@ -74,6 +74,7 @@ struct client_config {
      * until the outbox is empty again (libpvm sends before it returns). */
     bool copy_in_place;
     bool wants_reasons; /* ask the daemon to explain its errors: client/reason.h */
+    void (*show_waiting)(const char *text); /* news about a long request; may be NULL */
     size_t piece_bytes; /* piece size of long mailbox entries; 0 = the default */
 };
 

@@ -242,7 +242,10 @@ int request_answered(struct client *client, const struct slice *body)
         const uint32_t wait = message.tm_done.wait & ~WIRE_WAIT_WANTS_REASONS;
         struct request *request = map_get(&client->requests, wait);
         if (request && message.type == TM_REASON) {
-            reason_lines_add(&request->reasons, message.tm_reason.text);
+            if (!str_has_prefix(message.tm_reason.text, WIRE_REASON_WAITING))
+                reason_lines_add(&request->reasons, message.tm_reason.text);
+            else if (client->config.show_waiting)
+                client->config.show_waiting(message.tm_reason.text);
         } else if (request && !request->is_answered) {
             status = take_answer(client, request, &message, body);
         }

@@ -89,6 +89,20 @@ static bool hosts_show(const char *report)
     return is_alone;
 }
 
+static void jobs_show(const char *report)
+{
+    struct facts facts;
+    char left[DURATION_BYTES];
+    facts_init(&facts);
+    while (facts_next(&facts, &report)) {
+        const char *job = facts_text(&facts, "job", NULL);
+        const double left_s = facts_number(&facts, "time_left", -1);
+        if (job && left_s >= 0)
+            out_head("Time left: %s in Slurm job %s\n", duration_text(left_s, left), job);
+    }
+    facts_fini(&facts);
+}
+
 static int names_compare(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
@@ -167,6 +181,7 @@ int command_status(struct console *console, int argc, char **argv)
     if (!report)
         return 1;
     const bool is_alone = hosts_show(report);
+    jobs_show(report);
     programs_show(console, is_alone ? pvm_tidtohost(console->tid) : 0);
     failures_show();
     return 0;

@@ -86,7 +86,8 @@ static COLD bool create_client(void)
 {
     const struct client_config config = {.routes = routes_callbacks(),
                                          .signature = client_signature_native(),
-                                         .wants_reasons = true};
+                                         .show_waiting = show_waiting,
+                                       .wants_reasons = true};
     routes.client = task.client = client_create(&config);
     if (!task.client)
         return false;
