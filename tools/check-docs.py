@@ -55,6 +55,7 @@ def missing_answers(path):
 
 def main():
     pages = [p for p in ROOT.glob("*.md")] + sorted((ROOT / "docs").rglob("*.md"))
+    pages += [*TESTS.rglob("*.md"), ROOT / "sim" / "README.md"]
     promises, differences = TESTS / "README.md", ROOT / "docs" / "compatibility.md"
     points = Points()
     points.ok((w for page in pages for w in broken_links(page)), "links lead somewhere")

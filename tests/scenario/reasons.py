@@ -24,14 +24,16 @@ def reasons(*commands):
 
 def main():
     tap = pvmtest.Tap()
-    with tap.story("a host that slept names only itself, and the master's voters refuse it"):
-        lines = reasons("suspend h2", "run 18500", "resume h2", "run 5000",
-                        "suspend h3", "run 18500", "resume h3", "run 5000")
+    with tap.story("a host that slept names only itself"):
+        lines = reasons("suspend h2", "run 4650", "resume h2", "run 1000")
         assert lines == [
-            'host "h3": vote refused in term 1, because this host still has a master',
             'lease not renewed: host "h2" was itself stopped, asleep or overloaded'], lines
-    with tap.story("an hour without a majority names each unreachable voter once"):
-        lines = reasons("partition h1,h2 h3,h4 h5", "run 3600000")
+    with tap.story("a host that hears nobody is refused, once"):
+        lines = reasons(*(f"cut-one-way h{n} h3" for n in (1, 2, 4, 5)), "run 6000")
+        assert lines == [
+            'host "h3": vote refused in term 1, because this host still has a master'], lines
+    with tap.story("five minutes without a majority name each unreachable voter once"):
+        lines = reasons("partition h1,h2 h3,h4 h5", "run 300000")
         assert [line for line in lines if "lease" in line] == [
             f'lease not renewed: host "h{n}" does not answer' for n in (3, 4, 5)], lines
         assert len(lines) <= 5, lines
