@@ -81,8 +81,10 @@ static void test_wrap(void)
         failed += shm_pair_receive(both.b.pair, &got) != SHM_OK || got.sequence != i;
         shm_pair_taken(both.b.pair);
     }
-    EQUAL(failed, 0, "five thousand messages go round a ring of eight");
-    EQUAL(shm_heap_stats(both.a.ground.heap).used_bytes, used, "which did not grow");
+    EQUAL(failed, 0, "five thousand messages go round the ring");
+    EQUAL(shm_heap_stats(both.a.ground.heap).used_bytes,
+          used + (SHM_RING_SLOTS_BUSY - SHM_RING_SLOTS_FIRST) * SHM_SLOT_BYTES,
+          "which grew only to the size for a busy pair");
     pair_pair_close(&both);
 }
 
