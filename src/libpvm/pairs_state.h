@@ -6,8 +6,8 @@
 #include "base/hints.h"
 #include "base/map.h"
 #include "libpvm/pairs.h"
+#include "share/copy.h"
 #include "share/segment.h"
-#include "shm/copy.h"
 
 #pragma GCC visibility push(hidden)
 
@@ -29,7 +29,7 @@ struct pair {
     unsigned quiet;   /* empty polls since the last message */
     unsigned unpaced; /* sends since the last pace() */
     unsigned pace_every; /* sends between two calls of pace() */
-    struct shm_copy_choice copies[4]; /* by size */
+    struct copy_choice copies[4]; /* by size */
     struct pair *retired; /* next in pairs.retired */
 };
 

@@ -37,7 +37,7 @@ static bool wants_parts(const struct pair *pair, const struct msg_desc *desc)
 }
 
 /* Sizes within a factor of 8 share a choice. */
-static struct shm_copy_choice *choice_for(struct pair *pair, size_t length)
+static struct copy_choice *choice_for(struct pair *pair, size_t length)
 {
     const size_t index = (size_t)(bit_width(length / PAIRS_PIPELINE_BYTES_MIN) - 1) / 3;
     return &pair->copies[MIN_OF(index, ARRAY_LEN(pair->copies) - 1)];
@@ -48,22 +48,22 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
 {
     const size_t pages = MAX_OF(desc->length / PARTS / PART_BYTES_MIN, 1);
     const size_t step = MIN_OF(pages * PART_BYTES_MIN, PART_BYTES_MAX);
-    struct shm_copy_choice *choice = choice_for(pair, desc->length);
-    const enum shm_copy_way way = shm_copy_choose(choice);
+    struct copy_choice *choice = choice_for(pair, desc->length);
+    const enum copy_way way = copy_choose(choice);
     uint64_t ticks = 0;
     for (size_t offset = 0; offset < desc->length; offset += piece++->length) {
         for (size_t done = 0; done < piece->length; done += step) {
             const struct slice part = {.data = piece->data + done,
                                        .length = MIN_OF(step, piece->length - done)};
             const uint64_t began = share_ticks();
-            shm_copy(way, piece->buf->data + done, desc->bytes + offset + done, part.length);
+            copy_body(way, piece->buf->data + done, desc->bytes + offset + done, part.length);
             ticks += share_ticks() - began;
             if (shm_pair_send_part(pair->shm, desc, part, offset + done) == SHM_OK &&
                 wakes_for_parts(pair, desc))
                 pair_ring(pair);
         }
     }
-    shm_copy_learn(choice, way, desc->length, ticks);
+    copy_learn(choice, way, desc->length, ticks);
 }
 
 NOINLINE enum shm_result pipeline_send(struct pair *pair, const struct msg_desc *desc)

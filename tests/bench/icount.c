@@ -282,8 +282,19 @@ static void share_processor(void)
     sched_setaffinity(0, sizeof(one), &one);
 }
 
-int main(void)
+/* The peer stays "together" with the subject, runs "apart" from it, or is "unbound". */
+static void place_peer(cpu_set_t allowed, const char *placement)
 {
+    if (strcmp(placement, "apart") == 0)
+        CPU_CLR(sched_getcpu(), &allowed);
+    if (strcmp(placement, "together") != 0)
+        sched_setaffinity(0, sizeof(allowed), &allowed);
+}
+
+int main(int argc, char **argv)
+{
+    cpu_set_t allowed;
+    sched_getaffinity(0, sizeof(allowed), &allowed);
     int there[2], back[2], status;
     if (pipe(there) < 0 || pipe(back) < 0)
         return perror("pipe"), 1;
@@ -298,6 +309,8 @@ int main(void)
             continue;
         close(lines[!i].in); /* so that the end of one is seen by the other */
         close(lines[!i].out);
+        if (i == 1 && argc > 1)
+            place_peer(allowed, argv[1]);
         exit(i == 0 ? subject(lines[0]) : peer(lines[1]));
     }
     for (int i = 0; i < 2; i++) {

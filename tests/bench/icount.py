@@ -31,11 +31,11 @@ def key_of(build):
     return path.read_text().strip()
 
 
-def count(build):
+def count(build, placement="together"):
     """{call: [instructions, departures]} as measured in a machine of its own."""
     with pvmtest.Machine(build) as machine:
         machine.start()
-        outcome = machine.run([build.folder / "tests" / "bench" / "icount"], LIMIT_S)
+        outcome = machine.run([build.folder / "tests" / "bench" / "icount", placement], LIMIT_S)
         machine.halt()
     if outcome.status == SKIPPED:
         pvmtest.skip_all("processes may not be traced here")
@@ -65,8 +65,9 @@ def compare(build):
         pvmtest.skip_all("no baseline for " + key)
     tap = pvmtest.Tap()
     found = {}
-    with tap.story("the calls are counted"):
-        found = count(build)
+    with tap.story("the calls are counted, wherever the peer runs"):
+        runs = [count(build, placement) for placement in ("together", "apart", "unbound")]
+        found = {name: max(run[name] for run in runs) for name in runs[0]}
     for name, was in baseline.items():
         now = found.get(name, [float("inf")] * 2)
         grown = any(a > b * (1 + GROWTH_PERCENT / 100) for a, b in zip(now, was))

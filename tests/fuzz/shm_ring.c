@@ -173,14 +173,14 @@ static void look_at_desc(struct world *world, const struct msg_desc *desc)
         sum = (uint8_t)(sum + desc->bytes[i]);
     for (size_t i = 0; !desc->bytes && i < desc->piece_count; i++) {
         const struct slice *piece = &desc->pieces[i];
-        CHECK(piece->length > 0 && piece->data >= world->peer &&
-              piece->data + piece->length <= world->peer + PEER_BYTES);
+        CHECK(piece->length > 0 && piece->data >= piece->buf->data &&
+              piece->data + piece->length <= piece->buf->data + piece->buf->capacity);
         sum = (uint8_t)(sum + piece->data[0] + piece->data[piece->length - 1]);
         length += piece->length;
     }
     CHECK(desc->bytes || length == desc->length);
     CHECK(!desc->is_mcast || desc->pieces);
-    if (!desc->pieces)
+    if (!desc->pieces || desc->pieces->buf->data != world->peer)
         return;
     if (world->held_count == HELD_MAX)
         drop_oldest(world);
@@ -191,9 +191,9 @@ static bool receive_one(struct world *world)
 {
     struct msg_desc desc;
     const enum shm_result result = shm_pair_receive(world->pair, &desc);
-    CHECK(result == SHM_OK || result == SHM_NONE || result == SHM_BAD);
+    CHECK(result != SHM_NO_MEMORY);
     CHECK(!world->pair->is_bad || result == SHM_BAD);
-    if (result != SHM_OK)
+    if (result != SHM_OK && result != SHM_GOT_PART)
         return false;
     look_at_desc(world, &desc);
     shm_pair_taken(world->pair);
@@ -271,6 +271,7 @@ static void world_init(struct world *world, const uint8_t *data, size_t size)
     world->pair = shm_pair_create(world->heap, NULL);
     const struct shm_view view = {world->peer, PEER_BYTES, world, view_gone};
     CHECK(world->pair && shm_pair_join(world->pair, &view, &offer) == SHM_OK);
+    shm_pair_extend(world->pair);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -23,7 +23,8 @@
 #include "base/check.h"
 
 enum { OWNER, SENDER, SENDERS = 2 };
-enum { SLOT, WORD = SLOT + SENDERS, SUMMARY = WORD + SENDERS, SLEEPING, DOORBELL, VARS };
+enum { SLOT, WORD = SLOT + SENDERS, SUMMARY = WORD + SENDERS, SLEEPING, DOORBELL };
+enum { CONSUMED = DOORBELL + 1, VARS = CONSUMED + SENDERS };
 
 #define MUTATIONS(M)                                                                               \
     M(NONE, "the protocol as it is")                                                               \
@@ -33,6 +34,7 @@ enum { SLOT, WORD = SLOT + SENDERS, SUMMARY = WORD + SENDERS, SLEEPING, DOORBELL
     M(SUMMARY_BEFORE_WORD, "the summary is set before the bit")                                    \
     M(SUMMARY_UNLESS_SET, "the summary is set only when it looks unset")                           \
     M(NO_DOORBELL, "nobody rings")                                                                 \
+    M(CONSUMED_ONE_EARLY, "no doorbell when the message before the last is consumed")              \
     M(SLEEPING_READ_EARLY, "the sender looks at sleeping before publishing")                       \
     M(NO_FENCE_AFTER_COOLING, "no fence after clearing a bit")                                     \
     M(NO_LOOK_AFTER_COOLING, "a bit is cleared and the ring not looked at again")                  \
@@ -62,6 +64,9 @@ static struct scenario {
     uint8_t sleeps_max, cools_max; /* UNBOUNDED: any number */
     bool has_two_words;            /* each sender's bit lies in a word of its own */
     unsigned mortal;
+    /* The owner also reads rings that are not in its ready set (libpvm/fast_path.c), and senders
+     * skip the doorbell for a message that is consumed. */
+    bool has_fast_path;
 } scenario;
 enum { UNBOUNDED = 255 };
 
@@ -90,6 +95,7 @@ static uint8_t summary_of(int sender)
     S(SET_SUMMARY)                                                                                 \
     S(FENCE_AGAIN)                                                                                 \
     S(LOOK_AT_SLEEPING)                                                                            \
+    S(LOOK_AT_CONSUMED)                                                                            \
     S(RING) S(LISTEN) S(CLEAR_SUMMARY) S(TAKE_WORD) S(LOOK) S(NOTHING) S(COOL) S(COOL_FENCE)       \
         S(COOL_LOOK) S(WARM) S(DRAIN) S(SAY_SLEEPING) S(SLEEP_FENCE) S(SLEEP) S(EMPTY_DOORBELL)    \
             S(SAY_AWAKE)
@@ -115,7 +121,7 @@ static void sender_next(struct step *step)
 static void sender_rings(struct step *step)
 {
     if (model_local(step)[SAW_SLEEPING] && mutation != NO_DOORBELL)
-        model_go(step, RING);
+        model_go(step, scenario.has_fast_path ? LOOK_AT_CONSUMED : RING);
     else
         sender_next(step);
 }
@@ -179,6 +185,14 @@ static void sender(struct step *step)
         else
             sender_rings(step);
         break;
+    case LOOK_AT_CONSUMED:
+        local[SAW_SLEEPING] = 0;
+        if (model_load(step, CONSUMED + me, ORDERED) + (mutation == CONSUMED_ONE_EARLY) >=
+            local[SENT])
+            sender_next(step);
+        else
+            model_go(step, RING);
+        break;
     case RING:
         model_change(step, DOORBELL, 0, 1);
         local[SAW_SLEEPING] = 0;
@@ -208,6 +222,8 @@ static bool owner_look(struct step *step)
     if (model_load(step, SLOT + local[AT], ORDERED) <= *taken)
         return false;
     ++*taken;
+    if (scenario.has_fast_path)
+        model_store(step, CONSUMED + local[AT], *taken, ORDERED);
     return true;
 }
 
@@ -313,7 +329,7 @@ static bool owner_is_told(struct step *step, int sender)
 static void owner_nothing(struct step *step)
 {
     uint8_t *local = model_local(step);
-    int pick = model_pick(step, 2 + 2 * SENDERS);
+    int pick = model_pick(step, 2 + (scenario.has_fast_path ? 3 : 2) * SENDERS);
     int who = (pick - 2) % SENDERS;
     if (pick == 0) {
         model_go(step, LISTEN);
@@ -326,8 +342,11 @@ static void owner_nothing(struct step *step)
                            is_spent(&local[COOLS], scenario.cools_max);
         local[AT] = (uint8_t)who;
         model_go(step, mutation == COOL_AFTER_LOOKING ? COOL_LOOK : COOL);
-    } else {
+    } else if (pick < 2 + 2 * SENDERS) {
         step->is_blocked = !owner_is_told(step, who);
+    } else {
+        local[AT] = (uint8_t)who;
+        model_go(step, LOOK);
     }
 }
 
@@ -450,12 +469,14 @@ static bool is_done(const struct machine *machine)
 }
 
 static const struct scenario scenarios[] = {
-    {"TSO, bits in one word", TSO, {2, 2}, UNBOUNDED, UNBOUNDED, false, 0},
-    {"TSO, bits in two words", TSO, {2, 2}, UNBOUNDED, UNBOUNDED, true, 0},
-    {"TSO, senders may die", TSO, {2, 1}, UNBOUNDED, UNBOUNDED, false, 6},
-    {"weak, bits in one word", WEAK, {2, 1}, 1, 1, false, 0},
-    {"weak, bits in two words", WEAK, {2, 1}, 1, 1, true, 0},
-    {"weak, senders may die", WEAK, {1, 1}, 1, 1, false, 6},
+    {"TSO, bits in one word", TSO, {2, 2}, UNBOUNDED, UNBOUNDED, false, 0, false},
+    {"TSO, bits in two words", TSO, {2, 2}, UNBOUNDED, UNBOUNDED, true, 0, false},
+    {"TSO, senders may die", TSO, {2, 1}, UNBOUNDED, UNBOUNDED, false, 6, false},
+    {"weak, bits in one word", WEAK, {2, 1}, 1, 1, false, 0, false},
+    {"weak, bits in two words", WEAK, {2, 1}, 1, 1, true, 0, false},
+    {"weak, senders may die", WEAK, {1, 1}, 1, 1, false, 6, false},
+    {"TSO, fast path", TSO, {2, 1}, UNBOUNDED, UNBOUNDED, false, 0, true},
+    {"weak, fast path", WEAK, {1, 1}, 1, 1, false, 0, true},
 };
 
 static bool set(size_t number, int what, struct scene *scene)

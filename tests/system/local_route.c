@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -585,6 +586,67 @@ static void one_way_peer(int parent)
     send_int(parent, TAG_DONE, failures);
 }
 
+/* ---- exchange: the receiver waits for each message, so it takes the fast path or parts ---- */
+
+enum { EXCHANGES = 600 };
+
+static char byte_at(int number, int offset)
+{
+    return (char)(number + offset + offset / 4099);
+}
+
+static void exchange_send(int tid, int number)
+{
+    const int size = size_of(number);
+    for (int i = 0; i < size; i++)
+        bytes[i] = byte_at(number, i);
+    if (number % 5 == 0) /* of another tag: must stay out of the buffer */
+        pvm_psend(tid, TAG_END, bytes + 1, size + 1, PVM_BYTE);
+    expect("psend", pvm_psend(tid, TAG_DATA, bytes, size, PVM_BYTE), 0);
+}
+
+static void exchange_receive(int tid, int number)
+{
+    const int size = size_of(number), room = number % 7 ? size + 1 : size / 2;
+    const int filled = room < size ? room : size;
+    int source, tag, length, wrong = 0;
+    memset(bytes, '?', (size_t)size + 1);
+    pvm_precv(number % 3 ? tid : -1, TAG_DATA, bytes, room, PVM_BYTE, &source, &tag, &length);
+    expect("head", source == tid && tag == TAG_DATA && length == size, 1);
+    for (int i = 0; i <= size; i++)
+        wrong += bytes[i] != (i < filled ? byte_at(number, i) : '?');
+    expect("wrong bytes", wrong, 0);
+    if (number % 5 == 0)
+        take(tid, TAG_END);
+}
+
+static void exchange(void)
+{
+    int tid;
+    spawn(1, &tid);
+    warm_up(tid);
+    for (int i = 0; i < EXCHANGES; i++) {
+        send_int(tid, TAG_GO, i);
+        exchange_receive(tid, i);
+    }
+    pvm_setopt(PvmAutoErr, 0);
+    send_int(tid, TAG_GO, 0);
+    expect("a sender that dies amid the parts has sent nothing",
+           pvm_precv(tid, -1, bytes, sizeof(bytes), PVM_BYTE, NULL, NULL, NULL), PvmNoTask);
+}
+
+static void exchange_peer(int parent)
+{
+    answer_warm_up(parent);
+    for (int i = 0; i < EXCHANGES; i++)
+        exchange_send(parent, take_int(parent, TAG_GO));
+    char *torn = aligned_alloc(MIB, 2 * MIB);
+    mprotect(torn + MIB, MIB, PROT_NONE);
+    signal(SIGSEGV, _exit);
+    take(parent, TAG_GO);
+    pvm_psend(parent, TAG_DATA, torn, 2 * MIB, PVM_BYTE);
+}
+
 /* ---- the cases ---- */
 
 static const struct {
@@ -596,7 +658,7 @@ static const struct {
     {"forks", forks, forks_peer},       {"again", again, again_peer},
     {"limit", limit, limit_peer},       {"ends", ends, ends_peer},
     {"few", few, few_peer},             {"signals", signals, signals_peer},
-    {"one_way", one_way, one_way_peer},
+    {"one_way", one_way, one_way_peer}, {"exchange", exchange, exchange_peer},
 };
 
 int main(int argc, char **argv)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Both ways copy exactly, and the choice follows the faster one. */
-#include "shm/copy.h"
+#include "share/copy.h"
 
 #include "tap.h"
 
@@ -14,9 +14,9 @@ static void test_bytes(void)
     for (size_t i = 0; i < sizeof(from); i++)
         from[i] = (uint8_t)(i + 1);
     for (size_t length = 0; length < sizeof(to); length++) {
-        for (enum shm_copy_way way = 0; way < SHM_COPY_WAYS; way++) {
+        for (enum copy_way way = 0; way < COPY_WAYS; way++) {
             memset(to, 0, sizeof(to));
-            shm_copy(way, to, from + 1, length);
+            copy_body(way, to, from + 1, length);
             failed += memcmp(to, from + 1, length) != 0 || to[length] != 0;
         }
     }
@@ -24,25 +24,25 @@ static void test_bytes(void)
 }
 
 /* Returns how many of |copies| were streamed. */
-static int play(struct shm_copy_choice *choice, int copies, uint64_t cached, uint64_t streaming)
+static int play(struct copy_choice *choice, int copies, uint64_t cached, uint64_t streaming)
 {
     int streamed = 0;
     for (int i = 0; i < copies; i++) {
-        const enum shm_copy_way way = shm_copy_choose(choice);
-        shm_copy_learn(choice, way, 4096, way == SHM_COPY_CACHED ? cached : streaming);
-        streamed += way == SHM_COPY_STREAMING;
+        const enum copy_way way = copy_choose(choice);
+        copy_learn(choice, way, 4096, way == COPY_CACHED ? cached : streaming);
+        streamed += way == COPY_STREAMING;
     }
     return streamed;
 }
 
 static void test_choice(void)
 {
-    struct shm_copy_choice choice = {0};
+    struct copy_choice choice = {0};
     OK(play(&choice, 320, 200, 500) <= 11, "with a shared cache only the trials stream");
     OK(play(&choice, 1, 99999, 500) + play(&choice, 9, 200, 500) == 0,
        "one interrupted copy changes nothing");
     OK(play(&choice, 320, 1500, 500) >= 300, "when the reader moves away, copies stream");
-    OK(play(&choice, 320, 200, 500) <= 10 + SHM_COPY_TRIAL_EVERY, "a trial notices its return");
+    OK(play(&choice, 320, 200, 500) <= 10 + COPY_TRIAL_EVERY, "a trial notices its return");
 }
 
 int main(void)

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Counts the system calls with which two tasks wait for and wake each other in a ping-pong.
+ *
+ *   syscalls apart|together|unbound GOAL [slow] [getfds]
+ *
+ * Prints the calls per message in the best window of TRIPS round trips. It plays until a window
+ * reaches GOAL or a deadline passes, so other load on the machine only makes it take longer. The
+ * functions below replace those of the C library for libpvm3; "slow" adds a delay to each. */
+#undef _FORTIFY_SOURCE
+#include <pvm3.h>
+
+#include <sched.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { TRIPS = 200, DEADLINE_S = 15, DELAY_US = 3, TAG = 1, END = -1 };
+
+static int calls;
+static bool is_slow;
+
+static double now_s(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+}
+
+static void count(void)
+{
+    calls++;
+    for (const double end_s = now_s() + DELAY_US / 1e6; is_slow && now_s() < end_s;)
+        continue;
+}
+
+#define COUNTED(type, name, parameters, call)                                                      \
+    type name parameters                                                                           \
+    {                                                                                              \
+        count();                                                                                   \
+        return (type)call;                                                                         \
+    }
+COUNTED(int, sched_yield, (void), syscall(SYS_sched_yield))
+COUNTED(ssize_t, read, (int fd, void *to, size_t n), syscall(SYS_read, fd, to, n))
+COUNTED(ssize_t, write, (int fd, const void *from, size_t n), syscall(SYS_write, fd, from, n))
+COUNTED(ssize_t, recvmsg, (int fd, struct msghdr *m, int f), syscall(SYS_recvmsg, fd, m, f))
+COUNTED(ssize_t, sendmsg, (int fd, const struct msghdr *m, int f), syscall(SYS_sendmsg, fd, m, f))
+COUNTED(int, epoll_wait, (int fd, struct epoll_event *events, int n, int ms),
+        epoll_pwait(fd, events, n, ms, NULL))
+
+/* Binds the process to the first processor of |allowed|, or to the second. */
+static void bind_to(const cpu_set_t *allowed, int skipped)
+{
+    cpu_set_t one;
+    int cpu = 0;
+    while (!CPU_ISSET(cpu, allowed) || skipped-- > 0)
+        cpu++;
+    CPU_ZERO(&one);
+    CPU_SET(cpu, &one);
+    sched_setaffinity(0, sizeof(one), &one);
+}
+
+static void put(int tid, int value)
+{
+    if (pvm_psend(tid, TAG, &value, 1, PVM_INT) < 0)
+        exit(1);
+}
+
+static int get(int tid)
+{
+    int value;
+    if (pvm_precv(tid, TAG, &value, 1, PVM_INT, NULL, NULL, NULL) < 0)
+        exit(1);
+    return value;
+}
+
+/* Each answer has the peer's count. */
+static double best_window(int peer, double goal)
+{
+    double best = TRIPS;
+    int both = 0;
+    for (const double end_s = now_s() + DEADLINE_S; best > goal && now_s() < end_s;) {
+        const int before = both;
+        for (int i = 0; i < TRIPS; i++) {
+            put(peer, 0);
+            both = get(peer);
+        }
+        both += calls;
+        const double window = (both - before) / (2.0 * TRIPS);
+        best = window < best ? window : best;
+    }
+    put(peer, END);
+    return best;
+}
+
+static bool has_word(char **argv, const char *word)
+{
+    while (*argv && strcmp(*argv, word) != 0)
+        argv++;
+    return *argv != NULL;
+}
+
+int main(int argc, char **argv)
+{
+    cpu_set_t allowed, before, after;
+    int *fds;
+    const int leader = pvm_mytid();
+    if (argc < 3 || leader < 0 || sched_getaffinity(0, sizeof(allowed), &allowed) < 0)
+        return 1;
+    is_slow = has_word(argv, "slow");
+    const bool is_leader = fork() != 0;
+    bind_to(&allowed, is_leader && has_word(argv, "apart"));
+    if (has_word(argv, "unbound")) /* both begin on one processor, and must part */
+        sched_setaffinity(0, sizeof(allowed), &allowed);
+    sched_getaffinity(0, sizeof(before), &before);
+    if (has_word(argv, "getfds"))
+        pvm_getfds(&fds);
+    if (is_leader) {
+        printf("%.2f\n", best_window(get(-1), strtod(argv[2], NULL)));
+    } else {
+        put(leader, pvm_mytid());
+        while (get(leader) != END)
+            put(leader, calls);
+    }
+    pvm_exit();
+    int status = 0;
+    wait(&status);
+    sched_getaffinity(0, sizeof(after), &after);
+    return status != 0 || !CPU_EQUAL(&before, &after);
+}
