@@ -38,6 +38,8 @@ static bool link_saw(const struct link *link, const struct session *session, uin
 struct received {
     uint64_t number;
     bool asks, is_probing, goodbye;
+    struct frame first; /* kept, because a packet of bulk data has no other */
+    struct rd others;
 };
 
 /* ---- checking ---- */
@@ -87,16 +89,21 @@ static bool frames_are_valid(struct link *link, const uint8_t *payload, size_t l
                              struct received *received)
 {
     struct rd rd = rd_init(payload, length);
-    struct frame frame;
+    struct frame next;
+    const struct frame *frame = &received->first;
+    if (!frame_decode(&rd, &received->first))
+        return false;
+    received->others = rd;
     received->is_probing = true;
-    while (frame_decode(&rd, &frame)) {
-        if (!frame_is_valid(link, &frame))
+    do {
+        if (!frame_is_valid(link, frame))
             return false;
-        received->asks |= frame_asks_for_ack(frame.type);
-        received->is_probing &= frame_is_probing(frame.type);
-        received->goodbye |= frame.type == FRAME_GOODBYE;
-    }
-    return rd_ok(&rd) && length > 0;
+        received->asks |= frame_asks_for_ack(frame->type);
+        received->is_probing &= frame_is_probing(frame->type);
+        received->goodbye |= frame->type == FRAME_GOODBYE;
+        frame = &next;
+    } while (frame_decode(&rd, &next));
+    return rd_ok(&rd);
 }
 
 /* ---- applying ---- */
@@ -266,16 +273,14 @@ static int frame_take(struct link *link, const struct frame *frame, const struct
 }
 
 /* -1 without memory. */
-static int link_take_frames(struct link *link, const uint8_t *payload, size_t length,
+static int link_take_frames(struct link *link, struct received *received,
                             const struct mesh_address *from, uint64_t now_ns)
 {
-    struct rd rd = rd_init(payload, length);
-    struct frame frame;
-    while (frame_decode(&rd, &frame)) {
-        if (frame_take(link, &frame, from, now_ns) < 0)
-            return -1;
-    }
-    return 0;
+    struct frame next;
+    int status = frame_take(link, &received->first, from, now_ns);
+    while (status == 0 && frame_decode(&received->others, &next))
+        status = frame_take(link, &next, from, now_ns);
+    return status;
 }
 
 /* Updates the link after an authentic packet was applied. */
@@ -312,7 +317,7 @@ static void link_receive(struct link *link, struct session *session,
         counters->dropped_malformed++;
         return;
     }
-    if (link_take_frames(link, payload, length, from, now_ns) < 0 ||
+    if (link_take_frames(link, &received, from, now_ns) < 0 ||
         acks_record(&live->acks, number, received.asks, length, now_ns) < 0) {
         link_wake(link);
         return;

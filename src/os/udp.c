@@ -14,7 +14,7 @@
 
 /* Limits of one wake-up. The daemon then serves its tasks and sends acknowledgements, so that the
  * sender goes on while the rest of its window is read. */
-enum { RECEIVE_ROUNDS_MAX = 16, RECEIVE_BYTES_MAX = 256 * 1024 };
+enum { RECEIVE_ROUNDS_MAX = 32, RECEIVE_BYTES_MAX = 192 * 1024 };
 
 static int bind_port(const struct udp *udp, uint16_t port, bool loopback_only)
 {

@@ -11,7 +11,7 @@
 
 #include <sys/socket.h>
 
-enum { UDP_SLOT_BYTES = 64 * 1024, UDP_IN_SLOTS = 8 };
+enum { UDP_SLOT_BYTES = 64 * 1024, UDP_IN_SLOTS = 4 };
 
 struct udp_out {
     struct sockaddr_storage address;

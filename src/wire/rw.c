@@ -136,15 +136,6 @@ void wr_u64(struct wr *wr, uint64_t value)
     wr_big_endian(wr, value, 8);
 }
 
-size_t wr_varint_size(uint64_t value)
-{
-    if (value < 64)
-        return 1;
-    if (value < 16384)
-        return 2;
-    return value < 1073741824 ? 4 : 8;
-}
-
 void wr_varint(struct wr *wr, uint64_t value)
 {
     static const uint8_t prefix_of_size[9] = {0, 0, 1, 0, 2, 0, 0, 0, 3};

@@ -74,6 +74,9 @@ void wr_u32(struct wr *wr, uint32_t value);
 void wr_u64(struct wr *wr, uint64_t value);
 void wr_varint(struct wr *wr, uint64_t value);
 /* Bytes that wr_varint() would take. */
-size_t wr_varint_size(uint64_t value);
+static inline size_t wr_varint_size(uint64_t value)
+{
+    return value < 64 ? 1 : value < 16384 ? 2 : value < 1073741824 ? 4 : 8;
+}
 
 #endif
