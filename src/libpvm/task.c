@@ -82,12 +82,17 @@ static void environment_inherit(void)
         client_setopt(task.client, PvmDebugMask, (int)strtol(mask, NULL, 0), NULL);
 }
 
+static void show_waiting(const char *text)
+{
+    note("%s", text);
+}
+
 static COLD bool create_client(void)
 {
     const struct client_config config = {.routes = routes_callbacks(),
                                          .signature = client_signature_native(),
                                          .show_waiting = show_waiting,
-                                       .wants_reasons = true};
+                                         .wants_reasons = true};
     routes.client = task.client = client_create(&config);
     if (!task.client)
         return false;
