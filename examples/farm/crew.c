@@ -6,14 +6,8 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/time.h>
 
-static double now_s(void)
-{
-    struct timeval t;
-    gettimeofday(&t, NULL);
-    return (double)t.tv_sec + (double)t.tv_usec * 1e-6;
-}
+enum { BACKLOG_US = 200000, BACKLOG_MAX = 8 };
 
 /* ---- hosts ---- */
 
@@ -83,38 +77,43 @@ static void host_start(struct crew *crew, struct crew_host *host, int count)
         crew->workers[crew->worker_count++] =
             (struct crew_worker){.tid = tids[i], .host_tid = host->tid};
         host->workers++;
+        if (pvmjobs_worker_add(crew->queue, (uint64_t)tids[i], 1, 0) < 0)
+            send_go(tids[i]);
     }
     if (started > 0)
         pvm_notify(PvmTaskExit, TAG_TASK_END, started, tids);
 }
 
-/* Sends |count| workers of the host away, those with the least in hand first. */
+/* Dismisses |count| workers of the host. Each does the items that it got before. */
 static void host_retire(struct crew *crew, struct crew_host *host, int count)
 {
-    for (int in_hand = 0; in_hand <= IN_HAND_MAX; in_hand++) {
-        for (int i = 0; i < crew->worker_count && count > 0; i++) {
-            struct crew_worker *worker = &crew->workers[i];
-            if (worker->host_tid != host->tid || worker->is_leaving ||
-                worker->in_hand_count != in_hand)
-                continue;
-            worker->is_leaving = 1;
-            host->workers--;
-            count--;
-            if (in_hand == 0)
-                send_go(worker->tid);
-        }
+    for (int i = 0; i < crew->worker_count && count > 0; i++) {
+        struct crew_worker *worker = &crew->workers[i];
+        if (worker->host_tid != host->tid || worker->is_leaving)
+            continue;
+        worker->is_leaving = 1;
+        host->workers--;
+        count--;
+        pvmjobs_worker_drain(crew->queue, (uint64_t)worker->tid);
+        send_go(worker->tid);
     }
 }
 
-/* ---- what the header names ---- */
+/* ---- the interface ---- */
 
-int crew_open(struct crew *crew, const struct job *job, int *pile, int pile_count)
+int crew_open(struct crew *crew, const struct ledger *ledger)
 {
+    const struct job *job = ledger->job;
+    const struct pvmjobs_config config = {.backlog_us = BACKLOG_US, .backlog_max = BACKLOG_MAX};
     memset(crew, 0, sizeof(*crew));
     crew->wanted = job->workers < WORKERS_MAX ? job->workers : WORKERS_MAX;
     crew->item_ms = job->item_ms;
-    crew->pile = pile;
-    crew->pile_count = pile_count;
+    crew->queue = pvmjobs_create(&config);
+    for (int item = 0; item < job->item_count; item++) {
+        const struct pvmjobs_job entry = {.id = (uint64_t)item, .loss_retries = PVMJOBS_UNLIMITED};
+        if (!crew->queue || (!ledger->is_done[item] && pvmjobs_add(crew->queue, &entry) < 0))
+            return PvmNoMem;
+    }
     /* Asked for before looking: a host that comes between is seen twice, not never. */
     pvm_notify(PvmHostAdd, TAG_HOST_NEW, -1, NULL);
     return look_at_hosts(crew);
@@ -138,27 +137,16 @@ void crew_take_worker_end(struct crew *crew, int tid)
     struct crew_worker *worker = worker_of(crew, tid);
     if (!worker)
         return;
-    for (int i = 0; i < worker->in_hand_count; i++)
-        crew->pile[crew->pile_count++] = worker->in_hand[i];
+    pvmjobs_worker_remove(crew->queue, (uint64_t)tid, true);
     struct crew_host *host = host_of(crew, worker->host_tid);
     if (host && !worker->is_leaving)
         host->workers--;
     *worker = crew->workers[--crew->worker_count];
 }
 
-void crew_take_result(struct crew *crew, int from, int item)
+void crew_take_result(struct crew *crew, int from, int item, int run_ms)
 {
-    struct crew_worker *worker = worker_of(crew, from);
-    for (int i = 0; worker && i < worker->in_hand_count; i++) {
-        if (worker->in_hand[i] != item)
-            continue;
-        worker->in_hand_count--;
-        memmove(worker->in_hand + i, worker->in_hand + i + 1,
-                (size_t)(worker->in_hand_count - i) * sizeof(int));
-        if (worker->is_leaving && worker->in_hand_count == 0)
-            send_go(from);
-        return;
-    }
+    pvmjobs_result(crew->queue, (uint64_t)from, (uint64_t)item, true, (uint64_t)run_ms * 1000);
 }
 
 void crew_hire(struct crew *crew)
@@ -176,18 +164,15 @@ void crew_hire(struct crew *crew)
 
 void crew_deal(struct crew *crew)
 {
-    for (int i = 0; i < crew->worker_count && crew->pile_count > 0; i++) {
-        struct crew_worker *worker = &crew->workers[i];
-        int first = worker->in_hand_count;
-        while (!worker->is_leaving && worker->in_hand_count < IN_HAND_MAX && crew->pile_count > 0)
-            worker->in_hand[worker->in_hand_count++] = crew->pile[--crew->pile_count];
-        int count = worker->in_hand_count - first;
-        if (count == 0)
-            continue;
-        pvm_initsend(PvmDataDefault);
-        pvm_pkint(&count, 1, 1);
-        pvm_pkint(worker->in_hand + first, count, 1);
-        pvm_send(worker->tid, TAG_ITEMS);
+    enum pvmjobs_action action;
+    struct pvmjobs_status status;
+    while (pvmjobs_next(crew->queue, &action, &status)) {
+        int items[2] = {1, (int)status.job.id};
+        if (action == PVMJOBS_ASSIGN) {
+            pvm_initsend(PvmDataDefault);
+            pvm_pkint(items, 2, 1);
+            pvm_send((int)status.worker, TAG_ITEMS);
+        }
     }
 }
 
@@ -195,4 +180,5 @@ void crew_close(struct crew *crew)
 {
     for (int i = 0; i < crew->worker_count; i++)
         send_go(crew->workers[i].tid);
+    pvmjobs_destroy(crew->queue, NULL);
 }

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The crew of a leader: so many workers, spread evenly over the hosts there are, and the items that
- * each of them has in hand.
+ * The crew of a leader: the wanted number of workers, spread evenly over the hosts. The job queue
+ * of pvmjobs.h decides which worker gets which item.
  *
- * Hosts and workers come and go by notices, of which the leader tells here. crew_hire() then puts
- * right what is not as it should be: it starts workers where some are missing, and sends away those
- * that are too many on one host because another one came.
+ * The leader passes on the notices about hosts and workers. crew_hire() then starts the workers
+ * that are missing, and dismisses those that a new host has made too many on the others.
  */
 #ifndef CREW_H
 #define CREW_H
 
-#include "farm.h"
+#include "ledger.h"
 
-enum { HOSTS_MAX = 512, WORKERS_MAX = 4096, IN_HAND_MAX = 4, HOST_NAME_BYTES = 128 };
+#include <pvmjobs.h>
+
+enum { HOSTS_MAX = 512, WORKERS_MAX = 4096, HOST_NAME_BYTES = 128 };
 
 struct crew_host {
     int tid;
@@ -23,8 +24,7 @@ struct crew_host {
 
 struct crew_worker {
     int tid, host_tid;
-    int in_hand[IN_HAND_MAX], in_hand_count;
-    int is_leaving; /* it gets nothing more, and goes when its hands are empty */
+    int is_leaving; /* it gets no more items, and ends after those it has */
 };
 
 struct crew {
@@ -34,25 +34,23 @@ struct crew {
     int host_count;
     struct crew_worker workers[WORKERS_MAX];
     int worker_count;
-    int *pile; /* items that nobody has in hand; the last one is next */
-    int pile_count;
+    struct pvmjobs *queue; /* its jobs are items, its workers are tids */
 };
 
-/* Looks at the hosts and asks for notices. |pile| has room for all items of the job. 0, or an
- * error. */
-int crew_open(struct crew *crew, const struct job *job, int *pile, int pile_count);
-/* Notices: there are new hosts; the host |tid| is gone; the task |tid| ended, which may have been a
- * worker: what it had in hand goes back to the pile. */
+/* Queues the items that |ledger| lacks, looks at the hosts and asks for notices. 0, or an error. */
+int crew_open(struct crew *crew, const struct ledger *ledger);
+/* Notices: there are new hosts; the host |tid| is gone; the task |tid| ended, and if it was a
+ * worker its items are queued again. */
 void crew_take_hosts(struct crew *crew);
 void crew_take_host_end(struct crew *crew, int tid);
 void crew_take_worker_end(struct crew *crew, int tid);
-/* |from| has done |item|. */
-void crew_take_result(struct crew *crew, int from, int item);
-/* Starts and sends away workers, as far as that is possible now. */
+/* |from| has done |item| in |run_ms|. */
+void crew_take_result(struct crew *crew, int from, int item, int run_ms);
+/* Starts and dismisses workers, as far as that is possible now. */
 void crew_hire(struct crew *crew);
-/* Gives items to whoever has a free hand. */
+/* Sends the items that the queue assigns. */
 void crew_deal(struct crew *crew);
-/* Tells everybody to go. */
+/* Dismisses all workers. */
 void crew_close(struct crew *crew);
 
 #endif

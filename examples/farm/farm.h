@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the parts of the task farm share: the job, the names of its mailboxes, the tags of its
+ * The parts of the task farm share these: the job, the names of its mailboxes, the tags of its
  * messages. README.md says how the parts play together; read farm.c next.
  */
 #ifndef FARM_H
@@ -19,7 +19,7 @@ struct job {
 
 enum {
     TAG_ITEMS = 1,   /* leader to worker: count, items */
-    TAG_RESULT,      /* worker to leader: item, result */
+    TAG_RESULT,      /* worker to leader: item, result, milliseconds */
     TAG_STANDBY,     /* supervisor to leader: I watch you */
     TAG_GO,          /* leader to worker or standby: you are not needed any more */
     TAG_TASK_END,    /* notice */
@@ -33,6 +33,8 @@ int work(int item, int item_ms);
 /* worker.c, supervisor.c: the roles of a spawned task; the result is its exit status. */
 int worker_main(int item_ms);
 int supervisor_main(const char *job_name);
+/* supervisor.c: the time of day in seconds. */
+double now_s(void);
 
 /* job.c. "farm.NAME.WHAT" */
 void job_mailbox(const struct job *job, const char *what, char text[MAILBOX_NAME_BYTES]);

@@ -12,7 +12,6 @@
 
 #include <pvm3.h>
 
-#include <stdlib.h>
 #include <sys/time.h>
 
 enum { STANDBYS_MAX = 16, BATCH = 1000, PATIENCE_S = 1 };
@@ -27,7 +26,7 @@ struct leader {
     double next_standby_s; /* none is started before: others may still report, or one failed */
 };
 
-static double now_s(void)
+double now_s(void)
 {
     struct timeval t;
     gettimeofday(&t, NULL);
@@ -82,13 +81,14 @@ static void start_standbys(struct leader *leader)
 
 static int take_message(struct leader *leader)
 {
-    int bytes, tag, from, numbers[2] = {-1, 0};
+    int bytes, tag, from, numbers[3] = {-1, 0, 0};
     pvm_bufinfo(pvm_getrbuf(), &bytes, &tag, &from);
     switch (tag) {
     case TAG_RESULT: {
         pvm_upkint(numbers, 2, 1);
+        pvm_upkint(&numbers[2], 1, 1); /* a worker of an older farm sends no time */
         int item = numbers[0], result = numbers[1];
-        crew_take_result(&leader->crew, from, item);
+        crew_take_result(&leader->crew, from, item, numbers[2]);
         return ledger_note(&leader->ledger, item, result);
     }
     case TAG_TASK_END:
@@ -112,28 +112,19 @@ static int take_messages(struct leader *leader)
 {
     struct timeval patience = {1, 0};
     int got = pvm_trecv(-1, -1, &patience);
-    for (int i = 0; got > 0 && i < BATCH; i++) {
+    for (int taken = 1; got > 0; taken++) {
         int status = take_message(leader);
         if (status < 0)
             return status;
-        got = pvm_nrecv(-1, -1);
+        got = taken < BATCH ? pvm_nrecv(-1, -1) : 0;
     }
     return got < 0 ? got : 0;
 }
 
 static int open_all(struct leader *leader)
 {
-    int count = leader->job->item_count, missing = 0;
     int status = ledger_open(&leader->ledger, leader->job);
-    int *pile = malloc(((size_t)count + 1) * sizeof(int));
-    if (status < 0 || !pile) {
-        free(pile);
-        return status < 0 ? status : PvmNoMem;
-    }
-    for (int item = count; item-- > 0;)
-        if (!leader->ledger.is_done[item])
-            pile[missing++] = item;
-    return crew_open(&leader->crew, leader->job, pile, missing);
+    return status < 0 ? status : crew_open(&leader->crew, &leader->ledger);
 }
 
 static void close_all(struct leader *leader)
@@ -144,7 +135,6 @@ static void close_all(struct leader *leader)
         pvm_send(leader->standbys[i], TAG_GO);
     }
     ledger_close(&leader->ledger);
-    free(leader->crew.pile);
 }
 
 /* Leads until all is done: 0. An error means that this task cannot know what holds any more (its

@@ -12,9 +12,11 @@ static void do_items(int leader, int item_ms)
     int count = 0, item;
     pvm_upkint(&count, 1, 1);
     while (count-- > 0 && pvm_upkint(&item, 1, 1) >= 0) {
-        int answer[2] = {item, work(item, item_ms)};
+        double start_s = now_s();
+        int result = work(item, item_ms);
+        int answer[3] = {item, result, (int)((now_s() - start_s) * 1000)};
         pvm_initsend(PvmDataDefault);
-        pvm_pkint(answer, 2, 1);
+        pvm_pkint(answer, 3, 1);
         pvm_send(leader, TAG_RESULT);
     }
 }
