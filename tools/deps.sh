@@ -44,6 +44,8 @@ cmd  qemu-s390x   qemu-user       check?
 cmd  s390x-linux-gnu-ld           binutils-s390x-linux-gnu check?
 cmd  valgrind     valgrind        check?
 cmd  gdb          gdb             check?
+cmd  parallel     parallel        check? bench?
+cmd  fish         fish            check?
 cmd  spin         spin            check?
 file /usr/bin/pvmd                pvm             check? bench?
 file /usr/include/pvm3.h          pvm-dev         check? bench?

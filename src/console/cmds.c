@@ -35,7 +35,7 @@ void command_suggest(const char *word, const char *complaint)
 {
     /* Names that other tools use for our commands. */
     static const char *const synonyms[][2] = {
-        {"run", "spawn"},  {"exec", "spawn"}, {"stop", "halt"},     {"shutdown", "halt"},
+        {"map", "run"},    {"exec", "spawn"}, {"stop", "halt"},     {"shutdown", "halt"},
         {"hosts", "conf"}, {"ls", "ps"},      {"remove", "delete"}, {"rm", "delete"}};
     struct spelling spelling = {.typed = word};
     for (size_t i = 0; i < command_count; i++)
@@ -105,6 +105,10 @@ int console_run_words(struct console *console, int argc, char **argv)
         out_say("%s: not found\n", argv[0]);
         command_suggest(argv[0], "is not a command");
         return 1;
+    }
+    if (command->function == command_run) { /* --help and --json are its own */
+        fflush(stdout);
+        return command_run(console, argc, argv);
     }
     if (command_asks_help(argc, argv))
         return command_help(console, 2, (char *[]){argv[1], argv[0], NULL});

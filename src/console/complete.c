@@ -117,6 +117,17 @@ static void names_add(struct candidates *candidates, const char *typed,
         candidate_add(candidates, typed, name_of(i));
 }
 
+static void run_options_add(struct candidates *candidates, const char *typed)
+{
+    static const char *const options[][2] = {
+#define OPTION(name, other, letter, parser, member, value, help) {"--" name, help},
+#include "run/options.def"
+#undef OPTION
+    };
+    for (size_t i = 0; *typed == '-' && *options[i][1]; i++)
+        candidate_add(candidates, typed, options[i][0]);
+}
+
 static void words_of_kind(const struct console *console, enum command_words kind,
                           struct candidates *candidates, const char *typed)
 {
@@ -138,6 +149,9 @@ static void words_of_kind(const struct console *console, enum command_words kind
         break;
     case WORDS_EVENTS:
         names_add(candidates, typed, event_name);
+        break;
+    case WORDS_RUN:
+        run_options_add(candidates, typed);
         break;
     case WORDS_ALIASES:
         aliases_add(console, candidates, typed);

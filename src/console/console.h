@@ -72,6 +72,7 @@ enum command_words {
     WORDS_OPTIONS,
     WORDS_ALIASES,
     WORDS_EVENTS,
+    WORDS_RUN,   /* options of run */
     WORDS_OWN,   /* free text */
     WORDS_PLACES /* -host and -ARCH of spawn */
 };

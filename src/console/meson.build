@@ -1,8 +1,8 @@
 # The console is a task like any other: base for its own needs, else only the public interface.
 console_sources = files('alias.c', 'cmds.c', 'cmds_env.c', 'cmds_host.c', 'cmds_look.c',
-  'cmds_mbox.c', 'cmds_spawn.c', 'cmds_task.c', 'cmds_trace.c', 'cmds_vm.c', 'cmds_wait.c',
-  'complete.c', 'ends.c', 'events.c', 'facts.c', 'job.c', 'lastlog.c', 'line.c', 'main.c',
-  'notice.c', 'out.c', 'paths.c', 'reader.c', 'record.c', 'spawnopts.c', 'spelling.c',
+  'cmds_mbox.c', 'cmds_run.c', 'cmds_spawn.c', 'cmds_task.c', 'cmds_trace.c', 'cmds_vm.c',
+  'cmds_wait.c', 'complete.c', 'ends.c', 'events.c', 'facts.c', 'job.c', 'lastlog.c', 'line.c',
+  'main.c', 'notice.c', 'out.c', 'paths.c', 'reader.c', 'record.c', 'spawnopts.c', 'spelling.c',
   'startup.c', 'text.c', 'wait.c')
 
 if not get_option('console').disabled()
@@ -27,6 +27,7 @@ if not get_option('console').disabled()
       install_rpath: '$ORIGIN' / '..' / get_option('libdir'))
     install_data('pvm.bash', rename: 'pvm',
                  install_dir: get_option('datadir') / 'bash-completion' / 'completions')
+    install_data('pvm.fish', install_dir: get_option('datadir') / 'fish' / 'vendor_completions.d')
     install_data('_pvm', install_dir: get_option('datadir') / 'zsh' / 'site-functions')
   endif
 endif

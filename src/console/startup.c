@@ -202,6 +202,11 @@ static enum startup_result command_start(const struct startup *startup, struct c
     const enum command_need need =
         record_is_command(startup->command_argc, startup->command_argv) ? COMMAND_START
                                                                       : command->need;
+    if (command->function == command_run) {
+        run_exec(startup->daemon_argc, startup->daemon_argv, startup->command_argc,
+                 startup->command_argv);
+        return STARTUP_FAILED;
+    }
     if (command_asks_help(startup->command_argc, startup->command_argv))
         return STARTUP_READY;
     if (!count_is_right(startup))

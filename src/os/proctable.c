@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { ENVIRONMENT_BYTES_MAX = 256 * 1024, STAT_PARENT = 4, STAT_STARTED = 22 };
+enum { ENVIRONMENT_BYTES_MAX = 256 * 1024, STAT_PARENT = 4, STAT_STARTED = 22, STAT_RSS = 24 };
 
 /* Reads a file of /proc/|pid|; returns its length, or -1. */
 static ssize_t read_proc(pid_t pid, const char *name, char *bytes, size_t size_bytes)
@@ -52,6 +52,7 @@ bool proctable_read(pid_t pid, struct process *process)
     process->state = end[2];
     process->parent = (pid_t)stat_number(end + 1, STAT_PARENT);
     process->started_ticks = stat_number(end + 1, STAT_STARTED);
+    process->resident_bytes = stat_number(end + 1, STAT_RSS) * (uint64_t)sysconf(_SC_PAGESIZE);
     return true;
 }
 

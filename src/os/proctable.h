@@ -15,6 +15,7 @@ struct process {
     uint64_t started_ticks; /* tells it from a later process with the same pid */
     char state;             /* 'R', 'T', 'Z' and so on, proc(5) */
     char name[16];
+    uint64_t resident_bytes;
 };
 
 /* False when there is no such process or no /proc: then *|process| has the pid alone. */

@@ -171,6 +171,8 @@ int tasks_start(struct daemon *daemon);
 /* Forgets all processes and keeps the settings. Returns 0, or -1 if out of memory. */
 int tasks_restart(struct daemon *daemon);
 void tasks_destroy(struct daemon *daemon);
+/* The search path for the program |file|, valid until the next call. */
+const char *tasks_search(const struct daemon *daemon, const char *file, bool is_for_node);
 void perform_child_start(struct daemon *daemon, struct effect *effect);
 void perform_child_find(struct daemon *daemon, struct effect *effect);
 void perform_child_signal(struct daemon *daemon, struct effect *effect);

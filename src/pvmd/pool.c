@@ -273,7 +273,7 @@ void perform_pool_open(struct daemon *daemon, struct effect *effect)
 static bool lacks_program(const struct daemon *daemon, const char *file,
                           char error[CHILD_ERROR_BYTES])
 {
-    const struct child_request request = {.file = file, .search = daemon->tasks.node_search};
+    const struct child_request request = {.file = file, .search = tasks_search(daemon, file, true)};
     char path[CHILD_PATH_BYTES];
     return file && child_find(&request, path, sizeof(path), error) != CHILD_STARTED;
 }

@@ -220,6 +220,20 @@ static enum child_result start_here(struct daemon *daemon, const struct effect *
     return bound_child_start(daemon->children, effect->ticket, &bound, pid, error);
 }
 
+/* The worker of `pvm run` is also looked for beside this program, installed or in a build folder,
+ * because the spawner cannot know where each host has PVM. */
+const char *tasks_search(const struct daemon *daemon, const char *file, bool is_for_node)
+{
+    static char extended[4 * CHILD_PATH_BYTES];
+    const char *search = is_for_node ? daemon->tasks.node_search : daemon->tasks.search;
+    const char *self = daemon->own_path, *slash = strrchr(self, '/');
+    if (!slash || !file || !str_equal(file, "pvm-run"))
+        return search;
+    str_format(extended, sizeof(extended), "%s:%.*s:%.*s/../run", search, (int)(slash - self), self,
+               (int)(slash - self), self);
+    return extended;
+}
+
 void perform_child_start(struct daemon *daemon, struct effect *effect)
 {
     static const int32_t codes[] = {[CHILD_STARTED] = STATUS_OK,
@@ -228,7 +242,7 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
     const struct child_start *child = &effect->child;
     struct child_request request = {
         .file = child->file,
-        .search = child->compute_node ? daemon->tasks.node_search : daemon->tasks.search,
+        .search = tasks_search(daemon, child->file, child->compute_node),
         .directory = child->directory,
         .debugger = child->debug ? debugger_of(daemon, child) : NULL,
         .argv = child->argv,
@@ -262,8 +276,8 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
 
 void perform_child_find(struct daemon *daemon, struct effect *effect)
 {
-    const struct child_request request = {.file = effect->child.file,
-                                          .search = daemon->tasks.search};
+    const struct child_request request = {
+        .file = effect->child.file, .search = tasks_search(daemon, effect->child.file, false)};
     char path[CHILD_PATH_BYTES], error[CHILD_ERROR_BYTES];
     struct event event = {.kind = EVENT_CHILD_FOUND, .ticket = effect->ticket, .text = path};
     if (child_find(&request, path, sizeof(path), error) != CHILD_STARTED) {

@@ -24,6 +24,9 @@ harnesses = { # dependency, more sources, libraries, rounds of made-up inputs
   'trace': [trc_dep, [], [], '50000'],
   'node': [core_dep, [], [core_fake], '1000'],
 }
+if is_variable('run_dep')
+  harnesses += {'run': [run_dep, [], [], '20000']}
+endif
 foreach name, parts : harnesses
   sources = [files(name + '.c')] + parts[1]
   corpus = run_command('find', meson.current_source_dir() / 'corpus' / name, '-type', 'f',

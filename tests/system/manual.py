@@ -32,9 +32,15 @@ VALUES = {
     "ports": "41000-41999",
     "program": "/bin/true", "seconds": "30", "signal": "CONT", "sortedfile": "sorted",
     "tracefile": "trace", "value": "1", "vmid": "t", "word": "echo",
+    "folder": "out", "hosts": "local", "input": "1", "list": "hosts", "separator": ",",
+    "size": "1G", "when": "now",
 }
 # Where a name means something else, or a form needs more than it shows: (pattern, replacement).
 SPECIAL = [
+    (r"run \{option\}", "run -k"), (r"run --resume", "run --log log --resume"),
+    (r"run --no-local", "run -S local --no-local"), (r"run --slurm", "run --dry-run --slurm"),
+    (r"(run --(basefile|transferfile|return)) \{file\}", r"\1 hosts"),
+    (r"daemon-option \{word\}", "daemon-option -d0"),
     (r"add \{host\}", "add local"), (r"spawn \{option\}", "spawn -2"),
     (r"-policy \{name\}", "-policy cube"), (r"ip=\{name\}", "ip=127.0.0.1"),
     (r"id=\{name\}", "id=t"), (r"~\{ARCH\}", "~VAX"),
@@ -45,7 +51,8 @@ SPECIAL = [
 # Where the options of a program are parsed, and its pages.
 PARSERS = [
     ("src/pvmd/config.c src/pvmd/poolconf.c src/pvmd/main.c", "pvmd.8"),
-    ("src/console/startup.c src/console/cmds*.c src/console/record.c", "pvm.1 pvm-mpp.7"),
+    ("src/console/startup.c src/console/cmds*.c src/console/record.c",
+     "pvm.1 pvm-mpp.7 pvm-run.1"),
     ("src/tracer/tracer.c", "tracer.1"), ("src/tracer/trcsort.c", "trcsort.1"),
     ("src/libgpvm/gstat.c src/libgpvm/groups.c", "pvm_gstat.1"),
     ("classic/pvmgetarch.c", "pvmgetarch.1"), ("classic/aimk", "aimk.1"),
@@ -69,7 +76,8 @@ def template_of(form):
         return "pvm %s %%s" % form.command, form.tokens
     if form.heading == "Policies":
         return "pvmd -policy %s", form.tokens
-    others = {"pvm-mpp": "pvmd %s", "pvm_hostfile": "pvm add 'local %s'"}
+    others = {"pvm-mpp": "pvmd %s", "pvm_hostfile": "pvm add 'local %s'",
+              "pvm-run": "pvm run %s {program}"}
     return others.get(program, program + " %s"), form.tokens
 
 
@@ -167,7 +175,7 @@ def check_answers(tap, stage, programs):
     for name in sorted(path.name for path in programs.iterdir()):
         with tap.story("%s has a page, --help and both versions" % name):
             assert list(programs.parent.glob("share/man/man[18]/%s.*" % name)), "no page"
-            assert stage.succeeds(name, "--help").out.startswith("usage: " + name)
+            assert stage.succeeds(name, "--help").out.startswith("usage: " + name.replace("-", " "))
             said = stage.succeeds(name, "--version").out
             assert said.startswith(name) and version in said and "3.4.6" in said, said
     with tap.story("pvm_gstat and pvmgroups say that they found nothing"):
@@ -211,6 +219,9 @@ def check_source(tap):
     for sources, pages in PARSERS:
         same(options_in(text_of(sources)) - options_on(text_of(pages, manual)),
              "every option is in " + pages)
+    listed = re.findall(r'OPTION\("(.*?)".*[^"]"\)', text_of("src/run/options.def"))
+    same({"-" + name for name in listed} - options_on(text_of("pvm-run.1", manual)),
+         "every option of run is in pvm-run.1")
     console = text_of("pvm.1", manual)
     spawn = set(re.findall(r'"(-[a-z]+)=?"', text_of("src/console/spawnopts.c")))
     same(spawn - options_on(console), "every long option of spawn is in pvm.1")

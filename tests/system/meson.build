@@ -5,7 +5,7 @@ system_limits_s = {'across': 300, 'attack': 300, 'chaos': 500, 'crash': 300, 'di
                    'local_route': 400, 'masterkill': 300, 'mixed': 900, 'native': 600,
                    'injection': 300, 'injection_limits': 240, 'injection_links': 240,
                    'nodes': 400, 'nodes_slurm': 600, 'ssh': 180, 'wordsize': 600}
-system_limits_s += {'manual': 400, 'readme': 900}
+system_limits_s += {'manual': 400, 'readme': 900, 'run_faults': 400}
 system_programs = []
 if is_variable('pvm3_dep')
   system_programs += executable('relay', 'relay.c')
@@ -29,7 +29,7 @@ if is_variable('pvm3_dep')
   foreach name : ['across', 'again', 'chaos', 'big', 'direct', 'idle', 'lent', 'local_route',
                   'direct_calls', 'mixed', 'injection', 'own_host', 'patient',
                   'scale', 'soak', 'spawn_many', 'traced',
-                  'wordsize', 'echoes', 'mailbox_size']
+                  'wordsize', 'echoes', 'mailbox_size', 'run_copy']
     system_programs += executable(name, name + '.c', dependencies: pvm3_dep,
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
@@ -52,6 +52,7 @@ side_by_side = ['daemon_life', 'nodes_lost',
                 'mixed', 'start_reasons', 'token']
 side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
 side_by_side += ['burst', 'fips', 'outage']
+side_by_side += ['run_faults', 'run_usage']
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
 foreach name : found.stdout().split()
   if not name.endswith('_lib')

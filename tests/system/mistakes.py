@@ -17,7 +17,7 @@ WITHOUT_MACHINE = [
     ('pvm ps', 1, 'no daemon is running', 'start one with `pvm`'),
     ('tracer', 1, 'no virtual machine runs here', 'start one with `pvm`'),
     ('pvm staus', 1, '"staus" is neither a command nor a hostfile', 'did you mean `status`'),
-    ('pvm run ./script', 1, '"run" is neither', 'did you mean `spawn`'),
+    ('pvm exec ./script', 1, '"exec" is neither', 'did you mean `spawn`'),
     ('pvm ./script', 1, 'is a program, not a hostfile', 'pvm spawn --follow ./script'),
     ('pvm hosts.txt', 1, 'hostfile hosts.txt: No such file', 'check the path'),
     ('pvm folder', 1, '"folder" is a directory', '`help` lists the commands'),

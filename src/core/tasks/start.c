@@ -54,8 +54,13 @@ static const char *const *make_environment(struct node *node, const struct wire_
         return NULL;
     }
     items[count++] = must_have(node, arena_format(arena, "PVMEPID=%" PRIu64, cookie));
-    for (size_t i = 0; i < spawn->environment.count; i++)
-        items[count++] = node_text(node, spawn->environment.items[i]);
+    for (size_t i = 0; i < spawn->environment.count; i++) {
+        const char *variable = spawn->environment.items[i];
+        if (str_has_prefix(variable, "PVM_TID=")) /* pvm_export(3) */
+            items[count++] = must_have(node, arena_format(arena, "PVM_TID=%u", child->task->tid));
+        else
+            items[count++] = node_text(node, variable);
+    }
     for (size_t i = 0; i < ARRAY_LEN(defaults); i++) {
         if (!is_given(&spawn->environment, defaults[i]))
             items[count++] = defaults[i];

@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The controller's loop: input, the gateway, signals, and the end of the run. */
+#include "run/controller.h"
+
+#include "run/dispatch.h"
+#include "run/gateway.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    FAILED_STATUS_MAX = 101,
+    FRUITLESS_GATEWAYS_MAX = 10,
+    JOBS_A_TURN_MAX = 65536,
+    LATE_HOSTS_US = US_PER_S, /* a short run lasts up to this long, to name hosts that are unfit */
+    LEAVE_US = 30 * US_PER_S
+};
+
+struct controller {
+    const struct options *options;
+    struct display *display;
+    struct strbuf *error;
+    struct input *input;
+    enum input_result input_state;
+    uint64_t job_count;
+    struct dispatch dispatch;
+    int signal_fd;
+
+    pid_t gateway; /* 0 = none */
+    struct channel channel;
+    enum machine_entry entry;
+    enum { JOINING, STARTING, CONNECTED } stage;
+    bool is_temporary, is_settled;
+    int fruitless_gateways; /* lost since the last result */
+    uint64_t done_at_last_loss;
+    struct strbuf fatal; /* unlike |error| it lets finished jobs be stored */
+};
+
+/* ---- the gateway ---- */
+
+static void gateway_open(struct controller *run)
+{
+    run->stage = JOINING;
+    run->is_settled = false;
+    const pid_t pid = gateway_start(run->options, run->entry, &run->channel);
+    if (pid < 0)
+        text_fail(&run->fatal, "cannot start a process: %s; see `ulimit -a`", strerror(errno));
+    run->gateway = MAX_OF(pid, 0);
+}
+
+static void gateway_forget(struct controller *run)
+{
+    kill(run->gateway, SIGKILL);
+    waitpid(run->gateway, NULL, 0);
+    channel_close(&run->channel);
+    run->gateway = 0;
+}
+
+static void gateway_lost(struct controller *run)
+{
+    struct dispatch *dispatch = &run->dispatch;
+    gateway_forget(run);
+    dispatch_drop_workers(dispatch);
+    if (dispatch->done_count > run->done_at_last_loss)
+        run->fruitless_gateways = 0;
+    run->done_at_last_loss = dispatch->done_count;
+    run->entry = run->is_temporary || !dispatch->has_other_computers ? MACHINE_REPLACE
+                                                                     : MACHINE_REJOIN;
+    if (++run->fruitless_gateways == FRUITLESS_GATEWAYS_MAX ||
+        (run->options->copies && dispatch->has_assigned))
+        text_fail(&run->fatal, "the daemon of this computer is lost; `pvm log` may say why");
+    if (run->fatal.length == 0 && !dispatch->is_stopping)
+        display_say(run->display, "the connection to the daemon is lost; connecting again");
+}
+
+static void take_text(struct controller *run, const struct record *record)
+{
+    struct strbuf text = record_text(record);
+    if (record->type == RECORD_NOTE)
+        display_say(run->display, "%s", text.text);
+    else if (record->type == RECORD_FATAL)
+        text_fail(&run->fatal, "%s", text.text);
+    else if (text.length > 0)
+        need_memory(setenv("PVM_VMID", text.text, 1) == 0);
+    strbuf_fini(&text);
+}
+
+/* False if the gateway is gone. */
+static bool take_records(struct controller *run)
+{
+    struct record record;
+    if (!channel_read(&run->channel))
+        return false;
+    while (channel_next(&run->channel, &record)) {
+        switch (record.type) {
+        case RECORD_STARTING:
+            run->stage = STARTING;
+            unsetenv("PVMSOCK");
+            take_text(run, &record);
+            break;
+        case RECORD_CONNECTED:
+            run->stage = CONNECTED;
+            run->is_temporary = record.number;
+            break;
+        case RECORD_SETTLED: run->is_settled = record.number; break;
+        case RECORD_NOTE:
+        case RECORD_FATAL: take_text(run, &record); break;
+        default: dispatch_take(&run->dispatch, &record); break;
+        }
+    }
+    return true;
+}
+
+/* Waits until the gateway has ended the workers and left; another Ctrl-C leaves it to itself. One
+ * that still waits for hosts is killed, and the machine that it started is halted from here. */
+static void gateway_close(struct controller *run)
+{
+    const uint64_t deadline_us = now_us() + LEAVE_US;
+    struct pollfd ready = {.fd = run->channel.fd, .events = POLLIN};
+    if (run->stage == STARTING && run->fatal.length == 0) {
+        gateway_forget(run);
+        machine_abandon(true);
+        return;
+    }
+    shutdown(run->channel.fd, SHUT_WR);
+    while (run->gateway && run->stage == CONNECTED && poll(&ready, 1, ms_until(deadline_us)) > 0)
+        if (!take_records(run))
+            gateway_forget(run);
+    channel_close(&run->channel);
+}
+
+/* ---- the loop ---- */
+
+static bool has_input(const struct controller *run)
+{
+    return run->input_state <= INPUT_WAIT && !run->dispatch.is_stopping;
+}
+
+static bool can_read_job(const struct controller *run)
+{
+    return run->input_state == INPUT_JOB && dispatch_wants_job(&run->dispatch);
+}
+
+static void read_jobs(struct controller *run)
+{
+    for (int i = 0; i < JOBS_A_TURN_MAX && can_read_job(run); i++) {
+        struct strbuf values = {0};
+        run->input_state = input_next(run->input, &values);
+        if (run->input_state == INPUT_JOB)
+            dispatch_add(&run->dispatch, (struct binding){values, ++run->job_count, 0});
+        else
+            strbuf_fini(&values);
+    }
+}
+
+static struct progress progress_of(const struct controller *run)
+{
+    const struct pvmjobs_counts counts = pvmjobs_count(run->dispatch.queue);
+    return (struct progress){
+        .done = counts.skipped + counts.succeeded + counts.failed + counts.lost,
+        .total = run->input_state == INPUT_END ? run->job_count : input_total(run->input),
+        .skipped = counts.skipped,
+        .running = counts.running,
+        .failed = counts.failed + counts.lost,
+        .lost = counts.interrupted,
+        .hosts = dispatch_host_count(&run->dispatch)};
+}
+
+static void take_interrupt(struct controller *run)
+{
+    const size_t running = pvmjobs_count(run->dispatch.queue).running;
+    if (!signal_count(SIGINT) || run->dispatch.is_stopping)
+        return;
+    dispatch_stop(&run->dispatch);
+    if (running > 0)
+        display_say(run->display, "no new jobs start; waiting for the %zu running. Ctrl-C again "
+                    "ends them", running);
+}
+
+static bool expects_workers(const struct controller *run)
+{
+    return run->gateway && (!run->is_settled || run->dispatch.preparing_count > 0);
+}
+
+/* When the run is over, unless something happens before. */
+static uint64_t end_us(struct controller *run)
+{
+    const struct pvmjobs_counts counts = pvmjobs_count(run->dispatch.queue);
+    if (run->gateway && counts.waiting > 0 && counts.workers + counts.running == 0 &&
+        !expects_workers(run))
+        text_fail(&run->fatal, "no host can run the jobs%s",
+                  run->options->no_local ? "; add one with -H or -S" : "");
+    if (run->error->length > 0 || run->fatal.length > 0 || signal_to_end() ||
+        (run->dispatch.is_halted && run->options->halt.is_now))
+        return 0;
+    if (counts.jobs > 0 || has_input(run))
+        return NEVER;
+    return expects_workers(run) ? run->display->started_us + LATE_HOSTS_US : 0;
+}
+
+static void wait_for_events(struct controller *run, uint64_t until_us)
+{
+    struct pollfd ready[] = {channel_flush(&run->channel),
+                             {run->signal_fd, POLLIN, 0},
+                             {has_input(run) ? input_descriptor(run->input) : -1, POLLIN, 0}};
+    until_us = can_read_job(run) ? 0 : MIN_OF(until_us, run->display->due_us);
+    poll(ready, ARRAY_LEN(ready), ms_until(until_us));
+    if (ready[0].revents && !take_records(run))
+        gateway_lost(run);
+    if (ready[1].revents)
+        signals_drain();
+    if (ready[2].revents) {
+        input_read(run->input);
+        run->input_state = INPUT_JOB;
+    }
+}
+
+static void loop(struct controller *run)
+{
+    for (;;) {
+        take_interrupt(run);
+        read_jobs(run);
+        dispatch_act(&run->dispatch, &run->channel.out);
+        const uint64_t until_us = end_us(run), now = now_us();
+        if (until_us <= now)
+            return;
+        if (run->display->due_us <= now) {
+            const struct progress progress = progress_of(run);
+            display_progress(run->display, &progress, false);
+        }
+        if (!run->gateway && pvmjobs_count(run->dispatch.queue).waiting > 0)
+            gateway_open(run);
+        else
+            wait_for_events(run, until_us);
+    }
+}
+
+/* ---- the end ---- */
+
+static bool has_unread_input(void)
+{
+    int bytes = 0;
+    return !isatty(STDIN_FILENO) && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
+static void summarise(struct controller *run, struct progress *progress)
+{
+    const struct dispatch *dispatch = &run->dispatch;
+    const uint64_t earlier = dispatch->output->earlier_failures;
+    progress->done = progress->skipped + dispatch->done_count;
+    progress->running = 0;
+    display_progress(run->display, progress, true);
+    if (run->options->copies && !run->options->is_quiet && has_unread_input())
+        display_say(run->display, "standard input was not read: -n starts copies and takes no "
+                    "inputs; leave it out for one job a line");
+    if (earlier > 0)
+        display_say(run->display, "%" PRIu64 " of the skipped jobs had failed; --resume-failed "
+                    "repeats such jobs", earlier);
+    if (progress->done != progress->total && progress->done > 0 && !run->options->copies)
+        display_say(run->display, "stopped after %" PRIu64 " job%s; %s", progress->done,
+                    progress->done == 1 ? "" : "s",
+                    run->options->log || run->options->results
+                        ? "the same command with --resume runs the rest"
+                        : "with --log FILE a run can be resumed");
+}
+
+int controller_run(const struct plan *plan, struct input *input, struct output *output)
+{
+    struct controller run = {.options = output->options,
+                             .display = output->display,
+                             .error = output->error,
+                             .input = input,
+                             .signal_fd = signals_watch((int[]){SIGINT, SIGTERM, SIGHUP, 0}),
+                             .channel.fd = -1};
+    dispatch_init(&run.dispatch, plan, output);
+    loop(&run);
+    const int ending_signal = signal_count(SIGINT) ? SIGINT : signal_to_end();
+    struct progress progress = progress_of(&run);
+    dispatch_stop(&run.dispatch);
+    if (run.gateway)
+        gateway_close(&run);
+    dispatch_fini(&run.dispatch);
+    output_close(output);
+    text_fail(run.error, "%s", strbuf_text(&run.fatal));
+    strbuf_fini(&run.fatal);
+    if (output->is_pipe_closed)
+        return -SIGPIPE;
+    summarise(&run, &progress);
+    if (ending_signal)
+        return -ending_signal;
+    if (run.dispatch.is_halted && run.dispatch.halt_status >= 0)
+        return run.dispatch.halt_status;
+    return (int)MIN_OF(run.dispatch.failed_count, FAILED_STATUS_MAX);
+}

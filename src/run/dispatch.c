@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The controller's side of workers and jobs. */
+#include "run/dispatch.h"
+
+#include "base/mem.h"
+#include "wire/tid.h"
+
+#include <string.h>
+
+enum {
+    BACKLOG_US = 50 * US_PER_MS,
+    BACKLOG_MAX = 64,
+    LOSS_RETRIES = 9, /* then the job itself probably brings its hosts down */
+    /* With -k, no more input is read while this much waits behind a slow job. */
+    HELD_JOBS_MAX = 100000,
+    HELD_BYTES_MAX = 64 << 20
+};
+
+struct remote {
+    uint64_t id;
+    uint32_t index;
+    const char *name;
+    enum { PREPARING, READY, UNFIT } state;
+    struct hello hello;
+    struct sender sender;
+    uint64_t taken_bytes; /* of output, to be acknowledged */
+};
+
+static const struct options *options_of(const struct dispatch *dispatch)
+{
+    return dispatch->output->options;
+}
+
+static struct remote *remote_at(const struct dispatch *dispatch, size_t index)
+{
+    return dispatch->workers.entries[index].value;
+}
+
+/* ---- jobs ---- */
+
+bool dispatch_wants_job(const struct dispatch *dispatch)
+{
+    const struct pvmjobs_counts counts = pvmjobs_count(dispatch->queue);
+    const size_t held = counts.jobs - counts.waiting - counts.backlog - counts.running;
+    if (dispatch->is_stopping || held > HELD_JOBS_MAX ||
+        (held > counts.slots && dispatch->output->spools.memory_bytes > HELD_BYTES_MAX))
+        return false;
+    return counts.wanted > 0 || counts.waiting == 0 || options_of(dispatch)->copies;
+}
+
+void dispatch_add(struct dispatch *dispatch, struct binding binding)
+{
+    const struct options *options = options_of(dispatch);
+    const size_t streams = STREAM_FILES + words_count(&options->returns);
+    struct job *job = allocate(1, sizeof(*job) + streams * sizeof(struct job_stream));
+    job->binding = binding;
+    job->stream_count = streams;
+    const struct pvmjobs_job entry = {.id = binding.number,
+                                      .data = job,
+                                      .place = options->copies ? (uint32_t)binding.number : 0,
+                                      .retries = MAX_OF(options->tries, 1) - 1,
+                                      .loss_retries = options->copies ? 0 : LOSS_RETRIES};
+    if (output_has(dispatch->output, &binding))
+        need_memory(pvmjobs_mark_done(dispatch->queue, entry.id) == 0);
+    const int added = pvmjobs_add(dispatch->queue, &entry);
+    need_memory(added >= 0);
+    if (!added) {
+        strbuf_fini(&binding.values);
+        mem_free(job);
+    }
+}
+
+void dispatch_stop(struct dispatch *dispatch)
+{
+    dispatch->is_stopping = true;
+    pvmjobs_cancel_all(dispatch->queue);
+    for (size_t i = 0; i < dispatch->workers.count; i++)
+        record_put(sender_tail(&remote_at(dispatch, i)->sender), RECORD_RECALL, 0, NULL, 0);
+}
+
+/* As in GNU parallel, a run that halts at the first failure has the status of that job. */
+static void halt_if_due(struct dispatch *dispatch, const struct result *result)
+{
+    const struct halt *halt = &options_of(dispatch)->halt;
+    const struct pvmjobs_counts counts = pvmjobs_count(dispatch->queue);
+    const uint64_t count = halt->counts_successes ? counts.succeeded : counts.failed + counts.lost;
+    if (!halt->count || count < halt->count || dispatch->is_halted)
+        return;
+    dispatch->is_halted = true;
+    if (!halt->counts_successes)
+        dispatch->halt_status = halt->count > 1 ? -1 : MAX_OF(result->exit_status, 1);
+    dispatch_stop(dispatch);
+}
+
+static void attempt_ended(struct dispatch *dispatch, const struct remote *remote, struct job *job)
+{
+    if (pvmjobs_result(dispatch->queue, remote->id, job->binding.number,
+                       result_is_success(&job->result), job->result.run_us))
+        halt_if_due(dispatch, &job->result);
+    else
+        display_retry(dispatch->output->display, job);
+}
+
+static void job_assign(struct dispatch *dispatch, struct remote *remote, struct job *job)
+{
+    output_discard(dispatch->output, job);
+    job->host = remote->name;
+    job->binding.slot = 0;
+    dispatch->has_assigned = true;
+    const int64_t sent_bytes = plan_send_job(dispatch->plan, &remote->hello, &job->binding,
+                                             &remote->sender, &job->result.reason);
+    job->sent_bytes = (uint64_t)MAX_OF(sent_bytes, 0);
+    if (sent_bytes < 0) {
+        job->result.exit_status = -1;
+        attempt_ended(dispatch, remote, job);
+    }
+}
+
+static void job_done(struct dispatch *dispatch, const struct pvmjobs_status *status)
+{
+    struct job *job = status->job.data;
+    struct output *output = dispatch->output;
+    if (status->state == PVMJOBS_LOST) {
+        output_discard(output, job);
+        job->result.exit_status =
+            text_fail(&job->result.reason, "lost with its host%s; see `pvm log`",
+                      status->losses > 1 ? " in every attempt" : "");
+        halt_if_due(dispatch, &job->result);
+    }
+    if (status->state != PVMJOBS_CANCELLED && output->error->length == 0) {
+        output_commit(output, job);
+        dispatch->done_count += output->error->length == 0;
+        dispatch->failed_count += status->state != PVMJOBS_SUCCEEDED;
+    }
+    output_discard(output, job);
+    strbuf_fini(&job->binding.values);
+    mem_free(job);
+}
+
+void dispatch_act(struct dispatch *dispatch, struct strbuf *out)
+{
+    enum pvmjobs_action action;
+    struct pvmjobs_status status;
+    /* Copies start when all of them can. */
+    const bool may_act = dispatch->has_assigned || dispatch->is_stopping ||
+                         pvmjobs_count(dispatch->queue).workers >= options_of(dispatch)->copies;
+    while (may_act && pvmjobs_next(dispatch->queue, &action, &status)) {
+        struct remote *remote = map_get(&dispatch->workers, status.worker);
+        if (action == PVMJOBS_DONE)
+            job_done(dispatch, &status);
+        else if (action == PVMJOBS_ASSIGN)
+            job_assign(dispatch, remote, status.job.data);
+        else
+            record_put(sender_tail(&remote->sender), RECORD_RECALL, status.job.id, NULL, 0);
+    }
+    for (size_t i = 0; i < dispatch->workers.count; i++) {
+        struct remote *remote = remote_at(dispatch, i);
+        struct strbuf *batch = &remote->sender.batch;
+        sender_fill(&remote->sender, dispatch->output->error);
+        if (batch->length > 0)
+            record_put(out, RECORD_BATCH, remote->id, batch->text, batch->length);
+        strbuf_fini(batch);
+    }
+}
+
+/* ---- workers ---- */
+
+static const char *keep_name(struct dispatch *dispatch, const void *name, size_t length)
+{
+    const char *copy = arena_strndup(&dispatch->names, name, length);
+    need_memory(copy != NULL);
+    return copy;
+}
+
+static void remote_add(struct dispatch *dispatch, struct record *record)
+{
+    const struct strbuf *folders = &dispatch->plan->folders;
+    struct remote *remote = map_make(&dispatch->workers, record->number, sizeof(*remote));
+    need_memory(remote != NULL);
+    remote->id = record->number;
+    remote->index = rd_u32(&record->body);
+    remote->name = keep_name(dispatch, record->body.at, rd_left(&record->body));
+    dispatch->preparing_count++;
+    sender_init(&remote->sender);
+    record_put(&remote->sender.batch, RECORD_PROBE, 0, folders->text, folders->length);
+}
+
+static void remote_remove(struct dispatch *dispatch, struct remote *remote, bool is_loss)
+{
+    dispatch->preparing_count -= remote->state == PREPARING;
+    pvmjobs_worker_remove(dispatch->queue, remote->id, is_loss);
+    sender_fini(&remote->sender);
+    mem_free(map_remove(&dispatch->workers, remote->id));
+}
+
+static void remote_lost(struct dispatch *dispatch, struct remote *remote)
+{
+    const size_t jobs = pvmjobs_worker_jobs(dispatch->queue, remote->id, NULL, 0);
+    display_host(dispatch->output->display, "lost", remote->name, "jobs", jobs, NULL);
+    if (options_of(dispatch)->copies && !dispatch->has_assigned)
+        text_fail(dispatch->output->error, "%s was lost before the copies started; see `pvm log`",
+                  remote->name);
+    else if (jobs > 0 && !options_of(dispatch)->copies && !dispatch->is_stopping)
+        display_say(dispatch->output->display, "%s: lost; %zu job%s back in the queue",
+                    remote->name, jobs, jobs == 1 ? " is" : "s are");
+    remote_remove(dispatch, remote, true);
+}
+
+static void remote_retire(struct dispatch *dispatch, struct remote *remote)
+{
+    dispatch->preparing_count -= remote->state == PREPARING;
+    remote->state = UNFIT;
+    pvmjobs_worker_drain(dispatch->queue, remote->id);
+}
+
+/* Frees |problem|. */
+static void remote_unfit(struct dispatch *dispatch, struct remote *remote, struct strbuf problem)
+{
+    remote_retire(dispatch, remote);
+    display_host(dispatch->output->display, "unfit", remote->name, NULL, 0, problem.text);
+    if (options_of(dispatch)->copies)
+        text_fail(dispatch->output->error, "%s: %s", remote->name, problem.text);
+    else
+        display_say(dispatch->output->display, "%s gets no jobs: %s", remote->name, problem.text);
+    strbuf_fini(&problem);
+}
+
+/* Equal for the workers of one host, or of one of its compute nodes. */
+static uint64_t place_of(const struct remote *remote)
+{
+    return (uint64_t)tid_host_number((uint32_t)remote->id) << 32 | remote->hello.node;
+}
+
+/* A scheduler that grants fewer nodes than were asked for makes workers share them. */
+static bool is_second_on_node(const struct dispatch *dispatch, const struct remote *remote)
+{
+    for (size_t i = 0; i < dispatch->workers.count && remote->hello.node; i++) {
+        const struct remote *other = remote_at(dispatch, i);
+        if (other != remote && other->state != UNFIT && place_of(other) == place_of(remote))
+            return true;
+    }
+    return false;
+}
+
+static void take_hello(struct dispatch *dispatch, struct remote *remote)
+{
+    const struct hello *hello = &remote->hello;
+    struct strbuf problem = {0};
+    dispatch->has_other_computers |= hello->node || hello->computer != dispatch->plan->computer;
+    if (hello->node)
+        remote->name = keep_name(dispatch, hello->name, strlen(hello->name));
+    if (!options_of(dispatch)->copies && is_second_on_node(dispatch, remote))
+        remote_retire(dispatch, remote);
+    else if (plan_send(dispatch->plan, hello, remote->index, &remote->sender, &problem) < 0)
+        remote_unfit(dispatch, remote, problem);
+}
+
+static void take_ready(struct dispatch *dispatch, struct remote *remote)
+{
+    const struct options *options = options_of(dispatch);
+    const uint32_t slots = options_slots(options, remote->hello.processors);
+    remote->state = READY;
+    dispatch->preparing_count--;
+    need_memory(pvmjobs_worker_add(dispatch->queue, remote->id, slots,
+                                   options->copies ? remote->index + 1 : 0) == 0);
+    display_host(dispatch->output->display, "host", remote->name, "slots", slots, NULL);
+}
+
+static void take_output(struct dispatch *dispatch, struct remote *remote, struct job *job,
+                        struct rd body)
+{
+    const uint32_t stream = rd_u32(&body), mode = rd_u32(&body);
+    if (job && stream < job->stream_count) {
+        job->streams[stream].mode = mode;
+        output_take(dispatch->output, job, stream, (const char *)body.at, rd_left(&body));
+    }
+    remote->taken_bytes += rd_left(&body);
+    if (remote->taken_bytes >= WINDOW_BYTES / 4) {
+        record_put(&remote->sender.batch, RECORD_ACK, remote->taken_bytes, NULL, 0);
+        remote->taken_bytes = 0;
+    }
+}
+
+static void take_record(struct dispatch *dispatch, struct remote *remote,
+                        const struct record *record)
+{
+    const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, record->number);
+    struct job *job = status && status->worker == remote->id ? status->job.data : NULL;
+    switch (record->type) {
+    case RECORD_HELLO:
+        if (hello_read(record->body, &remote->hello))
+            take_hello(dispatch, remote);
+        break;
+    case RECORD_READY:
+        if (remote->state == PREPARING)
+            take_ready(dispatch, remote);
+        break;
+    case RECORD_RESULT:
+        if (job && result_read(record->body, &job->result)) {
+            job->binding.slot = job->result.slot;
+            attempt_ended(dispatch, remote, job);
+        }
+        break;
+    case RECORD_UNFIT: remote_unfit(dispatch, remote, record_text(record)); break;
+    case RECORD_OUTPUT: take_output(dispatch, remote, job, record->body); break;
+    case RECORD_RETURNED: pvmjobs_returned(dispatch->queue, remote->id, record->number); break;
+    case RECORD_ACK: remote->sender.unacknowledged_bytes -= record->number; break;
+    default: break;
+    }
+}
+
+void dispatch_take(struct dispatch *dispatch, struct record *record)
+{
+    struct remote *remote = map_get(&dispatch->workers, record->number);
+    struct record inner;
+    if (!remote && record->type == RECORD_WORKER_NEW)
+        remote_add(dispatch, record);
+    else if (remote && record->type == RECORD_WORKER_END)
+        remote_lost(dispatch, remote);
+    else if (remote && record->type == RECORD_BATCH)
+        while (record_next(&record->body, &inner))
+            take_record(dispatch, remote, &inner);
+}
+
+size_t dispatch_host_count(const struct dispatch *dispatch)
+{
+    struct map hosts = {0};
+    for (size_t i = 0; i < dispatch->workers.count; i++) {
+        struct remote *remote = remote_at(dispatch, i);
+        if (remote->state == READY)
+            map_put(&hosts, place_of(remote), remote);
+    }
+    const size_t count = hosts.count;
+    map_fini(&hosts);
+    return count;
+}
+
+void dispatch_drop_workers(struct dispatch *dispatch)
+{
+    while (dispatch->workers.count > 0)
+        remote_remove(dispatch, remote_at(dispatch, 0), false);
+}
+
+/* ---- begin and end ---- */
+
+void dispatch_init(struct dispatch *dispatch, const struct plan *plan, struct output *output)
+{
+    const struct options *options = output->options;
+    /* A backlog would start jobs after a halt, and fill the hosts' disks with inputs. */
+    const bool has_backlog = !options->halt.count && options->transfers.length == 0;
+    const struct pvmjobs_config config = {
+        .backlog_us = has_backlog ? BACKLOG_US : 0,
+        .backlog_max = BACKLOG_MAX,
+        .recall = true,
+        .keep_order = options->keep_order && (options->is_json || !options->results)};
+    *dispatch = (struct dispatch){.plan = plan, .output = output, .queue = pvmjobs_create(&config)};
+    need_memory(dispatch->queue != NULL);
+    arena_init(&dispatch->names);
+}
+
+void dispatch_fini(struct dispatch *dispatch)
+{
+    dispatch_stop(dispatch);
+    dispatch_drop_workers(dispatch);
+    dispatch_act(dispatch, NULL);
+    pvmjobs_destroy(dispatch->queue, NULL);
+    map_fini(&dispatch->workers);
+    arena_fini(&dispatch->names);
+}

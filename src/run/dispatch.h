@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Connects the job queue (pvmjobs.h) to workers and output: records of workers become calls of the
+ * queue, and its actions become records and results.
+ */
+#ifndef RUN_DISPATCH_H
+#define RUN_DISPATCH_H
+
+#include "base/arena.h"
+#include "run/output.h"
+#include "run/plan.h"
+
+#include <pvmjobs.h>
+
+struct dispatch {
+    const struct plan *plan;
+    struct output *output; /* its options, display and error are used here too */
+    struct pvmjobs *queue;
+    struct map workers;
+    struct arena names;
+    size_t preparing_count; /* workers that are neither ready nor unfit yet */
+    uint64_t done_count, failed_count; /* as committed */
+    bool has_other_computers;
+    bool has_assigned;
+    bool is_stopping; /* no job starts any more */
+    bool is_halted;   /* by --halt-on-error */
+    int halt_status;  /* then the exit status; -1 = the number of failed jobs, as usual */
+};
+
+void dispatch_init(struct dispatch *dispatch, const struct plan *plan, struct output *output);
+/* Commits the jobs that have finished, and drops the others. */
+void dispatch_fini(struct dispatch *dispatch);
+/* True if another job should be read now. */
+bool dispatch_wants_job(const struct dispatch *dispatch);
+/* Takes over the values. */
+void dispatch_add(struct dispatch *dispatch, struct binding binding);
+/* A RECORD_BATCH, RECORD_WORKER_NEW or RECORD_WORKER_END. */
+void dispatch_take(struct dispatch *dispatch, struct record *record);
+/* Carries out the queue's actions; the batches for workers are appended to |out|. */
+void dispatch_act(struct dispatch *dispatch, struct strbuf *out);
+/* Hosts and compute nodes that take jobs. */
+size_t dispatch_host_count(const struct dispatch *dispatch);
+/* Cancels the jobs that have not started. */
+void dispatch_stop(struct dispatch *dispatch);
+/* All workers are out of reach, and their jobs are not to blame. */
+void dispatch_drop_workers(struct dispatch *dispatch);
+
+#endif

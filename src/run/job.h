@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A job as the controller holds it, from its input until its result is stored. */
+#ifndef RUN_JOB_H
+#define RUN_JOB_H
+
+#include "run/protocol.h"
+#include "run/spool.h"
+
+struct job_stream {
+    struct spool spool;
+    uint64_t total_bytes;
+    uint32_t mode;    /* of a returned file; 0 = none came */
+    bool is_mid_line; /* as far as it is printed */
+};
+
+/* All but |binding| is of the latest attempt. */
+struct job {
+    struct binding binding;
+    const char *host;
+    uint64_t sent_bytes;
+    struct result result;
+    size_t stream_count;
+    struct job_stream streams[];
+};
+
+#endif

@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The life of the virtual machine under a run. */
+#include "run/machine.h"
+
+#include "base/mem.h"
+#include "run/system.h"
+
+#include <pvm3.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { PAUSE_MS = 10, LOCK_TRIES = 1000, JOIN_TRIES = 300, REJOIN_TRIES = 100, START_TRIES = 5 };
+enum { VISITOR_TRIES = 20 }; /* a `pvm status` should not keep the machine alive */
+
+static char lock_box[] = "pvm.run.lock", temporary_box[] = "pvm.run.temporary";
+static char gateway_name[] = "pvm run";
+
+int pvmi_hostfile(const char *path);
+
+int batch_send(int tid, const void *bytes, size_t length)
+{
+    int count = (int)length;
+    need_memory(pvm_initsend(PvmDataDefault) > 0 && pvm_pkint(&count, 1, 1) == 0 &&
+                pvm_pkbyte((char *)bytes, count, 1) == 0);
+    return pvm_send(tid, TAG_BATCH);
+}
+
+void batch_unpack(struct strbuf *batch)
+{
+    char bytes[CHUNK_BYTES];
+    int left = 0;
+    text_cut(batch, 0);
+    pvm_upkint(&left, 1, 1);
+    for (; left > 0 && pvm_upkbyte(bytes, MIN_OF(left, CHUNK_BYTES), 1) == 0; left -= CHUNK_BYTES)
+        text_add(batch, bytes, (size_t)MIN_OF(left, CHUNK_BYTES));
+}
+
+/* ---- mailboxes ---- */
+
+static int put(char *box, int flags)
+{
+    return pvm_putinfo(box, pvm_initsend(PvmDataDefault), flags);
+}
+
+/* The entry goes with its owner. False without a daemon; a holder that hangs is passed over. */
+static bool lock(void)
+{
+    int status, tries = 0;
+    while ((status = put(lock_box, PvmMboxDefault)) == PvmDenied && ++tries < LOCK_TRIES)
+        poll(NULL, 0, PAUSE_MS);
+    return status != PvmSysErr;
+}
+
+static void mark_temporary(void)
+{
+    put(temporary_box, PvmMboxPersistent | PvmMboxOverWritable);
+}
+
+bool machine_is_temporary(void)
+{
+    return pvm_recvinfo(temporary_box, 0, PvmMboxDefault) > 0;
+}
+
+/* ---- joining ---- */
+
+static void say_reasons(struct machine *machine)
+{
+    for (const char *line = pvm_reason(), *end; (end = strchr(line, '\n')); line = end + 1)
+        channel_say(machine->channel, RECORD_NOTE, "%.*s", (int)(end - line), line);
+}
+
+static bool enrol(int tries)
+{
+    while (pvm_mytid() < 0 || !lock() || pvm_delinfo(lock_box, 0, PvmMboxDefault) == PvmSysErr) {
+        if (--tries == 0)
+            return false;
+        poll(NULL, 0, PAUSE_MS);
+    }
+    return true;
+}
+
+static void take_private_name(struct machine *machine)
+{
+    char name[32];
+    str_format(name, sizeof(name), "run-%ld", (long)getpid());
+    pvm_exit();
+    unsetenv("PVMSOCK");
+    need_memory(setenv("PVM_VMID", name, 1) == 0);
+    channel_say(machine->channel, RECORD_NOTE,
+                "starting a separate virtual machine; `PVM_VMID=%s pvm` is its console", name);
+}
+
+static int start(struct machine *machine)
+{
+    const struct options *options = machine->options;
+    const char *name = getenv("PVM_VMID");
+    struct strbuf words = {0};
+    text_add(&words, options->daemon_words.text, options->daemon_words.length);
+    if (options->hostfile)
+        words_add(&words, options->hostfile);
+    char **argv = words_array(&words);
+    channel_say(machine->channel, RECORD_STARTING, "%s", name ? name : "");
+    const int status = pvm_start_pvmd((int)words_count(&words), argv, 1);
+    mem_free(argv);
+    strbuf_fini(&words);
+    if (status < 0 || !strstr(pvm_reason(), "already runs"))
+        return status;
+    unsetenv("PVMSOCK"); /* of two daemons that start at once, the later names the other's socket */
+    return PvmDupHost;
+}
+
+/* 1 = started, 0 = joined, -1 = neither. Another run may be starting or halting one just now. */
+static int join_or_start(struct machine *machine)
+{
+    for (int tries = 0, failures = 0; tries < JOIN_TRIES && failures < START_TRIES; tries++) {
+        if (tries > 0)
+            poll(NULL, 0, PAUSE_MS << failures);
+        if (enrol(1)) {
+            if (machine->options->daemon_words.length == 0)
+                return 0;
+            take_private_name(machine); /* a daemon takes options only at its start */
+        }
+        const int status = start(machine);
+        if (status == 0) {
+            say_reasons(machine);
+            mark_temporary();
+            return 1;
+        }
+        failures += status != PvmDupHost;
+    }
+    say_reasons(machine);
+    return -1;
+}
+
+/* Appends the names of the hosts, but for those in the word list |known|. */
+static void list_hosts(struct strbuf *names, const struct strbuf *known)
+{
+    struct pvmhostinfo *hosts;
+    int count = 0;
+    pvm_config(&count, NULL, &hosts);
+    for (int i = 0; i < count; i++) {
+        bool is_known = false;
+        WORDS_EACH(name, known)
+            is_known |= str_equal(name, hosts[i].hi_name);
+        if (!is_known)
+            words_add(names, hosts[i].hi_name);
+    }
+}
+
+static void add_named_hosts(struct machine *machine)
+{
+    struct strbuf names = {0};
+    WORDS_EACH(name, &machine->options->hosts) {
+        int64_t count = 1;
+        const bool is_many = str_has_prefix(name, "local:") &&
+                             str_to_i64(name + strlen("local:"), &count) == 0 && count < SLOTS_MAX;
+        for (int64_t i = 0; is_many && i < count; i++)
+            words_add(&names, "local");
+        if (!is_many && !str_equal(name, ":") && pvm_mstat((char *)name) != PvmOk)
+            words_add(&names, name);
+    }
+    char **array = words_array(&names);
+    if (*array) {
+        pvm_addhosts(array, (int)words_count(&names), NULL);
+        say_reasons(machine);
+    }
+    mem_free(array);
+    strbuf_fini(&names);
+}
+
+static void add_hosts(struct machine *machine, bool is_new)
+{
+    struct strbuf before = {0};
+    list_hosts(&before, &machine->added);
+    if (machine->options->hostfile && !is_new) {
+        pvmi_hostfile(machine->options->hostfile);
+        say_reasons(machine);
+    }
+    add_named_hosts(machine);
+    list_hosts(&machine->added, &before);
+    strbuf_fini(&before);
+}
+
+static const char *enter(struct machine *machine, enum machine_entry entry)
+{
+    const bool has_hosts = machine->options->hostfile || machine->options->hosts.length > 0;
+    if (entry != MACHINE_FIRST) {
+        unsetenv("PVMSOCK");
+        if (enrol(REJOIN_TRIES))
+            return NULL;
+        if (has_hosts)
+            take_private_name(machine); /* their daemons of the old name may still run */
+        else if (entry == MACHINE_REJOIN)
+            return "this computer is no longer in the virtual machine; add it again from another "
+                   "host, or name the hosts with -H";
+    }
+    const int started = join_or_start(machine);
+    if (started < 0)
+        return "no virtual machine could be started; `pvm` tries the same by hand";
+    if (has_hosts)
+        add_hosts(machine, started);
+    return NULL;
+}
+
+int machine_join(struct machine *machine, enum machine_entry entry)
+{
+    pvmsettaskname(gateway_name);
+    const char *problem = enter(machine, entry);
+    if (problem)
+        channel_say(machine->channel, RECORD_FATAL, "%s", problem);
+    else
+        record_put(&machine->channel->out, RECORD_CONNECTED, machine_is_temporary(), NULL, 0);
+    return problem ? -1 : 0;
+}
+
+/* ---- leaving ---- */
+
+enum users { USERS_NONE, USERS_TASKS, USERS_RUNS };
+
+/* Workers do not count: without their gateway they are about to end. */
+static enum users other_users(void)
+{
+    enum users users = USERS_NONE;
+    struct pvmtaskinfo *tasks;
+    int count = 0;
+    const int self = pvm_mytid();
+    pvm_tasks(0, &count, &tasks);
+    for (int i = 0; i < count; i++) {
+        const char *name = tasks[i].ti_a_out;
+        if (tasks[i].ti_tid <= 0 || tasks[i].ti_tid == self || strstr(name, WORKER_PROGRAM))
+            continue;
+        users = MAX_OF(users, str_equal(name, gateway_name) ? USERS_RUNS : USERS_TASKS);
+    }
+    return users;
+}
+
+/* Returns true if tasks that belong to no run keep the hosts in use. */
+static bool release(const struct strbuf *added)
+{
+    const bool ends = machine_is_temporary();
+    enum users users;
+    if ((!ends && added->length == 0) || !lock())
+        return false;
+    for (int tries = 0; (users = other_users()) == USERS_TASKS && tries < VISITOR_TRIES; tries++)
+        poll(NULL, 0, PAUSE_MS);
+    if (users == USERS_TASKS) {
+        pvm_delinfo(temporary_box, 0, PvmMboxDefault);
+    } else if (users == USERS_NONE && ends) {
+        pvm_halt();
+    } else if (users == USERS_NONE) {
+        char **names = words_array(added);
+        pvm_delhosts(names, (int)words_count(added), NULL);
+        mem_free(names);
+    }
+    return users == USERS_TASKS;
+}
+
+void machine_leave(struct machine *machine)
+{
+    if (release(&machine->added))
+        channel_say(machine->channel, RECORD_NOTE, "the hosts stay in the virtual machine, because "
+                    "other tasks use it (`pvm ps -a`); `pvm halt` ends it");
+    pvm_exit();
+}
+
+void machine_abandon(bool is_unmarked)
+{
+    if (is_unmarked && enrol(REJOIN_TRIES))
+        mark_temporary();
+    release(&(struct strbuf){0});
+    pvm_exit();
+}

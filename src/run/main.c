@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * pvm-run, the program behind `pvm run`: as the controller of a run, or spawned as a worker.
+ * Reading order: protocol.h, controller.h, dispatch.h, gateway.h, worker.h.
+ */
+#include "base/version.h"
+#include "os/signals.h"
+#include "run/controller.h"
+#include "run/worker.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <pvm3.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static void dry_run(struct input *input, struct output *output)
+{
+    struct binding job = {.slot = 1};
+    struct strbuf line = {0};
+    enum input_result result;
+    while (!ferror(stdout) && (result = input_next(input, &job.values)) <= INPUT_WAIT) {
+        if (result == INPUT_WAIT) {
+            poll(&(struct pollfd){input_descriptor(input), POLLIN, 0}, 1, -1);
+            input_read(input);
+            continue;
+        }
+        job.number++;
+        text_cut(&line, 0);
+        template_show(&output->options->template, &job, &line);
+        if (!output_has(output, &job))
+            puts(line.text);
+    }
+    if (fflush(stdout) != 0 || ferror(stdout))
+        fail_to_write(output->error, "standard output");
+    strbuf_fini(&job.values);
+    strbuf_fini(&line);
+}
+
+static bool reads_terminal(const struct options *options)
+{
+    return !*options->sources && !options->arg_files.length && !options->copies &&
+           isatty(STDIN_FILENO);
+}
+
+/* A failed write is an error to report, not the end of the process. */
+static void ignore_write_signals(void)
+{
+    signal_ignore(SIGPIPE);
+    signal_ignore(SIGXFSZ);
+}
+
+/* Returns as controller_run() does. */
+static int run(struct options *options, struct strbuf *error)
+{
+    struct display display;
+    struct output output = {.options = options, .display = &display, .error = error};
+    struct plan plan = {0};
+    struct strbuf input_error = {0};
+    int status = 0;
+    display_init(&display, options);
+    if (reads_terminal(options))
+        text_fail(error, "no inputs; list them after :::, or give them by < FILE or a pipe; "
+                         "-n 1 runs a program once");
+    else if (geteuid() == 0 && !getenv("PVM_ALLOW_ROOT") && !options->is_dry)
+        text_fail(error, "PVM does not run as root unless PVM_ALLOW_ROOT=1 is set");
+    struct input *input = error->length ? NULL : input_open(options, &input_error);
+    const bool is_ready =
+        input && plan_init(&plan, options, error) == 0 && output_open(&output) == 0;
+    if (is_ready && !options->is_dry) {
+        ignore_write_signals();
+        status = controller_run(&plan, input, &output);
+    } else {
+        if (is_ready)
+            dry_run(input, &output);
+        output_close(&output);
+    }
+    text_fail(error, "%s", strbuf_text(&input_error));
+    strbuf_fini(&input_error);
+    plan_fini(&plan);
+    if (input)
+        input_close(input);
+    return status;
+}
+
+static int obey(struct options *options, struct strbuf *error)
+{
+    struct strbuf text = {0};
+    if (options->wants_version)
+        text_addf(&text, "pvm-run " PVM_VERSION_WORDS "\n");
+    else if (options->wants_help || (!options->template.words.length && reads_terminal(options)))
+        options_help(&text);
+    else
+        return run(options, error);
+    fputs(text.text, stdout);
+    strbuf_fini(&text);
+    return 0;
+}
+
+int main(int argc, char **argv)
+{
+    struct options options;
+    struct strbuf error = {0};
+    sigset_t none;
+    int64_t gateway;
+    /* Some parents leave standard streams closed or signals blocked. */
+    for (int fd = 0; fd <= STDERR_FILENO; fd++)
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0)
+            return EXIT_TROUBLE;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+    pvm_setopt(PvmAutoErr, 0);
+    pvm_setopt(PvmRoute, PvmDontRoute);
+    if (argc == 3 && str_has_prefix(argv[1], "--worker") && str_to_i64(argv[2], &gateway) == 0) {
+        ignore_write_signals();
+        return worker_main((int)gateway, str_equal(argv[1], "--worker-of-copy"));
+    }
+    int status = options_parse(&options, argv + 1, &error) < 0 ? 0 : obey(&options, &error);
+    if (status < 0) {
+        sigaction(-status, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+        raise(-status);
+    }
+    if (error.length > 0) {
+        fprintf(stderr, "pvm run: %s\n", error.text);
+        status = EXIT_TROUBLE;
+    }
+    options_fini(&options);
+    strbuf_fini(&error);
+    return status;
+}

@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Parses the command line of pvm run by the table in options.def. */
+#include "run/options.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { NUMBER_MAX = 100000, SLOTS_FOR_ZERO = 250 };
+
+/* ---- values: each parser returns NULL, or says what it expects ---- */
+
+static const char *parse_flag(void *member, const char *value)
+{
+    *(bool *)member = true;
+    return value ? "no value" : NULL;
+}
+
+static const char *parse_colon(void *member, const char *value)
+{
+    return str_equal(value, ":") ? parse_flag(member, NULL) : "a colon";
+}
+
+static const char *parse_text(void *member, const char *value)
+{
+    *(const char **)member = value;
+    return *value ? NULL : "a value";
+}
+
+static const char *parse_word(void *member, const char *value)
+{
+    words_add(member, value);
+    return *value ? NULL : "a value";
+}
+
+static const char *parse_list(void *member, const char *value)
+{
+    for (size_t length; *value; value += length + (value[length] == ',')) {
+        length = strcspn(value, ",");
+        text_add(member, value, length);
+        text_add(member, "", length > 0);
+    }
+    return NULL;
+}
+
+static const char *parse_number(void *member, const char *value)
+{
+    char *end;
+    const long number = strtol(value, &end, 10);
+    *(uint32_t *)member = (uint32_t)number;
+    return end == value || *end || number < 0 || number > NUMBER_MAX ? "a number up to 100000"
+                                                                     : NULL;
+}
+
+static const char *parse_count(void *member, const char *value)
+{
+    return parse_number(member, value) || !*(uint32_t *)member ? "a number from 1 to 100000" : NULL;
+}
+
+static const char *parse_slots(void *member, const char *value)
+{
+    struct slots *slots = member;
+    char *end;
+    const long number = strtol(value, &end, 10);
+    const bool is_relative = *value == '+' || *value == '-';
+    if (end == value || number < -SLOTS_MAX || number > SLOTS_MAX ||
+        (*end && (is_relative || !str_equal(end, "%"))))
+        return "a number up to 4096, such as 8, 50%, +1 or -1";
+    if (*end)
+        *slots = (struct slots){(int)number, 0};
+    else if (is_relative)
+        *slots = (struct slots){100, (int)number};
+    else
+        *slots = (struct slots){0, number ? (int)number : SLOTS_FOR_ZERO};
+    return NULL;
+}
+
+/* Reads a number and perhaps one of the |units| at *|at|, which moves on. -1 if there is none. */
+static double quantity(const char **at, const char *units, const double *factors)
+{
+    char *end;
+    const double number = strtod(*at, &end);
+    const char *unit = *end ? strchr(units, tolower((unsigned char)*end)) : units;
+    if (end == *at || !unit || !(number >= 0))
+        return -1;
+    *at = end + (*end != '\0');
+    return number * factors[unit - units];
+}
+
+static const char *parse_duration(void *member, const char *value)
+{
+    double total_s = 0, part_s;
+    while ((part_s = quantity(&value, "smhd", (double[]){1, 60, 3600, 86400})) >= 0)
+        total_s += part_s;
+    if (*value || total_s < 1e-3 || total_s > 1e9)
+        return "a time such as 90, 0.5s, 10m or 2h30m";
+    *(uint64_t *)member = (uint64_t)(total_s * 1e6);
+    return NULL;
+}
+
+static const char *parse_size(void *member, const char *value)
+{
+    const double bytes = quantity(&value, "bkmgt", (double[]){1, 0x1p10, 0x1p20, 0x1p30, 0x1p40});
+    if (value[strspn(value, "iBb")] || bytes < 0x1p20 || bytes > 0x1p60)
+        return "a size of 1M or more, such as 500M or 2G";
+    *(uint64_t *)member = (uint64_t)bytes;
+    return NULL;
+}
+
+static bool skip(const char **at, const char *prefix)
+{
+    const bool is_there = str_has_prefix(*at, prefix);
+    *at += is_there ? strlen(prefix) : 0;
+    return is_there;
+}
+
+static const char *parse_halt(void *member, const char *value)
+{
+    static const char expected[] = "never, soon, now, or forms like soon,fail=3 and now,success=1";
+    struct halt *halt = member;
+    *halt = (struct halt){.count = 1};
+    if (!value)
+        return NULL;
+    if (skip(&value, "never") || skip(&value, "0"))
+        halt->count = 0;
+    else if (skip(&value, "now") || skip(&value, "2"))
+        halt->is_now = true;
+    else if (!skip(&value, "soon") && !skip(&value, "1"))
+        return expected;
+    halt->counts_successes = skip(&value, ",success=");
+    if (halt->counts_successes || skip(&value, ",fail="))
+        return parse_count(&halt->count, value) ? expected : NULL;
+    return *value ? expected : NULL;
+}
+
+/* ---- options ---- */
+
+static const struct option {
+    const char *name, *other_name;
+    char letter;
+    const char *(*parse)(void *member, const char *value);
+    size_t offset;
+    const char *value, *help;
+} table[] = {
+#define OPTION(name, other, letter, parser, member, value, help)                                   \
+    {name, other, letter, parse_##parser, offsetof(struct options, member), value, help},
+#include "run/options.def"
+#undef OPTION
+};
+
+struct parser {
+    struct options *options;
+    char **next;
+    struct strbuf *error;
+};
+
+static bool takes_word(const struct option *option, const char *word)
+{
+    if (word && option->parse == parse_halt)
+        return !parse_halt(&(struct halt){0}, word) || str_has_prefix(word, "now,") ||
+               str_has_prefix(word, "soon,");
+    return word && *option->value;
+}
+
+/* |value| is NULL unless it was attached to the option. */
+static int option_apply(struct parser *parser, const struct option *option, const char *value)
+{
+    if (!value && takes_word(option, *parser->next))
+        value = *parser->next++;
+    if (!value && takes_word(option, ""))
+        return text_fail(parser->error, "--%s needs a value: %s", option->name, option->value);
+    const char *expected = option->parse((char *)parser->options + option->offset, value);
+    if (expected)
+        return text_fail(parser->error, "--%s takes %s, not \"%s\"", option->name, expected, value);
+    return 0;
+}
+
+static int long_option(struct parser *parser, const char *word)
+{
+    char name[64];
+    const size_t length = strcspn(word, "=");
+    str_format(name, sizeof(name), "%.*s", (int)length, word);
+    for (size_t i = 0; i < ARRAY_LEN(table) && length > 0; i++)
+        if (str_equal(name, table[i].name) || str_equal(name, table[i].other_name))
+            return option_apply(parser, &table[i], word[length] ? word + length + 1 : NULL);
+    return text_fail(parser->error, "there is no option --%s; `pvm run --help` lists them", name);
+}
+
+static int short_options(struct parser *parser, const char *letters)
+{
+    for (; *letters; letters++) {
+        size_t i = 0;
+        while (i < ARRAY_LEN(table) && table[i].letter != *letters)
+            i++;
+        if (i == ARRAY_LEN(table))
+            return text_fail(parser->error, "there is no option -%c; `pvm run --help` lists them",
+                             *letters);
+        if (*table[i].value)
+            return option_apply(parser, &table[i], letters[1] ? letters + 1 : NULL);
+        option_apply(parser, &table[i], NULL);
+    }
+    return 0;
+}
+
+/* ---- the command ---- */
+
+bool is_source_mark(const char *word)
+{
+    return (skip(&word, "::::") || skip(&word, ":::")) && (!*word || str_equal(word, "+"));
+}
+
+struct template_use options_use(const struct options *options)
+{
+    struct template_use use = {0};
+    WORDS_EACH(word, &options->template.words)
+        template_scan(&options->template, word, &use);
+    return use;
+}
+
+static void command_add(struct options *options, const char *word)
+{
+    for (const char *found; options->replace && (found = strstr(word, options->replace));) {
+        text_addf(&options->template.words, "%.*s{}", (int)(found - word), word);
+        word = found + strlen(options->replace);
+    }
+    words_add(&options->template.words, word);
+}
+
+/* In `job {1} {2} --colsep ,` the option is ours: the command needs columns that it makes. */
+static bool is_trailing_colsep(const struct options *options, char **at)
+{
+    return str_equal(at[0], "--colsep") && at[1] && (!at[2] || is_source_mark(at[2])) &&
+           !options->colsep && options_use(options).columns > 0;
+}
+
+static const char *conflict(const struct options *options)
+{
+    const bool has_inputs = *options->sources || options->arg_files.length > 0;
+    if (options->copies && (has_inputs || options_use(options).values))
+        return "-n starts copies of a program and takes no inputs; -j sets the jobs at a time";
+    if (options->copies && options->template.words.length == 0)
+        return "-n needs a program: pvm run -n 4 ./program";
+    if (options->copies && (options->resumes || options->tries > 1))
+        return "the copies of -n run together and only once; leave out --resume and --retries";
+    if (!options->log && (options->resumes_failed || (options->resumes && !options->results)))
+        return "resuming needs the log of the earlier run; add --log FILE to both";
+    if (options->is_live && (options->keep_order || options->results))
+        return "--line-buffer prints at once; leave it out, or -k and --results";
+    return NULL;
+}
+
+static void add_implied(struct options *options)
+{
+    options->template.is_shell |= options->template.words.length == 0;
+    options->resumes |= options->resumes_failed;
+    options->is_live |= options->copies && !options->keep_order && !options->results;
+    if (options->is_csv && !options->colsep)
+        options->colsep = ",";
+    if (options->transfers_input)
+        words_add(&options->transfers, "{}");
+    if (options->slurm_nodes)
+        text_addf(&options->daemon_words, "--slurm%c%u%c", 0, options->slurm_nodes, 0);
+}
+
+int options_parse(struct options *options, char **argv, struct strbuf *error)
+{
+    struct parser parser = {options, argv, error};
+    bool is_literal = false;
+    *options = (struct options){.slots.percent = 100};
+    while (!is_literal && *parser.next && **parser.next == '-') {
+        const char *word = *parser.next++;
+        is_literal = str_equal(word, "--");
+        if (!is_literal &&
+            (word[1] == '-' ? long_option(&parser, word + 2) : short_options(&parser, word + 1)))
+            return -1;
+    }
+    for (; *parser.next && !is_source_mark(*parser.next); parser.next++) {
+        if (!is_literal && is_trailing_colsep(options, parser.next))
+            options->colsep = *++parser.next;
+        else
+            command_add(options, *parser.next);
+    }
+    options->sources = parser.next;
+    add_implied(options);
+    const char *problem = conflict(options);
+    return problem ? text_fail(error, "%s", problem) : 0;
+}
+
+void options_fini(struct options *options)
+{
+    for (size_t i = 0; i < ARRAY_LEN(table); i++)
+        if (table[i].parse == parse_word || table[i].parse == parse_list)
+            strbuf_fini((void *)((char *)options + table[i].offset));
+    strbuf_fini(&options->template.words);
+    strbuf_fini(&options->template.names);
+}
+
+uint32_t options_slots(const struct options *options, uint32_t processors)
+{
+    const int64_t count =
+        (int64_t)processors * options->slots.percent / 100 + options->slots.offset;
+    return options->copies ? 1 : (uint32_t)MAX_OF(MIN_OF(count, SLOTS_MAX), 1);
+}
+
+void options_help(struct strbuf *text)
+{
+    text_addf(text,
+              "usage: pvm run [OPTION ...] PROGRAM [ARGUMENT ...] ::: INPUT ...\n"
+              "       pvm run [OPTION ...] PROGRAM [ARGUMENT ...] < LIST\n"
+              "       pvm run [OPTION ...] -n COPIES PROGRAM [ARGUMENT ...]\n\n"
+              "Runs PROGRAM once for each input, on all processors of all hosts: pvm-run(1).\n"
+              "{} is the input, {.} the same without extension, {/} its file name, {//} its\n"
+              "folder, {1} its first column, {#} the job's number and {%%} its slot.\n\n");
+    for (const struct option *option = table; *option->help; option++) {
+        const char letter[] = {'-', option->letter, ',', '\0'};
+        text_addf(text, "%3s --%s %-*s%s\n", option->letter ? letter : "", option->name,
+                  20 - (int)strlen(option->name), option->value, option->help);
+    }
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Where the results of jobs go: standard output and error or the folder of --results, returned
+ * files, and last the job log. Nothing of an attempt appears before output_commit(), except with
+ * --line-buffer. Failures are put in |error|.
+ */
+#ifndef RUN_OUTPUT_H
+#define RUN_OUTPUT_H
+
+#include "run/display.h"
+#include "run/joblog.h"
+
+struct output {
+    const struct options *options;
+    struct display *display;
+    struct strbuf *error;
+    struct joblog log;
+    struct spool_file spools;
+    bool is_pipe_closed; /* the reader of standard output has gone */
+    bool has_told_change;
+    uint64_t earlier_failures; /* among the jobs that output_has() found */
+};
+
+/* The first three members are set. 0 or -1. */
+int output_open(struct output *output);
+void output_close(struct output *output);
+/* True if an earlier run has the result of this job, and --resume accepts it. */
+bool output_has(struct output *output, const struct binding *binding);
+void output_take(struct output *output, struct job *job, uint32_t stream, const char *bytes,
+                 size_t length);
+void output_commit(struct output *output, struct job *job);
+/* Forgets the job's latest attempt. */
+void output_discard(struct output *output, struct job *job);
+
+#endif

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Decides how each host is set up, so that a command means there what it means here: its folder,
+ * its environment, and the files that it needs.
+ */
+#ifndef RUN_PLAN_H
+#define RUN_PLAN_H
+
+#include "run/options.h"
+#include "run/sender.h"
+#include "run/system.h"
+
+struct plan {
+    const struct options *options;
+    uint64_t computer, folder; /* identities here */
+    struct strbuf folders;     /* body of RECORD_PROBE */
+    struct strbuf program;     /* that each host must have; empty if that is not known */
+    char program_path[PATH_BYTES];
+};
+
+/* Also checks the files that the options name. 0, or -1 with |error|. */
+int plan_init(struct plan *plan, const struct options *options, struct strbuf *error);
+void plan_fini(struct plan *plan);
+/* Sends the setup for the worker that said |hello|; with -n it runs copy |index|. 0, or -1 with
+ * |problem| if its host is unfit. */
+int plan_send(const struct plan *plan, const struct hello *hello, uint32_t index,
+              struct sender *sender, struct strbuf *problem);
+/* Sends a job with its files. Returns the bytes of these, or -1 with |problem| and nothing sent. */
+int64_t plan_send_job(const struct plan *plan, const struct hello *hello, const struct binding *job,
+                      struct sender *sender, struct strbuf *problem);
+
+#endif

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The records that the processes of a run exchange. No I/O.
+ *
+ *     controller --socket-- gateway --PVM messages-- worker --pipes-- jobs
+ *
+ * A record is a type (1 byte), a number (8), a length (4) and a body, all big-endian. A message is
+ * a batch of records. Below, each type is followed by the meaning of its number and of its body.
+ */
+#ifndef RUN_PROTOCOL_H
+#define RUN_PROTOCOL_H
+
+#include "run/template.h"
+#include "wire/rw.h"
+
+#define WORKER_PROGRAM "pvm-run"
+
+enum { RUN_PROTOCOL_VERSION = 1 };
+/* Controller and worker read no more output or files while this much is unacknowledged. */
+enum { WINDOW_BYTES = 1 << 20 };
+/* Streams of a job; the files of --return follow. */
+enum { STREAM_OUT, STREAM_ERR, STREAM_FILES };
+
+enum run_tag {
+    TAG_BATCH = 1,  /* records */
+    TAG_JOIN,       /* worker to gateway: the tid under which it was spawned, its version */
+    TAG_QUIT,       /* gateway to worker: end the jobs and exit */
+    TAG_SPAWNED,    /* recruiter to gateway: run/recruit.h */
+    TAG_TASK_EXIT,  /* notice */
+    TAG_HOST_NEW,   /* notice */
+    TAG_HOST_GONE   /* notice */
+};
+
+enum record_type {
+    /* Controller to worker. */
+    RECORD_PROBE = 1, /* -; word list: the working directory, and the same relative to HOME */
+    RECORD_SETUP,     /* -; struct setup */
+    RECORD_FILE_DATA, /* -; the next bytes of a file */
+    RECORD_FILE_END,  /* its mode; its name, or nothing for the program */
+    RECORD_CHECK,     /* all files of the setup are sent: answer READY or UNFIT */
+    RECORD_JOB,       /* job; its values */
+    RECORD_RECALL,    /* job, or 0 for all that have not started */
+    /* Worker to controller. */
+    RECORD_HELLO,    /* -; struct hello */
+    RECORD_READY,    /* jobs may come */
+    RECORD_UNFIT,    /* -; why it returns all jobs from now on */
+    RECORD_OUTPUT,   /* job; stream (4), mode of a file (4), bytes */
+    RECORD_RESULT,   /* job; struct result */
+    RECORD_RETURNED, /* job */
+    /* Both ways. */
+    RECORD_ACK, /* bytes of OUTPUT or FILE_DATA that were taken */
+    /* Between controller and gateway. */
+    RECORD_BATCH,      /* worker; records from it or for it */
+    RECORD_STARTING,   /* -; PVM_VMID of the virtual machine that the gateway starts now */
+    RECORD_CONNECTED,  /* 1 if the virtual machine ends with the last run */
+    RECORD_WORKER_NEW, /* worker; its index in its spawn (4), the name of its host */
+    RECORD_WORKER_END, /* worker */
+    RECORD_SETTLED,    /* 1 if no worker is being started, else 0 */
+    RECORD_NOTE,       /* -; text for the user */
+    RECORD_FATAL       /* -; why the run cannot go on */
+};
+
+struct record {
+    enum record_type type;
+    uint64_t number;
+    struct rd body;
+};
+
+struct hello {
+    uint64_t computer, folder; /* identities (run/system.h); folder 0 = it is missing */
+    uint32_t processors;
+    uint32_t node; /* 1 + the number of its compute node; 0 = none */
+    char name[256];
+};
+
+struct setup {
+    struct template template;
+    struct strbuf program;                       /* must exist on the host; may be empty */
+    struct strbuf variables, transfers, returns; /* word lists */
+    uint64_t timeout_us, memory_bytes;           /* 0 = no limit */
+    uint32_t slots, umask;
+    bool has_environment; /* |variables| is the whole environment of pvm run */
+    bool shares_folder;   /* no files need to travel */
+    bool uses_scratch;    /* jobs run in a temporary folder */
+};
+
+struct result {
+    uint64_t start_us; /* since 1970 */
+    uint64_t run_us;
+    int32_t exit_status; /* -1 = it failed for |reason| */
+    uint32_t signal, slot;
+    struct strbuf reason; /* of a failure that the program did not report itself */
+};
+
+void record_put(struct strbuf *batch, enum record_type type, uint64_t number, const void *body,
+                size_t length);
+/* The same, and frees |body|. */
+void record_put_written(struct strbuf *batch, enum record_type type, uint64_t number,
+                        struct wr *body);
+/* False, with |batch| unchanged, if no whole record is left. */
+bool record_next(struct rd *batch, struct record *record);
+/* A copy of the rest of the body, which the caller frees. */
+struct strbuf record_text(const struct record *record);
+
+/* The readers return false for an invalid body. The caller frees the texts in either case. */
+void hello_put(struct strbuf *batch, const struct hello *hello);
+bool hello_read(struct rd body, struct hello *hello);
+void setup_put(struct strbuf *batch, const struct setup *setup);
+bool setup_read(struct rd body, struct setup *setup);
+void setup_fini(struct setup *setup);
+void result_put(struct strbuf *batch, uint64_t job, const struct result *result);
+bool result_read(struct rd body, struct result *result);
+bool result_is_success(const struct result *result);
+/* True if |path| is relative and has no ".." in it. Only such files are sent to workers. */
+bool path_is_inside(const char *path);
+
+#endif

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Holds output until its job is done. A spool keeps less than one block in memory; whole blocks go
+ * to one nameless temporary file, whose space is reused. Both structs begin as zeros. Calls return
+ * 0, or -1 with errno.
+ */
+#ifndef RUN_SPOOL_H
+#define RUN_SPOOL_H
+
+#include "run/system.h"
+
+struct block_list {
+    uint32_t *items;
+    size_t count, capacity;
+};
+
+struct spool_file {
+    int fd; /* 0 = not made yet */
+    uint32_t block_count;
+    struct block_list unused;
+    size_t memory_bytes; /* of all spools */
+};
+
+struct spool {
+    struct block_list blocks;
+    struct strbuf tail;
+};
+
+typedef int (*spool_reader_f)(void *context, const char *bytes, size_t length);
+
+int spool_add(struct spool_file *file, struct spool *spool, const void *bytes, size_t length);
+/* Gives the content to |reader| piece by piece, until that fails. */
+int spool_read(const struct spool_file *file, const struct spool *spool, spool_reader_f reader,
+               void *context);
+void spool_clear(struct spool_file *file, struct spool *spool);
+
+#endif

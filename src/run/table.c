@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Lines and columns of input, as editors and spreadsheets write them. */
+#include "run/table.h"
+
+#include <ctype.h>
+#include <string.h>
+
+void lines_add(struct lines *lines, const void *bytes, size_t length)
+{
+    text_drop(&lines->buffer, lines->offset);
+    lines->offset = 0;
+    text_add(&lines->buffer, bytes, length);
+}
+
+static size_t line_length(const struct lines *lines, size_t offset)
+{
+    return strcspn(lines->buffer.text + offset, lines->is_null ? "" : "\r\n");
+}
+
+const char *lines_next(struct lines *lines, const char **problem)
+{
+    static const char mark[] = "\xef\xbb\xbf";
+    *problem = NULL;
+    if (lines->follows_cr && lines->offset < lines->buffer.length) {
+        lines->offset += lines->buffer.text[lines->offset] == '\n';
+        lines->follows_cr = false;
+    }
+    if (lines->offset == lines->buffer.length)
+        return NULL;
+    char *line = lines->buffer.text + lines->offset;
+    const size_t length = line_length(lines, lines->offset);
+    const bool has_end = lines->offset + length < lines->buffer.length;
+    if (length > LINE_BYTES_MAX)
+        *problem = "it is longer than 4 MiB; put such data into files and list their names";
+    else if (has_end && !lines->is_null && line[length] == '\0')
+        *problem = "it holds a NUL byte; use --null for find -print0, and save UTF-16 as UTF-8";
+    else if (!has_end && !lines->has_ended)
+        return NULL;
+    lines->number++;
+    if (*problem)
+        return NULL;
+    lines->follows_cr = line[length] == '\r';
+    lines->offset += length + has_end;
+    line[length] = '\0';
+    return !lines->is_null && str_has_prefix(line, mark) ? line + strlen(mark) : line;
+}
+
+uint64_t lines_left(const struct lines *lines)
+{
+    uint64_t count = 0;
+    for (size_t at = lines->offset, length; at < lines->buffer.length; at += length + 1) {
+        length = line_length(lines, at);
+        count += length > 0;
+    }
+    return count;
+}
+
+int columns_init(struct columns *columns, const char *separator, bool is_csv)
+{
+    struct strbuf pattern = {0};
+    *columns = (struct columns){0};
+    if (!separator)
+        return 0;
+    bool is_in_set = false;
+    for (const char *at = separator; *at; at++) {
+        is_in_set = *at == '[' || (is_in_set && *at != ']');
+        if (*at != '\\' || !at[1])
+            text_add(&pattern, at, 1);
+        else if (*++at == 't' || *at == 's')
+            text_addf(&pattern, "%s", *at == 't' ? "\t" : is_in_set ? " \t" : "[ \t]");
+        else
+            text_add(&pattern, at - 1, 2);
+    }
+    if (pattern.length == 1)
+        columns->character = *pattern.text;
+    else if (pattern.length > 1 && !is_csv)
+        columns->has_pattern = regcomp(&columns->pattern, pattern.text, REG_EXTENDED) == 0;
+    columns->has_quotes = is_csv || columns->character == ',' || columns->character == ';';
+    strbuf_fini(&pattern);
+    if (columns->has_pattern)
+        return regexec(&columns->pattern, "", 0, NULL, 0) == 0 ? -1 : 0;
+    return columns->character ? 0 : -1;
+}
+
+void columns_fini(struct columns *columns)
+{
+    if (columns->has_pattern)
+        regfree(&columns->pattern);
+}
+
+/* Sets the length of the column at |at|, and returns the next column or NULL. */
+static const char *column_end(const struct columns *columns, const char *at, size_t *length)
+{
+    regmatch_t match;
+    if (columns->has_pattern && regexec(&columns->pattern, at, 1, &match, REG_NOTBOL) == 0 &&
+        match.rm_eo > 0) {
+        *length = (size_t)match.rm_so;
+        return at + match.rm_eo;
+    }
+    *length = strcspn(at, (char[]){columns->character, '\0'});
+    return at[*length] ? at + *length + 1 : NULL;
+}
+
+/* Appends the text in the quotes that open at |at|, and returns the rest; NULL if they do not
+ * close. Two quotes stand for one (RFC 4180). */
+static const char *unquote(const char *at, struct strbuf *values)
+{
+    for (at++; *at; at++) {
+        if (*at == '"' && *++at != '"')
+            return at;
+        text_add(values, at, 1);
+    }
+    return NULL;
+}
+
+const char *columns_split(const struct columns *columns, const char *line, struct strbuf *values)
+{
+    if (!columns->character && !columns->has_pattern) {
+        words_add(values, line);
+        return NULL;
+    }
+    for (const char *at = line, *next; at; at = next) {
+        size_t length;
+        next = column_end(columns, at, &length);
+        for (; length > 0 && isblank((unsigned char)*at); length--)
+            at++;
+        if (columns->has_quotes && length > 0 && *at == '"') {
+            if (!(at = unquote(at, values)))
+                return "a quotation mark is not closed; keep each row on one line";
+            next = column_end(columns, at, &length);
+        }
+        while (length > 0 && isblank((unsigned char)at[length - 1]))
+            length--;
+        text_add(values, at, length);
+        text_add(values, "", 1);
+    }
+    return NULL;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Cuts the bytes of an input file into lines, and lines into columns. No I/O. */
+#ifndef RUN_TABLE_H
+#define RUN_TABLE_H
+
+#include "run/text.h"
+
+#include <regex.h>
+
+enum { LINE_BYTES_MAX = 4 << 20 };
+
+/* Lines end with LF, CR LF or CR, and a byte order mark is dropped; with |is_null| they end with
+ * NUL and are kept as they are. Begins as zeros; the owner frees |buffer|. */
+struct lines {
+    bool is_null;
+    bool has_ended; /* set by the caller: no more bytes come */
+    bool follows_cr;
+    struct strbuf buffer;
+    size_t offset;   /* of the next line */
+    uint64_t number; /* of the last line */
+};
+
+void lines_add(struct lines *lines, const void *bytes, size_t length);
+/* The next line, valid until lines_add(). NULL if none is complete, or with *|problem| set. */
+const char *lines_next(struct lines *lines, const char **problem);
+/* The lines that are still in the buffer, without the empty ones. */
+uint64_t lines_left(const struct lines *lines);
+
+struct columns {
+    char character; /* the separator, unless |has_pattern|; 0 = a line is one column */
+    bool has_pattern, has_quotes;
+    regex_t pattern;
+};
+
+/* |separator| is NULL, a character, or an extended regular expression in which \t and \s are known.
+ * Commas and semicolons imply |is_csv|. 0, or -1 if it is invalid. */
+int columns_init(struct columns *columns, const char *separator, bool is_csv);
+void columns_fini(struct columns *columns);
+/* Appends the columns of |line|, without blanks round them, to the word list |values|. Returns NULL
+ * or the problem. */
+const char *columns_split(const struct columns *columns, const char *line, struct strbuf *values);
+
+#endif

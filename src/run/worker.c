@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The worker's loop: records in, jobs into slots, batches of results out. */
+#include "run/worker.h"
+
+#include "base/list.h"
+#include "base/mem.h"
+#include "os/limits.h"
+#include "os/proctable.h"
+#include "run/machine.h"
+#include "run/slot.h"
+
+#include <pvm3.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    BATCH_WAIT_US = 20 * US_PER_MS,
+    MEMORY_CHECK_US = 100 * US_PER_MS,
+    QUIT_WAIT_US = US_PER_S,
+    ORPHAN_WAIT_US = 2 * US_PER_S, /* for a new gateway, before a temporary machine is halted */
+    OWN_FDS = 2                    /* in the poll set before those of the slots */
+};
+
+enum worker_state { WORKING, DISMISSED, ORPHANED, DISCONNECTED };
+
+struct waiting_job {
+    struct list link;
+    struct binding job;
+};
+
+struct worker {
+    enum worker_state state;
+    int gateway;
+    int signal_fd;
+    struct workplace place;
+    bool has_said_unfit;
+    struct slot *slots;
+    uint32_t slot_count, busy_count;
+    struct list backlog;
+    size_t backlog_count;
+    size_t refill_count; /* with no more than this in the backlog, results are sent at once */
+    struct strbuf inbox;
+    struct outbox outbox;
+    uint64_t send_us, memory_check_us;
+};
+
+#define SLOTS_EACH(each, worker)                                                                   \
+    for (struct slot *each = (worker)->slots; each && each < (worker)->slots +                     \
+                                                                 (worker)->slot_count; each++)
+
+/* ---- the backlog ---- */
+
+static void backlog_add(struct worker *worker, const struct record *record)
+{
+    struct waiting_job *waiting = allocate(1, sizeof(*waiting));
+    waiting->job = (struct binding){.values = record_text(record), .number = record->number};
+    list_push_back(&worker->backlog, &waiting->link);
+    worker->refill_count = ++worker->backlog_count / 2;
+}
+
+static void backlog_remove(struct worker *worker, struct waiting_job *waiting)
+{
+    list_remove(&waiting->link);
+    worker->backlog_count--;
+    mem_free(waiting);
+}
+
+/* Job 0 means all. */
+static void backlog_return(struct worker *worker, uint64_t job)
+{
+    LIST_EACH(at, next, &worker->backlog) {
+        struct waiting_job *waiting = LIST_ENTRY(at, struct waiting_job, link);
+        if (job && waiting->job.number != job)
+            continue;
+        record_put(&worker->outbox.batch, RECORD_RETURNED, waiting->job.number, NULL, 0);
+        workplace_release(&worker->place, &waiting->job);
+        strbuf_fini(&waiting->job.values);
+        backlog_remove(worker, waiting);
+        worker->send_us = 0;
+    }
+}
+
+static void backlog_start(struct worker *worker)
+{
+    const struct strbuf *problem = &worker->place.problem;
+    SLOTS_EACH(slot, worker) {
+        if (worker->backlog_count == 0 || problem->length > 0)
+            break;
+        if (slot->job.number)
+            continue;
+        struct waiting_job *waiting = LIST_ENTRY(worker->backlog.next, struct waiting_job, link);
+        slot->job = waiting->job;
+        slot->job.slot = (uint32_t)(slot - worker->slots) + 1;
+        if (!slot_start(slot, worker->busy_count > 0)) {
+            slot->job.number = 0;
+            break;
+        }
+        worker->busy_count++;
+        backlog_remove(worker, waiting);
+    }
+    if (problem->length == 0)
+        return;
+    if (!worker->has_said_unfit)
+        record_put(&worker->outbox.batch, RECORD_UNFIT, 0, problem->text, problem->length);
+    worker->has_said_unfit = true;
+    backlog_return(worker, 0);
+}
+
+/* ---- messages ---- */
+
+static void take_setup(struct worker *worker, const struct record *record)
+{
+    if (worker->slots || !setup_read(record->body, &worker->place.setup)) {
+        worker->state = DISMISSED;
+        return;
+    }
+    workplace_prepare(&worker->place);
+    worker->slot_count = worker->place.setup.slots;
+    worker->slots = allocate(worker->slot_count, sizeof(*worker->slots));
+    SLOTS_EACH(slot, worker)
+        *slot = (struct slot){.place = &worker->place, .outbox = &worker->outbox};
+}
+
+static void take_record(struct worker *worker, const struct record *record)
+{
+    struct strbuf *answers = &worker->outbox.batch, text = record_text(record);
+    struct hello hello;
+    switch (record->type) {
+    case RECORD_PROBE:
+        hello = workplace_probe(&text);
+        hello_put(answers, &hello);
+        break;
+    case RECORD_SETUP: take_setup(worker, record); break;
+    case RECORD_FILE_DATA:
+        workplace_file_data(&worker->place, text.text, text.length);
+        record_put(answers, RECORD_ACK, text.length, NULL, 0);
+        break;
+    case RECORD_FILE_END:
+        workplace_file_end(&worker->place, text.text, (uint32_t)record->number);
+        break;
+    case RECORD_CHECK:
+        workplace_check(&worker->place);
+        if (worker->place.problem.length == 0)
+            record_put(answers, RECORD_READY, 0, NULL, 0);
+        break;
+    case RECORD_JOB: backlog_add(worker, record); break;
+    case RECORD_RECALL: backlog_return(worker, record->number); break;
+    case RECORD_ACK: worker->outbox.unacknowledged_bytes -= record->number; break;
+    default: break;
+    }
+    strbuf_fini(&text);
+}
+
+static void take_messages(struct worker *worker)
+{
+    struct record record;
+    int message, tag, source;
+    while (worker->state == WORKING && (message = pvm_nrecv(-1, -1)) != 0) {
+        if (message < 0 || pvm_bufinfo(message, NULL, &tag, &source) < 0) {
+            worker->state = DISCONNECTED;
+        } else if (tag == TAG_TASK_EXIT && source < 0) {
+            worker->state = ORPHANED;
+        } else if (tag == TAG_QUIT && source == worker->gateway) {
+            worker->state = DISMISSED;
+        } else if (tag == TAG_BATCH && source == worker->gateway) {
+            batch_unpack(&worker->inbox);
+            struct rd batch = rd_init(worker->inbox.text, worker->inbox.length);
+            while (worker->state == WORKING && record_next(&batch, &record))
+                take_record(worker, &record);
+        }
+    }
+}
+
+/* Results are batched only while the backlog keeps the slots busy. True if it sent. */
+static bool send_if_due(struct worker *worker)
+{
+    struct strbuf *batch = &worker->outbox.batch;
+    if (batch->length == 0)
+        return false;
+    const uint64_t now = now_us();
+    worker->send_us = MIN_OF(worker->send_us, now + BATCH_WAIT_US);
+    if (worker->backlog_count > worker->refill_count && batch->length < CHUNK_BYTES &&
+        now < worker->send_us)
+        return false;
+    if (batch_send(worker->gateway, batch->text, batch->length) < 0)
+        worker->state = DISCONNECTED;
+    text_cut(batch, 0);
+    worker->send_us = NEVER;
+    worker->refill_count = MIN_OF(worker->refill_count, worker->backlog_count / 2);
+    return true;
+}
+
+/* ---- jobs that run ---- */
+
+static void reap(struct worker *worker)
+{
+    struct rusage usage;
+    int status;
+    signals_drain();
+    for (pid_t pid; (pid = wait4(-1, &status, WNOHANG, &usage)) > 0;)
+        SLOTS_EACH(slot, worker)
+            if (slot->pid == pid)
+                slot_ended(slot, status, &usage);
+}
+
+static void add_memory(void *context, pid_t pid)
+{
+    const pid_t session = getsid(pid);
+    struct process process;
+    SLOTS_EACH(slot, (struct worker *)context)
+        if (slot->pid && slot->pid == session && proctable_read(pid, &process))
+            slot->resident_bytes += process.resident_bytes;
+}
+
+static void check_memory(struct worker *worker)
+{
+    SLOTS_EACH(slot, worker)
+        slot->resident_bytes = 0;
+    proctable_each(add_memory, worker);
+    SLOTS_EACH(slot, worker)
+        slot_check_memory(slot);
+    worker->memory_check_us = now_us() + MEMORY_CHECK_US;
+}
+
+static bool has_window(const struct worker *worker)
+{
+    return worker->outbox.unacknowledged_bytes < WINDOW_BYTES;
+}
+
+static uint64_t slot_due_us(const struct worker *worker, const struct slot *slot)
+{
+    return slot->job.number && (slot->pid || has_window(worker)) ? slot->due_us : NEVER;
+}
+
+static uint64_t memory_due_us(const struct worker *worker)
+{
+    return worker->place.setup.memory_bytes && worker->busy_count ? worker->memory_check_us : NEVER;
+}
+
+static void advance(struct worker *worker)
+{
+    const uint64_t now = now_us();
+    SLOTS_EACH(slot, worker)
+        if (slot_due_us(worker, slot) <= now)
+            worker->busy_count -= slot_advance(slot);
+    if (memory_due_us(worker) <= now)
+        check_memory(worker);
+    backlog_start(worker);
+}
+
+static void wait_for_events(struct worker *worker, int message_fd)
+{
+    static struct pollfd ready[OWN_FDS + 2 * SLOTS_MAX];
+    static struct slot *owners[SLOTS_MAX];
+    uint64_t due_us = MIN_OF(worker->send_us, memory_due_us(worker));
+    size_t count = 0;
+    ready[0] = (struct pollfd){worker->signal_fd, POLLIN, 0};
+    ready[1] = (struct pollfd){message_fd, POLLIN, 0};
+    SLOTS_EACH(slot, worker) {
+        due_us = MIN_OF(due_us, slot_due_us(worker, slot));
+        for (int stream = 0; stream < 2 && slot->pid && has_window(worker); stream++) {
+            owners[count / 2] = slot;
+            ready[OWN_FDS + count++] = (struct pollfd){slot->pipes[stream][0], POLLIN, 0};
+        }
+    }
+    const bool was_interrupted = poll(ready, OWN_FDS + count, ms_until(due_us)) < 0;
+    for (size_t i = 0; i < count; i++)
+        if (ready[OWN_FDS + i].revents)
+            slot_read(owners[i / 2], (int)(i % 2));
+    if (was_interrupted || ready[0].revents)
+        reap(worker);
+    if (ready[1].revents)
+        take_messages(worker);
+}
+
+/* ---- start and end ---- */
+
+static int join(int gateway, bool is_of_copy)
+{
+    char cookie[32] = "";
+    int64_t spawned = 0;
+    if (is_of_copy && getenv("PVMEPID") && getenv("PVM_TID")) {
+        str_copy(cookie, sizeof(cookie), getenv("PVMEPID"));
+        str_to_i64(getenv("PVM_TID"), &spawned);
+        unsetenv("PVMEPID");
+    }
+    pvmsettaskname(WORKER_PROGRAM);
+    const int tid = pvm_mytid();
+    if (tid < 0 || (is_of_copy && (!spawned || setenv("PVMEPID", cookie, 1) < 0)))
+        return -1;
+    pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &gateway);
+    pvm_initsend(PvmDataDefault);
+    pvm_pkint((int[]){is_of_copy ? (int)spawned : tid, RUN_PROTOCOL_VERSION}, 2, 1);
+    return pvm_send(gateway, TAG_JOIN);
+}
+
+static void sleep_until(const struct worker *worker, uint64_t deadline_us)
+{
+    poll(&(struct pollfd){worker->signal_fd, POLLIN, 0}, 1, ms_until(deadline_us));
+    signals_drain();
+}
+
+/* Gives the jobs a moment to clean up. After a loss they get none: they run again at once. */
+static void terminate_jobs(struct worker *worker)
+{
+    const uint64_t deadline_us = now_us() + QUIT_WAIT_US;
+    guard_signal(worker->place.guard, 0, 0, SIGTERM);
+    SLOTS_EACH(slot, worker)
+        while (slot->pid && waitpid(slot->pid, NULL, WNOHANG) == 0 && now_us() < deadline_us)
+            sleep_until(worker, deadline_us);
+}
+
+static void finish(struct worker *worker)
+{
+    if (worker->state == WORKING || worker->state == DISMISSED)
+        terminate_jobs(worker);
+    guard_clean(worker->place.guard);
+    if (worker->state == ORPHANED && machine_is_temporary()) {
+        const uint64_t deadline_us = now_us() + ORPHAN_WAIT_US;
+        while (now_us() < deadline_us && !signal_to_end())
+            sleep_until(worker, deadline_us);
+        if (!signal_to_end())
+            machine_abandon(false);
+    }
+}
+
+int worker_main(int gateway, bool is_of_copy)
+{
+    static struct worker worker;
+    int *fds;
+    worker = (struct worker){.gateway = gateway, .place.guard = guard_start(), .send_us = NEVER};
+    worker.signal_fd = signals_watch((int[]){SIGCHLD, SIGTERM, SIGHUP, 0});
+    list_init(&worker.backlog);
+    limits_raise_files();
+    if (!worker.place.guard || join(gateway, is_of_copy) < 0 || pvm_getfds(&fds) < 1) {
+        pvm_perror(WORKER_PROGRAM ": the worker cannot start");
+        return EXIT_TROUBLE;
+    }
+    const int message_fd = fds[0];
+    take_messages(&worker);
+    while (worker.state == WORKING && !signal_to_end()) {
+        advance(&worker);
+        if (send_if_due(&worker))
+            take_messages(&worker); /* a send may have read some */
+        else
+            wait_for_events(&worker, message_fd);
+    }
+    finish(&worker);
+    return 0;
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* All that pvm run parses: options, templates, lines, columns, the job log and records. */
+#include "base/mem.h"
+#include "run/joblog.h"
+#include "run/options.h"
+#include "run/table.h"
+
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static struct strbuf lines_of(const uint8_t *data, size_t size, size_t piece_bytes)
+{
+    struct lines lines = {0};
+    struct strbuf list = {0};
+    const char *line, *problem = NULL;
+    for (size_t at = 0; at < size && !problem; at += piece_bytes) {
+        lines_add(&lines, data + at, MIN_OF(piece_bytes, size - at));
+        lines.has_ended = at + piece_bytes >= size;
+        while ((line = lines_next(&lines, &problem)))
+            words_add(&list, line);
+    }
+    strbuf_fini(&lines.buffer);
+    return list;
+}
+
+static void try_template(const struct template *template, const char *line)
+{
+    struct binding binding = {0};
+    struct columns columns;
+    struct strbuf text = {0};
+    columns_init(&columns, ",", true);
+    columns_split(&columns, line, &binding.values);
+    template_show(template, &binding, &text);
+    CHECK(!strpbrk(text.text, "\t\r\n"));
+    template_arguments(template, &binding, &text);
+    strbuf_fini(&text);
+    strbuf_fini(&binding.values);
+}
+
+static void try_words(const struct strbuf *words)
+{
+    struct options options;
+    struct strbuf error = {0};
+    struct joblog_entry entry;
+    uint64_t job;
+    const char *last = "";
+    char **argv = words_array(words);
+    const bool has_failed = options_parse(&options, argv, &error) < 0;
+    CHECK(has_failed == (error.length > 0));
+    WORDS_EACH(word, words)
+        joblog_parse(last = word, &job, &entry);
+    try_template(&options.template, last);
+    options_fini(&options);
+    strbuf_fini(&error);
+    mem_free(argv);
+}
+
+static void try_body(struct rd body)
+{
+    struct hello hello;
+    struct setup setup = {0};
+    struct result result = {0};
+    hello_read(body, &hello);
+    result_read(body, &result);
+    if (setup_read(body, &setup))
+        try_template(&setup.template, "a,b");
+    setup_fini(&setup);
+    strbuf_fini(&result.reason);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    if (size == 0)
+        return 0;
+    struct strbuf whole = lines_of(data, size, size), pieces = lines_of(data, size, 3);
+    struct rd batch = rd_init(data, size);
+    struct record record;
+    CHECK(whole.length == pieces.length &&
+          memcmp(strbuf_text(&whole), strbuf_text(&pieces), whole.length) == 0);
+    try_words(&whole);
+    try_body(batch);
+    while (record_next(&batch, &record))
+        try_body(record.body);
+    strbuf_fini(&whole);
+    strbuf_fini(&pieces);
+    return 0;
+}

@@ -1,0 +1,257 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""`pvm run` while its processes, daemons and hosts come and go.
+
+PVM_TEST_SEED chooses other kills for the story `fifty_kills`.
+"""
+import hashlib
+import os
+import random
+import signal
+import subprocess
+import sys
+import time
+
+from run_lib import Skip, pvmtest, tell
+import slurmbed
+import sshbed
+
+JOBS, KILLS = 10000, 50
+# Children in the job's process group, in another group, in another session, without environment.
+FAMILY = """[ -e a.on ] && exec echo again
+echo lost; sleep 600 & env -i PVM_TMP=$PVM_TMP timeout 600 sleep 600 & setsid sleep 600 &
+: >a.on; wait"""
+
+
+def begin_family(desk, options=""):
+    (desk.tmp / "a.on").unlink(missing_ok=True)
+    desk.script("family", FAMILY)
+    run = desk.begin("pvm run %s ./family ::: 1" % options)
+    desk.wait_for("a.on")
+    pvmtest.wait_until(lambda: len(desk.tasks("sleep")) == 3, "the job's children run")
+    return run
+
+
+def gateway_of(desk, run):
+    return [pid for pid in desk.tasks("pvm-run") if pvmtest.parent_of(pid) == run.pid]
+
+
+def losses(desk):
+    """job, worker, gateway or the only daemon is killed: one result, and no child is left"""
+    for options, victims in (
+            ("--retries 2", lambda: desk.tasks("sh")), ("", desk.workers),
+            ("", lambda: gateway_of(desk, run)), ("", lambda: list(desk.daemons().values()))):
+        run = begin_family(desk, options)
+        os.kill(victims()[0], signal.SIGKILL)
+        desk.end(run, "again\n")
+        desk.expect_nothing_left()
+
+
+def ends(desk):
+    """however a run is ended, its jobs, their children and its virtual machine end too"""
+    for number in (signal.SIGKILL, signal.SIGTERM, signal.SIGINT):
+        run = begin_family(desk)
+        os.killpg(run.pid, number)
+        if number == signal.SIGINT:
+            assert b"Ctrl-C again" in run.stderr.readline()
+            os.killpg(run.pid, number)
+        desk.end(run, "", -number)
+        desk.expect_nothing_left()
+    run = begin_family(desk, "--log l")
+    desk.sh("pvm run --log l --resume echo ::: 1", "", 255, "another pvm run is writing l")
+    desk.sh("pvm halt")
+    desk.end(run, "", 255, "halted")
+    desk.expect_nothing_left()
+    run = begin_family(desk)
+    run.send_signal(signal.SIGSTOP)
+    os.kill(gateway_of(desk, run)[0], signal.SIGKILL)
+    run.kill()
+    desk.expect_nothing_left(15)
+    desk.sh("""pvm run --timeout 0.2 ::: "trap '' TERM; sleep 600; :" """, "", 1, "of --timeout")
+    desk.expect_nothing_left()
+
+
+def slow_start(desk):
+    """Ctrl-C while a host does not answer leaves no daemon"""
+    desk.script("hang", ": >%s/hang.on; exec sleep 600" % desk.tmp)
+    (desk.tmp / "hosts").write_text("local dx=%s/hang\n" % desk.tmp)
+    run = desk.begin("pvm run -H hosts echo ::: 1")
+    desk.wait_for("hang.on")
+    run.send_signal(signal.SIGINT)
+    desk.end(run, "", -signal.SIGINT)
+    desk.expect_nothing_left()
+
+
+def new_host(desk):
+    """a host that joins gets work, even from another's backlog; a deleted one gives it back"""
+    run = desk.start().begin("pvm run -k -j1 ::: :\\ {1..20} './hold a' './hold b'")
+    desk.wait_for("a.on")
+    desk.add("local")
+    desk.wait_for("b.on")
+    desk.sh("pvm delete h0-1")
+    assert b"h0-1: lost; 1 job is back" in run.stderr.readline()
+    desk.go()
+    desk.end(run, "a\nb\n")
+
+
+def full_disk(desk):
+    """a disk that fills stops the run with the cause, and --resume completes it"""
+    if os.geteuid() != 0 or desk.run(["unshare", "-m", "true"]).status != 0:
+        raise Skip("needs root, for a small file system")
+    for target, files in ((">>d/out", "d/out"), ("--results d", "d/1/*/stdout")):
+        desk.script("fill", """mkdir -p d; mount -t tmpfs -o size=64k none d
+            run() { pvm run -k --log d/log --resume %s seq ::: `seq 3000 3020`; }
+            run; echo $?; mount -o remount,size=1m d; run; cat %s""" % (target, files))
+        desk.sh("unshare -m ./fill", "255\n" + "".join(
+            "%d\n" % (i + 1) for n in range(3000, 3021) for i in range(n)), err="make room")
+
+
+def killed_while_printing(desk):
+    """output that a killed run printed without logging it is not there twice afterwards"""
+    desk.script("job", "echo $1; head -c 2000000 /dev/zero >&2")
+    line = "pvm run --log l --resume ./job ::: a >>out"
+    run = desk.begin(line)
+    run.stderr.read(1)
+    run.kill()
+    run.wait()
+    desk.sh("cat out; %s; cat out; ls l*" % line, "a\na\nl\n")
+
+
+class Sweep:
+    """A run on four hosts. Its input is handed out in portions, so that all kills find it busy."""
+
+    def __init__(self, desk):
+        self.desk = desk
+        self.begin()
+
+    def begin(self):
+        self.given = 0
+        self.run = self.desk.begin("pvm run -k -j2 --retries 9 --log log --resume echo result "
+                                   ">>out 2>>err", stdin=subprocess.PIPE, bufsize=0)
+
+    def give(self, upto):
+        self.run.stdin.write(b"".join(b"%d\n" % (n + 1) for n in range(self.given, upto)))
+        self.given = upto
+
+    def logged(self):
+        assert self.run.poll() in (None, 0), (self.desk.tmp / "err").read_text()
+        return (self.desk.tmp / "log").read_text().splitlines()[1:]
+
+    def targets(self, kind):
+        """The processes among which a kill of this kind chooses; for jobs, their parents."""
+        if kind == "run":
+            return [self.run.pid]
+        if kind in ("job", "worker"):
+            return self.desk.workers()
+        rows = [row.split() for row in self.desk.sh("pvm status").splitlines()]
+        return [pid for name, pid in sorted(self.desk.daemons().items())
+                if any(name in row and "master" in row for row in rows) == (kind == "master")]
+
+    @staticmethod
+    def kill_job(workers):
+        """Jobs last a millisecond, so this takes the first it sees. Child 0 is the guard."""
+        limit = time.monotonic() + 0.5
+        while time.monotonic() < limit:
+            for worker in workers:
+                for pid in pvmtest.read_proc(worker, "task/%d/children" % worker).split()[1:]:
+                    return pvmtest.end_pid(int(pid))
+
+    def repair(self, kind):
+        if kind == "run":
+            self.run.wait()
+            self.begin()
+        elif kind != "worker":
+            pvmtest.wait_until(lambda: self.desk.run(["pvm", "conf"]).out.startswith("3 hosts"),
+                               "the host is removed", 60)
+            self.desk.sh("pvm add local")
+
+    def advance(self, given, logged):
+        self.give(given)
+        pvmtest.wait_until(lambda: len(self.logged()) >= logged, "jobs get done", 60, 0.005)
+
+
+def fifty_kills(desk):
+    """10,000 jobs under 50 kills: each result once and in order, by checksum"""
+    chance = random.Random(os.environ.get("PVM_TEST_SEED", "1"))
+    kinds = ["run", "job", "worker", "daemon", "master"] * (KILLS // 5)
+    chance.shuffle(kinds)
+    desk.start().add("local:3")
+    sweep, portion = Sweep(desk), JOBS // KILLS
+    desk.wait_for("log")
+    for index, kind in enumerate(kinds):
+        sweep.advance(index * portion + 1, index * portion + 1)
+        targets = pvmtest.wait_until(lambda: sweep.targets(kind), "a " + kind)
+        sweep.advance((index + 1) * portion, index * portion + chance.randrange(2, portion // 4))
+        if kind == "job":
+            sweep.kill_job(targets)
+        else:
+            pvmtest.end_pid(chance.choice(targets))
+            sweep.repair(kind)
+    sweep.give(JOBS)
+    desk.end(sweep.run)
+    wanted = b"".join(b"result %d\n" % (n + 1) for n in range(JOBS))
+    assert hashlib.sha256((desk.tmp / "out").read_bytes()).digest() == hashlib.sha256(
+        wanted).digest(), "the output differs"
+    assert [int(line.split()[0]) for line in sweep.logged()] == list(range(1, JOBS + 1))
+    messages = (desk.tmp / "err").read_text()
+    losses = [messages.count(words) for words in ("back in the queue", "connecting again")]
+    print("# %d busy workers and %d connections were lost" % tuple(losses))
+    assert all(losses), messages
+
+
+def ssh_hosts(desk):
+    """hosts by ssh with disks of their own: files travel, and the own daemon may be lost"""
+    if sshbed.reason_not():
+        raise Skip(sshbed.reason_not())
+    others = ["south", "east"]
+    with sshbed.Bed(["north"] + others, [desk.build.folder], "") as bed:
+        for host in others:
+            pvmtest.wait_until(lambda: bed.answers(host), "sshd answers", 20, 0.2)
+        desk.wrap = bed.enter("north") + ["PVM_TMP=/tmp", "TMPDIR=/tmp"]
+        desk.sh("""cd; echo south,east >hosts; pvm hosts; echo a-z A-Z >rule; mkdir in
+            for n in 0 1 2 3; do yes ab$n | head -c ${n}000000 >"in/$n x.txt"; done
+            echo 'tr `cat rule` <"$1" >"$2"' >shout; chmod +x shout""")
+        desk.sh("cd; pvm run ./shout ::: rule ::: r; cat r", "A-Z A-Z\n")
+        desk.sh("cd; pvm run --no-local ./shout ::: 1", "", 255,
+                "south gets no jobs: there is no program ./shout; install it there, or send it")
+        desk.sh("cd ~/in; pvm run --no-local echo ::: 1", "", 255, "there is no folder /root/in")
+        desk.sh("A=1 B=2 pvm run --no-local --env A sh -c ::: 'echo $A$B'", "1\n")
+        desk.sh("cd; pvm run --no-local --copy --basefile rule --transfer --return out/{/} "
+                "./shout {} out/{/} ::: in/* no", "", 1, "cannot send no: No such file")
+        desk.sh("cd; cat in/* | tr a-z A-Z | cmp - <(cat out/*) && ls out | wc -l; pvm halt", "4\n")
+        job = ": >{0}/{{}}; until [ -e {0}/go ]; do sleep .02; done; echo {{}}".format(bed.folder)
+        run = desk.popen(["bash", "-c", "cd; pvm run -H hosts -kj1 --basefile rule --shell '%s' "
+                          "::: a b c" % job])
+        desk.wait_for(*(bed.folder / name for name in "abc"))
+        daemons = [p for p in bed.processes("north") if pvmtest.words_of(p)[1:] == ["hosts"]]
+        os.kill(next(p for p in daemons if pvmtest.parent_of(p) not in daemons), signal.SIGKILL)
+        for name in "abc":
+            (bed.folder / name).unlink()
+        desk.wait_for(*(bed.folder / name for name in "abc"))
+        (bed.folder / "go").touch()
+        desk.end(run, "a\nb\nc\n", err="connecting again")
+        pvmtest.wait_until(lambda: not any(map(bed.processes, bed.hosts)), "all hosts are empty")
+        desk.sh("ssh south 'ls /tmp /root' | grep 'pvm-run\\|rule\\|out'", "", 1)
+
+
+def slurm(desk):
+    """--slurm runs jobs and copies on the nodes, survives scancel, and gives the nodes back"""
+    if slurmbed.reason_not():
+        raise Skip(slurmbed.reason_not())
+    with slurmbed.Cluster("s0", ["n1", "n2"], [], [desk.build.folder, desk.tmp], "") as bed:
+        desk.wrap = bed.enter("s0") + ["env", "-C", str(desk.tmp)]
+        run = desk.begin("pvm run --slurm 2 -k -j1 --shell './hold `hostname` >&2; echo' ::: a b")
+        desk.wait_for("n1.on", "n2.on")
+        for name in ("n1.on", "n2.on"):
+            (desk.tmp / name).unlink()
+        bed.run("s0", "scancel", *(job[0] for job in bed.jobs()))
+        desk.wait_for("n1.on", "n2.on")
+        desk.go()
+        desk.end(run, "a\nb\n", err="n2: lost")
+        desk.sh("pvm run --slurm 2 -k -n 8 %s" % (desk.build.helpers / "run_copy"), "70123456")
+        pvmtest.wait_until(lambda: not bed.jobs(), "Slurm has no job left", step_s=0.2)
+
+
+if __name__ == "__main__":
+    sys.exit(tell([losses, ends, slow_start, new_host, full_disk, killed_while_printing,
+                   fifty_kills, ssh_hosts, slurm]))

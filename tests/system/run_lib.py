@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A user's shell for the tests of `pvm run`, and the loop over their stories."""
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import pvmtest  # noqa: E402
+
+
+class Skip(Exception):
+    """The story cannot run here."""
+
+
+class Desk(pvmtest.Machine):
+    """`pvm` is in PATH, and `./hold NAME` makes NAME.on and waits for the file `go`."""
+
+    def __init__(self, build):
+        super().__init__(build)
+        self.env["PATH"] = "%s:%s" % (build.pvm.parent, self.env["PATH"])
+        self.script("hold", ': >"$1.on"; until [ -e go ]; do sleep 0.02; done; echo "$1"')
+
+    def script(self, name, text):
+        (self.tmp / name).write_text("#!/bin/sh\n%s\n" % text)
+        (self.tmp / name).chmod(0o755)
+
+    def begin(self, line, **more):
+        return self.popen(["bash", "-c", "exec " + line], **more)
+
+    def end(self, child, out=None, status=0, err=None):
+        """Waits for |child|; |err| is a part of its messages, or "" for none."""
+        got = [text.decode(errors="replace") for text in child.communicate(timeout=90)]
+        assert child.returncode == status and out in (None, got[0]) and (
+            err is None or (err in got[1] if err else not got[1])), (
+                child.args[-1], child.returncode, got[0][-600:], got[1][-900:])
+        return got[0]
+
+    def sh(self, line, out=None, status=0, err=None):
+        return self.end(self.popen(["bash", "-c", line]), out, status, err)
+
+    def wait_for(self, *names):
+        pvmtest.wait_until(lambda: all((self.tmp / name).exists() for name in names), str(names))
+
+    def go(self):
+        (self.tmp / "go").touch()
+
+    def workers(self):
+        daemons = self.daemons().values()
+        return [pid for pid in self.tasks("pvm-run") if pvmtest.parent_of(pid) in daemons]
+
+
+def tell(stories, tap=None):
+    """Runs each story at a desk of its own; arguments choose stories by name."""
+    pvmtest.end_on_signals()
+    build, tap = pvmtest.require_build(), tap or pvmtest.Tap()
+    for story in stories:
+        if sys.argv[1:] and story.__name__ not in sys.argv[1:]:
+            continue
+        try:
+            with tap.story(story.__doc__), Desk(build) as desk:
+                story(desk)
+        except Skip as reason:
+            tap.skip(story.__doc__, reason)
+    return tap.done()
