@@ -40,7 +40,7 @@ void out_row_end(void);
  * is NULL for an item of a list without rows. */
 void out_text(const char *name, const char *format, const char *value);
 void out_number(const char *name, const char *format, int value);
-/* format| takes an unsigned. JSON gets the form "t40002", which every command accepts. */
+/* |format| takes an unsigned. JSON gets the form "t40002", which every command accepts. */
 void out_tid(const char *name, const char *format, int value);
 /* JSON only: inserts |json| verbatim. */
 void out_raw(const char *name, const char *json, size_t length);

@@ -38,7 +38,7 @@ void pairs_callbacks(struct client_routes *callbacks);
 bool pairs_may_share(int tid);
 /* As shm_heap_get() on the own segment; NULL if there is no segment. */
 struct buf *pairs_room(size_t wanted);
-/* index| is this task's bit in the inboxes of its host; 0 = it cannot share memory. */
+/* |index| is this task's bit in the inboxes of its host; 0 = it cannot share memory. */
 void pairs_enrolled(uint32_t index);
 /* These bracket a spin. No pair is freed in between, even if a signal handler calls pvm_exit(). */
 void pairs_watch_begin(void);

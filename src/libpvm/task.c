@@ -169,7 +169,7 @@ bool task_was_lost(void)
     return task.was_lost;
 }
 
-/* is_waiting|: the caller will sleep if it finds nothing. */
+/* |is_waiting|: the caller will sleep if it finds nothing. */
 static int pump(bool is_waiting)
 {
     if (!task_conn.xport)
@@ -481,7 +481,7 @@ static int check_peer(int descriptor)
     return 0;
 }
 
-/* finding| is the path that was tried and the system's error. */
+/* |finding| is the path that was tried and the system's error. */
 static int explain_absence(const char *finding)
 {
     const char *given = getenv("PVMSOCK");

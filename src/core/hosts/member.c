@@ -52,7 +52,7 @@ void peer_destroy(struct node *node, struct peer *peer)
     mem_free(peer);
 }
 
-/* psk| is the virtual machine's key of |peer->psk_epoch|, or NULL. */
+/* |psk| is the virtual machine's key of |peer->psk_epoch|, or NULL. */
 static void add_to_mesh(struct node *node, const struct peer *peer, const struct wire_host *info,
                         uint64_t self, const uint8_t *psk)
 {

@@ -73,7 +73,7 @@ static void refuse(struct node *node, struct conn *conn, uint32_t tid, int32_t s
     send_control(node, conn, &peer, 0);
 }
 
-/* index| is that of |tid| in the receiver's inbox. |fds_of| is 0 with a descriptor broker. */
+/* |index| is that of |tid| in the receiver's inbox. |fds_of| is 0 with a descriptor broker. */
 static void send_peer(struct node *node, struct conn *conn, uint32_t tid, uint32_t index,
                       const struct share_offer *offer, uint64_t fds_of)
 {

@@ -286,7 +286,7 @@ static int restore_askers(struct mboxes *mboxes, const struct wire_cmd_state *st
     return 0;
 }
 
-/* bodies| holds a reference to each body meanwhile, so success and failure clean up alike. */
+/* |bodies| holds a reference to each body meanwhile, so success and failure clean up alike. */
 int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
                    const struct slices *pieces)
 {
