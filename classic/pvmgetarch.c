@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* pvmgetarch: prints what this kind of machine is called, as in the folders for programs. */
+/* Prints PVM's name for this architecture, such as LINUX64. */
 #include "base/version.h"
 #include "pvmd/arch.h"
 

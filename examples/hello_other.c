@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The other half of hello.c: says to its parent where it runs. */
+/* The other half of hello.c: sends its host name to its parent. */
 #include <pvm3.h>
 
 #include <stdio.h>

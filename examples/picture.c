@@ -1,20 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A job for a virtual machine: a picture is cut into tiles, workers on all hosts draw them, and the
- * job survives what happens to its workers and hosts.
+/* A fault-tolerant job: workers on all hosts render the tiles of a picture.
  *
- * One program in two roles. Started by hand it is the master: it starts one worker on each host
- * (more with -n), keeps two tiles in each worker's hands, shows how it goes, and writes a PNG.
- * Started by the master (it has a parent) it is a worker: a loop of receive, draw, send. Three
- * notices make the job robust: a worker's end (its tiles go back to the pile), a host's end (it is
- * shown), a new host (it gets workers at once). What is in the picture is scene.c; the file format
- * is png.c.
+ * Started by hand, the program is the master. It spawns workers, keeps two tiles assigned to each,
+ * shows the progress and writes a PNG. With a parent it is a worker, which receives, renders and
+ * sends. The master asks for three notices: a worker's end (its tiles are reassigned), a lost host
+ * (it is shown) and a new host (it gets workers).
  *
  *   picture [-w WIDTH] [-h HEIGHT] [-q SAMPLES] [-n WORKERS] [-a HOST]... [-s STATUS] [-o FILE]
  *
  * -n workers for each host (1); -a add this host first; -q rays for each pixel (144); -s keep a
- * line "tiles-done tiles" in this file, for scripts.
- */
+ * line "tiles-done tiles" in this file, for scripts. */
 #include "png.h"
 #include "scene.h"
 
@@ -43,7 +38,7 @@ struct host {
     int gone;
     int workers;
     int tiles;
-    double busy_s; /* what its workers spent drawing */
+    double busy_s; /* its workers' rendering time */
 };
 
 struct worker {
@@ -59,7 +54,7 @@ struct job {
     unsigned char *rgb;
     struct tile *tiles;
     char *done; /* of each tile */
-    int *pile;  /* tiles nobody has in hand; the last one is next */
+    int *pile;  /* a stack of unassigned tiles */
     int tile_count, pile_count, done_count;
     struct host hosts[HOSTS_MAX];
     int host_count;
@@ -96,7 +91,7 @@ static void worker_draw(int master, int width, int height, int samples, int numb
 static int worker_main(int master)
 {
     int job[3] = {0, 0, 0};
-    /* A worker without its master is of no use: its end comes as a message like any other. */
+    /* Exit when the master does. The notice arrives as an ordinary message. */
     pvm_notify(PvmTaskExit, TAG_WORKER_END, 1, &master);
     while (pvm_recv(-1, -1) > 0) {
         int bytes, tag, from, t[5];
@@ -126,7 +121,7 @@ static void send_counted(struct job *job, int tid, int tag)
     job->bytes += bytes;
 }
 
-/* Gives the worker tiles until its hands are full or the pile is empty. */
+/* Assigns tiles until the worker has IN_HAND_MAX or none are left. */
 static void worker_fill(struct job *job, struct worker *worker)
 {
     for (int i = 0; i < IN_HAND_MAX && job->pile_count > 0; i++) {
@@ -169,7 +164,7 @@ static void host_start_workers(struct job *job, int host)
     }
 }
 
-/* Takes notice of hosts not known so far. */
+/* Records and watches new hosts. */
 static void hosts_look(struct job *job)
 {
     int count;
@@ -227,7 +222,7 @@ static void take_pixels(struct job *job, int from, int bytes)
     job->hosts[worker->host].busy_s += microseconds * 1e-6;
 }
 
-/* A worker ended: what it had in hand goes back to the pile, and idle workers get it. */
+/* Reassigns the tiles of a worker that has ended. */
 static void take_worker_end(struct job *job)
 {
     int tid;
@@ -290,7 +285,7 @@ static void bar(char *text, int width, int share, int whole)
     text[width] = '\0';
 }
 
-/* On a terminal a block that is drawn over itself, else a line now and then. */
+/* Redraws the status on a terminal; otherwise prints a line each second. */
 static void show(struct job *job, int last)
 {
     double now = now_s();

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A small ray tracer: see the header. Follows one ray from the eye through mirrors to a light that
- * is a disc, so that shadows are soft; chance comes from a generator seeded by the pixel.
- */
+/* A small ray tracer. The light is a disc, which gives soft shadows. Each pixel seeds its own
+ * random numbers. */
 #include "scene.h"
 
 #include <math.h>
@@ -68,7 +66,7 @@ static struct vec unit(struct vec a)
     return scale(a, 1.0 / sqrt(dot(a, a)));
 }
 
-/* Chance in [0, 1): xorshift64* (Vigna 2014). */
+/* A random number in [0, 1): xorshift64* (Vigna 2014). */
 static double chance(uint64_t *state)
 {
     *state ^= *state >> 12;

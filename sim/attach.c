@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Simulated tasks that share memory: see the header. */
+/* Plays a task's side of TM_ATTACH, TM_PEER and TM_GONE. */
 #include "sim/attach.h"
 
 #include "sim/world.h"

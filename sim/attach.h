@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Simulated tasks that say they share memory: TM_ATTACH with descriptors that are only a number,
- * the answers, and the check that nobody hears of an end before the memory is done with. What they
- * send goes by the socket all the same.
- */
+/* Simulates attaching to shared memory, to check that TM_GONE precedes each exit notice. No memory
+ * is really shared: descriptors are only counted, and messages use the socket. */
 #ifndef SIM_ATTACH_H
 #define SIM_ATTACH_H
 
@@ -11,11 +8,11 @@
 
 /* Asks to share with |tid|, unless it did already or has no index. */
 void sim_task_attach(struct sim_task *task, uint32_t tid);
-/* True: the frame was TM_PEER or TM_GONE and is dealt with. */
+/* Handles TM_PEER and TM_GONE. Returns false for other frames. */
 bool sim_task_takes_share(struct sim_task *task, const struct frame *frame);
-/* A notice says that |tid| ended: it must not share any more. */
+/* Call on the exit notice of |tid|: checks that its pair is closed. */
 void sim_task_check_gone(struct sim_task *task, uint32_t tid);
-/* The descriptors that come with a frame of a task: what a TM_ATTACH says. */
+/* The number of descriptors that |frame| announces. */
 uint32_t sim_attach_fds(struct arena *arena, const struct frame *frame);
 
 #endif

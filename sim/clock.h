@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The clock of one simulated machine: it began at a moment of its own and may run fast or slow, so
- * that no daemon can get away with comparing its time with another's. Pure arithmetic.
- */
+/* The clock of a simulated machine. Each has its own offset and drift, which exposes a daemon that
+ * compares its time with another's. */
 #ifndef SIM_CLOCK_H
 #define SIM_CLOCK_H
 
@@ -11,12 +9,12 @@
 enum { SIM_CLOCK_MILLION = 1000000, SIM_CLOCK_DRIFT_PPM_MAX = 100000 };
 
 struct sim_clock {
-    uint64_t world_ns;  /* at this moment of the world ... */
-    uint64_t local_ns;  /* ... it showed this */
-    int64_t drift_ppm;  /* and since then it runs so much fast; negative = slow */
+    uint64_t world_ns;  /* a reference point in world time */
+    uint64_t local_ns;  /* the clock's reading at that point */
+    int64_t drift_ppm;  /* positive = fast */
 };
 
-/* What it shows at |world_ns|, which is not before clock->world_ns. */
+/* The reading at |world_ns|, which must not precede the reference point. */
 static inline uint64_t sim_clock_local(const struct sim_clock *clock, uint64_t world_ns)
 {
     const uint64_t passed_ns = world_ns - clock->world_ns;

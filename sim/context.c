@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The use of contexts and the model of them: see the header. */
+/* Allocates and frees contexts at random, and checks the answers. */
 #include "sim/context.h"
 
 #include "base/mem.h"
@@ -37,8 +37,8 @@ void sim_contexts_fini(struct sim_contexts *contexts)
     map_free_values(&contexts->requests);
 }
 
-/* A task's daemon hears its requests in order, so what is given back is no longer the task's as
- * soon as it has said so. */
+/* A daemon handles a task's requests in order, so the model frees a context when the request is
+ * sent. */
 static struct wish draw_wish(struct sim_task *task, struct rng *rng)
 {
     struct map *holders = &contexts_of(task)->holders;

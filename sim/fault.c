@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The table of faults and what each does: see the header. */
+/* Parses and applies the named faults. */
 #include "sim/fault.h"
 
 #include "base/mem.h"
@@ -14,7 +14,7 @@ struct rule {
     char name[64];
 };
 
-/* One fault at work: its arguments, and where to say what is wrong with them. */
+/* The arguments of one fault, and a buffer for its error. */
 struct call {
     struct sim_world *world;
     char *const *words;
@@ -41,7 +41,7 @@ static int number_argument(const struct call *call, int at, int64_t min, int64_t
                            int64_t *value)
 {
     if (str_to_i64(call->words[at], value) < 0 || *value < min || *value > max)
-        return refuse(call, "not a number that can be", call->words[at]);
+        return refuse(call, "invalid number", call->words[at]);
     return 0;
 }
 
@@ -54,7 +54,7 @@ static int ms_argument(const struct call *call, int at, uint64_t *duration_ns)
     return 0;
 }
 
-/* A way was cut, or will be given back at |until_ns|. */
+/* Records that connectivity changes now and at |until_ns|. */
 static void ways_change(const struct call *call, uint64_t until_ns)
 {
     struct sim_net *net = &call->world->net;
@@ -93,8 +93,7 @@ static int fault_cut_one_way(const struct call *call)
     return 0;
 }
 
-/* What comes first, such as the answer of a handshake, is lost: one end knows of a link, the other
- * does not. */
+/* Drops one direction briefly, so that a handshake may complete at one end only. */
 static int fault_half_open(const struct call *call)
 {
     struct sim_path *there, *back;
@@ -135,7 +134,7 @@ static int fault_blackout(const struct call *call)
     return 0;
 }
 
-/* Each word is a set, names divided by commas. Who is in none passes everywhere. */
+/* Each word lists one side's hosts, separated by commas. Unlisted hosts reach all. */
 static int fault_partition(const struct call *call)
 {
     struct sim_net *net = &call->world->net;

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Faults with names: what the world can do to daemons, usable from a script's lines and from the
- * swarm alike. Those of the wire set paths of net.h, those of hosts stop, starve and crash them,
- * those of starters and spawns wait here until something is started.
- */
+/* The named faults of scripts and random runs. Faults of the network and of hosts act at once;
+ * faults of starts and spawns are stored until the next one. */
 #ifndef SIM_FAULT_H
 #define SIM_FAULT_H
 
@@ -51,22 +48,20 @@ enum sim_start_fault { SIM_START_SOUND, SIM_START_FAILS, SIM_START_HANGS, SIM_ST
 /* Faults that wait for something to be started. */
 struct sim_faults {
     struct list rules;
-    uint32_t start_fails_ppm; /* chances for every start, drawn from the stream of faults */
+    uint32_t start_fails_ppm; /* probabilities for each start */
     uint32_t start_hangs_ppm;
     uint32_t spawn_fails_ppm;
 };
 
 void sim_faults_init(struct sim_faults *faults);
 void sim_faults_fini(struct sim_faults *faults);
-/* Does what |words| say, words[0] being the fault's. 0; 1 when that is no fault's name; -1 with
- * words at |error|. */
+/* Applies the fault words[0]. Returns 0, 1 for an unknown name, or -1 with a message in |error|. */
 int sim_fault_apply(struct sim_world *world, char *const *words, int count, char *error,
                     size_t error_bytes);
-/* What is to become of the start of a daemon on |name|; uses the rule up. */
+/* Returns and consumes the fault for the next start on |name|. */
 enum sim_start_fault sim_fault_of_start(struct sim_world *world, const char *name);
 bool sim_fault_of_spawn(struct sim_world *world, const char *name);
-/* Nothing waits any more and no chances are left; paths are healed, hosts that stand still go on.
- * */
+/* Clears stored and random faults, heals the network and resumes all hosts. */
 void sim_fault_end_all(struct sim_world *world);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The use of groups and the model of them: see the header. */
+/* Makes group calls and checks their answers. */
 #include "sim/group.h"
 
 #include "base/mem.h"
@@ -14,10 +14,10 @@ struct request {
     uint64_t asked; /* moment */
 };
 
-/* What a task was told last of a group. */
+/* A task's membership according to its last answer. */
 struct member {
     bool is_in;
-    bool is_asked;   /* something about it is under way */
+    bool is_asked;   /* a request is open */
     int32_t instance;
     uint64_t since;  /* moment */
 };
@@ -124,7 +124,7 @@ static bool names(const struct wire_tm_groupinfo *info, uint32_t tid)
     return false;
 }
 
-/* Whoever is in the middle of something, or changed since it was asked, may be there or not. */
+/* A task with an open or later request may be listed or not. */
 static void was_read(struct sim_task *task, const struct request *request,
                      const struct wire_tm_groupinfo *info)
 {

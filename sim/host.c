@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How a simulated host comes and goes: see the header. */
+/* Starts, stops, pauses and destroys simulated hosts. */
 #include "sim/host.h"
 
 #include "base/mem.h"
@@ -17,12 +17,12 @@
 enum {
     STOP_FLUSH_MS = 1000,
     STOP_CHECK_MS = 10,
-    REJOIN_MS = 5,          /* until the processes of the old life are gone */
-    CLOCK_AHEAD_S = 100000, /* at most, of the world's */
-    STARVED_RUNS_MS = 5     /* out of every period, it runs so long */
+    REJOIN_MS = 5,          /* until the old tasks are gone */
+    CLOCK_AHEAD_S = 100000, /* the largest offset from world time */
+    STARVED_RUNS_MS = 5     /* running time in each period */
 };
 
-/* ---- life ---- */
+/* ---- life cycle ---- */
 
 struct sim_host *sim_host_of_epoch(const struct sim_world *world, uint64_t epoch)
 {
@@ -73,7 +73,7 @@ static int create_mesh(struct sim_host *host)
 static void stop_turn(struct sim_world *world, struct sim_event *event);
 static void starve_turn(struct sim_world *world, struct sim_event *event);
 
-/* It was switched on some time ago, and nobody set its clock. */
+/* Gives the clock a random offset and drift. */
 static void set_clock(struct sim_host *host)
 {
     struct sim_world *world = host->world;
@@ -110,7 +110,7 @@ struct sim_host *sim_host_create(struct sim_world *world, const char *name, cons
     host->next_pid = 1000;
     sim_socket_init(&host->socket);
     sim_shell_init(host);
-    sim_guard_init(host);
+    sim_watchdog_init(host);
     sim_event_init(&host->stop_turn, host, stop_turn, NULL);
     sim_event_init(&host->starve_turn, NULL, starve_turn, NULL);
     list_init(&host->held);
@@ -188,7 +188,7 @@ struct sim_host *sim_host_create_master(struct sim_world *world, const char *nam
     return host;
 }
 
-/* What held events were to do is not done; those with memory of their own free it. */
+/* Cancels the events that wait for this host. */
 static void drop_held(struct sim_host *host)
 {
     LIST_EACH(pos, following, &host->held) {
@@ -199,7 +199,7 @@ static void drop_held(struct sim_host *host)
     }
 }
 
-/* Ends the daemon; what is left in flight to it finds nobody. */
+/* Ends the daemon. Datagrams in flight to it are lost. */
 static void host_end(struct sim_host *host, enum sim_host_state state)
 {
     struct sim_world *world = host->world;
@@ -235,7 +235,7 @@ static void stop_turn(struct sim_world *world, struct sim_event *event)
 {
     struct sim_host *host = event->host;
     if (!host->stop_by_ns) {
-        /* One more turn for those whose connections break now. */
+        /* Give the tasks time to see their connections break. */
         host->stop_by_ns = world->now_ns + STOP_FLUSH_MS * SIM_NS_PER_MS;
         sim_procs_orphan(host);
         sim_after(world, &host->stop_turn, STOP_CHECK_MS * SIM_NS_PER_MS);
@@ -250,7 +250,7 @@ static void stop_turn(struct sim_world *world, struct sim_event *event)
                          sim_host_now(host));
     sim_host_settle(host);
     host_end(host, SIM_HOST_STOPPED);
-    sim_guard_fini(host);
+    sim_watchdog_fini(host);
     SIM_TELL(world, SIM_TRACE_HOST, host->name, "is gone");
 }
 
@@ -261,7 +261,7 @@ void sim_host_stop(struct sim_host *host, int32_t status)
     host->stopping = true;
     host->leaving = true;
     host->stop_status = status;
-    sim_guard_drop_lease(host);
+    sim_watchdog_drop_lease(host);
     SIM_TELL(host->world, SIM_TRACE_HOST, host->name, "stops with status %d", (int)status);
     sim_after(host->world, &host->stop_turn, 0);
 }
@@ -272,17 +272,17 @@ void sim_host_crash(struct sim_host *host)
     LIST_EACH(pos, following, &host->procs)
         sim_proc_destroy(LIST_ENTRY(pos, struct sim_proc, link));
     host_end(host, SIM_HOST_CRASHED);
-    sim_guard_fini(host);
+    sim_watchdog_fini(host);
     sim_conns_fini(host);
 }
 
 void sim_host_kill(struct sim_host *host)
 {
     host_end(host, SIM_HOST_KILLED);
-    sim_guard_daemon_died(host);
+    sim_watchdog_daemon_died(host);
 }
 
-bool sim_host_is_marooned(const struct sim_host *host)
+bool sim_host_is_stranded(const struct sim_host *host)
 {
     if (!sim_host_is_running(host) || host->stopping || !node_is_suspended(host->node) ||
         !host->removed)
@@ -302,7 +302,7 @@ bool sim_host_is_marooned(const struct sim_host *host)
 
 bool sim_host_may(const struct sim_host *host, const struct sim_event *event)
 {
-    if (event->by_child && host->guard.has_stopped_tasks)
+    if (event->by_child && host->watchdog.has_stopped_tasks)
         return false;
     return event->by_machine ? sim_host_has_power(host) : !host->standstill;
 }
@@ -334,7 +334,7 @@ void sim_host_go_on(struct sim_host *host, enum sim_standstill why)
     host->troubled_ns = host->world->now_ns;
     host->standstill &= ~(uint32_t)why;
     if (sim_host_has_power(host))
-        sim_guard_woke(host);
+        sim_watchdog_woke(host);
     if (!sim_host_is_running(host))
         return;
     sim_host_release(host);
@@ -342,7 +342,7 @@ void sim_host_go_on(struct sim_host *host, enum sim_standstill why)
         sim_conns_go_on(host);
 }
 
-/* It stands still until the last moments of each period. */
+/* A starved host runs only at the end of each period. */
 static void starve_turn(struct sim_world *world, struct sim_event *event)
 {
     struct sim_host *host = CONTAINER_OF(event, struct sim_host, starve_turn);
@@ -371,7 +371,7 @@ void sim_host_drift(struct sim_host *host, int64_t drift_ppm)
 {
     sim_clock_drift(&host->clock, host->world->now_ns, drift_ppm);
     sim_host_settle(host);
-    sim_guard_set_lease(host, host->guard.lease_ns);
+    sim_watchdog_set_lease(host, host->watchdog.lease_ns);
 }
 
 void sim_host_terminate(struct sim_host *host)
@@ -381,7 +381,7 @@ void sim_host_terminate(struct sim_host *host)
     sim_host_step(host, &event);
 }
 
-/* What the processes of the old life had is gone with it; links are made anew under a new epoch. */
+/* Drops all processes and links, and restarts under a new epoch. */
 void sim_host_rejoin(struct sim_host *host)
 {
     struct event start = {.kind = EVENT_START};
@@ -392,8 +392,8 @@ void sim_host_rejoin(struct sim_host *host)
     sim_procs_end(host);
     sim_starts_fini(host);
     sim_pool_fini(host);
-    sim_guard_set_death_notices(host, NULL, 0);
-    sim_guard_set_lease(host, UINT64_MAX);
+    sim_watchdog_set_death_notices(host, NULL, 0);
+    sim_watchdog_set_lease(host, UINT64_MAX);
     mesh_destroy(host->mesh);
     CHECK(create_mesh(host) == 0);
     struct node *node = node_rejoin(host->node);
@@ -407,10 +407,10 @@ void sim_host_destroy(struct sim_host *host)
 {
     if (host->state == SIM_HOST_RUNNING)
         sim_host_crash(host);
-    /* Of a host that stopped: programs of users, which outlive the daemon. */
+    /* Programs that a user started outlive the daemon. */
     LIST_EACH(pos, following, &host->procs)
         sim_proc_destroy(LIST_ENTRY(pos, struct sim_proc, link));
-    sim_guard_fini(host);
+    sim_watchdog_fini(host);
     sim_conns_fini(host);
     map_fini(&host->conns);
     map_fini(&host->starts);

@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The simulator as a program: runs scenario files, runs seeds, tells the story of one. The only
- * file of sim/ that opens files and prints. Exit codes: 0 fine, 1 usage or a story that differs, 3
- * a promise was broken (safety), 4 no rest (liveness); a crash is a signal.
- */
+/* The command line of pvmsim. README.md lists the commands and exit codes. */
 #define _POSIX_C_SOURCE 200809L
 #include "base/mem.h"
 #include "sim/scale.h"
@@ -273,7 +269,7 @@ static void write_line(void *context, const char *line)
     putc('\n', context);
 }
 
-/* So many virtual hours as real minutes allow, a quarter of one at a time. */
+/* Runs quarters of a virtual hour until the real time limit. */
 static int command_soak(int argc, char **argv)
 {
     uint64_t seed = 1, hosts = 100, minutes = 1, drift = 500, pause_ms = 7500;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The use of mailboxes and the model of them: see the header. */
+/* Makes mailbox calls and checks their answers. */
 #include "sim/mbox.h"
 
 #include "base/mem.h"
@@ -13,18 +13,18 @@ enum { BODY_BYTES_MAX = 4096, ID_BYTES = 8 };
 
 struct request {
     enum sim_mbox_what what;
-    uint64_t id;      /* of what is put */
+    uint64_t id;      /* of the message put */
     uint32_t number;
 };
 
-/* What a task has under its own name. */
+/* The entry under a task's private name. */
 struct own {
     uint64_t id;      /* 0 = nothing */
     uint64_t asked;   /* requests under way */
 };
 
 struct item {
-    bool is_put;      /* it was said that it is in */
+    bool is_put;      /* its put was answered */
     bool is_taken;
 };
 
@@ -254,7 +254,7 @@ void sim_mbox_empty_bag(struct sim_task *task)
     sim_mbox_ask(task, SIM_MBOX_BAG_TAKE, 0, 0);
 }
 
-/* Whoever is gone may have taken what he asked for; nobody else. */
+/* An item may be missing only if a task ended with an unanswered take. */
 void sim_mbox_check_bag(struct sim_world *world)
 {
     const struct sim_mboxes *mboxes = mboxes_of(world);

@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Mailboxes as simulated tasks use them, and the model that says what they must hold.
- *
- * Three ways of use, each of which can be checked whatever happens meanwhile. Own: a task puts,
- * reads and deletes under a name that no other uses, one request at a time; every answer is known
- * beforehand. Bag: everybody puts into one class and takes out of it; what was put comes out once,
- * and is there at the end if nobody took it. Wait: tasks wait for entries that others put later.
- */
+/* The workload and the model for mailboxes. Three patterns can be checked under any fault:
+ * - Own: a task uses a private name, one request at a time, so each answer is predictable.
+ * - Bag: all tasks put into and take from one class. Each item comes out once.
+ * - Await: tasks wait for entries that others put later. */
 #ifndef SIM_MBOX_H
 #define SIM_MBOX_H
 
@@ -19,15 +15,14 @@ enum sim_mbox_what {
     SIM_MBOX_WHATS
 };
 
-/* Asks; |size_bytes| of what is put. 0; -1: not now (own: the last one is not answered). */
+/* Sends a request; a put has |size_bytes|. Returns -1 if the task cannot send it now. */
 int sim_mbox_ask(struct sim_task *task, enum sim_mbox_what what, uint32_t number,
                  uint32_t size_bytes);
-/* An answer came to the request |wait|: true when it was one of these, and was looked at. */
+/* Checks the answer and returns true if |wait| is a request of this module. */
 bool sim_mbox_answered(struct sim_task *task, int wait, const struct message *message);
-/* All names that somebody waits for are put by |task|. */
+/* Has |task| put all awaited names. */
 void sim_mbox_fulfil_all(struct sim_task *task);
-/* At rest: takes everything out of the bag through |task|, one after the other, until it is empty;
- * then sim_mbox_check_bag() says whether something is missing. */
+/* Has |task| take all items. sim_mbox_check_bag() then checks that none is missing. */
 void sim_mbox_empty_bag(struct sim_task *task);
 void sim_mbox_check_bag(struct sim_world *world);
 

@@ -1,7 +1,7 @@
 # Everything but main.c is a library, so that tests in C tell stories too. Pure layers alone.
 if is_variable('core_dep') and is_variable('link_dep') and is_variable('client_dep')
   sim_lib = static_library('simulator',
-    files('attach.c', 'context.c', 'fault.c', 'group.c', 'guard.c', 'host.c', 'mbox.c', 'net.c',
+    files('attach.c', 'context.c', 'fault.c', 'group.c', 'watchdog.c', 'host.c', 'mbox.c', 'net.c',
       'outage.c', 'pool.c', 'proc.c', 'program.c', 'promise.c', 'promise_host.c',
       'random_faults.c', 'scale.c', 'script.c', 'shell.c', 'soak.c', 'starter.c', 'swarm.c',
       'task.c', 'trace.c', 'workload.c', 'world.c'),

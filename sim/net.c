@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Paths, datagrams in flight, receive buffers: see the header. */
+/* Carries datagrams along faulty paths into receive buffers. */
 #include "sim/net.h"
 
 #include "base/mem.h"
@@ -201,8 +201,7 @@ static void datagram_cancel(struct sim_event *event)
     mem_free(CONTAINER_OF(event, struct datagram, event));
 }
 
-/* The end of the flight: into the receive buffer, or dropped when that is full. The daemon is
- * not asked, so a frozen one overflows too. */
+/* Queues the datagram unless the buffer is full. A frozen daemon's buffer thus overflows. */
 static void datagram_arrive(struct sim_world *world, struct sim_event *event)
 {
     struct datagram *datagram = CONTAINER_OF(event, struct datagram, event);
@@ -231,8 +230,7 @@ static void datagram_arrive(struct sim_world *world, struct sim_event *event)
     sim_host_socket_readable(world, host);
 }
 
-/* The same answer for everything that goes the same way in the same piece of time: without a state
- * for each path. */
+/* Hashes the path and the time slice, so that bursts need no state. */
 static bool bursts(const struct sim_world *world, const struct sim_path *path, uint32_t from,
                    uint32_t to)
 {

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The simulated datagram network: paths between places that lose, delay, reorder, duplicate or are
- * cut, and at each daemon's socket a receive buffer that overflows as the kernel's does.
+/* The simulated datagram network. Directed paths lose, delay, reorder, duplicate and corrupt
+ * datagrams, and each socket's receive buffer overflows like the kernel's.
  *
- * A place is a machine, named by the host's name: a host that leaves and comes back under its name
- * is in the same place, with another port. Paths are directed. Whether something passes from one
- * place to another is decided by the path (cut, clogged), by the sides of a partition that both are
- * on, and by whether one of them is cut off from everybody.
- */
+ * A "place" is a machine, identified by its host name; a host that returns has the same place. A
+ * datagram passes unless its path is cut, a partition separates the places, or one is isolated. The
+ * network owns all paths and places. */
 #ifndef SIM_NET_H
 #define SIM_NET_H
 
@@ -24,14 +21,14 @@ struct sim_world;
 /* One direction between two places. */
 struct sim_path {
     bool cut;
-    uint64_t cut_until_ns;     /* so long nothing passes, */
-    uint64_t clogged_until_ns; /* so long nothing arrives, then everything */
+    uint64_t cut_until_ns;
+    uint64_t clogged_until_ns; /* datagrams are held until then */
     uint32_t loss_ppm;
     uint32_t duplicate_ppm;
     uint32_t corrupt_ppm;  /* so many arrive with a bit or two changed */
-    uint32_t burst_ppm;    /* this part of the time, in pieces of |burst_ns|, loses everything */
+    uint32_t burst_ppm;    /* the fraction of time slices that lose everything */
     uint64_t burst_ns;
-    uint32_t reorder_ppm;  /* so many datagrams come |reorder_ns| later than they should */
+    uint32_t reorder_ppm;  /* the fraction delayed by |reorder_ns| */
     uint64_t reorder_ns;
     uint64_t delay_ns;
     uint64_t jitter_ns;    /* uniform, added to the delay */
@@ -58,16 +55,15 @@ struct sim_net {
     struct map sockets;         /* address -> struct sim_host */
     struct map places;          /* hash of the name -> struct sim_place, owned; in the order of
                                    their numbers */
-    uint32_t sides;             /* of the partition there is; 0 = none */
+    uint32_t sides;             /* of the current partition; 0 = none */
     uint16_t port_next;
     bool has_moved;             /* a host was seen at another address or port */
-    uint64_t changed_ns;        /* when a way was cut or given back last */
-    uint64_t cut_ns;            /* and the first one; UINT64_MAX = all are whole */
+    uint64_t changed_ns;        /* the last change of connectivity */
+    uint64_t cut_ns;            /* the first cut; UINT64_MAX = none */
     struct sim_net_counters counters;
 };
 
-/* What Linux charges a receive buffer for a datagram (skb->truesize): the sk_buff, and headers,
- * bytes and shared info rounded up to the slab they are in. */
+/* The size that Linux charges to a receive buffer for a datagram (skb->truesize). */
 size_t sim_datagram_charge(size_t length);
 
 /* The kernel's buffer of one UDP socket. */
@@ -76,8 +72,8 @@ struct sim_socket {
     size_t used_bytes;
     size_t count;
     uint64_t overflowed;
-    uint64_t sent;     /* datagrams of its own, */
-    uint64_t received; /* and those it read */
+    uint64_t sent;     /* datagrams */
+    uint64_t received;
     size_t used_bytes_max;
 };
 
@@ -87,18 +83,17 @@ void sim_net_fini(struct sim_net *net);
 uint32_t sim_net_place(struct sim_net *net, const char *name);
 /* 10.x.y.z of a place, as a mapped IPv6 address. */
 void sim_net_address(uint32_t place, uint8_t ip[16]);
-/* The settings of a path for changing, made when it has none of its own; NULL without memory. */
+/* Returns a path's own settings, created on demand; NULL without memory. */
 struct sim_path *sim_net_path(struct sim_net *net, uint32_t from, uint32_t to);
-/* The place of that number. */
 struct sim_place *sim_net_place_of(const struct sim_net *net, uint32_t number);
-/* All paths are as the standard one again, and that loses nothing. */
+/* Resets all paths to a lossless standard. */
 void sim_net_heal(struct sim_net *net, uint64_t now_ns);
-/* Something sent from one place now may arrive at the other. */
+/* Can a datagram sent now arrive? */
 bool sim_net_passes(const struct sim_net *net, uint32_t from, uint32_t to, uint64_t now_ns);
-/* A port for a new daemon at that address: the last one there had, or a fresh one. */
+/* A fresh port, or with |same_again| that of the last daemon at this address. */
 uint16_t sim_net_port(struct sim_net *net, const uint8_t ip[16], bool same_again);
-/* From now on |host| is seen under another port, and under another address if |moves|; it does not
- * know. 0, -1 without memory. */
+/* Changes the port, and with |moves| the address, without the host's knowledge, as a NAT does.
+ * Returns -1 without memory. */
 int sim_net_rebind(struct sim_world *world, struct sim_host *host, bool moves);
 
 int sim_net_bind(struct sim_net *net, const struct mesh_address *address, struct sim_host *host);
@@ -107,8 +102,7 @@ void sim_net_unbind(struct sim_net *net, const struct mesh_address *address);
 void sim_net_send(struct sim_world *world, struct sim_host *from, const struct mesh_address *to,
                   const uint8_t *bytes, size_t length);
 
-/* The receiving end: the oldest datagram in the buffer goes to |receive|. False when it is
- * empty. */
+/* Passes the oldest buffered datagram to the host. Returns false if there is none. */
 bool sim_socket_read(struct sim_world *world, struct sim_host *host);
 void sim_socket_init(struct sim_socket *socket);
 void sim_socket_fini(struct sim_socket *socket);

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Outages in a drawn story: all hosts, most, half or one of them are paused or cut off for 1 s to
- * 10 h, and come back. The promise checked here: a host loses its place only when a majority went
- * on without it for about dead_after, and every host that keeps its place goes on soon.
- */
+/* Random outages: one to all hosts pause or are cut off for 1 s to 10 h. Checks that a host is
+ * removed only if a majority ran without it for about dead_after, and that the others resume
+ * soon. */
 #include "sim/swarm_state.h"
 
 #include "log/log.h"
@@ -13,8 +11,8 @@
 enum {
     MEMBERS_MAX = 128,
     LONGEST_S = 36000,
-    SETTLE_S = 10,          /* beside twice dead_after */
-    PILED_BYTES_MAX = 16384 /* that links may gather in the second half of a long outage */
+    SETTLE_S = 10,          /* in addition to twice dead_after */
+    PILED_BYTES_MAX = 16384 /* growth of the links' queues in an outage's second half */
 };
 
 enum outage_kind {
@@ -29,7 +27,7 @@ struct outage {
     enum outage_kind kind;
     uint64_t duration_ns;
     size_t count;
-    size_t struck; /* the first so many */
+    size_t struck; /* the first |struck| members are affected */
     struct {
         struct sim_host *host;
         uint64_t epoch;
@@ -70,7 +68,7 @@ static bool is_replaced(const struct sim_host *host)
     return false;
 }
 
-/* In a drawn order. */
+/* In random order. */
 static void list_members(struct outage *outage)
 {
     LIST_EACH(pos, following, &outage->swarm->world->hosts) {
@@ -109,7 +107,7 @@ static void draw_outage(struct outage *outage)
     outage->duration_ns = draw_duration(outage);
 }
 
-/* ---- what may be lost ---- */
+/* ---- permitted removals ---- */
 
 /* Members of one side hear each other during the outage. */
 static size_t side_of(const struct outage *outage, size_t member)
@@ -164,7 +162,7 @@ static void check_members(const struct outage *outage)
             continue;
         if (!sim_host_is_running(host) || host->removed || host->epoch != outage->members[i].epoch)
             sim_promise_broken(world, "%s lost its place in an outage", host->name);
-        else if (host->guard.has_stopped_tasks)
+        else if (host->watchdog.has_stopped_tasks)
             sim_promise_broken(world, "the tasks of %s do not go on after an outage", host->name);
     }
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Compute nodes given and taken back: see the header. */
+/* Grants and frees simulated compute nodes. */
 #include "sim/pool.h"
 
 #include "sim/shell.h"

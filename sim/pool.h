@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The scheduler of a simulated multiprocessor: gives out the compute nodes of a host and holds the
- * daemon to what it was given. How many there are: settings.nodes.
- */
+/* The batch scheduler of a simulated multiprocessor with settings.nodes compute nodes. It performs
+ * the pool effects for shell.c and checks them against its grants. */
 #ifndef SIM_POOL_H
 #define SIM_POOL_H
 
@@ -13,7 +11,7 @@ struct sim_host;
 void sim_perform_pool_open(struct sim_host *host, struct effect *effect);
 void sim_perform_pool_allocate(struct sim_host *host, struct effect *effect);
 void sim_perform_pool_free(struct sim_host *host, struct effect *effect);
-/* The daemon is gone, or begins anew: whatever it had is free. */
+/* Frees all allocations when the daemon ends or rejoins. */
 void sim_pool_fini(struct sim_host *host);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Processes, their sockets and pipes: see the header. */
+/* Simulates processes, their sockets and their output pipes. */
 #include "sim/proc.h"
 
 #include "base/mem.h"
@@ -17,8 +17,8 @@ enum {
     FRAMES_PER_TURN = 8,
     SPAWN_US = 800,       /* fork, exec */
     SPAWN_JITTER_US = 400,
-    BEGIN_US = 500,       /* until the program says its first word */
-    REAP_US = 300         /* at most, from the end of a process to the daemon's knowing */
+    BEGIN_US = 500,       /* until the program begins */
+    REAP_US = 300         /* the longest delay before the daemon sees an exit */
 };
 enum { SIGNAL_KILL = 9, SIGNAL_TERM = 15 };
 
@@ -147,7 +147,7 @@ static void tell_frame(struct sim_host *host, const char *actor, const char *arr
 
 static bool is_stopped(const struct sim_proc *proc)
 {
-    return proc->ticket && proc->host->guard.has_stopped_tasks;
+    return proc->ticket && proc->host->watchdog.has_stopped_tasks;
 }
 
 /* The daemon reads what the task wrote. */
@@ -410,7 +410,7 @@ void sim_proc_pause_output(struct sim_proc *proc, bool pause)
         wake(&proc->output_turn, SIM_NS_PER_US);
 }
 
-/* The daemon reads the pipe; after the end of it comes the news of the process's end. */
+/* The daemon reads the pipe, and after its end reaps the process. */
 static void output_turn(struct sim_world *world, struct sim_event *event)
 {
     struct sim_proc *proc = CONTAINER_OF(event, struct sim_proc, output_turn);

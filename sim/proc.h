@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Processes of a simulated host and the stream sockets between them and the daemon.
- *
- * A process is a child of the daemon (EFFECT_CHILD_START) or was started by a user. It may have one
- * connection to the daemon, whose two directions hold a bounded number of bytes, whole frames at a
- * time. What the process does is told by its program (program.h); how it speaks PVM: task.h.
- */
+/* The processes of a simulated host, which owns them. A process is a child of the daemon or was
+ * started by a user. It has at most one connection to the daemon: two bounded queues of whole
+ * frames. program.h defines its behaviour, and task.h makes its PVM calls. */
 #ifndef SIM_PROC_H
 #define SIM_PROC_H
 
@@ -51,7 +47,7 @@ struct sim_proc {
     const struct sim_program *program;
     struct list output; /* pieces printed and not yet read by the daemon */
     bool output_paused;
-    bool begun;         /* the program has said its first word */
+    bool begun;         /* the program has started */
     bool ignores_term;  /* SIGTERM does not end it */
     bool end_of_file_told;
     bool ended;         /* has exited; stays until its output was read */
@@ -60,7 +56,7 @@ struct sim_proc {
     struct sim_event output_turn; /* the daemon reads its pipe, at the end reaps it */
 };
 
-/* A process of a user's on |host|; NULL without memory. It does nothing by itself. */
+/* Creates an idle process; |ticket| is 0 unless it is a child. NULL without memory. */
 struct sim_proc *sim_proc_create(struct sim_host *host, const char *name, uint64_t ticket);
 /* Connects to the daemon. 0, or -1 without memory. */
 int sim_proc_connect(struct sim_proc *proc);
@@ -86,15 +82,15 @@ void sim_conn_send(struct sim_conn *conn, const struct frame *frame, const struc
 void sim_conn_pause(struct sim_conn *conn, bool pause);
 void sim_conn_close(struct sim_conn *conn);
 void sim_proc_pause_output(struct sim_proc *proc, bool pause);
-/* A signal other than SIGTERM and SIGKILL is only told. */
+/* Signals other than SIGTERM and SIGKILL are only traced. */
 void sim_proc_signal(struct sim_proc *proc, int32_t signal);
-/* The watchdog lets them: those with something to write do. */
+/* Resumes the children after the watchdog stopped them. */
 void sim_children_go_on(struct sim_host *host);
 /* All children get |signal|. */
 void sim_children_end(struct sim_host *host, int32_t signal);
 /* The daemon is gone: connections break, children die. */
 void sim_procs_orphan(struct sim_host *host);
-/* The same at once, and children are gone: the daemon begins a new life. */
+/* The same without delay, for a rejoin. */
 void sim_procs_end(struct sim_host *host);
 /* The daemon can write again. */
 void sim_conns_go_on(struct sim_host *host);

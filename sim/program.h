@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The programs that simulated children run, by file name: what each does when it starts, is
- * enrolled, gets a message, gets an answer. Any callback may be missing.
- */
+/* The programs of simulated children: a static table of callbacks, each of which may be NULL. */
 #ifndef SIM_PROGRAM_H
 #define SIM_PROGRAM_H
 
@@ -10,7 +7,7 @@
 
 struct sim_program {
     const char *name;
-    const char *text;    /* what it does, for docs and usage */
+    const char *text;    /* a description */
     bool enrols;         /* becomes a task as soon as it starts */
     void (*begin)(struct sim_proc *proc);
     void (*enrolled)(struct sim_task *task);
@@ -26,7 +23,7 @@ enum { SIM_PROGRAMS_MAX = 16 };
 const struct sim_program *sim_program_find(const char *file);
 /* Position in the table, for counting. */
 int sim_program_index(const struct sim_program *program);
-/* The program of tasks that a script moves by hand. */
+/* The program of tasks that a script controls. */
 extern const struct sim_program sim_program_puppet;
 
 #endif

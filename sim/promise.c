@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Checkers of the promises: see the header. */
+/* Checks the promises about messages, notices, requests and tids. */
 #include "sim/promise.h"
 
 #include "base/mem.h"
@@ -21,7 +21,7 @@ struct known_task {
     struct sim_host *host;
     uint64_t epoch;   /* of the host then */
     bool live;
-    bool leaving;     /* has said TM_EXIT: its daemon may call it ended, and has all it sent */
+    bool leaving;     /* sent TM_EXIT, so its daemon has all its messages and may report its end */
     bool handed_over;
 };
 
@@ -30,7 +30,7 @@ struct expected {
     int tag;
 };
 
-/* What one task sent another and has not been received yet, oldest first. */
+/* The undelivered messages from one task to another, oldest first. */
 struct pair {
     struct expected *items;
     size_t first;
@@ -177,7 +177,7 @@ bool sim_tid_is_live(const struct sim_world *world, uint32_t tid)
     return task && task->live && sim_host_is_running(task->host);
 }
 
-/* Its host is where it was then, and a part of the virtual machine. */
+/* Is the task's host still a healthy member, under the same epoch? */
 static bool host_is_sound(const struct known_task *task)
 {
     const struct sim_host *host = task->host;
@@ -191,7 +191,7 @@ bool sim_tid_is_sound(const struct sim_world *world, uint32_t tid)
     return task && task->live && !task->leaving && host_is_sound(task);
 }
 
-/* What a host that was lost had sent and nobody got is lost. */
+/* Undelivered messages from a lost host may be missing. */
 static bool host_is_lost(const struct sim_world *world, uint32_t tid)
 {
     const struct known_task *task = map_get(&world->promises.tasks, tid);
@@ -214,7 +214,7 @@ void sim_promise_sent(struct sim_world *world, uint32_t source, uint32_t destina
     world->promises.messages_sent++;
 }
 
-/* There the rest may have holes. */
+/* Skips the gap before message |id|. */
 static void skip_lost(struct pair *pair, uint64_t id)
 {
     size_t at = 0;
@@ -274,7 +274,7 @@ void sim_promise_watch(struct sim_world *world, uint32_t watcher, int what, uint
 static void check_task_notice(struct sim_world *world, uint32_t watcher, uint32_t subject)
 {
     const struct known_task *task = map_get(&world->promises.tasks, subject);
-    /* Who is cut off or being deleted takes all others for gone. */
+    /* A host that is cut off or being deleted considers all others gone. */
     if (!task || host_is_lost(world, watcher))
         return;
     const bool is_sound = host_is_sound(task);
@@ -308,7 +308,7 @@ void sim_promise_noticed(struct sim_world *world, uint32_t watcher, int what, ui
         check_task_notice(world, watcher, subject);
 }
 
-/* ---- when nothing is under way ---- */
+/* ---- checks of a quiet world ---- */
 
 static bool task_is_sound(const struct known_task *task)
 {

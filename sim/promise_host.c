@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Promises about hosts: one sequence of tables, who may act, who may be removed. See promise.h. */
+/* Checks the promises about hosts: agreement, leases and justified removals. */
 #include "sim/promise.h"
 
 #include "base/mem.h"
@@ -10,13 +10,13 @@
 #include "sim/task.h"
 #include "sim/world.h"
 
-/* What an index of the log made, as the first who applied it has it. */
+/* The state after a log index, at the first host that applied it. */
 struct applied {
     uint64_t hash;
     struct sim_host *first;
 };
 
-/* Who led a term. */
+/* The leader of a term. */
 struct leader {
     struct sim_host *host;
     uint64_t epoch;
@@ -24,8 +24,7 @@ struct leader {
 
 enum { CHECKED_HOSTS_MAX = 64, CHECKED_EVERY = 64 };
 
-/* A host may be removed when a fault struck it, or the ways, no longer ago than it takes to remove
- * one: this much more than dead_after. */
+/* A fault justifies a removal for dead_after plus this time. */
 #define TROUBLE_NS (2 * SIM_NS_PER_S)
 
 void sim_promise_hosts_init(struct sim_promises *promises)
@@ -132,13 +131,12 @@ void sim_promise_stepped(struct sim_world *world, struct sim_host *host)
     host->applied = index;
     world->promises.applied_max = MAX_OF(world->promises.applied_max, index);
     host->tid = node_daemon_tid(host->node) & TID_HOST;
-    /* In a large world every so many will do: it is a walk over all that is known. */
+    /* Hashing the whole state is slow, so large worlds are sampled. */
     if (index && (node_host_count(host->node) <= CHECKED_HOSTS_MAX || index % CHECKED_EVERY == 0))
         check_applied(world, host);
 }
 
-/* There is a way between them, directly or by one other who could pass things on, and whom both can
- * know: he was there before ways were cut. */
+/* Is there a path, directly or through a relay that joined before the first cut? */
 static bool is_connected(const struct sim_world *world, const struct sim_host *a,
                          const struct sim_host *b)
 {
@@ -170,12 +168,11 @@ static bool has_trouble(const struct sim_world *world, const struct sim_host *ho
     return !is_connected(world, host, by);
 }
 
-/* Children alone: what a user started by hand is not the watchdog's to end; it acts through its
- * daemon or not at all. */
+/* Counts only children, because the watchdog does not stop programs that a user started. */
 static size_t tasks_that_run(const struct sim_host *host)
 {
     size_t count = 0;
-    if (host->guard.has_stopped_tasks)
+    if (host->watchdog.has_stopped_tasks)
         return 0;
     LIST_EACH(pos, following, &host->procs) {
         const struct sim_proc *proc = LIST_ENTRY(pos, struct sim_proc, link);
@@ -192,7 +189,7 @@ void sim_promise_dropped(struct sim_world *world, struct sim_host *host, uint64_
         CHECK(map_put2(&world->promises.drops, host->serial, epoch, gone) == 0);
         SIM_TELL(world, SIM_TRACE_HOST, host->name, "drops %s", gone->name);
     }
-    /* Who joins drops those whom it asked; who could not join is dropped and was no host. */
+    /* A joining daemon drops peers, and a failed join is dropped; neither is a removal. */
     if (!gone || gone == host || gone->epoch != epoch || !node_is_member(host->node))
         return;
     if (sim_host_is_running(gone) && !node_is_member(gone->node) && !gone->removed) {
@@ -216,7 +213,7 @@ void sim_promise_dropped(struct sim_world *world, struct sim_host *host, uint64_
                            tasks_that_run(gone));
 }
 
-/* To a host that has applied more of the log. */
+/* Is |host| missing from the table of a host with a newer log? */
 static bool is_unknown(const struct sim_world *world, const struct sim_host *host)
 {
     LIST_EACH(pos, following, &world->hosts) {
@@ -236,7 +233,7 @@ static uint64_t can_confirm(const void *context, uint64_t epoch)
     return voter && sim_host_is_running(voter) && !has_trouble(host->world, voter, host);
 }
 
-/* |host| stands still: that must have a reason, as a removal must. */
+/* A suspension, like a removal, needs a fault that explains it. */
 static void check_suspended(struct sim_world *world, struct sim_host *host)
 {
     const bool is_suspended = node_is_suspended(host->node);

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What happens to hosts and the network in a drawn story: a fault of sim/fault.h with drawn
- * arguments. Unless the story is wild no more hosts are struck at a time than the virtual machine
- * promises to survive: the voters that are well must outweigh the others.
- */
+/* Injects faults of fault.h with random arguments. Unless the run is wild, a quorum of voters stays
+ * healthy. */
 #include "sim/swarm_state.h"
 
 #include "log/log.h"
@@ -13,10 +10,10 @@
 
 enum { VOTERS_MAX = 7, ARGUMENTS_MAX = 4, WORD_BYTES = 512 };
 
-/* So long after a strike its host counts as struck: it was removed meanwhile, or is well again. */
+/* After this time a struck host has recovered or was removed. */
 #define STRUCK_NS (3 * swarm->drawn.dead_after_ns)
 
-/* A strike being made. */
+/* A fault command under construction. */
 struct strike {
     struct swarm *swarm;
     struct sim_host *host;
@@ -37,7 +34,7 @@ static void add_number(struct strike *strike, uint32_t min, uint32_t max)
     add_word(strike, word);
 }
 
-/* ---- how much may be struck ---- */
+/* ---- sparing a quorum ---- */
 
 static bool was_struck(const struct swarm *swarm, const struct sim_host *host)
 {
@@ -76,7 +73,7 @@ struct sim_host *swarm_leader(const struct swarm *swarm)
     return found;
 }
 
-/* The voters that are well decide without the others. */
+/* Do the healthy voters form a quorum? */
 static bool has_quorum(const struct swarm *swarm)
 {
     const struct sim_host *host = swarm_leader(swarm);
@@ -86,7 +83,7 @@ static bool has_quorum(const struct swarm *swarm)
             outweigh(swarm, voters->old_ids, voters->old_count, voters->old_tie));
 }
 
-/* Counts |host| as struck; false when that would be one too many: then it does not. */
+/* Marks |host| as struck, unless that would cost the quorum. */
 static bool may_strike(struct swarm *swarm, struct sim_host *host)
 {
     const uint64_t before_ns = host->struck_ns;
@@ -108,7 +105,7 @@ void swarm_kill_master(struct swarm *swarm)
 
 /* ---- the kinds ---- */
 
-/* Of one host, which may be lost by it. */
+/* For faults that may get the host removed. */
 static bool strike_host(struct strike *strike)
 {
     if (!may_strike(strike->swarm, strike->host))
@@ -117,14 +114,13 @@ static bool strike_host(struct strike *strike)
     return true;
 }
 
-/* The same of who leads now. */
 static bool strike_master(struct strike *strike)
 {
     strike->host = swarm_leader(strike->swarm);
     return strike->host && strike_host(strike);
 }
 
-/* Of one host, which is not lost by it. */
+/* For faults that the host must survive. */
 static bool bother_host(struct strike *strike)
 {
     add_word(strike, strike->host->name);
@@ -167,7 +163,7 @@ static bool bother_pair(struct strike *strike)
     return true;
 }
 
-/* The way that is cut need not be the only one. */
+/* Other paths may be cut too, so this counts as a strike. */
 static bool strike_pair(struct strike *strike)
 {
     return bother_pair(strike) && may_strike(strike->swarm, strike->host);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The measures, one after the other in one world: see the header. */
+/* Runs the scaling measurements one after another in one world. */
 #include "sim/scale.h"
 
 #include "base/mem.h"
@@ -20,7 +20,7 @@ struct measure {
     struct sim_world *world;
     struct sim_scale *scale;
     struct sim_task *driver; /* on the first host, which is master */
-    uint32_t hosts;          /* that there should be by now */
+    uint32_t hosts;          /* the expected number */
     struct sim_task *watchers[WATCHERS_MAX];
     size_t watcher_count;
 };
@@ -30,7 +30,7 @@ static double seconds_since(const struct sim_world *world, uint64_t begin_ns)
     return (double)(world->now_ns - begin_ns) / 1e9;
 }
 
-/* Runs until |is_so|, looking every |step_ns|; false when it never was. */
+/* Runs until |is_so| holds, checking every |step_ns|. Returns false on timeout. */
 static bool wait_for(struct measure *measure, bool (*is_so)(struct measure *), uint64_t step_ns)
 {
     struct sim_world *world = measure->world;
@@ -50,7 +50,6 @@ static bool driver_is_answered(struct measure *measure)
     return sim_task_is_enrolled(measure->driver) && !sim_task_open_requests(measure->driver);
 }
 
-/* Everybody is there and knows the same. */
 static bool table_is_on_all_hosts(struct measure *measure)
 {
     const struct sim_host *first = measure->driver->proc->host;
@@ -72,7 +71,7 @@ static uint64_t datagrams_of(const struct sim_host *host)
     return host->socket.sent + host->socket.received;
 }
 
-/* Adds the hosts from the number |first| to |last| at once: datagrams of the master for each, until
+/* Adds hosts |first| to |last| at once. Returns the master's datagrams for each host, counted until
  * |rest_ns| after the answer. */
 static double add_hosts(struct measure *measure, uint32_t first, uint32_t last, uint64_t rest_ns)
 {
@@ -172,7 +171,7 @@ static void place_watchers(struct measure *measure)
     wait_for(measure, watchers_are_there, STEP_MS * SIM_NS_PER_MS);
 }
 
-/* All watch |subject|; |end| ends it; the time until the last is told, in ms. */
+/* The time from |end| until the last watcher of |subject| has its notice. */
 static double notice_ms(struct measure *measure, int what, uint32_t subject, struct sim_host *host,
                         void (*end)(struct sim_host *host, uint32_t subject))
 {

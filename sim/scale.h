@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What a host costs, measured in virtual time at several sizes: the command `pvmsim scale`. The
- * table is for docs/reliability.md.
- */
+/* `pvmsim scale`: measures times, traffic and memory of a virtual machine of a given size. Times
+ * are virtual unless noted. */
 #ifndef SIM_SCALE_H
 #define SIM_SCALE_H
 
@@ -12,20 +10,20 @@
 struct sim_scale {
     uint32_t hosts;
     uint32_t tasks;
-    bool complete;             /* all that was waited for happened */
+    bool complete;             /* no wait timed out */
     double burst_s;            /* from the call that adds all hosts until all know the same table */
     double spawn_s;            /* from the call that spawns all tasks until its answer */
-    double exit_notice_ms;     /* end of a task, until the last of up to 50 hosts was told */
+    double exit_notice_ms;     /* from a task's end to its notice on up to 50 hosts */
     double kill_notice_ms;     /* kill -9 of a daemon, likewise */
     double silence_notice_ms;  /* a host without power, likewise */
     double master_notice_ms;   /* kill -9 of the master's daemon, likewise */
-    double idle_datagrams;     /* a second, of a host in the mean, */
-    double idle_datagrams_max; /* of the one that sends most, */
-    double idle_datagrams_master;  /* and of the master */
-    double idle_bytes;             /* a second, in the mean */
-    double burst_datagrams_master; /* in and out of it, for each host added, */
-    double one_datagrams_master;   /* and for one more when all others are there */
-    double daemon_bytes; /* of memory, for each host: daemon and what the world keeps of it */
+    double idle_datagrams;     /* per second: the mean of all hosts, */
+    double idle_datagrams_max; /* the maximum, */
+    double idle_datagrams_master;  /* and the master's */
+    double idle_bytes;             /* per second and host */
+    double burst_datagrams_master; /* sent and received for each host added at once */
+    double one_datagrams_master;   /* the same for one further host */
+    double daemon_bytes; /* memory per host, the simulator's included */
     double events_per_s; /* of real time */
     double real_s;
 };

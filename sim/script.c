@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The commands of a story and how a file of them is run: see the header. */
+/* Interprets the commands of a story. */
 #include "sim/script.h"
 
 #include "base/mem.h"
@@ -15,7 +15,7 @@
 
 enum { LINE_BYTES_MAX = 1024, WORDS_MAX = 64, QUIET_LIMIT_S = 600, SIGNAL_TERM = 15 };
 
-/* One command at work. */
+/* The command being run. */
 struct command {
     struct sim_world *world;
     char *words[WORDS_MAX];
@@ -34,7 +34,7 @@ static int refuse(const struct command *command, const char *why, const char *wo
 static int number(const struct command *command, int at, int64_t min, int64_t max, int64_t *value)
 {
     if (str_to_i64(command->words[at], value) < 0 || *value < min || *value > max)
-        return refuse(command, "not a number that can be", command->words[at]);
+        return refuse(command, "invalid number", command->words[at]);
     return 0;
 }
 
@@ -51,7 +51,7 @@ static int tid_argument(const struct command *command, int at, uint32_t *tid)
     *tid = host ? host->tid : sim_tid_of_name(command->world, word);
     if (!*tid && str_to_i64(word, &value) == 0)
         *tid = (uint32_t)value;
-    return *tid ? 0 : refuse(command, "nobody of that name", word);
+    return *tid ? 0 : refuse(command, "no task or host of that name", word);
 }
 
 /* ---- the world ---- */
@@ -63,7 +63,7 @@ static int world_hosts(struct command *command)
         return -1;
     return sim_hosts_start(command->world, (int)count) == 0
                ? 0
-               : refuse(command, "they do not come to rest", command->words[1]);
+               : refuse(command, "the hosts do not become quiet", command->words[1]);
 }
 
 static int world_master(struct command *command)
@@ -180,7 +180,7 @@ static int world_set(struct command *command)
     return refuse(command, "unknown setting", command->words[1]);
 }
 
-/* "h1* h2 h3": who votes, the tie-holder with a star. */
+/* Lists the voters as "h1* h2 h3"; the star marks the tie-holder. */
 static void add_voters(const struct sim_host *host, struct strbuf *text)
 {
     const struct log_voters *voters = node_voters(host->node);
@@ -193,7 +193,7 @@ static void add_voters(const struct sim_host *host, struct strbuf *text)
         strbuf_addf(text, " (changing)");
 }
 
-/* Tells what the hosts know: a line each, so that a story can end with it. */
+/* Traces one line of state for each host. */
 static int world_look(struct command *command)
 {
     struct sim_world *world = command->world;
@@ -590,7 +590,7 @@ int sim_command(struct sim_world *world, const char *line, char *error, size_t e
     if (!command.task)
         return refuse(&command, "no command and no task", command.words[0]);
     if (command.count < 2 || !(row = find_row(task_rows, ARRAY_LEN(task_rows), command.words[1])))
-        return refuse(&command, "what is the task to do", command.words[0]);
+        return refuse(&command, "a command must follow the task", command.words[0]);
     memmove(command.words, command.words + 1, sizeof(command.words) - sizeof(command.words[0]));
     command.count--;
     return run_row(&command, row);

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Stories in text: a file of commands, each followed by what happened, indented by two spaces.
- * Running the file again must tell the same story; what is told is the golden text.
- * sim/README.md has the language, with examples; the table of commands is in script.c.
- */
+/* A story is a file of commands, each followed by its trace, indented by two spaces. Running it
+ * again must reproduce the file. sim/README.md describes the language. */
 #ifndef SIM_SCRIPT_H
 #define SIM_SCRIPT_H
 
@@ -14,14 +11,13 @@
 
 enum sim_verdict { SIM_FINE, SIM_BAD_SCRIPT, SIM_UNSAFE, SIM_STUCK };
 
-/* Runs the commands of |text| (indented lines are skipped) in a fresh world and appends to
- * |told| the file as it should be. |hash| gets the hash of the run; |reason| a line of words
- * when not SIM_FINE. */
+/* Runs the commands of |text| in a new world and appends them with their traces to |told|. Sets
+ * |hash|, and |reason| unless the verdict is SIM_FINE. */
 enum sim_verdict sim_script_run(const char *text, uint64_t seed, struct strbuf *told,
                                 uint64_t *hash, char *reason, size_t reason_bytes);
-/* One command in a world that lives on: for tests in C. 0, or -1 with words at |error|. */
+/* Runs one command, for tests in C. Returns 0, or -1 with a message in |error|. */
 int sim_command(struct sim_world *world, const char *line, char *error, size_t error_bytes);
-/* A task moved by hand on |host|, connecting now; NULL without memory. */
+/* Creates and enrols a task that the caller controls. NULL without memory. */
 struct sim_task *sim_puppet_create(struct sim_host *host, const char *name);
 /* The task of that name that was created last and is still there, or NULL. */
 struct sim_task *sim_task_named(const struct sim_world *world, const char *name);

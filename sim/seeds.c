@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Workers in processes of their own, and the sums of what they tell: see the header. */
+/* Distributes seeds to worker processes and sums their results. */
 #define _POSIX_C_SOURCE 200809L
 #include "sim/seeds.h"
 
@@ -16,7 +16,7 @@
 
 enum { JOBS_MAX = 64, HISTOGRAM = 4096, SAVE_EVERY = 500 };
 
-/* What a worker writes when a seed is through; less than PIPE_BUF, so it comes whole. */
+/* A worker's result for one seed. It is smaller than PIPE_BUF, so the write is atomic. */
 struct report {
     uint64_t seed;
     uint32_t used_us;
@@ -25,14 +25,14 @@ struct report {
 
 struct worker {
     pid_t pid;       /* 0 = none */
-    int out;         /* we write the next seed */
-    uint64_t seed;   /* at work on it */
+    int out;         /* the pipe for its next seed */
+    uint64_t seed;   /* in progress */
 };
 
 struct runner {
     const struct sim_seeds_order *order;
     struct worker workers[JOBS_MAX];
-    int in;              /* reports come */
+    int in;              /* the pipe of reports */
     int in_writer;
     uint64_t next, end;
     uint64_t done, failed;
@@ -51,7 +51,7 @@ static double now_s(void)
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
-/* What this process has had of a processor: other programs' load does not count. */
+/* The processor time of this process. */
 static double used_s(void)
 {
     struct timespec used;
@@ -166,7 +166,7 @@ static void take(struct runner *runner, const struct report *report)
 }
 
 /* A worker ended: in the middle of a seed, or because there is nothing more to do. */
-static void bury(struct runner *runner, struct worker *worker, int status)
+static void reap_worker(struct runner *runner, struct worker *worker, int status)
 {
     const uint64_t seed = worker->seed;
     worker->pid = 0;
@@ -201,7 +201,7 @@ static size_t workers_left(const struct runner *runner)
 
 /* ---- the state ---- */
 
-/* The least seed that is not through: from there the next run goes on. */
+/* The lowest unfinished seed, where the next run resumes. */
 static uint64_t resume_at(const struct runner *runner)
 {
     uint64_t least = runner->next;
@@ -246,7 +246,7 @@ static void load(struct runner *runner)
     fclose(file);
 }
 
-/* ---- all of it ---- */
+/* ---- the main loop ---- */
 
 static double median_ms(const struct runner *runner)
 {
@@ -285,12 +285,12 @@ static void reap(struct runner *runner)
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
         for (size_t i = 0; i < JOBS_MAX; i++)
             if (runner->workers[i].pid == pid)
-                bury(runner, &runner->workers[i], status);
+                reap_worker(runner, &runner->workers[i], status);
 }
 
 static int child_ended_fd;
 
-/* A report of no seed: the runner looks who ended. The pipe holds more than all workers can say. */
+/* Wakes the runner with an empty report. The pipe has room for all workers' reports. */
 static void on_child(int number)
 {
     static const struct report nothing;

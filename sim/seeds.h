@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Many seeds, one after another or on several processors: the command `pvmsim seeds`. It works in
- * processes of its own, so that a seed that crashes the program is one that failed, and the others
- * go on. With a file for the state it goes on where it stopped the last time.
- */
+/* `pvmsim seeds`: runs many seeds in worker processes, so that a crash fails only its own seed.
+ * With a state file it resumes where it last stopped. */
 #ifndef SIM_SEEDS_H
 #define SIM_SEEDS_H
 
@@ -22,8 +19,7 @@ struct sim_seeds_order {
     const char *program; /* for the line that repeats a failure */
 };
 
-/* Runs them and prints TAP: what failed with the command that repeats it, then the sums. The worst
- * verdict; a crash counts as SIM_UNSAFE. */
+/* Blocks until all have run, prints TAP, and returns the worst verdict. A crash is SIM_UNSAFE. */
 enum sim_verdict sim_seeds_run(const struct sim_seeds_order *order);
 
 #endif

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Events in, effects performed by a table, the mesh fed and pulled: see the header. How effects
- * that concern hosts to come are performed: starter.c. */
+/* Passes events to a simulated node, performs its effects and drives its mesh. */
 #include "sim/shell.h"
 
 #include "base/mem.h"
@@ -14,7 +13,7 @@
 
 enum {
     RECEIVE_BATCH = 16,         /* datagrams read before the daemon does anything else */
-    RECEIVE_NS = 3000,          /* what a datagram costs it, and each byte of it */
+    RECEIVE_NS = 3000,          /* the cost of a datagram, and of each byte */
     RECEIVE_BYTE_NS = 1,
     TIMER_TURNS_MAX = 1000      /* at one moment of virtual time */
 };
@@ -24,41 +23,41 @@ enum {
 /* ---- events ---- */
 
 /* An event for later, with the memory it needs until then. */
-struct happening {
+struct deferred {
     struct sim_event event;
     uint64_t life;
     struct event core;
 };
 
-static void happening_cancel(struct sim_event *event)
+static void deferred_cancel(struct sim_event *event)
 {
-    struct happening *happening = CONTAINER_OF(event, struct happening, event);
-    slice_drop(&happening->core.bytes);
-    frame_drop(&happening->core.frame);
-    mem_free(happening);
+    struct deferred *deferred = CONTAINER_OF(event, struct deferred, event);
+    slice_drop(&deferred->core.bytes);
+    frame_drop(&deferred->core.frame);
+    mem_free(deferred);
 }
 
-static void happening_run(struct sim_world *world, struct sim_event *event)
+static void deferred_run(struct sim_world *world, struct sim_event *event)
 {
-    struct happening *happening = CONTAINER_OF(event, struct happening, event);
-    struct event core = happening->core;
+    struct deferred *deferred = CONTAINER_OF(event, struct deferred, event);
+    struct event core = deferred->core;
     struct sim_host *host = event->host;
-    if (happening->life != host->life) {
-        happening_cancel(event);
+    if (deferred->life != host->life) {
+        deferred_cancel(event);
         return;
     }
-    mem_free(happening);
+    mem_free(deferred);
     sim_host_step(host, &core);
 }
 
 void sim_host_step_later(struct sim_host *host, const struct event *event, uint64_t delay_ns)
 {
-    struct happening *happening = mem_calloc(1, sizeof(*happening));
-    CHECK(happening);
-    happening->core = *event;
-    happening->life = host->life;
-    sim_event_init(&happening->event, host, happening_run, happening_cancel);
-    sim_after(host->world, &happening->event, delay_ns);
+    struct deferred *deferred = mem_calloc(1, sizeof(*deferred));
+    CHECK(deferred);
+    deferred->core = *event;
+    deferred->life = host->life;
+    sim_event_init(&deferred->event, host, deferred_run, deferred_cancel);
+    sim_after(host->world, &deferred->event, delay_ns);
 }
 
 static const char *peer_name(const struct sim_host *host, uint64_t epoch)
@@ -252,7 +251,7 @@ static void perform_conn_close(struct sim_host *host, struct effect *effect)
         sim_conn_close(conn);
 }
 
-/* No task asks the daemon itself: there is no memory here. */
+/* The simulated daemon has no shared memory. */
 static void perform_share_attach(struct sim_host *host, struct effect *effect)
 {
     struct event event = {.kind = EVENT_SHARE_ATTACHED, .conn = effect->conn,
@@ -283,7 +282,7 @@ static void perform_child_pause(struct sim_host *host, struct effect *effect)
         sim_proc_pause_output(proc, effect->flag);
 }
 
-/* There is nothing behind the numbers. */
+/* Simulated processes have nothing to inspect. */
 static void perform_look(struct sim_host *host, struct effect *effect)
 {
     struct event event = {.kind = EVENT_LOOKED, .ticket = effect->ticket};
@@ -298,15 +297,15 @@ static void perform_configure(struct sim_host *host, struct effect *effect)
 
 static void perform_death_notices(struct sim_host *host, struct effect *effect)
 {
-    sim_guard_set_death_notices(host, effect->peers, effect->peer_count);
+    sim_watchdog_set_death_notices(host, effect->peers, effect->peer_count);
 }
 
 static void perform_lease(struct sim_host *host, struct effect *effect)
 {
-    sim_guard_set_lease(host, effect->until_ns);
+    sim_watchdog_set_lease(host, effect->until_ns);
 }
 
-/* After the list: what is in it was meant for the old life. */
+/* Deferred, because the remaining effects belong to the old node. */
 static void perform_rejoin(struct sim_host *host, struct effect *effect)
 {
     host->rejoins = true;
@@ -400,8 +399,7 @@ static void set_timer(struct sim_host *host, struct sim_event *timer, uint64_t d
         sim_at(host->world, timer, sim_clock_world(&host->clock, deadline_ns));
 }
 
-/* sim_host_step() ends here, and steps again for what the mesh tells: |settling| makes a loop of
- * it. */
+/* This and sim_host_step() call each other. |settling| turns the recursion into a loop. */
 void sim_host_settle(struct sim_host *host)
 {
     static _Thread_local uint8_t bytes[MESH_DATAGRAM_BYTES_MAX];
@@ -414,7 +412,7 @@ void sim_host_settle(struct sim_host *host)
             mesh_frame_step(host, &happened);
             continue;
         }
-        host->guard.is_stale |= happened.kind == MESH_SESSION;
+        host->watchdog.is_stale |= happened.kind == MESH_SESSION;
         struct event event = {.kind = kinds_of_mesh[happened.kind], .peer = happened.peer,
                               .source = happened.source, .destination = happened.destination,
                               .count = happened.bytes, .text = happened.reason,
@@ -425,7 +423,7 @@ void sim_host_settle(struct sim_host *host)
     size_t length;
     while ((length = mesh_pull(host->mesh, &to, bytes, sim_host_now(host))) > 0)
         sim_net_send(host->world, host, &to, bytes, length);
-    sim_guard_renew(host);
+    sim_watchdog_renew(host);
     set_timer(host, &host->mesh_timer, mesh_deadline(host->mesh));
     const bool idle = host->stopping || !host->node;
     set_timer(host, &host->node_timer, idle ? UINT64_MAX : node_deadline(host->node));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Quiet faults for hours: see the header. */
+/* Injects brief faults for hours of virtual time. */
 #include "sim/soak.h"
 
 #include "sim/host.h"
@@ -32,7 +32,7 @@ static uint64_t draw_ms(struct soak *soak, uint64_t min_ms, uint64_t max_ms)
     return (min_ms + rng_below(&soak->rng, max_ms - min_ms + 1)) * SIM_NS_PER_MS;
 }
 
-/* The bursts are of another length every so often. */
+/* Draws new settings for the network. */
 static void set_wire(struct soak *soak)
 {
     struct sim_path *path = &soak->world->net.standard;

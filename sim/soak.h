@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Hours in which nobody may be removed: the command `pvmsim soak`. Many hosts, a wire that loses
- * bursts, machines that are dark, stopped or starved for a while, but none silent for longer than
- * 3.5 s in all. Counts who is removed all the same.
- */
+/* `pvmsim soak`: counts false removals. The network loses bursts, and hosts are cut off, stopped or
+ * starved, but none is silent for more than 3.5 s. */
 #ifndef SIM_SOAK_H
 #define SIM_SOAK_H
 
@@ -13,8 +10,8 @@ struct sim_soak_order {
     uint64_t seed;
     uint32_t hosts;
     double virtual_hours;
-    uint64_t drift_ppm; /* clocks run so much fast or slow at most */
-    uint64_t pause_ms;  /* from one fault to the next, of all hosts together, in the mean */
+    uint64_t drift_ppm; /* the largest clock drift */
+    uint64_t pause_ms;  /* the mean time between faults */
     uint32_t shown;     /* classes of lines that |write| gets, see sim/trace.h */
     void (*write)(void *context, const char *line);
     void *context;
@@ -22,7 +19,7 @@ struct sim_soak_order {
 
 struct sim_soak_result {
     double virtual_hours;
-    uint64_t blackouts, stops, starvations; /* how many there were */
+    uint64_t blackouts, stops, starvations;
     uint64_t datagrams, lost;
     uint64_t removals;  /* must be 0, */
     uint64_t suspensions; /* and this too: hosts that reached no majority */

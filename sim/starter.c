@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Resolving names and starting daemons: see the header. */
+/* Simulates name lookups and the start of daemons. */
 #include "sim/starter.h"
 
 #include "base/mem.h"
@@ -77,7 +77,7 @@ static void start_cancel(struct sim_event *event)
     mem_free(CONTAINER_OF(event, struct start, event));
 }
 
-/* What `pvmd -s -nNAME -j J -m M` does with its arguments. */
+/* Acts as `pvmd -s -nNAME -j J -m M`. */
 static struct sim_host *start_daemon(struct sim_world *world, struct start *start)
 {
     struct join_args args;

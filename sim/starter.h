@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The simulated resolver and the simulated starters of daemons: what ssh, local and by hand do in
- * life.
- *
- * The command line and the answer line go through core/hosts/answer.h in both directions, as they
- * do in life.
- */
+/* The simulated resolver and host starter, called by shell.c. Command lines and answer lines go
+ * through the real code of core/hosts/answer.h. */
 #ifndef SIM_STARTER_H
 #define SIM_STARTER_H
 
@@ -17,7 +12,7 @@
 void sim_perform_resolve(struct sim_host *host, struct effect *effect);
 void sim_perform_host_start(struct sim_host *host, struct effect *effect);
 void sim_perform_host_cancel(struct sim_host *host, struct effect *effect);
-/* The daemon is gone: nobody waits for its starts. */
+/* Cancels the open starts of a daemon that has ended. */
 void sim_starts_fini(struct sim_host *host);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Seeds into stories: see the header. */
+/* Draws the parameters of a random run and drives its phases. */
 #include "sim/swarm.h"
 
 #include "base/mem.h"
@@ -15,7 +15,7 @@ enum {
     QUIET_LIMIT_S = 400,     /* after healing: longer than a start or a join may take */
     CALL_LIMIT_S = 30,       /* then calls must be answered within so long */
     HALT_LIMIT_S = 10,
-    DRAWS_MAX = 100          /* of a task that has to be of some kind */
+    DRAWS_MAX = 100          /* attempts to draw a suitable task */
 };
 
 static void draw_wire(struct swarm *swarm)
@@ -34,8 +34,7 @@ static void draw_wire(struct swarm *swarm)
         drawn->loss_ppm /= 4;
 }
 
-/* Few copies: then few hosts make a tree with relays. Few entries: then members who are behind get
- * snapshots, though a story is short. Small pieces: then bodies and snapshots have several. */
+/* Small limits make short runs exercise forwarders, snapshots and transfers in pieces. */
 static void draw_settings(struct swarm *swarm)
 {
     struct rng *rng = &swarm->world->settings_rng;
@@ -129,7 +128,7 @@ static void all_listen(struct sim_world *world)
     }
 }
 
-/* Nobody is left who belongs to a virtual machine: it lost its quorum, and was ended by all. */
+/* Have all hosts given up after the quorum was lost? */
 static bool nobody_is_member(const struct sim_world *world)
 {
     LIST_EACH(pos, following, &world->hosts) {
@@ -145,12 +144,12 @@ static enum sim_verdict no_rest(struct swarm *swarm, struct sim_swarm_result *re
 {
     const char *why = "";
     sim_world_is_quiet(swarm->world, &why);
-    str_format(result->reason, sizeof(result->reason), "no rest %u s after %s: %s", seconds, when,
+    str_format(result->reason, sizeof(result->reason), "not quiet %u s after %s: %s", seconds, when,
                why ? why : "");
     return SIM_STUCK;
 }
 
-/* What must work again: an add, a spawn, a mailbox, and everybody who waits gets it. */
+/* Checks that an add, a spawn and the mailboxes work again. */
 static enum sim_verdict run_calls(struct swarm *swarm, struct sim_swarm_result *result)
 {
     struct sim_world *world = swarm->world;
@@ -180,7 +179,7 @@ static enum sim_verdict run_calls(struct swarm *swarm, struct sim_swarm_result *
     return SIM_FINE;
 }
 
-/* On a host that is not coming to its end, and would take what the task did last with it. */
+/* Avoids halting and suspended hosts, which could lose the task's requests. */
 static struct sim_task *any_staying_task(struct swarm *swarm)
 {
     struct sim_task *task = swarm_any_task(swarm);
@@ -194,12 +193,12 @@ static struct sim_task *any_staying_task(struct swarm *swarm)
     return task;
 }
 
-/* Their users switch off what will never find its virtual machine again. */
-static void switch_off_marooned(struct sim_world *world)
+/* Powers off the hosts that can never rejoin, as their users would. */
+static void switch_off_stranded(struct sim_world *world)
 {
     LIST_EACH(pos, following, &world->hosts) {
         struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
-        if (sim_host_is_marooned(host))
+        if (sim_host_is_stranded(host))
             sim_host_crash(host);
     }
 }
@@ -209,10 +208,10 @@ static enum sim_verdict run_liveness(struct swarm *swarm, struct sim_swarm_resul
     struct sim_world *world = swarm->world;
     sim_fault_end_all(world);
     all_listen(world);
-    sim_run_for(world, swarm->drawn.dead_after_ns); /* who is dead is noticed */
+    sim_run_for(world, swarm->drawn.dead_after_ns); /* time to detect dead hosts */
     struct sim_task *task = any_staying_task(swarm);
     if (task)
-        sim_mbox_fulfil_all(task); /* else who waits is never at rest */
+        sim_mbox_fulfil_all(task); /* or the waiting tasks would prevent quiet */
     const bool quiet = sim_run_until_quiet(world, QUIET_LIMIT_S * SIM_NS_PER_S);
     if (world->promises.broken)
         return SIM_FINE;
@@ -222,7 +221,7 @@ static enum sim_verdict run_liveness(struct swarm *swarm, struct sim_swarm_resul
     }
     if (!quiet)
         return no_rest(swarm, result, "healing", QUIET_LIMIT_S);
-    switch_off_marooned(world);
+    switch_off_stranded(world);
     sim_promises_check_quiet(world);
     return world->promises.broken ? SIM_FINE : run_calls(swarm, result);
 }

@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Stories drawn from a seed: first the parameters (how many hosts, how bad the wire, what the tasks
- * do, which faults strike), then the run. Safety first, with all faults at work; then liveness:
- * everything is healed, and the world must come to rest within a bound.
- */
+/* Random runs (swarm testing). A seed chooses the number of hosts, the network, the workload and
+ * the faults. The run checks safety under these faults, then heals them and checks that the world
+ * becomes quiet in bounded time. */
 #ifndef SIM_SWARM_H
 #define SIM_SWARM_H
 
 #include "sim/script.h"
 
-/* What a seed may draw from. */
+/* The mixes of faults. */
 #define SIM_MIX_TABLE(M)                                                                          \
     M(SIM_MIX_CALM, "calm")       /* no faults of hosts, a sound wire */                          \
     M(SIM_MIX_WIRE, "wire")       /* loss, duplicates, reordering; nobody dies of it */           \
     M(SIM_MIX_CRASHES, "crashes") /* hosts and daemons die, stand still; starts fail */           \
-    M(SIM_MIX_SPLITS, "splits")   /* the network falls apart in every way */                      \
+    M(SIM_MIX_SPLITS, "splits")   /* partitions and cut paths */                      \
     M(SIM_MIX_OUTAGES, "outages") /* hosts pause or are cut off for up to 10 h, and come back */  \
     M(SIM_MIX_ANY, "any")         /* one of these */
 
@@ -36,7 +34,7 @@ struct sim_swarm_result {
     uint64_t removals; /* of hosts that ran */
     uint64_t virtual_ns;
     char reason[512];
-    char parameters[256]; /* what was drawn, in words */
+    char parameters[256]; /* a description of the run */
 };
 
 /* Runs one seed. |write| (may be NULL) gets the lines of the classes in |shown|. */

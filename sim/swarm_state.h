@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A story being drawn: shared by swarm.c (parameters and phases), workload.c (what tasks do),
- * random_faults.c and outage.c (what happens to hosts and the network). Nobody else needs it.
- */
+/* The state of a random run. Private to swarm.c, workload.c, random_faults.c and outage.c. */
 #ifndef SIM_SWARM_STATE_H
 #define SIM_SWARM_STATE_H
 
 #include "sim/swarm.h"
 #include "sim/task.h"
 
-/* What a seed draws before anything happens. */
+/* Drawn from the seed before the run. */
 struct swarm_parameters {
     enum sim_mix mix;
     uint32_t hosts;
@@ -43,17 +40,17 @@ struct sim_task *swarm_any_task(struct swarm *swarm);
 struct sim_host *swarm_any_host(struct swarm *swarm);
 size_t swarm_task_count(const struct sim_world *world);
 
-/* Some task does something. */
+/* Has a random task make a random call. */
 void swarm_run_workload(struct swarm *swarm);
 /* A user starts a task somewhere; |task| is not used. */
 void swarm_enrol(struct swarm *swarm, struct sim_task *task);
-/* Something strikes. False: what was drawn cannot be now. */
+/* Returns false if the drawn fault is not allowed now. */
 bool swarm_inject_fault(struct swarm *swarm);
 /* The host that leads the newest term; NULL = none now. */
 struct sim_host *swarm_leader(const struct swarm *swarm);
 /* Kills the master's daemon, if the virtual machine can survive that. */
 void swarm_kill_master(struct swarm *swarm);
-/* A whole outage, from its begin until all has settled. */
+/* Runs and checks one whole outage. */
 void swarm_outage(struct swarm *swarm);
 
 #endif

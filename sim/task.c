@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Simulated tasks over client/client.h: see the header. */
+/* Drives the client layer as a simulated task, and reports to the checkers. */
 #include "sim/task.h"
 
 #include "base/mem.h"
@@ -76,7 +76,7 @@ static struct sim_world *world_of(const struct sim_task *task)
     return task->proc->host->world;
 }
 
-/* Writes what the library has to say as far as the socket takes it. */
+/* Writes the library's frames until the socket is full. */
 static void pump(struct sim_task *task)
 {
     struct frame frame;
@@ -526,7 +526,7 @@ int sim_task_addhosts(struct sim_task *task, char *const *names, int count)
 
 int sim_task_delhosts(struct sim_task *task, char *const *names, int count)
 {
-    /* Its tasks are said to have ended as soon as the others dropped it, and end a moment later. */
+    /* The other hosts report its tasks as ended slightly before they end. */
     LIST_EACH(pos, following, &world_of(task)->hosts) {
         struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
         for (int i = 0; i < count; i++)

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A simulated task: the real library core (client) over a simulated socket, and the calls a program
- * makes of it. Whatever it sends carries a number and a pattern, so that promise.h can follow it.
+/* A simulated task: the real client layer over a simulated socket, owned by its process. No call
+ * blocks; answers arrive as the world runs. Each message carries a number and a pattern for the
+ * checkers (promise.h).
  *
- * A task takes every message at once (wildcard receive), unless it was told to take only what it
- * asks for (sim_task_hold), or not even to read its socket (sim_task_set_deaf).
- */
+ * A task receives every message at once, unless sim_task_hold() makes it selective or
+ * sim_task_set_deaf() stops it reading. */
 #ifndef SIM_TASK_H
 #define SIM_TASK_H
 
@@ -33,7 +32,7 @@ struct sim_answer {
     int32_t results[SIM_RESULTS_MAX];
 };
 
-/* A receive that waits (of a task that holds). */
+/* A pending receive, after sim_task_hold(). */
 struct sim_wanted {
     struct list link;
     int tid;
@@ -55,7 +54,7 @@ struct sim_task {
     size_t open_capacity;
     struct list wanted;
     struct map asked_to_share; /* tids: sim/attach.h */
-    struct map sharing;        /* tids of those whose memory it has */
+    struct map sharing;        /* tids of attached peers */
     uint32_t share_index;      /* 0 = it cannot */
     bool fds_sent;
     uint64_t received_count;
@@ -64,10 +63,10 @@ struct sim_task {
     struct sim_answer answer;
 };
 
-/* For the process; 0 or -1 without memory. */
+/* Sets proc->task. Returns -1 without memory. */
 int sim_task_create(struct sim_proc *proc);
 void sim_task_destroy(struct sim_task *task);
-/* Connects and says TM_ENROL. */
+/* Connects and sends TM_ENROL. */
 void sim_task_enrol(struct sim_task *task);
 /* pvm_exit(), then the process ends. */
 void sim_task_exit(struct sim_task *task);
@@ -82,10 +81,10 @@ int sim_task_notify(struct sim_task *task, int what, int count, const uint32_t *
 int sim_task_addhosts(struct sim_task *task, char *const *names, int count);
 int sim_task_delhosts(struct sim_task *task, char *const *names, int count);
 int sim_task_signal(struct sim_task *task, uint32_t tid, int signal);
-/* TM_CONFIG, TM_TASKS, TM_HALT and so on, with the fields set that they have. */
+/* Sends any request, such as TM_CONFIG. */
 int sim_task_request(struct sim_task *task, struct message *message);
 
-/* pvm_catchout(): what children spawned from now on print comes here. */
+/* As pvm_catchout(). */
 void sim_task_catch_output(struct sim_task *task);
 /* From now on it takes only what sim_task_want() asks for. -1 = any. */
 void sim_task_hold(struct sim_task *task);
@@ -105,11 +104,11 @@ static inline bool sim_task_is_deaf(const struct sim_task *task)
 {
     return task->deaf;
 }
-/* Requests without an answer; who is at a barrier may stay there for ever. */
+/* Counts unanswered requests except barriers, which may wait for ever. */
 size_t sim_task_open_requests(const struct sim_task *task);
-/* Something of it is under way: enrolling, exiting, unsent frames, unanswered requests. */
+/* Is it enrolling or exiting, or has it unsent frames or open requests? */
 bool sim_task_is_busy(const struct sim_task *task);
-/* It does not take everything at once: messages may wait for it for ever. */
+/* May messages for |tid| stay unread for ever? */
 bool sim_task_holds_messages(const struct sim_host *host, uint32_t tid);
 struct sim_task *sim_task_of_tid(const struct sim_host *host, uint32_t tid);
 /* Anywhere in the world. */

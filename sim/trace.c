@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Lines and hash of a run: see the header. */
+/* Formats the trace of a run and computes its hash. */
 #include "sim/trace.h"
 
 #include "base/check.h"
@@ -41,7 +41,7 @@ void sim_trace_mix_bytes(struct sim_trace *trace, const void *bytes, size_t leng
     const uint8_t *from = bytes;
     uint64_t hash = trace->hash;
     for (; length >= 8; from += 8, length -= 8) {
-        uint64_t word = 0; /* of the same value whatever the order of bytes here */
+        uint64_t word = 0; /* independent of the byte order */
         for (int i = 7; i >= 0; i--)
             word = word << 8 | from[i];
         hash = (hash ^ word) * UINT64_C(0x9e3779b97f4a7c15);

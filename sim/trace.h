@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The story of a simulated run: one fixed-width line per event, `[    12.345] h2     < h1 DM_SPAWN
- * ...` (milliseconds of virtual time, who, what), and a 64-bit hash over everything that happened.
+/* The trace of a run: lines such as `[ 12.345] h2 < h1 DM_SPAWN` (virtual milliseconds, actor,
+ * event), and a 64-bit hash by which runs are compared.
  *
- * The hash covers every event, effect, message and datagram, and the lines of what tasks, hosts and
- * faults do, shown or not: two runs of one seed are the same exactly when their hashes are. The
- * text is kept only for the classes that were asked for; that of the frequent classes is not even
- * made.
- */
+ * The hash covers all events, effects, messages and datagrams, and does not depend on which classes
+ * of lines are shown. */
 #ifndef SIM_TRACE_H
 #define SIM_TRACE_H
 
@@ -16,12 +12,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* What a line is about; a story shows some classes and leaves out others. */
+/* The classes of lines. */
 #define SIM_TRACE_TABLE(C)                                                                        \
-    C(SIM_TRACE_TASK, "task")     /* what programs do and get */                                  \
+    C(SIM_TRACE_TASK, "task")     /* calls and results of programs */                              \
     C(SIM_TRACE_HOST, "host")     /* hosts start, join, lose each other, stop; children */        \
     C(SIM_TRACE_LINK, "link")     /* links come up and go down */                                 \
-    C(SIM_TRACE_FAULT, "fault")   /* what the script or the swarm does to the world */            \
+    C(SIM_TRACE_FAULT, "fault")   /* injected faults */            \
     C(SIM_TRACE_DM, "dm")         /* control messages between daemons, as they arrive */          \
     C(SIM_TRACE_TM, "tm")         /* control messages between tasks and daemons */                \
     C(SIM_TRACE_LOG, "log")       /* log lines of the daemons */                                  \
@@ -47,7 +43,7 @@ void sim_trace_fini(struct sim_trace *trace);
 /* Adds a line of |actor| at |now_ns|. */
 void sim_trace_line(struct sim_trace *trace, enum sim_trace_class class, uint64_t now_ns,
                     const char *actor, const char *format, ...) PRINTF_LIKE(5, 6);
-/* Adds numbers to the hash alone: for what happens too often to be told. */
+/* Adds numbers to the hash without a line. */
 void sim_trace_mix(struct sim_trace *trace, uint64_t a, uint64_t b);
 /* The same for bytes. */
 void sim_trace_mix_bytes(struct sim_trace *trace, const void *bytes, size_t length);
@@ -55,7 +51,7 @@ static inline bool sim_trace_is_shown(const struct sim_trace *trace, enum sim_tr
 {
     return (trace->shown & (UINT32_C(1) << class)) != 0;
 }
-/* Lines of this class are part of the hash; of the others what they tell is, see above. */
+/* These classes are hashed as text, the others by sim_trace_mix(). */
 static inline bool sim_trace_is_hashed(enum sim_trace_class class)
 {
     return class == SIM_TRACE_TASK || class == SIM_TRACE_HOST || class == SIM_TRACE_FAULT;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the tasks of a drawn story do: each action is a function in a table, drawn by weight. */
+/* The random calls of tasks: a table of actions with weights. */
 #include "sim/swarm_state.h"
 
 #include "sim/context.h"
@@ -11,7 +11,7 @@
 
 enum {
     TASKS_MAX = 60,          /* of all hosts together, before no more are spawned */
-    MAILBOX_WAITS_MAX = 400, /* requests, after which nobody waits any more */
+    MAILBOX_WAITS_MAX = 400, /* after this many requests no task awaits an entry */
     SIGNAL_TERM = 15, SIGNAL_KILL = 9
 };
 
@@ -34,12 +34,12 @@ struct sim_task *swarm_any_task(struct swarm *swarm)
     uint64_t seen = 0;
     LIST_EACH(pos, following, &swarm->world->hosts) {
         const struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
-        if (!sim_host_is_awake(host) || host->stopping || sim_host_is_marooned(host))
+        if (!sim_host_is_awake(host) || host->stopping || sim_host_is_stranded(host))
             continue;
         LIST_EACH(at, after, &host->procs) {
             struct sim_proc *proc = LIST_ENTRY(at, struct sim_proc, link);
             if (proc->task && task_can_act(proc->task) &&
-                !(proc->ticket && host->guard.has_stopped_tasks) &&
+                !(proc->ticket && host->watchdog.has_stopped_tasks) &&
                 rng_below(swarm->rng, ++seen) == 0)
                 chosen = proc->task;
         }
@@ -54,13 +54,13 @@ struct sim_host *swarm_any_host(struct swarm *swarm)
     LIST_EACH(pos, following, &swarm->world->hosts) {
         struct sim_host *host = LIST_ENTRY(pos, struct sim_host, link);
         if (sim_host_is_awake(host) && !host->stopping && !host->unresponsive &&
-            !sim_host_is_marooned(host) && rng_below(swarm->rng, ++seen) == 0)
+            !sim_host_is_stranded(host) && rng_below(swarm->rng, ++seen) == 0)
             chosen = host;
     }
     return chosen;
 }
 
-/* A tid somebody could still hold: mostly of the living, now and then of one long gone. */
+/* Mostly a live task's tid, sometimes an ended one's. */
 static uint32_t any_tid(struct swarm *swarm)
 {
     const struct map *known = &swarm->world->promises.tasks;
@@ -81,7 +81,7 @@ size_t swarm_task_count(const struct sim_world *world)
     return count;
 }
 
-/* ---- what tasks do ---- */
+/* ---- actions ---- */
 
 static uint32_t any_size(struct swarm *swarm)
 {
@@ -136,7 +136,7 @@ static void act_notify(struct swarm *swarm, struct sim_task *task)
     for (int i = 0; i < count; i++) {
         const struct sim_host *host = what == 2 ? swarm_any_host(swarm) : NULL;
         tids[i] = host ? host->tid : any_tid(swarm);
-        if (tids[i] == task->tid) /* one's own end is told to nobody (surface NTF-2) */
+        if (tids[i] == task->tid) /* a task gets no notice of its own end (NTF-2) */
             return;
     }
     sim_task_notify(task, what, what == 3 ? -1 : count, tids);
@@ -152,7 +152,7 @@ static void act_exit(struct swarm *swarm, struct sim_task *task)
         sim_proc_end(task->proc, SIGNAL_KILL);
 }
 
-/* The commonest idiom of workers: the result, and gone. Somebody waits for both. */
+/* A worker sends its result and exits, while another task watches it. */
 static void act_last_words(struct swarm *swarm, struct sim_task *task)
 {
     struct sim_task *watcher = swarm_any_task(swarm);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The clock, the heap of events, the list of hosts: see the header. */
+/* The event loop of the simulation, and its test for quiet. */
 #include "sim/world.h"
 
 #include "base/check.h"
@@ -8,8 +8,7 @@
 #include "sim/proc.h"
 #include "sim/task.h"
 
-/* How often quiet is looked for, and how many times in a row it must be found: longer than any
- * delayed acknowledgement, so that nothing is merely waiting for its timer. */
+/* Quiet must last longer than a delayed acknowledgement. */
 enum { QUIET_CHECK_MS = 10, QUIET_CHECKS = 5 };
 
 static void settings_init(struct sim_settings *settings)
@@ -45,7 +44,7 @@ struct sim_world *sim_world_create(uint64_t seed)
     rng_split(&master, SIM_STREAM_GROUPS, &world->groups_rng);
     rng_split(&master, SIM_STREAM_CONTEXTS, &world->contexts_rng);
     world->seed = seed;
-    world->now_ns = SIM_NS_PER_MS; /* 0 means "never" in too many places to be a time */
+    world->now_ns = SIM_NS_PER_MS; /* many fields use 0 for "never" */
     heap_init(&world->heap);
     effects_init(&world->effects);
     arena_init(&world->arena);
@@ -190,7 +189,7 @@ static const char *name_host(const struct sim_host *host, const char *why)
 
 static bool is_counted(const struct sim_host *host)
 {
-    return sim_host_is_running(host) && !host->unresponsive && !sim_host_is_marooned(host);
+    return sim_host_is_running(host) && !host->unresponsive && !sim_host_is_stranded(host);
 }
 
 /* Looking for this costs little, so it comes first. */
@@ -226,7 +225,7 @@ static const char *any_difference(const struct sim_world *world, const struct si
         if (first && node_table_hash(host->node) != node_table_hash(first->node))
             return "host tables differ";
         if (first && sim_host_state_hash(host) != sim_host_state_hash(first))
-            return "what is replicated differs";
+            return "the replicated state differs";
         first = host;
         count++;
     }

@@ -35,7 +35,7 @@ static void next_text(const char *variable)
         setenv(variable, text, 1);
 }
 
-/* The user's command; what it prints is to be read. NULL: it cannot be started. */
+/* Starts the user's command and returns its output, or NULL. */
 static FILE *run(void)
 {
     char *argv[] = {"timeout", "60", "sh", "-c", getenv("HOSTER_COMMAND"), NULL};
@@ -66,7 +66,7 @@ static void begin(struct start *start)
     start->output = run();
 }
 
-/* The line in which the new daemon says who it is. */
+/* Reads the new daemon's answer line. */
 static void finish(struct start *start)
 {
     char line[TEXT_BYTES];
@@ -80,7 +80,7 @@ static void finish(struct start *start)
         fclose(start->output);
 }
 
-/* |request| is the message that asks; the answer carries its number. */
+/* The answer must carry the wait id of |request|. */
 static void serve(int request)
 {
     static struct start starts[HOSTS_MAX];
@@ -90,7 +90,7 @@ static void serve(int request)
     pvm_getminfo(request, &asked);
     pvm_upkint(&count, 1, 1);
     if (count > HOSTS_MAX)
-        count = HOSTS_MAX; /* of the others the master hears nothing, and says so */
+        count = HOSTS_MAX; /* the master reports the others as failed */
     for (int i = 0; i < count; i++)
         begin(&starts[i]);
     for (int i = 0; i < count; i++)
@@ -112,10 +112,10 @@ int main(int argc, char **argv)
 {
     signal(SIGCHLD, SIG_IGN); /* nobody waits for the commands */
     setenv("HOSTER_COMMAND", argc > 1 ? argv[1] : "ssh \"$HOST\" \"$COMMAND\"", 1);
-    pvm_setopt(PvmResvTids, 1); /* daemons speak with reserved numbers */
+    pvm_setopt(PvmResvTids, 1); /* needed to talk to daemons */
     if (pvm_reg_hoster() < 0)
         return 1;
-    pvm_setopt(PvmNoReset, 1); /* the console's `reset` is for others */
+    pvm_setopt(PvmNoReset, 1); /* survive the console's `reset` */
     for (int request; (request = pvm_recv(-1, SM_STHOST)) > 0;)
         serve(request);
     return 1; /* the daemon is gone */

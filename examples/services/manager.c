@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A resource manager: puts every new task where the load is least for each core, and gives it a
- * core.
+/* A resource manager that places each task on the host with the lowest load per core.
  *
- * The load of a host is what its daemon says, so other people's programs count, and the tasks that
- * were put there. The core's number is in the task's environment as PVM_CORE; the tasker beside
- * this binds it there. Hosts or architectures that the program asks for are respected. What else a
- * manager is asked, it answers by asking the daemon itself.
+ * The load is the system's load average plus the tasks placed there. A requested host or
+ * architecture is respected. The task gets a core number in PVM_CORE, to which tasker.c binds it.
+ * All other requests are passed to the daemon.
  *
- * PVM_RM=manager in the environment of the first daemon starts it with the virtual machine.
- */
+ * PVM_RM=manager in the first daemon's environment starts it with the virtual machine. */
 #include <pvm3.h>
 #include <pvmproto.h>
 
@@ -18,7 +14,7 @@
 #include <string.h>
 #include <time.h>
 
-#define DAEMON 0x80000000u /* in the tid of a host: its daemon */
+#define DAEMON 0x80000000u /* turns a host's tid into its daemon's */
 
 enum { HOSTS_MAX = 4096, TASKS_MAX = 262144, CORES_MAX = 1024, WORDS_MAX = 1024 };
 
@@ -46,7 +42,7 @@ static char *next_text(void)
 {
     int bytes;
     pvm_bufinfo(pvm_getrbuf(), &bytes, NULL, NULL);
-    char *text = malloc((size_t)bytes + 1); /* none is longer than the whole */
+    char *text = malloc((size_t)bytes + 1); /* a string fits in its message */
     if (!text)
         exit(1);
     text[0] = '\0';
@@ -66,7 +62,7 @@ static void put_int(int value)
     pvm_pkint(&value, 1, 1);
 }
 
-/* Sends what was packed as the answer to, or the question with, number |wid|. */
+/* Sends the active buffer with the wait id |wid|, which matches answers to requests. */
 static void send_with(int wid, int tid, int tag)
 {
     struct pvmminfo info;
@@ -132,7 +128,7 @@ static int is_meant(const char *where, const char *name)
     return strlen(name) == length && strncmp(name, where, length) == 0;
 }
 
-/* What pvm_spawn() says of where. */
+/* Does |host| match the |flags| and |where| of pvm_spawn()? */
 static int may_take(const struct host *host, int flags, const char *where, int spawner)
 {
     int fits = 1;
@@ -144,7 +140,7 @@ static int may_take(const struct host *host, int flags, const char *where, int s
     return flags & PvmHostCompl ? !fits : fits;
 }
 
-/* For each core. */
+/* The load per core. */
 static double busy(const struct host *host)
 {
     return (host->load + host->tasks) / host->cores;
@@ -316,7 +312,7 @@ static void serve_started(const struct pvmminfo *answer)
         link = &(*link)->next;
     question = *link;
     if (!question)
-        return; /* a task that came by itself */
+        return; /* a task that a user started */
     *link = question->next;
     if (result > 0 && task_count < TASKS_MAX) {
         tasks[task_count].tid = result;
@@ -341,7 +337,7 @@ static void serve_task_ended(void)
     }
 }
 
-/* Whatever was asked of it will not be answered; its tasks are gone. */
+/* Fails the open requests to a lost host and forgets its tasks. */
 static void serve_host_gone(void)
 {
     struct host *gone = find_host(pvm_tidtohost(next_int()));
@@ -362,10 +358,10 @@ static void serve_host_gone(void)
         take_result(question->spawn, question->place, PvmHostFail);
         free(question);
     }
-    gone->tid = 0; /* its place stays: tasks are known by it */
+    gone->tid = 0; /* keep the slot, so that indexes stay valid */
 }
 
-/* ---- hosts and tasks: the daemon knows ---- */
+/* ---- requests passed to the daemon ---- */
 
 static void put_host(int result, const struct pvmhostinfo *host)
 {
@@ -438,7 +434,7 @@ static void serve_hosts(int tag)
     free(results);
 }
 
-/* ---- the whole ---- */
+/* ---- the main loop ---- */
 
 static void serve(int message)
 {
@@ -476,10 +472,10 @@ static void serve(int message)
 int main(void)
 {
     struct pvmhostinfo *master;
-    pvm_setopt(PvmResvTids, 1); /* daemons speak with reserved numbers */
+    pvm_setopt(PvmResvTids, 1); /* needed to talk to daemons */
     if (pvm_reg_rm(&master) < 0)
         return 1;
-    pvm_setopt(PvmNoReset, 1); /* the console's `reset` is for others */
+    pvm_setopt(PvmNoReset, 1); /* survive the console's `reset` */
     for (int message; (message = pvm_recv(-1, -1)) > 0;)
         serve(message);
     return 1; /* the daemon is gone */

@@ -31,7 +31,7 @@ static struct {
 } tasks[TASKS_MAX];
 static struct {
     int resource;
-    rlim_t value; /* 0 = as it is */
+    rlim_t value; /* 0 = unchanged */
 } limits[] = {{RLIMIT_AS, 0}, {RLIMIT_CPU, 0}, {RLIMIT_NOFILE, 0}};
 static int niceness;
 static int ended[2]; /* a pipe that wakes us when a process ended */
@@ -42,7 +42,7 @@ static void on_end(int number)
     (void)!write(ended[1], "", 1);
 }
 
-/* To the daemon: how the task ended, and what it used. */
+/* Reports a task's exit status and processor time to the daemon. */
 static void say_ended(int tid, int status, const struct rusage *used)
 {
     int fields[6] = {tid,
@@ -76,7 +76,7 @@ static void unpack_words(char **words, int count)
     int bytes;
     pvm_bufinfo(pvm_getrbuf(), &bytes, NULL, NULL);
     for (int i = 0; i < count; i++) {
-        words[i] = malloc((size_t)bytes); /* none is longer than the whole */
+        words[i] = malloc((size_t)bytes); /* a string fits in its message */
         if (!words[i])
             exit(1);
         pvm_upkstr(words[i]);
@@ -187,10 +187,10 @@ int main(int argc, char **argv)
     if (read_options(argc, argv) < 0 || pipe(ended) < 0)
         return 2;
     signal(SIGCHLD, on_end);
-    pvm_setopt(PvmResvTids, 1); /* daemons speak with reserved numbers */
+    pvm_setopt(PvmResvTids, 1); /* needed to talk to daemons */
     if (pvm_reg_tasker() < 0)
         return 1;
-    pvm_setopt(PvmNoReset, 1); /* the console's `reset` is for others */
+    pvm_setopt(PvmNoReset, 1); /* survive the console's `reset` */
     for (;;) {
         int message;
         while ((message = pvm_nrecv(-1, SM_STTASK)) > 0)

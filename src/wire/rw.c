@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Checked reading and writing of big-endian values: see the header. */
+/* Reads and writes big-endian values with bounds checks. */
 #include "wire/rw.h"
 
 #include "base/check.h"

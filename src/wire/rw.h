@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Checked reading and writing of big-endian values: nothing else in the project touches wire bytes.
+/* Bounds-checked reading and writing of big-endian values, for all wire formats.
  *
- * A reader that meets the end, or a count that cannot be, turns bad and stays bad: every later read
- * gives zero. So a decoder reads all its fields and asks rd_ok() once. A writer without memory
- * likewise.
- */
+ * Errors are sticky. After a short read or an invalid count the reader is |bad| and returns zeros,
+ * so a decoder checks rd_ok() once at the end. A writer turns bad when it lacks space or memory. A
+ * reader borrows its bytes. */
 #ifndef WIRE_RW_H
 #define WIRE_RW_H
 
@@ -49,7 +47,7 @@ uint32_t rd_u32(struct rd *rd);
 uint64_t rd_u64(struct rd *rd);
 /* Variable-length integer, 1, 2, 4 or 8 bytes (RFC 9000 section 16). */
 uint64_t rd_varint(struct rd *rd);
-/* A count that is followed by at least |item_bytes_min| bytes per item; bad when it cannot be. */
+/* Reads a count, which is invalid unless |item_bytes_min| bytes remain for each item. */
 uint32_t rd_count(struct rd *rd, size_t item_bytes_min);
 
 /* Writes into memory that grows (wr_init) or into a fixed place (wr_init_fixed; full = bad). */
