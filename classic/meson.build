@@ -1,6 +1,5 @@
-# The layout that makefiles of the nineties know: PVM_ROOT with include, lib/LINUX64, bin/LINUX64
-# and conf. It is $prefix/lib/pvm3, and all in it leads to what is installed beside it. In its lib
-# are archives alone: those makefiles do not say where a program finds a shared library.
+# The layout that old makefiles expect in PVM_ROOT: $prefix/lib/pvm3, filled with links to the
+# installed files. Its lib has only archives, because those makefiles set no rpath.
 arch = cc.get_define('ARCH_NAME', include_directories: src_inc,
                      prefix: '#include "../src/pvmd/arch.c"').strip('"')
 pvmgetarch = executable('pvmgetarch', 'pvmgetarch.c', '../src/pvmd/arch.c',

@@ -1,4 +1,4 @@
-# Everything but main.c is a library, so that tests in C tell stories too. Pure layers alone.
+# All but main.c is a library, so that tests in C can use it. It links only pure layers.
 if is_variable('core_dep') and is_variable('link_dep') and is_variable('client_dep')
   sim_lib = static_library('simulator',
     files('attach.c', 'context.c', 'fault.c', 'group.c', 'watchdog.c', 'host.c', 'mbox.c', 'net.c',

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks that the documents do not point into the void, and prints TAP: links between files lead
-somewhere, and every test that tests/README.md and docs/compatibility.md name exists."""
+"""Checks that the documents' links and the tests that they name exist, and prints TAP."""
 import pathlib
 import re
 import sys
@@ -19,7 +18,7 @@ def broken_links(path):
 
 
 def test_exists(name):
-    """Whether a word in backticks that looks like the name of a test is one; None if it is none."""
+    """Whether the test |name| exists; None if it does not look like a test's name."""
     if name.endswith(".py") and "/" not in name:
         return (TESTS / "system" / name).exists()
     if re.fullmatch(r"\w+/\w+_test", name):

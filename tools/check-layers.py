@@ -43,7 +43,7 @@ def folder_of(layer):
 
 
 def problem_of(layer, path, quote, target, allowed, pure, public):
-    """Words about one include, or None when it is in order."""
+    """The error message for one include, or None."""
     name = path.relative_to(ROOT).as_posix()
     if quote == "<":
         if target in public or layer not in pure or target in ISO_C_PURE or name in STDIO_ALLOWED:

@@ -1,12 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks the manual pages and prints TAP: mandoc finds no fault, every function that a page names
-is declared in include/pvm3.h, every declared function that the library has is in exactly one page,
-and references between our pages lead somewhere.
-
-What the libraries have it learns from the built ones, so a call without a page is found when the
-call is written.
-"""
+"""Checks the manual pages and prints TAP: mandoc accepts them, their references exist, and each
+function of the built libraries has exactly one page and a declaration."""
 import os
 import pathlib
 import re
@@ -36,7 +31,7 @@ def declared():
 
 
 def fortran_differences(texts):
-    """Routines that the page of them all lacks, and calls in pages that are not of the table."""
+    """Fortran routines without documentation, and documented ones that do not exist."""
     table = (ROOT / "src" / "libfpvm" / "fpvm.def").read_text()
     lines = {"%s(%s)" % (name, ", ".join(word for _, word in parameters))
              for name, parameters in module.routines(table) if name.startswith("pvmf")}

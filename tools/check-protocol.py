@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Holds docs/protocol.md to src/wire/msgs.def: every record, message and command has its row there,
-with its number and its fields in order, and no row describes what does not exist. Prints TAP.
+"""Checks that docs/protocol.md has exactly one row for each record, message and command of
+src/wire/msgs.def, with its number and fields. Prints TAP.
 
 A row is `| number | NAME | field kind, field kind | meaning |`. `--rows` prints the first three
 columns of all that is missing or stale, to be pasted and given a meaning.

@@ -11,7 +11,7 @@ set -eu
 nm=$1
 shift
 
-# Memory, strings, numbers; what compilers put in by themselves comes after the empty line.
+# Memory, strings and numbers; after the empty line, symbols that compilers add.
 allowed='
 abort calloc free malloc realloc
 memchr memcmp memcpy memmove memset

@@ -1,12 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs the tests of a build folder, suite by suite, and counts their points.
+"""Runs the tests that Meson lists for a build folder, suite by suite, and counts their points.
 
-What tests there are it learns from Meson (meson.build is the only list). Each test runs in a
-session of its own with a mark in its environment: at its deadline, and after its end, exactly the
-processes with that mark are ended, and a test that left one behind has failed. The last line is
-`N passed, N failed, N skipped`, counted in TAP points; a test without TAP is one point.
-"""
+Each test runs in its own session with a mark in its environment. Marked processes are killed at the
+deadline and after the test; a test that leaves one fails. The last line is `N passed, N failed, N
+skipped`, counted in TAP points. A test without TAP is one point."""
 import argparse
 import collections
 import concurrent.futures
@@ -29,7 +27,7 @@ POINT = re.compile(r"^(not )?ok\b\s*(\d+)?\s*(?:- )?(.*?)(?:\s*#\s*(SKIP|TODO)\b
 
 
 class Result:
-    """What one test came to."""
+    """The result of one test."""
 
     def __init__(self, name):
         self.name = name
@@ -48,7 +46,7 @@ class Result:
 
 
 def count_tap(text, result):
-    """Counts the points of |text|; what breaks the protocol is a failed point."""
+    """Counts the points of |text|. Invalid TAP is a failed point."""
     points, plan = 0, None
     for line in text.splitlines():
         planned = re.match(r"^1\.\.(\d+)\s*(?:#\s*skip\S*\s*(.*))?$", line, re.I)
@@ -104,7 +102,7 @@ def command_of(pid):
 
 
 def end_marked(mark, patience_s):
-    """Gives marked processes |patience_s| to end by themselves, then ends them; words of those."""
+    """Waits |patience_s| for marked processes, then kills and describes those left."""
     limit = time.monotonic() + patience_s
     while marked_processes(mark) and time.monotonic() < limit:
         time.sleep(0.02)

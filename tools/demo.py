@@ -1,11 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""`make demo`: a virtual machine of four hosts draws a picture, and one host is killed on the way.
+"""`make demo`: four local hosts draw a picture, and one is killed on the way.
 
-All of it is private (own PVM_TMP and PVM_VMID) and local: four daemons on this machine, no ssh, no
-root. When it ends, on its own or by an interrupt, nothing is left but the picture; it looks and
-says.
-"""
+The virtual machine has its own PVM_TMP and PVM_VMID and needs neither ssh nor root. At the end,
+also after an interrupt, the demo checks that only the picture is left."""
 import os
 import pathlib
 import subprocess

@@ -1,8 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# Brings what a make target needs and this machine lacks: through apt on Debian and Ubuntu, as root
-# or by sudo; elsewhere it prints the list. It looks for the thing itself (a program, a library's
-# pkg-config name), not for the package, so whatever put it there is fine.
+# Installs the missing dependencies of a make target, by apt as root or with sudo; other systems get
+# a list. It probes for programs and libraries, not packages, so any installation counts.
 #
 #   deps.sh build|check|bench|lint|fuzz|demo      OFFLINE=1 only says what is missing
 #   deps.sh absent                                prints the missing things of all targets

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# Makes a place where this tree is built for another kind of processor, and runs.
+# Prepares a folder in which this tree is cross-compiled and run.
 #
 #   foreign.sh ARCH DIR     ARCH is s390x (big-endian, under an emulator) or i386 (32 bit)
 #
@@ -56,7 +56,7 @@ fetch_root() {
     rm -rf "$dir/apt" "$root"
     mkdir -p "$dir/apt/lists/partial" "$dir/apt/archives/partial" "$root"
     : >"$dir/apt/status"
-    # A source that has nothing for this architecture is no harm: what counts comes next.
+    # A source without this architecture may fail here; the download decides.
     private_apt update >"$dir/apt.log" 2>&1 || true
     private_apt install --download-only libc6-dev libgcc-12-dev libuv1-dev libssl-dev \
         >>"$dir/apt.log" 2>&1 ||

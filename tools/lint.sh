@@ -1,7 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# What takes minutes, or a tool that not everybody has: clang-tidy over the C files, shellcheck over
-# the scripts. The checks that take seconds are in `make check` (suite lint).
+# The slow checks: clang-tidy and shellcheck. The fast ones are the suite lint of `make check`.
 #
 #   lint.sh BUILD
 set -eu

@@ -1,8 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# As many simulated seeds, fuzzing, random kills and soaking as a night has time for. What was found
-# stays in the build folders, so another night goes on where this one stopped. Says what was run, in
-# hours.
+# Runs simulator seeds, fuzzers, random kills and soak tests for hours, and reports the time spent.
+# The state stays in the build folders, so the next run resumes.
 #
 #   night.sh BUILD [HOURS]
 set -u
@@ -18,7 +17,7 @@ seed=$(cat "$state/seed" 2>/dev/null || echo 1)
 
 while [ "$(date +%s)" -lt "$end" ]; do
     if [ -x "$build/sim/pvmsim" ]; then
-        # What fails is printed with the command that repeats it; the state file knows how far.
+        # Each failure prints the command that repeats it.
         "$build/sim/pvmsim" seeds 1 100000000 --minutes 20 --jobs "$(nproc)" \
             --state "$state/seeds" >"$state/sim.log" 2>&1 || {
             failed=1

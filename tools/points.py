@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The results of a check as TAP: each point is good when nothing is wrong with it."""
+"""Prints a check's results as TAP. A point passes if it has no problems."""
 from collections.abc import Iterable
 
 
@@ -11,7 +11,7 @@ class Points:
         self.failed = 0
 
     def ok(self, problems: Iterable[str], name: str) -> None:
-        """|problems|: lines of words, told below the point."""
+        """|problems| are printed below the point, one on each line."""
         problems = list(problems)
         self.count += 1
         self.failed += bool(problems)

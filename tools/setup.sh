@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# Makes a build folder: `meson setup` with clear words where it cannot be. A folder that exists
-# keeps its options; it is configured again when a compiler or a library has come or gone.
+# Runs `meson setup` and explains its failures. An existing folder keeps its options; it is
+# configured again when a compiler or a library has come or gone.
 #
 #   setup.sh DIR [meson option...]
 set -eu

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Taste that a machine can check, so that nobody has to argue about it: TAP, one point a rule.
+"""Checks the style of all code and scripts, and prints one TAP point for each rule.
 
-Looks at every file of the tree that is code or a script. A rule is a function that takes a file and
-yields (line number, words). What a rule bans, it names the replacement of.
-"""
+A rule is a function that takes a file and yields (line number, message). A rule that bans something
+names its replacement."""
 import os
 import pathlib
 import re

@@ -1,4 +1,4 @@
-# Tasks that take a part of the daemons' work.
+# Tasks that take over part of the daemons' work.
 foreach name : ['hoster', 'tasker', 'manager']
   executable(name, name + '.c', c_args: ['-D_GNU_SOURCE'], dependencies: pvm3_dep)
 endforeach

@@ -157,7 +157,7 @@ int main(void)
 
 
 def check_groups(arguments, directory):
-    """libgpvm3, which programs link beside libpvm3. What begins with pvmi_ is between the two."""
+    """Checks libgpvm3. Names that begin with pvmi_ are private to the two libraries."""
     listed = names_of(HERE / "libgpvm3.symbols")
     for library, options in ((arguments.group_shared, ["-D"]), (arguments.group_archive, [])):
         exported = sorted(name for name in defined(arguments, library, *options)
@@ -207,7 +207,7 @@ def macros(arguments, include, directory, form=r" (.+)"):
 
 
 def values(arguments, include, names, directory):
-    """What each macro is worth, as a program sees it."""
+    """The value of each macro, as a program sees it."""
     source, program = directory / "values.c", directory / "values"
     lines = ['#include <stdio.h>', '#include <sys/time.h>']
     lines += ['#include "%s/%s"' % (include, header) for header in HEADERS]

@@ -26,7 +26,7 @@
 #include <unistd.h>
 
 enum { CALLS = 8, WARM_CALLS = 24, TAG = 1, KIB = 1024, SKIPPED = 77 };
-/* What the peer is asked for: ints, so many, or: */
+/* A request to the peer is a number of ints, or one of these. */
 enum order { GIVE_PART = KIB, TAKE_PART, TAKE_MESSAGE = 0, END = -1, NOTHING = -2 };
 
 static int peer_tid, instance; /* of two */
@@ -87,8 +87,8 @@ static void give_part(void)
     pvm_reduce(PvmSum, &value, 1, PVM_DOUBLE, TAG, "both", !instance);
 }
 
-/* What a counted call finds: a message waits for it, it is received already, a buffer is empty, the
- * peer has given its part. */
+/* The state before a counted call: a message waits or is received, a buffer is empty, or the peer
+ * has contributed. */
 enum need { NEED_NOTHING, NEED_MESSAGE, NEED_RECEIVED, NEED_BUFFER, NEED_PART };
 
 static const struct hot {

@@ -24,7 +24,7 @@ LIMIT_S = 100
 
 
 def key_of(build):
-    """What decides how many instructions there are, as one word for the baseline."""
+    """The baseline's key: the build properties that affect the count."""
     path = build.folder / "tests" / "bench" / "icount.key"
     if not path.exists():
         pvmtest.skip_all("this platform has no stepping by instructions")

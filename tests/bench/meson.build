@@ -1,4 +1,4 @@
-# That the benches run, and that hot calls stay as short as they are. No test here measures time.
+# Checks that the benchmarks run and that hot calls do not grow. No test here measures time.
 plain = get_option('b_sanitize') == 'none' and not get_option('b_coverage')
 if plain and not get_option('fuzz') and is_variable('pvm3_dep') and host_machine.system() == 'linux'
   test('bench-quick', python, args: files('quick.py'), suite: 'bench', protocol: 'tap',

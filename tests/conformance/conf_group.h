@@ -19,7 +19,7 @@ static CONF_UNUSED void group_data(char *name, int *data)
     data[1] = 2 * data[0];
 }
 
-/* What a worker was told, done: "join", "barrier" and so on. */
+/* Performs a worker's order, such as "join" or "barrier". */
 static CONF_UNUSED int group_call(const char *what, char *name, int number)
 {
     if (strcmp(what, "join") == 0)
@@ -143,7 +143,7 @@ static CONF_UNUSED void group_end_all(int count)
         group_kill(i);
 }
 
-/* Who is who, by instance: "me", "worker 0" or an error. */
+/* Names the member of each instance: "me", "worker 0" or an error. */
 static CONF_UNUSED void group_show(const char *name, int instances)
 {
     printf("%s: size %s;", name, conf_name(pvm_gsize((char *)name)));

@@ -78,8 +78,8 @@ static CONF_UNUSED void service_say(int tid, int tag, int wid, const char *forma
     pvm_send(tid, tag);
 }
 
-/* This program again as a process of its own, that enrols when it likes. What it prints comes when
- * the caller prints nothing. */
+/* Starts this program as a separate process that enrols by itself. The caller must not print while
+ * that process does. */
 static CONF_UNUSED pid_t service_process(const char *role)
 {
     fflush(stdout);

@@ -54,7 +54,7 @@ static int trace_int(void)
     return value;
 }
 
-/* What differs from run to run is named by what it is. */
+/* Replaces values that differ between runs with names. */
 static void trace_number(struct trace_source *source, int id, int value)
 {
     const int is_buffer = id == TEV_DID_MB || id == TEV_DID_MSB || id == TEV_DID_MRB ||

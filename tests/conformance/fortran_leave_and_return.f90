@@ -1,7 +1,7 @@
 ! SPDX-License-Identifier: BSD-3-Clause
 !
 ! covers: FTN-3
-! Who leaves and comes again is another task, without a parent.
+! A task that leaves and enrols again is a new task without a parent.
 program leave_and_return
   use pvm3
   implicit none

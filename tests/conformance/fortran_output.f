@@ -2,8 +2,7 @@
 !
 ! covers: FTN-4
 ! stderr: ignored
-! What children print comes out of the parent from when that is switched
-! on; leaving waits for it.
+! The parent prints its children's output, and waits for it on leaving.
       program outp
       include 'fpvm3.h'
       integer tids(2), numt, parent, old, info

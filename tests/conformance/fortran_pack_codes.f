@@ -1,7 +1,7 @@
 ! SPDX-License-Identifier: BSD-3-Clause
 !
 ! covers: FTN-4
-! Kinds that are none, no buffer, and counts below zero.
+! Invalid types, no buffer, and negative counts.
       program pcodes
       include 'fpvm3.h'
       integer what, bufid, info, i

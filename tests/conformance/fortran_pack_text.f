@@ -1,8 +1,8 @@
 ! SPDX-License-Identifier: BSD-3-Clause
 !
 ! covers: FTN-4
-! The bytes of a text go without length or end; who takes more than was
-! packed gets nothing.
+! A string is packed without length or terminator. Unpacking too much
+! fails.
       program ptext
       include 'fpvm3.h'
       integer mytid, bufid, info, bytes, tag, tid

@@ -1,7 +1,7 @@
 ! SPDX-License-Identifier: BSD-3-Clause
 !
 ! covers: FTN-4
-! Who was started together: each finds the others by an index from 0.
+! Siblings find each other by an index from 0.
       program sibs
       include 'fpvm3.h'
       integer tids(3), numt, parent, mytid, bufid, info, i, n, tid

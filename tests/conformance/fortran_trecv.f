@@ -1,8 +1,8 @@
 ! SPDX-License-Identifier: BSD-3-Clause
 !
 ! covers: FTN-4
-! Receives with a limit: passed, none, and a message that is there. And
-! who sleeps a second is back after it.
+! Receives with an expired timeout, with none, and with a waiting
+! message; a sleep of one second.
       program limits
       include 'fpvm3.h'
       integer mytid, bufid, info, before, after, rate

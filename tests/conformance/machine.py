@@ -94,7 +94,7 @@ class Side:
                 raise SystemExit("%s: cannot build: %s" % (self.name, " ".join(command)))
 
     def environment(self, tmp, vmid):
-        """What daemon and programs of this side see: nothing of the caller's PVM settings."""
+        """The environment of this side, without the caller's PVM settings."""
         keep = {k: v for k, v in os.environ.items()
                 if k in ("PATH", "TZ", "USER", "LOGNAME") or k.endswith("SAN_OPTIONS") or
                 k.startswith("PVM_TEST_")}

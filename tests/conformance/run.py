@@ -179,7 +179,7 @@ def our_side(options, build):
 
 
 def original_stories(programs, build, options, report):
-    """What the original prints: live where it is installed, otherwise as recorded."""
+    """The original's output: live if it is installed, otherwise as recorded."""
     side = None if options.recorded else machine.original("original", build)
     if side:
         side.verbose, side.module = options.verbose, options.module

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Stories of Debian's examples that send and receive, and of NPpvm; how stories are told is in
-stage.py."""
+"""Tests Debian's messaging examples and NPpvm. The helpers are in stage.py."""
 import os
 import re
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Stories of Debian's examples that use groups; how stories are told is in stage.py."""
+"""Tests Debian's group examples. The helpers are in stage.py."""
 import re
 
 from stage import Running, Wrong, expect

@@ -6,7 +6,7 @@ from stage import Running, expect
 
 
 def mailboxes(stage):
-    """What was left in mailboxes is listed; what was not to stay has gone with its owner."""
+    """Persistent entries are listed; the others ended with their owner."""
     for flags in ("m", "p", "mp"):
         stage.tell("lmbi", "3", flags, "e")
         stage.tell("gmbi", "*lmbi*")

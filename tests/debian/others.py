@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Stories of Debian's programs that come to PVM from elsewhere: from Fortran, from S-Lang, from a
-window, and one that solves timetables; how stories are told is in stage.py."""
+"""Tests Debian's PVM programs in Fortran and S-Lang, one with a window, and a timetable solver."""
 import collections
 import contextlib
 import hashlib
@@ -19,7 +18,7 @@ DRAWING_LIMIT_S = 10
 
 
 def fortran(stage):
-    """What the examples in C do, from Fortran: workers compute, and a token goes round."""
+    """Fortran versions of the examples: workers compute, and a token goes round."""
     workers = 3 * stage.hosts
     text = stage.program("fmaster1").stdout
     results = re.findall(r"^ I got +([\d.]+) from +(\d+) \(expected +([\d.]+) \)$", text, re.M)
@@ -54,7 +53,7 @@ def screen(folder):
 
 
 def drawing(picture):
-    """What is in the middle of the window: the numbers above and the bars beside tell the hosts."""
+    """The middle of the window; its margins depend on the hosts."""
     pixels = picture.read_bytes()[-SCREEN_SIDE * SCREEN_SIDE * 4:]
     rows = (pixels[4 * (SCREEN_SIDE * y + 32):4 * (SCREEN_SIDE * y + 190)] for y in range(80, 260))
     return hashlib.sha256(b"".join(rows)).hexdigest()

@@ -1,12 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What the stories of Debian's programs are told with.
+"""Helpers for the tests of Debian's programs.
 
-A Stage is a running machine with the programs on its path. What a program says is held against what
-it says on the original in one of two ways: by a pattern in the story, or by a transcript, which
-`run.py --original --record` stores in expected/. In a transcript tids, contexts and hosts have
-names in the order in which they appear, so it tells who spoke to whom and is the same everywhere.
-Next: any of the stories, for instance groups.py.
-"""
+A Stage is a running virtual machine with the programs on its path. Their output is compared with a
+pattern, or with a transcript that `run.py --original --record` stores in expected/. A transcript
+names tids, contexts and hosts in order of appearance, so it is the same on every computer."""
 import os
 import pathlib
 import re

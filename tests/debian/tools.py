@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Stories of programs that serve a whole virtual machine: the original's console, its tracer, a
-resource manager; how stories are told is in stage.py."""
+"""Tests the original's console, tracer and resource manager. The helpers are in stage.py."""
 import os
 import re
 import select

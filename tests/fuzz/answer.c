@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Fuzzes what comes from a starter's pipe and from the command line of a new daemon: an answer that
- * is taken can be written and read again.
- */
+/* Fuzzes a new daemon's answer line and arguments. An accepted answer must survive a round trip. */
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/ports.h"

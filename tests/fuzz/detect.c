@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A detector among others that send it any messages at any times, and whose members, voters and
- * leaders change: it must not break, must keep its promises about itself (a lease that was lost
- * stays lost, may_act only under one), and all it sends must be messages.
- *
- * Input: steps of one byte what and a few bytes of operands.
- */
+/* Fuzzes a detector with any messages, times, members, voters and leaders. It must not crash, act
+ * without a lease or send invalid messages. Each step of the input is an opcode and operands. */
 #include "base/check.h"
 #include "base/rng.h"
 #include "detect/detect.h"

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Fuzzes what a task reads of a direct route: records that nothing seals, so that every byte of the
- * input gets as far as it can. Whatever comes, what is taken for a message is one, its length is
- * that of its bytes, and all memory is given back.
- *
- * The first byte says in how small steps the rest arrives.
- */
+/* Fuzzes the reader of a direct route with unsealed records. Accepted messages must be consistent,
+ * and no memory may leak. The first byte sets the size of each read. */
 #include "base/check.h"
 #include "direct/in.h"
 

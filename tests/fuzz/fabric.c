@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Fuzzes what a task reads from the network of the nodes: datagrams for heads, from a peer it
- * knows. Whatever comes, what is taken for a message is one, its length is that of its bytes, and
- * all memory is given back.
- *
- * Each datagram is a byte that says how long it is, and so many bytes.
- */
+/* Fuzzes the fabric's reader with head datagrams from a known peer. Accepted messages must be
+ * consistent, and no memory may leak. Each datagram follows a byte with its length. */
 #include "../unit/fabric/wire.h"
 #include "base/buf.h"
 #include "base/check.h"

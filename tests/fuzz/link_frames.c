@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Fuzzes the decoder of frames, and what is decoded is encoded again: it must decode to the same.
- * Also plain memory of ranges against a bitmap, since hostile packets reach it directly.
- */
+/* Fuzzes the link's frames through a round trip, and its range sets against a bitmap. */
 #include "base/check.h"
 #include "link/frame.h"
 #include "link/ranges.h"

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Fuzzes one log with what members may send it that lie: the input is a list of steps: messages
- * of small numbers or of the fuzzer's bytes as they are, calls of its own daemon, and time. It may
- * be led astray, for it trusts members; but it must not stop, what it committed must stay, and
- * nothing may be left in the end.
- */
+/* Fuzzes a log with messages of faulty members, local calls and time. The log trusts members and
+ * may be misled, but it must not crash, leak or lose committed entries. */
 #include "base/check.h"
 #include "base/mem.h"
 #include "log/log.h"

@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Fuzzes the rules of a whole machine of two hosts: three tasks, members of a group, ask for
- * anything and send service messages to daemons, as services do; daemons tell each other anything;
- * time passes. The input is a row of { who and what, length, bytes }. Nothing may break or be left.
- *
- * Bytes that make no message are refused by the first look at them (msgs.c fuzzes that). So here
- * they are the type and the beginning of one, and zeros follow until it is whole.
- */
+/* Fuzzes two cores with any requests and service messages from three tasks, any messages between
+ * the daemons, and time. Nothing may crash or leak. The input is a list of { actor and action,
+ * length, bytes }. The bytes are padded with zeros until they decode, since msgs.c covers the
+ * decoder. */
 #include "fake.h"
 
 #include "base/check.h"

@@ -1,6 +1,5 @@
-# Each harness once as a replay, which every build runs: over its corpus, cut and changed, and over
-# made-up inputs with fixed chance. With -Dfuzz=true (clang) also as a libFuzzer program, which
-# tools/variant.sh runs for as long as one likes.
+# Every build replays each harness over its corpus, mutations of it, and seeded inputs. With
+# -Dfuzz=true (clang) each is also a libFuzzer program for tools/variant.sh.
 fuzz_console = files('../../src/console/alias.c', '../../src/console/job.c',
                      '../../src/console/line.c', '../../src/console/spawnopts.c')
 fuzz_inc = [src_inc, pub_inc, include_directories('../unit/core')]

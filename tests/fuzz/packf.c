@@ -86,7 +86,7 @@ static void round_trip(struct client *client, const uint8_t *bytes, size_t count
         _Alignas(16) uint8_t in[DATA_BYTES] = {0};
         fill(&item, in, bytes[i * ITEM_BYTES]);
         if (with_arguments(client_packf, client, &item, in) < 0)
-            count = i; /* what came before stays */
+            count = i; /* earlier items remain */
     }
     client_setrbuf(client, client_getsbuf(client));
     for (size_t i = 0; i < count; i++) {

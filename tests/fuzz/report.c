@@ -25,7 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     strbuf_fini(&back);
     const char *end = json_read_text(strbuf_text(&json), &back);
     CHECK(end && !*end);
-    /* What was no UTF-8 is now, so a second round changes nothing. */
+    /* The text is valid UTF-8 now, so a second round changes nothing. */
     struct strbuf again;
     strbuf_init(&again);
     json_add_text(&again, strbuf_text(&back));

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Fuzzes shm_pair_receive() and the rest of a pair against a hostile peer: the input is a story of
- * what the peer writes into its segment and of what its victim does in between. Whatever is
- * written, the victim takes only what lies inside the segment, ends the pair or has nothing more to
- * read after at most as many messages as there are slots, and in the end has all of its memory.
+/* Fuzzes a pair against a peer that writes anything into its segment. The reader must stay inside
+ * the segment, read at most one message for each slot, and leak nothing.
  *
  * The input is a row of orders, each a byte and what it needs; enum order below. The segment is as
  * small as can be and is followed by nothing, so that a sanitizer sees the first byte read outside.

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Fuzzes what reads traces. The first byte says what the others are: a trace message, one with
- * output, or a trace file. Whatever events come of it can be written, as a file and as a timeline;
- * and that file can be read, with as many events.
- */
+/* Fuzzes the trace readers. The first byte selects a trace message, an output message or a file.
+ * The events must be writable as a timeline, and as a file that reads back with as many events. */
 #include "base/check.h"
 
 #include "pvmtrc.h"
@@ -42,7 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct trc_reader *reader = trc_reader_create(write_event, &writers);
     struct trc_reader *again = trc_reader_create(count_event, &events);
     if (size > 0 && data[0] % KINDS == AS_MESSAGE)
-        for (int time = 0; time < 2; time++) /* what was described once is known then */
+        for (int time = 0; time < 2; time++) /* now the descriptions are known */
             trc_read_message(reader, 0x40001, data + 1, size - 1);
     else if (size > 0 && data[0] % KINDS == AS_OUTPUT)
         trc_read_output(reader, data + 1, size - 1);

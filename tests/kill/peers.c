@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Groups of processes that share memory: see the header. */
+/* Starts groups of processes and connects them by pairs. */
 #include "peers.h"
 
 #include "base/check.h"

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""This tree built for another kind of processor, and run here: see tools/foreign.sh.
-
-What is fetched and built stays in the build folder, so that the next run only builds what changed.
-"""
+"""Cross-compiles this tree and runs it here (tools/foreign.sh). The results stay in the build
+folder, so the next run is incremental."""
 import json
 import subprocess
 
@@ -13,8 +11,7 @@ BUILD_LIMIT_S = 600
 TEST_LIMIT_S = 600
 PATIENCE = 10  # times the limit of a test, which is meant for the processor here
 
-# What decides must not depend on the processor; what calls the system must do without what an
-# emulator of one lacks.
+# Pure layers must not depend on the processor, and system code must work in an emulator.
 LAYERS = ("base", "wire", "link", "log", "detect", "core", "client", "shm", "crypto", "os", "pvmd")
 # Simulations of thousands of steps: minutes under an emulator, and no bytes in them that the others
 # do not see.

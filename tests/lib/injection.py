@@ -262,7 +262,7 @@ class Injector:
                              ["cut 1 @ {%s} *" % name, "cut 1 @ * {%s}" % name], seconds)
 
     def cut_one_way(self, seconds):
-        """What one host says is not heard, or it hears nothing."""
+        """Cuts one direction of a host's traffic."""
         name = self.victims()[0]
         way = self.chance.choice(["{%s} *", "* {%s}"]) % name
         return self._network("one-way cut of %s (%s)" % (name, way),

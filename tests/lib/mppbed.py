@@ -1,11 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Multiprocessors for tests: a machine whose host has compute nodes, and a task on its service
-node that a test leads (tests/system/node.c).
+"""A virtual machine with compute nodes, and a task that the test controls (tests/system/node.c).
 
-Two ways to have nodes need nothing but this machine: `local`, and `far`, where a little scheduler
-of three scripts loads each task behind the node listener that strangers stand at, as on nodes far
-away. What the scheduler is asked is in its trace. Points are named "row N: ..." after the table in
-docs/mpp.md. """
+The nodes are `local`, or `far`: three scripts act as a scheduler, log their calls, and start tasks
+that connect through the node listener. Points are named "row N: ..." after nodes_rows.txt."""
 import pvmtest
 
 ALLOC = ('f() { echo "allocate $*" >> "$PVM_TMP/trace"; [ ! -e "$PVM_TMP/busy" ] || '
@@ -39,7 +36,7 @@ class Leader:
         return self.ask("spawn", count, *how).split()[1:]
 
     def who(self, tid):
-        """What a worker says of itself, by name."""
+        """A worker's report about itself, as a dictionary."""
         words = self.ask("who", tid).split()
         return dict(zip(["tid"] + words[1::2], [words[0]] + words[2::2]))
 
@@ -52,7 +49,7 @@ class Leader:
 
 
 def environment(kind, **settings):
-    """What makes a daemon have nodes of that kind; |settings| become PVM_POLICY and so on."""
+    """The daemon's environment for such nodes; |settings| become PVM_POLICY and so on."""
     variables = {"PVM_" + name.upper(): str(value) for name, value in settings.items()}
     variables["PVM_POOL"] = "command" if kind == "far" else kind
     if kind == "far":
@@ -73,7 +70,7 @@ class Multiprocessor(pvmtest.Machine):
         return self
 
     def trace(self, word):
-        """What the scheduler was asked that begins with |word|."""
+        """The scheduler's calls that begin with |word|."""
         path = self.tmp / "trace"
         lines = path.read_text().splitlines() if path.exists() else []
         return [line for line in lines if line.startswith(word)]

@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Private virtual machines for system tests and the demo: start, watch, break, prove nothing is
-left.
+"""Private virtual machines for system tests and the demo.
 
-A Machine has its own directory (PVM_TMP), which is also the mark by which its processes are found
-in /proc: nothing else is ever signalled. Every wait has a condition and a deadline. Tap prints
-points. What a build folder contains is written down once, in Build.
-"""
+A Machine has its own PVM_TMP, which also identifies its processes in /proc; no others are ever
+signalled. Every wait has a condition and a deadline. Tap prints points, and Build locates the files
+of a build folder."""
 import contextlib
 import os
 import pathlib
@@ -210,7 +208,7 @@ class Lines:
 
 
 class Outcome:
-    """What a program printed and how it ended."""
+    """A program's output and exit status."""
 
     def __init__(self, status, out, err):
         self.status = status

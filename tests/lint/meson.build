@@ -1,4 +1,4 @@
-# Taste and layering by machine. The symbol check only means something in a plain build.
+# Checks of style and layering. The symbol check needs a build without instrumentation.
 foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
                         'rooms of the core': 'check-rooms.py',
                         'protocol documented': 'check-protocol.py',

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Breadth-first search through all states of a protocol: see the header. */
+/* Searches all states of a protocol, breadth first. */
 #include "explore.h"
 
 #include "base/check.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Every possible run of a protocol: all states that can be reached, breadth first, so that what is
- * found wrong is told by a shortest story.
+/* Explores every reachable state of a protocol. The search is breadth first, so a counterexample is
+ * as short as possible.
  *
  * Two things must hold: no step says model_wrong(), and from every state that can be reached a done
  * one can be reached. The second finds the lost wake-up, the deadlock, and the ring that goes round

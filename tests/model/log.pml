@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The log's elections, votes, commits and changes of voters (src/log), for spin: up to four
- * members, a few terms and entries, every order of events. What must hold is asserted where it could
- * break: one leader in a term, a leader has all that is committed, what is committed stays.
+/* A spin model of src/log: elections, commits and changes of voters among up to four members. It
+ * asserts that a term has one leader, that a leader has all committed entries, and that these never
+ * change.
  *
- * There are no messages in it, and yet all their fates: a request is answered in one step, at any
- * time (so it may have been slow), or never (so it was lost, or one of the two is dead); what is
- * sent of a log is any beginning of it (so it may be old news); an answer that is late is one that
- * is counted late. Time is left out: who may do something may also not do it. So time-outs, leases
- * and death notices all are among what happens here; with PREVOTE members ask before they stand and
- * keep a leader that they hear of, without it they stand at any time.
+ * Messages are implicit. A request is answered in one step, at any time or never, and any prefix of
+ * a log may be sent; this covers delay, loss and death. There is no time either, so all timeouts,
+ * leases and death notices are covered. With PREVOTE members use pre-votes and keep a live leader.
  *
- * -DSET=n chooses the change (below), -DTERMS=n and -DLENGTH=n the bounds. -DBREAK_... take out one
- * rule each: spin must then find what it was for (run by log_model.py).
- */
+ * -DSET=n chooses the change of voters, -DTERMS=n and -DLENGTH=n the bounds. Each -DBREAK_...
+ * removes one rule, and spin must then find a violation (log_model.py). */
 
 /* Bit masks of members, and who holds the tie, before and after. */
 #if SET == 1 /* two become three */
@@ -75,13 +70,13 @@ typedef member {
 
 member all[MEMBERS];
 
-/* What happened, for the assertions. */
+/* History for the assertions. */
 byte leader_of[TERMS + 1];
 byte committed[LENGTH];
 byte committed_in[LENGTH]; /* the leader's term */
 byte committed_length;
 
-/* ---- who votes, as a member knows: the newest entry about it, committed or not ---- */
+/* ---- a member's voters: its newest configuration, committed or not ---- */
 
 inline find_kind(WHO, RESULT)
 {
@@ -314,7 +309,7 @@ inline decide(I, N)
     od
 }
 
-/* Who has the entry |n|. */
+/* The members that have entry |n|. */
 inline holders(I, N, RESULT)
 {
     RESULT = 1 << I;
@@ -483,7 +478,7 @@ end:
             :: what == CHANGE -> try_to_change(i)
             :: else
             fi;
-            /* what was needed for it is no part of the state */
+            /* keep temporaries out of the state */
             i = 0; j = 0; n = 0; k = 0; kind = 0; mask = 0; sum = 0; total = 0; yes = 0; what = 0
         }
        }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The two memories and what programs do with them: see the header. */
+/* Implements loads, stores and fences for the two memory models. */
 #include "machine.h"
 
 #include "base/check.h"

@@ -1,5 +1,4 @@
-# Models of the protocols in shared memory, explored in every order (explore.h). In other suites the
-# real code takes their place; here it is the idea that is proved, and that the proof can fail.
+# Models of the protocols, explored in every order (explore.h), and mutations that must break them.
 model_lib = static_library('model', files('explore.c', 'machine.c', 'prove.c'),
                            include_directories: tap_inc, dependencies: base_dep)
 foreach name : ['barrier', 'ring', 'waiter']

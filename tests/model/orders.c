@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Coroutines that change places in every order: see the header. */
+/* Schedules two coroutines in every order. */
 #include "orders.h"
 
 #include "base/check.h"

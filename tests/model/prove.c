@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Proofs and the mistakes that they must find: see the header. */
+/* Explores a protocol's scenes and checks that each mutation is found. */
 #include "prove.h"
 
 #include "tap.h"

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The protocol by which a process finds out who has published something, and sleeps without missing
- * it (shm/inbox.h), in every possible order on both memories. The programs below are the protocol:
- * who changes shm/inbox.c changes them first. Then each of the mutations, a line left out or at
- * the wrong place, must be found to break it.
+/* A model of the wake-up protocol of shm/inbox.h, explored in every order on both memories. These
+ * programs define the protocol, so change them before shm/inbox.c. Each mutation must break it.
  *
  * Why each fence is there: two sides that each write one variable and then read the other's may
  * both miss the other unless each has a full fence in between (Dekker). There are four such pairs:

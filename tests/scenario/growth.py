@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a host costs does not depend on how many there are: TAP.
+"""The cost of a host does not depend on how many there are: TAP.
 
 Ten times as many hosts may cost ten times as much in all, and a little more for the noise of small
-numbers; whoever sends everybody a table of everybody pays a hundred times as much.
+numbers; sending the whole table to each host would cost a hundred times as much.
 
     growth.py PVMSIM
 """

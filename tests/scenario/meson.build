@@ -1,4 +1,4 @@
-# Golden stories, and stories drawn from seeds. Both are told by sim/; sim/README.md.
+# Golden stories and random runs of the simulator (sim/README.md).
 if is_variable('pvmsim')
   stories = run_command(names_in, meson.current_source_dir(), '.txt', check: true)
   foreach story : stories.stdout().split()

@@ -3,8 +3,8 @@
 """The hash of all that happened in some seeds, as recorded in seeds.hashes: TAP.
 
 The same on every machine, in every run and with every compiler. A change of behaviour changes it:
-then --accept records it anew, as for the golden stories. What was recorded names the sources it was
-recorded with: with others it says nothing, and two runs must agree with each other alone.
+then --accept records it anew, as for the golden stories. The record names its sources. With other
+sources it is ignored, and two runs must only agree with each other.
 
     seeds_hash.py PVMSIM [--accept]
 """

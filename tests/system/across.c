@@ -29,7 +29,7 @@ static double now_s(void)
     return (double)t.tv_sec + (double)t.tv_usec * 1e-6;
 }
 
-/* What word |i| of message |number| is. */
+/* Word |i| of message |number|. */
 static uint64_t word(uint64_t number, uint64_t i)
 {
     return (number * UINT64_C(0x9e3779b97f4a7c15)) ^ (i * UINT64_C(0xd1b54a32d192ed03));

@@ -26,9 +26,8 @@ def constant(build, header, name):
 
 
 def growth_allowed(build):
-    """What a daemon may hold for one stream of data: the window of the peer at each end of the
-    link, what the task's socket side queues of it, and packets under way, each once more; and the
-    small messages, for which a sender does not wait."""
+    """A daemon's memory bound for one stream: twice the windows, socket queue and packets in
+    flight, plus the small messages, for which a sender does not wait."""
     window = constant(build, "link/mesh.h", "MESH_PEER_WINDOW_BYTES")
     flow = constant(build, "link/mesh.h", "MESH_FLOW_WINDOW_BYTES")
     small = constant(build, "core/messages/flow.h", "FLOW_FRAME_COST")

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tasks made by hand that share memory with the daemon, rightly and wrongly: descriptors that are
-none, slots that lie, requests that cannot be. The daemon answers with an error or cuts that task;
-it lives, keeps no descriptor, and serves everybody else."""
+"""Handmade tasks attach to the daemon with valid and invalid descriptors, slots and requests. The
+daemon returns an error or disconnects the task, leaks no descriptor, and serves the others."""
 import contextlib
 import fcntl
 import mmap
@@ -46,7 +45,7 @@ def text(value):
 
 
 class Segment:
-    """What share/segment.h makes, by hand: three descriptors and the memory to write to."""
+    """A handmade share/segment.h: three descriptors and their memory."""
 
     def __init__(self, size=AREA, magic=0x53564d50):
         self.segment, self.inbox_fd = memory(size), memory(PAGE)
@@ -314,7 +313,7 @@ def wrong_descriptors(tap, machine):
 
 
 def wrong_requests(tap, machine):
-    with tap.story("nobody shares with himself, a stranger, another host, or one who left"):
+    with tap.story("a task cannot attach to itself or to an unknown, remote or ended task"):
         with tasks(machine) as gone:
             tid = gone.tid
         with tasks(machine) as task:
@@ -360,7 +359,7 @@ def wrong_requests(tap, machine):
 
 
 def lies():
-    """What a slot may say that no program of ours would: (words, arguments of publish())."""
+    """Invalid slots: (description, arguments of publish())."""
     far = struct.pack("=Q", (1 << 40) - 1 << 24 | 100)
     empty = struct.pack("=Q", BODY << 24)
     over = struct.pack("=Q", AREA - 10 << 24 | 100)

@@ -476,7 +476,7 @@ def lie(path, formats, frames):
     liar.socket.close()
 
 
-# What would be an order that the user may give, and ends what we look at.
+# These are legitimate requests that would end the test.
 ORDERS = ("TM_HALT", "TM_ENROL")
 
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A host that is none: joins a virtual machine as a new daemon would, with a key of its own, takes
- * what the master sends, and then does nothing of what a host has to do. For attack.py, which
- * starts it in the place of a daemon that a person starts (so=ms).
+/* A fake host for attack.py. It joins like a manually started daemon (so=ms), with its own key,
+ * receives the master's messages and otherwise does nothing.
  *
  *   attack_host NUMBER:EPOCH EPOCH:KEY:PORT     the -j, and of the -m the master, on 127.0.0.1
  *

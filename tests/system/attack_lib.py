@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What an attacker has: a place in the middle of the network, and the formats of docs/protocol.md.
+"""Helpers for attack.py: a relay between the test's daemons, and the formats of docs/protocol.md.
 
 Middle stands between all daemons of a machine as relay.c does (falseport.c registers them), but
 keeps copies of what passes and can send anything to a daemon in the name of any other. Formats

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What people get wrong, and what breaks round a daemon: each time a clear word, and a status that
-is not 0 where something ends; the daemon itself goes on."""
+"""User errors and a broken environment give a clear message and a failure status, and a running
+daemon survives them."""
 import os
 import pathlib
 import shutil

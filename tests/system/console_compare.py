@@ -88,7 +88,7 @@ def job_end(session):
 
 
 def talk(machine):
-    """What the console answers to each command, in order; and how it ends."""
+    """The console's answer to each command, and its exit status."""
     session = Session(machine)
     answers = []
     session.expect('pvm> ')

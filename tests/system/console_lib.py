@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What the console's system tests share: a virtual machine of one's own, a console on a pipe or on
-a terminal, and waits that end by a condition or a deadline. TAP goes to standard output."""
+"""Helpers for the console's tests: a private virtual machine, a console on a pipe or a terminal,
+waits with deadlines, and TAP output."""
 import atexit
 import fcntl
 import os

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What people ask when something is odd: status, why, stack, log, ps -e, wait; every command for
-programs with --json; and the completion that shells get from the console."""
+"""The diagnostic commands (status, why, stack, log, ps -e, wait), --json, and shell completion."""
 import json
 import os
 import pathlib
@@ -176,7 +175,7 @@ def for_programs(machine):
     ok(lines[1:] == [{'output': f'[1:{tid}] a "b"'}, {'output': f'[1:{tid}] EOF'},
                      {'output': '[1] finished'}], 'so does the output of a job', out)
     _, out, _ = machine.run('echo', 'a', '--json')
-    ok(out == 'a --json\n', 'words of the user stay his', out)
+    ok(out == 'a --json\n', 'arguments are passed on unchanged', out)
 
 
 def halt(machine):
@@ -193,7 +192,7 @@ done'''
 
 
 def completion_zsh(machine, hosts):
-    """What the function gives to zsh, whose own functions are stood in for."""
+    """The completions for zsh, with stubs for its functions."""
     if not shutil.which('zsh'):
         skip('completion of zsh', 'there is no zsh')
         return

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What scripts meet: the start, .pvmrc, `pvm COMMAND`, exit statuses, output in files, and the
-places where this console differs from the original on purpose."""
+"""The console in scripts: its start, .pvmrc, `pvm COMMAND`, exit statuses, output files, and the
+deliberate differences from the original."""
 import os
 import re
 import shlex

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A bad relay for TCP, to be preloaded: each connection that the program makes leads through a
- * thread of its own, which passes CUT_BYTES on average and then drops the connection at both ends,
- * with whatever it had taken and not passed on. What it acknowledged is lost, as by a relay or a
- * firewall that fails.
- */
+/* For LD_PRELOAD: passes each TCP connection through a thread that breaks it after CUT_BYTES on
+ * average. Acknowledged bytes in that thread are lost, as in a failing proxy. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <netinet/in.h>

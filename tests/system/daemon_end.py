@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""How a daemon ends, and that nothing of it stays, whichever way it went (promise 7)."""
+"""A daemon leaves nothing behind, however it ends (promise 7)."""
 import os
 import pathlib
 import signal

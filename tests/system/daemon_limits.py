@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A daemon at the end of what it has: descriptors, memory, room for names; it starts, or says why
-not, and nothing of it stays. And that one with nothing to do does nothing."""
+"""A daemon short of descriptors, memory or path length starts or explains why not, and leaves
+nothing behind. An idle daemon does no work."""
 import os
 import pathlib
 import re

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""How a daemon starts: what it makes, whom it refuses, what it says when it cannot."""
+"""A daemon's start: its files, its refusals and its error messages."""
 import os
 import pathlib
 import shutil

@@ -248,7 +248,7 @@ static void report_back(int to)
     pvm_recv(to, TAG_LEAVE);
 }
 
-/* What the other found, and how many routes it has; then it may leave. */
+/* Collects the peer's result and number of routes, then lets it exit. */
 static void take_back(int tid)
 {
     char text[300];
@@ -519,7 +519,7 @@ static void ends(const char *host)
     gone(host, 3);
 }
 
-/* What a process was killed with is lost where it was in no socket. */
+/* A killed process loses the bytes that were not yet in a socket. */
 static void left(const char *host)
 {
     gone(host, 2);

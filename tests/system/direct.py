@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Direct routes between tasks of two hosts: direct.c tells each story, here it is run with two
-daemons and a time limit, and what it counted is looked at."""
+"""Runs the cases of direct.c on two hosts and checks their counts."""
 import pathlib
 import re
 import sys

@@ -34,7 +34,7 @@ static void want(int is, const char *what, int value)
 
 /* ---- right ---- */
 
-/* Everybody gives the round he is in: all must be the same. */
+/* Each member contributes its round, and all must be equal. */
 static void check_round(int size, int instance, int round)
 {
     int root = round % size, sum = round, part = -1, status;
@@ -84,7 +84,7 @@ static void go_on_for_ever(int tasks)
     }
 }
 
-/* Each has passed a barrier since he was asked. */
+/* Each has passed a barrier since the request. */
 static void all_go_on(int count)
 {
     struct timeval limit = {LIMIT_S, 0};

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The virtual machine is found on this machine as long as one daemon of it lives here, whoever
-began it: by `here`, by a console that is started in the very moment of a death, by a second
-pvmd."""
+"""Consoles and a second pvmd find the virtual machine as long as any of its daemons runs on this
+computer, even while another is dying."""
 import os
 import pathlib
 import signal
@@ -82,7 +81,7 @@ def at_that_moment(build):
             time.sleep(0.0004 * i)
             outcome = machine.console("version\nconf", 30)
             expect("DTID" in outcome.out, "a console connects: %s" % outcome)
-            # Who was killed, or is refused, may take a moment to go; a machine of its own stays.
+            # A killed or refused daemon may take a moment to exit; a separate machine stays.
             wait_until(lambda: all(name in daemons for name in machine.daemons()),
                        "no other machine was begun", 5)
             wait_until(lambda: sorted(machine.host_names()) == sorted(daemons), "the rest goes on",

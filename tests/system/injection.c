@@ -16,7 +16,7 @@
  * After each round (every member has answered or ended) the judge writes "rounds hosts members
  * messages ended" to STATUS-FILE, by renaming. When STOP-FILE is there it lets the members come to
  * rest, compares what each sent to each with what came, writes "done" behind the numbers, and ends.
- * What was wrong is in STATUS-FILE.wrong, in words.
+ * Violations are described in STATUS-FILE.wrong.
  */
 #include <pvm3.h>
 
@@ -151,7 +151,7 @@ static void send_ring(int tid)
     pvm_send(tid, TAG_RING);
 }
 
-/* What |tid| said it wrote must be there, unless |tid| has ended meanwhile. */
+/* The count that |tid| reported must be there, unless |tid| has ended. */
 static void check_mailbox(int tid, const char *kind, int said)
 {
     int found = mailbox_get(kind, tid);
@@ -414,7 +414,7 @@ static void take_pong(int from)
     peer->answered |= answer[0] == judge.rounds;
 }
 
-/* What the living sent to each other, as they said: sums[i] of the member that said it. */
+/* The reported traffic between live members: sums[i] of each reporter. */
 static int sent_by[ROSTER_MAX][ROSTER_MAX];
 
 static int roster_index(int tid)

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Daemons at the end of what they have while a job runs (injection.c looks from inside): a full
-disk, no descriptors, little memory. What cannot be done is refused in words; nothing is lost,
-nobody crashes, and when there is room again everything works."""
+"""Daemons run out of disk, descriptors and memory while injection.c checks the promises. Requests
+fail with a message, nothing is lost, and all works again afterwards."""
 import os
 import pathlib
 import re
@@ -137,7 +136,7 @@ def full_disk(tap):
 # ---- no descriptors ----
 
 def few_descriptors(build):
-    """Every daemon may have 80. What wants more is refused; who is in stays in."""
+    """With 80 descriptors for each daemon, new tasks are refused and the others stay."""
     def limit(machine):
         machine.wrap = ["sh", "-c", "ulimit -n 80; exec \"$@\"", "sh"]
     with Work(build, limit) as work:

@@ -36,7 +36,7 @@ class Cables:
         namespaces.command(*self.network.enter(host), "ip", "neigh", *words)
 
     def deafen(self, speaker, listener):
-        """What |speaker| sends to |listener| goes to a card that does not exist."""
+        """Sends the packets from |speaker| to |listener| to a MAC address that does not exist."""
         address = namespaces.address_of(listener)
         self.neighbour(speaker, "replace", address, "lladdr", NOWHERE, "dev", "eth0", "nud",
                        "permanent")

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What `make install` puts into a folder is enough: a machine is started from there, a program is
-compiled by pkg-config's words against it, runs, and the manual pages are where man looks.
-The folder is not the configured prefix, so all of it holds for a prefix that was moved."""
+"""An installation is complete: it starts a virtual machine, builds and runs a program with
+pkg-config, and has its manual pages. The folder is not the configured prefix, so this also tests a
+moved one."""
 import json
 import os
 import pathlib

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Nothing of a host acts any more when the others give it up: daemons are stopped, watchdogs
-killed, hosts cut off, by a network that the test can cut (injection.py)."""
+"""A host's tasks have stopped before the others remove it. The test stops daemons, kills watchdogs
+and cuts the network (injection.py)."""
 import contextlib
 import os
 import pathlib
@@ -150,7 +150,7 @@ def frozen_host(build):
         bed.when_out("h0-2", 20)
         expect(is_alive(task), "the task is there, stopped")
         for pid in (daemon, watchdog, task):
-            with contextlib.suppress(ProcessLookupError):  # who woke first has ended it
+            with contextlib.suppress(ProcessLookupError):  # the first to wake has ended it
                 os.kill(pid, signal.SIGCONT)
         wait_until(lambda: is_stopped(task) or not is_alive(task), "the task stops", 3, 0.002)
         wait_until(lambda: not is_alive(task), "and ends")

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What waits for a task of another host waits in its sender's memory (decision 12): nobody waits
-in pvm_send, the daemon stays small and serves everybody else; whoever dies, what was sent arrives
-or is given back, and nothing is left."""
+"""Messages for another host wait in the sender's memory (docs/decisions/0012). pvm_send does not
+block, the daemon stays small and responsive, and after any death messages arrive or are freed."""
 import pathlib
 import re
 import select

@@ -80,7 +80,7 @@ class Repetition:
         return took
 
     def look(self):
-        """What must hold afterwards."""
+        """Checks the state after the kill."""
         if self.adder:
             try:
                 out, _ = self.adder.communicate(timeout=30)

@@ -9,7 +9,7 @@ system_limits_s += {'manual': 400, 'readme': 900, 'run_faults': 400}
 system_programs = []
 if is_variable('pvm3_dep')
   system_programs += executable('relay', 'relay.c')
-  # What they stand in for takes a union of all kinds of address in glibc.
+  # In glibc the functions that they replace take a union of all address types.
   standin_args = ['-D_GNU_SOURCE', '-Wno-pedantic']
   system_programs += shared_library('falseport', 'falseport.c', c_args: standin_args,
                                     dependencies: cc.find_library('dl', required: false),

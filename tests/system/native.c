@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What the routines of PVM do with the network of the nodes, counted: see native.py.
+/* Counts the fabric operations of PVM calls, for native.py.
  *
  *   native routines    every routine that sends or receives, while the daemon (DAEMON) is stopped
  *   native between     what a task has of 40 messages that came while it computed
@@ -302,7 +301,7 @@ static void take_part(const struct routine *routine)
     say(tids[0], TAG_GO, 1);
 }
 
-/* What it sent and took itself, without what the test says around it. */
+/* Its own sends and receives, without the test's control messages. */
 static void try_routine(const struct routine *routine)
 {
     for (int i = 1; i < size; i++)
@@ -482,8 +481,8 @@ static void wait_in_vain(void)
         need(never[i] == 0, "something landed after the call", i);
 }
 
-/* Whoever waits for a long message has it where he waits; what comes before, and what is asked for
- * later, changes nothing of what it says. */
+/* A long message lands in the buffer of the waiting receive. Earlier messages and later receives do
+ * not change its contents. */
 static void lands(void)
 {
     const long before = counts().placed;

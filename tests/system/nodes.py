@@ -265,7 +265,7 @@ def without_the_daemon(tap, build):
 
 
 def cpu_ticks(pid):
-    """What it has computed; a task that waits for a daemon that is stopped computes nothing."""
+    """Its processor time, which stands still while it waits for a stopped daemon."""
     words = read_proc(pid, "stat").decode(errors="replace").rsplit(")", 1)[1].split()
     return int(words[11]) + int(words[12])
 
@@ -328,7 +328,7 @@ def memory_far_away(tap, build):
 
 
 def sending(tap, build, kind):
-    """What the text advises about sending, which holds whatever carries the messages."""
+    """The book's advice on sending, which holds on every route."""
     with Multiprocessor(build, kind, size=3) as machine:
         leader = machine.leader
         first, second, third = leader.spawn(3)

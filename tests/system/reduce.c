@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Two members of a group reduce where one value could be taken for another: short ones and long
- * ones, in other orders, in threads, of one who leaves and comes back, of one who is dead. Both
- * tell the same stories, each his side.
- */
+/* Two members reduce in cases where values could be confused: short and long ones, other orders,
+ * threads, a member that rejoins and one that dies. Both run the same cases. */
 #include <pthread.h>
 #include <pvm3.h>
 #include <signal.h>
@@ -140,7 +137,7 @@ static void threads(void)
     pthread_join(thread, NULL);
 }
 
-/* What he gave before he died counts; for what he did not give nobody waits. */
+/* A contribution made before a death counts, and nobody waits for a missing one. */
 static void the_dead(void)
 {
     int value = 5;

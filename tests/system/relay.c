@@ -3,7 +3,7 @@
  * A bad network between daemons on one computer, for tests: a UDP relay that loses, delays,
  * reorders, copies and spoils packets, and cuts connections, by a seed.
  *
- * Each daemon has a *face* here, a port that the others take for its own. What daemon 2 sends to
+ * Each daemon has a *face* here, a port that the others take for its own. Daemon 2's packet to
  * the face of daemon 5 goes to daemon 5 from the face of daemon 2, so that none of them ever sees
  * the real port of another. In two ways:
  *
@@ -76,7 +76,7 @@ struct face {
 
 static struct face faces[FACES_MAX];
 static int face_count, listener = -1;
-static int stranger_fd; /* what comes from nobody we know goes on from here */
+static int stranger_fd; /* forwards packets of unknown senders */
 static struct fault faults[FACES_MAX][FACES_MAX], fault_of_all;
 static unsigned bursts[FACES_MAX][FACES_MAX]; /* packets still to be lost */
 static struct packet later[LATER_MAX];        /* a heap: the one that is due next is at 0 */

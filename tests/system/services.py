@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Hoster, tasker and resource manager (examples/services) do their work in a virtual machine of
-real daemons; each is killed with a request in its hands, and nobody waits for it: the daemons go
-on."""
+"""The services of examples/services work with real daemons. Each is killed with an open request,
+and the daemons take over."""
 import os
 import pathlib
 import re
@@ -13,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from pvmtest import (Failure, Machine, Tap, end_on_signals, end_pid, require_build, wait_until,
                      words_of)
 
-# What the hoster runs for each host; with a file `slow` beside it, it gets stuck.
+# The hoster's command for each host. It hangs if a file `slow` lies beside it.
 HOSTER = """#!/bin/sh
 cd "${0%/*}"
 [ -e slow ] && touch begun && exec sleep 60

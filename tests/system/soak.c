@@ -52,7 +52,7 @@ enum {
     STALL_S = 60
 };
 
-/* ---- what both need ---- */
+/* ---- common to master and tasks ---- */
 
 static double now_s(void)
 {

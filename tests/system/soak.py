@@ -21,12 +21,12 @@ HOSTS = 4
 PER_HOST = 4
 WARM_UP = 0.4          # of the time: until then memory may grow
 GROWTH_MAX = 1.35      # the last part against the one after the warm-up
-SLACK_BYTES = 24 << 20  # what is under way at one moment and not at another
+SLACK_BYTES = 24 << 20  # allows for data in flight
 REST_BYTES = 24 << 20   # more than a daemon had before may stay when its tasks have ended
 
 
 def memory_bytes(pid):
-    """What the process costs the machine: its part of what is shared, all of what is its own."""
+    """The process's private memory plus its fraction of shared memory."""
     found = re.search(rb"^Pss:\s*(\d+) kB", pvmtest.read_proc(pid, "smaps_rollup"), re.M)
     return int(found.group(1)) * 1024 if found else 0
 

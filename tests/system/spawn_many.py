@@ -44,7 +44,7 @@ def children_of(pid):
 
 
 class Look:
-    """What a daemon and its watchdog hold; zombies count as children."""
+    """The resources of a daemon and its watchdog; zombies count as children."""
 
     def __init__(self, machine):
         daemon = machine.daemons()[machine.name]

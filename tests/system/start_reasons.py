@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a person reads when a daemon or a host does not start, and settings left from PVM 3.4.
-Everything runs on this computer: ssh is a script, and the login name tells it how to behave."""
+"""The messages when a daemon or host does not start, and settings left from PVM 3.4. A local script
+replaces ssh, and the login name selects its behaviour."""
 import pathlib
 import re
 import shutil

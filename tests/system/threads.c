@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Threads in one task (decision D14), each case a small story that ends with "ok" or with words:
+/* Threads in one task (docs/decisions/0019). Each case prints "ok" or an error.
  *
  *   threads CASE [ROUNDS]
  *

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What the stories of threads.c (messages) and threads_life.c (threads and tasks that come and go)
- * share. A story says fail() or expect(); words it printed are its end.
- */
+/* Helpers for threads.c and threads_life.c. A case reports errors with fail() or expect(). */
 #ifndef TESTS_SYSTEM_THREADS_H
 #define TESTS_SYSTEM_THREADS_H
 

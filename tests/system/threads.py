@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Threads in one task: threads.c tells each story; here it is run under a daemon and a time limit.
-A story that hangs is a failure like any other."""
+"""Runs the cases of threads.c under a daemon, each with a time limit."""
 import pathlib
 import subprocess
 import sys

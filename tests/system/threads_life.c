@@ -34,8 +34,8 @@ static void *exit_thread(void *argument)
     return NULL;
 }
 
-/* Joins threads that end when the task leaves. Who had not begun to wait when it did enrols anew,
- * and waits as that task. */
+/* Joins threads that end when the task leaves. A thread that was not yet waiting enrols again and
+ * waits as a new task. */
 static void join_leaving(const pthread_t *threads, int count)
 {
     for (int n = 0; n < count; n++) {

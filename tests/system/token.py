@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Hosts that join with a token: once, in time, and nobody else."""
+"""A join token admits one host, once, before it expires."""
 import pathlib
 import stat
 import subprocess

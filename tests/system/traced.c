@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Calls the library now and then until it is ended: for tracing.py, which says what is told. */
+/* Calls the library periodically until it is killed, for tracing.py. */
 #include <pvm3.h>
 #include <time.h>
 

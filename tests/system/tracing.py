@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""pvm trace --out draws a run on two hosts as a timeline that JSON can read, with an arrow for each
-message, and ends as the program did; tracer writes what tasks do, changes what they tell while they
-run, and trcsort puts it in order."""
+"""`pvm trace --out` writes valid JSON with an arrow for each message and returns the program's
+status. tracer records events and changes masks at run time, and trcsort sorts its file."""
 import json
 import pathlib
 import re

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* JSON strings: what is written is JSON whatever it was made of, and reads as what it was. */
+/* JSON strings are valid for any input, and survive a round trip. */
 #include "base/json.h"
 
 #include "tap.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Seeded chance. */
+/* The seeded random generator. */
 #include "base/rng.h"
 
 #include "tap.h"

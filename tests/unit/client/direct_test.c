@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Direct routes as the client layer sees them: when one is wanted, that order and notices hold
- * while they come and go, and what the program is told of them. */
+/* Direct routes in the client layer: requests, order and notices while routes open and close. */
 #include "room.h"
 
 enum { FAR_TID = 0x80001, OTHER_FAR_TID = 0xc0001, HELD_MAX = 8, ROUTE = 1, DONT = 1, DIRECT = 3 };

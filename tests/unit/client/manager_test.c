@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Requests that the resource manager answers: what it is asked, how its answers come out as those
- * of the daemon, answers that make no sense, and its end with a request in its hands.
- */
+/* Requests to the resource manager: their format, valid and invalid answers, and its death. */
 #include "room.h"
 
 #include "base/rng.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Mailboxes in the library: what a put says, and what comes of bytes that are an answer. */
+/* Mailboxes in the library: encoding a put and decoding an answer. */
 #include "room.h"
 
 #include "base/mem.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Routes beside the frames: when one is wanted, what goes by it, what comes in by it, and that
- * order holds whatever way each message took. */
+/* Routes in the client layer: requesting one, sending, receiving, and order across routes. */
 #include "room.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whose call it is: active buffers and contexts of several threads, and what their ends free. */
+/* The active buffers and contexts of several threads, and their release. */
 #include "room.h"
 
 static struct room room;

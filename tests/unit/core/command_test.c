@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Requests named and counted: which were applied, what is kept of them, and that one which comes
- * twice, to the master or in the log, acts once. Whole machines: mailbox_test.c.
- */
+/* A request that reaches the master or the log twice is applied once. See also mailbox_test.c. */
 #include "core/replicated/command.h"
 
 #include "base/mem.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Contexts that are given out: whose they are, how long, how many. */
+/* The ownership, lifetime and number of contexts. */
 #include "core/tasks/context.h"
 
 #include "wire/status.h"

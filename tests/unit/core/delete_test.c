@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Deleting hosts: who may go, and what becomes of them. */
+/* Deleting hosts: permitted and refused cases, and their effects. */
 #include "fake.h"
 
 #include "tap.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Machines drawn from a seed: see the header. */
+/* Builds and drives random machines from a seed. */
 #include "drawn.h"
 
 #include <stdio.h>

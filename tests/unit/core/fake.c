@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tiny shell for tests of the core: see the header. */
+/* The nodes, queue and clock of the fake shell. */
 #include "fake_inside.h"
 
 #include "base/mem.h"

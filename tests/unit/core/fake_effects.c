@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tiny shell for tests of the core, what nodes want done: see fake.h. */
+/* Performs effects in the fake shell. */
 #include "fake_inside.h"
 
 #include "base/str.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames to many. */
+/* Multicast. */
 #include "fake.h"
 
 #include "base/str.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How the master counts who has called: first counts, repeated words, members that are lost. */
+/* Counting barrier calls at the master: the first count, duplicates and lost members. */
 #include "core/replicated/pending_barrier.h"
 
 #include "wire/status.h"

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Registered services: who is one and who hears of it; what a tasker, a hoster and a resource
- * manager are told, and what becomes of their answers; and that the end of one, at any moment,
- * leaves nobody waiting. The service messages are written and read here as a program would pack
- * them.
- */
+/* Services: registration, their messages and answers, and that a death at any moment blocks no
+ * request. The test packs the messages as a program would. */
 #include "fake.h"
 
 #include "core/messages/service_msg.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Many detectors in virtual time: see the header. */
+/* Runs many detectors over a simulated network and log. */
 #include "crowd.h"
 
 #include "base/mem.h"
@@ -225,7 +225,7 @@ static struct crowd_table *table_next(struct crowd *crowd)
     return table;
 }
 
-/* Who should vote: those who do and are members, then the lowest. */
+/* The next voters: the current ones that are members, then the lowest ids. */
 static size_t voters_wanted(const struct crowd *crowd, uint64_t *ids)
 {
     const struct crowd_table *table = table_now(crowd);

@@ -58,7 +58,7 @@ struct crowd_node {
     size_t table; /* version applied */
 };
 
-/* What the log would hold: one version of the table. */
+/* One version of the log's host table. */
 struct crowd_table {
     size_t count;
     uint64_t *ids;
@@ -86,7 +86,7 @@ struct crowd {
     bool is_changing; /* of voters: joint */
     uint64_t change_ns;
 
-    /* what went wrong, what was seen */
+    /* errors and statistics */
     unsigned removed_alive;  /* a running node, lease over or not, was removed */
     unsigned unsafe;         /* ... and could still act */
     unsigned leases_lost;    /* of running nodes */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Crowds of detectors in virtual time: who lives is never removed, who is silent is removed in
- * time, who was removed does not act, and what it costs. Figures are printed as comments.
+/* Many detectors in virtual time: live members stay, silent ones are removed in time, and removed
+ * ones do not act. The costs are printed as comments.
  *
  * PVM_TEST_CROWD_HOURS=100 makes the storm last so many virtual hours of 100 hosts (for
  * docs/reliability.md; about a minute each), PVM_TEST_CROWD_SEED=n repeats one.

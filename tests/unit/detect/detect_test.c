@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The entries of the detector: nonsense, changes of members, no memory. */
+/* The detector's entry points: invalid messages, changes of members, no memory. */
 #include "base/mem.h"
 #include "few.h"
 #include "tap.h"

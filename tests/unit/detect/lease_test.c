@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The lease: who has one, how long, what renews it and what does not. */
+/* The start, renewal and expiry of leases. */
 #include "few.h"
 #include "tap.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The leader's verdict: when it comes, whom it spares. */
+/* The timing of the leader's verdict, and the cases in which it must not come. */
 #include "few.h"
 #include "tap.h"
 

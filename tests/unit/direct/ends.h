@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Two ends of a direct route with a wire between them that the test holds in its hands. */
+/* Two ends of a direct route, joined by a wire that the test controls. */
 #ifndef TESTS_UNIT_DIRECT_ENDS_H
 #define TESTS_UNIT_DIRECT_ENDS_H
 

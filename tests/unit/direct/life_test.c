@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The table of a direct route's life: two tasks that follow it meet, whatever they do at once. */
+/* The state table of a direct route: two tasks connect in any interleaving. */
 #include "direct/life.h"
 #include "tap.h"
 

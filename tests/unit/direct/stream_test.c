@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Messages over one direction of a direct route: whole, in order, kept until they were taken, given
- * away when the connection breaks or the other side does not read. */
+/* One direction of a direct route: messages arrive whole and in order, are kept until confirmed,
+ * and fall back to the daemon when the connection breaks or is full. */
 #include "ends.h"
 
 static const size_t sizes[] = {0,     1,     8,     4095,    4096,    4097,    65535,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How errors are said: the exact lines, the modes of PvmAutoErr, what is kept, helpers of
+/* Error output: the exact lines, the modes of PvmAutoErr, the last error, and the helpers of
  * API-85. */
 #include "fake.h"
 

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The lock round the library by itself: one inside, one poller, kicks, hand-over, closing, forks,
- * signal handlers that come at any instruction. No daemon; a thread is held up by words, not by
- * time.
- */
+/* The library lock without a daemon: exclusion, the poller, hand-over, closing, fork, and signals
+ * at any instruction. The threads synchronise explicitly, not by sleeping. */
 #include "libpvm/lock.h"
 
 #include "libpvm/task.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How long to spin is learnt: stops soon when it is in vain, comes back when it would pay. */
+/* The spin budget shrinks when spinning fails, and recovers when it would pay. */
 #include "libpvm/spin.h"
 
 #include "tap.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames: each encodes and decodes to the same, and what is none is refused. */
+/* Frames survive a round trip, and invalid ones are refused. */
 #include "link/acks.h"
 #include "link/frame.h"
 #include "tap.h"

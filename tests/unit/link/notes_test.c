@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Notes and death notices: what is said once, and what is said after death. */
+/* Notes and death notices. */
 #include "net.h"
 #include "tap.h"
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Daemons that do not all reach one another: what cannot go directly goes through a third, which
- * can neither read nor change it, and comes back when it can.
- */
+/* Relays: a third daemon forwards packets that it can neither read nor change, until the direct
+ * path returns. */
 #include "net.h"
 #include "tap.h"
 

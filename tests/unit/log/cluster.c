@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Several logs and a bag of messages: see the header. */
+/* Runs several logs over a faulty network and checks Raft's invariants. */
 #include "cluster.h"
 
 #include "base/mem.h"
@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* ---- what must hold (figure 3.2) ---- */
+/* ---- invariants (figure 3.2) ---- */
 
 static void breach(struct cluster *cluster, const char *what)
 {

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Several logs in one process, in virtual time, with a bag of messages between them that loses,
- * repeats and reorders, and can be cut. After each step the properties of figure 3.2 of the
- * dissertation are checked; the first breach is kept in |wrong|.
+/* Several logs in virtual time, over a network that loses, repeats, reorders and can be cut. Each
+ * step checks the properties of figure 3.2 of the dissertation; |wrong| keeps the first violation.
  *
- * A member is its number 1..CLUSTER_MAX, which is also its id. Voters ask their leader every
- * BEAT_NS, as detect does. Everybody replicates to whom log/tree.h says, by his own view of the
- * voters.
- */
+ * Members have the ids 1..CLUSTER_MAX. Voters contact their leader every BEAT_NS, as the detector
+ * does. Each member computes its children (log/tree.h) from its own view of the voters. */
 #ifndef TESTS_LOG_CLUSTER_H
 #define TESTS_LOG_CLUSTER_H
 
@@ -42,7 +38,7 @@ struct chain {
 
 struct member {
     struct log *log; /* NULL: not there, or dead */
-    uint64_t hash;   /* what was applied */
+    uint64_t hash;   /* the applied commands */
     uint64_t next_beat_ns;
     uint64_t echo_ns; /* the leader's time in its last answer, and its term */
     uint64_t echo_term;
@@ -68,8 +64,8 @@ struct cluster {
     struct {
         uint64_t term;
         int member;
-    } leaders[CLUSTER_TERMS];              /* who led the last terms */
-    struct chain applied[CLUSTER_INDEXES]; /* what was applied at an index, by whoever was first */
+    } leaders[CLUSTER_TERMS];              /* the leaders of the last terms */
+    struct chain applied[CLUSTER_INDEXES]; /* the first command applied at each index */
     uint64_t applied_last;
     uint64_t messages; /* of logs, delivered */
     const char *wrong;
@@ -101,7 +97,7 @@ bool cluster_step(struct cluster *cluster, uint64_t until_ns);
 /* Until |done| or the deadline; whether it came true. */
 bool cluster_run_until(struct cluster *cluster, bool (*done)(struct cluster *cluster),
                        uint64_t within_ns);
-/* What a call on |member|'s log made it say and apply. */
+/* Sends and applies the output of |member|'s log. */
 void cluster_flush(struct cluster *cluster, int member);
 
 /* The leader with the newest term, 0 = nobody. */

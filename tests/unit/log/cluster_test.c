@@ -59,7 +59,7 @@ static bool may_die(const struct cluster *cluster, int victim)
     return true;
 }
 
-/* ---- what happens ---- */
+/* ---- random events ---- */
 
 static void do_propose(struct cluster *cluster)
 {
@@ -182,7 +182,7 @@ static void run_story(struct cluster *cluster, uint64_t seed)
     }
 }
 
-/* What the master would do: whoever votes and is dead is replaced, all get entries. */
+/* Acts as the master: replaces dead voters and replicates to all. */
 static void mend(struct cluster *cluster)
 {
     int leader = cluster_leader(cluster);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The rules of voting and counting, one by one, on a single log that is told what others say. */
+/* The rules of voting and counting, each on a single log with handmade messages. */
 #include "cluster.h"
 #include "tap.h"
 
@@ -11,7 +11,7 @@ static struct log *log_of(int member)
     return cluster.members[member].log;
 }
 
-/* What |member| answers to a question of |from|. */
+/* The answer of |member| to a vote request of |from|. */
 static const struct wire_dm_voted *ask(int member, int from, struct wire_dm_vote vote)
 {
     struct message message = {.type = DM_VOTE};

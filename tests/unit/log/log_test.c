@@ -14,7 +14,7 @@ enum { MEMBERS_MAX = 4, FIRST = 2 /* the no-op and who votes */ };
 struct member {
     struct log *log;
     char applied[4096]; /* commands, one letter each; the log's own are left out */
-    bool hears;         /* what is sent to it arrives */
+    bool hears;         /* messages to it arrive */
 };
 
 static struct member members[MEMBERS_MAX];
@@ -153,7 +153,7 @@ static void test_snapshot_for_new_one(void)
     end();
 }
 
-/* Who has nothing is to get the state of now. */
+/* An empty follower gets a current snapshot. */
 static void test_newcomer_wants_new_snapshot(void)
 {
     begin(2);

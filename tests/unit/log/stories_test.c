@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Situations with a name, one after the other, in a small cluster in virtual time: who leads after
- * what, how soon, and who is not disturbed. */
+/* Elections in a small cluster: the winner, the time taken, and the absence of disruptions. */
 #include "cluster.h"
 #include "tap.h"
 
@@ -122,7 +121,7 @@ static void test_death_notice_to_one(void)
     end_story();
 }
 
-/* ---- who is cut off disturbs nobody ---- */
+/* ---- a member that was cut off causes no disruption ---- */
 
 static void test_voter_comes_back(void)
 {
@@ -199,7 +198,7 @@ static void test_check_quorum(void)
     end_story();
 }
 
-/* What it took before is lost, what was committed is not. */
+/* Its uncommitted entries are lost; committed ones remain. */
 static void test_uncommitted_is_lost(void)
 {
     cluster_begin(&cluster, 61, 3, 3);
@@ -307,7 +306,7 @@ static void test_voter_replaced(void)
     end_story();
 }
 
-/* ---- who is behind ---- */
+/* ---- lagging members ---- */
 
 static void test_snapshot_to_lagging_voter(void)
 {

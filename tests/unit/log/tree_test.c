@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tree of parents and children: everybody once, and nobody too many. */
+/* In the tree each member has one parent and a bounded number of children. */
 #include "log/tree.h"
 
 #include "tap.h"
@@ -81,7 +81,7 @@ static void test_nobody(void)
     tree = make_tree(20, 0, 2);
     EQUAL(tree_parent(&tree, 100), 0, "a voter is sent entries by the leader");
     EQUAL(tree_parent(&tree, 7), 0, "a stranger by nobody");
-    EQUAL(tree_children(&tree, 7, children), 0, "and he replicates to nobody");
+    EQUAL(tree_children(&tree, 7, children), 0, "and it replicates to nobody");
 }
 
 int main(void)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sets of voters: what is a quorum by weight, alone and joint, and which sets make no sense. */
+/* Weighted quorums, single and joint, and invalid sets of voters. */
 #include "log/state.h"
 #include "tap.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Children: found, started, watched, heard to the end (API-30, API-31). */
+/* Finding, starting and watching children, and reading all their output (API-30, API-31). */
 #include "os/child.h"
 
 #include "base/str.h"

@@ -61,7 +61,7 @@ static void give_back(struct model *model)
     }
 }
 
-/* ---- what each machine promised ---- */
+/* ---- the guarantees of each policy ---- */
 
 static uint32_t cubes_held(const struct model *model)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Two tunnels face to face: what goes in comes out, ends travel, what is not sealed is refused. */
+/* Two connected tunnels carry data and end of file, and refuse unsealed input. */
 #include "pvmd/tunnel.h"
 
 #include "crypto/crypto.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The watchdog: what it ends and says when a daemon dies or is frozen, what it leaves alone. */
+/* The watchdog's signals and death notices when a daemon dies or is frozen. */
 #include "pvmd/watchdog.h"
 
 #include "os/clock.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Segments of real memory: what is made, what another process can and cannot do with it, and what
- * of another is refused. */
+/* Real segments: their creation, a peer's rights, and the refusal of invalid ones. */
 #include "share/segment.h"
 
 #include "tap.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Meeting in memory, one step after the other; all orders: tests/model/barrier.c. */
+/* The shared-memory barrier, step by step. tests/model/barrier.c covers all interleavings. */
 #include "shm/barrier.h"
 
 #include "tap.h"

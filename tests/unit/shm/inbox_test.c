@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Doorbells, what is hot, and who sleeps. The races of the handshake: stress_test.c and
- * tests/model. */
+/* Doorbells, hot pairs and sleepers. stress_test.c and tests/model cover the races. */
 #include "shm/inbox.h"
 
 #include "pair_pair.h"

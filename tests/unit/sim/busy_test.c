@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* No request keeps a daemon from giving signs of life: each message of msgs.def that a task can say
- * is said at a large size, and sim/promise_host.c checks what each step would cost. */
+/* No request blocks a daemon for long. Each task message of msgs.def is sent at a large size, and
+ * sim/promise_host.c checks the cost of each step. */
 #include "sim/host.h"
 #include "sim/script.h"
 #include "sim/task.h"

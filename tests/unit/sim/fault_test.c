@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tests of sim/fault.h: who hears whom, when machines stand still, and what they do when they go
- * on. */
+/* Tests of sim/fault.h: connectivity, and pausing and resuming machines. */
 #include "sim/fault.h"
 
 #include "sim/host.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tests of sim/promise.h: the checkers bite. Each breaks one promise on purpose. */
+/* Tests of sim/promise.h: each breaks one promise, which the checkers must find. */
 #include "sim/promise.h"
 
 #include "sim/host.h"

@@ -64,7 +64,7 @@ static void test_many_hosts(void)
     end(world);
 }
 
-/* The commonest idiom: a worker sends its result and exits at once (decision D4). */
+/* A worker sends its result and exits at once (docs/decisions/0009). */
 static void test_short_lives(void)
 {
     struct sim_world *world = sim_world_create(2);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Events from messages of tasks and daemons; cut messages, and what makes no sense. */
+/* Decoding events from valid, truncated and invalid messages. */
 #include "events.h"
 
 #include "wire/packed.h"
