@@ -238,6 +238,8 @@ static void cancel_one(struct node *node, const struct task *task, int32_t what,
     const uint32_t mask = is_host ? TID_HOST : UINT32_MAX;
     WATCHES_EACH(watch, node, is_host ? ANY : tid, task->tid) {
         if (is_same(watch, what, request) && (watch->subject & mask) == (tid & mask)) {
+            /* The task lives: its notice must not wait for the end of a direct route from it. */
+            watch->what |= NOTIFY_CANCEL;
             watch_fire(node, watch, 0);
             return;
         }
