@@ -57,6 +57,8 @@ struct client_routes {
     /* Returns a packing buffer of about |wanted| bytes that a route can send without a copy, or
      * NULL to have the client use buf_create(). */
     struct buf *(*room)(void *context, size_t wanted);
+    /* Replaces memcpy() for packing 16 KiB or more at once. */
+    void (*copy)(uint8_t *to, const uint8_t *from, size_t length);
     /* Requests a shared-memory route to |tid|, a local task or the daemon. Called once for each. */
     void (*wanted)(void *context, int tid);
     /* Requests a direct route to |tid|. Called again after such a route is lost. */
@@ -255,6 +257,10 @@ int client_send(struct client *client, int tid, int tag);
 int client_mcast(struct client *client, const int *tids, int count, int tag);
 /* |type| is PVM_BYTE and so on (CST-10). */
 int client_psend(struct client *client, int tid, int tag, const void *items, int count, int type);
+/* True if |tid| has a shared-memory route, and therefore the same data format. */
+bool client_is_near(struct client *client, int tid);
+/* Requests the shared-memory route to the daemon before any message needs it. */
+void client_want_daemon_route(struct client *client);
 /* Sends raw bytes in |context| if |tid| has a shared-memory route. Returns as client_send_f. */
 int client_send_near(struct client *client, int tid, int tag, int context, const void *bytes,
                      size_t length);

@@ -174,6 +174,15 @@ NOINLINE uint8_t *msg_room(struct msg *msg, size_t wanted, size_t *room)
     return (uint8_t *)(uintptr_t)last->data + last->length;
 }
 
+static void copy_in(const struct msg *msg, uint8_t *to, const uint8_t *from, size_t length)
+{
+    enum { LONG_BYTES = 16 * 1024 };
+    if (length >= LONG_BYTES && msg->pool && msg->pool->copy)
+        msg->pool->copy(to, from, length);
+    else
+        memcpy(to, from, length);
+}
+
 int msg_append(struct msg *msg, const void *bytes, size_t length)
 {
     if (length == 0)
@@ -190,7 +199,7 @@ int msg_append(struct msg *msg, const void *bytes, size_t length)
         uint8_t *space = msg_room(msg, length, &room);
         if (!space)
             return -1;
-        memcpy(space, at, room);
+        copy_in(msg, space, at, room);
         msg_commit(msg, room);
         at += room;
         length -= room;

@@ -44,6 +44,7 @@ struct msg_pool {
     size_t free_count;
     /* A buffer of about |wanted| bytes for a fragment, or NULL (then buf_create()); may be NULL. */
     struct buf *(*room)(void *context, size_t wanted);
+    void (*copy)(uint8_t *to, const uint8_t *from, size_t length); /* see client_routes; or NULL */
     void *context;
 };
 

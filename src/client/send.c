@@ -167,10 +167,16 @@ static NOINLINE void want_route(struct client *client, struct peer *peer, int ti
         peer->route_wanted = true;
         routes->wanted(routes->context, tid);
     }
-    if (!client->daemon_route_wanted) {
-        client->daemon_route_wanted = true;
-        routes->wanted(routes->context, identity->daemon_tid);
-    }
+    client_want_daemon_route(client);
+}
+
+void client_want_daemon_route(struct client *client)
+{
+    const struct client_routes *routes = &client->config.routes;
+    if (client->daemon_route_wanted || !routes->wanted)
+        return;
+    client->daemon_route_wanted = true;
+    routes->wanted(routes->context, client->identity.daemon_tid);
 }
 
 bool client_take_relayed(struct client *client)
@@ -314,24 +320,22 @@ static void tids_sort(uint32_t *tids, size_t count)
     }
 }
 
-/* The set of |tids| without this task itself, sorted; *set is the caller's to free. */
-static int mcast_set(const struct client *client, const int *tids, size_t count, uint32_t **set,
-                     size_t *set_count)
+/* Fills |set| with |tids|, sorted and without duplicates or this task. Returns their number. */
+static size_t mcast_set(const struct client *client, const int *tids, size_t count, uint32_t *set)
 {
-    *set = mem_calloc(count, sizeof(**set));
-    if (!*set)
-        return CLIENT_PvmNoMem;
-    size_t kept = 0;
-    for (size_t i = 0; i < count; i++)
+    size_t kept = 0, distinct = 0;
+    bool is_sorted = true;
+    for (size_t i = 0; i < count; i++) {
+        is_sorted &= i == 0 || tids[i - 1] <= tids[i];
         if (tids[i] != client->identity.tid)
-            (*set)[kept++] = (uint32_t)tids[i];
-    tids_sort(*set, kept);
-    size_t distinct = 0;
+            set[kept++] = (uint32_t)tids[i];
+    }
+    if (!is_sorted)
+        tids_sort(set, kept);
     for (size_t i = 0; i < kept; i++)
-        if (distinct == 0 || (*set)[distinct - 1] != (*set)[i])
-            (*set)[distinct++] = (*set)[i];
-    *set_count = distinct;
-    return 0;
+        if (distinct == 0 || set[distinct - 1] != set[i])
+            set[distinct++] = set[i];
+    return distinct;
 }
 
 /* Builds the list of one batch. It uses up no sequence number, so it may fail. */
@@ -455,10 +459,11 @@ static int mcast_send(struct client *client, const struct msg *msg, uint32_t *se
     const struct message_head head = head_of(client, msg, tag);
     struct msg *gathered = NULL;
     const bool is_direct = mcast_is_direct(client, msg, set, count);
-    /* Direct routes retain the body: one copy of the program's memory serves them all. */
-    const bool copies_in_place = client->config.copy_in_place || is_direct;
+    /* Routes retain the body: one copy of the program's memory serves them all. */
+    const bool is_retained = is_direct || (count > 1 && client->daemon_route);
+    const bool copies_in_place = client->config.copy_in_place || is_retained;
     if (must_gather(msg, copies_in_place)) {
-        gathered = gather(is_direct ? &client->pool : NULL, msg, copies_in_place);
+        gathered = gather(is_retained ? &client->pool : NULL, msg, copies_in_place);
         if (!gathered)
             return CLIENT_PvmNoMem;
         msg = gathered;
@@ -488,13 +493,14 @@ int client_mcast(struct client *client, const int *tids, int count, int tag)
         return 0;
     if (client->identity.tid == 0)
         return CLIENT_PvmSysErr;
-    uint32_t *set;
-    size_t set_count;
-    int status = mcast_set(client, tids, (size_t)count, &set, &set_count);
-    if (status < 0)
-        return status;
-    status = mcast_send(client, msg, set, set_count, tag);
-    mem_free(set);
+    uint32_t few[64];
+    uint32_t *set = (size_t)count > ARRAY_LEN(few) ? mem_calloc((size_t)count, sizeof(*set)) : few;
+    if (!set)
+        return CLIENT_PvmNoMem;
+    const size_t set_count = mcast_set(client, tids, (size_t)count, set);
+    const int status = mcast_send(client, msg, set, set_count, tag);
+    if (set != few)
+        mem_free(set);
     if (status < 0)
         return status;
     msg->context = client->thread->context;
@@ -520,6 +526,12 @@ static inline int send_near(struct client *client, struct peer *peer, int tag, i
     if (status == 1)
         peer_sent(peer);
     return status;
+}
+
+bool client_is_near(struct client *client, int tid)
+{
+    const struct peer *peer = peer_get(client, tid);
+    return peer && peer->is_near;
 }
 
 int client_send_near(struct client *client, int tid, int tag, int context, const void *bytes,

@@ -8,9 +8,10 @@
  * member sends to the root, because two members may have different views of the membership. */
 #include "libgpvm/plain.h"
 
-#include "wire/tid.h"
+#include "base/hints.h"
 #include "libpvm/error.h"
 #include "libpvm/group.h"
+#include "wire/tid.h"
 
 #include "pvm3.h"
 
@@ -121,28 +122,40 @@ struct transfer {
     struct surroundings *around;
 };
 
-static int begin(const struct transfer *transfer, int status)
+/* A long that overflows XDR must fail in a raw message too. */
+static bool do_fit(const struct transfer *transfer, const void *items)
+{
+    const long *longs = items;
+    for (int i = 0; i < transfer->count && transfer->type == PVM_LONG; i++) {
+        if (longs[i] != (int)longs[i])
+            return false;
+    }
+    return true;
+}
+
+static int begin(const struct transfer *transfer, int encoding, int status)
 {
     int head[2] = {transfer->group, status};
-    const int mid = pvm_initsend(PvmDataDefault);
+    const int mid = pvm_initsend(encoding);
     return mid < 0 ? mid : pvm_pkint(head, 2, 1);
 }
 
 /* Sends |status|, and the |items| if it is 0. Returns 0 or the error of the send. */
-static int give_message(const struct transfer *transfer, int tid, int status, void *items)
+static NOINLINE int give_message(const struct transfer *transfer, int tid, int status, void *items)
 {
     enter(transfer->around);
-    int failed = begin(transfer, status);
+    const bool is_raw = status == 0 && pvmi_group_is_near(tid) && do_fit(transfer, items);
+    int failed = begin(transfer, is_raw ? PvmDataRaw : PvmDataDefault, status);
     if (failed == 0 && status == 0)
         failed = pack(items, transfer->count, transfer->type);
     if (failed < 0) /* packing failed, so send that error instead */
-        begin(transfer, failed);
+        begin(transfer, PvmDataDefault, failed);
     const int sent = pvm_send(tid, transfer->tag);
     return failed < 0 ? failed : sent;
 }
 
 /* Receives from |tid|; |items| may be NULL. Returns 0, the sender's status or a local error. */
-static int take_message(const struct transfer *transfer, int tid, void *items)
+static NOINLINE int take_message(const struct transfer *transfer, int tid, void *items)
 {
     int head[2];
     enter(transfer->around);
@@ -160,7 +173,8 @@ static int take_message(const struct transfer *transfer, int tid, void *items)
 
 /* ---- few items ---- */
 
-/* The same message in native layout, for a member that shares memory. */
+/* The same message in native layout, for a member that shares memory. It is copied with memmove(),
+ * because GCC turns a memcpy() of bounded length into a slow REP MOVS. */
 struct few {
     int head[2];
     char items[FEW_BYTES];
@@ -171,24 +185,13 @@ static bool are_few(const struct transfer *transfer)
     return transfer->bytes <= FEW_BYTES && transfer->tag >= 0;
 }
 
-/* A long that overflows XDR must fail on this path too. */
-static bool do_fit(const struct transfer *transfer, const void *items)
-{
-    const long *longs = items;
-    for (int i = 0; i < transfer->count && transfer->type == PVM_LONG; i++) {
-        if (longs[i] != (int)longs[i])
-            return false;
-    }
-    return true;
-}
-
 static int give(const struct transfer *transfer, int tid, int status, void *items)
 {
     if (status == 0 && are_few(transfer) && do_fit(transfer, items)) {
         struct few few;
         few.head[0] = transfer->group;
         few.head[1] = status;
-        memcpy(few.items, items, transfer->bytes);
+        memmove(few.items, items, transfer->bytes);
         const int given =
             pvmi_group_give(tid, transfer->tag, &few, sizeof(few.head) + transfer->bytes);
         if (given != 0)
@@ -210,7 +213,7 @@ static int take(const struct transfer *transfer, int tid, void *items)
     } while (few.head[0] != transfer->group);
     if (length - sizeof(few.head) < transfer->bytes)
         return PvmNoData;
-    memcpy(items, few.items, transfer->bytes);
+    memmove(items, few.items, transfer->bytes);
     return 0;
 }
 
@@ -339,7 +342,7 @@ static void drop_branch(struct branch *branch)
         free(branch->children);
 }
 
-static int compute_branch(struct branch *branch, const struct meeting *meeting)
+static NOINLINE int compute_branch(struct branch *branch, const struct meeting *meeting)
 {
     const size_t most = (size_t)meeting->group.count;
     branch->parent = branch->child_count = 0;

@@ -198,7 +198,7 @@ static const struct wire_group_info *kept_group(const char *name)
 }
 
 /* Fills |last| from |cached|, or from the daemon if that is NULL. Returns 0 or an error. */
-static int load_members(const char *name, const struct wire_group_info *cached)
+static NOINLINE int load_members(const char *name, const struct wire_group_info *cached)
 {
     struct message answer;
     const struct wire_group_info *info = cached;

@@ -278,6 +278,14 @@ int pvm_precv(int tid, int tag, void *items, int count, int type, int *source, i
 
 /* ---- between members of a group (libpvm/group.h) ---- */
 
+int pvmi_group_is_near(int tid)
+{
+    lock_enter();
+    const bool is_near = task_tid() && client_is_near(task_client(), tid);
+    lock_leave();
+    return is_near;
+}
+
 static int give(int tid, int tag, const void *bytes, size_t length)
 {
     int status = task_enrol();
@@ -289,13 +297,13 @@ static int give(int tid, int tag, const void *bytes, size_t length)
     return status < 0 ? status : 1;
 }
 
-int pvmi_group_give(int tid, int tag, const void *bytes, size_t length)
+FLATTEN int pvmi_group_give(int tid, int tag, const void *bytes, size_t length)
 {
     lock_enter();
     return api_leave("pvm_send", give(tid, tag, bytes, length));
 }
 
-static int take(int tid, int tag, void *bytes, size_t room)
+static NOINLINE int take(int tid, int tag, void *bytes, size_t room)
 {
     const struct want want = {.tid = tid, .tag = tag, .context = PVMI_CONTEXT};
     int status = task_enrol();
@@ -314,9 +322,12 @@ static int take(int tid, int tag, void *bytes, size_t room)
 int pvmi_group_take(int tid, int tag, void *bytes, size_t room)
 {
     lock_enter();
-    const int status = take(tid, tag, bytes, room);
-    want_end();
-    task_update_fd();
+    int status = HAVE_SHARE ? (int)fast_take(tid, tag, PVMI_CONTEXT, bytes, room) : 0;
+    if (status == 0) {
+        status = take(tid, tag, bytes, room);
+        want_end();
+        task_update_fd();
+    }
     return api_leave("pvm_recv", status);
 }
 

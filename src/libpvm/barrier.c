@@ -29,6 +29,7 @@ struct barrier {
     struct share_barrier shared;
     struct shm_participant participant;
     struct spin spin;
+    unsigned crowd; /* participants for each processor */
     uint32_t seats; /* members on this host */
     uint32_t size;  /* members on all hosts */
 };
@@ -100,7 +101,9 @@ static int enter(struct barrier *barrier, const struct wire_tm_shm_barrier *invi
     barrier->participant = (struct shm_participant){
         .barrier = barrier->shared.memory,
         .participants = is_whole(barrier) ? barrier->seats : barrier->seats + 1};
-    spin_init(&barrier->spin, is_whole(barrier) ? wait_moment_ticks(barrier->size) : 0, false);
+    barrier->crowd = wait_tasks_per_processor(barrier->seats);
+    const bool may_spin = is_whole(barrier) && barrier->crowd == 1;
+    spin_init(&barrier->spin, may_spin ? wait_moment_ticks() : 0, false);
     if (barrier->group && pairs_open_segment() == 0 &&
         wait_add_doorbell(barrier->shared.doorbell) == 0)
         return 0;
@@ -132,6 +135,7 @@ int barrier_control(const struct message *message, struct xport *xport)
     const bool is_good = invitation->seats > 0 && invitation->seats < SHM_BARRIER_PARTICIPANTS_MAX;
     if (barrier && is_good && enter(barrier, invitation, fds) == 0) {
         list_push_back(&barriers, &barrier->link);
+        client_want_daemon_route(routes.client); /* else each barrier would read the socket */
         return 1;
     }
     has_failed = true;
@@ -161,16 +165,17 @@ static enum shm_barrier_state look_eagerly(struct barrier *barrier)
     if (!ticks)
         return SHM_BARRIER_WAITS;
     const uint64_t began = wait_moment();
-    enum shm_barrier_state state = SHM_BARRIER_WAITS;
-    while (state == SHM_BARRIER_WAITS && wait_moment() - began < ticks) {
-        for (int i = 0; i < LOOKS_BETWEEN && state == SHM_BARRIER_WAITS; i++)
-            state = shm_barrier_poll(&barrier->participant);
+    for (uint64_t took = 0; took < ticks; took = wait_moment() - began) {
+        for (int i = 0; i < LOOKS_BETWEEN; i++) {
+            const enum shm_barrier_state state = shm_barrier_poll(&barrier->participant);
+            if (state != SHM_BARRIER_WAITS) {
+                spin_paid(&barrier->spin, took);
+                return state;
+            }
+        }
     }
-    if (state == SHM_BARRIER_WAITS)
-        spin_failed(&barrier->spin);
-    else
-        spin_paid(&barrier->spin, wait_moment() - began);
-    return state;
+    spin_failed(&barrier->spin);
+    return SHM_BARRIER_WAITS;
 }
 
 /* Returns the outcome of the generation. *status is an error if the task left meanwhile. */
@@ -215,6 +220,8 @@ static bool pass(struct barrier *barrier, uint32_t *generation, int *status)
     enum shm_barrier_state state = arrival.state;
     if (arrival.must_ring)
         share_doorbell(barrier->shared.doorbell);
+    if (barrier->crowd > 1)
+        wait_expect_crowd(barrier->crowd);
     if (state == SHM_BARRIER_WAITS)
         state = look_eagerly(barrier);
     if (state == SHM_BARRIER_PASSED)

@@ -28,6 +28,8 @@ enum {
     /* A peer copies a large message before it answers, so the budget grows with the size. */
     BYTES_PER_BUDGET = 128 * 1024,
     BUDGETS_MAX = 32,
+    TURNS_PER_BUDGET = 4,
+    CROWD_WAITS = 64,  /* after a crowded barrier; later the other tasks may be asleep */
     POLLS_BETWEEN = 8, /* between two clock readings */
     POLLS_EAGER = 64   /* without PAUSE, which costs as much as two cache misses */
 };
@@ -36,6 +38,8 @@ static struct {
     struct spin spin;
     struct spin yields;
     struct spin_move move;
+    unsigned crowd;       /* tasks for each processor at the last crowded barrier */
+    unsigned crowd_waits; /* further waits for which that holds */
     bool is_rate_known;
     double ticks_per_ns;
     uint64_t first_ticks;
@@ -110,6 +114,12 @@ static unsigned budgets(void)
     return (unsigned)MIN_OF(1 + pairs_flags.sent_bytes / BYTES_PER_BUDGET, BUDGETS_MAX);
 }
 
+/* In a crowd one yield lasts until all other tasks of this processor have had their turn. */
+static unsigned yield_budgets(void)
+{
+    return busy.crowd_waits ? MIN_OF(1 + busy.crowd / TURNS_PER_BUDGET, BUDGETS_MAX) : 1;
+}
+
 void wait_learn(uint64_t began)
 {
     const uint64_t now = share_ticks(), sent_at = pairs_flags.input_sent_at;
@@ -118,7 +128,7 @@ void wait_learn(uint64_t began)
     if (began < sent_at && sent_at < now)
         measure_wake(now - sent_at);
     spin_slept(&busy.spin, (now - began) / budgets());
-    spin_slept(&busy.yields, now - began);
+    spin_slept(&busy.yields, (now - began) / yield_budgets());
     pairs_flags.sent_bytes = 0;
     pairs_publish_processor();
 }
@@ -129,15 +139,27 @@ uint64_t wait_spin_ticks(int tid)
 {
     if (!busy.is_rate_known)
         calibrate();
-    const bool can_peer_run = !pairs_share_processor(tid) && busy.quota > 1;
+    const bool can_peer_run = !pairs_share_processor(tid) && busy.quota > 1 && !busy.crowd_waits;
     return can_peer_run || busy.spin.is_fixed ? spin_budget(&busy.spin) : 0;
 }
 
-uint64_t wait_moment_ticks(unsigned count)
+unsigned wait_tasks_per_processor(unsigned tasks)
 {
-    const bool may_spin = wait_spin_ticks(-1) || !busy.spin.is_fixed;
-    const bool can_all_run = MIN_OF(machine_cpus_online(), busy.quota) >= count;
-    return may_spin && can_all_run ? ticks_of(busy.wake_ns) : 0;
+    if (!busy.is_rate_known)
+        calibrate();
+    const unsigned online = machine_cpus_online();
+    return (tasks - 1) / MIN_OF(online, busy.quota) + 1;
+}
+
+void wait_expect_crowd(unsigned tasks_per_processor)
+{
+    busy.crowd = tasks_per_processor;
+    busy.crowd_waits = CROWD_WAITS;
+}
+
+uint64_t wait_moment_ticks(void)
+{
+    return wait_spin_ticks(-1) || !busy.spin.is_fixed ? ticks_of(busy.wake_ns) : 0;
 }
 
 void wait_spin_paid(void)
@@ -245,7 +267,7 @@ static bool poll_within(bool (*poll)(int, uint64_t), int tid, struct spin *spin,
 static bool take_turns(int tid)
 {
     if (busy.spin.is_fixed || !LOCK_ALONE || !spin_budget(&busy.yields) ||
-        !poll_within(poll_yielding, tid, &busy.yields, 1))
+        !poll_within(poll_yielding, tid, &busy.yields, yield_budgets()))
         return false;
     if (!pairs_share_processor(tid))
         spin_slept(&busy.spin, 0);
@@ -271,6 +293,9 @@ bool wait_spin(int tid)
         came = poll_within(poll_spinning, tid, &busy.spin, busy.spin.is_fixed ? 1 : budgets());
         if (came)
             spin_move_paid(&busy.move);
+    } else if (busy.crowd_waits) {
+        came = take_turns(tid);
+        busy.crowd_waits--;
     } else {
         consider_moving(tid);
         came = take_turns(tid);

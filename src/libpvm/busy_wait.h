@@ -23,8 +23,13 @@ void wait_start_clock(void);
 uint64_t wait_spin_ticks(int tid);
 /* Reports that a spin of the caller's own found input at once. */
 void wait_spin_paid(void);
-/* The cost of a sleep and wake-up. 0 if |count| tasks cannot run at once or spinning is off. */
-uint64_t wait_moment_ticks(unsigned count);
+/* The cost of a sleep and wake-up, or 0 if spinning is off. */
+uint64_t wait_moment_ticks(void);
+/* How many of |tasks|, at least 1, must share a processor of this host. Makes system calls. */
+unsigned wait_tasks_per_processor(unsigned tasks);
+/* Reports that so many tasks compete for each processor now. The next waits yield instead of
+ * spinning, because a spin would delay the tasks for which they wait. */
+void wait_expect_crowd(unsigned tasks_per_processor);
 /* Spins or yields, and returns true if there is input. A single-threaded program releases the lock
  * meanwhile, so that a signal handler may call the library as during a sleep. */
 bool wait_spin(int tid);

@@ -94,7 +94,7 @@ static bool poll_ring(const struct pair *pair, int tid, bool *is_unsignalled)
 }
 
 /* True if pair->desc is the message to receive. A message from another task may be older. */
-static bool await(struct pair *pair, int tid, int tag, bool *is_unsignalled)
+static bool await(struct pair *pair, int tid, int tag, int context, bool *is_unsignalled)
 {
     enum shm_result result = SHM_NONE;
     while (result == SHM_NONE && poll_ring(pair, tid, is_unsignalled))
@@ -103,8 +103,7 @@ static bool await(struct pair *pair, int tid, int tag, bool *is_unsignalled)
         pair_fail(pair);
     pair->has_desc = result == SHM_OK;
     return pair->has_desc && !has_rival(pair, tid) &&
-           client_bypass_matches(routes.client, pair->tid, tag, client_getcontext(routes.client),
-                                 &pair->desc);
+           client_bypass_matches(routes.client, pair->tid, tag, context, &pair->desc);
 }
 
 static void finish(struct pair *pair, bool is_unsignalled)
@@ -121,7 +120,7 @@ FLATTEN int fast_recv(int tid, int tag)
     if (!pair)
         return 0;
     client_bypass_free(routes.client);
-    if (!await(pair, tid, tag, &is_unsignalled))
+    if (!await(pair, tid, tag, client_getcontext(routes.client), &is_unsignalled))
         return 0;
     const int mid = client_bypass_receive(routes.client, &pair->desc);
     if (mid)
@@ -134,7 +133,7 @@ FLATTEN bool fast_precv(int tid, int tag, void *memory, size_t room, int *source
 {
     bool is_unsignalled = false;
     struct pair *pair = expected_pair(tid);
-    if (!pair || !await(pair, tid, tag, &is_unsignalled))
+    if (!pair || !await(pair, tid, tag, client_getcontext(routes.client), &is_unsignalled))
         return false;
     client_bypass_copy(routes.client, &pair->desc, memory, room);
     if (source)
@@ -145,4 +144,18 @@ FLATTEN bool fast_precv(int tid, int tag, void *memory, size_t room, int *source
         *length = (int)pair->desc.length;
     finish(pair, is_unsignalled);
     return true;
+}
+
+FLATTEN size_t fast_take(int tid, int tag, int context, void *memory, size_t room)
+{
+    bool is_unsignalled = false;
+    struct pair *pair = expected_pair(tid);
+    if (!pair || !await(pair, tid, tag, context, &is_unsignalled))
+        return 0;
+    const size_t length = pair->desc.length;
+    if (pair->desc.encoding != client_signature_native() || length == 0 || length > room)
+        return 0;
+    client_bypass_copy(routes.client, &pair->desc, memory, room);
+    finish(pair, is_unsignalled);
+    return length;
 }

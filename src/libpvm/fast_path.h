@@ -18,6 +18,8 @@ int fast_recv(int tid, int tag);
 /* As pvm_precv() with |room| bytes. Returns false if it received nothing. */
 bool fast_precv(int tid, int tag, void *memory, size_t room, int *source, int *found_tag,
                 int *length);
+/* As client_take_near(). Returns the length, or 0. */
+size_t fast_take(int tid, int tag, int context, void *memory, size_t room);
 
 #pragma GCC visibility pop
 

@@ -35,6 +35,8 @@ int pvmi_groups(struct pvmi_group **groups);
 
 /* The context of the messages of collective operations. */
 enum { PVMI_CONTEXT = 0x7fffc };
+/* True if |tid| shares memory with this task, and so reads its raw data. */
+int pvmi_group_is_near(int tid);
 /* Sends raw |bytes| in that context if |tid| shares memory with this task. Returns 1, 0 if it does
  * not, or an error, which is printed. */
 int pvmi_group_give(int tid, int tag, const void *bytes, size_t length);

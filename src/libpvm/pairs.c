@@ -389,6 +389,7 @@ static FLATTEN int pair_send(struct client_route *route, const struct msg_desc *
 void pairs_callbacks(struct client_routes *callbacks)
 {
     callbacks->room = route_room;
+    callbacks->copy = pipeline_pack;
     callbacks->wanted = route_wanted;
 }
 

@@ -11,6 +11,8 @@
 
 #pragma GCC visibility push(hidden)
 
+enum { COPY_SIZES = 4 };
+
 struct pair {
     struct client_route route;
     struct shm_pair *shm;
@@ -29,7 +31,7 @@ struct pair {
     unsigned quiet;   /* empty polls since the last message */
     unsigned unpaced; /* sends since the last pace() */
     unsigned pace_every; /* sends between two calls of pace() */
-    struct copy_choice copies[4]; /* by size */
+    struct copy_choice copies[COPY_SIZES]; /* by size */
     struct pair *retired; /* next in pairs.retired */
 };
 
@@ -93,6 +95,8 @@ void pair_ring(struct pair *pair);
 
 /* As shm_pair_send(), for at least PAIRS_PIPELINE_BYTES_MIN bytes. */
 enum shm_result pipeline_send(struct pair *pair, const struct msg_desc *desc);
+/* client_routes.copy: packs into the segment by the faster way of copy.h. */
+void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length);
 /* Takes the part in pair->desc. */
 void pipeline_receive(struct pair *pair);
 /* Returns the message in pair->desc, with the posted buffer as its body if the parts have filled

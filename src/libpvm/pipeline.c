@@ -37,10 +37,26 @@ static bool wants_parts(const struct pair *pair, const struct msg_desc *desc)
 }
 
 /* Sizes within a factor of 8 share a choice. */
-static struct copy_choice *choice_for(struct pair *pair, size_t length)
+static struct copy_choice *choice_for(struct copy_choice choices[COPY_SIZES], size_t length)
 {
-    const size_t index = (size_t)(bit_width(length / PAIRS_PIPELINE_BYTES_MIN) - 1) / 3;
-    return &pair->copies[MIN_OF(index, ARRAY_LEN(pair->copies) - 1)];
+    const size_t index = (size_t)(bit_width(length / PAIRS_PIPELINE_BYTES_MIN | 1) - 1) / 3;
+    return &choices[MIN_OF(index, COPY_SIZES - 1)];
+}
+
+void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
+{
+    static struct copy_choice choices[COPY_SIZES]; /* the receiver is not known yet */
+    if (!pairs.own.heap || !shm_heap_contains(pairs.own.heap, to)) {
+        memcpy(to, from, length);
+        return;
+    }
+    const size_t unaligned = -(uintptr_t)to % SHM_LINE_BYTES;
+    struct copy_choice *choice = choice_for(choices, length);
+    const enum copy_way way = copy_choose(choice);
+    const uint64_t began = share_ticks();
+    memcpy(to, from, unaligned);
+    copy_body(way, to + unaligned, from + unaligned, length - unaligned);
+    copy_learn(choice, way, length, share_ticks() - began);
 }
 
 /* Copies the body of |desc| into the pieces from |piece| on, and publishes the parts. */
@@ -48,7 +64,7 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
 {
     const size_t pages = MAX_OF(desc->length / PARTS / PART_BYTES_MIN, 1);
     const size_t step = MIN_OF(pages * PART_BYTES_MIN, PART_BYTES_MAX);
-    struct copy_choice *choice = choice_for(pair, desc->length);
+    struct copy_choice *choice = choice_for(pair->copies, desc->length);
     const enum copy_way way = copy_choose(choice);
     uint64_t ticks = 0;
     for (size_t offset = 0; offset < desc->length; offset += piece++->length) {
