@@ -55,10 +55,11 @@ static int psend(int tid, int tag, void *items, int count, int type)
     return status < 0 ? status : handler_poll(task_flush());
 }
 
-/* As in PVM 3.4, the |inner| call reports an error first, unless the error is an invalid type. */
+/* As in PVM 3.4, the |inner| call reports an error first, unless the error is an invalid type. That
+ * report uses up the reason, so it is left out where nothing would be printed. */
 static int two_reports(const char *call, const char *inner, int type, int status)
 {
-    if (status < 0 && type >= PVM_BYTE && type <= PVM_ULONG)
+    if (status < 0 && pvmautoerr != 0 && type >= PVM_BYTE && type <= PVM_ULONG)
         result(inner, status);
     return result(call, status);
 }
