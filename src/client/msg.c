@@ -180,7 +180,7 @@ static void copy_in(const struct msg *msg, uint8_t *to, const uint8_t *from, siz
     if (length >= LONG_BYTES && msg->pool && msg->pool->copy)
         msg->pool->copy(to, from, length);
     else
-        memcpy(to, from, length);
+        bulk_copy(to, from, length);
 }
 
 int msg_append(struct msg *msg, const void *bytes, size_t length)
@@ -284,7 +284,7 @@ void msg_read(struct msg *msg, void *bytes, size_t length)
         CHECK(data);
         const size_t part = MIN_OF(available, length);
         if (at != data) /* a route may have written it there already */
-            memcpy(at, data, part);
+            bulk_copy(at, data, part);
         msg_skip(msg, part);
         at += part;
         length -= part;

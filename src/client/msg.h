@@ -7,6 +7,7 @@
 #ifndef CLIENT_MSG_H
 #define CLIENT_MSG_H
 
+#include "base/bulk_copy.h"
 #include "base/buf.h"
 #include "base/hints.h"
 #include "base/list.h"
@@ -132,7 +133,7 @@ static inline void msg_copy(void *to, const void *from, size_t length)
     else if (length == 4)
         memcpy(to, from, 4);
     else
-        memcpy(to, from, length);
+        bulk_copy(to, from, length);
 }
 
 struct msg_mark {

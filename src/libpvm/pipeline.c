@@ -5,6 +5,7 @@
  * pvm_precv() copies them on into the program's buffer; any other receiver only pulls them into
  * its cache. So the message takes about the time of one copy, and unlike with process_vm_readv()
  * the sender never waits for the receiver. */
+#include "base/bulk_copy.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "libpvm/pairs_state.h"
@@ -47,7 +48,7 @@ void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
 {
     static struct copy_choice choices[COPY_SIZES]; /* the receiver is not known yet */
     if (!pairs.own.heap || !shm_heap_contains(pairs.own.heap, to)) {
-        memcpy(to, from, length);
+        bulk_copy(to, from, length);
         return;
     }
     const size_t unaligned = -(uintptr_t)to % SHM_LINE_BYTES;
@@ -144,7 +145,7 @@ static bool copy_to_posted(const struct pair *pair)
     if (!is_posted(pair, part.total_bytes) || (part.offset && !is_filled_to(pair, part.offset)))
         return false;
     uint8_t *memory = routes.posted->memory;
-    memcpy(memory + part.offset, pair->desc.bytes, pair->desc.length);
+    bulk_copy(memory + part.offset, pair->desc.bytes, pair->desc.length);
     filled.bytes = (struct slice){.data = memory, .length = part.offset + pair->desc.length};
     filled.time = pair->desc.time;
     return true;

@@ -2,6 +2,7 @@
 /* Copies with or without the cache, whichever was faster lately. */
 #include "share/copy.h"
 
+#include "base/bulk_copy.h"
 #include "base/check.h"
 
 #include <string.h>
@@ -36,5 +37,5 @@ void copy_body(enum copy_way way, uint8_t *to, const uint8_t *from, size_t lengt
         _mm_sfence(); /* else the store that publishes could overtake these */
     }
 #endif
-    memcpy(to + done, from + done, length - done);
+    bulk_copy(to + done, from + done, length - done);
 }

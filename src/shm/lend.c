@@ -4,6 +4,7 @@
  * references until the peer returns the handle or ends. */
 #include "shm/pair_state.h"
 
+#include "base/bulk_copy.h"
 #include "base/mem.h"
 
 enum { LOANS_KEPT = 64 };
@@ -107,7 +108,7 @@ static enum shm_result body_copy(struct body *body, struct shm_heap *heap,
         for (size_t done = 0; done < room;) {
             const size_t part = MIN_OF(room - done, pieces[i].length - at);
             if (part > 0)
-                memcpy(buf->data + done, pieces[i].data + at, part);
+                bulk_copy(buf->data + done, pieces[i].data + at, part);
             done += part;
             at += part;
             if (at == pieces[i].length)

@@ -2,10 +2,28 @@
 /* Memory with a switch for failing. */
 #include "base/mem.h"
 
+#include "base/bulk_copy.h"
 #include "tap.h"
+
+static void test_bulk_copy(void)
+{
+    static uint8_t areas[2][2 * BULK_PAGE_BYTES];
+    int wrong = 0;
+    for (size_t i = 0; i < sizeof(areas[0]); i++)
+        areas[0][i] = (uint8_t)(1 + i % 251);
+    for (size_t distance = 0; distance <= BULK_SLOW_DISTANCE_MAX + 1; distance++) {
+        for (size_t length = BULK_STEP_BYTES - 1; length < 7000; length += BULK_STEP_BYTES + 1) {
+            memset(areas[1], 0, sizeof(areas[1]));
+            bulk_copy(areas[1] + distance, areas[0], length);
+            wrong += memcmp(areas[1] + distance, areas[0], length) || areas[1][distance + length];
+        }
+    }
+    EQUAL(wrong, 0, "a copy in steps writes all its bytes and no others");
+}
 
 int main(void)
 {
+    TEST(test_bulk_copy);
     int *items = NULL;
     size_t capacity = 0;
     mem_fail_at(2, 0);
