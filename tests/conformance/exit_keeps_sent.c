@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-2 API-47
- * What a task sent before it left is delivered.
+ * Messages sent before pvm_exit are delivered.
  */
 #include "conf.h"
 

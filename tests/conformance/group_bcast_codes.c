@@ -2,7 +2,7 @@
  *
  * covers: API-74
  * needs: groups
- * Nobody but the sender, no buffer, a tag that cannot be.
+ * Errors of a broadcast: no other member, no buffer, an invalid tag.
  */
 #include "conf_group.h"
 

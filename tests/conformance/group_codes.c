@@ -2,7 +2,7 @@
  *
  * covers: API-70 API-71 API-72 API-73 API-74 API-75
  * needs: groups
- * What the calls say to names and numbers that cannot be.
+ * Errors of the group calls for invalid names and numbers.
  */
 #include "conf_group.h"
 

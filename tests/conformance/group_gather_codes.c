@@ -2,7 +2,7 @@
  *
  * covers: API-77
  * needs: groups
- * What a gathering says to arguments that cannot be.
+ * Errors of pvm_gather for invalid arguments.
  */
 #include "conf_group.h"
 

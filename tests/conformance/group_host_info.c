@@ -3,7 +3,7 @@
  * covers: API-79 GRP-6
  * needs: groups
  * hosts: it counts the members of one host
- * Who combines for a host, and how many members it has.
+ * The coordinator of a host, and its number of members.
  */
 #include "conf_group.h"
 

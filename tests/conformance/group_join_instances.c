@@ -2,7 +2,7 @@
  *
  * covers: API-70 API-71 API-72 GRP-3
  * needs: groups
- * A joiner gets the lowest free instance; who leaves frees his.
+ * A join takes the lowest free instance, and a leave frees it.
  */
 #include "conf_group.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: GRP-3
  * needs: groups
- * Who ends leaves all his groups; his instance is free.
+ * A task that ends leaves all its groups and frees its instances.
  */
 #include "conf_group.h"
 

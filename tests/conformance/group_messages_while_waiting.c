@@ -2,7 +2,7 @@
  *
  * covers: API-57 API-73 CONV-9
  * needs: groups
- * Who waits at a barrier takes messages in, and has his handlers called.
+ * A task at a barrier queues messages and runs its handlers.
  */
 #include "conf_group.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: API-71 API-72 API-73 API-74 API-75
  * needs: groups
- * What one may do who is no member of the group.
+ * The group calls that a non-member may make.
  */
 #include "conf_group.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: API-76 GRP-6
  * needs: groups
- * The root has the sum of what all gave; whoever it is.
+ * Any root gets the sum of all contributions.
  */
 #include "conf_group.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: API-76
  * needs: groups
- * What a reduction says to arguments that cannot be.
+ * Errors of pvm_reduce for invalid arguments.
  */
 #include "conf_group.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: API-76
  * needs: groups
- * Any function will do: it gets type and count, and what it says is wrong is the result.
+ * A user's function gets type and count, and its error becomes the result.
  */
 #include "conf_group.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: API-77 GRP-7
  * needs: groups
- * Each has his part of what the root had.
+ * Each member gets its part of the root's data.
  */
 #include "conf_group.h"
 

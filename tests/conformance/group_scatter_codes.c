@@ -2,7 +2,7 @@
  *
  * covers: API-77
  * needs: groups
- * What a scattering says to arguments that cannot be.
+ * Errors of pvm_scatter for invalid arguments.
  */
 #include "conf_group.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: PLG-3 INT-9 CST-17
  * needs: own-vm
- * What a resource manager is asked in the daemon's place, and that its answers are taken.
+ * The requests that a resource manager receives, and the effect of its answers.
  */
 #include "conf_service.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: PLG-3
  * needs: own-vm
- * A resource manager has a daemon start tasks for somebody, and is told who comes and who ends.
+ * A resource manager starts tasks through a daemon, and learns of new and ended tasks.
  */
 #include "conf_service.h"
 

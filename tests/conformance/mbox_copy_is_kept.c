@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-63
- * What is in the mailbox is a copy: the buffer may be changed, sent and freed.
+ * A mailbox holds a copy, so the buffer may be changed, sent and freed.
  */
 #include "conf_mbox.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: API-67 QRK-10
  * needs: own-vm
- * What is nobody's can be read, not replaced, taken or deleted, unless it may be overwritten.
+ * An entry without an owner is read-only unless it is overwritable.
  */
 #include "conf_mbox.h"
 

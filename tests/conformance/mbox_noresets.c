@@ -2,7 +2,7 @@
  *
  * covers: API-61 API-69
  * needs: own-vm
- * Who does not want to be reset is on a list, which is a mailbox class.
+ * Tasks with PvmNoReset are listed in a mailbox class.
  */
 #include "conf_mbox.h"
 

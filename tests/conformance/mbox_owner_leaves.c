@@ -2,7 +2,7 @@
  *
  * covers: API-67 API-2 API-3
  * needs: own-vm
- * pvm_exit() is the end of a task: who comes back owns nothing of what it had.
+ * A process that enrols again after pvm_exit() does not own its old entries.
  */
 #include "conf_mbox.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: API-66
  * needs: own-vm
- * Parts of names, stars, and stars that are meant.
+ * Patterns: substrings, wildcards and escaped stars.
  */
 #include "conf_mbox.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-63 API-65 CST-8
- * What another owns can be read, not replaced, taken or deleted.
+ * Another task's entry can be read, but not replaced, taken or deleted.
  */
 #include "conf_mbox.h"
 

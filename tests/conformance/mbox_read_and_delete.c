@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-64 CST-8
- * What is taken is gone; a class without entries is too.
+ * Taking removes the entry, and the class with its last entry.
  */
 #include "conf_mbox.h"
 

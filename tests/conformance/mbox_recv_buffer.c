@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-64
- * The message is the active receive buffer; the one before is freed, also when nothing is found,
- * but not for parameters that cannot be.
+ * The message becomes the active receive buffer. The previous one is freed even if nothing is
+ * found, but not for invalid arguments.
  */
 #include "conf_mbox.h"
 

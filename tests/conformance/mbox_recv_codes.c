@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-64
- * What is no entry, and what cannot be one.
+ * Errors for missing entries and invalid arguments.
  */
 #include "conf_mbox.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-64 CST-8
- * Who waits for an entry gets it when it is put.
+ * A waiting task gets the entry when it is put.
  */
 #include "conf_mbox.h"
 

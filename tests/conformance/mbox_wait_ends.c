@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-64 API-67
- * Who ended while waiting takes nothing.
+ * A task that ended while waiting takes nothing.
  */
 #include "conf_mbox.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-64 CST-8
- * Who waits to take gets and removes.
+ * A waiting take gets the entry and removes it.
  */
 #include "conf_mbox.h"
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: NTF-1 QRK-23
- * A notice is a message like others: who receives anything from anybody receives it too, in the
- * order of arrival, and who asks for its source gets the daemon.
+ * A wildcard receive gets notices too, in order of arrival. Their source is the daemon.
  */
 #include "conf.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-61 API-31
- * What options a spawned task starts with; nothing of the parent's local ones is inherited.
+ * The initial options of a spawned task. It inherits none of the parent's local ones.
  */
 #include "conf.h"
 

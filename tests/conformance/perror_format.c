@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-21 CONV-4
- * What pvm_perror writes before and after joining, with odd texts and codes.
+ * The output of pvm_perror before and after enrolling, with odd texts and codes.
  */
 #include "conf.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: API-81 API-83 CST-14
  * needs: own-vm
- * A resource manager learns who was it before, and the master's host.
+ * A resource manager learns its predecessor and the master's host.
  */
 #include "conf_service.h"
 

@@ -2,8 +2,8 @@
  *
  * covers: API-80 API-82 API-83 CST-11 CST-14
  * needs: own-vm
- * Hoster, tasker and tracer: said once one is it, said again one is it no more; there is one. Each
- * stands in a mailbox and shows in the list of tasks.
+ * A second call undoes the registration of a hoster, tasker or tracer. Each is unique, has a
+ * mailbox entry and is flagged in the task list.
  */
 #include "conf_service.h"
 

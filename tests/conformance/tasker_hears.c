@@ -3,7 +3,7 @@
  * covers: PLG-2 API-31 CST-17
  * needs: own-vm
  * nodes: a tasker starts the processes of its own machine
- * What a tasker is told of each task it is to start, and that the task ends when it says so.
+ * The start requests that a tasker receives. A task ends when the tasker reports it.
  */
 #include "conf_service.h"
 

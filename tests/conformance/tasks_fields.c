@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-13 CST-14 ABI-12
- * What the task table says of a started, a spawned and a spawned but not enrolled task.
+ * The task table's fields for a task started by hand, a spawned one, and one not yet enrolled.
  */
 #include "conf.h"
 

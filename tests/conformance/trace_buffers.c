@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: CST-20 PLG-4
- * What is told of calls about message buffers.
+ * Trace events of the buffer calls.
  */
 #include "conf_trace.h"
 

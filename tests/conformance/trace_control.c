@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: PLG-5 CST-12
- * Who traces a task changes mask, buffer and options of it by messages.
+ * A tracer changes a task's mask, buffer and options by messages.
  */
 #include "conf_trace.h"
 

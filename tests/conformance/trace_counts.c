@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-61 PLG-4
- * A task that tells only how often each call was made does so at its end, in one record.
+ * With PvmTraceCount a task sends one record, at its end.
  */
 #include "conf_trace.h"
 

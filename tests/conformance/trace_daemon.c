@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: PLG-4
- * The daemon tells of a traced task that it began, who started it, and how it ended.
+ * The daemon's events for the start, spawn and end of a traced task.
  */
 #include "conf_trace.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-61 PLG-4
- * With PvmTraceBuffer a task tells when so many bytes have come together, and at its end.
+ * With PvmTraceBuffer a task sends events when the buffer is full, and at its end.
  */
 #include "conf_trace.h"
 

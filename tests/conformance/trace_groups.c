@@ -2,7 +2,7 @@
  *
  * covers: CST-20 PLG-4 API-70
  * needs: groups
- * What is told of calls about groups; what they do inside is not.
+ * Trace events of the group calls; their internal calls have none.
  */
 #include "conf_trace.h"
 

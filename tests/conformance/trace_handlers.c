@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: CST-20 PLG-4 API-57
- * A message handler that runs is told of, and so are the calls it makes.
+ * A message handler and its calls are traced.
  */
 #include "conf_trace.h"
 

@@ -2,7 +2,7 @@
  *
  * covers: CST-20 PLG-4
  * hosts: it tells how many there are
- * What is told of calls about hosts, tasks and options.
+ * Trace events of the calls for hosts, tasks and options.
  */
 #include "conf_trace.h"
 

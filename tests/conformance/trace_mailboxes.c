@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: CST-20 PLG-4
- * What is told of calls about mailboxes and contexts.
+ * Trace events of the calls for mailboxes and contexts.
  */
 #include "conf_trace.h"
 

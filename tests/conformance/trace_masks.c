@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-62 CST-21
- * Masks: whose, that children get theirs, and that each is its own.
+ * A task's own mask and that for its children are separate, and children inherit the latter.
  */
 #include "conf_trace.h"
 

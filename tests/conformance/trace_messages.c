@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: CST-20 PLG-4 API-62
- * What is told of calls that send and receive.
+ * Trace events of sends and receives.
  */
 #include "conf_trace.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-61 PLG-4
- * What was kept back is told before buffer or options change; what cannot be set changes nothing.
+ * Buffered events are sent before the buffer or options change. Invalid settings change nothing.
  */
 #include "conf_trace.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: CST-20 PLG-4
- * What is told of packing and unpacking: where, how many, how far apart.
+ * Trace events of packing and unpacking: address, count and stride.
  */
 #include "conf_trace.h"
 

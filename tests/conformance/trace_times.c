@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-61 PLG-4
- * A task that tells only how long calls took does so at its end, in one record.
+ * With PvmTraceTime a task sends one record, at its end.
  */
 #include "conf_trace.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-46 CST-22 API-47
- * An event of the program's own tells what was packed, with types.
+ * A user-defined event carries the packed items with their types.
  */
 #include "conf_trace.h"
 

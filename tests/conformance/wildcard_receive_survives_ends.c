@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-51 D15
+ * covers: API-51
  * A wildcard receive does not end because some task ended; the next message ends it.
  */
 #include "conf.h"

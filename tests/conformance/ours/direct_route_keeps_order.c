@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-56 QRK-1 D4
+ * covers: API-56 QRK-1
  * A large message just before a direct route opens is not overtaken by the next one.
  */
 #include "conf.h"

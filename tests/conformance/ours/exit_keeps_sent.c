@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-2 API-47 D14
- * What a task sent is delivered also when it ends without pvm_exit; the original may lose it.
+ * covers: API-2 API-47
+ * Messages are delivered even if their sender ends without pvm_exit; the original may lose them.
  */
 #include "conf.h"
 

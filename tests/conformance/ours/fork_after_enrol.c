@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-4 D14
+ * covers: API-4
  * After fork the child is not enrolled: it gets a tid of its own and the parent is not disturbed.
  */
 #include "conf.h"

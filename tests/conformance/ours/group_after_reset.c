@@ -2,8 +2,8 @@
  *
  * covers: GRP-8 API-69
  * needs: groups
- * A reset ends the other members; who asked is still one, and groups go on. In the original it
- * ends the group server too, and the next call about groups waits for ever.
+ * A reset ends the other members, and the caller stays in the group. The original also ends the
+ * group server, so the next group call hangs.
  */
 #include "conf_group.h"
 

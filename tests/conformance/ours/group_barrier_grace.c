@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-73 GRP-4 D15
+ * covers: API-73 GRP-4
  * needs: groups
  * With PVM_GRACE a barrier waits for others to take the places of members that were lost. The
  * original does not notice who is lost.

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-73 GRP-4 D15
+ * covers: API-73 GRP-4
  * needs: groups
- * A barrier that lost members and cannot be full any more fails with PvmNoTask; in the original the
- * others wait for ever. Who left in order may come back: then it waits.
+ * A barrier that cannot fill after members died fails with PvmNoTask; the original hangs. After an
+ * orderly leave it waits, because the member may return.
  */
 #include "conf_group.h"
 

@@ -2,8 +2,7 @@
  *
  * covers: API-73 API-75 QRK-7
  * needs: groups
- * A count that cannot be is refused and forgotten; in the original all later barriers of the group
- * fail.
+ * An invalid count is refused and has no effect; in the original all later barriers fail.
  */
 #include "conf_group.h"
 

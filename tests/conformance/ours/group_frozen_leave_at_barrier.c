@@ -2,8 +2,7 @@
  *
  * covers: API-73 API-75 GRP-5
  * needs: groups
- * Who waits at a barrier of a frozen group when a member leaves is told that there is no such group
- * any more; in the original he waits for ever.
+ * A barrier of a frozen group fails with PvmNoGroup when a member leaves; the original hangs.
  */
 #include "conf_group.h"
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-76 API-77 D15
+ * covers: API-76 API-77
  * needs: groups
- * A collective operation ends with PvmNoTask when a member died that owes its part, in open groups
- * and in frozen ones; in the original the root waits for ever. What the others gave is not left for
- * the next one.
+ * A collective operation of an open or frozen group fails with PvmNoTask if a member dies before it
+ * contributes; the original hangs. No contribution is left for the next operation.
  */
 #include "conf_group.h"
 

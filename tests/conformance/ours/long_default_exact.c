@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-45 QRK-2 D9
+ * covers: API-45 QRK-2
  * Negative longs keep their sign in the default encoding; what does not fit 32 bits is PvmOverflow.
  */
 #include "conf.h"

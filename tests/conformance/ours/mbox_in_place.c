@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-63
- * What is packed in place is copied by the put, and can be read; in the original it cannot.
+ * A put copies data packed in place, so they can be read; in the original they cannot.
  */
 #include "conf_mbox.h"
 

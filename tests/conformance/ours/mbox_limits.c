@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-63 D18
+ * covers: API-63
  * needs: own-vm
  * Mailboxes are on all hosts: a message is shorter than 256 MiB, all together have 512 MiB at most;
  * the original knows no limit but memory.

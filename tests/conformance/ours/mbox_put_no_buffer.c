@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-63 QRK-5
- * The original waits for ever when the buffer is none.
+ * A put of an invalid buffer fails; the original hangs.
  */
 #include "conf_mbox.h"
 

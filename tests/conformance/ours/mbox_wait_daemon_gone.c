@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-64 D15
+ * covers: API-64
  * needs: own-vm
  * stderr: ignored
- * Who waits for an entry does not wait on when the machine stops.
+ * The wait for an entry ends when the virtual machine stops.
  */
 #include "conf_mbox.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-64 D14
+ * covers: API-64
  * While one thread waits for an entry others work, and one of them puts it. The original's library
  * knows no threads.
  */

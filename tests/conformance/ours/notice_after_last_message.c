@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: NTF-2 D4
+ * covers: NTF-2
  * Workers that send and end at once: the notice of the end is never seen before the last message.
  */
 #include "conf.h"

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-39
- * What is packed behind a received message goes out after its old content; the original
- * loses the old content.
+ * Packing appends to a received message; the original loses the old content.
  */
 #include "conf.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-51 API-53 API-50 D15
+ * covers: API-51 API-53 API-50
  * stderr: ignored
  * A receive from a task that has ended gives its messages first and then PvmNoTask.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-51 D15
+ * covers: API-51
  * stderr: ignored
  * A blocked receive from a task ends with PvmNoTask when that task ends, however it does.
  */

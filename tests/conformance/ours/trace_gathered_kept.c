@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: PLG-5
- * What a task has gathered is told when a tracer's message changes its options, and when it ends
- * without pvm_exit.  The original forgets it.
+ * Buffered events are sent when a tracer changes the options, and when the task ends without
+ * pvm_exit. The original loses them.
  */
 #include "conf_trace.h"
 

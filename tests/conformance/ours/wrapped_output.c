@@ -3,8 +3,8 @@
  * covers: API-35 QRK-19
  * stderr: ignored
  * far: output comes by the scheduler's command, to the end of all that writes it
- * What a shell prints after its task has left is collected, to the shell's end; what the shell
- * leaves running is not waited for. The original stops when the task leaves.
+ * A wrapper shell's output is collected until the shell ends, without waiting for its background
+ * processes. The original stops when the task leaves.
  */
 #include "conf.h"
 

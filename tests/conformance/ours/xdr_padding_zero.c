@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * covers: API-45 D9
+ * covers: API-45
  * The padding of byte arrays and strings is zero, as XDR has it, and not what memory held.
  */
 #include "conf.h"
