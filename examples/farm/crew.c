@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Workers on hosts: see the header. */
+/* Starts and tracks the workers on each host. */
 #include "crew.h"
 
 #include <pvm3.h>

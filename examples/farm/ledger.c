@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Pages in mailboxes: see the header. */
+/* Reads and writes the pages of the ledger in mailboxes. */
 #include "ledger.h"
 
 #include <stdio.h>

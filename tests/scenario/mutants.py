@@ -26,7 +26,8 @@ class Mutant:
 MUTANTS = [
     # ---- who leads ----
     Mutant("a vote is given to everybody who asks", "src/log/election.c",
-           "if ((log->voted_for && log->voted_for != from) || log->leader)", "if (false)", "crashes",
+           "if ((log->voted_for && log->voted_for != from) || log->leader)",
+           "if (false)", "crashes",
            seed=148),
     Mutant("a vote is given to those whose log is older", "src/log/election.c",
            "    return vote->last_index >= log_last_index(log);",
