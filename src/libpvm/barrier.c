@@ -14,6 +14,7 @@
 
 #include "pvm3.h"
 
+#include <sched.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -21,6 +22,7 @@
  * wait. */
 #define PATIENCE_NS 1000000000
 
+enum { YIELDS_MAX = 8 };
 enum { LOOKS_BETWEEN = 32 }; /* polls between two clock readings */
 
 struct barrier {
@@ -102,8 +104,7 @@ static int enter(struct barrier *barrier, const struct wire_tm_shm_barrier *invi
         .barrier = barrier->shared.memory,
         .participants = is_whole(barrier) ? barrier->seats : barrier->seats + 1};
     barrier->crowd = wait_tasks_per_processor(barrier->seats);
-    const bool may_spin = is_whole(barrier) && barrier->crowd == 1;
-    spin_init(&barrier->spin, may_spin ? wait_moment_ticks() : 0, false);
+    spin_init(&barrier->spin, is_whole(barrier) ? barrier->crowd * wait_moment_ticks() : 0, false);
     if (barrier->group && pairs_open_segment() == 0 &&
         wait_add_doorbell(barrier->shared.doorbell) == 0)
         return 0;
@@ -178,6 +179,25 @@ static enum shm_barrier_state look_eagerly(struct barrier *barrier)
     return SHM_BARRIER_WAITS;
 }
 
+/* With more members than cores, a yield lets the others arrive. The general wait would do the same,
+ * but it touches many more pages, and among hundreds of tasks each of them misses the TLB. */
+static enum shm_barrier_state yield_to_others(struct barrier *barrier)
+{
+    const uint64_t began = share_ticks(), ticks = spin_budget(&barrier->spin);
+    enum shm_barrier_state state = SHM_BARRIER_WAITS;
+    uint64_t took = 0;
+    for (int i = 0; i < YIELDS_MAX && took < ticks && state == SHM_BARRIER_WAITS; i++) {
+        sched_yield();
+        state = shm_barrier_poll(&barrier->participant);
+        took = share_ticks() - began;
+    }
+    if (state != SHM_BARRIER_WAITS && took < 2 * barrier->spin.most)
+        spin_paid(&barrier->spin, took);
+    else if (ticks)
+        spin_failed(&barrier->spin);
+    return state;
+}
+
 /* Returns the outcome of the generation. *status is an error if the task left meanwhile. */
 static enum shm_barrier_state wait_for_others(struct barrier *barrier, int *status)
 {
@@ -223,7 +243,7 @@ static bool pass(struct barrier *barrier, uint32_t *generation, int *status)
     if (barrier->crowd > 1)
         wait_expect_crowd(barrier->crowd);
     if (state == SHM_BARRIER_WAITS)
-        state = look_eagerly(barrier);
+        state = barrier->crowd > 1 ? yield_to_others(barrier) : look_eagerly(barrier);
     if (state == SHM_BARRIER_PASSED)
         return true;
     *generation = arrival.state == SHM_BARRIER_CLOSED ? 0 : barrier->participant.generation;
