@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Counts the system calls with which two tasks wait for and wake each other in a ping-pong.
  *
- *   syscalls apart|together|unbound GOAL [slow] [getfds]
+ *   syscalls apart|together|unbound GOAL [slow] [getfds] [barrier]
  *
  * Prints the calls per message in the best window of TRIPS round trips. It plays until a window
  * reaches GOAL or a deadline passes, so other load on the machine only makes it take longer. The
@@ -99,6 +99,33 @@ static double best_window(int peer, double goal)
     return best;
 }
 
+/* Returns this task's calls per barrier. */
+static double barrier_window(void)
+{
+    const int before = calls;
+    for (int i = 0; i < TRIPS; i++)
+        if (pvm_barrier("two", 2) < 0)
+            exit(1);
+    return (double)(calls - before) / TRIPS;
+}
+
+/* The only message is the last, because messages would set up routes that a barrier needs too. */
+static void pass_barriers(bool is_leader, double goal)
+{
+    const int instance = pvm_joingroup("two");
+    const double end_s = now_s() + DEADLINE_S;
+    for (bool is_last = false; !is_last;) {
+        const double window = barrier_window();
+        is_last = is_leader && (window <= goal || now_s() > end_s);
+        if (is_last) {
+            printf("%.2f\n", window);
+            put(pvm_gettid("two", !instance), END);
+        }
+        pvm_barrier("two", 2);
+        is_last |= pvm_nrecv(-1, TAG) > 0;
+    }
+}
+
 static bool has_word(char **argv, const char *word)
 {
     while (*argv && strcmp(*argv, word) != 0)
@@ -121,7 +148,9 @@ int main(int argc, char **argv)
     sched_getaffinity(0, sizeof(before), &before);
     if (has_word(argv, "getfds"))
         pvm_getfds(&fds);
-    if (is_leader) {
+    if (has_word(argv, "barrier")) {
+        pass_barriers(is_leader, strtod(argv[2], NULL));
+    } else if (is_leader) {
         printf("%.2f\n", best_window(get(-1), strtod(argv[2], NULL)));
     } else {
         put(leader, pvm_mytid());

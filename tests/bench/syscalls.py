@@ -17,6 +17,7 @@ BASELINE = (
     ("both bound to one core", "together", [], 0, 1.1),
     ("unbound", "unbound", [], 0, 0),
     ("after pvm_getfds", "apart", ["getfds"], 0, 0.1),
+    ("barriers in place of messages", "apart", ["barrier"], 0, 0),
     ("bound, beside a busy process", "apart", [], 1, 0),
     ("unbound, beside a busy process", "unbound", [], 1, 0),
 )

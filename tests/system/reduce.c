@@ -122,6 +122,35 @@ static void leaving_and_coming_back(void)
     }
 }
 
+/* A member remembers its place in the last group, and must not use it for the next. */
+static void changing_groups(void)
+{
+    pvm_joingroup(is_root ? "first" : "second");
+    for (int i = 0; i < 10; i++) {
+        int value = i;
+        expect_sum("two", TAG_FIRST, i, 2 * i);
+        expect_sum("two", TAG_FIRST, i, 2 * i);
+        const int status = reduce_int(is_root ? "first" : "second", TAG_FIRST, &value);
+        want(status == 0 && value == i, "a reduction in a group of one", value);
+    }
+}
+
+/* Often enough for both ways of copying, to places of every alignment. */
+static void long_parts(void)
+{
+    enum { PART = 9001, SHIFTS = 520 };
+    static double whole[2 * PART], room[PART + SHIFTS];
+    for (int shift = 0; shift < SHIFTS; shift += 3) {
+        double *part = room + shift;
+        for (int i = 0; i < 2 * PART; i++)
+            whole[i] = is_root ? i + shift : 0;
+        want(pvm_scatter(part, whole, PART, PVM_DOUBLE, TAG_FIRST, "two", 0) == 0, "scatter", 0);
+        want(pvm_gather(whole, part, PART, PVM_DOUBLE, TAG_FIRST, "two", 1) == 0, "gather", 0);
+        for (int i = 0; i < 2 * PART; i++)
+            want((int)whole[i] == i + shift, "a long part", i);
+    }
+}
+
 static void *in_thread(void *tag)
 {
     for (int i = 0; i < ROUNDS; i++)
@@ -168,6 +197,8 @@ int main(void)
     all_sizes();
     too_long_a_long();
     beside_what_the_program_does();
+    changing_groups();
+    long_parts();
     threads();
     the_dead();
     printf("all is well\n");

@@ -2,6 +2,7 @@
 /* Real segments: their creation, a peer's rights, and the refusal of invalid ones. */
 #include "share/segment.h"
 
+#include "share/barrier.h"
 #include "tap.h"
 
 #include <errno.h>
@@ -9,6 +10,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -383,8 +385,26 @@ static void ticks(void)
     OK(slow != 0 && share_ticks_slow() > slow, "the slow ones too");
 }
 
+static void test_entering_a_barrier(void)
+{
+    struct share_barrier made, entered;
+    struct epoll_event event = {.events = EPOLLIN | EPOLLET};
+    int fds[SHARE_BARRIER_FDS];
+    const int set = epoll_create1(0);
+    EQUAL(share_barrier_create(&made, fds), 0, "a barrier is made");
+    epoll_ctl(set, EPOLL_CTL_ADD, made.doorbell, &event);
+    share_doorbell(made.doorbell);
+    EQUAL(epoll_wait(set, &event, 1, 0), 1, "its doorbell wakes a participant");
+    EQUAL(share_barrier_open(&entered, fds), 0, "another participant enters");
+    EQUAL(epoll_wait(set, &event, 1, 0), 0, "and does not wake the first");
+    share_barrier_close(&entered);
+    share_barrier_close(&made);
+    close(set);
+}
+
 int main(void)
 {
+    TEST(test_entering_a_barrier);
     TEST(limits);
     TEST(own);
     TEST(limit_reached);
