@@ -18,18 +18,32 @@ enum { GPUS_BYTES = 4096 };
 
 static uint16_t cpus[AFFINITY_CPUS_MAX];
 
+/* Returns the processors that Slurm has granted on this node, or 0. */
+static uint32_t granted_cpus(void)
+{
+    const char *granted = getenv("SLURM_CPUS_ON_NODE");
+    return granted ? (uint32_t)strtoul(granted, NULL, 10) : 0;
+}
+
+/* A site that does not confine its jobs leaves us the processors of other jobs, too. We cannot tell
+ * which are ours then, and list none. */
 static uint32_t list_cpus(void)
 {
     static uint32_t count;
-    if (!count)
-        count = affinity_list(cpus);
+    static bool is_listed;
+    if (is_listed)
+        return count;
+    is_listed = true;
+    count = affinity_list(cpus);
+    if (granted_cpus() && granted_cpus() < count && (long)count == sysconf(_SC_NPROCESSORS_ONLN))
+        count = 0;
     return count;
 }
 
 uint32_t bound_child_cpus(void)
 {
-    const long count = list_cpus() ? (long)list_cpus() : sysconf(_SC_NPROCESSORS_ONLN);
-    return (uint32_t)MAX_OF(count, 1);
+    const uint32_t count = granted_cpus() ? granted_cpus() : list_cpus();
+    return count ? count : (uint32_t)MAX_OF(sysconf(_SC_NPROCESSORS_ONLN), 1);
 }
 
 /* Returns the place after |count| items and their commas. */

@@ -273,9 +273,7 @@ static void got_lease(uint64_t left_ns)
 
 static void got_welcome(const struct wire_nm_welcome *welcome)
 {
-    /* Without cgroups the affinity shows the whole node, so Slurm's own count goes first. */
-    const char *granted = getenv("SLURM_CPUS_ON_NODE");
-    const uint32_t cpus = granted ? (uint32_t)strtoul(granted, NULL, 10) : bound_child_cpus();
+    const uint32_t cpus = bound_child_cpus(); /* before the daemon's variables are added */
     for (size_t i = 0; i < welcome->defaults.count; i++) {
         const char *variable = welcome->defaults.items[i], *equals = strchr(variable, '=');
         char *name = equals ? mem_strndup(variable, (size_t)(equals - variable)) : NULL;

@@ -24,7 +24,10 @@ AccountingStorageType=accounting_storage/none
 SwitchType=switch/none
 MpiDefault=none
 SelectType=select/cons_tres
-SelectTypeParameters=CR_Core
+SelectTypeParameters=CR_Core_Memory
+DefMemPerCPU=100
+GresTypes=gpu
+SchedulerParameters=batch_sched_delay=0,sched_interval=1,bf_interval=1
 SlurmdParameters=config_overrides
 ReturnToService=2
 StateSaveLocation=/run/slurm/ctld
@@ -33,16 +36,16 @@ SlurmctldPidFile=/run/slurm/ctld.pid
 SlurmdPidFile=/run/slurm/d.pid
 SlurmctldLogFile={folder}/slurmctld.log
 SlurmdLogFile={folder}/slurmd-%h.log
-SlurmdTimeout=10
+SlurmdTimeout={timeout_s}
 KillWait=2
 MinJobAge=60
-MessageTimeout=10
+MessageTimeout={timeout_s}
 {nodes}
 PartitionName=all Nodes={names} Default=YES MaxTime=60 State=UP
 PartitionName=fast Nodes={names} MaxTime=60 State=UP
 """
 NODE = ("NodeName={0} NodeAddr={1} CPUs=4 Boards=1 SocketsPerBoard=1 CoresPerSocket=4 "
-        "ThreadsPerCore=1 RealMemory=512 State=UNKNOWN")
+        "ThreadsPerCore=1 RealMemory=512 Gres=gpu:2 State=UNKNOWN")
 
 
 def reason_not():
@@ -56,9 +59,10 @@ def reason_not():
 class Cluster(sshbed.Bed):
     """|nodes| compute nodes; |stations| hosts outside."""
 
-    def __init__(self, first, nodes, stations, visible, search_path):
+    def __init__(self, first, nodes, stations, visible, search_path, timeout_s=10):
         super().__init__([first] + nodes + stations, visible, search_path)
         self.first, self.nodes, self.stations = first, nodes, stations
+        self.timeout_s = timeout_s
         self.living = list(nodes)
 
     def __enter__(self):
@@ -74,9 +78,12 @@ class Cluster(sshbed.Bed):
         (self.folder / "munge.key").write_bytes(os.urandom(1024))
         (self.folder / "munge.key").chmod(0o400)
         (self.folder / "cgroup.conf").write_text("CgroupAutomount=no\n")
+        for number in "01":
+            (self.folder / ("gpu" + number)).symlink_to("/dev/null")
+        (self.folder / "gres.conf").write_text("Name=gpu File=%s/gpu[0-1]\n" % self.folder)
         (self.folder / "slurm.conf").write_text(CONFIG.format(
             first=self.first, address=self.address(self.first), folder=self.folder,
-            names=",".join(self.nodes),
+            names=",".join(self.nodes), timeout_s=self.timeout_s,
             nodes="\n".join(NODE.format(node, self.address(node)) for node in self.nodes)))
         for station in self.stations:
             for node in self.nodes:

@@ -2,9 +2,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A real scheduler and nodes that are hosts of their own: Slurm over four nodes in namespaces, a
 service node, and a workstation that reaches only that one. Needs root and Slurm.
+
+Arguments select stories. `sixteen` runs the historic policies on 16 nodes.
 """
 import os
 import pathlib
+import re
 import signal
 import sys
 import tempfile
@@ -237,6 +240,80 @@ def in_a_job(tap, build, bed):
             machine.__exit__()
 
 
+def everyday(tap, build, bed):
+    """Checks that real Slurm answers as the fake one of cluster.py does."""
+    machine = Service(build, bed)
+    del machine.env["PVM_POOL"]
+    machine.env["PATH"] = "%s:%s" % (build.pvm.parent, os.environ["PATH"])
+    machine.env["SQUEUE_STATES"] = "PENDING"
+
+    def shell(line):
+        outcome = machine.run(["sh", "-c", line], 90)
+        return outcome.out + outcome.err
+
+    def printed(start, count, words):
+        out = shell("%s spawn -%d --follow /bin/sh -c 'echo =%s'" % (start, count, words))
+        return " ".join(sorted(re.findall(r"\] =(.*)", out))) or out
+
+    def settle():
+        wait_until(lambda: bed.idle() == NODES, "all nodes are idle", 40)
+    try:
+        for options, wanted in (("-N1", "n1"), ("-n5", "n1 n1 n1 n1 n2"),
+                                ("-n2 -c2 : -n1", "n1 n1 n2")):
+            with tap.story("salloc %s uses the nodes that it was given" % options):
+                expect(printed("salloc %s pvm" % options, len(wanted.split()), "$SLURMD_NODENAME"),
+                       wanted, "nodes")
+                settle()
+        for options in ("--gres=gpu:2", "--gpus=4", "--gpus-per-task=1"):
+            with tap.story("with %s each task has a GPU" % options):
+                expect(printed("salloc -N2 -n4 --ntasks-per-node=2 %s pvm" % options, 4,
+                               "$PVM_NODE:$CUDA_VISIBLE_DEVICES"), "0:0 0:1 1:0 1:1", "GPUs")
+        with tap.story("jobs of an array share nodes, but no machine, and keep their status"):
+            out = shell("sbatch -W -a 1-2 -N2 --export=PATH,PVM_TMP,PVM_ALLOW_ROOT %s /bin/sh -c "
+                        "'sleep 1; echo =$SLURM_ARRAY_TASK_ID; exit 3'; echo =$?; cat slurm-*"
+                        % (build.source / "examples" / "slurm.sh"))
+            expect(re.findall(r"=(\d)", out), list("31122"), out)
+        with tap.story("nodes of a job become hosts without ssh"):
+            out = shell("salloc -w n1,n2 sh -c 'pvm -pool none add n1 n2; "
+                        "env -u SQUEUE_STATES squeue -h -s -o =%N; pvm halt'")
+            expect(("2 successful" in out, out.count("=n")), (True, 2), out)
+        with tap.story("the machines have ended with their jobs"):
+            wait_until(lambda: not machine.processes(), "no process is left", 40)
+            settle()
+        with tap.story("-sz on a login node means the default partition; a cube avoids busy nodes"):
+            shell("salloc --no-shell -w n1")
+            expect(printed("pvm -sz 2 -policy cube", 2, "$SLURMD_NODENAME"), "n2 n3", "nodes")
+            shell("pvm halt")
+        with tap.story("a spawn waits in the queue, and leaves it with its console"):
+            console = machine.popen(["pvm", "-sz", 4, "-policy", "default", "spawn", "/bin/true"])
+            expect(b"is number 1 in the queue" in console.stderr.readline(), True, "its place")
+            os.kill(machine.tasks("pvm")[0], signal.SIGINT)
+            wait_until(lambda: len(bed.jobs()) == 1, "its job is cancelled", 20)
+    finally:
+        machine.__exit__()
+
+
+def sixteen(tap, build, bed):
+    for policy, spawns, jobs in (
+            ("partition", [range(16), range(3)], [16]),
+            ("cube", [range(3), range(8, 16), range(4, 6)], [2, 4, 8]),
+            ("default", [range(5), range(5, 16)], [16])):
+        with tap.story("the policy %s on 16 nodes" % policy):
+            with Service(build, bed, policy=policy, fabric="off") as machine:
+                leader, tids = machine.leader, []
+                for numbers in spawns:
+                    group = leader.spawn(len(numbers))
+                    expect([leader.who(tid)["host"] for tid in group],
+                           [bed.nodes[number] for number in numbers], "nodes")
+                    expect(leader.ask("ring", *group), str(len(group)), "a ring")
+                    tids += group
+                expect(sorted(int(job[1]) for job in bed.jobs()), jobs, "nodes of jobs")
+                expect(leader.ask("mcast", 1000, *tids), str(len(tids)), "messages to all")
+                expect(set(leader.spawn(17 if policy == "partition" else 3)), {mppbed.OUT_OF_RES},
+                       "tasks beyond the policy's room")
+                machine.finish()
+
+
 def main():
     pvmtest.end_on_signals()
     build = pvmtest.require_build()
@@ -248,10 +325,11 @@ def main():
     with tempfile.TemporaryDirectory(prefix="pvmn-slurm-") as folder:
         tempfile.tempdir = folder  # seen on all nodes
         path = ":".join(str(p) for p in (build.helpers, build.examples))
-        with slurmbed.Cluster("s0", NODES, ["w1"], [build.source, build.folder, folder],
+        nodes = ["n%d" % i for i in range(1, 17)] if only == ["sixteen"] else NODES
+        with slurmbed.Cluster("s0", nodes, ["w1"], [build.source, build.folder, folder],
                               path) as bed:
             for story in (natively, whole_nodes, policies, suspended, killed, batch, strangers,
-                          in_a_job):
+                          in_a_job, everyday) if nodes == NODES else (sixteen,):
                 if only and story.__name__ not in only:
                     continue
                 story(tap, build, bed)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Single rules of the pool: what can be refused, buddies, lost nodes, addresses. */
+#include "pool/binding.h"
 #include "pool/pool.h"
 #include "tap.h"
 
@@ -85,6 +86,38 @@ static void test_addresses(void)
     pool_fini(&pool);
 }
 
+static void test_tids_limit_tasks(void)
+{
+    struct pool pool = open_pool("nodes", 512);
+    pool_set_capacity(&pool, 0, (struct pool_capacity){.cpus = 192});
+    EQUAL(pool.nodes[0].limit, 128, "tasks take at most half of the 131,072 tids");
+    pool_fini(&pool);
+}
+
+static void test_binding(void)
+{
+    static const struct {
+        const char *name;
+        uint32_t place, together, per_task;
+        struct binding cpus, gpus; /* of 8 each */
+    } cases[] = {
+        {"a lone task has all", 0, 1, 0, {0, 8}, {0, 8}},
+        {"four have a quarter each", 3, 4, 0, {6, 2}, {6, 2}},
+        {"three do not fit evenly", 2, 3, 0, {0, 8}, {4, 2}},
+        {"the job's count goes first", 1, 2, 3, {3, 3}, {3, 3}},
+        {"unless the processors do not suffice", 5, 8, 8, {5, 1}, {0, 8}},
+        {"a later task is not bound", 2, 0, 0, {0, 8}, {2, 1}},
+        {"more tasks than units", 9, 16, 0, {0, 8}, {1, 1}},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        const struct pool_place place = {0, cases[i].place, cases[i].together};
+        const struct binding cpus = binding_of_cpus(place, 8, cases[i].per_task);
+        const struct binding gpus = binding_of_gpus(place, 8, cases[i].per_task);
+        OK(!memcmp(&cpus, &cases[i].cpus, sizeof(cpus)) &&
+               !memcmp(&gpus, &cases[i].gpus, sizeof(gpus)), cases[i].name);
+    }
+}
+
 int main(void)
 {
     TEST(test_partition_minimum);
@@ -92,6 +125,8 @@ int main(void)
     TEST(test_lost_node);
     TEST(test_eight_on_a_node);
     TEST(test_addresses);
+    TEST(test_tids_limit_tasks);
+    TEST(test_binding);
     OK(!pool_policy_find("torus"), "there is no policy of that name");
     return tap_done();
 }

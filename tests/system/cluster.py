@@ -1,0 +1,286 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Everyday use of a Slurm cluster, against the fake one of tests/lib/fakeslurm.py: jobs, the queue,
+refusals and full nodes. nodes_slurm.py uses the real one. Arguments select stories by function."""
+import os
+import pathlib
+import re
+import signal
+import sys
+import time
+
+# In place of this folder, whose token.py hides the standard module.
+sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
+from fakeslurm import OTHERS, Cluster, run_at_once  # noqa: E402
+from mppbed import Leader  # noqa: E402
+from pvmtest import Tap, end_on_signals, read_proc, require_build, wait_until  # noqa: E402
+
+WHERE = "echo $SLURMD_NODENAME"
+STORIES = []
+
+
+def story(function):
+    STORIES.append(function)
+    return function
+
+
+def job(site, number, nodes, **more):
+    """Starts a job and returns its environment."""
+    site.occupy(*nodes.split(","), job=number)
+    return dict(site.env, SLURM_JOB_ID=number, SLURM_JOB_NODELIST=nodes, **more)
+
+
+def pvm(site, *words, env=None):
+    return site.run([site.build.pvm, *words], 60, env=env or site.env)
+
+
+def printed(site, count, script, *options, env=None):
+    """Returns the sorted lines of |count| tasks."""
+    outcome = pvm(site, *options, "spawn", -count, "--follow", "/bin/sh", "-c", script, env=env)
+    assert outcome.status == 0, outcome
+    return sorted(re.findall(r"^\[1:t\w+\] (?!EOF)(.*)", outcome.out, re.M))
+
+
+def lead(site, *options):
+    site.start(*options)
+    site.leader = Leader(site)
+    return site.leader
+
+
+@story
+def two_jobs(site):
+    """two jobs on one computer have a virtual machine each, which ends with its job"""
+    first, second = job(site, "11", "c1,c2"), job(site, "12", "c3")
+    assert printed(site, 2, WHERE, env=first) == ["c1", "c2"]
+    assert printed(site, 2, WHERE, env=second) == ["c3", "c3"]
+    site.cancel("11")
+    wait_until(lambda: pvm(site, "conf", env=first).status, "the first machine ends", 40, 0.5)
+    assert printed(site, 1, WHERE, env=second) == ["c3"]
+    # Libraries that know no jobs look where a program outside of the job does.
+    assert re.search(r"Time left: 59 min \d+ s in Slurm job 12", pvm(site, "status").out)
+    site.cancel("12")
+    site.expect_nothing_left(30)
+
+
+@story
+def beside_login(site):
+    """a job neither uses nor displaces the machine of the login node"""
+    site.start()
+    assert printed(site, 1, WHERE, env=job(site, "11", "c1")) == ["c1"]
+    assert printed(site, 1, "echo x$SLURMD_NODENAME") == ["x"]
+
+
+@story
+def expired(site):
+    """a job that is over runs nothing, and says so"""
+    env = job(site, "11", "c1,c2")
+    site.cancel("11")
+    outcome = pvm(site, "spawn", "/bin/true", env=env)
+    assert "0 successful" in outcome.out and "job 11 has expired" in outcome.err, outcome
+
+
+@story
+def shapes(site):
+    """tasks follow the plan of a heterogeneous job, and see its variables, with --export=NONE"""
+    site.occupy("c3", job="12")
+    env = job(site, "11", "c1,c2", SLURM_HET_SIZE="2", SLURM_JOB_NODELIST_HET_GROUP_0="c[1-2]",
+              SLURM_TASKS_PER_NODE_HET_GROUP_0="1,3", SLURM_JOB_NODELIST_HET_GROUP_1="c3",
+              SLURM_SUBMIT_DIR="/d", SLURM_EXPORT_ENV="NONE")
+    assert printed(site, 5, WHERE + "$SLURM_SUBMIT_DIR", env=env) == [
+        "c1/d", "c2/d", "c2/d", "c2/d", "c3/d"]
+    assert len(site.trace("srun")) == 3 and len(site.trace("squeue")) == 1
+
+
+@story
+def batch_status(site):
+    """the example batch script ends with the status of its program"""
+    env = job(site, "11", "c1,c2", SLURM_JOB_NUM_NODES="2")
+    script = site.build.source / "examples" / "slurm.sh"
+    assert site.run(["sh", script, "/bin/sh", "-c", "exit 3"], env=env).status == 3
+
+
+@story
+def like_mpirun(site):
+    """pvm PROGRAM starts the tasks of the job, with the script's variables and their status"""
+    env = job(site, "11", "c1,c2", SLURM_TASKS_PER_NODE="2,1")
+    outcome = pvm(site, "/bin/sh", "-c", WHERE, env=env)
+    assert (outcome.status, sorted(outcome.out.split())) == (0, ["c1", "c1", "c2"]), outcome
+    for option in ("-np", "-n"):
+        outcome = pvm(site, option, 1, "sh", "-c", "echo $X; exit 3", env=dict(env, X=option[1:]))
+        assert (outcome.status, outcome.out.split()) == (3, [option[1:]]), outcome
+
+
+@story
+def node_dies(site):
+    """the other tasks of a job outlive a node, and the job's status tells of the loss"""
+    script = "until [ -e go ]; do sleep 0.2; done; echo done"
+    console = site.popen([site.build.pvm, "spawn", "-3", "--follow", "/bin/sh", "-c", script],
+                         env=job(site, "11", "c1,c2,c3"), text=True)
+    assert any("3 successful" in line for line in console.stdout)
+    site.crash("c2")
+    assert any("compute node c2 was lost" in line for line in console.stdout)
+    (site.tmp / "go").touch()
+    assert console.stdout.read().count("] done") == 2 and console.wait() == 128 + signal.SIGKILL
+
+
+@story
+def login_node(site):
+    """NX_DFLT_SIZE means the default partition, whatever filters the user has set"""
+    site.env.update(NX_DFLT_SIZE="2", SQUEUE_STATES="PENDING", SINFO_PARTITION="gpu",
+                    SLURM_CLUSTERS="other", PVM_SALLOC="--gres=gpu:1")
+    assert printed(site, 2, WHERE, "-policy", "cube") == ["c1", "c2"]
+    request, = site.trace("salloc")
+    assert request.endswith("-w c1,c2 --gres=gpu:1"), request
+
+
+def queued(site, *words, env=None):
+    site.occupy("c1", "c2", "c3", "c4", state="PD Resources")
+    console = site.popen([site.build.pvm, *words, "spawn", "-LINUX64MPP", "-2", "/bin/true"],
+                         env=env or site.env, text=True)
+    line = console.stderr.readline()
+    assert "number 2 in the queue" in line and "start: 2030-01-02T03:04:05" in line, line
+    return console
+
+
+@story
+def waits(site):
+    """a spawn waits in the queue, and shows its place and expected start"""
+    console = queued(site, "--slurm", 2)
+    site.cancel(OTHERS)
+    assert "2 successful" in console.communicate(timeout=30)[0]
+    assert '"time_left"' in pvm(site, "status", "--json").out
+
+
+@story
+def interrupted(site):
+    """Ctrl-C leaves no job in the queue, also on another host"""
+    site.start("--slurm", "2")
+    site.console("add local")
+    for socket in site.host_folder("h0").parent.glob("h0*/sock"):
+        queued(site, env=dict(site.env, PVMSOCK=str(socket))).send_signal(signal.SIGINT)
+        wait_until(lambda: not site.jobs(), "the job is cancelled")
+    assert len(site.trace("scancel")) == 2
+    site.finish()
+
+
+@story
+def busy(site):
+    """on a busy cluster tasks share the nodes that were granted, and keep them while they wait"""
+    site.occupy("c3", "c4")
+    leader = lead(site, "--slurm", "4")
+    leader.end(site.work(2))
+    assert leader.ask("spawn", 4, limit_s=40).split()[0] == "4", site.log()
+    site.work(1)
+    assert len(site.trace("salloc")) == 2
+    site.finish()
+
+
+@story
+def cube_moves(site):
+    """a cube whose nodes are taken gets others"""
+    site.occupy("c1")
+    assert printed(site, 2, WHERE, "-policy", "cube") == ["c2", "c3"]
+
+
+@story
+def refusals(site):
+    """Out of resources comes with its reason; a missing program does not queue"""
+    site.occupy("c1", "c2", "c3", "c4")
+    for name, value, words in (("PVM_PARTITION", "nope", '"nope"; `sinfo -s`'),
+                               ("SALLOC_ACCOUNT", "theirs", "Invalid account"),
+                               ("SALLOC_TIMELIMIT", "999", "(PartitionTimeLimit); `sinfo`"),
+                               ("PVM_QUEUE_WAIT", "1", "did not start within 1 s")):
+        outcome = pvm(site, "--slurm", 2, "spawn", "/bin/true", env={**site.env, name: value})
+        assert outcome.status and "Out of resources" in outcome.out, outcome
+        assert words in outcome.err, outcome
+        wait_until(lambda: not site.jobs(), "no job is left")
+        pvm(site, "halt")
+    assert "No such file" in pvm(site, "--slurm", 2, "spawn", "/no/program").out
+
+
+@story
+def full_node(site):
+    """a node of 192 processors takes 192 tasks by one srun, and their tids ascend"""
+    site.env["FAKE_CPUS"] = "192"
+    leader = lead(site, "--slurm", "1")
+    tids = leader.ask("spawn", 192, limit_s=60).split()[1:]
+    assert len(set(tids)) == 192 and tids == sorted(tids) and len(site.trace("srun")) == 1
+    assert leader.ask("flood", tids[0], tids[-1], "bb8", limit_s=60) == "2"
+    assert "PVM_NODE_TASKS" in pvm(site, "spawn", "/bin/true").err
+    site.finish()
+
+
+@story
+def bound(site):
+    """tasks get their own cores and GPUs, also on the only node of a job"""
+    cpus = sorted(os.sched_getaffinity(0))[:2]
+    site.wrap = ["taskset", "-c", ",".join(map(str, cpus))]
+    site.env["CUDA_VISIBLE_DEVICES"] = "4,5,6,7"
+    script = "echo $CUDA_VISIBLE_DEVICES $(env -i nproc)"
+    each = 1 if (site.build.folder / "src/share/libshare.a").exists() else len(cpus)  # Linux alone
+    for env in (job(site, "11", "c1"), job(site, "12", "c2", SLURMD_NODENAME="c2")):
+        assert printed(site, 2, script, env=env) == ["4,5 %d" % each, "6,7 %d" % each]
+        env.update(PVM_BIND="none", PVM_EXPORT="PVM_BIND")
+        assert printed(site, 2, script, env=env) == ["4,5,6,7 %d" % len(cpus)] * 2
+
+
+@story
+def much_output(site):
+    """no output is lost while the daemon is stopped for longer than a node may be silent"""
+    site.env["PVM_DEAD_AFTER"] = "2"
+    site.start("--slurm", "1")
+    script = "touch up; until [ -e go ]; do sleep 0.1; done; seq -f %0999g 20000"
+    console = site.popen([site.build.pvm, "spawn", "--follow", "/bin/sh", "-c", script])
+    wait_until((site.tmp / "up").exists, "the task runs")
+    site.master.send_signal(signal.SIGSTOP)
+    (site.tmp / "go").touch()
+    time.sleep(4)
+    site.master.send_signal(signal.SIGCONT)
+    numbers = re.findall(rb"\] 0+(\d+)\n", console.communicate(timeout=60)[0])
+    assert list(map(int, numbers)) == list(range(1, 20001)) and console.returncode == 0
+
+
+@story
+def groups_apart(site):
+    """groups of a partition share neither memory nor the network"""
+    site.env.update(PVM_PARTITION_MIN="2", PVM_FABRIC="")
+    leader = lead(site, "-sz", "2", "-policy", "partition")
+    (first,), others = site.work(1), site.work(2)
+    for other in others:
+        leader.ask("pong", first, other, "200", "8")
+    maps = [read_proc(pid, "maps") for pid in site.tasks("node") if pid != leader.process.pid]
+    files = [inode for text in maps for inode in set(re.findall(rb"(\d+) +/memfd:", text))]
+    assert len(files) == len(set(files)) and not any(b"libpvm3fabric" in text for text in maps)
+
+
+@story
+def other_cluster(site):
+    """a host's batch job in another cluster is cancelled there"""
+    site.env["SLURM_CLUSTERS"] = "far"
+    site.start()
+    site.popen([site.build.pvm, "add", "slurm:1"])
+    wait_until(lambda: site.trace("sbatch") and len(site.processes()) <= 3, "the job is submitted")
+    site.halt()
+    assert wait_until(lambda: site.trace("scancel"), "it is cancelled")[0].endswith("-M far 12")
+
+
+def run(build, function):
+    site = Cluster(build)
+    del site.env["PVM_POOL"]
+    try:
+        function(site)
+    finally:
+        site.__exit__()
+
+
+def main():
+    build = require_build()
+    end_on_signals()
+    tap = Tap()
+    run_at_once(tap, run, [(function.__doc__, build, function) for function in STORIES
+                           if function.__name__ in sys.argv or len(sys.argv) == 1])
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
