@@ -58,15 +58,26 @@ static const char slurm_allocate[] =
     "  echo \"" SCHEDULER_LEFT "${row% *}\"; scontrol show hostnames \"${row#* }\"\n"
     "}; }; f";
 
+/* A step inherits --gpus and --gpus-per-task from its job, which is wrong for one agent on one
+ * node. If $5 is set, this looks up how many GPUs such a job has on the node. */
+#define FIND_GPUS                                                                                  \
+    "gpus=$([ \"$5\" ] && job=$(scontrol -d show job \"$1${3:++$3}\") &&\n"                        \
+    "  echo \"$job\" | grep -Eq 'TresPer(Job|Task|Socket)=.*gpu|NtasksPerTRES:[1-9]' &&\n"         \
+    "  echo \"$job\" | sed -En 's/^ +Nodes=([^ ]+) .*gpu[^(]*:([0-9]+)[(].*/\\1 \\2/p' |\n"        \
+    "  while read -r list count; do\n"                                                             \
+    "    scontrol show hostnames \"$list\" | grep -Fqx \"$2\" && echo \"$count\" && break\n"       \
+    "  done)\n"
+
 /* One step with all that the job has on the node. It blocks no other step (--overlap, and --mem=0
  * before 22.05). SLURM_WHOLE is for the first releases of 20.11, which gave a step one processor.
  * $1 is the job, $2 the node, $3 the component of a heterogeneous job. */
 #define SRUN                                                                                       \
     "env SLURM_WHOLE=1 srun --jobid=\"$1\" ${3:+--het-group=$3} -N1 -n1 -w \"$2\" --overlap "      \
-    "--mem=0 --cpu-bind=none --export=ALL --no-kill --kill-on-bad-exit=0 --mpi=none -J pvm -Q"
+    "--mem=0 --cpu-bind=none --export=ALL --no-kill --kill-on-bad-exit=0 --mpi=none -J pvm -Q "    \
+    "${gpus:+--gpus=$gpus}"
 
 /* The daemon stays in the foreground, or its step would end. The script ends after its answer. */
-static const char slurm_host[] = "{ " SRUN " sh -c \"$4 -f\" & } | sed '/^ddpro/q'";
+static const char slurm_host[] = FIND_GPUS "{ " SRUN " sh -c \"$4 -f\" & } | sed '/^ddpro/q'";
 
 /* The allocator and the daemon's input write into one pipe, so that one loop waits for both. The
  * last line ends the writers. */
@@ -102,6 +113,8 @@ bool scheduler_is_slurm(const struct daemon *daemon)
 void scheduler_note_error(char error[SCHEDULER_ERROR_BYTES], const char *line)
 {
     const size_t used = strlen(error);
+    if (strstr(line, "lacks support for cpu binding"))
+        return; /* srun's harmless answer to --cpu-bind=none */
     str_format(error + used, SCHEDULER_ERROR_BYTES - used, "%s%s", used ? "; " : "", line);
 }
 
@@ -144,7 +157,7 @@ const char **scheduler_hidden_variables(void)
 
 struct script {
     const char *text;
-    const char *arguments[4];
+    const char *arguments[5];
     const char *const *variables;
     int input;
     uint64_t limit_ns; /* 0 = none */
@@ -236,6 +249,17 @@ struct command *scheduler_hold(struct daemon *daemon, uint32_t least, uint32_t m
                error);
 }
 
+/* Returns "" if the job cannot have asked for GPUs, which spares the controller a question. */
+static const char *gpus_text(void)
+{
+    static const char *const signs[] = {"SLURM_GPUS", "SLURM_NTASKS_PER_GPU", "SALLOC_GPUS",
+                                        "PVM_SALLOC=", NULL};
+    char **at = environ;
+    while (*at && !has_any_prefix(*at, signs))
+        at++;
+    return *at ? "gpus" : "";
+}
+
 static const char *component_text(const struct slurm_node *node, char text[16])
 {
     str_format(text, 16, "%d", node->component);
@@ -249,9 +273,10 @@ struct command *scheduler_load(struct daemon *daemon, const char *id, const stru
     char component[16];
     const struct script script = {
         .text = scheduler_is_slurm(daemon)
-                    ? "exec " SRUN " \"$4\" -node"
+                    ? FIND_GPUS "exec " SRUN " \"$4\" -node"
                     : "set -- \"$1\" \"$2\" \"$4\" -node; eval \"${PVM_LOAD:?} \\\"\\$@\\\"\"",
-        .arguments = {id, node->name, component_text(node, component), daemon->own_path},
+        .arguments = {id, node->name, component_text(node, component), daemon->own_path,
+                      gpus_text()},
         .variables = variables,
         .input = -1};
     return run(daemon, &script, handler, error);
@@ -263,7 +288,7 @@ char **scheduler_host_argv(const struct daemon *daemon, const struct slurm_node 
     char component[16], unset[256];
     const char *const words[] = {"-uPVMSOCK", "/bin/sh", "-c", slurm_host, "pvm",
                                  daemon->config->pool.job.id, node->name,
-                                 component_text(node, component), command};
+                                 component_text(node, component), command, gpus_text()};
     struct word_list list = {0};
     int failed = word_list_add(&list, "env");
     for (char **at = environ; *at && !failed; at++) {

@@ -33,7 +33,7 @@ while [ $# -gt 0 ]; do
     srun:--jobid=*) job=${1#*=};;
     srun:--het-group=*) component=${1#*=};;
     srun:--export=*) export=${1#*=};;
-    squeue:-a) ;;
+    squeue:-a | scontrol:-d) ;;
     *:-[hNQ] | *:-[Nn]1 | *:--no-kill | *:--exclusive | salloc:--no-shell | sbatch:--parsable) ;;
     srun:--overlap | srun:--mem=0 | srun:--cpu-bind=none | srun:--mpi=none) ;;
     srun:--kill-on-bad-exit=0 | salloc:--gres=*) ;;

@@ -256,7 +256,7 @@ def everyday(tap, build, bed):
         return " ".join(sorted(re.findall(r"\] =(.*)", out))) or out
 
     def settle():
-        wait_until(lambda: bed.idle() == NODES, "all nodes are idle", 40)
+        wait_until(lambda: not bed.run(bed.first, "squeue", "-h"), "all jobs have ended", 40)
     try:
         for options, wanted in (("-N1", "n1"), ("-n5", "n1 n1 n1 n1 n2"),
                                 ("-n2 -c2 : -n1", "n1 n1 n2")):
@@ -264,10 +264,12 @@ def everyday(tap, build, bed):
                 expect(printed("salloc %s pvm" % options, len(wanted.split()), "$SLURMD_NODENAME"),
                        wanted, "nodes")
                 settle()
-        for options in ("--gres=gpu:2", "--gpus=4", "--gpus-per-task=1"):
+        for options, last in (("--gres=gpu:2", 1), ("--gpus=3", 0), ("--gpus-per-task=1", 1)):
             with tap.story("with %s each task has a GPU" % options):
                 expect(printed("salloc -N2 -n4 --ntasks-per-node=2 %s pvm" % options, 4,
-                               "$PVM_NODE:$CUDA_VISIBLE_DEVICES"), "0:0 0:1 1:0 1:1", "GPUs")
+                               "$PVM_NODE:$CUDA_VISIBLE_DEVICES"), "0:0 0:1 1:0 1:%d" % last,
+                       "GPUs")
+                settle()
         with tap.story("jobs of an array share nodes, but no machine, and keep their status"):
             out = shell("sbatch -W -a 1-2 -N2 --export=PATH,PVM_TMP,PVM_ALLOW_ROOT %s /bin/sh -c "
                         "'sleep 1; echo =$SLURM_ARRAY_TASK_ID; exit 3'; echo =$?; cat slurm-*"
