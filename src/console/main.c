@@ -189,11 +189,13 @@ static void interactive(struct console *console)
         loop(console);
 }
 
-static void jobs_follow(struct console *console)
+static void jobs_follow(struct console *console, bool owns_tasks)
 {
     signals_end_on_interrupt();
     if (console_wait_for_jobs(console, 0) == WAIT_LOST)
         daemon_lost(console);
+    else if (signal_pending() && owns_tasks)
+        launch_stop(console);
     else if (signal_pending() == SIGINT)
         ends_print_running(console);
     else if (signal_pending())
@@ -203,14 +205,16 @@ static void jobs_follow(struct console *console)
         console->exit_status = console->jobs.exit_status;
 }
 
-/* `pvm COMMAND ARGUMENT...`: runs one command, then waits for the output of its job. */
-static void single(struct console *console, const struct startup *startup)
+/* Runs the command or the program of the command line, then waits for the output of its job. */
+static void single(struct console *console, struct startup *startup)
 {
-    console->json_lines = command_has_json(startup->command_argc, startup->command_argv);
-    console->exit_status = console_run_words(console, startup->command_argc, startup->command_argv);
+    const int argc = startup->command_argc;
+    console->json_lines = argc > 0 && command_has_json(argc, startup->command_argv);
+    console->exit_status = argc > 0 ? console_run_words(console, argc, startup->command_argv)
+                                    : launch_start(console, &startup->launch);
     fflush(stdout);
     if (!console->leaving && !job_set_is_empty(&console->jobs))
-        jobs_follow(console);
+        jobs_follow(console, startup->launch.argv != NULL);
     if (ferror(stdout) && !signal_pending()) {
         out_explain("standard output could not be written; if it is a file, make room on its disk");
         console->exit_status = EXIT_FAILURE;
@@ -235,7 +239,7 @@ int main(int argc, char **argv)
     const enum startup_result result = startup_run(&startup, &console, argc, argv);
     if (result != STARTUP_READY)
         return result == STARTUP_DONE ? EXIT_SUCCESS : EXIT_FAILURE;
-    if (startup.command_argc > 0)
+    if (startup.command_argc > 0 || startup.launch.argv)
         single(&console, &startup);
     else
         interactive(&console);

@@ -44,15 +44,31 @@ void paths_resolve(struct paths *paths, const char *program, const struct spawn_
         str_format(paths->where, sizeof(paths->where), "%s:%s", options->where, here);
 }
 
-static bool suggest_in(const char *directory, size_t length, const char *program)
+static bool is_executable(const char *path)
 {
-    char path[SPAWN_WHERE_BYTES_MAX];
     struct stat status;
-    str_format(path, sizeof(path), "%.*s/%s", (int)length, directory, program);
-    if (stat(path, &status) < 0 || !S_ISREG(status.st_mode) || access(path, X_OK) < 0)
-        return false;
-    out_explain("daemons search neither the current directory nor PATH; write %s", path);
-    return true;
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && access(path, X_OK) == 0;
+}
+
+static bool find_along(const char *search, const char *program, char path[SPAWN_WHERE_BYTES_MAX])
+{
+    while (search && *search) {
+        const size_t length = strcspn(search, ":");
+        str_format(path, SPAWN_WHERE_BYTES_MAX, "%.*s/%s", (int)length, search, program);
+        if (is_executable(path))
+            return true;
+        search += length + (search[length] == ':');
+    }
+    return false;
+}
+
+bool paths_find(const char *program, char path[SPAWN_WHERE_BYTES_MAX])
+{
+    if (!strchr(program, '/') &&
+        (find_along(".", program, path) || find_along(getenv("PATH"), program, path)))
+        return true;
+    str_copy(path, SPAWN_WHERE_BYTES_MAX, program);
+    return is_executable(path);
 }
 
 void paths_suggest(const char *program)
@@ -65,10 +81,7 @@ void paths_suggest(const char *program)
             out_explain("%s is not in the current directory either", program);
         return;
     }
-    bool is_found = suggest_in(".", 1, program);
-    for (const char *rest = getenv("PATH"); rest && *rest && !is_found;) {
-        const size_t length = strcspn(rest, ":");
-        is_found = suggest_in(rest, length, program);
-        rest += length + (rest[length] == ':');
-    }
+    char path[SPAWN_WHERE_BYTES_MAX];
+    if (paths_find(program, path))
+        out_explain("daemons search neither the current directory nor PATH; write %s", path);
 }

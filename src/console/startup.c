@@ -22,10 +22,12 @@ enum { ENROL_TRIES = 10, ENROL_WAIT_NS = 100 * 1000 * 1000 };
 static const char usage[] =
     "usage: pvm [-dMASK] [-nNAME] [--slurm NODES] [HOSTFILE]\n"
     "       pvm [-dMASK] [-nNAME] [--slurm NODES] COMMAND [ARGUMENT ...]\n"
+    "       pvm [--slurm NODES] [-np TASKS] PROGRAM [ARGUMENT ...]\n"
     "\n"
     "The first form reads commands (type help); the second runs one. Both start a daemon\n"
     "when they need one and none is running; options are for that daemon. The hosts of\n"
-    "HOSTFILE are added, also to a virtual machine that runs already.\n";
+    "HOSTFILE are added, also to a virtual machine that runs already. The third form\n"
+    "replaces mpirun; outside of a Slurm job it needs -np.\n";
 
 /* ---- arguments ---- */
 
@@ -66,6 +68,10 @@ static bool arguments_read(struct startup *startup, int argc, char **argv)
     startup->daemon_argv = argv + 1;
     startup->daemon_argc = argc - 1;
     for (int i = 1; i < argc; i++) {
+        if (launch_parse(&startup->launch, argv + i)) {
+            startup->daemon_argc = i - 1;
+            break;
+        }
         if (argv[i][0] == '-') {
             i += has_value(argv[i]);
             continue;
@@ -241,13 +247,14 @@ static enum startup_result command_start(const struct startup *startup, struct c
 
 static enum startup_result console_start(const struct startup *startup, struct console *console)
 {
-    console->terminal = isatty(STDIN_FILENO) != 0;
+    const bool reads_commands = !startup->launch.argv;
+    console->terminal = reads_commands && isatty(STDIN_FILENO);
     if (is_unwanted_root())
         return STARTUP_FAILED;
     options_set();
-    if (start_and_enrol(startup, console, true))
+    if (start_and_enrol(startup, console, reads_commands))
         return STARTUP_FAILED;
-    if (signals_init(true)) {
+    if (signals_init(reads_commands)) {
         perror("pvm");
         return STARTUP_FAILED;
     }

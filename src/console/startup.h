@@ -4,6 +4,7 @@
 #define CONSOLE_STARTUP_H
 
 #include "console/console.h"
+#include "console/launch.h"
 
 struct startup {
     int daemon_argc; /* for a daemon that is started */
@@ -11,6 +12,7 @@ struct startup {
     const char *hostfile; /* among these words; NULL = none */
     int command_argc; /* 0: commands are read from standard input */
     char **command_argv;
+    struct launch launch;
 };
 
 enum startup_result {
@@ -19,9 +21,9 @@ enum startup_result {
     STARTUP_FAILED /* the reason was printed on stderr */
 };
 
-/* The first argument that is not an option names a command, or else a hostfile. Fills |startup|
- * with pointers into |argv|. Enrols |console| if the command needs that, and may block while a
- * daemon starts. */
+/* The first argument that is not an option names a command, a program, or else a hostfile. Fills
+ * |startup| with pointers into |argv|. Enrols |console| if the command needs that, and may block
+ * while a daemon starts. */
 enum startup_result startup_run(struct startup *startup, struct console *console, int argc,
                                 char **argv);
 

@@ -108,6 +108,11 @@ def like_mpirun(site):
     for option in ("-np", "-n"):
         outcome = pvm(site, option, 1, "sh", "-c", "echo $X; exit 3", env=dict(env, X=option[1:]))
         assert (outcome.status, outcome.out.split()) == (3, [option[1:]]), outcome
+    assert "1 of 17 tasks did not start" in pvm(site, "-np", 17, "sleep", 99, env=env).err
+    console = site.popen([site.build.pvm, "sh", "-c", "echo; exec sleep 99"], env=env)
+    console.stdout.readline()
+    console.terminate()
+    wait_until(lambda: "busy" not in pvm(site, "nodes", env=env).out, "the tasks end with it")
 
 
 @story
