@@ -20,6 +20,7 @@ harnesses = { # dependency, more sources, libraries, rounds of made-up inputs
   'msgs': [wire_dep, [], [], '100000'],
   'packf': [client_dep, [], [], '50000'],
   'shm_ring': [shm_dep, [], [], '100000'],
+  'slurm': [pool_dep, [], [], '20000'],
   'trace': [trc_dep, [], [], '50000'],
   'node': [core_dep, [], [core_fake], '1000'],
 }

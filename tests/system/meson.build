@@ -47,7 +47,7 @@ if is_variable('pvm3_dep')
                                 c_args: ['-D_GNU_SOURCE'])
 endif
 # These measure nothing, and one of them mostly waits: they run side by side. All others alone.
-side_by_side = ['daemon_life', 'nodes_lost',
+side_by_side = ['cluster', 'daemon_life', 'nodes_lost',
                 'console_jobs', 'mistakes',
                 'mixed', 'start_reasons', 'token']
 side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
