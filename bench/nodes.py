@@ -1,0 +1,121 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Measures compute nodes: `crowd` fills the local pool; `batch` runs one program as a Slurm job
+under pvm and under srun with Open MPI, and needs root."""
+import argparse
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from typing import Any
+
+import page
+
+sys.path.insert(0, str(page.ROOT / "tests" / "lib"))
+import mppbed  # type: ignore  # noqa: E402
+import pvmtest  # type: ignore  # noqa: E402
+import slurmbed  # type: ignore  # noqa: E402
+
+SOURCE = page.ROOT / "bench" / "nodes.c"
+TIMEOUT_S = 5  # after which both Slurm and PVM give up a silent node
+SCRIPTS = {"pvm": ["#SBATCH -N3 --no-kill", "pvm ./with_pvm farm half"],
+           "srun, Open MPI": ["#SBATCH -N3", "srun --mpi=pmix ./with_mpi farm half"]}
+
+
+def values(text: str) -> dict[str, float]:
+    return {name: float(value) for name, value in re.findall(r"^(\w+) ([\d.]+)$", text, re.M)}
+
+
+def compile_pvm(build: Any, folder: pathlib.Path) -> pathlib.Path:
+    subprocess.run(["cc", "-O2", f"-I{page.ROOT}/include", SOURCE, "-o", folder / "with_pvm",
+                    f"-L{build.lib}", f"-L{build.lib.parent}/libgpvm", "-lgpvm3", "-lpvm3"],
+                   check=True)
+    return folder / "with_pvm"
+
+
+def crowd(build: Any, nodes: int) -> page.Rows:
+    with pvmtest.Machine(build, mppbed.environment("local", size=nodes, node_tasks=64)) as machine:
+        machine.start()
+        outcome = machine.run([compile_pvm(build, machine.tmp), "crowd", nodes * 64], 300)
+        if outcome.status:
+            raise SystemExit(str(outcome))
+        begin = time.monotonic()
+        machine.run([build.pvm, "halt"], 60)
+        machine.master.wait()
+        seconds = dict(values(outcome.out), halt=time.monotonic() - begin)
+    return [["seconds", *seconds],
+            [f"{nodes} nodes, 64 tasks each", *(f"{value:.3f}" for value in seconds.values())]]
+
+
+def submit(machine: Any, bed: Any, loses_node: bool) -> dict[str, float]:
+    """Returns the seconds from sbatch to the first message and to the result. A job that fails is
+    submitted again at once, which is sooner than Slurm would requeue it."""
+    out, half = machine.tmp / "out", machine.tmp / "half"
+    out.write_text("")
+    half.unlink(missing_ok=True)
+    begin = time.time()
+    for _ in range(2):
+        job = machine.run(["sbatch", "--parsable", "--no-requeue", "-o", out, "job.sh"]).out.strip()
+        if loses_node:
+            pvmtest.wait_until(half.exists, "half of the work is done", 60)
+            nodes = bed.run(bed.first, "squeue", "-h", "-j", job, "-o", "%N").strip()
+            bed.crash(bed.run(bed.first, "scontrol", "show", "hostnames", nodes).split()[-1])
+            loses_node = False
+        pvmtest.wait_until(lambda: not bed.jobs(), "the job ends", 120, 0.2)
+        times = values(out.read_text())
+        if "done" in times:
+            return {name: at - begin for name, at in times.items()}
+    raise SystemExit(out.read_text())
+
+
+def batch_row(build: Any, name: str) -> list[str]:
+    with pvmtest.Machine(build, {"PVM_DEAD_AFTER": str(TIMEOUT_S)}) as machine, \
+            slurmbed.Cluster("s0", ["n1", "n2", "n3", "n4"], [],
+                             [build.source, build.folder, machine.tmp], "", TIMEOUT_S) as bed:
+        machine.wrap = bed.enter(bed.first) + ["env", "-C", str(machine.tmp)]
+        machine.env["PATH"] = f"{build.pvm.parent}:{os.environ['PATH']}"
+        machine.env["OMPI_MCA_mpi_yield_when_idle"] = "1"  # the nodes share their cores
+        compile_pvm(build, machine.tmp)
+        subprocess.run(["mpicc.openmpi", "-O2", "-DWITH_MPI", SOURCE, "-o",
+                        machine.tmp / "with_mpi"], check=True)
+        lines = ["#!/bin/sh", *SCRIPTS[name]]
+        (machine.tmp / "job.sh").write_text("\n".join(
+            [*lines[:-1], "date '+script %s.%N'", lines[-1], ""]))
+        calm, hurt = submit(machine, bed, False), submit(machine, bed, True)
+    return [name, str(len(lines)), f"{calm['first'] - calm['script']:.2f}",
+            f"{calm['done'] - calm['script']:.1f}", f"{hurt['done'] - calm['done']:.1f}"]
+
+
+def batch(build: Any) -> page.Rows:
+    reason = slurmbed.reason_not() if shutil.which("mpicc.openmpi") else "Open MPI is not installed"
+    if reason:
+        raise SystemExit(f"batch: {reason}")
+    tempfile.tempdir = "/var/tmp"  # each node has a /tmp of its own
+    return [["", "lines of script", "first message, s", "whole run, s", "lost with a node, s"],
+            *(batch_row(build, name) for name in SCRIPTS)]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build")
+    parser.add_argument("topic", choices=["crowd", "batch"])
+    parser.add_argument("--nodes", type=int, default=64, help="of the crowd")
+    parser.add_argument("--write-docs", action="store_true")
+    options = parser.parse_args()
+    pvmtest.end_on_signals()
+    build, conditions = pvmtest.Build(options.build), page.conditions()
+    is_crowd = options.topic == "crowd"
+    rows = crowd(build, options.nodes) if is_crowd else batch(build)
+    print(page.describe(conditions), *page.text_table(rows), sep="\n")
+    if options.write_docs:
+        page.write_section(options.topic, f"bench/nodes.py build {options.topic}", conditions,
+                           page.markdown_table(rows),
+                           page.PAGE if is_crowd else page.PAGE.with_name("mpp.md"))
+
+
+if __name__ == "__main__":
+    main()
