@@ -31,6 +31,17 @@ endif
 subdir('src')
 subdir('classic')
 subdir('sim')
+# A copy of the Python package for tests and benches. Users install it by pip.
+python_dep = dependency('python3', version: '>=3.11', required: false, include_type: 'system')
+have_python = (fs.is_dir('python') and python_dep.found() and get_option('b_sanitize') == 'none' and
+               not meson.is_cross_build() and cc.check_header('Python.h', dependencies: python_dep))
+if have_python
+  python_core_deps = [python_dep.partial_dependency(compile_args: true), gpvm3_dep, pvm3_dep,
+                      jobs_dep]
+  python_core_needs = []
+  subdir('python/pvm')
+  alias_target('python-package', python_targets)
+endif
 if fs.exists('examples/meson.build')
   subdir('examples')
 endif
@@ -41,4 +52,6 @@ if fs.exists('docs/man/meson.build')
   subdir('docs/man')
 endif
 subdir('packaging')
-subdir('tests')
+if fs.exists('tests/meson.build')
+  subdir('tests')
+endif

@@ -3,8 +3,8 @@
 # Installs the missing dependencies of a make target, by apt as root or with sudo; other systems get
 # a list. It probes for programs and libraries, not packages, so any installation counts.
 #
-#   deps.sh build|check|bench|lint|fuzz|demo      OFFLINE=1 only says what is missing
-#   deps.sh absent                                prints the missing things of all targets
+#   deps.sh build|check|bench|lint|fuzz|demo|python  OFFLINE=1 only says what is missing
+#   deps.sh absent                                   prints the missing things of all targets
 #
 # Needed things that stay missing end it with 1. Things only some tests use are fetched where that
 # needs no password; without them those tests are skipped.
@@ -14,7 +14,7 @@ target=${1:-build}
 
 # probe kind | probe | Debian package | targets that need it | targets that can use it
 # Kind: cmd = a program on PATH or in sbin, lib = a pkg-config module, hdr = a header the compiler
-# finds, file = a path that exists.
+# finds, file = a path that exists, py = a package of Debian's Python.
 # "service" in the last column but one: the package starts a daemon where an init system runs, so it
 # is only installed where there is none.
 things='
@@ -66,6 +66,23 @@ cmd  clang        clang           check? lint? fuzz
 cmd  clang-tidy   clang-tidy      lint?
 cmd  clang-format clang-format    format
 cmd  shellcheck   shellcheck      lint?
+lib  python3      python3-dev         check? bench? python
+cmd  patchelf     patchelf            check? python
+cmd  git          git                 check? python
+py   cloudpickle  python3-cloudpickle check? bench? python
+py   mesonpy      python3-mesonpy     check? python
+py   build        python3-build       check? python
+py   pip          python3-pip         check? python
+file /usr/share/doc/python3-venv  python3-venv        python
+py   numpy        python3-numpy       check? bench?
+py   joblib       python3-joblib      check? bench?
+py   pytest       python3-pytest      check?
+py   dask         python3-dask        check?
+py   nbclient     python3-nbclient    check?
+py   ipykernel    python3-ipykernel   check?
+py   distributed  python3-distributed bench?
+py   mpi4py       python3-mpi4py      bench?
+file /usr/lib/python3.11/test/test_abc.py         libpython3.11-testsuite check?
 '
 
 say() { printf '%s\n' "deps: $*" >&2; }
@@ -75,6 +92,7 @@ is_there() { # kind, probe
     cmd) PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin command -v "$2" >/dev/null 2>&1 ;;
     lib) command -v pkg-config >/dev/null 2>&1 && pkg-config --exists "$2" ;;
     hdr) echo "#include <$2>" | cc -E - >/dev/null 2>&1 ;;
+    py) [ -e "/usr/lib/python3/dist-packages/$2" ] ;;
     file) [ -e "$2" ] ;;
     esac
 }

@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Puts PVM itself into the Python distributions. meson.build runs this.
+
+bundle.py source PVM                   copies PVM's source into the source package
+bundle.py runtime PVM OUTPUT [BUILD]   makes bin/ and lib/ of the complete wheel
+"""
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+LEFT_OUT = "python/", "tests/", "bench/", "examples/", "docs/", "tools/", "."
+NEEDED = r"tests/abi/.*\.symbols|docs/python\.md"
+FILES = {"bin/pvmd": "src/pvmd", "bin/pvm": "src/console", "lib/libpvm3.so.3": "src/libpvm",
+         "lib/libpvm3seal.so": "src/libpvm", "lib/libgpvm3.so.3": "src/libgpvm",
+         "lib/libpvmjobs.a": "src/jobs"}
+NOT_FOREIGN = r"ld|lib(c|m|dl|rt|pthread|util|resolv|gcc_s|g?pvm3)\."
+
+
+def output_of(*command: str | Path) -> str:
+    return subprocess.check_output(command, text=True)
+
+
+def copy_source(source: Path) -> None:
+    target = Path(os.environ["MESON_DIST_ROOT"], "runtime")
+    for name in output_of("git", "-C", source, "ls-files", "-z").split("\0")[:-1]:
+        if not name.startswith(LEFT_OUT) or re.fullmatch(NEEDED, name):
+            (target / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(source / name, target / name)
+
+
+def compile_pvm(source: Path, build: Path) -> None:
+    options = "-Ddebug=false", "-Ddaemon=enabled", "-Dfabric=disabled", "-Dfortran=disabled"
+    if subprocess.call(["meson", "setup", build, source, *options]):
+        sys.exit("PVM needs a C compiler, libuv and OpenSSL 3; on Debian and Ubuntu: "
+                 "apt-get install gcc pkg-config libuv1-dev libssl-dev libedit-dev")
+    targets = [os.path.relpath((build / folder / Path(name).name).resolve(), build.resolve())
+               for name, folder in FILES.items()]
+    subprocess.check_call(["ninja", "-C", build, *targets])
+
+
+def copy_licence(library: str, folder: Path) -> None:
+    name = Path(library).resolve().name
+    owner = shutil.which("dpkg") and subprocess.run(["dpkg", "-S", "*/" + name], text=True,
+                                                    capture_output=True).stdout.partition(":")[0]
+    licence = Path(f"/usr/share/doc/{owner}/copyright")
+    if licence.exists():
+        shutil.copy(licence, folder / f"{owner}.txt")
+    else:
+        print(f"no licence text found for {name}; add it before you pass the wheel on")
+
+
+def make_self_contained(file: Path, target: Path) -> None:
+    """Copies the libraries that `file` uses. New names keep them apart from the interpreter's."""
+    paths = dict(re.findall(r"(\S+) => (/.*) \(0x", output_of("ldd", file)))
+    unused = subprocess.run(["ldd", "-u", file], text=True, capture_output=True).stdout.split()
+    for name in output_of("patchelf", "--print-needed", file).split():
+        copy = target / "lib" / name.replace(".so", "-pvm.so", 1)
+        if re.match(NOT_FOREIGN, name):
+            continue
+        if paths[name] in unused:  # Debian's libuv would bring Kerberos along
+            output_of("patchelf", "--remove-needed", name, file)
+            continue
+        if not copy.exists():
+            shutil.copy(paths[name], copy)
+            output_of("patchelf", "--set-soname", copy.name, copy)
+            copy_licence(paths[name], target / "licenses")
+            make_self_contained(copy, target)
+        output_of("patchelf", "--replace-needed", name, copy.name, file)
+    output_of("patchelf", "--set-rpath", "$ORIGIN/../lib", file)
+
+
+def make_runtime(build: Path, target: Path) -> None:
+    shutil.rmtree(target, ignore_errors=True)
+    for folder in "bin", "lib", "licenses":
+        (target / folder).mkdir(parents=True)
+    for name, folder in FILES.items():
+        shutil.copy(build / folder / Path(name).name, target / name)
+        output_of("strip", "--strip-unneeded", target / name)
+        if not name.endswith(".a"):
+            make_self_contained(target / name, target)
+
+
+def main(action: str, source: str, target: str = "", prebuilt: str = "") -> None:
+    if action == "source":
+        return copy_source(Path(source))
+    build = Path(prebuilt or target + ".build")
+    if not prebuilt:
+        compile_pvm(Path(source), build)
+    make_runtime(build, Path(target))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Makes a Python function of each row of calls.def, and puts it into the dict `calls`. */
+#include "core.h"
+
+#include <fcntl.h>
+
+enum { ARGUMENTS_MAX = 9 };
+
+enum mode {
+    LOCAL = 0,
+    JOINS = 1,  /* the process must be a task */
+    BLOCKS = 2, /* the GIL is released */
+    ASKS = JOINS | BLOCKS,
+    ANSWERS = 4 /* most negative results are answers, not failures */
+};
+
+struct frame {
+    int ints[ARGUMENTS_MAX];
+    void *pointers[ARGUMENTS_MAX];
+    PyObject *owned; /* a list of the objects that the pointers refer to, or NULL */
+    Py_buffer views[2];
+    int view_count;
+    bool is_large;
+    int numbers[3];
+    union {
+        struct timeval times[2];
+        int *ints;
+        char *text;
+        struct pvmhostinfo *hosts;
+        struct pvmtaskinfo *tasks;
+        struct pvmmboxinfo *mailboxes;
+    } out;
+};
+
+/* ---- arguments ---- */
+
+/* Takes the reference to |bytes|, which may be NULL, and returns its memory. */
+static char *own(struct frame *frame, PyObject *bytes)
+{
+    if (!frame->owned)
+        frame->owned = PyList_New(0);
+    append(&frame->owned, bytes);
+    return frame->owned ? PyBytes_AsString(bytes) : NULL;
+}
+
+static char *to_text(struct frame *frame, PyObject *text)
+{
+    PyObject *bytes;
+    return PyUnicode_FSConverter(text, &bytes) ? own(frame, bytes) : NULL;
+}
+
+static char **to_texts(struct frame *frame, PyObject *list)
+{
+    const Py_ssize_t count = PyList_Size(list), size = (count + 1) * (Py_ssize_t)sizeof(char *);
+    char **texts = count < 0 ? NULL : (void *)own(frame, PyBytes_FromStringAndSize(NULL, size));
+    if (texts)
+        texts[count] = NULL;
+    for (Py_ssize_t i = 0; texts && i < count; i++) {
+        char *text = to_text(frame, PyList_GetItem(list, i));
+        if (!text)
+            return NULL;
+        texts[i] = text;
+    }
+    return texts;
+}
+
+static void *to_memory(struct frame *frame, PyObject *buffer, int flags)
+{
+    Py_buffer *view = &frame->views[frame->view_count];
+    if (PyObject_GetBuffer(buffer, view, flags | PyBUF_ANY_CONTIGUOUS) < 0)
+        return NULL;
+    frame->view_count++;
+    frame->is_large |= view->len > LARGE_BYTES;
+    return view->buf;
+}
+
+static bool frame_open(struct frame *frame, const char *name, const char *kinds, int mode,
+                       PyObject *const *args, Py_ssize_t count)
+{
+    if ((size_t)count != strlen(kinds))
+        PyErr_Format(PyExc_TypeError, "%s() takes %zu arguments, not %zd", name, strlen(kinds),
+                     count);
+    for (Py_ssize_t i = 0; i < count && !PyErr_Occurred(); i++) {
+        if (kinds[i] == 'i')
+            to_int(args[i], &frame->ints[i]);
+        else if (args[i] == Py_None)
+            frame->pointers[i] = NULL;
+        else if (kinds[i] == 'o')
+            frame->pointers[i] = args[i];
+        else if (kinds[i] == 's')
+            frame->pointers[i] = to_text(frame, args[i]);
+        else if (kinds[i] == 'S')
+            frame->pointers[i] = to_texts(frame, args[i]);
+        else
+            frame->pointers[i] = to_memory(frame, args[i], kinds[i] == 'w' ? PyBUF_WRITABLE : 0);
+    }
+    return !PyErr_Occurred() && (!(mode & JOINS) || ensure_joined() == 0);
+}
+
+static void frame_close(struct frame *frame)
+{
+    while (frame->view_count > 0)
+        PyBuffer_Release(&frame->views[--frame->view_count]);
+    Py_XDECREF(frame->owned);
+}
+
+/* Python may free an array between packing and sending, so nothing is packed in place. */
+static int copied(int encoding)
+{
+    return encoding == PvmDataInPlace ? PvmDataRaw : encoding;
+}
+
+/* The stream stays open: tasks that were spawned meanwhile go on writing to it. */
+static int catch_output(int descriptor)
+{
+    if (descriptor < 0)
+        return pvm_catchout(NULL);
+    FILE *file = fdopen(fcntl(descriptor, F_DUPFD_CLOEXEC, 0), "w");
+    if (!file)
+        return PvmBadParam;
+    setvbuf(file, NULL, _IOLBF, 0);
+    return pvm_catchout(file);
+}
+
+/* ---- results ---- */
+
+static bool is_failure(int status, int mode)
+{
+    if (mode & ANSWERS)
+        return status == PvmSysErr || status == PvmBadParam || status == PvmNotImpl;
+    return status < 0;
+}
+
+static PyObject *text_of(const char *text)
+{
+    return PyUnicode_DecodeFSDefault(text ? text : "");
+}
+
+static double seconds_of(struct timeval time)
+{
+    return (double)time.tv_sec + (double)time.tv_usec / 1e6;
+}
+
+#define DEFINE_LIST(name, type, ...)                                                               \
+    static PyObject *name(const type *item, int count)                                             \
+    {                                                                                              \
+        PyObject *list = PyList_New(0);                                                            \
+        for (; list && count > 0; count--, item++)                                                 \
+            append(&list, Py_BuildValue(__VA_ARGS__));                                             \
+        return list;                                                                               \
+    }
+DEFINE_LIST(int_list, int, "i", *item)
+DEFINE_LIST(host_list, struct pvmhostinfo, "iNNii", item->hi_tid, text_of(item->hi_name),
+            text_of(item->hi_arch), item->hi_speed, item->hi_dsig)
+DEFINE_LIST(task_list, struct pvmtaskinfo, "iiiiNi", item->ti_tid, item->ti_ptid, item->ti_host,
+            item->ti_flag, text_of(item->ti_a_out), item->ti_pid)
+DEFINE_LIST(mailbox_list, struct pvmmboxinfo, "NNNN", text_of(item->mi_name),
+            int_list(item->mi_indices, item->mi_nentries),
+            int_list(item->mi_owners, item->mi_nentries),
+            int_list(item->mi_flags, item->mi_nentries))
+
+/* ---- Python functions that the library calls ---- */
+
+/* Calls *|function|, with or without the GIL held. An exception cannot pass the library, so it is
+ * printed and becomes PvmBadParam; Ctrl-C is delivered again. */
+static int call_back(PyObject *const *function, const char *format, ...)
+{
+    if (!Py_IsInitialized())
+        return 0;
+    const PyGILState_STATE state = PyGILState_Ensure();
+    PyObject *callable = Py_NewRef(*function ? *function : Py_None), *type, *pending, *traceback;
+    int value = 0;
+    va_list list;
+    PyErr_Fetch(&type, &pending, &traceback);
+    va_start(list, format);
+    PyObject *args = Py_VaBuildValue(format, list);
+    va_end(list);
+    PyObject *result = args ? PyObject_CallObject(callable, args) : NULL;
+    if (!result || (result != Py_None && to_int(result, &value) < 0)) {
+        value = PvmBadParam;
+        if (PyErr_ExceptionMatches(PyExc_KeyboardInterrupt))
+            PyErr_SetInterrupt();
+        else
+            PyErr_WriteUnraisable(callable);
+    }
+    Py_XDECREF(result);
+    Py_XDECREF(args);
+    Py_DECREF(callable);
+    PyErr_Restore(type, pending, traceback);
+    PyGILState_Release(state);
+    return value;
+}
+
+static PyObject *matcher;
+
+static int match(int mid, int tid, int tag)
+{
+    return call_back(&matcher, "iii", mid, tid, tag);
+}
+
+static PyObject *swap_matcher(PyObject *function)
+{
+    PyObject *previous = matcher ? matcher : Py_NewRef(Py_None);
+    matcher = Py_XNewRef(function);
+    pvm_recvf(function ? match : NULL);
+    return previous;
+}
+
+/* A message handler gets no argument of its own, so each needs its own C function. The numbers
+ * are octal. */
+#define EIGHT(X, n) X(n##0) X(n##1) X(n##2) X(n##3) X(n##4) X(n##5) X(n##6) X(n##7)
+#define HANDLER_NUMBERS(X) EIGHT(X, 00) EIGHT(X, 01) EIGHT(X, 02) EIGHT(X, 03)
+
+static struct handler {
+    PyObject *function;
+    int id;
+} handlers[32];
+
+#define DEFINE_HANDLER(n)                                                                          \
+    static int handle_##n(int mid)                                                                 \
+    {                                                                                              \
+        return call_back(&handlers[n].function, "(i)", mid);                                       \
+    }
+HANDLER_NUMBERS(DEFINE_HANDLER)
+
+static void forget_handler(int id)
+{
+    for (size_t i = 0; i < COUNT_OF(handlers); i++)
+        if (handlers[i].id == id)
+            Py_CLEAR(handlers[i].function);
+}
+
+static int add_handler(int source, int tag, int context, PyObject *function)
+{
+#define HANDLER_NAME(n) handle_##n,
+    static int (*const entries[])(int) = {HANDLER_NUMBERS(HANDLER_NAME)};
+    for (size_t i = 0; i < COUNT_OF(handlers); i++) {
+        if (handlers[i].function)
+            continue;
+        const int id = pvm_addmhf(source, tag, context, entries[i]);
+        forget_handler(id); /* pvm_exit() has removed an earlier one with this id */
+        if (id >= 0)
+            handlers[i] = (struct handler){Py_XNewRef(function), id};
+        return id;
+    }
+    return PvmOutOfRes;
+}
+
+static int delete_handler(int id)
+{
+    const int status = pvm_delmhf(id);
+    forget_handler(id);
+    return status;
+}
+
+typedef void operator_f(int *type, void *x, void *y, int *count, int *info);
+
+static _Thread_local struct {
+    PyObject *function;
+    Py_ssize_t item_bytes, length_bytes;
+} reduction;
+
+static PyObject *operand(void *memory)
+{
+    return PyMemoryView_FromMemory(memory, reduction.length_bytes, PyBUF_WRITE);
+}
+
+static void operate(int *type, void *x, void *y, int *count, int *info)
+{
+    reduction.length_bytes = *count * reduction.item_bytes;
+    *info = call_back(&reduction.function, "O&O&", operand, x, operand, y);
+}
+
+static operator_f *operator_of(int index, PyObject *function, int item_bytes)
+{
+    static operator_f *const built_in[] = {PvmMax, PvmMin, PvmSum, PvmProduct};
+    reduction.function = function;
+    reduction.item_bytes = item_bytes;
+    return (size_t)index < COUNT_OF(built_in) && !function ? built_in[index] : operate;
+}
+
+/* ---- the table ---- */
+
+#define I(n) frame.ints[n]
+#define P(n) frame.pointers[n]
+#define N(n) frame.numbers[n]
+#define OUT frame.out
+#define STATUS PyLong_FromLong(status)
+#define THREE_NUMBERS Py_BuildValue("iii", N(0), N(1), N(2))
+
+#define CALL(name, kinds, mode, call, value)                                                       \
+    static PyObject *call_##name(PyObject *self, PyObject *const *args, Py_ssize_t count)          \
+    {                                                                                              \
+        struct frame frame = {0};                                                                  \
+        PyObject *result = NULL;                                                                   \
+        int status;                                                                                \
+        if (frame_open(&frame, #name, kinds, mode, args, count)) {                                 \
+            WITHOUT_GIL_IF(((mode) & BLOCKS) != 0 || frame.is_large, status = (call));             \
+            result = is_failure(status, mode) ? fail(#name, status) : (value);                     \
+        }                                                                                          \
+        frame_close(&frame);                                                                       \
+        return result;                                                                             \
+    }
+#include "calls.def"
+#undef CALL
+
+int calls_init(PyObject *module)
+{
+    static PyMethodDef methods[] = {
+#define CALL(name, ...) {#name, METHOD(call_##name), METH_FASTCALL, "See pvm_" #name "(3)."},
+#include "calls.def"
+    };
+    PyObject *calls = PyDict_New();
+    int status = PyModule_AddObjectRef(module, "calls", calls);
+    for (size_t i = 0; status == 0 && i < COUNT_OF(methods); i++) {
+        PyObject *function = PyCFunction_NewEx(&methods[i], NULL, NULL);
+        status = function ? PyDict_SetItemString(calls, methods[i].ml_name, function) : -1;
+        Py_XDECREF(function);
+    }
+    Py_XDECREF(calls);
+    return status;
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The extension module pvm._core, on the stable ABI of Python 3.11. pvm/_core.pyi describes its
+ * functions; this header has what its files share.
+ *
+ * Unless a comment says otherwise, a function is called with the GIL, and sets an exception when it
+ * returns NULL or -1. The GIL is released for calls that wait or move more than LARGE_BYTES.
+ */
+#ifndef PYTHON_CORE_H
+#define PYTHON_CORE_H
+
+#define PY_SSIZE_T_CLEAN
+#define Py_LIMITED_API 0x030b0000
+#include <Python.h>
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <pvm3.h>
+
+enum { LARGE_BYTES = 64 * 1024 };
+
+#define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
+#define METHOD(function) ((PyCFunction)(void (*)(void))(function))
+#define SLOT(function) ((void *)(uintptr_t)(function))
+
+#define WITHOUT_GIL_IF(condition, statement)                                                       \
+    do {                                                                                           \
+        PyThreadState *const saved_thread = (condition) ? PyEval_SaveThread() : NULL;              \
+        statement;                                                                                 \
+        if (saved_thread)                                                                          \
+            PyEval_RestoreThread(saved_thread);                                                    \
+    } while (0)
+
+/* ---- module.c ---- */
+
+/* Python objects that the package registers when it is imported. */
+#define HOOKS(X) X(error) X(join) X(dumps) X(pickle_dumps) X(pickle_loads) X(Message) X(Packed)
+extern struct hooks {
+#define HOOK_FIELD(name) PyObject *name;
+    HOOKS(HOOK_FIELD)
+#undef HOOK_FIELD
+} hooks;
+
+/* Raises the pvm.Error for |code|, with the library's reason. Returns NULL. */
+PyObject *fail(const char *call, int code);
+/* Makes this process a task unless it is one. */
+int ensure_joined(void);
+/* Each enrolment has a new number. 0 while the process is no task. */
+int current_enrolment(void);
+/* Only the main thread runs Python's signal handlers. */
+bool is_main_thread(void);
+int to_int(PyObject *number, int *value);
+/* Appends |item|, which may be NULL, and takes its reference. Clears *|list| on failure. */
+void append(PyObject **list, PyObject *item);
+int add_type(PyObject *module, PyType_Spec *spec);
+
+/* ---- parts.c ---- */
+
+/* Sends the tuple of buffers |parts| as one object to |count| tasks, in the current context. */
+int parts_send(int *tids, int count, int tag, PyObject *parts);
+/* Packs them into a new message buffer instead, and returns that. */
+int parts_pack(PyObject *parts);
+/* Reads the active receive buffer: a tuple, or None if the message was packed by type. */
+PyObject *parts_read(int source, int length_bytes);
+/* Pickles |object|. */
+PyObject *parts_of(PyObject *object);
+/* Unpickles the parts from index |first| on. */
+PyObject *parts_load(PyObject *parts, Py_ssize_t first);
+
+/* ---- each of these adds the names of its file to the module ---- */
+
+int calls_init(PyObject *module);
+int message_init(PyObject *module);
+int process_init(PyObject *module);
+int queue_init(PyObject *module);
+
+#endif

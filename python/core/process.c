@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Signals, and the watch over a worker's long calls: the things that must work without the GIL. */
+#include "core.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <unistd.h>
+
+/* ---- SIGTERM of a daemon that halts ---- */
+
+static struct {
+    pid_t daemon;
+    char socket[4096];
+    int enrolment;
+    _Atomic int halted_enrolment;
+    struct sigaction previous;
+} halt;
+
+/* A daemon removes its socket before it ends its tasks. That tells a halt from pvm_kill(). */
+static void on_terminate(int number, siginfo_t *info, void *context)
+{
+    const int saved_errno = errno;
+    if (info->si_pid == halt.daemon && access(halt.socket, F_OK) < 0) {
+        halt.halted_enrolment = halt.enrolment;
+    } else if (halt.previous.sa_flags & SA_SIGINFO) {
+        halt.previous.sa_sigaction(number, info, context);
+    } else if (halt.previous.sa_handler == SIG_DFL) {
+        sigaction(number, &halt.previous, NULL);
+        raise(number);
+    } else if (halt.previous.sa_handler != SIG_IGN) {
+        halt.previous.sa_handler(number);
+    }
+    errno = saved_errno;
+}
+
+static PyObject *core_survive_halt(PyObject *module, PyObject *args)
+{
+    struct sigaction action = {.sa_sigaction = on_terminate, .sa_flags = SA_SIGINFO}, previous;
+    const char *socket;
+    int daemon;
+    if (!PyArg_ParseTuple(args, "iy", &daemon, &socket))
+        return NULL;
+    halt.daemon = daemon;
+    halt.enrolment = current_enrolment();
+    snprintf(halt.socket, sizeof(halt.socket), "%s", socket);
+    sigemptyset(&action.sa_mask);
+    sigaction(SIGTERM, &action, &previous);
+    if (previous.sa_sigaction != on_terminate)
+        halt.previous = previous;
+    Py_RETURN_NONE;
+}
+
+/* The signal may still wait for a thread that has not run yet. Unblocking delivers it here. */
+static PyObject *core_halted_enrolment(PyObject *module, PyObject *unused)
+{
+    sigset_t terminate, previous;
+    sigemptyset(&terminate);
+    sigaddset(&terminate, SIGTERM);
+    pthread_sigmask(SIG_BLOCK, &terminate, &previous);
+    pthread_sigmask(SIG_SETMASK, &previous, NULL);
+    return PyLong_FromLong(halt.halted_enrolment);
+}
+
+/* ---- Ctrl-C ---- */
+
+static volatile sig_atomic_t was_interrupted;
+
+static void on_interrupt(int number)
+{
+    was_interrupted = true;
+}
+
+static PyObject *core_uninterrupted(PyObject *module, PyObject *args)
+{
+    struct sigaction action = {.sa_handler = on_interrupt}, previous;
+    PyObject *function, *argument, *result = NULL;
+    if (!PyArg_UnpackTuple(args, "uninterrupted", 2, 2, &function, &argument))
+        return NULL;
+    if (!is_main_thread())
+        return PyObject_CallFunctionObjArgs(function, argument, NULL);
+    sigemptyset(&action.sa_mask);
+    sigaction(SIGINT, &action, &previous);
+    if (PyErr_CheckSignals() == 0)
+        result = PyObject_CallFunctionObjArgs(function, argument, NULL);
+    sigaction(SIGINT, &previous, NULL);
+    if (was_interrupted) {
+        was_interrupted = false;
+        raise(SIGINT);
+    }
+    return result;
+}
+
+/* ---- long calls of a worker ---- */
+
+static struct {
+    _Atomic unsigned phase; /* counts the starts and ends of calls, so it is odd during one */
+    _Atomic bool has_sleepers;
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+} work = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+
+static PyObject *core_toggle_busy(PyObject *module, PyObject *unused)
+{
+    work.phase++;
+    if (work.has_sleepers) {
+        pthread_mutex_lock(&work.lock);
+        work.has_sleepers = false;
+        pthread_cond_broadcast(&work.changed);
+        pthread_mutex_unlock(&work.lock);
+    }
+    Py_RETURN_NONE;
+}
+
+/* Returns when one call has run for |interval_ms|. Uses no timer while the worker is idle. */
+static void await_long_call(int interval_ms)
+{
+    for (;;) {
+        const unsigned phase = work.phase;
+        poll(NULL, 0, interval_ms);
+        if (phase != work.phase)
+            continue;
+        if (phase % 2)
+            return;
+        pthread_mutex_lock(&work.lock);
+        work.has_sleepers = true;
+        if (phase == work.phase)
+            pthread_cond_wait(&work.changed, &work.lock);
+        pthread_mutex_unlock(&work.lock);
+    }
+}
+
+static PyObject *core_await_long_call(PyObject *module, PyObject *interval)
+{
+    int interval_ms;
+    if (to_int(interval, &interval_ms) < 0)
+        return NULL;
+    WITHOUT_GIL_IF(true, await_long_call(interval_ms));
+    Py_RETURN_NONE;
+}
+
+static PyObject *core_exit_on_message(PyObject *module, PyObject *args)
+{
+    int context, tag, interval_ms;
+    if (!PyArg_ParseTuple(args, "iii", &context, &tag, &interval_ms))
+        return NULL;
+    PyEval_SaveThread();
+    pvm_setcontext(context);
+    do
+        await_long_call(interval_ms);
+    while (pvm_trecv(-1, tag, &(struct timeval){0}) == 0);
+    _exit(0);
+}
+
+int process_init(PyObject *module)
+{
+    static PyMethodDef methods[] = {{"survive_halt", core_survive_halt, METH_VARARGS, NULL},
+                                    {"halted_enrolment", core_halted_enrolment, METH_NOARGS, NULL},
+                                    {"uninterrupted", core_uninterrupted, METH_VARARGS, NULL},
+                                    {"toggle_busy", core_toggle_busy, METH_NOARGS, NULL},
+                                    {"await_long_call", core_await_long_call, METH_O, NULL},
+                                    {"exit_on_message", core_exit_on_message, METH_VARARGS, NULL},
+                                    {0}};
+    return PyModule_AddFunctions(module, methods);
+}

@@ -1,0 +1,35 @@
+# The wheel and the source package. With an installed PVM the wheel has only the Python package;
+# without one it is complete, and brings PVM in pvm/_runtime.
+project('pvm', 'c', version: '0.1.0', license: 'BSD-3-Clause', meson_version: '>=1.0',
+        default_options: ['c_std=c11'])
+
+fs = import('fs')
+cc = meson.get_compiler('c')
+python = import('python').find_installation(pure: false)
+python_package_dir = python.get_install_dir() / 'pvm'
+pvm_source = fs.is_dir('runtime') ? 'runtime' : '..'
+bundle = [python.full_path(), meson.current_source_dir() / 'bundle.py']
+meson.add_dist_script(bundle, 'source', meson.current_source_dir() / pvm_source)
+
+installed = dependency(get_option('runtime') == 'bundled' ? '' : 'pvm3', method: 'pkg-config',
+                       required: get_option('runtime') == 'installed')
+libdir = installed.found() ? installed.get_variable('libdir') : ''
+if installed.found() and cc.find_library('pvmjobs', dirs: libdir,
+                                         required: get_option('runtime') == 'installed').found()
+  python_core_needs = []
+  headers = installed.partial_dependency(compile_args: true, includes: true)
+  libraries = [libdir / 'libpvmjobs.a', '-Wl,-rpath,' + libdir]
+else
+  find_program('patchelf')
+  python_core_needs = custom_target('runtime', output: '_runtime', console: true,
+    command: [bundle, 'runtime', meson.current_source_dir() / pvm_source, '@OUTPUT@',
+              get_option('prebuilt')],
+    install: true, install_dir: python_package_dir)
+  libdir = meson.current_build_dir() / '_runtime/lib'
+  headers = declare_dependency(include_directories: pvm_source / 'include')
+  libraries = [libdir / 'libpvmjobs.a', '-Wl,-rpath,$ORIGIN/_runtime/lib']
+  subdir('scripts')
+endif
+libraries += ['-L' + libdir, '-l:libgpvm3.so.3', '-l:libpvm3.so.3']
+python_core_deps = [python.dependency(), headers, declare_dependency(link_args: libraries)]
+subdir('pvm')

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Parallel Virtual Machine: a process pool that survives, and messages between tasks.
+
+>>> import pvm
+>>> with pvm.Executor(2) as ex:
+...     list(ex.map(lambda x: x ** 2, range(5)))
+[0, 1, 4, 9, 16]
+"""
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+try:
+    from ._core import recv, recv_into, send, send_array
+except ImportError as error:
+    if "pvm3" in str(error) or "undefined symbol" in str(error):  # the latter: PVM 3.4's library
+        raise ImportError("libpvm3.so.3 not found: install PVM, or the complete package by pip",
+                          name="pvm") from error
+    raise
+
+from . import lib
+from ._launch import VERSION as __version__
+from .ends import Event, watch, watch_hosts
+from .errors import (Error, HostLost, MachineHalted, NoDaemon, NoProgram, RemoteError, TaskEnded,
+                     WorkerLost)
+from .groups import Group, group
+from .machine import Host, add_hosts, delete_hosts, halt, hosts, start, tasks
+from .mailboxes import mailbox
+from .messages import Message, multicast, probe, try_recv
+from .task import Task, me, parent, spawn
+from .typed import pack
+
+if TYPE_CHECKING:
+    from .executor import Executor
+    from .job import forget
+else:
+    def __getattr__(name):
+        """Imports these on first use, so that workers start faster."""
+        module = {"Executor": ".executor", "forget": ".job"}.get(name)
+        if module is None:
+            raise AttributeError(f"module 'pvm' has no attribute {name!r}")
+        return getattr(import_module(module, __name__), name)
+
+    def __dir__():
+        return __all__
+
+__all__ = [
+    "Error", "Event", "Executor", "Group", "Host", "HostLost", "MachineHalted", "Message",
+    "NoDaemon", "NoProgram", "RemoteError", "Task", "TaskEnded", "WorkerLost", "__version__",
+    "add_hosts", "delete_hosts", "forget", "group", "halt", "hosts", "lib", "mailbox", "me",
+    "multicast", "pack", "parent", "probe", "recv", "recv_into", "send", "send_array", "spawn",
+    "start", "tasks", "try_recv", "watch", "watch_hosts",
+]

@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Runs a script's function over many items, or checks that hosts are fit for that."""
+import argparse
+import codecs
+import importlib.util
+import io
+import json
+import os
+import signal
+import sys
+import time
+import traceback
+from collections import deque
+from collections.abc import Iterable, Iterator
+from concurrent.futures import Future
+from contextlib import ExitStack, redirect_stdout
+from importlib.machinery import SourceFileLoader
+from types import ModuleType
+from typing import Any, TextIO
+
+from . import _check, errors
+from ._map import AHEAD_PER_WORKER, Progress
+from .executor import Executor
+from .job import Client
+
+SCRIPT_MODULE = "__pvm_script__"  # workers fetch it under this name
+
+
+def load_script(path: str) -> ModuleType:
+    loader = SourceFileLoader(SCRIPT_MODULE, os.path.abspath(path))
+    spec = importlib.util.spec_from_loader(SCRIPT_MODULE, loader)
+    assert spec
+    module = sys.modules[SCRIPT_MODULE] = importlib.util.module_from_spec(spec)
+    sys.path.insert(0, os.path.dirname(loader.path))
+    loader.exec_module(module)
+    if not callable(getattr(module, "work", None)):
+        raise errors.BadParam(f"{path} defines no function work(item)")
+    return module
+
+
+def read_items(file: io.BufferedReader, name: str) -> Iterator[str]:
+    """The lines that are not blank, without the blanks around them."""
+    is_utf16 = file.peek(2)[:2] in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
+    lines = io.TextIOWrapper(file, "utf-16" if is_utf16 else "utf-8-sig", "replace")
+    for number, line in enumerate(lines, 1):
+        if "\0" in line or "\ufffd" in line:
+            raise errors.BadParam(f"{name}:{number}: this is not UTF-8 text; save it as UTF-8")
+        if line.strip():
+            yield line.strip()
+
+
+def to_json(value: Any) -> Any:
+    return value.tolist() if hasattr(value, "tolist") else str(value)
+
+
+def write_line(out: TextIO, item: object, future: Future[Any]) -> bool:
+    """True if the item has failed."""
+    error = future.exception()
+    record = {"item": item}
+    if error:
+        record["error"] = "".join(traceback.format_exception_only(type(error), error)).strip()
+        print(f"pvm: item {item!r} failed: {error.__cause__ or error}", file=sys.stderr)
+    else:
+        record["result"] = future.result()
+    try:
+        line = json.dumps(record, default=to_json)
+    except (TypeError, ValueError):  # keys that JSON lacks, or a cycle
+        line = json.dumps({name: str(value) for name, value in record.items()})
+    print(line, file=out, flush=True)
+    return error is not None
+
+
+def futures_of(ex: Executor, work: Any, items: Iterable[Any]) -> Iterator[tuple[Any, Future[Any]]]:
+    """In the order of the items. map() would stop at the first failure."""
+    if isinstance(ex._loop, Client):
+        items = list(items)
+        yield from zip(items, ex._loop.submit(work, ex._functions.get(work),
+                                              (((item,), {}) for item in items), ex._options))
+        return
+    pending: deque[tuple[Any, Future[Any]]] = deque()
+    for item in items:
+        pending.append((item, ex.submit(work, item)))
+        while len(pending) >= AHEAD_PER_WORKER * ex._max_workers:
+            yield pending.popleft()
+    yield from pending
+
+
+def items_of(options: argparse.Namespace, script: ModuleType, stack: ExitStack) -> Iterable[Any]:
+    if options.items:
+        return read_items(stack.enter_context(open(0 if options.items == "-" else options.items,
+                                                   "rb")), options.items)
+    if not callable(getattr(script, "items", None)):
+        raise errors.BadParam(f"{options.script} defines no function items(); add one, or give "
+                              "--items FILE")
+    items: Iterable[Any] = script.items()
+    return items
+
+
+def run_map(options: argparse.Namespace) -> int:
+    out, done, failed = sys.stdout, 0, 0
+    if options.output and os.path.realpath(options.output) in map(
+            os.path.realpath, (options.script, options.items or options.script)):
+        raise errors.BadParam(f"-o would overwrite {options.output}; choose another file")
+    with redirect_stdout(sys.stderr), ExitStack() as stack:
+        script = load_script(options.script)
+        items = items_of(options, script, stack)
+        ex = Executor(options.workers, hosts=options.hosts, job=options.job, store=options.store)
+        stack.callback(ex._abort)
+        if options.output:
+            out = stack.enter_context(open(options.output, "w", encoding="utf-8"))
+        shows = sys.stderr.isatty() and not out.isatty()
+        progress = Progress("work", None, ex._loop)
+        for done, (item, future) in enumerate(futures_of(ex, script.work, items), 1):
+            if future.exception():
+                ex._loop.check_open()
+            failed += write_line(out, item, future)
+            if shows and time.monotonic() >= progress.due:
+                progress.show(done)
+        if shows:
+            progress.show(done, is_last=True)
+    if failed:
+        print(f"pvm: {failed:,} of {done:,} items failed", file=sys.stderr)
+    return 1 if failed else 0
+
+
+def parse(words: list[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser("python -m pvm", description=__doc__)
+    commands = parser.add_subparsers(dest="command", required=True)
+    about = "call work(item) of a script for each item, and write a line of JSON for each"
+    mapper = commands.add_parser("map", help=about, description=about)
+    mapper.set_defaults(run=run_map)
+    mapper.add_argument("script", help="defines work(item), and perhaps items()")
+    mapper.add_argument("hosts", nargs="*", metavar="HOST", default=[], help="more hosts")
+    mapper.add_argument("-w", "--workers", type=int, metavar="N", help="default: all processors")
+    mapper.add_argument("--items", metavar="FILE", help="one item a line; - is standard input")
+    mapper.add_argument("-o", "--output", metavar="OUT.jsonl", help="default: standard output")
+    mapper.add_argument("--job", metavar="NAME", help="go on if this command is killed")
+    mapper.add_argument("--store", metavar="DIR", help="keep the job there")
+    about = "try ssh, pvmd, Python and the package on each host"
+    checker = commands.add_parser("check", help=about, description=about)
+    checker.set_defaults(run=lambda options: _check.check_hosts(options.hosts))
+    checker.add_argument("hosts", nargs="+", metavar="HOST")
+    if words[:1] == ["map"]:  # only this method takes hosts behind the options
+        return mapper.parse_intermixed_args(words[1:])
+    return parser.parse_args(words)
+
+
+def main() -> int:
+    options = parse(sys.argv[1:])
+    try:
+        return int(options.run(options))
+    except KeyboardInterrupt:
+        return 128 + signal.SIGINT
+    except BrokenPipeError:
+        os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
+        return 128 + signal.SIGPIPE
+    except errors.Error as error:
+        print(f"pvm: {error}", file=sys.stderr)
+    except OSError as error:
+        print(f"pvm: {error.filename or options.output or 'output'}: {error.strerror}",
+              file=sys.stderr)
+    return 2
+
+
+if __name__ == "__main__":
+    sys.exit(main())

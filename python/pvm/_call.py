@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""One call of a function: the Future that the user gets, with what it takes to send it again."""
+import linecache
+import pickle
+import re
+from concurrent.futures import Future
+from concurrent.futures._base import CANCELLED, PENDING, RUNNING
+from typing import Any, NamedTuple
+
+from . import _core, errors
+from . import _protocol as p
+from ._code import Function
+from ._pickling import Parts
+
+
+class Options(NamedTuple):
+    retries: int
+    timeout: float | None = None
+    host: str | None = None
+
+
+def _with_source(frame: re.Match[str]) -> str:
+    line = linecache.getline(frame[1], int(frame[2])).strip()
+    return frame[0] + (line and f"    {line}\n")
+
+
+def exception_of(failure: p.Failure) -> BaseException:
+    data, summary, text = failure
+    try:
+        error = pickle.loads(data or b"")
+    except Exception:
+        error = None
+    result = error if isinstance(error, BaseException) else errors.RemoteError(summary)
+    if text:  # only the client has the source of a notebook's cells
+        result.__cause__ = errors.RemoteTraceback(
+            re.sub(r'  File "(.+)", line (\d+), in .+\n(?!    )', _with_source, text))
+    return result
+
+
+class Call(Future[Any]):
+    """Once it is submitted, only the executor's thread finishes it."""
+
+    _state: str
+    _condition: Any
+
+    def __init__(self, function: Function, parts: Parts, options: Options, index: int) -> None:
+        super().__init__()
+        self.function: Function | None = function  # dropped with the parts when the call is done
+        self.name = function.name
+        self.parts = parts
+        self.options = options
+        self.index = index  # in its map, or among the submitted calls
+        self.number = 0
+        self.retries, timeout, self.host = options
+        self.flags = p.TIMED if timeout else 0
+
+    @property
+    def title(self) -> str:
+        return f"item {self.index} of {self.name}()"
+
+    def begin(self) -> bool:
+        """False if the call is cancelled or done."""
+        if self._state in (PENDING, CANCELLED):
+            return self.set_running_or_notify_cancel()
+        return self._state == RUNNING
+
+    def put_back(self) -> None:
+        """A worker has returned the call without running it, so it can be cancelled again."""
+        with self._condition:
+            self._state = PENDING
+
+    def deliver(self, parts: Parts, succeeded: bool, run_us: int) -> None:
+        """Takes the parts of a RESULT."""
+        self.function, self.parts = None, ()
+        try:
+            value = _core.loads(parts, 1)
+        except Exception as error:
+            error.add_note(f"while unpickling the result of {self.title}")
+            return self.fail(error)
+        if succeeded:
+            self.set_result(value)
+        else:
+            self.fail(exception_of(value))
+
+    def fail(self, error: BaseException) -> None:
+        self.function, self.parts = None, ()
+        if self.begin():
+            self.set_exception(error)
+
+    def recover(self) -> bool:
+        """The pool has given the call up as lost. True if the call deals with that itself."""
+        return False

@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A digest of a value that is the same in every run of a script.
+
+A pickle is not: it depends on the order of sets, on which equal objects are identical, and on
+random names that cloudpickle gives to classes.
+"""
+import copyreg
+import pickle
+from hashlib import blake2b
+from types import CodeType, FunctionType, ModuleType
+from typing import Any
+
+from . import _pickling
+
+
+def _members(value: Any) -> Any:
+    if type(value) in (list, tuple):
+        return value
+    if isinstance(value, FunctionType):
+        return value.__qualname__, value.__code__, value.__defaults__
+    if isinstance(value, CodeType):
+        return value.co_code, value.co_consts, value.co_names
+    if isinstance(value, (type, ModuleType)):
+        return [value.__name__]
+    try:
+        reducer: Any = copyreg.dispatch_table.get(type(value))
+        reduced = reducer(value) if reducer else value.__reduce_ex__(_pickling.PROTOCOL)
+    except TypeError:  # only cloudpickle knows this type
+        return [_pickling.flat(value)]
+    return [reduced] if isinstance(reduced, str) else [*reduced[:3], *(
+        list(items or ()) for items in reduced[3:5])]
+
+
+def digest(value: Any, known: dict[int, tuple[object, bytes]] | None = None) -> bytes:
+    """A function counts by its name, code and defaults, and a class by its name."""
+    if type(value) in (int, float, complex, bool, str, type(None)):
+        return (hex(value) if type(value) is int else ascii(value)).encode() + b";"
+    known = {} if known is None else known
+    if id(value) in known:
+        return known[id(value)][1]
+    known[id(value)] = value, b"cycle;"
+    if type(value) in (bytes, bytearray, pickle.PickleBuffer):
+        content: Any = pickle.PickleBuffer(value).raw()
+    elif type(value) in (set, frozenset, dict):
+        members = value.items() if type(value) is dict else value
+        content = b"".join(sorted(digest(member, known) for member in members))
+    else:
+        content = b"".join([digest(member, known) for member in _members(value)])
+    result = type(value).__name__.encode() + blake2b(content, digest_size=16).digest()
+    known[id(value)] = value, result
+    return result

@@ -1,0 +1,357 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Connects a Pool to the virtual machine: turns messages into events, and performs the effects.
+
+The pool is used under the lock, by the receiving thread and by threads that submit. Futures are
+finished outside the lock, because their callbacks may submit. A second thread makes the requests
+that wait for another host, so that a silent host holds up no result.
+"""
+import math
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from functools import partial
+from queue import SimpleQueue
+
+from . import _code, _core, _launch, _session, errors, lib, machine
+from . import _protocol as p
+from ._call import Call, exception_of
+from ._loop import Broken, Loop, log
+from ._pool import Host, Pool, State
+from .messages import Message
+from .task import Ended, how_ended
+
+START_OUTPUT_CHARACTERS = 4096
+
+Event = Callable[[], None]
+
+
+def describe_loss(call: Call, host: str, ended: Ended) -> str:
+    attempts = call.options.retries + 1
+    often = f"{attempts} times, last " if attempts > 1 else ""
+    if ended.how == "host lost":
+        return f"{call.title} lost its worker {often}on {host}: the host or its daemon was lost"
+    mib = ended.memory_bytes / 2**20
+    memory = f" at {mib / 1024:.1f} GiB" if mib >= 1024 else f" at {mib:.0f} MiB" if mib else ""
+    guess = ", probably out of memory" if ended.how == "signal 9" and mib >= 256 else ""
+    return f"{call.title} ended its worker {often}on {host}: {ended.how}{memory}{guess}"
+
+
+class Engine(Loop):
+    def __init__(self, max_workers: int | None, setup: p.Setup) -> None:
+        super().__init__()
+        self.pool: Pool[Call] = Pool(self, max_workers)
+        self._warns = True
+        self._setup = setup
+        self._functions: dict[int, dict[int, int]] = {}  # by worker: the size for each key
+        self._start_output: dict[int, str] = {}
+        self._deadlines: dict[int, tuple[float, int]] = {}  # by worker: the time and the call
+        self._failing: set[Call] = set()  # out of the pool, and not yet finished
+        self._requests: SimpleQueue[tuple[p.Channel, Callable[[], Event]] | None] = SimpleQueue()
+        self._requester: threading.Thread | None = None
+
+    # ---- for other threads ----
+
+    @property
+    def size(self) -> int:
+        return self.pool.size
+
+    def await_start(self, has_named_hosts: bool) -> None:
+        """With named hosts it waits for all workers, so that an unfit host is an error here. Else
+        it waits for one, unless there is an initializer, which may take long."""
+        pool = self.pool
+        self._warns = not has_named_hosts
+        self._await(pool.is_started if has_named_hosts else
+                    pool.is_measured if self._setup.initializer else pool.has_ready_worker)
+        with self.lock:
+            self._warns = True
+            problems = [host.problem for host in pool.hosts.values() if host.problem]
+        if problems and (has_named_hosts or self.failure):
+            raise Broken("\n".join(problems), "spawn")
+
+    def submit(self, call: Call) -> None:
+        with self.lock:
+            if self.is_closing or self.failure:
+                self.check_open()
+            if call.host is not None and call.host not in self.hosts.values():
+                with suppress(errors.NoDaemon):
+                    self.read_hosts()  # its notice may be on the way
+            self.pool.submit(call)
+
+    def resubmit(self, call: Call) -> None:
+        """For the parts of a call that was accepted before a shutdown."""
+        with self.lock:
+            self.pool.submit(call)
+
+    def _drain(self, names: Iterable[str]) -> None:
+        with self.lock:
+            _core.uninterrupted(self.pool.set_leaving, names)
+        self._await(self.pool.is_drained)
+
+    def _await(self, condition: Callable[[], bool]) -> None:
+        def locked() -> bool:
+            with self.lock:
+                return condition()
+
+        self.wait_until(locked)
+
+    # ---- the pool's effects ----
+
+    def assign(self, call: Call, tid: int) -> bool:
+        function = call.function
+        if function is None or not call.begin():
+            return False
+        try:
+            if function.key not in self._functions[tid]:
+                self._send_function(function, tid)
+            head = p.ITEM_HEAD.pack(call.number, function.key, call.flags)
+            self.channel.send_parts(tid, p.ITEM, (head, *call.parts))
+        except errors.NoDaemon:
+            pass  # the thread notices too, and the call is sent again
+        except errors.Error as error:
+            self._fail_later(call, error)
+            return False
+        return True
+
+    def _send_function(self, function: _code.Function, tid: int) -> None:
+        sizes = self._functions[tid]
+        keys = _core.dumps((function.key, _code.make_room(sizes, len(function.data))))
+        self.channel.send_parts(tid, p.FUNCTION, (*keys, function.data))
+        sizes[function.key] = len(function.data)
+
+    def lost(self, call: Call, tid: int, host: str) -> None:
+        is_known = tid in self._functions  # else it was a task of an earlier connection
+
+        def explain() -> Event:
+            ended = Ended("host lost")
+            with suppress(errors.Error):
+                ended = how_ended(tid) if is_known else ended
+            self._fail_later(call, errors.WorkerLost(describe_loss(call, host, ended), "submit"))
+            return lambda: None
+
+        self._failing.add(call)
+        self.post(lambda: self._failing.discard(call) if call.recover() else self._request(explain))
+
+    def refuse(self, call: Call, reason: str) -> None:
+        self._fail_later(call, errors.HostLost(reason, "submit"))
+
+    def spawn(self, host: str, count: int) -> None:
+        self._request(partial(self._spawn, self.channel, host, count))
+
+    def stop(self, tid: int, by_force: bool) -> None:
+        with suppress(errors.NoDaemon):
+            if by_force:
+                self.channel.kill(tid)
+            else:
+                self.channel.send(tid, p.GO)
+
+    def give_up(self, host: Host) -> None:
+        if self.pool.is_hopeless():
+            self.post(partial(self._break, Broken(host.problem, "spawn")))
+        elif self._warns:
+            self.post(partial(log.warning, "%s", host.problem))
+
+    def _fail_later(self, call: Call, error: BaseException) -> None:
+        def fail() -> None:
+            self._failing.discard(call)
+            call.fail(error)
+
+        self._failing.add(call)
+        self.post(fail)
+
+    # ---- requests to other hosts ----
+
+    def _request(self, request: Callable[[], Event]) -> None:
+        self._requests.put((self.channel, request))
+
+    def _make_requests(self) -> None:
+        for channel, request in iter(self._requests.get, None):
+            try:
+                self.post(partial(self._apply, channel, request()))
+            except errors.NoDaemon:
+                pass
+            except Exception as error:
+                self.post(partial(self._break, error))
+
+    def _apply(self, channel: p.Channel, event: Event) -> None:
+        if channel is self.channel:
+            channel.check()
+            with self.lock:
+                event()
+
+    def _count_cpus(self, channel: p.Channel, hosts: dict[int, str]) -> Event:
+        cpus = dict.fromkeys(hosts.values(), 1)
+        for tid, name in hosts.items():
+            channel.check()
+            with suppress(errors.Error):
+                cpus[name] = max(_session.inquire("host", tid)[0].get("cpus", 1), 1)
+        return partial(self.pool.set_cpus, cpus)
+
+    def _spawn(self, channel: p.Channel, host: str, count: int) -> Event:
+        channel.check()
+        lib.setcontext(channel.context)
+        try:
+            tids = _launch.spawn(sys.executable,
+                                 _launch.python_arguments("pvm.worker", _launch.VERSION), host,
+                                 count, (channel.context, p.OUTPUT))
+        except errors.Error as error:
+            return partial(self._not_spawned, host, count, f"{host}: {error}")
+        return partial(self._spawned, host, tids)
+
+    def _not_spawned(self, host: str, count: int, problem: str) -> None:
+        self.read_hosts()
+        self.pool.spawned(host, count, [], problem)
+
+    def _spawned(self, name: str, tids: list[int]) -> None:
+        host = self.pool.hosts[name]
+        threads = max(host.cpus // max(host.target, 1), 1)
+        for tid in tids:
+            self._functions[tid] = {}
+            self.channel.watch(tid)
+            self.channel.send(tid, p.SETUP, (name, threads, self._setup))
+        self.pool.spawned(name, len(tids), tids)
+
+    # ---- in the receiving thread ----
+
+    def began(self) -> None:
+        machine.drainers.append(self._drain)
+        thread = threading.Thread(target=self._make_requests, name="pvm.Executor requests")
+        thread.start()
+        self._requester = thread
+
+    def connected(self) -> None:
+        self._functions, self._deadlines, self._start_output = {}, {}, {}
+        self.pool.disconnected()
+
+    def hosts_changed(self, new: dict[int, str]) -> None:
+        self.pool.set_hosts(dict.fromkeys(self.hosts.values()))
+        if new:
+            self._request(partial(self._count_cpus, self.channel, new))
+        elif self.pool.is_hopeless():
+            self.give_up(self.pool.hosts[next(iter(self.hosts.values()))])
+
+    def handle(self, messages: list[Message]) -> None:
+        results = []
+        for message in messages:
+            if message.tag == p.RESULT:
+                results.append(message)
+            else:
+                self._take_results(results)
+                results = []
+                self._handle_other(message)
+        self._take_results(results)
+
+    def _take_results(self, messages: list[Message]) -> None:
+        finished = []
+        with self.lock:
+            for message in messages:
+                parts = message._parts
+                number, run_us, succeeded = p.RESULT_HEAD.unpack(parts[0])
+                # A nanosecond for each byte keeps large results out of backlogs and chunks.
+                run_us += message.nbytes >> 10
+                if call := self.pool.result(message._source, number, run_us):
+                    finished.append((call, parts, succeeded, run_us))
+            self.pool.dispatch()
+        for call, parts, succeeded, run_us in finished:
+            call.deliver(parts, succeeded, run_us)
+
+    def source_of(self, name: str) -> p.Source | None:
+        return _code.source_of(name)
+
+    def _handle_other(self, message: Message) -> None:
+        tag, tid = message.tag, message._source
+        if tag == p.OUTPUT:
+            self._take_output(*self.output.read(message._mid))
+        elif tag == p.TASK_END:
+            self._worker_ended(message.int())
+        elif tid not in self.pool.workers or tag in (p.TEXT, p.RECORD):
+            self.handle_common(message)
+        elif tag == p.READY:
+            with self.lock:
+                self.pool.ready(tid)
+            self._take_output(tid, self._start_output.pop(tid, ""))
+        elif tag == p.WANT:
+            self.channel.send(tid, p.MODULE, self.source_of(message.obj))
+        elif tag == p.BEGUN and (call := self.pool.calls.get(message.obj)):
+            self._deadlines[tid] = time.monotonic() + (call.options.timeout or 0), call.number
+        elif tag == p.RETURNED:
+            self._take_back(tid, message.obj)
+        elif tag == p.FAILED:
+            error = Broken(f"the initializer failed: {message.obj[1]}", "submit")
+            error.__cause__ = exception_of(message.obj)
+            self._break(error)
+
+    def _take_output(self, tid: int, text: str) -> None:
+        """Holds back the output of a worker that is starting: it may explain a failure."""
+        worker = self.pool.workers.get(tid)
+        if text and (worker is None or worker.state is State.STARTING):
+            text = self._start_output.get(tid, "") + text
+            self._start_output[tid] = text[-START_OUTPUT_CHARACTERS:]
+        elif text and self._setup.output:
+            self.show(p.TEXT, (1, text))
+
+    def _take_back(self, tid: int, numbers: list[int]) -> None:
+        with self.lock:
+            for call in filter(None, map(self.pool.calls.get, numbers)):
+                call.put_back()
+            self.pool.returned(tid, numbers)
+            self.pool.dispatch()
+
+    def _worker_ended(self, tid: int) -> None:
+        self.channel.check()
+        output = self._start_output.pop(tid, "")
+        with self.lock:
+            if worker := self.pool.workers.get(tid):
+                self.pool.ended(tid, _launch.explain_failure(worker.host.name, output))
+                del self._functions[tid]
+
+    def _withdraw(self, call: Call, error: BaseException) -> None:
+        with self.lock:
+            is_ours = self.pool.calls.get(call.number) is call and self.pool.withdraw(call.number)
+        if is_ours:
+            call.fail(error)
+
+    def kill(self, call: Call) -> None:
+        self._withdraw(call, errors.WorkerLost(f"{call.title} was killed", "kill"))
+
+    def cancel_all(self, kill: bool) -> None:
+        for call in list(self.pool.calls.values()):
+            if call.cancel() or kill:
+                self.kill(call)
+
+    def _break(self, error: BaseException) -> None:
+        with self.lock:
+            self.failure, self.is_closing = self.failure or error, True
+        for call in list(self.pool.calls.values()):
+            self._withdraw(call, error)
+
+    def advance(self) -> float:
+        if not self._deadlines:
+            return math.inf
+        now = time.monotonic()
+        for tid, (deadline, number) in list(self._deadlines.items()):
+            call = self.pool.calls.get(number)
+            if call is None or not self.pool.is_running(tid, number):
+                del self._deadlines[tid]
+            elif deadline <= now:
+                self._withdraw(call, TimeoutError(
+                    f"{call.title} ran for more than {call.options.timeout:g} s on "
+                    f"{self.pool.workers[tid].host.name}, and its worker was ended"))
+        return max(min(self._deadlines.values(), default=(math.inf, 0))[0] - now, 0)
+
+    def try_to_end(self) -> bool:
+        with self.lock:
+            return not self.pool.calls and not self._failing and self.pool.close()
+
+    def ended(self) -> None:
+        machine.drainers.remove(self._drain)
+        if self.failure:
+            self._break(self.failure)
+            for call in list(self._failing):
+                call.fail(self.failure)
+            self.pool.close()
+        self._requests.put(None)
+        if self._requester:
+            self._requester.join()
+        self._requester = None

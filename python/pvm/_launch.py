@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Spawns programs and Python processes, and routes their output."""
+import os
+import re
+import sys
+from array import array
+from collections.abc import Sequence
+from threading import Lock
+
+from . import errors, lib
+
+VERSION = "0.1.0"
+PYTHON = "%d.%d" % sys.version_info[:2]
+
+# Any Python can run this far. It prefers this copy of the package, if the host sees it.
+_BOOTSTRAP = """import os, sys
+_, module, folder, home, wanted = sys.argv[:5]
+del sys.argv[:5]
+if wanted not in ("", "%d.%d" % sys.version_info[:2]):
+    sys.exit("this is Python %d.%d" % sys.version_info[:2])
+if os.access(folder, os.X_OK):
+    os.chdir(folder)
+sys.path[:] = [home] + [entry for entry in sys.path if entry]
+__import__("pvm")
+del sys.path[0]
+__import__(module, fromlist=["main"]).main(*sys.argv)
+"""
+
+_OUTPUT_OPTIONS = lib.PvmOutputTid, lib.PvmOutputContext, lib.PvmOutputCode
+_options_lock = Lock()  # the options hold for all threads
+os.register_at_fork(after_in_child=lambda: globals().update(_options_lock=Lock()))
+
+Sink = tuple[int, int]  # context and tag of the messages that bring a task's output
+
+
+def python_arguments(module: str, *args: str, python: str = PYTHON) -> list[str]:
+    """The arguments with which an interpreter calls main(*args) of `module`."""
+    home = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+    try:
+        folder = os.getcwd()
+    except OSError:
+        folder = ""
+    return ["-c", _BOOTSTRAP, module, folder, home, python, *args]
+
+
+def _spawn_some(program: str, args: Sequence[str], host: str | None, count: int,
+                sink: Sink | None) -> tuple[list[int], errors.Error | None]:
+    tids = array("i", [0] * count)
+    with _options_lock:
+        values = (lib.mytid(), *sink) if sink else ()
+        previous = [lib.setopt(*pair) for pair in zip(_OUTPUT_OPTIONS, values)]
+        try:
+            started = lib.spawn(program, args, lib.PvmTaskHost if host else 0, host, count, tids)
+            reason = lib.reason().strip()
+        finally:
+            for pair in zip(_OUTPUT_OPTIONS, previous):
+                lib.setopt(*pair)
+    reason = reason or f"{program} did not start on {host or 'a host'}: error {tids[-1]}"
+    error = errors.from_code(reason, "spawn", tids[-1]) if started < count else None
+    return list(tids[:started]), error
+
+
+def spawn(program: str, args: Sequence[str], host: str | None = None, count: int = 1,
+          sink: Sink | None = None) -> list[int]:
+    """Starts all tasks or none. A host that lacks this interpreter uses python3 of its PATH."""
+    tids, error = _spawn_some(program, args, host, count, sink)
+    if program == sys.executable and isinstance(error, errors.NoProgram):
+        more, error = _spawn_some("/usr/bin/env", ["python3", *args], host, count - len(tids), sink)
+        tids += more
+    if error:
+        for tid in tids:
+            lib.kill(tid)
+        raise error
+    return tids
+
+
+def read_output() -> tuple[int, bytes | None]:
+    """Reads task and text from an output message in the active buffer. None marks the end."""
+    head = array("i", [0, 0])
+    lib.upkint(head)
+    text = bytearray(max(head[1], 0))
+    lib.upkbyte(text)
+    return head[0], bytes(text) if head[1] else None
+
+
+def require_version(version: str) -> None:
+    if version != VERSION:
+        sys.exit(f"this is pvm {VERSION}")
+
+
+def explain_failure(host: str, output: str) -> str:
+    """Why a Python process on `host` ended at its start, judging by its output."""
+    remedy = f"install it there or leave {host} out"
+    if found := re.search(r"^this is (Python|pvm) (\S+)$", output, re.M):
+        own = VERSION if found[1] == "pvm" else PYTHON
+        return f"{host} has {found[1]} {found[2]}, this is {own}; {remedy}"
+    if "No module named 'pvm" in output:
+        return f"{host} lacks the Python package pvm; {remedy}"
+    if re.search(r"env: .*python3", output):
+        return f"{host} has neither {sys.executable} nor a python3; {remedy}"
+    last_line = output.strip().rpartition("\n")[2]
+    return f"Python ends at its start on {host}: {last_line or 'see `pvm ps -e`'}"
+
+
+def main(script: str, *args: str) -> None:
+    """Runs a script that pvm.spawn() has started."""
+    import runpy
+    sys.stdout = open(1, "w", buffering=1, encoding="utf-8", closefd=False)
+    sys.path.insert(0, os.path.dirname(script))
+    runpy.run_path(script, run_name="__main__")

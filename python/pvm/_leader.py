@@ -1,0 +1,230 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The leader of a job: a task that runs the calls of the store and writes the ledger.
+
+The leader holds the mailbox entry pvm.job.NAME.leader, which ends with its owner. Its standby on
+another host waits for its end and then claims the entry. A leader unpickles none of the user's
+data. It ends when all items are done and no client is left.
+"""
+import os
+import sys
+import time
+from collections import Counter, deque
+from contextlib import suppress
+from functools import partial
+from typing import Any
+
+from . import _core, _launch, _lifetime, _session, errors, lib, mailboxes
+from . import _protocol as p
+from ._call import Call
+from ._code import Function
+from ._engine import Engine
+from ._pickling import Parts
+from ._pool import START_ATTEMPTS
+from ._store import CALLS, RESULTS, Batch, Result, Store, open_store
+from .messages import Message
+from .task import Output
+
+POLL_S = 0.01
+PAGE_INTERVAL_S = 0.01  # keeps the pages of short items few
+
+
+class Candidates:
+    """Starts leaders or standbys, and avoids the hosts on which they fail to start."""
+
+    def __init__(self, channel: p.Channel, store: Store, max_workers: int | None) -> None:
+        self._channel = channel
+        self._arguments = _launch.VERSION, store.job, store.folder, str(max_workers or 0)
+        self._failures: Counter[str] = Counter()
+        self._output = Output()
+        self._starting, self._host, self._text = 0, "", ""
+        self.problem = ""
+
+    def spawn(self, is_standby: bool, clients: tuple[int, ...] = ()) -> int:
+        """Prefers a host without this task and without a client. 0 if all hosts fail."""
+        taken = Counter(map(lib.tidtohost, clients))
+        self._channel.check()
+        while hosts := [host for host in _session.host_table()
+                        if self._failures[host.hi_name] < START_ATTEMPTS]:
+            self._host = min(hosts, key=lambda host: (
+                self._failures[host.hi_name], host.hi_tid == _session.state.host,
+                taken[host.hi_tid])).hi_name
+            arguments = _launch.python_arguments(__name__, *self._arguments,
+                                                 "standby" if is_standby else "leader")
+            try:
+                with _session.in_context(self._channel.context):
+                    self._starting, = _launch.spawn(sys.executable, arguments, self._host, 1,
+                                                    (self._channel.context, p.OUTPUT))
+                self._text = ""
+                return self._starting
+            except errors.Error as error:
+                self._channel.check()
+                self._failures[self._host] += 1
+                self.problem = str(error)
+        return 0
+
+    def handle(self, message: Message) -> None:
+        if message.tag == p.OUTPUT:
+            self._text += self._output.read(message._mid)[1]
+        elif message.tag == p.READY and message.source == self._starting:
+            self._starting = self._failures[self._host] = 0
+
+    def ended(self, tid: int) -> None:
+        if tid == self._starting:
+            self._failures[self._host] += 1
+            self.problem = _launch.explain_failure(self._host, self._text)
+
+
+class Item(Call):
+    leader: "Leader"
+
+    def deliver(self, parts: Parts, succeeded: bool, run_us: int) -> None:
+        self.leader.unwritten.append((self.index, succeeded, parts))
+        self.leader.wake()
+
+    def fail(self, error: BaseException) -> None:
+        if self.leader.engine.failure:  # not the item's fault: a later run tries it again
+            self.leader.wake()
+        else:
+            self.deliver((b"", *_core.dumps(p.failure_of(error))), False, 0)
+
+
+class JobEngine(Engine):
+    leader: "Leader"
+
+    def source_of(self, name: str) -> p.Source | None:
+        return self.leader.modules.get(name)
+
+    def show(self, tag: int, content: Any) -> None:
+        self.leader.tell_clients(tag, content)
+
+
+class Leader:
+    def __init__(self, store: Store, max_workers: int | None, setup: p.Setup) -> None:
+        self.store = store
+        self.channel = p.Channel(_session.JOB_CONTEXT)
+        self.engine = JobEngine(max_workers, setup)
+        self.engine.leader = self
+        self.candidates = Candidates(self.channel, store, max_workers)
+        self.standby = 0
+        self.clients: dict[int, int] = {}  # their contexts
+        self.modules: dict[str, p.Source] = {}
+        self.functions: dict[bytes, Function] = {}
+        self.count = 0
+        self.done: set[int] = set()  # by earlier leaders
+        self.items: dict[int, Item] = {}
+        self.unwritten: deque[Result] = deque()
+        self.is_awake = False
+
+    def wake(self) -> None:
+        if not self.is_awake:
+            self.is_awake = True
+            self.channel.send(self.channel.tid, p.WAKE)
+
+    def add_client(self, tid: int, context: int) -> None:
+        if tid not in self.clients:
+            self.clients[tid] = context
+            self.channel.watch(tid)
+            self.channel.send(tid, p.NEWS, context=context)
+
+    def tell_clients(self, tag: int, content: object = None) -> None:
+        for tid, context in list(self.clients.items()):
+            self.channel.send(tid, tag, content, context)
+
+    def start_standby(self) -> None:
+        self.standby = self.candidates.spawn(True, tuple(self.clients))
+        if self.standby:
+            self.channel.watch(self.standby)
+
+    def add_batch(self, batch: Batch) -> None:
+        if batch.first != self.count:
+            return
+        self.count += len(batch.items)
+        self.modules.update(batch.modules)
+        function = self.functions.setdefault(batch.function, Function(batch.name, batch.function))
+        for number, data in enumerate(batch.items, batch.first):
+            if number not in self.done:
+                item = self.items[number] = Item(function, (data,), batch.options, number)
+                item.leader = self
+                self.engine.submit(item)
+
+    def read_batches(self) -> None:
+        for batch in self.store.new_pages(CALLS):
+            self.add_batch(batch)
+
+    def write_page(self) -> None:
+        self.is_awake = False
+        if page := [self.unwritten.popleft() for _ in range(len(self.unwritten))]:
+            self.store.append(RESULTS, page)
+            for number, _, _ in page:
+                del self.items[number]
+            self.tell_clients(p.NEWS)
+            time.sleep(PAGE_INTERVAL_S if self.items else 0)
+
+    def handle(self, message: Message) -> None:
+        self.candidates.handle(message)
+        if message.tag == p.HELLO:
+            self.add_client(message.source, message.obj)
+            self.read_batches()
+        elif message.tag in (p.BYE, p.TASK_END):
+            tid = message.source if message.tag == p.BYE else message.int()
+            self.clients.pop(tid, None)
+            self.read_batches()
+            if tid == self.standby:
+                self.candidates.ended(tid)
+                self.start_standby()
+        elif message.tag == p.KILL and message.obj in self.items:
+            self.engine.post(partial(self.engine.kill, self.items[message.obj]))
+        elif message.tag == p.FORGET:
+            raise errors.Error(f"job {self.store.job!r} was ended by pvm.forget()")
+
+    def lead(self, first: Batch) -> None:
+        self.modules.update(first.modules)
+        self.engine.start(())
+        try:
+            self.start_standby()
+            self.done = {result[0] for page in self.store.new_pages(RESULTS) for result in page}
+            self.add_batch(first)
+            self.read_batches()
+            while self.items or self.clients:
+                for message in self.channel.receive():
+                    self.handle(message)
+                self.write_page()
+                self.engine.check_open()
+        except Exception as error:
+            self.tell_clients(p.FAILED, p.failure_of(error))
+        if self.standby:
+            self.channel.kill(self.standby)
+        self.engine.post(partial(self.engine.cancel_all, kill=True))
+        self.engine.close()
+        self.engine.join()
+
+
+def _claim(store: Store) -> bool:
+    """False if a living task leads. The entry of a dead one goes a moment after its end."""
+    while True:
+        with suppress(errors.Denied):
+            mailboxes.write(store.leader_entry, lib.mytid(), lib.PvmMboxDefault)
+            return True
+        if (holder := store.leader()) and lib.pstat(holder) == lib.PvmOk:
+            return False
+        time.sleep(POLL_S)
+
+
+def main(version: str, job: str, folder: str, max_workers: str, role: str) -> None:
+    _launch.require_version(version)
+    store, parent, to_parent = open_store(job, folder), lib.parent(), p.Channel(lib.getcontext())
+    if folder and not os.path.isdir(os.path.join(folder, job)):
+        sys.exit(f"it does not see the store {folder}")
+    to_parent.send(parent, p.READY)
+    if role == "standby":
+        to_parent.watch(parent)
+        to_parent.receive(tag=p.TASK_END)
+    _lifetime.hold()
+    if _claim(store):
+        if first := next(store.new_pages(CALLS), None):
+            leader = Leader(store, int(max_workers) or None, first.setup)
+            if role == "leader":
+                leader.add_client(parent, to_parent.context)
+            leader.lead(first)
+        lib.delinfo(store.leader_entry, 0, 0)
+    _lifetime.release()

@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The messages between an executor, its workers and a job's leader. All are Python objects."""
+import math
+import struct
+from functools import partial
+from typing import NamedTuple
+
+from . import _core, _pickling, _session, errors, lib
+from .messages import Message
+
+WAKE = _session.WAKE_TAG
+# To a worker.
+SETUP = 1  # its host's name, its number of threads, Setup
+FUNCTION = 2  # (key, keys to forget), the pickle
+ITEM = 3  # ITEM_HEAD, then (args, kwargs), or with CHUNK a list of args
+MODULE = 4  # a Source, or None
+GO = 5  # end now
+# From a worker; READY, FAILED, RECORD and TEXT also from a leader.
+READY = 6
+FAILED = 7  # a Failure that ends the executor
+BEGUN = 8  # the number of an item with TIMED
+RESULT = 9  # RESULT_HEAD, then the value or a Failure; with CHUNK (values, Failure or None)
+RETURNED = 10  # the numbers of the items that waited behind a long one
+WANT = 11  # a module's name
+RECORD = 12  # the attributes of a logging record
+TEXT = 13  # (descriptor, text)
+# From daemons, packed by type.
+OUTPUT, TASK_END, HOST_END, HOSTS_ADDED = range(14, 18)
+# Between a job's clients and its leader.
+HELLO = 18  # the client's context: it has written calls, and wants to hear of results
+BYE = 19
+NEWS = 20  # the ledger has grown
+KILL = 21  # an item's number
+FORGET = 22
+
+ITEM_HEAD = struct.Struct("<QQB")  # number, function's key, flags
+RESULT_HEAD = struct.Struct("<QQ?")  # number, microseconds, succeeded
+TIMED, CHUNK = 1, 2
+
+Source = tuple[str, bytes, bool]  # path, text, whether the module is a package
+Failure = tuple[bytes | None, str, str]  # pickled exception, its last line, its traceback
+
+
+class Setup(NamedTuple):
+    path: list[str]  # the user's own entries of sys.path
+    log_levels: dict[str, int]
+    output: bool
+    initializer: bytes | None
+
+
+def failure_of(error: BaseException, place: str = "") -> Failure:
+    import traceback
+    summary = "".join(traceback.format_exception_only(type(error), error)).strip()
+    text = place and f"{place}:\n" + "".join(traceback.format_exception(error)).rstrip()
+    try:
+        return _pickling.flat(error, to_client=True), summary, text
+    except Exception:
+        return None, summary, text
+
+
+class Channel:
+    """A context of one enrolment. When that has ended, every use raises NoDaemon."""
+
+    def __init__(self, context: int | None = None) -> None:
+        self.tid = lib.mytid()
+        self.enrolment = _core.enrolment()
+        self.context = lib.newcontext() if context is None else context
+        self.send_parts = partial(_core.send_parts, self.enrolment, self.context)
+
+    def check(self) -> None:
+        if _core.enrolment() != self.enrolment or _session.was_halted(self.enrolment):
+            raise errors.NoDaemon("the daemon is gone")
+
+    def send(self, tid: int, tag: int, obj: object = None, context: int | None = None) -> None:
+        _core.send_parts(self.enrolment, context or self.context, tid, tag, _core.dumps(obj))
+
+    def receive(self, tid: int = -1, tag: int = -1, timeout: float = math.inf,
+                limit: int = 256) -> list[Message]:
+        """Waits for a message. Returns it, and those that have come behind it."""
+        messages: list[Message] = []
+        try:
+            _core.receive(self.enrolment, self.context, tid, tag, timeout, limit, messages)
+        except (errors.TaskEnded, errors.HostLost):
+            if tid > 0:  # else a sender ended within a split object, and its notice follows
+                raise
+        return messages
+
+    def notify(self, what: int, tag: int, tids: list[int]) -> None:
+        self.check()
+        with _session.in_context(self.context):
+            lib.notify(what, tag, -1 if what == lib.PvmHostAdd else len(tids), tids)
+
+    def watch(self, tid: int) -> None:
+        self.notify(lib.PvmTaskExit, TASK_END, [tid])
+
+    def kill(self, tid: int) -> None:
+        self.check()
+        lib.sendsig(tid, 9)

@@ -1,0 +1,203 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""pvm.Executor: a concurrent.futures.Executor that survives the loss of any worker or host."""
+import concurrent.futures
+import itertools
+import logging
+import math
+import operator
+import os
+import sys
+import threading
+import time
+import weakref
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import Future
+from functools import partial
+from typing import Any, ParamSpec, TypeVar
+
+from . import _code, _core, _loop, errors
+from ._call import Call, Options
+from ._engine import Engine
+from ._map import Map, Progress, Results
+from ._protocol import Setup
+from .job import Client
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+_executors: "weakref.WeakSet[Executor]" = weakref.WeakSet()
+
+
+def _at_least(least: int, name: str, value: int) -> int:
+    if not hasattr(value, "__index__"):
+        raise errors.BadType(f"{name} must be an integer, not {value!r}", "Executor")
+    if value < least:
+        words = "greater than 0" if least else "at least 0"
+        raise errors.BadParam(f"{name} must be {words}, not {value}", "Executor")
+    return operator.index(value)
+
+
+def _log_levels() -> dict[str, int]:
+    loggers: dict[str, object] = {"": logging.root, **logging.root.manager.loggerDict}
+    return {name: level for name, logger in loggers.items()
+            if (level := getattr(logger, "level", 0))}
+
+
+class Submitter(concurrent.futures.Executor):
+    """submit() and map() of an executor, with certain options."""
+
+    def __init__(self, loop: Engine | Client, functions: _code.Functions, options: Options) -> None:
+        self._loop, self._functions, self._options = loop, functions, options
+        self._indices = itertools.count()
+        self._unread_maps: set[Map] = set()
+
+    @property
+    def _max_workers(self) -> int:
+        """dask and others read this of any executor."""
+        return self._loop.size
+
+    def options(self, *, timeout: float | None = None, retries: int | None = None,
+                host: str | None = None) -> "Submitter":
+        """The same executor with other options for its calls.
+
+        A call that runs for more than `timeout` seconds fails with TimeoutError, and its worker
+        is ended. With `host`, calls run only there.
+        """
+        if timeout is not None and not timeout > 0:
+            raise errors.BadParam(f"timeout must be greater than 0, not {timeout}", "options")
+        old = self._options
+        new = Options(old.retries if retries is None else _at_least(0, "retries", retries),
+                      timeout or old.timeout, host or old.host)
+        other = object.__new__(Submitter)
+        vars(other).update(vars(self), _options=new, _keeps_alive=self)
+        return other
+
+    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+        """Runs fn(*args, **kwargs) on a worker. Leave large arrays unchanged until it is done."""
+        loop, function = self._loop, self._functions.get(fn)
+        if type(loop) is not Engine:
+            assert isinstance(loop, Client)
+            return loop.submit(fn, function, [(args, kwargs)], self._options)[0]
+        try:
+            parts = _core.dumps((args, kwargs))
+        except Exception as error:
+            raise _code.explain_arguments(fn, args, kwargs, error) from None
+        call = Call(function, parts, self._options, next(self._indices))
+        _core.uninterrupted(loop.submit, call)
+        return call
+
+    def map(self, fn: Callable[..., T], *iterables: Iterable[Any], timeout: float | None = None,
+            chunksize: int = 1, buffersize: int | None = None,
+            progress: bool = False) -> Iterator[T]:
+        """Like the built-in map(). Reads `buffersize` items ahead, by default 16 for each worker.
+
+        Short items travel in chunks without `chunksize`. Ctrl-C ends the map's calls.
+        """
+        deadline = math.inf if timeout is None else time.monotonic() + timeout
+        _at_least(1, "chunksize", chunksize)
+        _at_least(1, "buffersize", 1 if buffersize is None else buffersize)
+        loop, function = self._loop, self._functions.get(fn)
+        loop.check_open()
+        if isinstance(loop, Client):
+            calls = loop.submit(fn, function, ((args, {}) for args in zip(*iterables)),
+                                self._options)
+            results = Results(calls, len(calls))
+        else:
+            results = Map(loop, fn, function, iterables, self._options, chunksize, buffersize,
+                          self._unread_maps)
+        try:
+            results.fill()
+        except BaseException:
+            results.abandon(kill=True)
+            raise
+        line = Progress(function.name, results.total, loop) if progress else None
+        return results.iterate(deadline, line, self)
+
+
+class Executor(Submitter):
+    """Runs calls on all hosts of the virtual machine, and starts a temporary one if none runs.
+
+    max_workers: by default one for each processor of each host, also of hosts that join later.
+    hosts: added unless they are there; see add_hosts().
+    retries: how often a call runs again after its worker was lost. Then it fails with WorkerLost.
+    initializer, initargs: called in each worker before its first call.
+    output: whether the workers' output is printed here.
+    job: a name under which calls and results outlive this process; see pvm.job.
+    store: a folder for the job that all hosts see; by default the mailboxes hold it.
+    """
+
+    def __init__(self, max_workers: int | None = None, *, hosts: str | Iterable[str] = (),
+                 retries: int = 2, initializer: Callable[..., object] | None = None,
+                 initargs: Iterable[Any] = (), output: bool = True, job: str | None = None,
+                 store: str | os.PathLike[str] | None = None) -> None:
+        if max_workers is not None:
+            max_workers = _at_least(1, "max_workers", max_workers)
+        if initializer is not None and not callable(initializer):
+            raise errors.BadType("initializer must be a callable", "Executor")
+        if store is not None and job is None:
+            raise errors.BadParam('store= needs the name of a job, as in job="sweep"', "Executor")
+        functions = _code.Functions(initializer is not None)
+        setup = Setup(_code.own_path(), _log_levels(), output,
+                      functions.pickle(partial(initializer, *initargs)) if initializer else None)
+        super().__init__(Engine(max_workers, setup) if job is None
+                         else Client(job, store, max_workers, setup),
+                         functions, Options(_at_least(0, "retries", retries)))
+        self._loop.start(hosts)
+        _executors.add(self)
+        weakref.finalize(self, self._loop.close)
+        try:
+            if isinstance(self._loop, Engine):
+                self._loop.await_start(bool(hosts))
+        except BaseException:
+            self._abort()
+            raise
+
+    @property
+    def _broken(self) -> bool:
+        return self._loop.failure is not None
+
+    def kill(self, future: Future[Any]) -> None:
+        """Cancels the call. If it has begun, ends its worker; it then fails with WorkerLost."""
+        if not isinstance(future, Call):
+            raise errors.BadType("kill() takes a future that submit() has returned", "kill")
+        future.cancel()
+        self._loop.post(partial(self._loop.kill, future))
+
+    def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        self._finish_maps(cancel_futures)
+        self._loop.close()
+        if cancel_futures:
+            self._loop.post(partial(self._loop.cancel_all, kill=False))
+        if wait:
+            self._loop.join()
+
+    def _finish_maps(self, cancel: bool) -> None:
+        for unread in list(self._unread_maps):
+            unread.finish_reading(cancel or self._broken)
+
+    def _abort(self) -> None:
+        self.shutdown(wait=False, cancel_futures=True)
+        self._loop.post(partial(self._loop.cancel_all, kill=True))
+        self._loop.join()
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        """Waits for the calls. Ctrl-C, before or meanwhile, ends them."""
+        try:
+            if not isinstance(error, KeyboardInterrupt):
+                self._finish_maps(cancel=error is not None)
+                self.shutdown()
+        finally:
+            self._abort()
+
+
+def _finish_all() -> None:
+    error = None if hasattr(sys, "ps1") else getattr(sys, "last_value", None)
+    for executor in list(_executors):
+        executor.__exit__(None, error, None)
+    for loop in list(_loop.running):
+        loop.join()
+
+
+# As concurrent.futures does: this runs before the functions of atexit.
+getattr(threading, "_register_atexit")(_finish_all)
+os.register_at_fork(after_in_child=_executors.clear)

@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Groups of tasks, and operations that all members call together.
+
+reduce(), gather(), scatter() and bcast() take any objects. Values go up a binomial tree and the
+answer comes down, so no member returns before all have called, and a failure reaches them all.
+With members in C or Fortran use barrier(), send(), and the collective calls of pvm.lib.
+"""
+import operator
+from binascii import crc32
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from typing import Any
+
+from . import _core, _lifetime, _session, errors, lib, messages
+from .task import Task
+
+Operator = Callable[[Any, Any], Any]
+
+
+def _extreme(plain: Operator, ufunc: str) -> Operator:
+    return lambda a, b: (getattr(__import__("numpy"), ufunc) if hasattr(a, "dtype")
+                         else plain)(a, b)
+
+
+_OPERATORS: dict[str, Operator] = {"sum": operator.add, "product": operator.mul,
+                                   "min": _extreme(min, "minimum"), "max": _extreme(max, "maximum")}
+
+
+class _Exchange:
+    """One member's part in a collective operation. A failure travels in place of the values."""
+
+    def __init__(self, name: str, root: int, size: int) -> None:
+        self.name, self.root, self.size = name, root, size
+        self.tag = crc32(name.encode()) >> 1
+        self.failure: Exception | None = None
+
+    def attempt(self, step: Callable[..., Any], *args: Any) -> Any:
+        try:
+            return step(*args)
+        except Exception as error:
+            self.failure = self.failure or error
+            return None
+
+    def member(self, position: int) -> int:
+        rank = (position + self.root) % self.size
+        try:
+            return lib.gettid(self.name, rank)
+        except errors.Error as error:
+            if error.code != lib.PvmNoInst:
+                raise
+            raise errors.TaskEnded(f"rank {rank} of group {self.name!r} has ended or left",
+                                   "gettid") from None
+
+    def send(self, tid: int, value: Any) -> None:
+        if not self.failure:
+            self.attempt(_core.send, tid, (None, value), self.tag)
+        if self.failure:
+            _core.send(tid, (self.failure, None), self.tag)
+
+    def receive(self, tid: int) -> Any:
+        failure, value = _core.recv(tid, self.tag).obj
+        if failure:
+            raise failure
+        return value
+
+    def run(self, rank: int, value: Any, merge: Operator, deal: Callable[[Any], list[Any]]) -> Any:
+        """At the root, deal() turns the merged value into a result for each position."""
+        position = (rank - self.root) % self.size
+        span = min(position & -position or self.size, self.size - position)
+        steps = [1 << bit for bit in range((span - 1).bit_length())]
+        children = {step: tid for step in steps
+                    if (tid := self.attempt(self.member, position + step))}
+        for tid in children.values():
+            value = self.attempt(merge, value, self.attempt(self.receive, tid))
+        results = None
+        if position == 0:
+            results = self.attempt(deal, value)
+        elif parent := self.attempt(self.member, position & position - 1):
+            self.send(parent, value)
+            results = self.attempt(self.receive, parent)
+        for step, tid in reversed(children.items()):
+            self.send(tid, results and results[step:2 * step])
+        if self.failure:
+            raise self.failure
+        return results and results[0]
+
+
+class Group:
+    """This task's membership. Call barrier(n) first: it tells the others how many take part.
+
+    >>> with group("solver") as g:
+    ...     g.barrier(1)
+    ...     g.rank, g.size, g.reduce(2.5, "sum"), g.gather("a")
+    (0, 1, 2.5, ['a'])
+    """
+
+    def __init__(self, name: str) -> None:
+        _lifetime.hold_until_exit()
+        self.name = name
+        self.rank = lib.joingroup(name)
+        self._count = 0
+
+    def __enter__(self) -> "Group":
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        with suppress(errors.NoDaemon):
+            self.leave()
+
+    def leave(self) -> None:
+        lib.lvgroup(self.name)
+
+    @property
+    def size(self) -> int:
+        """The count of the last barrier; without one, the number of members now."""
+        return self._count or lib.gsize(self.name)
+
+    def task(self, rank: int) -> Task:
+        return Task(lib.gettid(self.name, rank))
+
+    def barrier(self, count: int | None = None) -> None:
+        """Waits until `count` members have called it, by default `size`."""
+        wanted = self.size if count is None else count
+        _session.interruptibly(lambda: lib.barrier(self.name, wanted))
+        self._count = max(wanted, 0)
+
+    def send(self, obj: object, tag: int = 0) -> None:
+        """Sends a message to all other members, as pvm_bcast() does."""
+        messages.multicast(map(self.task, range(self.size)), obj, tag)
+
+    def _exchange(self, root: int, value: Any, merge: Operator,
+                  deal: Callable[[Any], list[Any]]) -> Any:
+        size = self.size
+        if root < 0 or max(root, self.rank) >= size:
+            raise errors.BadParam(f"root {root} and this rank {self.rank} must be among the {size} "
+                                  f"members of group {self.name!r}; call barrier(n) first")
+        with _session.in_context(_session.GROUP_CONTEXT):
+            return _Exchange(self.name, root, size).run(self.rank, value, merge, deal)
+
+    def reduce(self, value: Any, op: str | Operator = "sum", root: int | None = None) -> Any:
+        """Combines all values by "sum", "product", "min", "max" or a function of two values.
+
+        All members get the result. With `root`, the others get None.
+        """
+        merge = op if callable(op) else _OPERATORS.get(op)
+        if merge is None:
+            raise errors.BadParam(f"op must be {', '.join(_OPERATORS)} or a function, not {op!r}")
+        return self._exchange(root or 0, value, merge, lambda total: [total] + [
+            total if root is None else None] * (self.size - 1))
+
+    def gather(self, value: Any, root: int | None = None) -> list[Any] | None:
+        """The values of all members, by rank. With `root`, the others get None."""
+        values = self.reduce({self.rank: value}, operator.or_, root)
+        return None if values is None else [values[rank] for rank in sorted(values)]
+
+    def scatter(self, values: Sequence[Any] | None = None, root: int = 0) -> Any:
+        """Returns values[rank] of the root's sequence."""
+        def deal(_: None) -> list[Any]:
+            if values is None or len(values) != self.size:
+                raise errors.BadParam(f"scatter() needs {self.size} values at the root", "scatter")
+            return [*values[root:], *values[:root]]
+
+        return self._exchange(root, None, lambda a, b: None, deal)
+
+    def bcast(self, value: Any = None, root: int = 0) -> Any:
+        """Returns the root's value."""
+        return self.scatter([value] * self.size, root)
+
+
+def group(name: str) -> Group:
+    """Joins a group, which a `with` block leaves again."""
+    return Group(name)

@@ -1,0 +1,202 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Executor(job="name"): calls and results that outlive the client and its host.
+
+The client writes its calls to the store (_store.py), sees to it that a leader runs (_leader.py),
+and reads the results from the store. The same script, run again, finds its calls there by their
+order, gets the finished results at once, and waits for the rest.
+"""
+import math
+import os
+import sys
+import threading
+import time
+from collections import deque
+from collections.abc import Callable, Iterable, Mapping
+from concurrent.futures import CancelledError
+from contextlib import suppress
+from typing import Any
+
+from . import _code, _lifetime, _pickling, _session, errors
+from . import _protocol as p
+from ._call import Call, Options, exception_of
+from ._digest import digest
+from ._leader import POLL_S, Candidates
+from ._loop import Broken, Loop
+from ._store import CALLS, RESULTS, Batch, Result, open_store
+from .messages import Message
+
+
+class Client(Loop):
+    def __init__(self, job: str, folder: str | os.PathLike[str] | None, max_workers: int | None,
+                 setup: p.Setup) -> None:
+        super().__init__()
+        self._store = open_store(job, folder)
+        self._max_workers, self._setup = max_workers, setup
+        self._submit_lock = threading.Lock()
+        self._modules_seen: set[str] = set()
+        self._count = 0
+        self._batches: list[Batch] = []  # all, because a new machine needs them again
+        self._calls: dict[int, Call] = {}
+        self._is_detached = False
+
+    @property
+    def size(self) -> int:
+        return self._max_workers or len(self.hosts) * (os.cpu_count() or 1)
+
+    # ---- for other threads ----
+
+    def _new_modules(self) -> dict[str, p.Source]:
+        names = set(sys.modules) - self._modules_seen
+        self._modules_seen |= names
+        return {name: source for name in names if name.split(".")[0] not in ("pvm", "__main__")
+                and (source := _code.source_of(name))}
+
+    def submit(self, fn: Callable[..., Any], function: _code.Function,
+               arguments: Iterable[tuple[tuple[Any, ...], Mapping[str, Any]]],
+               options: Options) -> list[Call]:
+        """Returns when the store has the calls."""
+        items, digests = [], bytearray()
+        for item in arguments:
+            try:
+                items.append(_pickling.flat(item))
+            except Exception as error:
+                raise _code.explain_arguments(fn, *item, error) from None
+            digests += digest(item)
+        with self._submit_lock:
+            self.check_open()
+            batch = Batch(self._count, items, digest(digests), function.name, function.data,
+                          digest(fn), options, self._setup, self._new_modules())
+            calls = [Call(function, (), options, batch.first + i) for i in range(len(items))]
+            for call in calls:
+                call.begin()
+            with self.lock:
+                self.check_open()
+                self._count += len(calls)
+                self._calls.update((call.index, call) for call in calls)
+                self._batches += [batch] if items else []
+        self.wait_until(lambda: self._stored_count >= batch.first + len(items))
+        if self.failure:
+            raise self.failure
+        return calls
+
+    # ---- in the receiving thread ----
+
+    def connected(self) -> None:
+        self._store.rewind()
+        self._stored: dict[int, Batch] = {}
+        self._stored_batches = self._stored_count = self._leader = 0
+        self._early_results: dict[int, Result] = {}  # of calls that this run has not made yet
+        self._candidates = Candidates(self.channel, self._store, self._max_workers)
+        self._has_news = True
+        self._kills: deque[int] = deque()
+
+    def hosts_changed(self, new: dict[int, str]) -> None:
+        pass
+
+    def _read_batches(self) -> None:
+        for batch in self._store.new_pages(CALLS):
+            self._stored.setdefault(batch.first, batch)
+
+    def _write(self, batch: Batch) -> None:
+        self._read_batches()
+        if batch.first not in self._stored and self._store.append(CALLS, batch):
+            return
+        self._read_batches()
+        stored = self._stored.pop(batch.first)
+        if stored.items_digest != batch.items_digest:
+            difference = f"has {len(stored.items):,} other items"
+        elif stored.function_digest != batch.function_digest:
+            difference = f"was begun with another function {stored.name}()"
+        else:
+            return
+        raise errors.BadParam(f"job {self._store.job!r} {difference}; {self._store.remedy()}",
+                              "submit")
+
+    def _deliver(self, result: Result) -> None:
+        number, succeeded, parts = result
+        if number >= self._stored_count:
+            self._early_results.setdefault(number, result)
+        elif call := self._calls.pop(number, None):
+            call.deliver(parts, succeeded, 0)
+
+    def _tell_leader(self, tag: int, obj: object = None) -> None:
+        if self._leader:
+            self.channel.send(self._leader, tag, obj, _session.JOB_CONTEXT)
+
+    def advance(self) -> float:
+        self.channel.check()
+        for batch in self._batches[self._stored_batches:]:
+            self._write(batch)
+            self._stored_batches += 1
+            self._stored_count += len(batch.items)
+            self._tell_leader(p.HELLO, self.channel.context)
+            for number in range(batch.first, self._stored_count):
+                if number in self._early_results:
+                    self._deliver(self._early_results.pop(number))
+        if self._has_news:
+            self._has_news = False
+            for page in self._store.new_pages(RESULTS):
+                for result in page:
+                    self._deliver(result)
+        if not self._leader and self._calls and self._stored_batches == len(self._batches):
+            self._leader = self._store.leader() or self._candidates.spawn(is_standby=False)
+            if not self._leader:
+                raise Broken(self._candidates.problem, "spawn")
+            self.channel.watch(self._leader)
+            self._tell_leader(p.HELLO, self.channel.context)
+        while self._kills:
+            self._tell_leader(p.KILL, self._kills.popleft())
+        return math.inf
+
+    def handle(self, messages: list[Message]) -> None:
+        for message in messages:
+            if message.tag == p.NEWS:
+                self._has_news = True
+            elif message.tag == p.TASK_END:
+                self._candidates.ended(message.int())
+                self._leader = 0
+                self._read_again()
+            elif message.tag == p.FAILED:
+                raise exception_of(message.obj)
+            else:
+                self._candidates.handle(message)
+                self.handle_common(message)
+
+    def _read_again(self) -> None:
+        """After a leader's end, since `pvm reset` may have removed the pages with it."""
+        time.sleep(POLL_S)  # lets the standby take over
+        self._store.rewind()
+        self._stored.clear()
+        self._stored_batches = self._stored_count = 0
+        self._has_news = True
+
+    def kill(self, call: Call) -> None:
+        if self._calls.get(call.index) is call:
+            self._kills.append(call.index)
+
+    def cancel_all(self, kill: bool) -> None:
+        self._is_detached = True
+
+    def try_to_end(self) -> bool:
+        return self._is_detached or not self._calls
+
+    def ended(self) -> None:
+        with suppress(errors.NoDaemon):
+            self._tell_leader(p.BYE)
+        with self.lock:
+            calls, self._calls = self._calls, {}
+        for call in calls.values():
+            call.fail(self.failure or CancelledError(f"job {self._store.job!r} goes on by itself"))
+
+
+def forget(job: str, store: str | os.PathLike[str] | None = None) -> None:
+    """Stops a job, and removes its calls and results."""
+    pages = open_store(job, store)
+    _lifetime.hold()
+    try:
+        while leader := pages.leader():
+            p.Channel(_session.JOB_CONTEXT).send(leader, p.FORGET)
+            time.sleep(POLL_S)
+        pages.remove()
+    finally:
+        _lifetime.release()

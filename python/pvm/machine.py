@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The virtual machine: start it, add and delete hosts, list hosts and tasks, halt it."""
+import os
+import re
+from array import array
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from typing import NamedTuple, TypeVar
+
+from . import _lifetime, _session, errors, lib
+from .task import Task
+
+
+class Host(NamedTuple):
+    name: str
+    tid: Task
+    arch: str
+    speed: int
+
+
+class TaskInfo(NamedTuple):
+    task: Task
+    parent: Task | None
+    host: str
+    program: str
+    pid: int
+
+
+Row = TypeVar("Row", Host, TaskInfo)
+
+
+class Table(list[Row]):
+    """A list of named tuples that shows as a table, in a terminal and in a notebook."""
+
+    def _cells(self) -> list[list[str]]:
+        return [list(self[0]._fields), *(list(map(str, row)) for row in self)] if self else []
+
+    def __repr__(self) -> str:
+        widths = [max(map(len, column)) for column in zip(*self._cells())]
+        return "\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in self._cells())
+
+    def _repr_html_(self) -> str:
+        from html import escape
+        rows = ("".join(("<td>%s</td>" if number else "<th>%s</th>") % escape(cell) for cell in row)
+                for number, row in enumerate(self._cells()))
+        return "<table>" + "".join(f"<tr>{row}</tr>" for row in rows) + "</table>"
+
+
+# Executors register here, to finish their calls on hosts that are about to be deleted.
+drainers: list[Callable[[Iterable[str]], None]] = []
+os.register_at_fork(after_in_child=drainers.clear)
+_lines: dict[str, str] = {}  # host name -> the hostfile line that added it
+
+
+def hosts() -> Table[Host]:
+    return Table(Host(row.hi_name, Task(row.hi_tid), row.hi_arch, row.hi_speed)
+                 for row in _session.host_table())
+
+
+def tasks() -> Table[TaskInfo]:
+    return Table(TaskInfo(Task(row.ti_tid), Task(row.ti_ptid) if row.ti_ptid > 0 else None,
+                          _session.host_name(row.ti_host), row.ti_a_out, row.ti_pid)
+                 for row in lib.tasks(0))
+
+
+def start(hosts: str | Iterable[str] = ()) -> None:
+    """Starts a virtual machine that runs until halt(), or joins one. Adds the missing hosts."""
+    _lifetime.hold()
+    try:
+        ensure_hosts(hosts)
+        _lifetime.make_permanent()
+    finally:
+        _lifetime.release()
+
+
+def halt() -> None:
+    """Ends all tasks and daemons. This process goes on, unless a daemon started it."""
+    _lifetime.halt()
+
+
+def _expand(lines: Iterable[str]) -> list[str]:
+    """One line for each host: local:3 becomes three times local."""
+    expanded = []
+    for line in filter(None, map(str.strip, lines)):
+        found = re.fullmatch(r"(local|slurm):([1-9]\d{0,3})(\s.*)?", line)
+        expanded += [found[1] + (found[3] or "")] * int(found[2]) if found else [line]
+    return expanded
+
+
+def _explain(line: str, code: int, reasons: str) -> str:
+    name = line.split()[0]
+    found = re.search(rf'^host "{re.escape(name)}":? (.*?)(?=^host "|\Z)', reasons, re.M | re.S)
+    reason = (found[1] if found else reasons).strip()
+    if code == lib.PvmNoHost:
+        return f"{name}: no such host"
+    if refusal := re.search(r"Permission denied \(.*?\)|Host key verification failed", reason):
+        return f'{name}: ssh says "{refusal[0]}"; try: ssh {name} pvmd -t'
+    return f"{name}: {reason or f'error {code}'}"
+
+
+def _change(call: Callable[..., int], lines: list[str]) -> tuple[list[int], errors.Error | None]:
+    codes = array("i", [0] * len(lines))
+
+    def ask() -> str:
+        call(lines, len(lines), codes)
+        return lib.reason()
+
+    reasons = _session.interruptibly(ask) if lines else ""
+    failures = {_explain(line, code, reasons): code for line, code in zip(lines, codes)
+                if code < 0 and code != lib.PvmDupHost}
+    if not failures:
+        return list(codes), None
+    return list(codes), errors.from_code("\n".join(failures), call.__name__, min(failures.values()))
+
+
+def add_hosts(*names: str) -> Table[Host]:
+    """Adds hosts, each given as a line of a hostfile: "node1", "me@node2", "local:3", "slurm:8".
+
+    Returns the new hosts, and skips those that are there. If some fail, the others stay.
+    """
+    _lifetime.hold_until_exit(unless_held=True)
+    lines = _expand(names)
+    codes, error = _change(lib.addhosts, lines)
+    added = Table(host for host in hosts() if host.tid in codes)
+    _lines.update((host.name, lines[codes.index(host.tid)]) for host in added)
+    local = _session.local_sockets()
+    _lifetime.place_janitors([host.name for host in added if host.name not in local])
+    if error:
+        raise error
+    return added
+
+
+def delete_hosts(*names: str) -> None:
+    """Deletes hosts. Executors of this process first finish the calls that run there."""
+    if {host.name for host in hosts()} <= set(names):
+        raise errors.BadParam("the last host cannot be deleted; use pvm.halt()", "delhosts")
+    try:
+        for drain in list(drainers):
+            drain(names)
+        _, error = _change(lib.delhosts, list(names))
+    finally:
+        for drain in list(drainers):
+            drain(())
+    if error:
+        raise error
+
+
+def other_hosts() -> list[str]:
+    """The lines that would add the present hosts, except this one, to a new machine."""
+    local = _session.local_sockets()
+    return [_lines.get(host.name, "local" if host.name in local else host.name)
+            for host in hosts() if host.tid != _session.state.host]
+
+
+def ensure_hosts(names: str | Iterable[str]) -> None:
+    """Adds the missing hosts. local:3 counts the local hosts that are there, as in a hostfile."""
+    missing = _expand([names] if isinstance(names, str) else names)
+    for line in other_hosts() if missing else ():
+        with suppress(ValueError):
+            missing.remove(line)
+    if missing:
+        add_hosts(*missing)
+
+
+def restore_hosts(lines: list[str]) -> None:
+    """Adds a lost machine's hosts. Its daemons may still run there, so ours get another name."""
+    name = os.urandom(4).hex()
+    add_hosts(*(line if line.split()[0] in ("local", "slurm") else
+                re.sub(r"\sid=\S+", "", line) + " id=" + name for line in lines))

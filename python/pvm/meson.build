@@ -1,0 +1,25 @@
+# The package. ../meson.build includes this to make a wheel, and the top folder to make a copy in
+# the build folder for tests and benches. They set python_core_deps, python_core_needs and, to
+# install it, python_package_dir.
+python_modules = [
+  '__init__.py', '__main__.py', '_arrays.py', '_call.py', '_check.py', '_code.py', '_constants.py',
+  '_core.pyi', '_digest.py', '_engine.py', '_launch.py', '_leader.py', '_lifetime.py', '_loop.py',
+  '_map.py', '_pickling.py', '_pool.py', '_protocol.py', '_session.py', '_store.py', 'ends.py',
+  'errors.py', 'executor.py', 'groups.py', 'job.py', 'joblib.py', 'lib.py', 'machine.py',
+  'mailboxes.py', 'messages.py', 'py.typed', 'task.py', 'typed.py', 'worker.py']
+python_installs = is_variable('python_package_dir')
+
+# Meson 1.0 has no limited_api, so the file gets its name by hand.
+python_targets = [shared_module('_core', '../core/calls.c', '../core/message.c', '../core/module.c',
+  '../core/parts.c', '../core/process.c', '../core/queue.c',
+  name_prefix: '', name_suffix: 'abi3.so', gnu_symbol_visibility: 'hidden',
+  dependencies: python_core_deps + [dependency('threads'), dependency('dl')],
+  link_depends: python_core_needs,
+  install: python_installs, install_dir: get_variable('python_package_dir', ''))]
+if python_installs
+  install_data(python_modules, install_dir: python_package_dir)
+else
+  foreach name : python_modules
+    python_targets += fs.copyfile(name)
+  endforeach
+endif

@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Tasks: start them, ask about them, end them."""
+import codecs
+import os
+import sys
+from typing import NamedTuple
+
+from . import _core, _launch, _lifetime, _session, errors, lib
+
+
+class Ended(NamedTuple):
+    how: str  # "exit 0", "signal 9", "host lost", or "unknown" if the daemon has no record
+    seconds: float = 0.0
+    memory_bytes: int = 0  # the most that it had
+
+
+class Task(int):
+    """A task id.
+
+    >>> Task(0x40002)
+    t40002
+    """
+
+    __slots__ = ()
+
+    def __repr__(self) -> str:
+        return f"t{self:x}"
+
+    def send(self, obj: object, tag: int = 0) -> None:
+        _core.send(self, obj, tag)
+
+    def kill(self) -> None:
+        """Sends SIGTERM."""
+        lib.kill(self)
+
+    def signal(self, number: int) -> None:
+        lib.sendsig(self, number)
+
+    @property
+    def alive(self) -> bool:
+        return lib.pstat(self) == lib.PvmOk
+
+    @property
+    def host(self) -> str:
+        return _session.host_name(self)
+
+    @property
+    def ended(self) -> Ended | None:
+        """How the task ended; None while it runs."""
+        return None if self.alive else how_ended(self)
+
+
+def how_ended(tid: int) -> Ended:
+    try:
+        records = _session.inquire("ended", lib.tidtohost(tid))
+    except errors.Error as error:
+        if error.code in (lib.PvmNoHost, lib.PvmHostFail):
+            return Ended("host lost")
+        raise
+    return next((Ended(record["how"], record["ran"], record["memory_kib"] * 1024)
+                 for record in records if record["task"] == f"t{tid:x}"), Ended("unknown"))
+
+
+def me() -> Task:
+    return Task(lib.mytid())
+
+
+def parent() -> Task | None:
+    """The task that has spawned this one. A process that was started by hand needs no daemon."""
+    tid = lib.parent() if "PVMEPID" in os.environ else 0
+    return Task(tid) if tid > 0 else None
+
+
+class Output:
+    """Decodes the output of tasks, whose messages may end inside a character."""
+
+    def __init__(self) -> None:
+        self._decoders: dict[int, codecs.IncrementalDecoder] = {}
+
+    def read(self, mid: int) -> tuple[int, str]:
+        with _session.reading(mid):
+            tid, data = _launch.read_output()
+        decoder = self._decoders.pop(tid, None) or codecs.getincrementaldecoder("utf-8")("replace")
+        if data is not None:
+            self._decoders[tid] = decoder
+        return tid, decoder.decode(data or b"", final=data is None)
+
+
+_output = Output()
+
+
+def _print_output(mid: int) -> None:
+    print(_output.read(mid)[1], end="", flush=True)
+
+
+def _own_sink() -> _launch.Sink:
+    try:
+        lib.addmhf(-1, 0, _session.OUTPUT_CONTEXT, _print_output)
+    except errors.Error as error:
+        if error.code != lib.PvmExists:
+            raise
+    return _session.OUTPUT_CONTEXT, 0
+
+
+def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where: str | None = None,
+          output: bool = True) -> list[Task]:
+    """Starts `count` tasks, all or none, on the host `where` or on the hosts in turn.
+
+    A .py file runs under this interpreter. Another program is looked for in the current folder,
+    then in the hosts' search path. The tasks' output goes to sys.stdout whenever this process is
+    in a call of PVM, or with output=False to the log.
+    """
+    if count < 1:
+        raise errors.BadParam(f"count must be at least 1, not {count}", "spawn")
+    path = os.fspath(program)
+    words = [os.fsdecode(arg) if isinstance(arg, bytes) else str(arg) for arg in args]
+    if path.endswith(".py"):
+        if not os.path.isfile(path):
+            raise errors.NoProgram(f"{os.path.abspath(path)}: no such file", "spawn")
+        words = _launch.python_arguments(_launch.__name__, os.path.abspath(path), *words, python="")
+        path = sys.executable
+    elif os.path.isfile(path) and os.access(path, os.X_OK):
+        path = os.path.abspath(path)
+    _lifetime.hold_until_exit()
+    sink = _own_sink() if output and lib.parent() == lib.PvmNoParent else None
+    return [Task(tid) for tid in _launch.spawn(path, words, where, count, sink)]
