@@ -11,7 +11,7 @@ python = find_program('python3')
 names_in = [python, '-c', '''import pathlib, sys
 print(*sorted(p.stem for p in pathlib.Path(sys.argv[1]).glob("*" + sys.argv[2])))''']
 foreach suite : ['unit', 'scenario', 'nodes', 'abi', 'api', 'conformance', 'debian', 'lint',
-                 'xport', 'system', 'fuzz', 'model', 'kill', 'bench', 'random']
+                 'xport', 'system', 'fuzz', 'model', 'kill', 'bench', 'random', 'python']
   if fs.exists(suite / 'meson.build')
     subdir(suite)
   endif

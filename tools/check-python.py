@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs flake8 over all Python files and mypy --strict over the tools, and prints TAP."""
+"""Runs flake8 over all Python files and mypy --strict over the annotated ones, and prints TAP."""
 import os
 import pathlib
 import shutil
@@ -28,7 +28,8 @@ def main() -> int:
     points = Points()
     cache = pathlib.Path(os.environ.get("PVM_TEST_BUILD", "build"), "mypy").resolve()
     typed = [str(path) for path in sorted(ROOT.glob("tools/*.py")) if path.stem not in UNTYPED]
-    check(points, "flake8", "bench", "bench/run", "examples", "src", "tests", "tools")
+    typed += ["python", "bench/python.py", "bench/python_cases.py"]
+    check(points, "flake8", "bench", "bench/run", "examples", "python", "src", "tests", "tools")
     check(points, "mypy", "--strict", "--follow-imports=silent", f"--cache-dir={cache}", *typed)
     return points.done()
 

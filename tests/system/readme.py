@@ -27,8 +27,8 @@ END = "command ended with "
 def steps_of(readme):
     """[(command, lines typed into it, lines shown)]. A block without prompts has only commands."""
     steps = []
-    for block in re.findall(r"(?ms)^```\n(.*?)^```", readme):
-        for line in block.splitlines():
+    for language, block in re.findall(r"(?ms)^```(\w*)\n(.*?)^```", readme):
+        for line in [] if language else block.splitlines():  # tests/python runs the Python
             if line.startswith("$ ") or not block.startswith("$ "):
                 steps.append((re.sub(r"^\$ |\s+# .*", "", line), [], []))
             elif line.startswith("pvm> "):

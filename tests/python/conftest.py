@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Gives each test its own PVM_TMP and current folder, and fails it if it leaves a process."""
+import contextlib
+import faulthandler
+import os
+import sys
+from unittest import mock
+
+import pytest
+
+import pvm
+import pvmtest
+from helpers import Sandbox
+from pvm import _lifetime, _session
+
+LIMIT_S = int(os.environ.get("PVM_TEST_LIMIT_S", 300))
+
+
+def pytest_addoption(parser):
+    parser.addoption("--seeds", type=int, default=2, help="for each kind of kill")
+    parser.addoption("--compile", action="store_true", help="compile PVM for each wheel")
+
+
+def pytest_configure(config):
+    config.real_stderr = os.dup(sys.__stderr__.fileno())
+
+
+def pytest_generate_tests(metafunc):
+    if "seed" in metafunc.fixturenames:
+        metafunc.parametrize("seed", range(metafunc.config.getoption("seeds")))
+
+
+@pytest.fixture(autouse=True)
+def box(pytestconfig):
+    faulthandler.dump_traceback_later(LIMIT_S, exit=True, file=pytestconfig.real_stderr)
+    with (Sandbox(pvmtest.Build()) as box, mock.patch.dict(os.environ, box.env, clear=True),
+          contextlib.chdir(box.tmp)):
+        yield box
+        try:
+            _lifetime._release_at_exit()
+            if box.master:
+                with contextlib.suppress(pvm.NoDaemon):
+                    pvm.halt()
+            box.expect_nothing_left(20)
+        finally:
+            with contextlib.suppress(pvm.Error):
+                pvm.lib.exit()
+            _lifetime._state.__init__()
+            _session.state.__init__()
+            _session.release_socket()
+    faulthandler.cancel_dump_traceback_later()
+
+
+@pytest.fixture
+def vm(box):
+    """A running virtual machine of one host, h0."""
+    return box.start()
+
+
+@pytest.fixture
+def ex(vm):
+    executor = pvm.Executor(2)
+    yield executor
+    executor._abort()

@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The surroundings of the tests of the Python package."""
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import textwrap
+
+import pvmtest
+
+HERE = pathlib.Path(__file__).resolve().parent
+SOURCE = HERE.parent.parent
+
+# Stands in for ssh. Each login is a computer of its own, with the variables of its file LOGIN.env.
+FAKE_SSH = r"""#!/bin/sh
+login=$1
+while [ $# -gt 1 ]; do
+    if [ "$1" = -l ]; then login=$2; fi
+    shift
+done
+unset PVMSOCK
+export PVM_TMP="$HOME/$login"
+mkdir -p "$PVM_TMP"
+if [ -e "$HOME/$login.env" ]; then . "$HOME/$login.env"; fi
+exec sh -c "$1"
+"""
+REFUSAL = "echo 'me@node3: Permission denied (publickey).' >&2; exit 255"
+
+
+def snippets(path):
+    return re.findall(r"(?ms)^```python\n(.*?)^```", (SOURCE / path).read_text())
+
+
+class Sandbox(pvmtest.Machine):
+    def __init__(self, build):
+        super().__init__(build)
+        for name in "PVM_DPATH", "LD_LIBRARY_PATH", "OMP_NUM_THREADS":
+            self.env.pop(name, None)
+
+    def write(self, name, text, mode=0o644):
+        path = self.tmp / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(textwrap.dedent(text))
+        path.chmod(mode)
+        return path
+
+    def python(self, text, python=sys.executable):
+        """Runs a script that must succeed, and returns its output."""
+        outcome = self.run([python, self.write("script.py", text)], 60)
+        assert outcome.status == 0, str(outcome)
+        return outcome.out
+
+    def background(self, text, **more):
+        """Starts a script. Returns the process and a reader of its lines."""
+        process = self.popen([sys.executable, "-u", self.write("client.py", text)], bufsize=0,
+                             **{"stderr": None, **more})
+        return process, pvmtest.Lines(process)
+
+    def running(self, module):
+        return [pid for pid in self.processes() if module in pvmtest.words_of(pid)]
+
+    def await_file(self, name):
+        pvmtest.wait_until((self.tmp / name).exists, f"{name} is there")
+
+    def fake_nodes(self):
+        """Lets daemons reach node1 to node3 on this computer, without a name being looked up."""
+        lines = "".join(f"&$node{n} ip=127.0.0.{n + 1} lo=node{n}\n" for n in (1, 2, 3))
+        more = dict(PVM_RSH=str(self.write("fake-ssh", FAKE_SSH, 0o755)),
+                    PVMHOSTFILE=str(self.write("hostfile", lines)))
+        self.env.update(more)
+        os.environ.update(more)
+
+    def old_python_on(self, node):
+        self.write("old/sitecustomize.py", "import sys; sys.version_info = 3, 9, 0")
+        self.write(node + ".env", f"export PYTHONPATH={self.tmp}/old")
+
+    def compile(self, source, compiler="cc", *libraries):
+        """A program in the current folder. It needs no file of the build folder to run."""
+        archives = [self.build.folder / "src" / name for name in (*libraries, "libpvm/libpvm3.a")]
+        subprocess.run([*compiler.split(), "-I", self.build.include, HERE / source, *archives, "-o",
+                        self.tmp / pathlib.Path(source).stem], check=True)
+
+
+def gallery_script():
+    """The first three examples of the manual, with the names that they take for granted."""
+    return "\n".join([
+        "import array, time", "settings, scores, a = range(64), [], array.array('d', [1, 2.5])",
+        "plot, fit = scores.append, lambda x: time.sleep(0.01) or pvm.me().host",
+        *snippets("docs/python.md")[:3],
+        "assert results == [x * x for x in range(1000)] and list(x) == [2, 5]",
+        "assert len(scores) == 64 and len(set(scores)) > 1, scores",
+        "assert ex.options(host='node3').submit(fit, 0).result() == 'node3'"])

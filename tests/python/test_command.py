@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""python -m pvm."""
+import io
+import json
+import random
+import sys
+
+import pytest
+
+import pvm
+from helpers import REFUSAL
+from pvm.__main__ import read_items
+
+SCRIPT = """
+    def items():
+        yield from (1, 0, 4)
+    def work(item):
+        print("working")
+        return 8 // int(item)
+    if __name__ == "__main__":
+        raise SystemExit("not to be run")
+"""
+
+
+def command(box, *words, **more):
+    return box.run([sys.executable, "-m", "pvm", *words], 60, **more)
+
+
+def items_in(data):
+    return list(read_items(io.BufferedReader(io.BytesIO(data)), "items.txt"))
+
+
+def test_map_goes_on_after_a_failure(box):
+    outcome = command(box, "map", box.write("my scripts/a-b.py", SCRIPT), "-w1")
+    records = [json.loads(line) for line in outcome.out.splitlines()]
+    assert [(r["item"], r.get("result")) for r in records] == [(1, 8), (0, None), (4, 2)]
+    assert records[1]["error"].startswith("ZeroDivisionError") and "8 // int" in outcome.err
+    assert outcome.status == 1 and outcome.err.endswith("pvm: 1 of 3 items failed\n")
+
+
+def test_map_as_a_job_with_a_host(vm):
+    for runs in 2, 0:
+        outcome = command(vm, "map", vm.write("script.py", SCRIPT), "-w", 2, "--items", "-", "-o",
+                          "out.jsonl", "--job", "j", "local", text="2\n8\n")
+        assert (outcome.status, outcome.out, outcome.err) == (0, "", "working\n" * runs)
+        assert (vm.tmp / "out.jsonl").read_text() == ('{"item": "2", "result": 4}\n'
+                                                      '{"item": "8", "result": 1}\n')
+    assert len(pvm.hosts()) == 2
+
+
+def test_files_as_people_save_them():
+    for encoding in "utf-8", "utf-8-sig", "utf-16":
+        for end in "\n", "\r\n", "\r", " \n\n":
+            assert items_in(end.join(["a b", "ü"]).encode(encoding)) == ["a b", "ü"]
+    with pytest.raises(ValueError, match="items.txt:2: this is not UTF-8"):
+        items_in("a\nü\n".encode("cp1252"))
+    draw = random.Random(1)
+    for _ in range(2000):
+        try:
+            assert all(items_in(bytes(draw.choices(b"\xff\xfe\xef\xbb\xbf\xd8\0\r\n a", k=5))))
+        except pvm.Error as error:
+            assert "save it as UTF-8" in str(error)
+
+
+def test_refusals(box):
+    box.write("script.py", "")
+    box.write("good.py", "work = abs")
+    for words, message in [
+            ("script.py", "script.py defines no function work(item)"),
+            ("good.py", "good.py defines no function items(); add one, or give --items FILE"),
+            ("good.py --items none", "none: No such file or directory"),
+            ("good.py -o good.py", "-o would overwrite good.py; choose another file")]:
+        outcome = command(box, "map", *words.split())
+        assert (outcome.status, outcome.err) == (2, f"pvm: {message}\n")
+
+
+def test_check(box):
+    box.fake_nodes()
+    box.old_python_on("node2")
+    box.write("node3.env", REFUSAL)
+    outcome = command(box, "check", "node1", "node2", "node3")
+    lines = outcome.out.splitlines()
+    assert outcome.status == 1 and [line.split()[0] for line in lines[:6]] == ["ok"] * 6
+    assert lines[6].startswith("FAILED node2 has Python 3.9, this is") and lines[7:] == [
+        'FAILED node3: ssh says "Permission denied (publickey)"; try: ssh node3 pvmd -t']

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""CPython's own executor tests on pvm.Executor, imported from the installed test suite."""
+import importlib
+import os
+import unittest
+
+import pytest
+
+import pvm
+
+try:
+    suite = importlib.import_module("test.test_concurrent_futures")
+except ImportError:
+    suite = None
+modules = [suite] + [  # later versions split it into a package
+    importlib.import_module(f"{suite.__name__}.{name}") for name in
+    ("util", "executor", "test_wait", "test_as_completed", "test_shutdown", "test_init")
+    if hasattr(suite, "__path__")]
+
+
+@pytest.fixture(autouse=True)
+def scripts_use_pvm(monkeypatch):
+    """Three tests run scripts that import the executor's class from concurrent.futures."""
+    def run(option, script):
+        from test.support.script_helper import assert_python_ok
+        assert "from concurrent.futures import Executor" in script
+        return assert_python_ok(option, script.replace("from concurrent.futures ", "from pvm "),
+                                PYTHONPATH=os.environ["PYTHONPATH"])
+
+    for module in modules:
+        if hasattr(module, "assert_python_ok"):
+            monkeypatch.setattr(module, "assert_python_ok", run)
+
+
+def on_pvm(name):
+    if suite is None:
+        return type(name, (unittest.TestCase,), {
+            "test_all": lambda self: self.skipTest("CPython's test suite is not installed")})
+    bases = (next(getattr(module, base) for module in modules if hasattr(module, base))
+             for base in (name, "ExecutorMixin", "BaseTestCase"))
+    return type(name, tuple(bases), {"executor_type": pvm.Executor})
+
+
+TestExecutor = on_pvm("ExecutorTest")
+TestWait = on_pvm("WaitTests")
+TestAsCompleted = on_pvm("AsCompletedTests")
+TestShutdown = on_pvm("ExecutorShutdownTest")
+TestInitializer = on_pvm("InitializerMixin")
+TestFailingInitializer = on_pvm("FailingInitializerMixin")

@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The messages for bad input, word for word. test_job.py and test_command.py have their own."""
+import contextlib
+import functools
+import os
+import pickle
+import shutil
+import sys
+
+import numpy as np
+import pytest
+
+import pvm
+import work
+from helpers import REFUSAL
+
+
+@contextlib.contextmanager
+def refused(kind, words):
+    with pytest.raises(kind) as caught:
+        yield
+    assert str(caught.value) == words and isinstance(caught.value, pvm.Error)
+
+
+def test_no_library(box):
+    if not shutil.which("patchelf"):
+        pytest.skip("patchelf is not installed")
+    shutil.copytree(os.path.dirname(pvm.__file__), "pvm")
+    box.run(["patchelf", "--remove-rpath", "pvm/_core.abi3.so"])
+    assert box.run([sys.executable, "-c", "import pvm"]).err.endswith(
+        "ImportError: libpvm3.so.3 not found: install PVM, or the complete package by pip\n")
+
+
+def test_root(monkeypatch):
+    monkeypatch.setattr(os, "geteuid", lambda: 0)
+    del os.environ["PVM_ALLOW_ROOT"]
+    with refused(PermissionError, "PVM does not run as root unless PVM_ALLOW_ROOT=1 is set; "
+                                  "in a container that is fine"):
+        pvm.Executor()
+
+
+def test_options():
+    with refused(ValueError, "max_workers must be greater than 0, not 0"):  # CPython's words
+        pvm.Executor(max_workers=0)
+    with refused(TypeError, "max_workers must be an integer, not ['node1']"):
+        pvm.Executor(["node1"])
+    with refused(ValueError, "retries must be at least 0, not -1"):
+        pvm.Executor(retries=-1)
+
+
+def test_an_open_file(ex):
+    words = ("argument 'f' of fit() cannot be sent: cannot pickle '_io.TextIOWrapper'; "
+             "open it inside the function")
+    for mode in "w", "r":
+        with open("data", mode) as file:
+            with refused(TypeError, words):
+                ex.submit(work.fit, 1, file)
+            with refused(TypeError, words):
+                list(ex.map(work.fit, [1] * 500, [None] * 400 + [file] * 100))
+
+
+def test_an_item_that_kills_workers(ex):
+    with pytest.raises(pvm.WorkerLost, match=r"^item 17 of fit\(\) ended its worker 3 times, last "
+                       r"on h0: signal 9 at 2\d\d MiB, probably out of memory$"):
+        list(ex.map(functools.partial(work.fit, mib=256), range(30)))
+
+
+def test_a_misspelt_host(box):
+    box.wrap = ["unshare", "-rn"]  # without a network, no name server is asked
+    if not shutil.which("unshare") or box.run(["true"]).status:
+        pytest.skip("the kernel allows no namespaces here")
+    outcome = box.run([sys.executable, "-c", "import pvm; pvm.Executor(hosts=['nodee1'])"])
+    assert outcome.err.endswith("Error: nodee1: no such host\n")
+
+
+def test_ssh_refuses(box):
+    box.fake_nodes()
+    box.write("node3.env", REFUSAL)
+    with refused(pvm.Error,
+                 'node3: ssh says "Permission denied (publickey)"; try: ssh node3 pvmd -t'):
+        pvm.Executor(hosts=["node3"])
+
+
+def test_another_python(box):
+    box.fake_nodes()
+    box.old_python_on("node3")
+    with refused(pvm.Error, f"node3 has Python 3.9, this is 3.{sys.version_info[1]}; "
+                            "install it there or leave node3 out"):
+        pvm.Executor(2, hosts=["node3"])
+
+
+def test_messages(vm):
+    pvm.me().send(pvm.pack(np.zeros(3)))
+    with refused(TypeError, "packed by type, 24 bytes: read it by m.int(), m.array(), m.str()"):
+        pvm.recv().obj
+    with refused(OverflowError,
+                 "1099511627776 does not fit a C int; use send() for Python objects"):
+        pvm.pack(2**40)
+    with pytest.raises(OverflowError, match="raw=True"):
+        pvm.me().send(pvm.pack(np.array([2**40])))
+    for value in [1], np.zeros(1, "f2"), np.zeros(1, np.dtype("i4").newbyteorder()):
+        with pytest.raises(TypeError, match=r"use send\(\)"):
+            pvm.pack(value)
+    with refused(MemoryError,
+                 "a mailbox entry may have 256 MiB, this has 286.1; put a file name there"):
+        pvm.mailbox["large"] = np.zeros(300_000_000, "u1")
+
+
+def test_code_call_and_reason(vm):
+    with pytest.raises(FileNotFoundError, match="no-such-program") as caught:
+        pvm.spawn("no-such-program")
+    error = pickle.loads(pickle.dumps(caught.value))
+    assert (type(error), error.code, error.call) == (pvm.NoProgram, pvm.lib.PvmNoFile, "spawn")
+    with pytest.raises(ValueError, match="tag"):
+        pvm.me().send(1, tag=-5)

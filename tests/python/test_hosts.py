@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""pvm.Executor while hosts come and go, and the life of a temporary virtual machine."""
+import itertools
+import os
+import signal
+import subprocess
+import sys
+import threading
+
+import pytest
+
+import pvm
+import work
+from pvmtest import wait_until
+
+
+@pytest.mark.parametrize("max_workers", [None, 2])
+def test_hosts_come_and_go_during_a_map(vm, max_workers):
+    with pvm.Executor(max_workers) as ex:
+        results = ex.map(lambda i: (i, work.host_after(0.002)), itertools.count(), timeout=60)
+        seen = [next(results)]
+        vm.add("local")
+        while seen[-1][1] != "h0-1":
+            seen.append(next(results))
+        vm.console("delete h0-1")
+        seen += itertools.islice(results, 100)
+    assert [i for i, _ in seen] == list(range(len(seen)))
+
+
+def test_calls_bound_to_a_host_and_a_host_that_is_drained(vm):
+    with pvm.Executor(1, hosts="local:2", retries=0) as ex:
+        names = ["h0-2", "h0", "h0-1"]
+        futures = [ex.options(host=name).submit(work.host_after, 0) for name in names]
+        assert [future.result(20) for future in futures] == names
+        running, waiting = (ex.options(host="h0-1").submit(work.hold, name, "go") for name in "ab")
+        vm.await_file("a")
+        threading.Timer(0.2, vm.write, ("go", "")).start()
+        pvm.delete_hosts("h0-1")
+        assert running.result() == "a" and isinstance(waiting.exception(20), pvm.HostLost)
+        assert "is not in the" in str(ex.options(host="gpu1").submit(abs, 1).exception(20))
+
+
+def test_an_unfit_host_that_joins_is_left_out(box, caplog):
+    box.fake_nodes()
+    box.old_python_on("node3")
+    with pvm.Executor(2) as ex:
+        pvm.add_hosts("node3")
+        wait_until(lambda: "node3 has Python 3.9" in caplog.text, "the warning comes")
+        assert "node3" not in ex.map(work.host_after, [0] * 20)
+
+
+def test_reset_costs_a_retry_and_halt_fails_the_calls(vm, ex):
+    futures = [ex.submit(work.hold, name) for name in "abc"]
+    wait_until(lambda: work.runs("a"), "it runs")
+    vm.console("reset")
+    wait_until(lambda: len(work.runs("a")) == 2, "it runs again")
+    vm.halt()
+    assert all(isinstance(future.exception(20), pvm.MachineHalted) for future in futures)
+    with pytest.raises(pvm.MachineHalted):
+        ex.submit(abs, 1)
+
+
+@pytest.mark.parametrize("hosts", [["local"], ["node1"], ["node1", "node2"]], ids="+".join)
+def test_a_new_machine_gets_the_same_hosts(box, hosts):
+    box.fake_nodes()
+    with pvm.Executor(len(hosts) + 1, hosts=hosts) as ex:
+        names = [host.name for host in pvm.hosts()]
+        future = ex.submit(work.hold, "a", "go")
+        wait_until(lambda: work.runs("a"), "it runs")
+        os.kill(pvm._session.state.daemon_pid, signal.SIGKILL)
+        wait_until(lambda: len(work.runs("a")) == 2, "it runs again")
+        box.write("go", "")
+        assert future.result() == "a" and [host.name for host in pvm.hosts()] == names
+
+
+def test_the_last_user_halts_a_temporary_machine(box):
+    first, lines = box.background("""
+        import pvm
+        with pvm.Executor(1):
+            input("started\\n")
+    """, stdin=subprocess.PIPE)
+    lines.next()
+    with pvm.Executor(1, retries=0) as ex:
+        me = pvm.me()
+        first.stdin.write(b"\n")
+        assert first.wait(20) == 0 and ex.submit(pvm.parent).result() == me
+    assert not box.daemons()
+
+
+def test_scripts_that_start_and_end_together(box):
+    clients = [box.popen([sys.executable, "-c", """if True:
+        import pvm
+        for i in range(3):
+            with pvm.Executor(1, retries=0) as ex:
+                assert ex.submit(abs, -i).result() == i
+    """], stderr=None) for _ in range(3)]
+    assert [client.wait(60) for client in clients] == [0, 0, 0]
+
+
+@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGINT])
+@pytest.mark.parametrize("is_temporary", [True, False])
+def test_workers_end_with_the_client_even_holding_the_gil(box, is_temporary, number):
+    if not is_temporary:
+        box.start()
+    client, lines = box.background("""
+        import signal, pvm
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        ex = pvm.Executor(2)
+        ex.submit(lambda: print("begun") or __import__("ctypes").PyDLL(None).sleep(999)).result()
+    """)
+    assert lines.next() == "begun"
+    client.send_signal(number)
+    assert client.wait(20) == -number
+    wait_until(lambda: not box.running("pvm.worker"), "the workers end")

@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Executor(job=...). test_kill.py kills its leader and its client."""
+import os
+import time
+
+import pytest
+
+import pvm
+import work
+from pvmtest import wait_until
+
+SCRIPT = """
+    import dataclasses, pvm
+    @dataclasses.dataclass
+    class Case:
+        names: set
+    def simulate(case):
+        print("running")
+        return Case({len(case.names)})
+    with pvm.Executor(1, job="sweep", store=%r) as ex:
+        print(list(ex.map(simulate, [Case(set("abcdef")), Case(set())])) == [Case({6}), Case({0})])
+        print(repr(ex.submit(divmod, 1, 0).exception())[:17], list(ex.map(abs, [])))
+"""
+
+
+@pytest.mark.parametrize("store", [None, "my store"])
+def test_a_second_run_gets_the_results(box, store):
+    results = "True\nZeroDivisionError []\n"
+    assert box.python(SCRIPT % store) == "running\nrunning\n" + results
+    if store:
+        box.expect_nothing_left(20)
+    assert box.python(SCRIPT % store) == results
+    pvm.forget("sweep", store)
+    assert not store or os.listdir(store) == []
+
+
+def test_other_items_or_another_function(vm):
+    def run(function, count):
+        with pvm.Executor(1, job="sweep") as ex:
+            return list(ex.map(function, range(count)))
+
+    assert run(lambda x: x, 1000) == list(range(1000))
+    with pytest.raises(ValueError) as caught:
+        run(abs, 5)
+    assert str(caught.value) == ("job 'sweep' has 1,000 other items; choose another name, "
+                                 'or pvm.forget("sweep")')
+    with pytest.raises(ValueError, match="was begun with another function"):
+        run(lambda x: x + 1, 1000)
+    pvm.forget("sweep")
+    assert run(abs, 2) == [0, 1]
+
+
+def test_it_goes_on_without_client_leader_and_the_clients_files(vm):
+    vm.add("local:2")
+    module = vm.write("model.py", open(work.__file__).read())
+    script = "import pvm, model; print(*pvm.Executor(1, job='j').map(model.hold, 'ab', ['go'] * 2))"
+    client, _ = vm.background(script)
+    wait_until(lambda: work.runs("a"), "it runs")
+    hosts = {task.pid: task.host for task in pvm.tasks()}
+    assert sorted(hosts[pid] for pid in vm.running("pvm._leader")) == ["h0-1", "h0-2"]
+    client.kill()
+    module.rename("hidden")
+    pvm.Task(pvm.mailbox["pvm.job.j.leader"]).signal(9)
+    wait_until(lambda: len(work.runs("a")) == 2, "the standby runs it again")
+    vm.write("go", "")
+    wait_until(lambda: not vm.running("pvm._leader"), "the job ends")
+    os.rename("hidden", module)
+    assert len(work.runs("b")) == 1 and vm.python(script) == "a b\n" and len(work.runs("b")) == 1
+
+
+def test_timeout_kill_reset_and_forget(vm):
+    with pvm.Executor(1, job="j") as ex:
+        assert isinstance(ex.options(timeout=0.05).submit(time.sleep, 99).exception(), TimeoutError)
+        first, second = (ex.submit(work.hold, name, "go") for name in "ab")
+        ex.kill(first)
+        assert isinstance(first.exception(20), pvm.WorkerLost)
+        vm.console("reset")
+        vm.write("go", "")
+        assert second.result(20) == "b"
+        third = ex.submit(work.hold, "c")
+        vm.await_file("c")
+        pvm.forget("j")
+        assert "ended by pvm.forget()" in str(third.exception(20))
+    wait_until(lambda: len(pvm.tasks()) == 1, "leader, standby and worker end")
+    assert pvm.lib.getmboxinfo("pvm.job") == []
+
+
+def test_stores_that_do_not_work(vm, monkeypatch):
+    monkeypatch.setattr("pvm._store.MAILBOX_MIB", 1)
+    vm.write("damaged/j/calls.0", "text")
+    for options, words in [(dict(job="j"), "does not fit the mailboxes.*give store="),
+                           (dict(job="j", store=vm.write("file", "")), "cannot write to"),
+                           (dict(job="j", store="damaged"), "calls.0 of job 'j' is damaged"),
+                           (dict(job="../j"), "cannot name a job"), (dict(store="s"), "needs")]:
+        with pytest.raises(pvm.Error, match=words), pvm.Executor(1, **options) as ex:
+            ex.submit(len, bytes(2 << 20))

@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""pvm.lib beside pvm3.h, and the calls that convert arguments or results."""
+import re
+import time
+from array import array
+
+import numpy as np
+import pytest
+
+import pvm
+from helpers import SOURCE
+from pvm import lib
+
+HEADER = re.sub(r"(?s)/\*.*?\*/", "", (SOURCE / "include/pvm3.h").read_text())
+
+
+def test_every_call_and_constant_of_the_header_is_there():
+    calls = re.findall(r"^(?:int|char|void) [(*]*(?:pvm_?)?(\w+)\(", HEADER, re.M)
+    assert len(calls) > 100 and [name for name in calls if not hasattr(lib, name)] == []
+    for name, value in re.findall(r"^#define (Pvm\w+|PVM_\w+|PVM\w+CLASS) +(.+)", HEADER, re.M):
+        if name != "PVM_CONST":
+            assert getattr(lib, name) == eval(value.replace("1u", "1"), dict(vars(lib))), name
+
+
+def test_packing_with_strides_and_formats(vm):
+    lib.packf("%+ %d %*.2lf %s %2hud", lib.PvmDataInPlace, 7, 3, np.arange(6.0), "text", [1, 2])
+    lib.pkdcplx(1 + 2j)
+    pvm.me().send("between", 2)
+    lib.send(lib.mytid(), 1)
+    mid = lib.trecv(-1, 1, 20)
+    assert lib.bufinfo(mid)[1:] == (1, lib.mytid()) and pvm.recv().obj == "between"
+    one, three, two, pair = array("i", [0]), np.zeros(3), np.zeros(2, "u2"), np.zeros(2)
+    assert lib.unpackf("%d %3lf %s %2uhd %lx", one, three, two, pair) == ["text"]
+    assert [*one, *three, *two, *pair] == [7, 0, 2, 4, 1, 2, 1, 2]
+    lib.setminfo(mid, lib.getminfo(mid)._replace(wid=9))
+    assert lib.getminfo(mid).wid == 9
+    lib.psend(lib.mytid(), 3, [5.0, 6.0], 2, lib.PVM_DOUBLE)
+    assert lib.precv(-1, -1, pair, 2, lib.PVM_DOUBLE) == (lib.mytid(), 3, 16) and pair[1] == 6
+
+
+def test_c_never_leaves_an_array(vm):
+    small = array("i", [0, 0])
+    for call, *args in [
+            (lib.pkint, small, 3), (lib.upkint, small, 2, 2), (lib.upkint, small, 2, -1),
+            (lib.upkdouble, small), (lib.upkbyte, b"fixed"), (lib.mcast, small, 3, 0),
+            (lib.spawn, "x", None, 0, "", 3, small), (lib.addhosts, ["local"], 2),
+            (lib.precv, -1, -1, small, 3, lib.PVM_INT), (lib.notify, lib.PvmTaskExit, 1, 3, small),
+            (lib.packf, "%q", 1), (lib.packf, "%d"), (lib.kill,), (lib.pkstr, "a\0b")]:
+        with pytest.raises((ValueError, TypeError, BufferError)):
+            call(*args)
+
+
+def test_tables(vm):
+    me = lib.mytid()
+    assert lib.config()[:2] == (1, 1) and lib.config()[2][0].hi_name == "h0"
+    assert [task.ti_tid for task in lib.tasks(0)] == lib.siblings() == lib.getnoresets() == [me]
+    assert (lib.parent(), lib.mstat("other"), lib.pstat(me)) == (lib.PvmNoParent, lib.PvmNoHost, 0)
+    assert abs(lib.hostsync(lib.tidtohost(me))[0] - time.time()) < 20
+    assert lib.insert("name", 4, 42) == 4 and lib.lookup("name", -1) == (4, 42)
+    assert lib.getmboxinfo("name")[0][:2] == ("name", [4])
+    assert (lib.version(), lib.gettmp()) == (lib.PVM_VER, str(vm.tmp))
+
+
+def test_handlers_and_matchers(vm):
+    seen = []
+    handlers = [lib.addmhf(-1, tag, 0, lambda mid, tag=tag: seen.append(tag)) for tag in (1, 2)]
+    for tag in 2, 1, 3, 4:
+        pvm.me().send(None, tag)
+    lib.recvf(lambda mid, tid, tag: lib.bufinfo(mid)[1] == 4)
+    assert pvm.recv().tag == 4 and callable(lib.recvf(None))
+    assert pvm.recv().tag == 3 and seen == [2, 1]
+    assert [lib.delmhf(handler) for handler in handlers] == [0, 0]
+
+
+def test_collective_calls_and_catchout(vm):
+    assert "[1] [3] [1, 2] [7]" in vm.python("""
+        import sys, pvm
+        from array import array
+        from pvm.lib import *
+        def subtract(x, y):
+            x[0] = abs(x[0] - y[0])
+        rank = joingroup("g")
+        if rank == 0:
+            catchout(sys.stdout)
+            pvm.spawn(__file__, output=False)
+        barrier("g", 2)
+        gap, total, both, part = (array("i", [rank + 1] * n) for n in (1, 1, 2, 1))
+        reduce(subtract, gap, 1, PVM_INT, 1, "g", 1)
+        reduce(PvmSum, total, 1, PVM_INT, 1, "g", 1)
+        gather(both, rank + 1, 1, PVM_INT, 1, "g", 1)
+        scatter(part, [6, 7] if rank == 0 else None, 1, PVM_INT, 1, "g", 0)
+        barrier("g", 2)
+        if rank == 1:
+            print(*map(list, (gap, total, both, part)))
+        exit()
+    """)

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Builds the distributions, installs them in fresh environments, and runs the gallery there.
+
+Under root the gallery runs as nobody. The complete wheel bundles the programs of the build folder,
+unless --compile is given.
+"""
+import importlib.util
+import os
+import shutil
+import subprocess
+import sys
+
+import cloudpickle
+import pytest
+
+import pvm
+from helpers import SOURCE, gallery_script
+
+NOBODY = "65534"
+MISSING = [*(name for name in ("mesonpy", "build", "pip") if not importlib.util.find_spec(name)),
+           *(name for name in ("git", "patchelf", "setpriv") if not shutil.which(name))]
+pytestmark = pytest.mark.skipif(bool(MISSING), reason=f"{' '.join(MISSING)}: not installed")
+
+
+def run(*command, **more):
+    done = subprocess.run(list(map(str, command)), capture_output=True, text=True, **more)
+    assert done.returncode == 0, done.stdout[-2000:] + done.stderr[-2000:]
+
+
+@pytest.fixture
+def checkout(box):
+    del box.env["PYTHONPATH"], os.environ["PYTHONPATH"]
+    shutil.copytree(SOURCE, "checkout", ignore=lambda folder, names: [
+        name for name in names if name in (".git", "__pycache__", "corpus", "conformance", "dist")
+        or os.path.exists(f"{folder}/{name}/build.ninja")])
+    for words in ["init", "-q"], ["add", "."], ["commit", "-qm", "All"]:
+        run("git", "-c", "user.name=test", "-c", "user.email=test@localhost", *words,
+            cwd="checkout")
+    return box.tmp / "checkout"
+
+
+def pip_install(*words):
+    run(sys.executable, "-m", "pip", "--python", "env/bin/python", "install", "-q", "--no-index",
+        "--no-build-isolation", "--no-cache-dir", "--no-deps", *words)
+
+
+def run_gallery(box):
+    shutil.rmtree("checkout")
+    box.fake_nodes()
+    box.compile("solver.c")
+    if os.geteuid() == 0:
+        run("chown", "-hR", NOBODY, box.tmp)
+        box.wrap = ["setpriv", "--reuid", NOBODY, "--regid", NOBODY, "--clear-groups"]
+    del box.env["PVM_ALLOW_ROOT"]
+    library = box.python(gallery_script() + "\nprint(pvm._core.library_path())", "env/bin/python")
+    return os.path.relpath(library.strip())
+
+
+def test_source_package_to_complete_wheel(box, checkout, pytestconfig):
+    options = ["-Druntime=bundled"]
+    if not pytestconfig.getoption("compile"):
+        options += [f"-Dprebuilt={box.build.folder}", "-Doptimization=0"]
+    run(sys.executable, "-m", "build", "--no-isolation", "-o", "dist", checkout / "python",
+        *("-Csetup-args=" + option for option in options))
+    source, = box.tmp.glob(f"dist/pvm-{pvm.__version__}.tar.gz")
+    wheel, = box.tmp.glob("dist/pvm-*-abi3-*.whl")
+    shutil.unpack_archive(source)
+    run("meson", "setup", "configured", f"pvm-{pvm.__version__}/runtime", "-Dfortran=disabled")
+    run(sys.executable, "-m", "venv", "--without-pip", "env")
+    pip_install(wheel)
+    packages, = box.tmp.glob("env/lib/*/site-packages")
+    shutil.copytree(cloudpickle.__path__[0], packages / "cloudpickle")
+    assert set(os.listdir(SOURCE / "python/pvm")) - set(os.listdir(packages / "pvm")) <= {
+        "meson.build", "__pycache__"}
+    assert "/pvm/_runtime/lib/" in run_gallery(box)
+    assert "1 host" in box.run(["env/bin/pvm"], text="conf\nhalt\n").out
+    needs = box.run(["ldd", packages / "pvm/_runtime/bin/pvmd"]).out.splitlines()
+    assert ["_runtime" in line for line in needs if "libuv" in line or "crypto" in line] == [1, 1]
+
+
+def test_git_url_with_an_installed_pvm(box, checkout):
+    for folder, patterns in {
+            "bin": ["src/pvmd/pvmd"], "lib/pkgconfig": ["packaging/pvm3.pc"],
+            "lib": ["src/lib*/lib*pvm3*.so", "src/lib*/*.so.3", "src/jobs/libpvmjobs.a"]}.items():
+        os.makedirs(f"prefix/{folder}", exist_ok=True)
+        for path in (path for pattern in patterns for path in box.build.folder.glob(pattern)):
+            if path.exists():
+                shutil.copy(path, f"prefix/{folder}")
+    shutil.copytree(box.build.include, "prefix/include")
+    os.environ["PKG_CONFIG_PATH"] = str(box.tmp / "prefix/lib/pkgconfig")
+    run(sys.executable, "-m", "venv", "--without-pip", "--system-site-packages", "env")
+    pip_install("--config-settings=setup-args=-Doptimization=0",
+                f"git+file://{checkout}#subdirectory=python")
+    assert run_gallery(box) == "prefix/lib/libpvm3.so.3" and not os.path.exists("env/bin/pvm")

@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The pool's rules by themselves, under drawn orders of submits, results, ends and new hosts."""
+import collections
+import itertools
+import random
+import types
+
+from pvm._pool import Pool
+
+NAMES = "a", "b", "c"
+
+
+class World:
+    """The effects of a pool, and the workers and hosts that answer them."""
+
+    def __init__(self, seed):
+        self.draw = random.Random(seed)
+        self.limit = self.draw.choice([None, 1, 2, 5])
+        self.pool = Pool(self, self.limit)
+        self.tids = itertools.count(1)
+        self.calls, self.spawns, self.starting, self.stopping = [], [], [], []
+        self.hands, self.places, self.hosts = {}, {}, {"a": 2}
+        self.answers = collections.Counter()
+        self.tell_hosts()
+
+    def assign(self, call, tid):
+        assert not self.answers[call.number] and tid not in self.starting + self.stopping
+        assert not any(call.number in hand for hand in self.hands.values())
+        assert call.host in (None, self.places[tid]) and call.losses <= call.retries
+        assert call.retries or not self.hands[tid]
+        if self.draw.random() < 0.03:  # cancelled
+            self.answers[call.number] += 1
+            return False
+        self.hands[tid].append(call.number)
+        return True
+
+    def lost(self, call, tid, host):
+        assert call.losses == call.retries + 1
+        self.answers[call.number] += 1
+
+    def refuse(self, call, reason):
+        assert call.host not in self.hosts or self.pool.hosts[call.host].problem
+        self.answers[call.number] += 1
+
+    def spawn(self, host, count):
+        self.spawns.append((host, count))
+        assert len(self.hands) + sum(count for _, count in self.spawns) <= (self.limit or 999)
+
+    def stop(self, tid, by_force):
+        assert not self.hands[tid] or (by_force and self.answers[self.hands[tid][0]])
+        self.stopping.append(tid)
+
+    def give_up(self, host):
+        assert host.problem
+
+    def tell_hosts(self):
+        self.pool.set_hosts(self.hosts)
+        self.pool.set_cpus(self.hosts)
+
+    def submit(self):
+        for _ in range(self.draw.choice([1, 1, 6])):
+            call = types.SimpleNamespace(retries=self.draw.randrange(3), losses=0,
+                                         host=self.draw.choice([None] * 12 + list(NAMES)))
+            self.calls.append(call)
+            self.pool.submit(call)
+
+    def forget(self, tid):
+        hand = self.hands.pop(tid)
+        if hand and tid not in self.stopping:
+            self.calls[hand[0] - 1].losses += 1
+        for tids in self.starting, self.stopping:
+            if tid in tids:
+                tids.remove(tid)
+
+    def end(self, tid=None):
+        if self.hands:
+            tid = tid or self.draw.choice(list(self.hands))
+            self.forget(tid)
+            self.pool.ended(tid)
+
+    def answer_spawn(self, request):
+        self.spawns.remove(request)
+        host, count = request
+        tids = [next(self.tids) for _ in range(count) if host in self.hosts]
+        for tid in tids:
+            self.hands[tid], self.places[tid] = [], host
+        self.starting += tids
+        self.pool.spawned(host, count, tids)
+
+    def get_ready(self, tid):
+        self.starting.remove(tid)
+        self.pool.ready(tid)
+
+    def finish(self, tid):
+        hand = self.hands[tid]
+        if len(hand) > 1 and self.draw.random() < 0.2:
+            self.hands[tid] = hand[:1]
+            self.pool.returned(tid, hand[1:])
+        elif call := self.pool.result(tid, hand.pop(0), self.draw.choice([1, 1, 1, 3000])):
+            self.answers[call.number] += 1
+        self.pool.dispatch()
+
+    def progress(self):
+        busy = [tid for tid, hand in self.hands.items() if hand]
+        steps = [step for step in [(self.answer_spawn, self.spawns), (self.end, self.stopping),
+                                   (self.get_ready, self.starting), (self.finish, busy)] if step[1]]
+        if steps:
+            action, subjects = self.draw.choice(steps)
+            action(self.draw.choice(subjects))
+        return bool(steps)
+
+    def withdraw(self):
+        if self.pool.calls:
+            number = self.draw.choice(list(self.pool.calls))
+            self.answers[number] += 1
+            assert self.pool.withdraw(number)
+
+    def change_hosts(self):
+        name = self.draw.choice(NAMES[1:])
+        if not self.hosts.pop(name, None):
+            self.hosts[name] = self.draw.randint(1, 3)
+        self.tell_hosts()
+        self.pool.set_leaving(self.draw.choice(["", "", "b"]))
+
+    def disconnect(self):
+        self.spawns.clear()
+        for tid in list(self.hands):
+            self.forget(tid)
+        self.pool.disconnected()
+        self.tell_hosts()
+
+    def run(self):
+        for step in self.draw.choices([self.progress, self.submit, self.end, self.withdraw,
+                                       self.change_hosts, self.disconnect],
+                                      [40, 8, 3, 2, 3, 0.5], k=30):
+            step()
+        self.pool.set_leaving("")
+        while self.progress():
+            pass
+        if not self.pool.is_hopeless():
+            assert self.answers == dict.fromkeys(range(1, len(self.calls) + 1), 1)
+            assert len(self.hands) == self.pool.size
+            while not self.pool.close():
+                assert self.progress()
+
+
+def test_each_item_is_answered_once():
+    for number in range(10_000):
+        try:
+            World(number).run()
+        except Exception as error:
+            raise AssertionError(f"seed {number}") from error
