@@ -8,7 +8,7 @@
 #include <string.h>
 
 /* A barrier follows each block of operations, so that no rank runs far ahead of the others. */
-enum { BLOCK = 10, WARM_BLOCKS = 2, PART_MAX_BYTES = 1 << 20 };
+enum { BLOCK = 10, RUNS = 5, PART_MAX_BYTES = 1 << 20 };
 
 static int rank, ranks;
 static size_t part_bytes;
@@ -69,17 +69,29 @@ static int64_t time_blocks(void (*operation)(void), int64_t blocks)
     return now_ns() - begin_ns;
 }
 
-/* Runs ever more blocks, until one run lasts half of |ns|. The earlier runs warm up. */
+/* Warms up while it finds how many blocks fill a run, then returns the median of RUNS runs. */
 static double us_each(void (*operation)(void), int64_t ns)
 {
-    time_blocks(operation, WARM_BLOCKS);
-    for (int64_t blocks = 1;;) {
+    float us[RUNS];
+    int64_t blocks = 1;
+    for (int long_runs = 0; long_runs < 2;) { /* one may only have been interrupted */
         int64_t took_ns = time_blocks(operation, blocks);
         world_broadcast(&took_ns, sizeof(took_ns));
-        if (took_ns >= ns / 2)
-            return (double)took_ns / 1e3 / (double)blocks / BLOCK;
-        blocks = took_ns < ns / 16 ? blocks * 8 : blocks * ns / took_ns;
+        const int is_long = took_ns > ns / RUNS / 2;
+        long_runs = is_long ? long_runs + 1 : 0;
+        blocks *= is_long ? 1 : 2;
     }
+    for (int i = 0; i < RUNS; i++)
+        us[i] = (float)time_blocks(operation, blocks) / 1000 / (float)blocks / BLOCK;
+    qsort(us, RUNS, sizeof(us[0]), float_order);
+    return (double)us[RUNS / 2];
+}
+
+static void print_time(const char *name, void (*operation)(void), int64_t ns)
+{
+    const double us = us_each(operation, ns);
+    if (rank == 0)
+        printf("%s %.4f\n", name, us);
 }
 
 static void time_data(int64_t ns)
@@ -94,9 +106,9 @@ static void time_data(int64_t ns)
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
         part_bytes = sizes[i];
         for (size_t k = 0; k < sizeof(operations) / sizeof(operations[0]); k++) {
-            const double us = us_each(operations[k].run, ns);
-            if (rank == 0)
-                printf("%s%zu %.4f\n", operations[k].name, part_bytes, us);
+            char name[32];
+            snprintf(name, sizeof(name), "%s%zu", operations[k].name, part_bytes);
+            print_time(name, operations[k].run, ns);
         }
     }
 }
@@ -108,10 +120,11 @@ void collectives_time(enum collective kind, int own_rank, int size, int64_t ns)
     world_form_group(size);
     if (kind == COLLECTIVE_DATA) {
         time_data(ns);
+    } else if (kind == COLLECTIVE_BOTH) {
+        print_time("meet", world_barrier, ns);
+        print_time("sum", sum, ns);
     } else {
-        const double us = us_each(kind == COLLECTIVE_SUM ? sum : world_barrier, ns);
-        if (rank == 0)
-            printf("us %.4f\n", us);
+        print_time("us", kind == COLLECTIVE_SUM ? sum : world_barrier, ns);
     }
     world_barrier();
 }

@@ -296,9 +296,11 @@ class Mpi(Contestant):
     def play_spawn(self, measure, scale):
         """Standard input stays open, so that the launcher forwards nothing to an ended rank."""
         command = [self.launcher, *self.arguments, "-np", measure.command(scale)[1], "/bin/true"]
+        # Open MPI 4.1 starts many ranks by threads, and then hangs if they end at once.
+        env = dict(os.environ, OMPI_MCA_odls_base_cutoff="100000")
         reader, writer = os.pipe()
         with open(reader, "rb") as silent, open(writer, "wb"):
-            return milliseconds(lambda: run(command, silent))
+            return milliseconds(lambda: run(command, silent, env=env))
 
     def play_nodes(self, measure, scale):
         program = self.patterns()
@@ -516,6 +518,14 @@ class Ours(Pvm):
                 words = ["aside", "n=3", *node_words(size, scale)]
                 found[size] = self.task(machine, [program, *words])["us"]
         return found
+
+    def play_static(self, measure, scale):
+        try:
+            program = self.compile("static", ["spawner.c"], f"-I{self.tree.include}", "-static",
+                                   str(self.tree.lib / "libpvm3.a"))
+        except Failed as failure:
+            raise Lacking("cc -static fails") from failure
+        return self.run_program(program, measure, scale)
 
     def play_idle(self, measure, scale):
         program = self.patterns()

@@ -219,8 +219,8 @@ static void time_items(int size, const char *only)
         void (*run)(int count);
         int factor;
     } jobs[] = {
-        {"messages", messages, 1000}, {"queue", queue, 100},  {"names", names, 10},
-        {"entries", entries, 10},     {"groups", groups, 10}, {"watches", watches, 10},
+        {"messages", messages, 1000}, {"queue", queue, 100},  {"names", names, 5},
+        {"entries", entries, 5},      {"groups", groups, 5},  {"watches", watches, 10},
         {"output", output, 100},      {"trace", trace, 100},
     };
     FILE *const sink = fopen("/dev/null", "w");

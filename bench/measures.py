@@ -19,7 +19,7 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "usual_hosts": (6, 1), "ucx": (5000000, 2000), "meet_ms": (1500, 20), "fi_trips": (300, 2),
     "jobs": (2000, 4), "flood": (10000, 8), "forget": (100, 4), "net_ms": (200, 2),
     # Runs of NetPIPE: smallest size, largest size, repeats.
-    "netpipe": (((1, 3072, 1000), (4096, 49152, 100), (65536, 786432, 20), (MIB, 8 * MIB, 4)),
+    "netpipe": (((1, 3072, 1000), (4096, 196608, 50), (256 * KIB, 8 * MIB, 4)),
                 ((4096, 4096, 2),)),
 }
 FULL = {name: values[0] for name, values in SCALE.items()}
@@ -153,7 +153,10 @@ MOVING = {f"{name}{size}": f"{name} of {size_name(size)}"
           for name in ("gather", "scatter", "broadcast") for size in THREE_SIZES}
 
 COLLECTIVES = Topic("collectives", "Collectives (2 tasks are bound to a core each)", (
-    *(pattern(f"{key}{count}", f"{title} of {count}", f"{key} {words}", US)
+    *(pattern(f"both{count}", f"{count} tasks", "both " + words,
+              {key: title + ", µs" for key, title in SYNCHRONISING.items()})
+      for count, (words, _, _) in GROUPS.items()),
+    *(pattern(f"{key}{count}", f"{title} of {count}", f"{key} {words}", US, is_extra=True)
       for count, (words, _, _) in GROUPS.items() for key, title in SYNCHRONISING.items()),
     *(Measure(f"data{count}", f"{count} tasks", "patterns",
               f"data {GROUPS[count][0]} ms={{data_ms}}",
@@ -162,7 +165,7 @@ COLLECTIVES = Topic("collectives", "Collectives (2 tasks are bound to a core eac
     *(Measure(key + "8", title + " of 64 on 8 local hosts", "eight", key + " n={members} ms={ms}",
               US, (OURS, *MPIS), is_extra=True) for key, title in SYNCHRONISING.items()),
 ), (
-    *(Goal(f"{title}, {count} tasks", f"{key}{count}", "us", limit, peers)
+    *(Goal(f"{title}, {count} tasks", f"both{count}", key, limit, peers)
       for key, title in SYNCHRONISING.items() for count, (_, peers, limit) in GROUPS.items()),
     *(Goal(f"{title}, {count} tasks", f"data{count}", metric, 1, OPEN_MPI)
       for count in (2, 16) for metric, title in MOVING.items()),
@@ -177,6 +180,8 @@ SPAWN = Topic("spawn", "Spawn", (
     Measure("answer", "spawn 50 that answer", "spawn", "answer {spawn}", MS, PVMS, "spawn {spawn}"),
     Measure("answer1000", "spawn 1,000 that answer", "spawn", "answer {spawn_many}", MS, PVMS,
             "spawn {spawn_many}"),
+    Measure("static1000", "the same, linked statically", "static", "answer {spawn_many}", MS,
+            ONLY_OURS),
     Measure("job", "a whole job of 50 tasks", "job", "hello n={spawn}", MS),
     Measure("exits", "2,000 times 50 x true", "spawn", "true {spawn} {exits}",
             {"ms": "each, ms", "lost": "exits lost"}, ONLY_OURS, rounds=1, is_extra=True),
@@ -185,6 +190,7 @@ SPAWN = Topic("spawn", "Spawn", (
 ), (
     Goal("50 tasks that answer", "answer", "ms", 60, unit="ms"),
     Goal("1,000 tasks that answer", "answer1000", "ms", 400, unit="ms"),
+    Goal("the same, linked statically", "static1000", "ms", None, unit="ms"),
     Goal("50 times /bin/true; mpirun -n 50", "true", "ms", 1, MPIS, "ms"),
     Goal("daemon, 50 tasks, halt; mpirun -n 50", "job", "ms", 1, OPEN_MPI, "ms"),
     Goal("exits lost of 100,000", "exits", "lost", 0, unit=""),
@@ -197,8 +203,8 @@ SPAWN = Topic("spawn", "Spawn", (
 JOBS = {
     "items": {
         "messages": "1,000,000 messages", "queue": "100,000 queued, taken in reverse",
-        "names": "10,000 mailboxes", "entries": "10,000 entries of one mailbox",
-        "groups": "10,000 groups", "watches": "10,000 notices of one exit",
+        "names": "5,000 mailboxes", "entries": "5,000 entries of one mailbox",
+        "groups": "5,000 groups", "watches": "10,000 notices of one exit",
         "output": "100,000 lines of output", "trace": "100,000 traced calls"},
     "tasks": {
         "spawn": "spawn of 1,000 tasks", "join": "1,000 tasks join a group",

@@ -14,7 +14,7 @@
  *   any      the same, and rank 0 takes them as they come
  *   queue    count messages wait, then are received in the reverse order of their tags
  *   all      each rank sends one message to each other; also prints the memory that this takes
- *   meet     barriers; sum: reductions; data: gather, scatter and broadcast
+ *   meet     barriers; sum: reductions; both: these two; data: gather, scatter and broadcast
  *   hello    each rank exchanges one message with rank 0; the caller times the whole job
  *   idle     all other ranks block until rank 0's standard input ends
  *
@@ -375,6 +375,11 @@ static void sum(void)
     collectives_time(COLLECTIVE_SUM, rank, options.n, options.ns);
 }
 
+static void both(void)
+{
+    collectives_time(COLLECTIVE_BOTH, rank, options.n, options.ns);
+}
+
 static void data(void)
 {
     collectives_time(COLLECTIVE_DATA, rank, options.n, options.ns);
@@ -387,7 +392,7 @@ static const struct {
     {"ping", ping},   {"aside", aside}, {"asleep", asleep}, {"out", out},
     {"in", in},       {"any", any},     {"queue", queue},   {"all", all},
     {"idle", idle},   {"meet", meet},   {"sum", sum},       {"data", data},
-    {"hello", barrier},
+    {"both", both},   {"hello", barrier},
 };
 
 static int option_read(const char *word)

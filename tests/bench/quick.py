@@ -41,6 +41,10 @@ def bench(build, out, *more, env=None):
     return text
 
 
+def has_static_libc():
+    return subprocess.check_output(["cc", "-print-file-name=libc.a"]).startswith(b"/")
+
+
 def expected():
     """The measures that need no program or library of others, or whose are here."""
     has_netpipe = shutil.which("NPpvm")
@@ -49,6 +53,7 @@ def expected():
     return [measure for measure in measures.MEASURES
             if (measure.kind not in NEEDS_NETPIPE or has_netpipe) and
             (measure.kind is not network.play or (has_cipher and not network.absent())) and
+            (measure.kind != "static" or has_static_libc()) and
             (measure.key != "nodes_native" or has_fabric)]
 
 
