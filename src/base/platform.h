@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * HAVE_SHARE is 1 where shared memory and direct routes are built, else 0. Test it in ordinary
- * conditions: the compiler checks the guarded calls and then drops them, so they need no stubs.
+ * HAVE_SHARE is 1 where shared memory and direct routes are built, else 0. Test it in `if`, `&&`
+ * or `?:`: the compiler checks the guarded calls and then drops them, so they need no stubs. A loop
+ * condition does not work, because clang keeps the body when it does not optimise.
  */
 #ifndef BASE_PLATFORM_H
 #define BASE_PLATFORM_H

@@ -110,7 +110,7 @@ static int frozen(const struct wire_tm_groupinfo *answer)
 
 /* As barrier_in_memory(). Programs send, meet and then poll once, so the barrier must not overtake
  * a message that is still in the daemon. */
-static bool pass_in_barrier(const char *name, int *count, uint32_t *generation, int *status)
+static bool pass_in_memory(const char *name, int *count, uint32_t *generation, int *status)
 {
     /* A request without effect. The daemon may write its first answer before that message. */
     if (client_take_relayed(task_client()) && context_request(TID_CONTEXT_CONTROL) != PvmSysErr)
@@ -128,7 +128,7 @@ static int pass(const char *name, enum pvmi_group_call call, int count)
     struct message answer;
     uint32_t generation = 0;
     int status;
-    if (call == PVMI_BARRIER && pass_in_barrier(name, &count, &generation, &status))
+    if (call == PVMI_BARRIER && pass_in_memory(name, &count, &generation, &status))
         return status;
     struct message request = {.type = TM_BARRIER};
     request.tm_barrier = (struct wire_tm_barrier){.name = name,
@@ -188,7 +188,7 @@ static int describe_whole(const struct wire_group_info *info, struct arena *memo
 }
 
 /* The cached members if they are still valid, else NULL. */
-static const struct wire_group_info *kept_group(const char *name)
+static const struct wire_group_info *cached_group(const char *name)
 {
     const struct wire_group_info *info = client_cached_group(task_client(), name);
     if (!info || client_group_is_frozen(info) || (HAVE_SHARE && barrier_is_open(name)))
@@ -219,7 +219,7 @@ static NOINLINE int load_members(const char *name, const struct wire_group_info 
 
 static int members(const char *name, struct pvmi_group *group)
 {
-    const struct wire_group_info *cached = kept_group(name);
+    const struct wire_group_info *cached = cached_group(name);
     const bool is_loaded = cached && cached == last.source && LOCK_ALONE;
     const int status = is_loaded ? 0 : load_members(name, cached);
     *group = last.group;

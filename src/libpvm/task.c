@@ -265,7 +265,9 @@ int task_flush(void)
 
 void task_update_fd(void)
 {
-    while (HAVE_SHARE && wait_is_shown()) {
+    if (!HAVE_SHARE)
+        return;
+    while (wait_is_shown()) {
         const bool is_waiting = client_stats(task.client).messages_queued > 0;
         wait_show_waiting(is_waiting);
         if (is_waiting || !ROUTE_IS_OPEN(ROUTE_SHM))
