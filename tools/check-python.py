@@ -28,6 +28,7 @@ def main() -> int:
     points = Points()
     cache = pathlib.Path(os.environ.get("PVM_TEST_BUILD", "build"), "mypy").resolve()
     typed = [str(path) for path in sorted(ROOT.glob("tools/*.py")) if path.stem not in UNTYPED]
+    typed += [f"bench/{name}.py" for name in ("goals", "measures", "page", "report")]
     typed += ["python", "bench/python.py", "bench/python_cases.py"]
     check(points, "flake8", "bench", "bench/run", "examples", "python", "src", "tests", "tools")
     check(points, "mypy", "--strict", "--follow-imports=silent", f"--cache-dir={cache}", *typed)
