@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The table in docs/mpp.md that says for each sentence of the original's text which tests show it.
+"""Keeps tests/system/nodes_rows.md, which names the tests for each sentence of the PVM book.
 
     mpp-rows.py           checks that the table has every row, and names tests that exist: TAP
     mpp-rows.py LOG...    writes the table, with results, from what the tests printed; each log is
@@ -13,7 +13,7 @@ import sys
 from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-PAGE = ROOT / "docs" / "mpp.md"
+PAGE = ROOT / "tests" / "system" / "nodes_rows.md"
 ROWS = ROOT / "tests" / "system" / "nodes_rows.txt"
 TESTS = [ROOT / "tests" / name for name in ("system/nodes.py", "system/nodes_slurm.py",
                                             "system/native.py", "unit/fabric/fabric_test.c")]
@@ -76,7 +76,7 @@ def check():
     wrong = ["row " + cells[1].strip() for cells, number in zip(shown, rows)
              if cells[1].strip() != str(number) or cells[2].strip() != rows[number]]
     wrong += [] if len(shown) == len(rows) else ["%d rows, not %d" % (len(shown), len(rows))]
-    tap.ok(wrong, "the table in docs/mpp.md has them")
+    tap.ok(wrong, "the table in nodes_rows.md has them")
     bare = ["row " + cells[1].strip() for cells in shown if not cells[3].strip()]
     tap.ok(bare, "each names a test")
     sources = "".join(re.sub(r'%s: |"\s*\n\s*"', "", path.read_text()) for path in TESTS)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The pool's part of the daemon's configuration (docs/mpp.md, "How to ask for nodes"), for
+/* The pool's part of the daemon's configuration (pvm-mpp(7)), for
  * config.c. Options are whole words, as in Intel's NX: -sz 32, -pn fast, -pool slurm, -policy cube.
  * Functions that return int give 0, or -1 with a message in |error|. */
 #ifndef PVMD_POOLCONF_H

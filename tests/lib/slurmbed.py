@@ -101,7 +101,7 @@ class Cluster(sshbed.Bed):
         return super().enter(host) + ["SLURM_CONF=%s/slurm.conf" % self.folder]
 
     def run(self, host, *words, limit_s=30):
-        """What the command prints on that host."""
+        """Returns the output of the command on that host."""
         done = subprocess.run(self.enter(host) + list(words), stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               timeout=limit_s, check=False, cwd="/")
@@ -122,7 +122,7 @@ class Cluster(sshbed.Bed):
         return [line.split() for line in out.splitlines()]
 
     def crash(self, node):
-        """Its cable first: nobody hears of it."""
+        """Cuts the link first, so that no peer sees a connection close."""
         self.living.remove(node)
         self.in_network("switch", "ip", "link", "set", "v-" + node, "down")
         self.holders[node].stdin.close()

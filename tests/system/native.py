@@ -25,7 +25,7 @@ RECEIVING = ("pvm_recv", "pvm_nrecv", "pvm_trecv", "pvm_probe", "pvm_precv", "pv
              "pvm_addmhf") + FROM_TWO
 ROUTINES = {name + " sends": (2 if name in TO_TWO else 1, 10**9) for name in SENDING}
 ROUTINES.update({name + " taken": (2, 2) if name in FROM_TWO else (1, 1) for name in RECEIVING})
-# row in docs/mpp.md or 0, program and case, words, environment, and what the numbers must at least
+# row in nodes_rows.md or 0, program and case, words, variables, and what the numbers must at least
 # and at most be
 STORIES = (
     (16, "direct opens", "two who talk do so natively", {}, {"sends": MANY}),

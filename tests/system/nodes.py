@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A multiprocessor as one host, without one: what docs/mpp.md promises row by row, on nodes that
+"""A multiprocessor as one host, without one: the rows of nodes_rows.md, on nodes that
 are processes of this machine, and on nodes far away that a little scheduler loads.
 """
 import os

@@ -37,7 +37,7 @@ class Service(mppbed.Multiprocessor):
         self.wrap = bed.enter(bed.first)
 
     def __exit__(self, *unused):
-        """What held the nodes is killed with the rest when a story fails."""
+        """Cancels the jobs, because a failed story kills their holders too."""
         super().__exit__()
         self.bed.run(self.bed.first, "scancel", "-u", "root")
         wait_until(lambda: len(self.bed.idle()) == len(self.bed.living), "all nodes are idle", 40)
@@ -77,7 +77,7 @@ def work(tap, machine, bed):
 
 
 def whole_nodes(tap, build, bed):
-    """Of those who want a daemon on each."""
+    """A daemon on each node."""
     with Service(build, bed) as machine:
         with tap.story("add slurm:2 makes hosts of whole nodes, which go back with them"):
             outcome = machine.console("add slurm:2", 120)
@@ -196,7 +196,7 @@ def killed(tap, build, bed):
 
 
 def batch(tap, build, bed):
-    """What users start from: examples/slurm.sh."""
+    """Submits examples/slurm.sh."""
     machine = Service(build, bed)
     with tap.story("row 35: a batch script spawns a task on each node of its job"):
         try:
