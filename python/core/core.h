@@ -21,7 +21,10 @@
 
 #include <pvm3.h>
 
-enum { LARGE_BYTES = 64 * 1024 };
+enum {
+    LARGE_BYTES = 64 * 1024,
+    IN_BAND_BYTES = 512 /* a longer buffer is a part of its own, beside the pickle */
+};
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 #define METHOD(function) ((PyCFunction)(void (*)(void))(function))
@@ -35,10 +38,13 @@ enum { LARGE_BYTES = 64 * 1024 };
             PyEval_RestoreThread(saved_thread);                                                    \
     } while (0)
 
+extern int pvmmytid; /* exported by libpvm3: not positive while the process is no task */
+
 /* ---- module.c ---- */
 
 /* Python objects that the package registers when it is imported. */
-#define HOOKS(X) X(error) X(join) X(dumps) X(pickle_dumps) X(pickle_loads) X(Message) X(Packed)
+#define HOOKS(X)                                                                                   \
+    X(error) X(join) X(output) X(dumps) X(pickle_dumps) X(pickle_loads) X(Message) X(Packed)
 extern struct hooks {
 #define HOOK_FIELD(name) PyObject *name;
     HOOKS(HOOK_FIELD)
@@ -64,8 +70,9 @@ int add_type(PyObject *module, PyType_Spec *spec);
 int parts_send(int *tids, int count, int tag, PyObject *parts);
 /* Packs them into a new message buffer instead, and returns that. */
 int parts_pack(PyObject *parts);
-/* Reads the active receive buffer: a tuple, or None if the message was packed by type. */
-PyObject *parts_read(int source, int length_bytes);
+/* Reads the active receive buffer: a tuple, or None if the message was packed by type.
+ * *|length_bytes| is the buffer's length, and grows by the pieces that follow it. */
+PyObject *parts_read(int source, Py_ssize_t *length_bytes);
 /* Pickles |object|. */
 PyObject *parts_of(PyObject *object);
 /* Unpickles the parts from index |first| on. */

@@ -15,11 +15,15 @@
 #define SLICE_S 0.25
 #define FOREVER_S 1e9
 
-enum { ENCODING_XDR = 0x10000000, TID_LOCAL = 0x3ffff };
+enum { ENCODING_XDR = 0x10000000, TID_LOCAL = 0x3ffff, OUTPUT_INTERVAL_NS = 10 * 1000 * 1000 };
+
+/* Exported by libpvm3: pvm_trecv() that overlaps the sender's copy with ours, as pvm_precv(). */
+int pvmi_trecv_into(int tid, int tag, struct timeval *timeout, void *memory, size_t room);
 
 struct message {
     PyObject_HEAD
-    int source, tag, length_bytes;
+    int source, tag;
+    Py_ssize_t length_bytes;
     int mid;         /* the buffer of a typed message, else 0 */
     pid_t mid_owner; /* a forked child must not free it */
     PyObject *parts; /* of an object, else None */
@@ -45,7 +49,7 @@ static PyObject *message_take(int mid)
     struct pvmminfo info = {0};
     pvm_getminfo(mid, &info);
     struct message *message = message_new(&info);
-    if (message && !(message->parts = parts_read(info.src, info.len)))
+    if (message && !(message->parts = parts_read(info.src, &message->length_bytes)))
         Py_CLEAR(message);
     if (message && message->parts == Py_None) {
         pvm_setsbuf(pvm_setsbuf(mid)); /* rewinds it */
@@ -128,12 +132,13 @@ static int optional_int(PyObject *given, int *value)
 struct wanted {
     int tid, tag;
     double timeout_s;
+    const Py_buffer *target; /* where the body is going, or NULL */
 };
 
 /* From source, tag and timeout, each of which may be NULL or None. */
 static int parse_wanted(PyObject *const *values, struct wanted *wanted)
 {
-    *wanted = (struct wanted){-1, -1, INFINITY};
+    *wanted = (struct wanted){-1, -1, INFINITY, NULL};
     if (optional_int(values[0], &wanted->tid) < 0 || optional_int(values[1], &wanted->tag) < 0)
         return -1;
     if (!values[2] || values[2] == Py_None)
@@ -145,18 +150,23 @@ static int parse_wanted(PyObject *const *values, struct wanted *wanted)
 
 /* ---- waiting ---- */
 
+/* A buffer, 0 when the time is over, or a PVM error. Needs no GIL. */
+static int receive(struct wanted wanted)
+{
+    const bool has_limit = wanted.timeout_s < FOREVER_S;
+    const int64_t limit_us = has_limit ? (int64_t)(wanted.timeout_s * 1e6) : 0;
+    struct timeval limit = {(time_t)(limit_us / 1000000), (suseconds_t)(limit_us % 1000000)};
+    if (wanted.target && wanted.target->len > LARGE_BYTES)
+        return pvmi_trecv_into(wanted.tid, wanted.tag, has_limit ? &limit : NULL,
+                               wanted.target->buf, (size_t)wanted.target->len);
+    return has_limit ? pvm_trecv(wanted.tid, wanted.tag, &limit) : pvm_recv(wanted.tid, wanted.tag);
+}
+
 /* A buffer, 0 when the time is over, or -1. */
 static int wait_once(struct wanted wanted)
 {
-    struct timeval limit = {0};
     int mid;
-    if (wanted.timeout_s < FOREVER_S) {
-        limit.tv_sec = (time_t)wanted.timeout_s;
-        limit.tv_usec = (suseconds_t)((wanted.timeout_s - (double)limit.tv_sec) * 1e6);
-    }
-    WITHOUT_GIL_IF(wanted.timeout_s > 0,
-                   mid = wanted.timeout_s < FOREVER_S ? pvm_trecv(wanted.tid, wanted.tag, &limit)
-                                                      : pvm_recv(wanted.tid, wanted.tag));
+    WITHOUT_GIL_IF(wanted.timeout_s > 0, mid = receive(wanted));
     if (mid < 0)
         fail("recv", mid);
     return Py_MAX(mid, -1);
@@ -178,25 +188,45 @@ static bool has_ended(int tid, bool *is_watching, bool is_last)
     return mid > 0;
 }
 
+/* Has the package print the output of spawned tasks: now, or if it has not for a while. A message
+ * handler could do that too, but would turn the library's fast paths off. */
+static int print_output(bool is_due)
+{
+    static struct timespec last;
+    struct timespec now;
+    if (!hooks.output)
+        return 0;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    if (!is_due && now.tv_sec == last.tv_sec && now.tv_nsec - last.tv_nsec < OUTPUT_INTERVAL_NS)
+        return 0;
+    last = now;
+    PyObject *result = PyObject_CallNoArgs(hooks.output);
+    Py_XDECREF(result);
+    return result ? 0 : -1;
+}
+
 /* As wait_once(). A signal ends no wait of the library, so the main thread waits in slices and
  * runs Python's handlers in between. pvm_trecv() does not notice that the sender has ended; once
  * it has, pvm_recv() returns its last message or the error. */
 static int wait_interruptibly(struct wanted wanted)
 {
+    if (print_output(false) < 0)
+        return -1;
     if (!is_main_thread())
         return wait_once(wanted);
-    struct wanted slice = {wanted.tid, wanted.tag, SLICE_FIRST_S};
+    struct wanted slice = {wanted.tid, wanted.tag, SLICE_FIRST_S, wanted.target};
     const int enrolment = current_enrolment();
     bool is_watching = false;
     int mid;
     for (;;) {
         slice.timeout_s = Py_MIN(slice.timeout_s, wanted.timeout_s);
         wanted.timeout_s -= slice.timeout_s;
-        if ((mid = wait_once(slice)) || (mid = PyErr_CheckSignals()) || wanted.timeout_s <= 0)
+        if ((mid = wait_once(slice)) || wanted.timeout_s <= 0 || (mid = PyErr_CheckSignals()) ||
+            (mid = print_output(true)))
             break;
         slice.timeout_s = SLICE_S;
         if (wanted.tid > 0 && wanted.tid & TID_LOCAL && has_ended(wanted.tid, &is_watching, false))
-            return wait_once((struct wanted){wanted.tid, wanted.tag, INFINITY});
+            return wait_once((struct wanted){wanted.tid, wanted.tag, INFINITY, NULL});
     }
     if (is_watching && enrolment == current_enrolment())
         has_ended(wanted.tid, &is_watching, true);
@@ -296,23 +326,38 @@ static PyObject *core_send_array(PyObject *module, PyObject *const *args, Py_ssi
     return status < 0 ? fail("psend", status) : is_ready ? Py_NewRef(Py_None) : NULL;
 }
 
+/* Goes through a copy, since the encoded items may lie in the array itself. */
+static int convert_into(int mid, PyObject *array, const Py_buffer *view)
+{
+    PyObject *typed = message_take(mid);
+    PyObject *items = typed ? PyObject_CallMethod(typed, "_items_like", "(O)", array) : NULL;
+    Py_XDECREF(typed);
+    if (!items)
+        return -1;
+    memcpy(view->buf, PyByteArray_AsString(items), (size_t)view->len);
+    Py_DECREF(items);
+    return 0;
+}
+
+static int copy_into(int mid, const struct pvmminfo *info, const Py_buffer *view)
+{
+    const bool fits = info->len <= view->len;
+    if (fits)
+        WITHOUT_GIL_IF(info->len > LARGE_BYTES, pvm_upkbyte(view->buf, info->len, 1));
+    else
+        PyErr_Format(PyExc_OverflowError, "the message of t%x has %d bytes, the array only %zd",
+                     info->src, info->len, view->len);
+    pvm_freebuf(mid);
+    return fits ? 0 : -1;
+}
+
 /* Moves the active receive buffer |mid| into |array|. */
 static PyObject *unpack_into(int mid, PyObject *array, const Py_buffer *view)
 {
     struct pvmminfo info = {0};
     pvm_getminfo(mid, &info);
-    if (info.enc == ENCODING_XDR) {
-        PyObject *typed = message_take(mid);
-        PyObject *done = typed ? PyObject_CallMethod(typed, "into", "(O)", array) : NULL;
-        Py_XDECREF(done ? done : typed);
-        return done ? typed : NULL;
-    }
-    if (info.len <= view->len)
-        WITHOUT_GIL_IF(info.len > LARGE_BYTES, pvm_upkbyte(view->buf, info.len, 1));
-    pvm_freebuf(mid);
-    if (info.len > view->len)
-        return PyErr_Format(PyExc_OverflowError, "the message of t%x has %d bytes, the array only "
-                                                 "%zd", info.src, info.len, view->len);
+    if (info.enc == ENCODING_XDR ? convert_into(mid, array, view) : copy_into(mid, &info, view))
+        return NULL;
     struct message *message = message_new(&info);
     if (message)
         message->object = Py_NewRef(array);
@@ -331,6 +376,7 @@ static PyObject *core_recv_into(PyObject *module, PyObject *const *args, Py_ssiz
         parse_wanted(values + 1, &wanted) < 0 || ensure_joined() < 0 ||
         view_array(values[0], &view, PyBUF_C_CONTIGUOUS | PyBUF_WRITABLE) < 0)
         return NULL;
+    wanted.target = &view;
     const int previous = pvm_setrbuf(0), mid = wait_interruptibly(wanted);
     PyObject *message = mid > 0    ? unpack_into(mid, values[0], &view)
                         : mid == 0 ? fail_late(values[3])
@@ -368,7 +414,7 @@ static PyObject *core_send_parts(PyObject *module, PyObject *args)
 static PyObject *core_receive(PyObject *module, PyObject *args)
 {
     int enrolment, context, limit, mid = 0;
-    struct wanted wanted;
+    struct wanted wanted = {0};
     PyObject *messages;
     if (!PyArg_ParseTuple(args, "iiiidiO!", &enrolment, &context, &wanted.tid, &wanted.tag,
                           &wanted.timeout_s, &limit, &PyList_Type, &messages) ||
@@ -460,7 +506,7 @@ int message_init(PyObject *module)
     static PyMemberDef members[] = {
         {"_source", T_INT, offsetof(struct message, source), READONLY, NULL},
         {"tag", T_INT, offsetof(struct message, tag), READONLY, NULL},
-        {"nbytes", T_INT, offsetof(struct message, length_bytes), READONLY, NULL},
+        {"nbytes", T_PYSSIZET, offsetof(struct message, length_bytes), READONLY, NULL},
         {"_mid", T_INT, offsetof(struct message, mid), READONLY, NULL},
         {"_parts", T_OBJECT, offsetof(struct message, parts), READONLY, NULL},
         {0}};
@@ -473,7 +519,8 @@ int message_init(PyObject *module)
                            {0}};
     PyType_Spec spec = {"pvm._core.Received", sizeof(struct message), 0,
                         Py_TPFLAGS_DEFAULT | Py_TPFLAGS_BASETYPE | Py_TPFLAGS_HAVE_GC, slots};
-    if (PyModule_AddIntMacro(module, LARGE_BYTES) < 0 || add_type(module, &spec) < 0)
+    if (PyModule_AddIntMacro(module, LARGE_BYTES) < 0 ||
+        PyModule_AddIntMacro(module, IN_BAND_BYTES) < 0 || add_type(module, &spec) < 0)
         return -1;
     return PyModule_AddFunctions(module, methods);
 }

@@ -5,8 +5,6 @@
 #include <dlfcn.h>
 #include <pthread.h>
 
-extern int pvmmytid; /* exported by libpvm3: not positive while the process is no task */
-
 struct hooks hooks;
 
 static struct {

@@ -6,7 +6,8 @@
  *
  * Numbers are little-endian. A PVM message ends at 2 GiB, so this sequence is cut into pieces of
  * PIECE_BYTES. The first piece has the caller's tag and context. The others follow in a reserved
- * context with the stream number as their tag, where no other receive can take them.
+ * context with the stream number as their tag, where no other receive can take them. Within a
+ * host the pieces have NEAR_PIECE_BYTES, so that the receiver copies while the sender does.
  */
 #include "core.h"
 
@@ -20,6 +21,7 @@ enum {
     SHORT_BYTES = 4096,
     HUGE_BYTES = 1 << 20,
     PIECE_BYTES = 1 << 30,
+    NEAR_PIECE_BYTES = 128 << 10,
     PIECE_CONTEXT = 0x3fff0, /* of host 0, which does not exist */
     PLAIN_NODES_MAX = 64,
     PICKLE_PROTOCOL = 5
@@ -100,7 +102,7 @@ struct writer {
     Py_ssize_t count;
     Py_ssize_t index, offset; /* of the next byte to pack */
     uint64_t total_bytes;
-    int stream;
+    int stream, piece_bytes;
 };
 
 static void writer_close(struct writer *writer)
@@ -123,7 +125,7 @@ static int writer_open(struct writer *writer, PyObject *parts)
     }
     char *head = (char *)(views + count + 1);
     *writer = (struct writer){.views = views, .count = 1, .total_bytes = (uint64_t)head_bytes,
-                              .stream = (int)(streams++ & INT_MAX)};
+                              .stream = (int)(streams++ & INT_MAX), .piece_bytes = PIECE_BYTES};
     views[0] = (Py_buffer){.buf = head, .len = head_bytes};
     memcpy(head, mark, MARK_BYTES);
     put_number(head + MARK_BYTES, 4, (uint64_t)count);
@@ -147,7 +149,7 @@ static int pack_piece(struct writer *writer, int encoding)
         return mid;
     const int previous = pvm_setsbuf(mid);
     int status = 0;
-    for (Py_ssize_t room = PIECE_BYTES; status >= 0 && writer->index < writer->count;) {
+    for (Py_ssize_t room = writer->piece_bytes; status >= 0 && writer->index < writer->count;) {
         const Py_buffer *view = &writer->views[writer->index];
         const Py_ssize_t size = Py_MIN(room, view->len - writer->offset);
         status = pvm_pkbyte((char *)view->buf + writer->offset, (int)size, 1);
@@ -178,6 +180,9 @@ static int send_piece(struct writer *writer, int *tids, int count, int tag)
 
 static int send_pieces(struct writer *writer, int *tids, int count, int tag)
 {
+    if (count == 1 && *tids > 0 && pvm_tidtohost(*tids) == pvm_tidtohost(pvmmytid) &&
+        writer->views[0].len < NEAR_PIECE_BYTES)
+        writer->piece_bytes = NEAR_PIECE_BYTES;
     int status = send_piece(writer, tids, count, tag);
     while (status >= 0 && writer->index < writer->count) {
         const int context = pvm_setcontext(PIECE_CONTEXT);
@@ -233,6 +238,7 @@ int parts_pack(PyObject *parts)
 struct reader {
     int source, stream;
     int left_bytes; /* in the active receive buffer */
+    Py_ssize_t *total_bytes;
 };
 
 /* 0 or a PVM error. Needs no GIL. */
@@ -247,6 +253,7 @@ static int read_bytes(struct reader *reader, char *bytes, Py_ssize_t length)
             if (mid < 0)
                 return mid;
             pvm_bufinfo(mid, &reader->left_bytes, NULL, NULL);
+            *reader->total_bytes += reader->left_bytes;
         }
         const int size = (int)Py_MIN(length, reader->left_bytes);
         status = pvm_upkbyte(bytes, size, 1);
@@ -266,10 +273,10 @@ static void advise_huge_pages(char *bytes, Py_ssize_t length)
 #endif
 }
 
-/* A large part is a bytearray, so that an array which is made of it is writable. */
+/* A part that may be out of band is a bytearray, so that an array made of it is writable. */
 static PyObject *read_part(struct reader *reader, Py_ssize_t length)
 {
-    const bool is_large = length > LARGE_BYTES;
+    const bool is_large = length > IN_BAND_BYTES;
     PyObject *part = is_large ? PyByteArray_FromStringAndSize(NULL, length)
                               : PyBytes_FromStringAndSize(NULL, length);
     if (!part)
@@ -278,7 +285,7 @@ static PyObject *read_part(struct reader *reader, Py_ssize_t length)
     int status;
     if (length >= HUGE_BYTES)
         advise_huge_pages(bytes, length);
-    WITHOUT_GIL_IF(is_large || length > reader->left_bytes,
+    WITHOUT_GIL_IF(length > LARGE_BYTES || length > reader->left_bytes,
                    status = read_bytes(reader, bytes, length));
     if (status >= 0)
         return part;
@@ -311,13 +318,16 @@ static PyObject *read_parts(struct reader *reader, const char *lengths, Py_ssize
     return parts;
 }
 
-PyObject *parts_read(int source, int length_bytes)
+PyObject *parts_read(int source, Py_ssize_t *total_bytes)
 {
+    const int length_bytes = (int)*total_bytes;
+    const bool is_full = length_bytes == PIECE_BYTES || length_bytes == NEAR_PIECE_BYTES;
     char head[HEAD_BYTES];
     if (length_bytes < HEAD_BYTES || pvm_upkbyte(head, HEAD_BYTES, 1) < 0 ||
         memcmp(head, mark, MARK_BYTES) != 0)
         Py_RETURN_NONE;
     struct reader reader = {.source = source, .left_bytes = length_bytes - HEAD_BYTES,
+                            .total_bytes = total_bytes,
                             .stream = (int)(get_number(head + MARK_BYTES + 4, 4) & INT_MAX)};
     const Py_ssize_t count = (Py_ssize_t)get_number(head + MARK_BYTES, 4);
     if (count <= 0 || count > reader.left_bytes / LENGTH_BYTES)
@@ -327,7 +337,7 @@ PyObject *parts_read(int source, int length_bytes)
         return PyErr_NoMemory();
     const bool is_valid =
         read_bytes(&reader, lengths, count * LENGTH_BYTES) >= 0 &&
-        lengths_are_valid(lengths, count, reader.left_bytes, length_bytes == PIECE_BYTES);
+        lengths_are_valid(lengths, count, reader.left_bytes, is_full);
     PyObject *parts = is_valid ? read_parts(&reader, lengths, count) : Py_NewRef(Py_None);
     PyMem_Free(lengths);
     return parts;

@@ -3,6 +3,7 @@
 import linecache
 import pickle
 import re
+from collections.abc import Callable
 from concurrent.futures import Future
 from concurrent.futures._base import CANCELLED, PENDING, RUNNING
 from typing import Any, NamedTuple
@@ -38,10 +39,12 @@ def exception_of(failure: p.Failure) -> BaseException:
 
 
 class Call(Future[Any]):
-    """Once it is submitted, only the executor's thread finishes it."""
+    """Once it is submitted, it is finished only after it has left the pool, and so once."""
 
     _state: str
     _condition: Any
+    _done_callbacks: list[object]
+    collect: Callable[["Call"], None] | None = None  # see Engine.collect()
 
     def __init__(self, function: Function, parts: Parts, options: Options, index: int) -> None:
         super().__init__()
@@ -57,6 +60,14 @@ class Call(Future[Any]):
     @property
     def title(self) -> str:
         return f"item {self.index} of {self.name}()"
+
+    def result(self, timeout: float | None = None) -> Any:
+        if self.collect and self._state == RUNNING and timeout != 0 and not self._done_callbacks:
+            _core.uninterrupted(self.collect, self)
+        try:
+            return super().result(timeout)
+        finally:
+            del self  # the traceback must not refer to the exception's own future
 
     def begin(self) -> bool:
         """False if the call is cancelled or done."""

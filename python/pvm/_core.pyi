@@ -10,6 +10,7 @@ _R = TypeVar("_R")
 _Parts: TypeAlias = tuple[Any, ...]  # buffers: a pickle, then its out-of-band data
 
 LARGE_BYTES: int
+IN_BAND_BYTES: int
 LOST: int
 calls: dict[str, Callable[..., Any]]  # the rows of core/calls.def
 

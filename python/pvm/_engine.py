@@ -23,6 +23,7 @@ from .messages import Message
 from .task import Ended, how_ended
 
 START_OUTPUT_CHARACTERS = 4096
+COLLECT_S = 0.001
 
 Event = Callable[[], None]
 
@@ -50,6 +51,11 @@ class Engine(Loop):
         self._failing: set[Call] = set()  # out of the pool, and not yet finished
         self._requests: SimpleQueue[tuple[p.Channel, Callable[[], Event]] | None] = SimpleQueue()
         self._requester: threading.Thread | None = None
+        self._receiving = threading.Lock()  # the thread holds it, except while it stands aside
+        self._receiving.acquire()
+        self._has_collector = False
+        self._resume = threading.Event()
+        self._collected: list[Message] = []  # by a caller, for the thread
 
     # ---- for other threads ----
 
@@ -77,7 +83,28 @@ class Engine(Loop):
             if call.host is not None and call.host not in self.hosts.values():
                 with suppress(errors.NoDaemon):
                     self.read_hosts()  # its notice may be on the way
+            if not self.pool.calls:
+                call.collect = self.collect
             self.pool.submit(call)
+
+    def collect(self, call: Call) -> None:
+        """A caller that waits for the only call receives the result itself, if that comes soon.
+        This saves two switches between threads, which cost more than a short call."""
+        self._has_collector = len(self.pool.calls) == 1
+        if not self._receiving.acquire(False):
+            return
+        try:
+            if self._has_collector and not self._collected:
+                self._collected = messages = self.channel.receive(-1, -1, COLLECT_S, 1)
+                if messages and messages[0].tag == p.RESULT and len(self.pool.calls) == 1:
+                    self._collected = []
+                    return self._take_results(messages)
+        except errors.NoDaemon:
+            pass
+        finally:
+            self._receiving.release()
+        self._has_collector = False
+        self._resume.set()
 
     def resubmit(self, call: Call) -> None:
         """For the parts of a call that was accepted before a shutdown."""
@@ -230,6 +257,18 @@ class Engine(Loop):
             self._request(partial(self._count_cpus, self.channel, new))
         elif self.pool.is_hopeless():
             self.give_up(self.pool.hosts[next(iter(self.hosts.values()))])
+
+    def receive(self, timeout: float) -> list[Message]:
+        """Stands aside for a moment while a caller collects its own results."""
+        if not self._has_collector or not timeout:
+            return super().receive(timeout)
+        self._has_collector = False
+        self._resume.clear()
+        self._receiving.release()
+        self._resume.wait(COLLECT_S)
+        self._receiving.acquire()
+        messages, self._collected = self._collected, []
+        return messages or super().receive(0)
 
     def handle(self, messages: list[Message]) -> None:
         results = []

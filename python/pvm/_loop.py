@@ -121,6 +121,9 @@ class Loop(ABC):
     def ended(self) -> None:
         """Fails the calls that are left with `failure`."""
 
+    def receive(self, timeout: float) -> list[Message]:
+        return self.channel.receive(-1, -1, timeout)
+
     def show(self, tag: int, content: Any) -> None:
         """Passes a worker's TEXT or RECORD on to the user."""
         with suppress(Exception):  # a closed stream or a faulty handler must not end the thread
@@ -180,7 +183,7 @@ class Loop(ABC):
                 wait[1].set()
             if self.is_closing and not self._posted and self.try_to_end():
                 return
-            self.handle(self.channel.receive(-1, -1, 0 if self._posted else sleep_s))
+            self.handle(self.receive(0 if self._posted else sleep_s))
 
     def _serve_while_connected(self) -> bool:
         _session.state.waiting_contexts.append(self.channel.context)

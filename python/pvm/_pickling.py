@@ -20,6 +20,22 @@ PROTOCOL = 5
 main_classes: dict[type, str] = {}
 
 
+class _PlainArray:
+    """Pickles a numpy array without its dtype object, which takes most of the time."""
+
+    def __init__(self, array: Any) -> None:
+        self.array = array
+
+    @staticmethod
+    def fits(obj: Any) -> bool:
+        return bool(type(obj) is getattr(sys.modules.get("numpy"), "ndarray", None) and obj.size and
+                    obj.dtype.isbuiltin == 1 and obj.dtype.kind in "biufc" and obj.flags.carray)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        array = self.array
+        return type(array), (array.shape, array.dtype.str, pickle.PickleBuffer(array))
+
+
 def _reduce_file(file: object) -> object:
     """cloudpickle would read a whole file, and send a copy of its text."""
     for name in "stdout", "stderr":
@@ -59,13 +75,15 @@ def _cloud_pickler(to_client: bool) -> Any:
 
 def dumps(obj: object, copy: bool = False, to_client: bool = False) -> Parts:
     """Large buffers are not copied unless `copy` is set: the parts refer to their memory."""
-    buffers: list[memoryview] = []
+    buffers: list[memoryview | bytes] = []
+    if _PlainArray.fits(obj):
+        obj = _PlainArray(obj)
 
     def is_in_band(buffer: pickle.PickleBuffer) -> bool:
         view = buffer.raw()
-        if copy or view.nbytes <= _core.LARGE_BYTES:
+        if copy or view.nbytes <= _core.IN_BAND_BYTES:
             return True
-        buffers.append(view)
+        buffers.append(view if view.nbytes > _core.LARGE_BYTES else view.tobytes())
         return False
 
     try:

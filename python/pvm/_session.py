@@ -21,6 +21,7 @@ GROUP_CONTEXT, OUTPUT_CONTEXT, JOB_CONTEXT, EMPTY_CONTEXT = range(0x3fff2, 0x3ff
 WAKE_TAG = 0
 SIGNAL_DELAY_S = 0.02
 ELECTION_S = 3.0
+OUTPUT_INTERVAL_S = 0.25
 
 
 class _State:
@@ -31,6 +32,7 @@ class _State:
         self.host = 0
         self.socket = ""  # empty in a task that a daemon started, which ends with its daemon
         self.daemon_pid = 0
+        self.print_output: Callable[[], None] = lambda: None  # of spawned tasks
         self.host_names: dict[int, str] = {}
         self.waiting_contexts: list[int] = []  # threads wait there without a time limit
 
@@ -192,7 +194,8 @@ def interruptibly(call: Callable[[], T]) -> T:
 
     running.acquire()
     _thread.start_new_thread(run, ())
-    running.acquire()
+    while not running.acquire(timeout=OUTPUT_INTERVAL_S):
+        state.print_output()
     if failures:
         raise failures.pop()
     return results[0]

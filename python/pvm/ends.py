@@ -52,6 +52,7 @@ def event_of(numbers: Sequence[int], context: int, tag: int) -> Event | None:
     if is_daemon(numbers[0]):
         _watched_hosts.get((_core.enrolment(), context, tag), set()).discard(numbers[0])
         return Event("host lost", hosts=(_session.host_name(numbers[0]),))
+    _session.state.print_output()
     return Event("task ended", Task(numbers[0]))
 
 

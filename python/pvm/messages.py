@@ -52,13 +52,18 @@ class Message(_core.Received):
             raise errors.BadType("a Python object: read it by m.obj", "unpack")
         return self._mid
 
+    def _unpack(self, like: memoryview, target: _arrays.Array) -> _arrays.Array:
+        kind = _arrays.type_of(like)
+        with _session.reading(self._buffer()):
+            _core.calls["upk" + kind.name](target, like.nbytes // kind.size, 1)
+        return target
+
+    def _items_like(self, items: _arrays.Array) -> _arrays.Array:
+        return self._unpack(memoryview(items), bytearray(memoryview(items).nbytes))
+
     def into(self, items: _arrays.Array) -> _arrays.Array:
         """Fills the array with the next items of its type, and returns it."""
-        view = memoryview(items)
-        kind = _arrays.type_of(view)
-        with _session.reading(self._buffer()):
-            _core.calls["upk" + kind.name](view, view.nbytes // kind.size, 1)
-        return items
+        return self._unpack(memoryview(items), items)
 
     def int(self) -> builtins.int:
         return int(self.into(array("i", [0]))[0])
@@ -84,7 +89,7 @@ class Message(_core.Received):
 class Envelope(NamedTuple):
     source: Task
     tag: int
-    nbytes: int
+    nbytes: int  # of a large object only the first piece
 
 
 def try_recv(source: int | None = None, tag: int | None = None) -> Message | None:

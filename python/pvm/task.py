@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Tasks: start them, ask about them, end them."""
+import atexit
 import codecs
 import os
 import sys
+from contextlib import suppress
 from typing import NamedTuple
 
 from . import _core, _launch, _lifetime, _session, errors, lib
@@ -89,17 +91,25 @@ class Output:
 _output = Output()
 
 
-def _print_output(mid: int) -> None:
-    print(_output.read(mid)[1], end="", flush=True)
+def _print_output() -> None:
+    if enrolment := _core.enrolment():
+        for message in _core.receive(enrolment, _session.OUTPUT_CONTEXT, -1, -1, 0, 1 << 16, []):
+            print(_output.read(message._mid)[1], end="", flush=True)
 
 
 def _own_sink() -> _launch.Sink:
-    try:
-        lib.addmhf(-1, 0, _session.OUTPUT_CONTEXT, _print_output)
-    except errors.Error as error:
-        if error.code != lib.PvmExists:
-            raise
+    if _session.state.print_output is not _print_output:
+        _session.state.print_output = _print_output
+        _core.register(output=_print_output)
+        atexit.register(_print_last_output)
     return _session.OUTPUT_CONTEXT, 0
+
+
+def _print_last_output() -> None:
+    with suppress(errors.NoDaemon):
+        if _core.enrolment():
+            lib.tasks(_session.state.host)  # the answer comes after the output that the daemon has
+            _print_output()
 
 
 def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where: str | None = None,
@@ -107,8 +117,8 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
     """Starts `count` tasks, all or none, on the host `where` or on the hosts in turn.
 
     A .py file runs under this interpreter. Another program is looked for in the current folder,
-    then in the hosts' search path. The tasks' output goes to sys.stdout whenever this process is
-    in a call of PVM, or with output=False to the log.
+    then in the hosts' search path. The tasks' output goes to sys.stdout while this process
+    receives or waits, and at its end; or with output=False to the log.
     """
     if count < 1:
         raise errors.BadParam(f"count must be at least 1, not {count}", "spawn")

@@ -185,6 +185,28 @@ int pvm_trecv(int tid, int tag, struct timeval *timeout)
     return api_leave("pvm_trecv", receive(tid, tag, length_of(timeout)));
 }
 
+/* For the Python package, which cannot wait in pvm_precv() because it must notice Ctrl-C. As
+ * pvm_trecv(), but a long body from shared memory may be in |memory| already, so that unpacking it
+ * to there is free. The caller frees the buffer before it changes that memory. */
+int pvmi_trecv_into(int tid, int tag, struct timeval *timeout, void *memory, size_t room);
+
+int pvmi_trecv_into(int tid, int tag, struct timeval *timeout, void *memory, size_t room)
+{
+    const struct want want = {.tid = tid, .tag = tag, .memory = memory, .memory_bytes = room};
+    lock_enter();
+    /* A time limit that ends within a transfer of a direct route would cost that route. */
+    const bool may_land = HAVE_SHARE && !ROUTE_IS_OPEN(ROUTES_DIRECT);
+    if (HAVE_SHARE && may_land) {
+        pipeline_forget();
+        direct_post_buffer(&want);
+    }
+    const int status = receive(tid, tag, length_of(timeout));
+    const int landed = status < 0 && task_tid() ? client_receive(task_client(), tid, tag) : 0;
+    if (HAVE_SHARE && may_land)
+        direct_reclaim();
+    return api_leave("pvm_trecv", landed > 0 ? landed : status);
+}
+
 /* PVM_POLL=all: see pvm_nrecv(3). */
 static bool polls_see_all(void)
 {

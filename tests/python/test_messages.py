@@ -36,10 +36,11 @@ def test_objects_come_back(vm, where):
 
     for obj in None, 2**80, "ü", {"a": [1.5]}, {1}, *(os.urandom(n) for n in range(4040, 4100)):
         assert echo(obj) == obj
+    assert all(echo(bytes(n)) == bytes(n) for n in range(2**17 - 40, 2**17 - 25))
     assert echo(lambda x: x + 1)(1) == 2
     grid = np.arange(600_000.0).reshape(600, -1)
-    for array in grid, grid.T, grid[::2, 1:], grid[:0], grid.ravel()[:8192], grid.ravel()[:8193]:
-        for back in echo([array, array.copy()]):
+    for array in grid, grid.T, grid[::2, 1:], grid[:0], *(grid.ravel()[:n] for n in (64, 65, 8193)):
+        for back in echo(array), *echo([array, array.copy()]):
             assert np.array_equal(back, array) and back.flags.writeable
 
 
@@ -127,6 +128,21 @@ def test_arrays_without_pickling(vm):
         pvm.recv_into(target)
     with pytest.raises(TypeError, match="holds Python objects"):
         pvm.recv_into(np.array([None]))
+
+
+def test_long_arrays_land_in_place(box):
+    box.python("""
+        import random, pvm
+        peer, target = pvm.parent() or pvm.spawn(__file__)[0], bytearray(3_000_000)
+        for size in range(100_000, 3_000_000, 150_001):
+            data = random.Random(size).randbytes(size)
+            if not pvm.parent():
+                pvm.send_array(peer, data[::-1])
+            assert pvm.recv_into(target, peer).nbytes == size
+            if pvm.parent():
+                pvm.send_array(peer, target[:size][::-1])
+            assert pvm.parent() or target[:size] == data
+    """)
 
 
 def test_polls_and_multicast(vm):
