@@ -119,6 +119,26 @@ int log_follower_ask(struct log *log, uint64_t id)
     return follower_want(log, id, FOLLOWS_AS_CANDIDATE) ? 0 : -1;
 }
 
+void log_roll_call(struct log *log, bool is_on)
+{
+    for (size_t i = 0; i < log->voters.count; i++) {
+        struct follower *follower = follower_find(log, log->voters.ids[i]);
+        if (!follower || (is_on && follower->call != CALL_NONE))
+            continue;
+        follower->call = is_on ? CALL_OPEN : CALL_NONE;
+        if (is_on) {
+            follower->ask = true;
+            follower_wake(log, follower);
+        }
+    }
+}
+
+bool log_is_absent(const struct log *log, uint64_t id)
+{
+    const struct follower *follower = follower_find(log, id);
+    return follower && follower->call == CALL_OPEN;
+}
+
 void log_follower_remove(struct log *log, uint64_t id)
 {
     struct follower *follower = follower_find(log, id);
@@ -151,6 +171,7 @@ void log_follower_retry(struct log *log, uint64_t id)
     }
     if (!follower)
         return;
-    follower->ask = follower->waits || follower->applied_index < log->applied_index;
+    follower->ask = follower->waits || follower->call == CALL_OPEN ||
+                    follower->applied_index < log->applied_index;
     follower_wake(log, follower);
 }

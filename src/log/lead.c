@@ -46,6 +46,7 @@ static void begin_follower(const struct log *log, struct follower *follower)
     follower->heard_ns = 0;
     follower->waits = follower->is_paused = false;
     follower->ask = true;
+    follower->call = CALL_NONE;
 }
 
 static bool voted_here(const struct log *log, uint64_t id)

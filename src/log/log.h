@@ -99,6 +99,10 @@ bool log_voters_settled(const struct log *log);
 /* Does |id| lack at most a few committed entries, so that it may become a voter? False unless this
  * leader replicates to it; see log_follower_ask(). */
 bool log_is_caught_up(const struct log *log, uint64_t id);
+/* While |is_on| stays true, this leader asks each voter once for a sign of life. */
+void log_roll_call(struct log *log, bool is_on);
+/* True if |id| was called and has not answered yet. */
+bool log_is_absent(const struct log *log, uint64_t id);
 /* Transfers leadership to |to|, or with 0 to the most advanced voter (section 3.10). Proposals fail
  * meanwhile, for at most election_ns. Returns -1 if not leading or without a target. */
 int log_transfer(struct log *log, uint64_t to, uint64_t now_ns);

@@ -172,6 +172,8 @@ static void take_answer(struct log *log, struct follower *follower,
                         const struct wire_dm_appended *answer)
 {
     uint64_t index = MIN_OF(answer->index, log_last_index(log));
+    if (follower->call == CALL_OPEN)
+        follower->call = CALL_ANSWERED;
     if (answer->matched) {
         follower->match_index = MAX_OF(follower->match_index, index);
         follower->next_index = follower->match_index + 1;

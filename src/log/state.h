@@ -69,6 +69,7 @@ struct follower {
     uint8_t why;         /* FOLLOWS_... */
     bool waits;          /* for an answer */
     bool ask;            /* send an append even if it is empty */
+    enum { CALL_NONE, CALL_OPEN, CALL_ANSWERED } call; /* log_roll_call() */
     bool is_paused;          /* log_follower_remove() of a voter */
     struct snapshot sending; /* in parts; .image NULL = none */
     size_t sending_offset;   /* of the next part */

@@ -140,17 +140,23 @@ static bool stays(const void *context, uint64_t epoch)
            (!(peer && peer->is_marked_for_removal) && !leave_includes(node, epoch));
 }
 
+static bool is_silent(const struct node *node, uint64_t epoch)
+{
+    const struct peer *peer = peer_find(node, epoch);
+    return peer && peer->is_silent;
+}
+
 static bool answers(const void *context, uint64_t epoch)
 {
-    const struct peer *peer = peer_find(context, epoch);
-    return !peer || !peer->is_silent;
+    const struct node *node = context;
+    return !is_silent(node, epoch) && !log_is_absent(node->log, epoch);
 }
 
 static bool a_voter_is_silent(const struct node *node)
 {
     const struct log_voters *voters = log_voters(node->log);
     for (size_t i = 0; i < voters->count; i++) {
-        if (!answers(node, voters->ids[i]))
+        if (is_silent(node, voters->ids[i]))
             return true;
     }
     return false;
@@ -172,10 +178,22 @@ static bool is_caught_up(const void *context, uint64_t epoch)
     return false;
 }
 
+static bool a_voter_leaves(const struct node *node, const struct log_voters *voters)
+{
+    for (size_t i = 0; i < voters->count; i++) {
+        if (voters->ids[i] != node->config.epoch && leave_includes(node, voters->ids[i]))
+            return true;
+    }
+    return false;
+}
+
+/* A living voter gives up its vote only after a roll call: others may have died too recently to be
+ * suspected, and without this voter there might be no majority left to remove them. */
 static void choose_voters(struct node *node)
 {
     const struct log_voters *now = log_voters(node->log);
     struct voters_judge judge = {stays, is_caught_up, answers, node};
+    log_roll_call(node->log, log_voters_settled(node->log) && a_voter_leaves(node, now));
     if (!log_voters_settled(node->log))
         return;
     struct voters_wish wish = voters_choose(&node->hosts, now, node->config.epoch, &judge);
