@@ -110,9 +110,11 @@ static int world_run(struct command *command)
 {
     int64_t value = QUIET_LIMIT_S * 1000;
     if (!str_equal(command->words[1], "until")) {
-        if (command->count != 2 || number(command, 1, 0, 100000000, &value) < 0)
-            return refuse(command, "usage: run MS, run until quiet [MS]", command->words[0]);
-        sim_run_for(command->world, (uint64_t)value * SIM_NS_PER_MS);
+        const bool is_us = command->count == 3 && str_equal(command->words[2], "us");
+        if ((command->count != 2 && !is_us) || number(command, 1, 0, 100000000, &value) < 0)
+            return refuse(command, "usage: run MS, run N us, run until quiet [MS]",
+                          command->words[0]);
+        sim_run_for(command->world, (uint64_t)value * (is_us ? 1000 : SIM_NS_PER_MS));
         return 0;
     }
     if (command->count == 4 && number(command, 3, 1, 100000000, &value) < 0)

@@ -97,6 +97,7 @@ struct adding {
 struct leaving {
     struct list all;          /* struct leave */
     uint64_t transfer_target; /* 0 = no transfer in progress */
+    uint64_t settled_at_ns;   /* when a new master has had time to hear all open requests */
     struct timer timer;       /* TIMER_TRANSFER */
 };
 

@@ -100,11 +100,22 @@ static void refuse_own(const struct node *node, struct leave *leave)
     }
 }
 
+/* A new master hears its own host's requests first. If it acted on them at once, two hosts that
+ * delete themselves would pass the leadership back and forth for ever. */
+static bool awaits_requests(struct node *node)
+{
+    if (node->state != NODE_RUNNING || node->now_ns >= node->leaving.settled_at_ns)
+        return false;
+    if (timer_set(node, &node->leaving.timer, node->leaving.settled_at_ns) < 0)
+        node_fatal(node, "no memory for a deadline");
+    return true;
+}
+
 /* Picks a voter that stays. Proposals fail until the transfer has succeeded or failed. */
 static void transfer_leadership(struct node *node)
 {
     const struct log_voters *voters = log_voters(node->log);
-    if (node->leaving.transfer_target || !log_voters_settled(node->log))
+    if (node->leaving.transfer_target || !log_voters_settled(node->log) || awaits_requests(node))
         return;
     for (size_t i = 0; i < voters->count; i++) {
         uint64_t to = voters->ids[i];
@@ -182,6 +193,8 @@ void leave_timer(struct node *node, struct timer *timer)
 
 void leave_master_began(struct node *node)
 {
+    const uint64_t settle_ns = detect_pace_ns(node->config.dead_after_ns) / 10;
+    node->leaving.settled_at_ns = node->master_term > 1 ? node->now_ns + settle_ns : 0;
     node->leaving.transfer_target = 0;
 }
 
