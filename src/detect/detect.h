@@ -30,7 +30,7 @@ struct detect_config {
     uint64_t seed;
 };
 
-/* NULL without memory. */
+/* Copies |config|. NULL without memory. */
 struct detect *detect_create(const struct detect_config *config, uint64_t now_ns);
 void detect_destroy(struct detect *detect);
 

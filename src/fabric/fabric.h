@@ -76,7 +76,7 @@ struct fabric_event {
     size_t name_length;
 };
 
-/* Takes over the endpoint. Without memory it closes that and returns NULL. */
+/* Copies |config| and takes over the endpoint. Without memory it closes that and returns NULL. */
 struct fabric *fabric_create(const struct fabric_config *config);
 /* Drops unacknowledged messages, so call fabric_divert() first. */
 void fabric_destroy(struct fabric *fabric);

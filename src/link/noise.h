@@ -6,7 +6,7 @@
  *     <- e, ee, se, psk
  *
  * handshake.h defines the payloads. Functions that return int give 0, or -1 if the message is not
- * authentic or memory is short. After a failure only noise_wipe() may be called. */
+ * authentic or memory is short. After a failure only noise_wipe() may be called, unless noted. */
 #ifndef LINK_NOISE_H
 #define LINK_NOISE_H
 
@@ -17,7 +17,7 @@
 enum {
     NOISE_FIRST_OVERHEAD = SEAL_KEY_BYTES + SEAL_KEY_BYTES + SEAL_TAG_BYTES + SEAL_TAG_BYTES,
     NOISE_SECOND_OVERHEAD = SEAL_KEY_BYTES + SEAL_TAG_BYTES,
-    NOISE_PAYLOAD_MAX = 128
+    NOISE_PAYLOAD_MAX = 128 /* reads refuse more, so this many bytes suffice at |payload| */
 };
 
 /* An X25519 key pair. */
@@ -41,7 +41,8 @@ struct noise {
 };
 
 /* Starts a handshake and draws the ephemeral key. The initiator passes the responder's key as
- * |remote_static|; the responder passes NULL. */
+ * |remote_static|; the responder passes NULL. All keys, |psk| too, have SEAL_KEY_BYTES. Only
+ * |crypto| must outlive the call. */
 void noise_init(struct noise *noise, const struct seal_crypto *crypto, bool initiator,
                const uint8_t *static_private, const uint8_t *static_public,
                const uint8_t *remote_static, const void *prologue, size_t prologue_length);

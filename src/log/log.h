@@ -64,7 +64,7 @@ enum log_role {
 #undef LOG_ROLE_ENUM
 };
 
-/* Creates a learner with an empty log. Returns NULL without memory. */
+/* Creates a learner with an empty log. Copies |config|. Returns NULL without memory. */
 struct log *log_create(const struct log_config *config);
 void log_destroy(struct log *log);
 /* Makes an empty log the only voter and the leader of term 1. Returns -1 without memory. */

@@ -45,6 +45,7 @@ enum child_result { CHILD_STARTED, CHILD_NO_FILE, CHILD_NO_RESOURCES };
 
 struct children;
 
+/* Copies |handler|. Returns NULL if out of memory. */
 struct children *children_create(struct loop *loop, struct pid_watcher *watcher,
                                  const struct child_handler *handler);
 /* Frees all records. Running children continue. */

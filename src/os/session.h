@@ -8,8 +8,8 @@
 #include <stdbool.h>
 
 /* Moves this process into a new session, out of reach of signals to the terminal or the process
- * group of its starter. It stays if the user controls it as a job: in the foreground of a terminal
- * with Ctrl-C enabled, or as the leader of a process group. */
+ * group of its parent process. It stays if the user controls it as a job: in the foreground of a
+ * terminal with Ctrl-C enabled, or as the leader of a process group. */
 void session_leave(void);
 /* True if this process leads a session without a terminal. */
 bool session_is_own(void);

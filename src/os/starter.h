@@ -33,6 +33,7 @@ struct starter_handler {
 
 struct starters;
 
+/* Copies |handler| but not |log|. Returns NULL if out of memory. */
 struct starters *starters_create(struct loop *loop, struct pid_watcher *watcher,
                                  const struct log_sink *log, const struct starter_handler *handler);
 /* Kills all running commands. */

@@ -53,7 +53,8 @@ struct stream_handler {
 
 struct stream;
 
-/* Takes over |fd| on success. NULL without memory or when the descriptor cannot be watched. */
+/* Copies |handler|. Takes over |fd| on success. NULL without memory or when the descriptor cannot
+ * be watched. */
 struct stream *stream_create(struct loop *loop, int fd, const struct stream_handler *handler);
 /* Closes at once and drops what is queued. Not from inside a callback of this stream. */
 void stream_destroy(struct stream *stream);

@@ -41,7 +41,7 @@ struct udp_handler {
 struct udp *udp_open(const struct udp_config *config, char *error, size_t error_bytes);
 void udp_close(struct udp *udp);
 /* Reports datagrams as they come while |loop| runs. 0 or -1. |on_ready| runs once after each batch,
- * and when the socket takes datagrams again. */
+ * and when the socket takes datagrams again. Copies |handler|. */
 int udp_start(struct udp *udp, struct loop *loop, const struct udp_handler *handler,
               void (*on_ready)(void *context));
 /* Delivers waiting datagrams now. Call after a late wake-up, before judging peers as silent. */

@@ -98,7 +98,7 @@ struct pool {
 const struct pool_policy *pool_policy_find(const char *name);
 
 /* Creates |count| nodes, all away. Returns 0, or -1 with a message in |error| if the count is
- * invalid or memory runs out. */
+ * invalid or memory runs out. Copies |config|. */
 int pool_init(struct pool *pool, const struct pool_config *config, uint32_t count,
               char error[POOL_ERROR_BYTES]);
 void pool_fini(struct pool *pool);

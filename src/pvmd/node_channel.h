@@ -21,7 +21,8 @@ struct node_channel_handler {
     void (*broken)(void *context);
 };
 
-/* Returns the channel, and at *|tunnel_fd| the descriptor for its tunnel; or NULL. */
+/* Copies |handler|. Returns the channel, and at *|tunnel_fd| the descriptor for its tunnel; or
+ * NULL. */
 struct node_channel *node_channel_open(struct loop *loop,
                                        const struct node_channel_handler *handler, int *tunnel_fd);
 /* Drops the messages that were not written yet. This and the next two accept NULL. */

@@ -18,7 +18,7 @@ struct tunnel_handler {
     void (*ended)(void *context, struct tunnel *tunnel, int error);
 };
 
-/* Takes over both descriptors, even on failure. Returns NULL if out of memory. */
+/* Copies |handler|. Takes over both descriptors, even on failure. NULL if out of memory. */
 struct tunnel *tunnel_create(struct loop *loop, int local, int remote,
                              const struct direct_secret *secret, enum direct_side side,
                              const struct tunnel_handler *handler);

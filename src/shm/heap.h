@@ -35,7 +35,7 @@ struct shm_heap;
 
 /* Manages |size_bytes| (a multiple of SHM_AREA_BYTES) at |base| and populates at most
  * |limit_bytes|. The first |reserved_bytes| (a power of two, at least 4096) are the header, which
- * the caller populates. Returns NULL without memory. */
+ * the caller populates. Copies |ops|. Returns NULL without memory. */
 struct shm_heap *shm_heap_create(uint8_t *base, uint64_t size_bytes, uint64_t reserved_bytes,
                                  uint64_t limit_bytes, const struct shm_heap_ops *ops);
 /* Stops allocation. The heap frees itself when its last buffer is dropped, perhaps at once. */

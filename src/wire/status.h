@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The |status| of an answer: STATUS_OK, STATUS_BAD_PARAM and the other rows of wire/errors.def. */
+/* The |status| of a reply in wire/msgs.def: STATUS_OK (0) or a negative error code of pvm3.h. */
 #ifndef WIRE_STATUS_H
 #define WIRE_STATUS_H
 

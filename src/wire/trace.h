@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Writes trace records in the format of PVM 3.4 (CST-20 to CST-22 and PLG-4 in tests/surface.md),
- * for the library and the daemon. src/trc reads them. Errors make the writer bad.
+ * for the library and the daemon. src/trc reads them. A lack of space or memory sets wr->bad.
  *
- * A trace message holds one XDR record, or several between two marks. A record has an event, a
- * time, a tid and the fields of libpvm/traced.def. Only the first record of each event includes the
- * fields' ids and types. */
+ * A trace message holds one XDR record, or several between two marks (negative ints). A record has
+ * an event, a time, a tid and the fields of libpvm/traced.def. Only the first record of each event
+ * includes the fields' ids and types. */
 #ifndef WIRE_TRACE_H
 #define WIRE_TRACE_H
 
@@ -28,14 +28,14 @@ enum trace_field_id {
         TRACE_FIELDS
 };
 
-/* Or-ed into the event. */
+/* Or-ed into the event: the traced call begins or returns. */
 enum { TRACE_ENTRY = 0x4000, TRACE_EXIT = 0x8000, TRACE_EVENT_BITS = 0x3fff };
 
 /* Mark n opens a section and n - 1 closes it. */
 enum trace_mark {
     TRACE_MARK_BUFFER = -1,      /* several records */
-    TRACE_MARK_NAMES = -3,       /* number, name and text of each field */
-    TRACE_MARK_DESCRIBED = -5,   /* event, its name; per field number, type, value */
+    TRACE_MARK_NAMES = -3,       /* id, name and text of each field */
+    TRACE_MARK_DESCRIBED = -5,   /* event, its name; per field id, type, value */
     TRACE_MARK_RECORD = -7,      /* event; per field its value */
     TRACE_MARK_USER = -9         /* event, its name, time; what the program packed, with types */
 };
@@ -63,8 +63,8 @@ enum trace_type {
 struct trace_field {
     enum trace_field_id id;
     enum trace_type type;
-    int number;       /* the value, or the length of the array; below zero counts as none */
-    const void *data; /* the text or the array; NULL counts as none */
+    int number;       /* the value, or the length of the array (empty if negative) */
+    const void *data; /* the text or the array; NULL is written as empty */
 };
 
 struct trace_record {
@@ -87,6 +87,7 @@ enum { TRACE_USER_BYTES = 36 }; /* of trace_write_user() */
 const char *trace_event_name(uint32_t event);
 /* The event called |name|, with or without "pvm_" before it; -1 = none. */
 int trace_event_find(const char *name);
+/* For example "AN" and "PVM Architecture Name"; NULL for an invalid id. */
 const char *trace_field_name(uint32_t id);
 const char *trace_field_text(uint32_t id);
 
