@@ -182,17 +182,22 @@ static void sources_step(struct input *input)
     }
 }
 
-/* With a header, a word such as {seed} that stays as it is shows a wrong name or separator. */
-static void check_names(struct input *input)
+/* With a header, a {name} that stays as it is shows a wrong name or separator. */
+static void check_names(struct input *input, const char *word)
 {
     const struct template *template = &input->options->template;
-    WORDS_EACH(word, &template->words) {
+    for (const char *at = word; (at = strchr(at, '{')); at++) {
         struct template_use use = {0};
-        template_scan(template, word, &use);
-        if (template->names.length > 0 && !use.any && *word == '{' &&
-            str_equal(word + strcspn(word, " $\",}"), "}"))
+        char field[128];
+        const size_t length = 1 + strcspn(at + 1, " $\",.{}");
+        if (at[length] != '}' || (at > word && at[-1] == '$'))
+            continue;
+        str_format(field, sizeof(field), "%.*s}", (int)length, at);
+        template_scan(template, field, &use);
+        if (!use.any)
             text_fail(input->error, "the header has no column %s: it begins with \"%.80s\"; check "
-                      "the name and --colsep", word, template->names.text);
+                      "the name and --colsep, or put a blank inside braces that mean no column",
+                      field, template->names.text);
     }
 }
 
@@ -209,7 +214,9 @@ struct input *input_open(struct options *options, struct strbuf *error)
     for (size_t i = 0; i < input->count; i++)
         source_load(input, &input->sources[i]);
     input->total = options->copies ? options->copies : sources_count(input);
-    check_names(input);
+    WORDS_EACH(word, &options->template.words)
+        if (options->template.names.length > 0)
+            check_names(input, word);
     const struct template_use use = options_use(options);
     input->columns_needed = use.columns;
     if (!use.any && !options->copies && options->template.words.length > 0)

@@ -66,8 +66,13 @@ bool machine_is_temporary(void)
 
 static void say_reasons(struct machine *machine)
 {
-    for (const char *line = pvm_reason(), *end; (end = strchr(line, '\n')); line = end + 1)
-        channel_say(machine->channel, RECORD_NOTE, "%.*s", (int)(end - line), line);
+    for (const char *line = pvm_reason(), *end; (end = strchr(line, '\n')); line = end + 1) {
+        const char *taken = strstr(line, ": a pvmd of yours already runs there");
+        const bool is_avoided = taken && taken < end && machine->may_rename;
+        machine->must_rename |= is_avoided;
+        channel_say(machine->channel, RECORD_NOTE, "%.*s", (int)((is_avoided ? taken : end) - line),
+                    line);
+    }
 }
 
 static bool enrol(int tries)
@@ -86,6 +91,7 @@ static void take_private_name(struct machine *machine)
     str_format(name, sizeof(name), "run-%ld", (long)getpid());
     pvm_exit();
     unsetenv("PVMSOCK");
+    machine->is_private = true;
     need_memory(setenv("PVM_VMID", name, 1) == 0);
     channel_say(machine->channel, RECORD_NOTE,
                 "starting a separate virtual machine; `PVM_VMID=%s pvm` is its console", name);
@@ -104,7 +110,7 @@ static int start(struct machine *machine)
     const int status = pvm_start_pvmd((int)words_count(&words), argv, 1);
     mem_free(argv);
     strbuf_fini(&words);
-    if (status < 0 || !strstr(pvm_reason(), "already runs"))
+    if (status < 0 || !strstr(pvm_reason(), "already runs here"))
         return status;
     unsetenv("PVMSOCK"); /* of two daemons that start at once, the later names the other's socket */
     return PvmDupHost;
@@ -123,6 +129,7 @@ static int join_or_start(struct machine *machine)
         }
         const int status = start(machine);
         if (status == 0) {
+            machine->may_rename = !machine->is_private;
             say_reasons(machine);
             mark_temporary();
             return 1;
@@ -195,12 +202,17 @@ static const char *enter(struct machine *machine, enum machine_entry entry)
             return "this computer is no longer in the virtual machine; add it again from another "
                    "host, or name the hosts with -H";
     }
-    const int started = join_or_start(machine);
-    if (started < 0)
-        return "no virtual machine could be started; `pvm` tries the same by hand";
-    if (has_hosts)
-        add_hosts(machine, started);
-    return NULL;
+    for (int started; (started = join_or_start(machine)) >= 0;) {
+        if (has_hosts)
+            add_hosts(machine, started);
+        if (!machine->must_rename)
+            return NULL;
+        machine->may_rename = machine->must_rename = false;
+        strbuf_fini(&machine->added);
+        machine_abandon(false);
+        take_private_name(machine);
+    }
+    return "no virtual machine could be started; `pvm` tries the same by hand";
 }
 
 int machine_join(struct machine *machine, enum machine_entry entry)

@@ -22,6 +22,9 @@ struct machine {
     const struct options *options;
     struct channel *channel; /* for messages to the user */
     struct strbuf added;     /* word list: hosts that this run added to a running machine */
+    /* Hosts may have daemons of the usual name, for instance from before this computer crashed. A
+     * machine that this run has started is then started again under a private name. */
+    bool is_private, may_rename, must_rename;
 };
 
 /* Makes this process a task and adds the hosts of the options. Sends RECORD_CONNECTED and returns

@@ -91,8 +91,10 @@ static void send_setup(const struct options *options, struct setup *setup, uint3
     for (char **variable = environ; *variable; variable++)
         if (setup->has_environment || is_passed(options, *variable))
             words_add(&setup->variables, *variable);
-    if (options->copies)
-        text_addf(&setup->variables, "PVM_INDEX=%u%cPVM_COUNT=%u%c", index, 0, options->copies, 0);
+    if (options->copies) {
+        text_addf(&setup->variables, "PVM_INDEX=%u%c", index, 0);
+        text_addf(&setup->variables, "PVM_COUNT=%u%c", options->copies, 0);
+    }
     setup->umask = umask(0);
     umask(setup->umask);
     setup_put(sender_tail(sender), setup);

@@ -199,6 +199,24 @@ def fifty_kills(desk):
     assert all(losses), messages
 
 
+def lose_this_computer(desk, bed):
+    """All of north dies unannounced, and resumes while south's daemon still waits for it."""
+    line = ("cd; pvm run -S south --no-local -j1 --log l --resume ::: 'echo a' "
+            "'[ -e {0} ] || (: >{0}; sleep 600); echo b' >>o").format(bed.folder / "on")
+    run = desk.popen(["bash", "-c", line])
+    desk.wait_for(bed.folder / "on")
+    pvmtest.wait_until(lambda: desk.sh("cat ~/o"), "the first result is stored")
+    for number in (signal.SIGSTOP, signal.SIGKILL):
+        for pid in bed.processes("north"):
+            pvmtest.end_pid(pid, number)
+    # nsenter has stopped with its child, and must go on to collect it.
+    pvmtest.wait_until(lambda: run.send_signal(signal.SIGCONT) or run.poll(), "nsenter ends")
+    pvmtest.wait_until(lambda: not bed.processes("north"), "north is empty")
+    desk.sh(line + " && cat o", "a\nb\n")
+    desk.sh("cd; echo south >one; pvm run -H one --no-local ::: hostname", "south\n")
+    pvmtest.wait_until(lambda: not bed.processes("north"), "north is empty again")
+
+
 def ssh_hosts(desk):
     """hosts by ssh with disks of their own: files travel, and the own daemon may be lost"""
     if sshbed.reason_not():
@@ -232,6 +250,7 @@ def ssh_hosts(desk):
         desk.end(run, "a\nb\nc\n", err="connecting again")
         pvmtest.wait_until(lambda: not any(map(bed.processes, bed.hosts)), "all hosts are empty")
         desk.sh("ssh south 'ls /tmp /root' | grep 'pvm-run\\|rule\\|out'", "", 1)
+        lose_this_computer(desk, bed)
 
 
 def slurm(desk):

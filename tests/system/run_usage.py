@@ -44,7 +44,7 @@ OWN = [
     (r"printf 'a\r\n\r\n' | RUN --keep-empty printf %s.", "a..", 0, ""),
     ("""echo '"a,""b", c' | RUN printf %s. {2} {1} --colsep ,""", 'c.a,"b.', 0, ""),
     ("echo 'a;b' | RUN --colsep , echo {2}", "", 255, "line 1: the command needs 2 columns"),
-    (r"printf 'x;y\n1;2' | RUN --csv --header : echo {y}", "", 255, "no column {y}"),
+    (r"printf 'x;y\n1;2' | RUN --csv --header : echo -y={y}", "", 255, "no column {y}"),
     (r"printf 'a\nb\0' | RUN echo", "a\n", 255, "use --null"),
     ("printf %0100000d 0 | RUN echo | wc -c", "100001\n", 0, ""),
     (r"printf '%03000000d\na' 0 | RUN echo", "a\n", 1, "pass long inputs in files"),
