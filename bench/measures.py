@@ -3,6 +3,7 @@
 
 A metric is the name in a line "name value" that a bench program prints, or a message size.
 """
+import dataclasses
 from typing import Any, Iterator, Optional, Sequence
 
 from goals import (EVERYONE, FLOOR, KIB, MIB, MPIS, OPEN_MPI, ORIGINAL, OURS, PVMS, Base, Goal,
@@ -251,7 +252,7 @@ LOOPBACK = Topic("loopback", "Hosts and compute nodes on loopback", (
     direct("direct8", 8, P50_P99), direct("direct1", MIB, US), direct("direct8m", 8 * MIB, US),
     nodes("native", "libfabric by TCP", (OURS, *OPEN_MPI, "fi_pingpong")),
     nodes("daemon", "through the daemon"),
-    nodes("relay", "through proxy and daemon"),
+    dataclasses.replace(nodes("proxy", "through proxy and daemon"), key="nodes_relay"),
 ), (
     Goal("through two daemons, 8 B", "across", 8, 1, (ORIGINAL,)),
     Goal("through two daemons, 1 MiB", "across", MIB, 0.1, (ORIGINAL,)),
