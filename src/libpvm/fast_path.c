@@ -17,15 +17,10 @@ enum {
 
 static unsigned calls;
 
-static bool is_socket_flagged(void)
-{
-    return atomic_load_explicit(&pairs.own.inbox->socket, memory_order_relaxed) != 0;
-}
-
 /* A task that always finds its message here must still serve its other peers. */
 static COLD bool serve_others(const struct pair *pair)
 {
-    if (!is_socket_flagged() && !ROUTE_IS_OPEN(ROUTES_DIRECT) && !pair_has_rival(pair))
+    if (!pairs_peek_socket_flag() && !ROUTE_IS_OPEN(ROUTES_DIRECT) && !pair_has_rival(pair))
         return false;
     task_poll_all_next();
     return true;
@@ -41,7 +36,7 @@ static struct pair *expected_pair(int tid)
                                                        : pairs.recent;
     if (!pair || !pair->has_route || pair->is_bad || pair->has_desc || pair == pairs.daemon)
         return NULL;
-    if ((++calls % CALLS_PER_PUMP == 0 || is_socket_flagged()) && serve_others(pair))
+    if ((++calls % CALLS_PER_PUMP == 0 || pairs_peek_socket_flag()) && serve_others(pair))
         return NULL;
     return pair;
 }

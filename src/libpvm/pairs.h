@@ -73,6 +73,8 @@ int pairs_receive_from(int tid, int most);
 bool pairs_have_input(int tid);
 /* Reads and clears the flag that the daemon sets after writing to the socket. */
 bool pairs_socket_flagged(void);
+/* Reads that flag without clearing it. */
+bool pairs_peek_socket_flag(void);
 /* Receives everything in the pair with the daemon. Returns 0 or PvmNoMem. */
 int pairs_drain_daemon(void);
 

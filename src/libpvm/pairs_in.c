@@ -165,9 +165,14 @@ NOINLINE bool pair_has_rival(const struct pair *pair)
     return false;
 }
 
+bool pairs_peek_socket_flag(void)
+{
+    return atomic_load_explicit(&pairs.own.inbox->socket, memory_order_relaxed) != 0;
+}
+
 bool pairs_have_input(int tid)
 {
-    if (atomic_load_explicit(&pairs.own.inbox->socket, memory_order_relaxed) != 0)
+    if (pairs_peek_socket_flag())
         return true;
     const struct pair *pair = tid > 0 ? pair_of_tid(tid) : NULL;
     if (!pair || !pair->has_route || pair->is_bad)

@@ -208,6 +208,8 @@ int task_poll_next(int tid)
         ++task.looks % LOOKS_PER_PUMP == 0)
         return MIN_OF(task_pump(), 0);
     int taken = tid > 0 ? pairs_receive_from(tid, 1) : -1;
+    if (taken < 0 && pairs_peek_socket_flag()) /* the sender may be offering a pair */
+        return MIN_OF(task_pump(), 0);
     if (taken < 0 && client_stats(task.client).messages_queued < LOOK_QUEUED_MAX) {
         taken = pairs_receive(1);
         /* Another sender may have published an older message during the first pass. */
