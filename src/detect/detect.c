@@ -230,8 +230,10 @@ static void members_replace(struct detect *detect, struct map *map, struct membe
         uint64_t id = detect->members.entries[i].key;
         if (map_get(map, id))
             continue;
-        detect->gone[detect->gone_next++ % GONE_KEPT] = (struct gone){id, detect->now_ns};
-        member_free(detect, detect->members.entries[i].value);
+        struct member *member = detect->members.entries[i].value;
+        if (member->is_dead)
+            detect->gone[detect->gone_next++ % GONE_KEPT] = (struct gone){id, detect->now_ns};
+        member_free(detect, member);
     }
     map_fini(&detect->members);
     mem_free(detect->ring);

@@ -22,8 +22,8 @@
  * - A voter does not confirm a member whose configuration it replaced more than STALE_VOTERS ago.
  *   So leases under C(k) begin at most that long after its end.
  * - The leader needs a majority in each configuration of the last OLD_VOTERS, back to the newest
- *   that X is known to have. A voter that has left confirms nothing, so it counts as not having
- *   heard from X since.
+ *   that X is known to have. A voter with a death notice counts as not having heard from X since
+ *   its removal. Other former voters do not count: one that is cut off may still confirm X.
  * - A configuration that was never committed is joint, so its majorities include one of its
  *   predecessor.
  *

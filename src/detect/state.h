@@ -57,7 +57,7 @@ struct member {
     struct list news_node;
 };
 
-/* A former member. */
+/* A former member whose death notice came. */
 struct gone {
     uint64_t id;
     uint64_t at_ns;

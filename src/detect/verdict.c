@@ -138,7 +138,7 @@ static void ask_missing(struct detect *detect, struct inquiry *inquiry)
 
 /* ---- judging ---- */
 
-/* A former voter has confirmed nothing since it left. */
+/* A voter that died has confirmed nothing since it was removed. */
 static bool is_gone_for_long(const struct detect *detect, uint64_t id, uint64_t asked_ns)
 {
     if (member_find(detect, id))

@@ -104,9 +104,8 @@ static void old_voters_asked(void)
     few_end(&few);
 }
 
-/* The founder led and voted alone, left, and lately others vote: of one that was never heard to
- * know of them the founder would have to be asked. It counts as silent since it left. */
-static void old_voter_gone(void)
+/* The founder voted alone and was removed. Host 5 may not know the new voters. */
+static void lose_founder(bool is_dead)
 {
     const struct detect_voter list[3] = {{2, 3, 0}, {3, 2, 0}, {4, 2, 0}};
     const uint64_t ids[] = {2, 3, 4, 5};
@@ -114,11 +113,28 @@ static void old_voter_gone(void)
     few_cut_off(&few, 5, true);
     few_cut_off(&few, 1, true);
     for (size_t i = 2; i <= 5; i++) {
+        if (is_dead)
+            detect_dead(few.at[i], 1, few.now_ns);
         detect_set_voters(few.at[i], list, 3, 2, few.now_ns);
         detect_set_members(few.at[i], ids, 4, few.now_ns);
         detect_set_leader(few.at[i], 2, 2, few.now_ns);
     }
     few_forget_news(&few);
+}
+
+static void old_voter_cut_off(void)
+{
+    lose_founder(false);
+    few_run(&few, 2400);
+    EQUAL(few_told(&few, 2, DETECT_REMOVE, 5), 0, "a removed voter may live on and confirm leases");
+    few_run(&few, 200);
+    OK(few_told(&few, 2, DETECT_REMOVE, 5) > 0, "until its configuration has run out");
+    few_end(&few);
+}
+
+static void old_voter_gone(void)
+{
+    lose_founder(true);
     few_run(&few, 940);
     EQUAL(few_told(&few, 2, DETECT_REMOVE, 5), 0, "not while a lease by the founder may last");
     few_run(&few, 110);
@@ -128,6 +144,7 @@ static void old_voter_gone(void)
 
 int main(void)
 {
+    TEST(old_voter_cut_off);
     TEST(old_voter_gone);
     TEST(silent_host);
     TEST(back_in_time);
