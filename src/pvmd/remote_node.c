@@ -90,16 +90,22 @@ static void task_printed(const struct remote_task *task, struct wire_bytes text)
     slice_drop(&event.bytes);
 }
 
-static void task_lost(struct remote_task *task)
+/* Adds a line to the task's output that explains its end. */
+static void task_explain(const struct remote_task *task, const char *event)
 {
     char line[256];
+    const size_t length = str_format(line, sizeof(line), "pvmd: compute node %s %s\n",
+                                     task->node->plan.name, event);
+    task_printed(task, (struct wire_bytes){(const uint8_t *)line, length});
+}
+
+static void task_lost(struct remote_task *task)
+{
     if (!task->has_started) {
         task_failed(task, STATUS_HOST_FAIL, "it was lost before the task started; spawn again");
         return;
     }
-    const size_t length = str_format(line, sizeof(line), "pvmd: compute node %s was lost\n",
-                                     task->node->plan.name);
-    task_printed(task, (struct wire_bytes){(const uint8_t *)line, length});
+    task_explain(task, "was lost");
     task_exited(task, &(struct wire_nm_exit){.wait_status = SIGKILL});
 }
 
@@ -239,6 +245,8 @@ static void got_message(void *context, const struct message *message)
     } else if (message->type == NM_OUTPUT) {
         task_printed(task, message->nm_output.text);
     } else if (message->type == NM_EXIT) {
+        if (node->state == REMOTE_ENDING && message->nm_exit.wait_status != 0)
+            task_explain(task, "was taken back: its job was cancelled or ran out of time");
         task_exited(task, &message->nm_exit);
     } else if (message->nm_started.status < 0) {
         task_failed(task, message->nm_started.status, message->nm_started.text);

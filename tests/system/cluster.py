@@ -129,6 +129,17 @@ def node_dies(site):
 
 
 @story
+def requeued(site):
+    """a requeued job says why its tasks ended, and starts again in a new machine"""
+    console = site.popen([site.build.pvm, "sh", "-c", "echo; exec sleep 99"],
+                         env=job(site, "11", "c1"), text=True)
+    console.stdout.readline()
+    site.cancel("11")
+    assert "c1 was taken back" in console.stdout.read() and console.wait() == 128 + signal.SIGTERM
+    assert printed(site, 1, WHERE, env=job(site, "11", "c2", SLURM_RESTART_COUNT="1")) == ["c2"]
+
+
+@story
 def login_node(site):
     """NX_DFLT_SIZE means the default partition, whatever filters the user has set"""
     site.env.update(NX_DFLT_SIZE="2", SQUEUE_STATES="PENDING", SINFO_PARTITION="gpu",

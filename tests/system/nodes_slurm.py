@@ -248,7 +248,7 @@ def everyday(tap, build, bed):
     machine.env["SQUEUE_STATES"] = "PENDING"
 
     def shell(line):
-        outcome = machine.run(["sh", "-c", line], 90)
+        outcome = machine.run(["sh", "-c", 'cd "$PVM_TMP" && ' + line], 90)
         return outcome.out + outcome.err
 
     def printed(start, count, words):
@@ -271,16 +271,22 @@ def everyday(tap, build, bed):
                        "GPUs")
                 settle()
         with tap.story("jobs of an array share nodes, but no machine, and keep their status"):
-            out = shell("sbatch -W -a 1-2 -N2 --export=PATH,PVM_TMP,PVM_ALLOW_ROOT %s /bin/sh -c "
-                        "'sleep 1; echo =$SLURM_ARRAY_TASK_ID; exit 3'; echo =$?; cat slurm-*"
+            job = shell("sbatch --parsable -a 1-2 -N2 --export=PATH,PVM_TMP,PVM_ALLOW_ROOT %s "
+                        "/bin/sh -c 'sleep 1; echo =$SLURM_ARRAY_TASK_ID; exit 3'"
                         % (build.source / "examples" / "slurm.sh"))
-            expect(re.findall(r"=(\d)", out), list("31122"), out)
+            settle()
+            out = shell("cat slurm-*; scontrol show job " + job)
+            expect(re.findall(r"(?:\] |ExitCode)=(\d)", out), list("112233"), out)
         with tap.story("nodes of a job become hosts without ssh"):
             out = shell("salloc -w n1,n2 sh -c 'pvm -pool none add n1 n2; "
                         "env -u SQUEUE_STATES squeue -h -s -o =%N; pvm halt'")
             expect(("2 successful" in out, out.count("=n")), (True, 2), out)
-        with tap.story("the machines have ended with their jobs"):
+        with tap.story("the machines end with their jobs, also with one that is requeued"):
+            job = shell("sbatch --parsable -N2 --wrap 'pvm sleep 99'").strip()
+            wait_until(lambda: len(machine.tasks("sleep")) == 2, "its tasks run", 40)
+            shell("scontrol requeuehold " + job)
             wait_until(lambda: not machine.processes(), "no process is left", 40)
+            shell("scancel " + job)
             settle()
         with tap.story("-sz on a login node means the default partition; a cube avoids busy nodes"):
             shell("salloc --no-shell -w n1")
