@@ -168,7 +168,8 @@ static struct command *run(struct daemon *daemon, const struct script *script,
 {
     /* The watchdog kills processes with our PVMSOCK, but these clean up after the daemon. */
     static const char *const without[] = {"PVMSOCK", NULL};
-    const char *argv[ARRAY_LEN(script->arguments) + 5] = {"/bin/sh", "-c", script->text, "pvm"};
+    const char *argv[ARRAY_LEN(script->arguments) + 5] = {"/bin/sh", "-c", script->text,
+                                                          "pvm-nodes"};
     const char *const *const lists[] = {script->variables};
     char **environment = spawn_environment(environ, lists, 1, without);
     struct command *command = NULL;

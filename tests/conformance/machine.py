@@ -28,9 +28,16 @@ def end_orderly_on_signals():
 
 
 def holds_nodes(pid):
-    """Belongs to what keeps nodes allocated for the next program (src/pvmd/pool.c)."""
+    """True for the scheduler's scripts and for node agents, which stay for the next program. False
+    for the tasks of an agent."""
+    first = pid
     try:
-        while pid > 1 and b"\0pvm-nodes\0" not in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes():
+        while pid > 1:
+            words = pathlib.Path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0")
+            if words[1:2] == [b"-node"]:
+                return pid == first
+            if b"pvm-nodes" in words:
+                break
             pid = int(pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[1])
     except OSError:
         return False
