@@ -112,7 +112,7 @@ static enum endpoint_result ofi_send(struct endpoint *endpoint, uint64_t address
                                      struct endpoint_op *op)
 {
     struct ofi *ofi = (struct ofi *)endpoint;
-    struct iovec vectors[PIECES_MAX];
+    struct iovec vectors[PIECES_MAX] = {0};
     CHECK(count <= endpoint->pieces_max);
     if (count == 1)
         return result_of(fi_tsend(ofi->ep, pieces->data, pieces->length, NULL, address, tag, op));

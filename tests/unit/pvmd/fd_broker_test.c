@@ -138,7 +138,7 @@ int main(void)
     char ready;
     OK(read(fds[0], &ready, 1) == 1 && broker_is_used(), "a node agent has one");
     OK(stat(broker_path(), &status) == 0 && (status.st_mode & 0777) == 0600, "for this user only");
-    broker_heard(broker_path());
+    broker_set_peer(broker_path());
     test_leave_and_fetch(fds);
     test_garbage(fds);
     test_stopped(fds);

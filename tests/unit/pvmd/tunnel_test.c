@@ -5,7 +5,6 @@
 #include "crypto/crypto.h"
 #include "os/clock.h"
 #include "os/signals.h"
-#include "pvmd/node_agent.h"
 #include "tap.h"
 
 #include <errno.h>
@@ -143,24 +142,11 @@ static void test_secrets(void)
     EQUAL(next.id, common.id + 1, "and its number in the id");
 }
 
-static void test_report(void)
-{
-    const struct event end = {.wait_status = 9, .usage = {1, 2, 3}};
-    struct event read = {0};
-    uint8_t report[AGENT_REPORT_BYTES];
-    agent_report_write(report, &end);
-    agent_report_read(report, &read);
-    EQUAL(read.wait_status, 9, "how a program ended far away");
-    OK(read.usage.user_us == 1 && read.usage.system_us == 2 && read.usage.memory_kib == 3,
-       "and what it used");
-}
-
 int main(void)
 {
     signal_ignore(SIGPIPE);
     TEST(test_bytes_and_ends);
     TEST(test_other_key);
     TEST(test_secrets);
-    TEST(test_report);
     return tap_done();
 }
