@@ -20,6 +20,7 @@
 #include "wire/msg_desc.h"
 #include "wire/msgs.h"
 #include "wire/reserved.h"
+#include "wire/sent.h"
 
 #include <stdarg.h>
 #include <stdbool.h>
@@ -153,6 +154,13 @@ int client_input_desc(struct client *client, int source, const struct msg_desc *
 /* Sets the shared-memory route to |tid|; NULL unsets it. The route to the daemon's tid serves all
  * peers without a route of their own. Returns 0 or PvmNoMem. */
 int client_set_route(struct client *client, int tid, struct client_route *route);
+/* Moves the counters of sent messages to |place|. NULL starts again from 0 in private memory. */
+void client_move_counters(struct client *client, struct sent_counters *place);
+/* The sequence number of the last message sent to |tid|. */
+uint64_t client_sent_sequence(const struct client *client, int tid);
+/* That of the message just received from |tid| into buffer |mid|, or by pvm_precv() if |mid| is 0.
+ * Call it before pvm_precv() too, because it resets its record of that call. */
+uint64_t client_received_sequence(struct client *client, int tid, int mid);
 
 /* ---- direct routes (docs/datapath.md, "Between hosts") ---- */
 

@@ -267,6 +267,7 @@ int client_precv(struct client *client, int tid, int tag, void *items, int count
     if (!msg)
         return error;
     queue_take(&client->queue, msg);
+    client->precv_sequence = msg->sequence;
     const size_t room = (size_t)count * pack_native_size((enum client_type)item_type);
     msg_rewind(msg);
     msg_read(msg, items, MIN_OF(room, msg->length));

@@ -204,10 +204,14 @@ void client_child_sinks(const struct client *client, struct wire_sink sinks[2])
 
 void client_redirect(struct client *client, const struct wire_sink sinks[2])
 {
-    for (int sink = SINK_OUTPUT; sink <= SINK_TRACE; sink++)
-        *self_sink(client, sink) = client->child_sinks[sink] = sinks[sink];
+    struct wire_sink own[2];
+    for (int sink = SINK_OUTPUT; sink <= SINK_TRACE; sink++) {
+        if (sinks[sink].tid != -1) /* -1 leaves the sink as it is */
+            *self_sink(client, sink) = client->child_sinks[sink] = sinks[sink];
+        own[sink] = *self_sink(client, sink);
+    }
     struct message request = {.type = TM_SETSINKS,
-                              .tm_setsinks = {.sinks = {.count = 2, .items = sinks}}};
+                              .tm_setsinks = {.sinks = {.count = 2, .items = own}}};
     const int wait = client_request(client, &request);
     if (wait > 0)
         client_forget(client, wait);

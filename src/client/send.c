@@ -204,9 +204,25 @@ int client_set_route(struct client *client, int tid, struct client_route *route)
 
 /* ---- one message to one task ---- */
 
-static void peer_sent(struct peer *peer)
+void client_move_counters(struct client *client, struct sent_counters *place)
 {
+    if (place)
+        *place = client->own_sent;
+    memset(&client->own_sent, 0, sizeof(client->own_sent));
+    client->sent = place ? place : &client->own_sent;
+}
+
+static void count_sent(struct client *client, struct peer *peer, int tid, size_t length)
+{
+    struct sent_counter *counter = &client->sent->to[tid_host_number((uint32_t)tid) % SENT_HOSTS];
+    counter->messages++;
+    counter->bytes += length;
     peer->sent++;
+}
+
+static void peer_sent(struct client *client, struct peer *peer, int tid, size_t length)
+{
+    count_sent(client, peer, tid, length);
     peer->has_ended = peer->was_told = false; /* the tid may belong to a new task by now */
 }
 
@@ -234,7 +250,7 @@ static int send_to(struct client *client, struct peer *peer, const struct msg *m
         status = frames_send(client, msg, peer->sent + 1, tid, head);
     if (status < 0)
         return status;
-    peer_sent(peer);
+    peer_sent(client, peer, tid, msg->length);
     return 0;
 }
 
@@ -405,7 +421,7 @@ static int mcast_batch(struct client *client, const struct msg *msg, const uint3
         return status;
     client->multicasts++;
     for (size_t i = 0; i < count; i++)
-        peer_get(client, (int)set[i])->sent++;
+        count_sent(client, peer_get(client, (int)set[i]), (int)set[i], msg->length);
     return 0;
 }
 
@@ -446,7 +462,7 @@ static size_t mcast_routed(struct client *client, const struct msg *msg, uint32_
         if (is_routed && !peer->route)
             direct_count_sent(client, peer, tid, msg->length);
         if (is_routed && offer(peer->route, peer, msg, 0, head) == 1)
-            peer->sent++;
+            count_sent(client, peer, tid, msg->length);
         else
             set[left++] = set[i];
     }
@@ -524,7 +540,7 @@ static inline int send_near(struct client *client, struct peer *peer, int tag, i
                                   .length = length};
     const int status = peer->route->send(peer->route, &desc);
     if (status == 1)
-        peer_sent(peer);
+        peer_sent(client, peer, client->identity.tid, length); /* the same host */
     return status;
 }
 

@@ -81,6 +81,8 @@ void out_clear(struct outbox *out);
 
 struct client {
     struct client_config config;
+    struct sent_counters *sent; /* |own_sent|, or in shared memory */
+    uint64_t precv_sequence;    /* of the last message that pvm_precv() took from the queue */
 
     /* life.c */
     struct client_identity identity;
@@ -136,6 +138,8 @@ struct client {
     struct list groups; /* group.c */
 
     struct client_stats stats;
+
+    struct sent_counters own_sent;
 };
 
 /* ---- seq.c ---- */

@@ -56,3 +56,18 @@ int client_trace_begin(struct client *client, int mid, int64_t time_us)
         return CLIENT_PvmNoSuchBuf;
     return msg_append(msg, head, wr.length) < 0 ? CLIENT_PvmNoMem : 0;
 }
+
+uint64_t client_sent_sequence(const struct client *client, int tid)
+{
+    const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    return peer ? peer->sent : 0;
+}
+
+uint64_t client_received_sequence(struct client *client, int tid, int mid)
+{
+    const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    const struct msg *msg = mid > 0 ? bufs_find(client, mid) : NULL;
+    const uint64_t queued = msg ? msg->sequence : client->precv_sequence;
+    client->precv_sequence = 0;
+    return queued || !peer ? queued : peer->next - 1; /* it bypassed the queue */
+}

@@ -3,6 +3,8 @@
 #include "core/inquiry.h"
 
 #include "base/report.h"
+#include "core/task_view.h"
+#include "core/tasks/child.h"
 #include "core/wait.h"
 
 #include <string.h>
@@ -128,6 +130,22 @@ static void host_look(struct node *node, struct wait *wait, struct wait_part *pa
     look(node, wait, part, question);
 }
 
+void inquiry_each_task(const struct node *node, task_visit_f visit, void *context)
+{
+    TASKS_EACH(pos, following, &node->tasks) {
+        const struct task *task = TASK_OF(pos);
+        const bool is_far = task->conn ? task->conn->is_far : task->child && task->child->is_far;
+        visit(context, &(struct task_view){.tid = task->tid,
+                                           .parent = task->parent,
+                                           .pid = is_far ? 0 : task->pid,
+                                           .conn = task->conn ? task->conn->id : 0,
+                                           .name = task->name,
+                                           .is_starting = task->state == TASK_STARTING,
+                                           .is_enrolled = task->state == TASK_CONNECTED,
+                                           .is_traced = task->sinks[1].tid > 0});
+    }
+}
+
 /* ---- tasks that ended ---- */
 
 static void report_ended(const struct node *node, const struct ended *ended, struct strbuf *report)
@@ -145,7 +163,6 @@ static void report_ended(const struct node *node, const struct ended *ended, str
     report_us(report, "user", ended->usage.user_us);
     report_us(report, "system", ended->usage.system_us);
     report_number(report, "memory_kib", (int64_t)ended->usage.memory_kib);
-    report_end(report);
 }
 
 static void ended_look(struct node *node, struct wait *wait, struct wait_part *part,
@@ -153,11 +170,20 @@ static void ended_look(struct node *node, struct wait *wait, struct wait_part *p
 {
     struct strbuf report;
     uint32_t left = question->limit ? question->limit : ENDED_KEPT;
+    /* The answers of all hosts must fit into one text, unless a task's tid names this host. */
+    size_t output_bytes = tid_is_task(question->tid) ? WIRE_TEXT_BYTES_MAX / 2
+                                                     : WIRE_TEXT_BYTES_MAX / 16 / node->hosts.count;
     strbuf_init(&report);
     LIST_EACH(pos, following, &node->ended.all) {
         if (left-- == 0)
             break;
-        report_ended(node, LIST_ENTRY(pos, struct ended, link), &report);
+        const struct ended *ended = LIST_ENTRY(pos, struct ended, link);
+        report_ended(node, ended, &report);
+        const size_t before = report.length;
+        if (ended->output && strlen(ended->output) <= output_bytes)
+            report_text(&report, "output", ended->output);
+        output_bytes -= MIN_OF(output_bytes, report.length - before);
+        report_end(&report);
     }
     answer_report(node, wait, part, &report);
 }
@@ -433,7 +459,8 @@ static const struct topic {
     {"host", OF_HOST, host_look},   {"ended", OF_HOST, ended_look},
     {"log", OF_HOST, look},         {"wait", OF_TASK, wait_look},
     {"stack", OF_TASK, look},       {"gates", OF_MASTER, pending_barriers_look},
-    {"nodes", OF_HOST, nodes_look},
+    {"nodes", OF_HOST, nodes_look}, {"tasks", OF_HOST, look},
+    {"changes", OF_HOST, host_look},
 };
 
 static const struct topic *topic_find(const char *name)

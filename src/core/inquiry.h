@@ -2,6 +2,8 @@
 /* Diagnostics for users (pvm_inquire). The host concerned answers each topic with text:
  *
  *     host    its role, uptime and counters
+ *     tasks   the state and resource usage of its tasks (pvmd/samples.h)
+ *     changes "host", and those records of "tasks" that have changed
  *     ended   its recently ended tasks and their resource usage
  *     log     the last lines of its log file
  *     wait    the call in which a task is blocked

@@ -58,6 +58,7 @@ int pairs_open_segment(void)
     route_set_open(ROUTE_SHM, true);
     pairs_flags.has_socket_flag = !broker_is_used();
     pairs.own.header->is_extended = 1;
+    client_move_counters(routes.client, &pairs.own.header->sent);
     wait_changed();
     if (wait_is_shown())
         shm_ready_sleep(&pairs.ready);
@@ -182,6 +183,8 @@ static void pairs_leave(void)
 /* Messages that were received stay readable. */
 static void pairs_close(void)
 {
+    if (routes.client)
+        client_move_counters(routes.client, NULL);
     barriers_leave();
     pairs_leave();
 }

@@ -41,6 +41,8 @@ static bool hook(void *argument, int mid, int tag)
         siblings_message(client);
     else if (HAVE_SHARE && tag == TAG_CONTROL_DIRECT)
         direct_message(client, source);
+    else if (tag == TAG_CONTROL_NOOP)
+        trace_window_request(client, source);
     else if (tag >= TAG_CONTROL_SETTRACE && tag <= TAG_CONTROL_SETTRCOPT)
         trace_control(client, tag);
     return true;

@@ -4,6 +4,8 @@
 
 #include "base/str.h"
 #include "libpvm/api.h"
+#include "libpvm/want.h"
+#include "wire/trace_window.h"
 
 #include "pvm3.h"
 #include "pvmtev.h"
@@ -24,6 +26,17 @@ _Atomic unsigned char pvmi_trace_is_off[TRACE_EVENTS]; /* all 0 until the task h
 static struct wr buffered;        /* buffered records, after a buffer mark */
 static struct wire_sink told; /* the sink that has received the event descriptions */
 
+/* wire/trace_window.h */
+static struct {
+    struct wire_sink sink; /* tid 0 = closed */
+    Pvmtmask mask;
+    int64_t left_bytes;
+    int64_t expiry_us;
+    int64_t flushed_us;
+    int records;
+    int late_records;
+} window;
+
 static int64_t now_us(void)
 {
     struct timeval now;
@@ -33,7 +46,7 @@ static int64_t now_us(void)
 
 static const struct wire_sink *sink(void)
 {
-    return &client_identity(task_client())->trace;
+    return window.sink.tid ? &window.sink : &client_identity(task_client())->trace;
 }
 
 static int option(int what)
@@ -55,11 +68,21 @@ static bool never_enrols(int event)
 static bool is_on(int event)
 {
     const int to = sink()->tid;
-    return to > 0 && to != task_tid() && TEV_MASK_CHECK(pvmtrc.tmask, event);
+    const char *mask = window.sink.tid ? window.mask : pvmtrc.tmask;
+    return to > 0 && to != task_tid() && TEV_MASK_CHECK(mask, event);
+}
+
+/* Closes the window and discards its unsent records, which may include descriptions. */
+static void window_drop(void)
+{
+    wr_fini(&buffered);
+    window.sink.tid = told.tid = 0;
 }
 
 void trace_refresh(void)
 {
+    if (window.sink.tid && (task_tid() == 0 || client_identity(task_client())->trace.tid > 0))
+        window_drop();
     for (int event = 0; event < TRACE_EVENTS; event++) {
         const bool is_off = task_tid() != 0 ? !is_on(event) : never_enrols(event);
         atomic_store_explicit(&pvmi_trace_is_off[event], is_off, memory_order_relaxed);
@@ -101,7 +124,7 @@ void trace_inherit(struct client *client)
 {
     const struct client_identity *identity = client_identity(client);
     const struct client_tracer *tracer = &identity->tracer;
-    wr_fini(&buffered); /* left from before a fork or a lost daemon */
+    window_drop(); /* records may be left from before a fork or a lost daemon */
     adopt(client, getenv("PVMTMASK"), number_of("PVMTRCBUF"), number_of("PVMTRCOPT"));
     if (identity->trace.tid == 0 && tracer->tid > 0) {
         struct wire_sink sinks[2] = {
@@ -174,6 +197,94 @@ static void emit(uint32_t event, int64_t time_us, const struct trace_field *fiel
         send_buffered();
     else if (buffered.length >= (size_t)buffer || buffered.bad)
         flush_buffered();
+}
+
+/* ---- windows ---- */
+
+void trace_window_request(struct client *client, int source)
+{
+    int numbers[3];
+    Pvmtmask mask;
+    if (client_unpack(client, CLIENT_INT, numbers, 3, 1) < 0 || numbers[0] != WINDOW_MAGIC ||
+        client_unpack_text_bound(client, mask, sizeof(mask)) < 0 ||
+        client_identity(client)->trace.tid > 0)
+        return;
+    if (window.sink.tid != source)
+        window_drop();
+    window.sink = (struct wire_sink){.tid = source, .tag = numbers[1]};
+    mask_take(window.mask, mask);
+    window.left_bytes = numbers[2];
+    window.expiry_us = now_us() + WINDOW_LIFE_US;
+    window.records = window.late_records = 0;
+    want_flags.is_asked = true; /* want_answer() sends the records of a blocked task */
+    trace_refresh();
+}
+
+void trace_window_send(struct client *client)
+{
+    if (!window.sink.tid || buffered.length == 0)
+        return;
+    wr_u32(&buffered, (uint32_t)(TRACE_MARK_BUFFER - 1));
+    client_trace(client, &window.sink, &buffered);
+    wr_fini(&buffered);
+}
+
+/* Finds the sequence numbers of the messages that a record describes. Returns their count. */
+static int find_sequences(uint32_t event, const struct trace_field *fields, int *sequences)
+{
+    struct client *client = task_client();
+    const int unsent = !(event & TRACE_EXIT);
+    const bool is_precv = (event & TRACE_EVENT_BITS) == TRACE_precv;
+    int count = 0;
+    if (is_precv && unsent)
+        client_received_sequence(client, 0, 0);
+    for (const struct trace_field *field = fields; field->type != TRACE_NULL && !count; field++) {
+        const int *tids = field->id == TRACE_FIELD_MDL ? field->data : NULL;
+        for (; tids && count < MIN_OF(field->number, WINDOW_RECEIVERS_MAX); count++)
+            sequences[count] = (int)(client_sent_sequence(client, tids[count]) + unsent);
+        if (field->id == TRACE_FIELD_DST)
+            sequences[count++] = (int)(client_sent_sequence(client, field->number) + unsent);
+        if (field->id == TRACE_FIELD_SRC)
+            sequences[count++] = (int)client_received_sequence(
+                client, field->number, is_precv ? 0 : client_getrbuf(client));
+    }
+    return count;
+}
+
+static void window_write(uint32_t event, int64_t time_us, const struct trace_field *fields)
+{
+    struct trace_field all[WINDOW_FIELDS_MAX + 1] = {{0}};
+    int sequences[WINDOW_RECEIVERS_MAX];
+    size_t count = 0;
+    const size_t before = buffered.length;
+    for (; fields[count].type != TRACE_NULL && count + 1 < WINDOW_FIELDS_MAX; count++)
+        all[count] = fields[count];
+    all[count] = (struct trace_field){TRACE_FIELD_WID, TRACE_INT | TRACE_ARRAY,
+                                      find_sequences(event, fields, sequences), sequences};
+    connect_sink();
+    if (before == 0)
+        wr_u32(&buffered, (uint32_t)TRACE_MARK_BUFFER);
+    write_record(&buffered, event, time_us, all);
+    window.left_bytes -= (int64_t)(buffered.length - before);
+}
+
+/* A quiet task sends each record at once, and a busy one buffers them. */
+static void window_emit(uint32_t event, int64_t time_us, const struct trace_field *fields)
+{
+    enum { BUFFER_BYTES = 32768, BUFFER_US = 50000 };
+    window_write(event, time_us, fields);
+    window.late_records += time_us > window.expiry_us;
+    if (window.left_bytes <= 0 || window.late_records >= WINDOW_FEW_RECORDS) {
+        window_write(TRACE_settmask | TRACE_ENTRY, time_us, (struct trace_field[]){{0}});
+        trace_window_send(task_client());
+        window_drop();
+        trace_refresh();
+        task_flush();
+    } else if (++window.records <= WINDOW_FEW_RECORDS || buffered.length >= BUFFER_BYTES ||
+               time_us - window.flushed_us >= BUFFER_US) {
+        window.flushed_us = time_us;
+        flush_buffered();
+    }
 }
 
 /* ---- times and counts instead of records ---- */
@@ -249,7 +360,9 @@ static bool is_full(void)
 static void emit_step(const struct trace_call *call, uint32_t step, int64_t time_us,
                       const struct trace_field *fields)
 {
-    if (is_full())
+    if (window.sink.tid)
+        window_emit(call->event | step, time_us, fields);
+    else if (is_full())
         emit(call->event | step, time_us, fields);
     else
         count(call->event, step == TRACE_EXIT ? time_us - call->entry_us : 0);
@@ -285,7 +398,7 @@ void pvmi_trace_leave(struct trace_call *call, const struct trace_field *exit)
     if (may_emit(call)) {
         if (!call->is_told)
             emit_step(call, TRACE_ENTRY, call->entry_us, call->entry);
-        if (exit)
+        if (exit && is_on(call->event)) /* the entry may have closed a window */
             emit_step(call, TRACE_EXIT, now_us(), exit);
     }
     lock_leave();

@@ -61,5 +61,9 @@ COLD int trace_user(void);
 COLD int trace_user_begin(struct client *client, int mid);
 /* Handles a tracer's request, such as TC_SETTRACE, in the active receive buffer. */
 void trace_control(struct client *client, int tag);
+/* The same for a request of |source| for a window (wire/trace_window.h). */
+void trace_window_request(struct client *client, int source);
+/* Queues the buffered records of a window for sending. Does not block. */
+void trace_window_send(struct client *client);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "libpvm/lock.h"
 #include "libpvm/task.h"
+#include "libpvm/trace.h"
 
 enum {
     THREADS_SHOWN = 16, /* further threads reuse these records */
@@ -95,6 +96,7 @@ void want_answer(struct client *client)
         answer.tm_wants.question = wants.questions[i];
         (void)client_request(client, &answer); /* if this fails, the task appears to be running */
     }
+    trace_window_send(client);
     wants.question_count = 0;
     want_flags.is_asked = false;
 }

@@ -103,6 +103,7 @@ struct daemon {
     struct manual *manual;
     size_t lookups; /* names being resolved */
     struct list looks; /* running debuggers: look.c */
+    struct samples *samples; /* samples.h; NULL until the first inquiry */
 
     bool stopping;
     uint64_t peak_bytes; /* peak of queued bytes since the last trim */

@@ -6,6 +6,7 @@
 #include "base/report.h"
 #include "pvmd/pool.h"
 #include "pvmd/remote_node.h"
+#include "pvmd/samples.h"
 #include "wire/status.h"
 #include "os/command.h"
 #include "os/spawn.h"
@@ -44,6 +45,19 @@ void look_at_host(struct daemon *daemon, uint64_t ticket)
 static void begin_host(struct daemon *daemon, const struct effect *effect)
 {
     look_at_host(daemon, effect->ticket);
+}
+
+static void look_at_tasks(struct daemon *daemon, const struct effect *effect)
+{
+    struct strbuf text;
+    strbuf_init(&text);
+    if (str_equal(effect->text, "changes"))
+        samples_report_changes(daemon, effect->count, &text);
+    else
+        samples_report(daemon, effect->count, &text);
+    report_result(daemon, effect->ticket, text.failed ? STATUS_NO_MEM : STATUS_OK,
+                  strbuf_text(&text));
+    strbuf_fini(&text);
 }
 
 /* ---- the log ---- */
@@ -166,7 +180,8 @@ void perform_look(struct daemon *daemon, struct effect *effect)
     static const struct {
         const char *topic;
         void (*look)(struct daemon *daemon, const struct effect *effect);
-    } looks[] = {{"host", begin_host}, {"log", look_at_log}, {"stack", look_at_stack}};
+    } looks[] = {{"host", begin_host}, {"log", look_at_log}, {"stack", look_at_stack},
+                 {"tasks", look_at_tasks}, {"changes", look_at_tasks}};
     for (size_t i = 0; i < ARRAY_LEN(looks); i++) {
         if (str_equal(looks[i].topic, effect->text)) {
             looks[i].look(daemon, effect);
@@ -178,6 +193,7 @@ void perform_look(struct daemon *daemon, struct effect *effect)
 
 void looks_end(struct daemon *daemon)
 {
+    samples_free(daemon);
     LIST_EACH(pos, following, &daemon->looks) {
         struct look *look = LIST_ENTRY(pos, struct look, link);
         command_destroy(look->command);

@@ -4,8 +4,8 @@ if have_pvmd
     'conns.c', 'daemon.c', 'daemonize.c', 'fd_broker.c', 'hosts.c', 'look.c', 'lookup.c',
     'names.c', 'node_agent.c', 'node_channel.c', 'node_dial.c', 'node_listener.c', 'peers.c',
     'pool.c', 'pool_check.c', 'poolconf.c', 'profile.c', 'proxy.c', 'rejoin.c', 'remote_node.c',
-    'scheduler.c', 'succession.c', 'supervise.c', 'tasks.c', 'token.c', 'token_join.c',
-    'tunnel.c', 'watchdog.c', 'watchdog_process.c')
+    'samples.c', 'scheduler.c', 'succession.c', 'supervise.c', 'tasks.c', 'token.c',
+    'token_join.c', 'tunnel.c', 'watchdog.c', 'watchdog_process.c')
   pvmd_args = os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE'])
   pvmd_deps = [base_dep, wire_dep, link_dep, log_dep, core_dep, crypto_dep, os_dep,
                direct_dep]

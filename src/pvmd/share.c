@@ -144,6 +144,12 @@ void share_close_pair(struct share *share, const char *why)
     share->waiting_count = share->waiting_capacity = share->waiting_bytes = 0;
 }
 
+const struct shm_header *share_header(const struct conn *conn)
+{
+    const struct share *share = conn->share;
+    return share && (share->pair || share->owns_view) ? share->peer.header : NULL;
+}
+
 void share_free(struct conn *conn)
 {
     struct share *share = conn->share;

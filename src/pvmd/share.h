@@ -31,6 +31,8 @@ bool share_is_paused(const struct conn *conn);
 void share_wrote(const struct conn *conn);
 /* Writes a data frame to the task's pair. Returns false if the caller must use the socket. */
 bool share_write(struct conn *conn, const struct effect *effect);
+/* The header of the task's segment, or NULL if it is not mapped. */
+const struct shm_header *share_header(const struct conn *conn);
 /* Call when the connection is destroyed. */
 void share_free(struct conn *conn);
 /* Returns the descriptors to send with an EFFECT_CONN_SEND, or NULL. They are borrowed. */

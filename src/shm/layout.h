@@ -11,6 +11,8 @@
 #ifndef SHM_LAYOUT_H
 #define SHM_LAYOUT_H
 
+#include "wire/sent.h"
+
 #include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -52,7 +54,10 @@ struct shm_header {
      * after every message, so it has its own cache line. */
     _Atomic uint32_t sleeping;
     uint8_t unused2[SHM_LINE_BYTES - 4];
+    /* No peer reads these cache lines. Older libraries leave them 0. */
+    struct sent_counters sent;
 };
+_Static_assert(sizeof(struct shm_header) <= 4096, "every library reserves one page");
 
 enum shm_kind {
     SHM_BYTES = 1,   /* a message: |count| bytes of payload are the body */

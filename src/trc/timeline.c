@@ -6,7 +6,8 @@
  * PVM's records do not identify messages, and we keep their format for PVM's tools. But messages
  * with the same sender, receiver, context and tag arrive in order. So we count them at both ends
  * and derive the arrow's id from the count; either end may be read first. Arrows are wrong if a
- * pvm_recvf() matcher reorders such messages, or if one is sent or received with its event off. */
+ * pvm_recvf() matcher reorders such messages, or if one is sent or received with its event off.
+ * Events from trace windows have a field SEQ that identifies their messages, and need no count. */
 #include "trc/writer.h"
 
 #include "base/hash.h"
@@ -101,12 +102,17 @@ static void entry(struct trc_writer *writer, const char *phase, const char *name
 
 struct pair {
     int from, to, context, tag;
+    int index; /* of the receiver in a multicast */
 };
 
-static uint64_t arrow(struct trc_writer *writer, bool is_end, const struct pair *pair)
+static uint64_t arrow(struct trc_writer *writer, const struct trc_event *event, bool is_end,
+                      const struct pair *pair)
 {
     const int names[] = {pair->from, pair->to, pair->context, pair->tag};
     const uint64_t kind = hash_bytes(HASH_BEGIN, names, sizeof(names));
+    const struct trc_field *last = &event->fields[event->field_count - 1];
+    if (str_equal(last->name, "SEQ") && last->ints && pair->index < last->count)
+        return hash_number(kind, (uint64_t)last->ints[pair->index]) >> 12;
     const uint64_t key = hash_number(kind, is_end);
     uint64_t *seen = map_make(&writer->seen, key, sizeof(*seen)); /* count at that end */
     return hash_number(kind, seen ? ++*seen : 0) >> 12; /* fits a double */
@@ -119,7 +125,7 @@ static void write_arrow(struct trc_writer *writer, const struct trc_event *event
         return;
     entry(writer, is_end ? "f" : "s", "message", event->tid);
     strbuf_addf(&writer->text, ",\"cat\":\"message\",\"ts\":%lld,\"id\":%" PRIu64 "%s}",
-                event->time_us, arrow(writer, is_end, &pair), is_end ? ",\"bp\":\"e\"" : "");
+                event->time_us, arrow(writer, event, is_end, &pair), is_end ? ",\"bp\":\"e\"" : "");
 }
 
 /* The number in the field |name|, or |otherwise|. */
@@ -142,6 +148,7 @@ static void write_sent(struct trc_writer *writer, const struct trc_event *event)
         const struct trc_field *field = &event->fields[i];
         for (int to = 0; str_equal(field->name, "MDL") && field->ints && to < field->count; to++) {
             pair.to = (int)field->ints[to];
+            pair.index = to;
             if (pair.to != event->tid) /* a multicast leaves its sender out */
                 write_arrow(writer, event, false, pair);
         }

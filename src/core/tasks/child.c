@@ -65,6 +65,7 @@ void child_destroy(struct node *node, struct child *child)
     leave_proxy(node, child);
     if (child->task)
         child->task->child = NULL;
+    strbuf_fini(&child->tail);
     mem_free(child->line);
     mem_free(child);
 }
@@ -273,6 +274,19 @@ static bool sink_is_slow(const struct node *node, uint32_t sink)
     return host && flow_is_over(node, host->info.epoch, node_daemon_tid(node), sink);
 }
 
+/* Keeps at least the last ENDED_OUTPUT_BYTES, and less than twice as many. */
+static void keep_tail(struct strbuf *tail, const uint8_t *bytes, size_t length)
+{
+    const size_t added = MIN_OF(length, (size_t)ENDED_OUTPUT_BYTES);
+    if (tail->length + added >= 2 * ENDED_OUTPUT_BYTES) {
+        const size_t kept = ENDED_OUTPUT_BYTES - added;
+        memmove(tail->text, tail->text + tail->length - kept, kept);
+        tail->length = kept;
+    }
+    if (added)
+        strbuf_add(tail, (const char *)bytes + length - added, added);
+}
+
 void child_output(struct node *node, const struct event *event)
 {
     struct child *child = child_find(node, event->ticket);
@@ -280,6 +294,7 @@ void child_output(struct node *node, const struct event *event)
     size_t length = event->bytes.length;
     if (!child || child->is_at_eof)
         return;
+    keep_tail(&child->tail, bytes, length);
     if (length == 0) {
         if (!wants_status(&child->sink))
             output_eof(node, child, NULL);

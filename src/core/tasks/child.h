@@ -32,6 +32,7 @@ struct child {
     bool is_paused;
     struct task *task;       /* NULL once it ended */
     struct wire_sink sink;   /* of its output */
+    struct strbuf tail;      /* the end of its output, for core/tasks/ended.h */
     uint32_t tasker;         /* tid of the tasker that runs it; 0 = none */
     bool is_on_node;         /* a compute node, at |place|: core/tasks/mpp.h */
     struct pool_place place;

@@ -17,6 +17,7 @@ static void drop_last(struct ended_list *list)
     list_remove(&ended->link);
     list->count--;
     mem_free(ended->name);
+    mem_free(ended->output);
     mem_free(ended);
 }
 
@@ -47,6 +48,16 @@ static void log_failure(const struct node *node, const struct ended *ended)
              (unsigned long long)ended->usage.memory_kib);
 }
 
+static char *copy_output(const struct strbuf *tail)
+{
+    const size_t length = MIN_OF(tail->length, (size_t)ENDED_OUTPUT_BYTES);
+    char *text = length ? mem_calloc(length + 1, 1) : NULL;
+    for (size_t i = tail->length - length, used = 0; text && i < tail->length; i++)
+        if (tail->text[i])
+            text[used++] = tail->text[i];
+    return text;
+}
+
 void ended_note(struct node *node, const struct child *child, const struct event *event)
 {
     struct ended_list *list = &node->ended;
@@ -59,6 +70,7 @@ void ended_note(struct node *node, const struct child *child, const struct event
     ended->parent = child->parent;
     ended->name = child->task ? mem_strdup(child->task->name) : NULL;
     ended->wait_status = event->wait_status;
+    ended->output = event->wait_status ? copy_output(&child->tail) : NULL;
     ended->ran_ns = node->now_ns - child->started_ns;
     ended->at_ns = node->now_ns;
     ended->usage = event->usage;

@@ -7,7 +7,7 @@
 #include "base/list.h"
 #include "core/event.h"
 
-enum { ENDED_KEPT = 256 };
+enum { ENDED_KEPT = 256, ENDED_OUTPUT_BYTES = 4096 };
 
 struct node;
 struct child;
@@ -17,6 +17,7 @@ struct ended {
     uint32_t tid;
     int32_t parent;
     char *name;          /* NULL without memory */
+    char *output;        /* the last output of a child that failed, or NULL */
     int32_t wait_status; /* as of waitpid() */
     uint64_t ran_ns;
     uint64_t at_ns;
