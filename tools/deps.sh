@@ -28,6 +28,11 @@ lib  libuv        libuv1-dev      build
 lib  libcrypto    libssl-dev      build
 lib  libedit      libedit-dev     build
 lib  libfabric    libfabric-dev   build?
+lib  libmicrohttpd                libmicrohttpd-dev build? check? bench?
+cmd  chromium     chromium        check?
+cmd  chromedriver chromium-driver check?
+cmd  eslint       eslint          check? lint?
+cmd  tsc          node-typescript check? lint?
 cmd  setpriv      util-linux      check?
 cmd  ip           iproute2        check?
 cmd  mandoc       mandoc          check? lint?

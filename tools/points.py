@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Prints a check's results as TAP. A point passes if it has no problems."""
+import pathlib
+import shutil
+import subprocess
 from collections.abc import Iterable
 
 
@@ -22,6 +25,17 @@ class Points:
     def skip(self, name: str, reason: str) -> None:
         self.count += 1
         print("ok %d - %s # SKIP %s" % (self.count, name, reason))
+
+    def run(self, tool: str, *arguments: str) -> None:
+        """Runs a checker at the top of the tree, if it is installed."""
+        name = tool + " finds no fault"
+        if not shutil.which(tool):
+            self.skip(name, tool + " is not installed")
+            return
+        run = subprocess.run([tool, *arguments], cwd=pathlib.Path(__file__).resolve().parent.parent,
+                             text=True, capture_output=True, check=False)
+        output = run.stdout + run.stderr or "it failed"
+        self.ok(output.splitlines() if run.returncode else [], name)
 
     def done(self) -> int:
         """The exit status."""

@@ -100,8 +100,16 @@ static const char *read_escape(const char *at, struct strbuf *sb)
     const int code = *at == 'u' ? code_unit(at + 1) : -1;
     if (code < 0)
         return NULL;
-    add_code_point(sb, code);
-    return at + 4;
+    const int low = code >> 10 == 0x36 && str_has_prefix(at + 5, "\\u") ? code_unit(at + 7) : 0;
+    if (low < 0xdc00 || low > 0xdfff) {
+        add_code_point(sb, code);
+        return at + 4;
+    }
+    const int wide = 0x10000 + ((code & 0x3ff) << 10 | (low & 0x3ff)); /* a pair of surrogates */
+    const char bytes[] = {(char)(0xf0 | wide >> 18), (char)(0x80 | (wide >> 12 & 0x3f)),
+                          (char)(0x80 | (wide >> 6 & 0x3f)), (char)(0x80 | (wide & 0x3f))};
+    strbuf_add(sb, bytes, sizeof(bytes));
+    return at + 10;
 }
 
 const char *json_read_text(const char *json, struct strbuf *sb)

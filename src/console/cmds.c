@@ -106,9 +106,9 @@ int console_run_words(struct console *console, int argc, char **argv)
         command_suggest(argv[0], "is not a command");
         return 1;
     }
-    if (command->function == command_run) { /* --help and --json are its own */
+    if (command_is_helper(command)) { /* --help and --json are its own */
         fflush(stdout);
-        return command_run(console, argc, argv);
+        return command->function(console, argc, argv);
     }
     if (command_asks_help(argc, argv))
         return command_help(console, 2, (char *[]){argv[1], argv[0], NULL});

@@ -17,9 +17,11 @@
 #include "console/cmds.def"
 #undef COMMAND
 
-/* Replaces this process by pvm-run for the command |argv|, with options for a daemon that it
+/* True for the commands that another program carries out. */
+bool command_is_helper(const struct command *command);
+/* Replaces this process by that program for the command |argv|, with options for a daemon that it
  * starts. Returns only after printing why it cannot. */
-void run_exec(int daemon_argc, char **daemon_argv, int argc, char **argv);
+void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv);
 /* Prints |word| and |complaint| on stderr, and suggests the nearest command. */
 void command_suggest(const char *word, const char *complaint);
 /* True for "COMMAND --help". */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The command run, which the program pvm-run carries out (src/run). */
+/* The commands run and web, which programs of their own carry out (src/run, src/web). */
 #include "console/cmds.h"
 
 #include "base/mem.h"
@@ -14,7 +14,7 @@
 /* Tries an installation, a build folder, and then PATH. */
 static void exec_helper(char **words)
 {
-    static const char *const places[] = {"", "../run/"};
+    static const char *const places[] = {"", "../run/", "../web/"};
     char self[4096] = "", path[4096];
     (void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
     const char *slash = strrchr(self, '/');
@@ -25,7 +25,7 @@ static void exec_helper(char **words)
     execvp(words[0], words);
 }
 
-void run_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
+static void run_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
 {
     char **words = mem_calloc((size_t)(2 * daemon_argc + argc + 1), sizeof(*words));
     if (words) {
@@ -42,7 +42,33 @@ void run_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
     mem_free(words);
 }
 
-int command_run(struct console *console, int argc, char **argv)
+static void web_exec(int argc, char **argv)
+{
+    char **words = mem_calloc((size_t)argc + 1, sizeof(*words));
+    if (words) {
+        memcpy(words, argv, (size_t)argc * sizeof(*words));
+        words[0] = "pvmweb";
+        exec_helper(words);
+    }
+    out_explain("pvmweb cannot be started: %s; it is built only with libmicrohttpd, so install "
+                "that (Debian: libmicrohttpd-dev) and build PVM again", strerror(errno));
+    mem_free(words);
+}
+
+bool command_is_helper(const struct command *command)
+{
+    return command->function == command_run || command->function == command_web;
+}
+
+void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
+{
+    if (command_find(argv[0])->function == command_web)
+        web_exec(argc, argv);
+    else
+        run_exec(daemon_argc, daemon_argv, argc, argv);
+}
+
+static int helper_run(const struct console *console, int argc, char **argv)
 {
     struct sigaction before;
     int status = 1;
@@ -50,15 +76,25 @@ int command_run(struct console *console, int argc, char **argv)
     if (pid == 0) {
         if (!console->terminal)
             close(STDIN_FILENO); /* the rest of a script is no list of inputs */
-        run_exec(0, NULL, argc, argv);
+        helper_exec(0, NULL, argc, argv);
         _exit(1);
     }
     if (pid < 0)
-        out_explain("pvm-run cannot be started: %s; see `ulimit -u`", strerror(errno));
+        out_explain("%s cannot be started: %s; see `ulimit -u`", argv[0], strerror(errno));
     sigaction(SIGINT, &(struct sigaction){.sa_handler = SIG_IGN}, &before);
     while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
         if (signal_pending())
             kill(pid, signal_pending());
     sigaction(SIGINT, &before, NULL);
     return status != 0;
+}
+
+int command_run(struct console *console, int argc, char **argv)
+{
+    return helper_run(console, argc, argv);
+}
+
+int command_web(struct console *console, int argc, char **argv)
+{
+    return helper_run(console, argc, argv);
 }

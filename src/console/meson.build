@@ -4,6 +4,7 @@ console_sources = files('alias.c', 'cmds.c', 'cmds_env.c', 'cmds_host.c', 'cmds_
   'cmds_wait.c', 'complete.c', 'ends.c', 'events.c', 'facts.c', 'job.c', 'lastlog.c', 'launch.c',
   'line.c', 'main.c', 'notice.c', 'out.c', 'paths.c', 'reader.c', 'record.c', 'spawnopts.c',
   'spelling.c', 'startup.c', 'text.c', 'wait.c')
+console_common = files('facts.c', 'out.c', 'paths.c', 'spawnopts.c', 'text.c') # for pvmweb too
 
 if not get_option('console').disabled()
   libedit = dependency('libedit', required: get_option('console'))

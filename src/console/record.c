@@ -8,6 +8,7 @@
 #include "console/ends.h"
 #include "console/paths.h"
 #include "tracer/hosts.h"
+#include "tracer/mask.h"
 #include "tracer/outfile.h"
 
 #include "pvmtev.h"
@@ -167,21 +168,10 @@ static void follow(struct recording *recording)
 
 /* ---- begin and end ---- */
 
-static const int events[] = {
-    TEV_ADDHOSTS, TEV_BARRIER,  TEV_BCAST,     TEV_CONFIG,  TEV_DELHOSTS,   TEV_EXIT,
-    TEV_HALT,     TEV_JOINGROUP, TEV_KILL,     TEV_LVGROUP, TEV_MCAST,      TEV_MSTAT,
-    TEV_MYTID,    TEV_NOTIFY,   TEV_NRECV,     TEV_PROBE,   TEV_PSTAT,      TEV_RECV,
-    TEV_SEND,     TEV_SENDSIG,  TEV_SPAWN,     TEV_TASKS,   TEV_TRECV,      TEV_PRECV,
-    TEV_PSEND,    TEV_REDUCE,   TEV_GATHER,    TEV_SCATTER, TEV_PUTINFO,    TEV_GETINFO,
-    TEV_DELINFO,  TEV_SIBLINGS, TEV_HOSTSYNC,  TEV_MHF_INVOKE, TEV_USER_DEFINED,
-};
-
 static void options_set(const struct console *console)
 {
     Pvmtmask mask;
-    TEV_MASK_INIT(mask);
-    for (size_t i = 0; i < ARRAY_LEN(events); i++)
-        TEV_MASK_SET(mask, events[i]);
+    mask_for_timeline(mask);
     pvm_settmask(PvmTaskChild, mask);
     pvm_setopt(PvmTraceTid, console->tid);
     pvm_setopt(PvmTraceCode, TAG_TRACE);

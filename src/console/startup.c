@@ -208,9 +208,9 @@ static enum startup_result command_start(const struct startup *startup, struct c
     const enum command_need need =
         record_is_command(startup->command_argc, startup->command_argv) ? COMMAND_START
                                                                       : command->need;
-    if (command->function == command_run) {
-        run_exec(startup->daemon_argc, startup->daemon_argv, startup->command_argc,
-                 startup->command_argv);
+    if (command_is_helper(command)) {
+        helper_exec(startup->daemon_argc, startup->daemon_argv, startup->command_argc,
+                    startup->command_argv);
         return STARTUP_FAILED;
     }
     if (command_asks_help(startup->command_argc, startup->command_argv))

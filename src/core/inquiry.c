@@ -3,8 +3,6 @@
 #include "core/inquiry.h"
 
 #include "base/report.h"
-#include "core/task_view.h"
-#include "core/tasks/child.h"
 #include "core/wait.h"
 
 #include <string.h>
@@ -128,22 +126,6 @@ static void host_look(struct node *node, struct wait *wait, struct wait_part *pa
 {
     part->wants_host = true;
     look(node, wait, part, question);
-}
-
-void inquiry_each_task(const struct node *node, task_visit_f visit, void *context)
-{
-    TASKS_EACH(pos, following, &node->tasks) {
-        const struct task *task = TASK_OF(pos);
-        const bool is_far = task->conn ? task->conn->is_far : task->child && task->child->is_far;
-        visit(context, &(struct task_view){.tid = task->tid,
-                                           .parent = task->parent,
-                                           .pid = is_far ? 0 : task->pid,
-                                           .conn = task->conn ? task->conn->id : 0,
-                                           .name = task->name,
-                                           .is_starting = task->state == TASK_STARTING,
-                                           .is_enrolled = task->state == TASK_CONNECTED,
-                                           .is_traced = task->sinks[1].tid > 0});
-    }
 }
 
 /* ---- tasks that ended ---- */

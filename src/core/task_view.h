@@ -21,6 +21,6 @@ struct task_view {
 
 /* |task| is valid during the call, which must not pass events to the node. */
 typedef void (*task_visit_f)(void *context, const struct task_view *task);
-void inquiry_each_task(const struct node *node, task_visit_f visit, void *context);
+void task_view_each(const struct node *node, task_visit_f visit, void *context);
 
 #endif

@@ -167,7 +167,7 @@ static struct samples *take_samples(struct daemon *daemon, struct strbuf *report
     samples->round++;
     samples->interval_ns = clock_now_ns() - samples->at_ns;
     samples->at_ns += samples->interval_ns;
-    inquiry_each_task(daemon->node, visit, daemon);
+    task_view_each(daemon->node, visit, daemon);
     remove_unseen(samples);
     return samples;
 }

@@ -22,6 +22,7 @@ harnesses = { # dependency, more sources, libraries, rounds of made-up inputs
   'shm_ring': [shm_dep, [], [], '100000'],
   'slurm': [pool_dep, [], [], '20000'],
   'trace': [trc_dep, [], [], '50000'],
+  'web_request': [base_dep, files('../../src/web/request.c'), [], '50000'],
   'node': [core_dep, [], [core_fake], '1000'],
 }
 if is_variable('run_dep')

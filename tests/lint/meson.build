@@ -1,5 +1,6 @@
 # Checks of style and layering. The symbol check needs a build without instrumentation.
 foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
+                        'web page': 'check-page.py',
                         'rooms of the core': 'check-rooms.py',
                         'protocol documented': 'check-protocol.py',
                         'manual pages': 'check-man.py', 'documents': 'check-docs.py',

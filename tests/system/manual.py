@@ -53,6 +53,7 @@ PARSERS = [
     ("src/pvmd/config.c src/pvmd/poolconf.c src/pvmd/main.c", "pvmd.8"),
     ("src/console/startup.c src/console/cmds*.c src/console/record.c",
      "pvm.1 pvm-mpp.7 pvm-run.1"),
+    ("src/web/main.c", "pvmweb.1"),
     ("src/tracer/tracer.c", "tracer.1"), ("src/tracer/trcsort.c", "trcsort.1"),
     ("src/libgpvm/gstat.c src/libgpvm/groups.c", "pvm_gstat.1"),
     ("classic/pvmgetarch.c", "pvmgetarch.1"), ("classic/aimk", "aimk.1"),
@@ -134,7 +135,7 @@ class Stage(pvmtest.Machine):
         assert daemon.wait(pvmtest.STEP_LIMIT_S) == 0, first_line
 
     def try_line(self, line, form):
-        if re.match(r"pvm [a-z<]|tracer|trcsort|pvm_gstat|pvmgroups|pvmd -J", line):
+        if re.match(r"pvm [a-z<]|pvmweb|tracer|trcsort|pvm_gstat|pvmgroups|pvmd -J", line):
             self.start()
             if "{host}" in line:
                 self.add("local")
@@ -149,6 +150,9 @@ class Stage(pvmtest.Machine):
                                ["pvmd", "-J", VALUES["file"]])
         elif words[0] == "pvmd":
             self.run_daemon(words)
+        elif words[0] == "pvmweb" or words[:2] == ["pvm", "web"]:
+            lines = pvmtest.Lines(self.popen(words + ["--no-browser"]))
+            pvmtest.wait_until(lambda: "/#k=" in lines.next(), "an address")
         elif "stack" in words:  # the system may lack a debugger, or forbid it
             outcome = self.run(words, 60)
             assert outcome.status == 0 or re.search("gdb: is not|ptrace", str(outcome)), outcome
@@ -165,6 +169,8 @@ def run_forms(tap, build, programs, wanted):
         name = "%s: %r" % (form.page, line)
         if form.page == "aimk.1" and not (programs / "aimk").exists():
             tap.skip(name, "built with -Dclassic=false")
+        elif re.match("pvm ?web", line) and not (programs / "pvmweb").exists():
+            tap.skip(name, "built without libmicrohttpd")
         elif wanted in line:
             with tap.story(name), Stage(build, programs) as stage:
                 stage.try_line(line, form)

@@ -39,6 +39,12 @@ if is_variable('pvm3_dep')
   endforeach
   system_programs += executable('wrong_numbers', 'wrong_numbers.c', c_args: '-D_DEFAULT_SOURCE',
                                 dependencies: [gpvm3_dep, pvm3_dep, base_dep])
+  if microhttpd.found()
+    system_programs += executable('web_load', 'web_load.c', c_args: os_args,
+                                  dependencies: [pvm3_dep, base_dep])
+    system_programs += executable('web_token', 'web_token.c', '../../src/web/access.c',
+                                  c_args: os_args, dependencies: [os_dep, base_dep])
+  endif
   system_programs += executable('reduce', 'reduce.c',
                                 dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')],
                                 c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
@@ -53,6 +59,8 @@ side_by_side = ['cluster', 'daemon_life', 'nodes_lost',
 side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
 side_by_side += ['burst', 'fips', 'outage']
 side_by_side += ['run_faults', 'run_usage']
+side_by_side += ['web_page', 'web_server']
+system_limits_s += {'web_page': 400}
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
 foreach name : found.stdout().split()
   if not name.endswith('_lib')

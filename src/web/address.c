@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Prints addresses, opens the browser, and finds a pvmweb that already runs. */
+#include "web/address.h"
+
+#include "web/actions.h"
+#include "web/model.h"
+#include "pvm3.h"
+
+#include <fcntl.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+enum { TUNNEL_PORT = 8100, ANSWER_S = 10 };
+
+int address_claim(struct address *address)
+{
+    char mailbox[] = "###_PVM_WEB_###";
+    struct timeval limit = {.tv_sec = ANSWER_S};
+    int first = 0;
+    pvm_initsend(PvmDataDefault);
+    pvm_pkint(&model.tid, 1, 1);
+    if (pvm_putinfo(mailbox, pvm_getsbuf(), PvmMboxDefault) >= 0)
+        return 0;
+    if (pvm_recvinfo(mailbox, 0, PvmMboxDefault) > 0 && pvm_upkint(&first, 1, 1) == 0 &&
+        pvm_initsend(PvmDataDefault) > 0 && pvm_send(first, TAG_ADDRESS) == 0 &&
+        pvm_trecv(first, TAG_ADDRESS, &limit) > 0 &&
+        pvm_upkbyte((char *)address, sizeof(*address), 1) == 0) {
+        address->token[SECRET_TEXT_BYTES - 1] = '\0';
+        return 1;
+    }
+    fprintf(stderr, "pvm web: another one runs as task t%x and does not answer; continue or end it "
+                    "in its terminal\n", (unsigned)first);
+    return -1;
+}
+
+void address_send(struct address address, int tid)
+{
+    access_make_token(address.token);
+    pvm_initsend(PvmDataDefault);
+    pvm_pkbyte((char *)&address, sizeof(address), 1);
+    pvm_send(tid, TAG_ADDRESS);
+}
+
+static const char *variable(const char *name)
+{
+    const char *value = getenv(name);
+    return value && *value ? value : NULL;
+}
+
+bool address_is_over_ssh(void)
+{
+    return variable("SSH_CONNECTION") || variable("SLURM_JOB_ID");
+}
+
+/* Prints one word for a shell. */
+static void print_word(const char *before, const char *between, const char *after)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@:/._-";
+    char word[2048];
+    const size_t length = str_format(word, sizeof(word), "%s%s%s", before, between, after);
+    const char *quote = strspn(word, plain) == length ? "" : "'";
+    printf(" %s", quote);
+    for (const char *at = word; *at; at++)
+        printf(*at == '\'' ? "'\\%c'" : "%c", *at);
+    printf("%s", quote);
+}
+
+/* The address and port by which the user logged in are known to work; our own name may not. */
+static void print_tunnel(const struct address *address, bool is_here)
+{
+    const struct passwd *account = getpwuid(geteuid());
+    const char *user = account ? account->pw_name : "USER", *login = variable("SSH_CONNECTION");
+    const char *jump = variable("SLURM_JOB_ID") ? variable("SLURM_SUBMIT_HOST") : NULL;
+    char server[64], port[8], local[8];
+    const bool is_known = is_here && !jump && login &&
+                          sscanf(login, "%*s %*s %63s %7[0-9]", server, port) == 2;
+    str_format(local, sizeof(local), "%d", TUNNEL_PORT);
+    printf("On your own computer:   ssh -N -L");
+    print_word(local, ":", address->socket);
+    if (jump && !str_equal(jump, address->computer)) {
+        printf(" -J");
+        print_word(user, "@", jump);
+    }
+    if (is_known && !str_equal(port, "22"))
+        printf(" -p %s", port);
+    print_word(user, "@", is_known ? server : address->computer);
+    printf("\nthen open               http://localhost:%s/#k=%s\n", local, address->token);
+}
+
+/* If this fails, the user still has the printed address. */
+static void open_browser(char *url)
+{
+    int pid;
+    const int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    process_start((char *[]){"xdg-open", url, NULL}, null, null, &pid);
+    close(null);
+}
+
+void address_show(const struct address *address, bool opens_browser)
+{
+    char url[128], computer[sizeof(address->computer)] = "";
+    gethostname(computer, sizeof(computer) - 1);
+    const bool is_here = str_equal(computer, address->computer);
+    const bool needs_tunnel = address_is_over_ssh() || !is_here || !*address->port;
+    str_format(url, sizeof(url), "http://127.0.0.1:%s/#k=%s", address->port, address->token);
+    if (is_here && *address->port)
+        printf("%s\n", url);
+    if (needs_tunnel)
+        print_tunnel(address, is_here);
+    else if (opens_browser && (variable("DISPLAY") || variable("WAYLAND_DISPLAY")))
+        open_browser(url);
+}

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Answers GET /now, /task and /run.json. */
+#include "web/answers.h"
+
+#include "base/json.h"
+#include "os/clock.h"
+#include "web/model.h"
+#include "web/request.h"
+#include "pvm3.h"
+
+#include <string.h>
+
+enum { CHAIN_MAX = 8, JOURNAL_BYTES_MAX = 1 << 20 };
+#define FIRST_ANSWER_S 0.4
+
+static void add_host(const struct host *host, bool wants_log, struct strbuf *json)
+{
+    strbuf_addf(json, "{%s\"name\":", strbuf_text(&host->facts));
+    json_add_text(json, host->name);
+    if (wants_log) {
+        strbuf_addf(json, ",\"log\":");
+        json_add_text(json, strbuf_text(&host->log));
+    }
+    strbuf_addf(json, ",\"id\":%d,\"cpus\":%d,\"at\":%.3f,\"interval\":%.3f,\"state\":\"%s\"},",
+                host->tid, host->cpus, host->heard_s, host->interval_s,
+                host->end ? host->end : host_is_silent(host) ? "silent" : "well");
+}
+
+static void add_task(const struct task *task, struct strbuf *json)
+{
+    strbuf_addf(json, "{%s\"id\":%d", strbuf_text(&task->facts), task->tid);
+    if (task->end)
+        strbuf_addf(json, ",\"end\":\"%s\",\"ended\":%.3f,\"serial\":%llu", task->end,
+                    task->ended_s, (unsigned long long)task->serial);
+    strbuf_add(json, "},", 2);
+}
+
+static void add_list(const char *name, const struct strbuf *elements, struct strbuf *json)
+{
+    strbuf_addf(json, "\"%s\":[%s", name, strbuf_text(elements));
+    list_close(json, "],");
+}
+
+static void add_journal(const char *name, const struct journal *journal, uint64_t serial,
+                        struct strbuf *json)
+{
+    strbuf_addf(json, "\"%s\":[", name);
+    journal_read(journal, serial, JOURNAL_BYTES_MAX, json);
+    list_close(json, "],");
+}
+
+static bool all_answered_since(double since_s)
+{
+    LIST_EACH(pos, following, &model.hosts)
+        if (!HOST_OF(pos)->end && HOST_OF(pos)->heard_s < since_s)
+            return false;
+    return true;
+}
+
+static void note_request(const char *view, const char *chosen)
+{
+    const double begin_s = now_s();
+    const bool is_stale = !model_is_watched() && !model.is_over;
+    model_watch();
+    if (str_equal(view, "log"))
+        model.log_s = begin_s;
+    if (str_equal(view, "time")) {
+        model.time_s = begin_s;
+        model.chosen_count = 0;
+        for (int tid; model.chosen_count < CHOSEN_MAX && (tid = request_next_tid(&chosen));)
+            model.chosen[model.chosen_count++] = tid;
+    }
+    while (is_stale && !all_answered_since(begin_s) && now_s() < begin_s + FIRST_ANSWER_S)
+        model_sleep(0.005);
+}
+
+void answer_now(uint64_t serial, const char *view, const char *chosen, struct strbuf *json)
+{
+    model_lock();
+    note_request(view, chosen);
+    strbuf_addf(json, "{\"serial\":%llu,\"forgotten\":%llu,\"now\":%.3f,\"wall_us\":%llu,"
+                      "\"over\":%.3f,\"name\":",
+                (unsigned long long)model.serial, (unsigned long long)model.forgotten, now_s(),
+                (unsigned long long)clock_wall_us(), model.over_s);
+    json_add_text(json, model.name);
+    strbuf_addf(json, ",\"hosts\":[");
+    LIST_EACH(pos, following, &model.hosts)
+        add_host(HOST_OF(pos), str_equal(view, "log"), json);
+    list_close(json, "],\"tasks\":[");
+    for (struct list *pos = model.changed.prev; pos != &model.changed; pos = pos->prev) {
+        const struct task *task = LIST_ENTRY(pos, struct task, change_link);
+        if (task->serial <= serial)
+            break;
+        add_task(task, json);
+    }
+    list_close(json, "],");
+    add_list("cycles", &model.cycles, json);
+    add_list("barriers", &model.barriers, json);
+    add_journal("counts", &model.counts, serial, json);
+    add_journal("lines", &model.lines, serial, json);
+    add_journal("events", &model.events, serial, json);
+    list_close(json, "}");
+    model_unlock();
+}
+
+/* A task without an output sink prints into the master's log, as "[t40002] line". */
+static void find_logged_output(int tid, struct strbuf *output)
+{
+    char label[16];
+    const size_t length = str_format(label, sizeof(label), " [t%x] ", (unsigned)tid);
+    model.log_s = now_s();
+    LIST_EACH(pos, following, &model.hosts) {
+        for (const char *at = strbuf_text(&HOST_OF(pos)->log); (at = strstr(at, label));) {
+            const size_t line = strcspn(at += length, "\n");
+            strbuf_addf(output, "%.*s\n", (int)line, at);
+            at += line;
+        }
+    }
+}
+
+static bool may_ask(int tid)
+{
+    model_lock();
+    const struct task *task = map_get(&model.tasks, (uint64_t)tid);
+    const bool may = !model.is_over && task && task->host && !host_is_silent(task->host);
+    model_unlock();
+    return may;
+}
+
+/* Follows the waits from |tid| on, as the command why does. */
+static void add_chain(int tid, struct strbuf *json)
+{
+    struct map seen = {0};
+    struct facts facts;
+    char *report;
+    facts_init(&facts);
+    while (seen.count < CHAIN_MAX && !map_get(&seen, (uint64_t)tid) && may_ask(tid) &&
+           map_put(&seen, (uint64_t)tid, &seen) == 0 &&
+           pvm_inquire((char *)"wait", tid, 0, &report) == 0) {
+        for (const char *at = report; facts_next(&facts, &at);) {
+            const char *from = facts_text(&facts, "from", "");
+            tid = request_next_tid(&from);
+            strbuf_addf(json, "{");
+            members_add(json, &facts);
+            list_close(json, "},");
+        }
+    }
+    facts_fini(&facts);
+    map_fini(&seen);
+}
+
+bool answer_task(int tid, struct strbuf *json)
+{
+    struct strbuf output = {0};
+    model_lock();
+    const struct task *task = map_get(&model.tasks, (uint64_t)tid);
+    if (!task) {
+        model_unlock();
+        return false;
+    }
+    journal_read(&task->output, 0, SIZE_MAX, &output);
+    strbuf_addf(&output, "%s", strbuf_text(&task->partial));
+    if (!output.length)
+        find_logged_output(tid, &output);
+    strbuf_addf(json, "{\"task\":");
+    add_task(task, json);
+    model_unlock();
+    strbuf_addf(json, "\"output\":");
+    json_add_text(json, strbuf_text(&output));
+    strbuf_fini(&output);
+    strbuf_addf(json, ",\"chain\":[");
+    add_chain(tid, json);
+    list_close(json, "]}");
+    return true;
+}
+
+void answer_timeline(struct strbuf *json)
+{
+    model_lock();
+    strbuf_add(json, strbuf_text(&model.labels), model.labels.length);
+    journal_read(&model.timeline, 0, SIZE_MAX, json);
+    model_unlock();
+    strbuf_addf(json, "\n]}\n");
+}

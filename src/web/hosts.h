@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Polls the hosts while a page looks. Each has its own thread, because an inquiry blocks as long
+ * as its host is silent. The thread that receives messages calls these, without the lock. */
+#ifndef WEB_HOSTS_H
+#define WEB_HOSTS_H
+
+/* Starts polling the hosts that are new. */
+void hosts_discover(void);
+/* Moves a removed host and its tasks to the history. */
+void hosts_remove(int tid);
+
+#endif

@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The program pvmweb (pvmweb(1)). The main thread accepts connections and reads the terminal and
+ * signals. A second thread receives the messages of PVM. */
+#include "base/mem.h"
+#include "base/version.h"
+#include "os/unixsock.h"
+#include "web/address.h"
+#include "web/hosts.h"
+#include "web/model.h"
+#include "web/recorder.h"
+#include "web/server.h"
+#include "web/waits.h"
+#include "pvm3.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+static const char usage[] =
+    "usage: pvmweb [--no-browser] [--port N] [--relay]     or the same after `pvm web`\n"
+    "Shows the virtual machine in a browser, until Ctrl-C; see pvmweb(1).\n"
+    "  --no-browser   only print the address\n"
+    "  --port N       listen on this port of 127.0.0.1, even over ssh\n"
+    "  --relay        admit connections of root too, as docker-proxy makes them\n";
+
+static struct {
+    bool has_no_browser;
+    bool allows_relay;
+    int64_t port; /* -1 = not given */
+} options = {.port = -1};
+
+static struct address address;
+static uint32_t daemon_pid;
+
+static void parse_options(char **argv)
+{
+    for (; *argv; argv++) {
+        const char *word = *argv;
+        if (str_equal(word, "--help") || str_equal(word, "-h")) {
+            exit(fputs(usage, stdout) < 0);
+        } else if (str_equal(word, "--version")) {
+            exit(puts("pvmweb " PVM_VERSION_WORDS) < 0);
+        } else if (str_equal(word, "--no-browser")) {
+            options.has_no_browser = true;
+        } else if (str_equal(word, "--relay")) {
+            options.allows_relay = true;
+        } else if (str_equal(word, "--port") || str_has_prefix(word, "--port=")) {
+            const char *value = word[6] ? word + 7 : argv[1] ? *++argv : "";
+            if (str_to_i64(value, &options.port) == 0 && (uint64_t)options.port <= UINT16_MAX)
+                continue;
+            fprintf(stderr, "pvm web: --port \"%s\": write a number up to 65535\n", value);
+            exit(1);
+        } else {
+            fprintf(stderr, "pvm web: unknown option %s\n%s", word, usage);
+            exit(1);
+        }
+    }
+}
+
+/* ---- messages ---- */
+
+static void leave(void)
+{
+    if (atomic_exchange(&model.is_over, true))
+        return;
+    model_lock();
+    model.over_s = now_s();
+    model_wake();
+    model_unlock();
+    unlink(address.socket);
+    pvm_exit();
+    printf("The virtual machine has ended for this page, which stays readable until Ctrl-C.\n");
+}
+
+static void take_output(char *room, int room_bytes)
+{
+    int head[2]; /* tid, and the number of bytes */
+    if (pvm_upkint(head, 2, 1) < 0 || head[1] < 0 || head[1] > room_bytes ||
+        (head[1] > 0 && pvm_upkbyte(room, head[1], 1) < 0))
+        return;
+    model_lock();
+    task_print(task_get(head[0]), room, (size_t)head[1]);
+    model_unlock();
+}
+
+static void take_message(int mid)
+{
+    int length, tag, source, host;
+    if (pvm_bufinfo(mid, &length, &tag, &source) < 0)
+        return;
+    char *body = need(mem_alloc((size_t)length));
+    if (tag == TAG_OUTPUT)
+        take_output(body, length);
+    else if (tag == TAG_TRACE && pvm_upkbyte(body, length, 1) == 0)
+        recorder_read(source, body, (size_t)length);
+    else if (tag == TAG_ADDRESS)
+        address_send(address, source);
+    else if (tag == TAG_HOST_GONE && pvm_upkint(&host, 1, 1) == 0)
+        hosts_remove(host);
+    else if (tag == TAG_HOST_ADDED)
+        hosts_discover();
+    mem_free(body);
+}
+
+static void count_tasks(void)
+{
+    int counts[ACTIVITY_OTHER + 1] = {0};
+    char text[96];
+    LIST_EACH(host, next_host, &model.hosts)
+        LIST_EACH(task, next_task, &HOST_OF(host)->tasks)
+            counts[TASK_OF(task)->activity]++;
+    journal_add(&model.counts, text,
+                str_format(text, sizeof(text), "[%.1f,%d,%d,%d],", now_s(),
+                           counts[ACTIVITY_COMPUTES], counts[ACTIVITY_IN_PVM],
+                           counts[ACTIVITY_WAITS]));
+}
+
+static void *receive(void *unused)
+{
+    double tick_s = 0;
+    for (int mid = 0; mid >= 0 && !model.is_over;) {
+        if (mid > 0)
+            take_message(mid);
+        if (now_s() >= tick_s) {
+            tick_s = now_s() + 1;
+            recorder_renew();
+            model_lock();
+            if (model_is_watched())
+                count_tasks();
+            model_unlock();
+        }
+        struct timeval left = {.tv_usec = (suseconds_t)(MAX_OF(tick_s - now_s(), 0.001) * 1e6)};
+        mid = pvm_trecv(-1, -1, &left);
+    }
+    leave();
+    return unused;
+}
+
+/* ---- start ---- */
+
+static void enrol(void)
+{
+    pvm_setopt(PvmAutoErr, 0);
+    pvm_setopt(PvmResvTids, 1);
+    pvm_setopt(PvmRoute, PvmDontRoute);
+    pvm_setopt(PvmSelfTraceTid, -1);
+    model.tid = pvm_mytid();
+    if (model.tid < 0) {
+        pvm_perror((char *)"pvm web");
+        exit(1);
+    }
+    pvm_setopt(PvmSelfTraceTid, -1);
+    pvm_setopt(PvmNoReset, 1);
+    pvm_setopt(PvmOutputTid, model.tid);
+    pvm_setopt(PvmOutputCode, TAG_OUTPUT);
+    vm_name(model.name, getenv("PVM_VMID"), getenv);
+}
+
+/* Listens in the daemon's private directory. */
+static int listen_unix(void)
+{
+    char directory[sizeof(address.socket) - 8], error[2048], *report = "";
+    struct facts facts;
+    pvm_inquire((char *)"host", model.tid, 0, &report);
+    facts_init(&facts);
+    facts_next(&facts, &(const char *){report});
+    daemon_pid = (uint32_t)facts_number(&facts, "pid", 0);
+    str_copy(directory, sizeof(directory), facts_text(&facts, "socket", ""));
+    facts_fini(&facts);
+    char *slash = strrchr(directory, '/');
+    if (!slash || pvm_inquire((char *)"tasks", model.tid, 1, NULL) < 0) {
+        fprintf(stderr, "pvm web: the daemon is of an older release; halt and start it again\n");
+        exit(1);
+    }
+    *slash = '\0';
+    str_format(address.socket, sizeof(address.socket), "%s/web", directory);
+    unlink(address.socket);
+    const int fd = unixsock_listen(directory, "web", error, sizeof(error));
+    if (fd >= 0)
+        return fd;
+    fprintf(stderr, "pvm web: %s\n", error);
+    exit(1);
+}
+
+static int listen_tcp(uint16_t port)
+{
+    struct sockaddr_in own = {
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t size = sizeof(own);
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    if (bind(fd, (struct sockaddr *)&own, size) == 0 && listen(fd, SOMAXCONN) == 0 &&
+        getsockname(fd, (struct sockaddr *)&own, &size) == 0) {
+        str_format(address.port, sizeof(address.port), "%u", ntohs(own.sin_port));
+        return fd;
+    }
+    fprintf(stderr, "pvm web: port %u: %s; using %s\n", port, strerror(errno),
+            port ? "another" : "the UNIX socket alone");
+    close(fd);
+    return port ? listen_tcp(0) : -1;
+}
+
+/* With SIGTTIN blocked, a read in the background fails and does not stop the process. */
+static int open_signals(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGINT);
+    sigaddset(&set, SIGTERM);
+    const int fd = signalfd(-1, &set, SFD_CLOEXEC);
+    sigaddset(&set, SIGPIPE);
+    sigaddset(&set, SIGTTIN);
+    sigprocmask(SIG_BLOCK, &set, NULL);
+    return fd;
+}
+
+static void show_new_address(bool opens_browser)
+{
+    struct address fresh = address;
+    access_make_token(fresh.token);
+    address_show(&fresh, opens_browser);
+    printf("The address is good once, within %d s. Enter makes a new one; Ctrl-C ends.\n",
+           TOKEN_LIFE_S);
+}
+
+enum { FD_SIGNALS, FD_TERMINAL, FD_UNIX, FD_TCP, FDS };
+
+/* A daemon that halts sends SIGTERM to all its tasks. The page outlives that. */
+static void serve(struct pollfd *fds)
+{
+    struct signalfd_siginfo info;
+    char line[256];
+    for (;;) {
+        if (poll(fds, FDS, -1) < 0)
+            continue;
+        if (fds[FD_SIGNALS].revents && read(fds[FD_SIGNALS].fd, &info, sizeof(info)) > 0) {
+            if (info.ssi_signo != SIGTERM || info.ssi_pid != daemon_pid)
+                return;
+            leave();
+        }
+        if (fds[FD_TERMINAL].revents && read(STDIN_FILENO, line, sizeof(line)) > 0)
+            show_new_address(false);
+        else if (fds[FD_TERMINAL].revents)
+            fds[FD_TERMINAL].fd = -1;
+        for (int i = FD_UNIX; i <= FD_TCP; i++)
+            if (fds[i].revents)
+                server_accept(fds[i].fd);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    parse_options(argv + 1);
+    if (fcntl(STDIN_FILENO, F_GETFD) < 0) /* no socket may take the place of the terminal */
+        (void)!open("/dev/null", O_RDONLY);
+    model_init();
+    enrol();
+    const int claim = address_claim(&address);
+    if (claim > 0) {
+        address_show(&address, !options.has_no_browser);
+        printf("pvm web already runs. The address is good once, within %d s.\n", TOKEN_LIFE_S);
+    }
+    if (claim != 0)
+        return claim < 0;
+    const bool has_tcp = options.port >= 0 || !address_is_over_ssh();
+    struct pollfd fds[FDS] = {
+        [FD_SIGNALS] = {open_signals(), POLLIN, 0},
+        [FD_TERMINAL] = {STDIN_FILENO, POLLIN, 0},
+        [FD_UNIX] = {listen_unix(), POLLIN, 0},
+        [FD_TCP] = {has_tcp ? listen_tcp((uint16_t)MAX_OF(options.port, 0)) : -1, POLLIN, 0}};
+    gethostname(address.computer, sizeof(address.computer) - 1);
+    access_init(options.allows_relay);
+    if (fds[FD_SIGNALS].fd < 0 || server_start() < 0)
+        need(NULL);
+    recorder_init();
+    pvm_notify(PvmHostAdd, TAG_HOST_ADDED, -1, NULL);
+    hosts_discover();
+    waits_start();
+    thread_start(receive, NULL);
+    if (options.allows_relay)
+        printf("A relay may pass on connections of strangers, so only the key protects you now.\n");
+    show_new_address(!options.has_no_browser);
+    serve(fds);
+    if (!model.is_over)
+        unlink(address.socket);
+    _exit(0); /* other threads may be inside the library */
+}

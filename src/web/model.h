@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Everything that pvmweb knows of the virtual machine, including its history.
+ *
+ * One lock guards it, and no thread holds that lock during a call of PVM. Each change takes the
+ * next serial number, so a page can ask for the changes after the last number that it saw. Times
+ * are monotonic seconds. All functions after model_lock() need the lock. Without memory the process
+ * ends with a message. */
+#ifndef WEB_MODEL_H
+#define WEB_MODEL_H
+
+#include "base/list.h"
+#include "base/map.h"
+#include "base/str.h"
+#include "base/vmname.h"
+#include "console/facts.h"
+
+#include <stdatomic.h>
+
+enum { TAG_HOST_ADDED = 1, TAG_HOST_GONE, TAG_OUTPUT, TAG_TRACE, TAG_ADDRESS };
+
+enum {
+    WATCHED_S = 5, /* inquiries and tracing stop this long after the last request */
+    SILENT_S = 2,  /* a host is silent if it owes an answer for so long */
+    CHOSEN_MAX = 32,
+    ENDED_TASKS_MAX = 10000,
+    LINES_MAX = 100, /* of a task */
+    KEPT_LINE_BYTES_MAX = 4000
+};
+
+/* Pieces of text with serial numbers. Beyond either limit the oldest are dropped. */
+struct journal {
+    struct list entries;
+    size_t count, count_max;
+    size_t bytes, bytes_max;
+};
+
+struct host {
+    struct list link;
+    int tid;
+    char *name;
+    const char *end;     /* NULL, "deleted" or "lost" */
+    bool has_thread;     /* so it must not be freed */
+    struct strbuf facts; /* JSON members */
+    struct strbuf log;
+    struct list tasks;   /* those that live */
+    int cpus;
+    double asked_s;      /* of the unanswered inquiry, or 0 */
+    double heard_s;      /* of the last answer, or of its end */
+    double interval_s;   /* between the last two answers; 0 after the first */
+};
+
+enum activity { ACTIVITY_COMPUTES, ACTIVITY_IN_PVM, ACTIVITY_WAITS, ACTIVITY_OTHER };
+
+struct task {
+    struct list link;        /* in its host's tasks, or in model.ended */
+    struct list change_link; /* in model.changed */
+    struct list output_link; /* in model.printers */
+    uint64_t serial;
+    int tid;
+    struct host *host;       /* NULL unless it is known to live */
+    char *name;
+    char *bytes_to;
+    struct strbuf facts;     /* JSON members */
+    const char *end;         /* NULL, "ended", "failed" or "lost" */
+    double ended_s;
+    bool has_exit_status;
+    bool is_enrolled;
+    enum activity activity;
+    double cpu_s;
+    double messages;
+    double active_s;         /* when it was last seen to work */
+    struct journal output;
+    struct strbuf partial;   /* an unfinished line of output */
+    struct {                 /* web/waits.h */
+        double asked_s;      /* 0 = not since it last worked */
+        double since_s;
+        int from;            /* the only task that can end the wait, or 0 */
+        uint64_t group;      /* a hash of the name of its barrier's group, or 0 */
+        bool is_urgent;
+        uint64_t walk;
+    } wait;
+};
+
+struct model {
+    char name[VM_NAME_BYTES];
+    int tid; /* our own */
+    atomic_bool is_over; /* we have left the virtual machine: call PVM no more */
+    double over_s;
+    uint64_t serial;
+    uint64_t forgotten; /* ended tasks up to this serial number were dropped */
+    double request_s;   /* of the last request for any view, */
+    double log_s;       /* for logs, */
+    double time_s;      /* and for the Time view */
+    int chosen[CHOSEN_MAX];
+    int chosen_count;
+    struct list hosts;
+    struct map tasks;
+    struct list changed, ended, printers; /* oldest first */
+    size_t ended_count;
+    size_t output_bytes;
+    struct strbuf cycles, barriers;       /* elements of JSON lists */
+    struct journal counts, lines, events; /* likewise */
+    struct journal timeline;              /* entries of run.json */
+    struct strbuf labels;                 /* its entries that name hosts and tasks */
+};
+
+extern struct model model;
+
+double now_s(void);
+/* Returns |memory| unless it is NULL. */
+void *need(void *memory);
+void thread_start(void *(*function)(void *), void *argument);
+/* Appends all fields but "output" as JSON members, each followed by a comma. */
+void members_add(struct strbuf *json, const struct facts *facts);
+/* Removes the comma after the last element, and appends |end|. */
+void list_close(struct strbuf *json, const char *end);
+
+void model_init(void);
+void model_lock(void);
+void model_unlock(void);
+/* Releases the lock for |seconds|. */
+void model_sleep(double seconds);
+bool model_is_watched(void);
+/* Notes a request of a page. */
+void model_watch(void);
+/* Releases the lock until a page looks, a host ends or the virtual machine does. */
+void model_await_watcher(void);
+void model_wake(void);
+bool host_is_silent(const struct host *host);
+
+void journal_add(struct journal *journal, const char *text, size_t length);
+/* Appends the newest entries after |serial|, about |bytes_max| at most. */
+void journal_read(const struct journal *journal, uint64_t serial, size_t bytes_max,
+                  struct strbuf *text);
+
+/* Returns the task, which is created if unknown. */
+struct task *task_get(int tid);
+void task_changed(struct task *task);
+/* Marks |task| as living on |host|. An earlier task with its tid is forgotten. */
+void task_place(struct task *task, struct host *host);
+/* Moves |task| to the history. */
+void task_end(struct task *task, const char *end, double at_s);
+/* Adds output. A |length| of 0 completes the last line. */
+void task_print(struct task *task, const char *bytes, size_t length);
+
+#define HOST_OF(pos) LIST_ENTRY(pos, struct host, link)
+#define TASK_OF(pos) LIST_ENTRY(pos, struct task, link)
+
+#endif

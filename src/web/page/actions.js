@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The dialog that shows a console command, runs it and shows its output.
+import {button, byId, setText} from "./dom.js";
+import {request, store} from "./store.js";
+
+const dialog = /** @type {HTMLDialogElement} */ (byId("dialog"));
+const input = /** @type {HTMLInputElement} */ (byId("dialog-input"));
+const runButton = byId("dialog-run");
+/** Makes the command from the typed text.
+ * @type {(text: string) => string[]} */
+let build = () => [];
+/** @type {(text: string) => boolean} */
+let accepts = () => true;
+
+/** Splits at blanks outside of quotes. Nothing is expanded.
+ * @param {string} text */
+const split = text => (text.match(/(?:"[^"]*"|'[^']*'|\S)+/g) || [])
+  .map(word => word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+
+const quote = (/** @type {string} */ word) =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`;
+const commandLine = () => ["pvm", ...build(input.value)].map(quote).join(" ");
+
+function showCommand() {
+  setText(byId("dialog-command"), commandLine());
+  runButton.toggleAttribute("disabled", !accepts(input.value));
+}
+
+async function run() {
+  const asked = build;
+  setText(byId("dialog-output"), "Running…");
+  byId("dialog-close").focus();
+  const output = await request("do?as=text", {argv: build(input.value)})
+    .then(response => response.text(), error => `Failed: ${error}`);
+  if (asked === build) setText(byId("dialog-output"), (output.trimEnd() || "Done.").split("\n"));
+}
+
+/** @param {string} title @param {typeof build} builder @param {typeof accepts} check */
+function open(title, builder, prompt = "", check = text => !prompt || text.trim() !== "") {
+  build = builder;
+  accepts = check;
+  input.value = "";
+  setText(byId("dialog-title"), title);
+  setText(byId("dialog-prompt"), prompt);
+  setText(byId("dialog-output"), "");
+  byId("dialog-field").hidden = !prompt;
+  showCommand();
+  dialog.showModal();
+  (prompt ? input : runButton).focus();
+}
+
+/** @param {string[]} tids */
+export function taskButtons(tids) {
+  /** @param {string} title @param {string[]} argv */
+  const inspect = (title, argv) => {
+    open(title, () => argv);
+    run();
+  };
+  return [
+    button("why", () => inspect("Why it waits", ["why", tids[0]])),
+    button("stack", () => inspect("Stack", ["stack", ...tids.slice(0, 4)])),
+    button("kill", () => open("Kill", () => ["kill", ...tids])),
+  ];
+}
+
+export const signalButton = (/** @type {string} */ tid) => button("signal", () =>
+  open("Send a signal", text => ["sig", text.trim(), tid], "Name or number, such as STOP or 10"));
+
+export function machineButtons() {
+  /** @param {string} label @param {string} command @param {string} prompt */
+  const asking = (label, command, prompt) =>
+    button(label, () => open(label, text => [command, ...split(text)], prompt));
+  /** @param {string} label @param {string} effect */
+  const confirming = (label, effect) => button(label, () =>
+    open(label, () => [label.toLowerCase()],
+      `${effect} To confirm, type the name of the virtual machine: ${store.last.name}`,
+      text => text.trim() === store.last.name));
+  return [
+    asking("Spawn", "spawn", "Options, program and arguments, such as: -4 ./worker input.dat"),
+    asking("Add hosts", "add", "Names of hosts, or local:3 for three more on this computer"),
+    asking("Delete hosts", "delete", "Names of hosts. Their tasks are killed."),
+    confirming("Reset", "This kills all tasks."),
+    confirming("Halt", "This ends all tasks and daemons."),
+  ];
+}
+
+input.oninput = showCommand;
+input.onkeydown = (/** @type {KeyboardEvent} */ event) => {
+  if (event.key !== "Enter") return;
+  event.preventDefault();
+  runButton.click();
+};
+runButton.onclick = run;
+byId("dialog-copy").onclick = () => navigator.clipboard.writeText(commandLine());
+byId("dialog-close").onclick = () => dialog.close();

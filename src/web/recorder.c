@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Requests trace windows and stores their events. */
+#include "web/recorder.h"
+
+#include "base/json.h"
+#include "os/clock.h"
+#include "tracer/hosts.h"
+#include "tracer/mask.h"
+#include "web/model.h"
+#include "wire/reserved.h"
+#include "wire/trace_window.h"
+#include "pvm3.h"
+
+#include <string.h>
+
+enum {
+    TASK_BYTES_MIN = 64 * 1024, /* of events in a second; 2 MiB for CHOSEN_MAX tasks */
+    SHARED_BYTES = 384 * 1024,  /* fewer tasks divide this */
+    LABEL_BYTES_MAX = 1 << 20
+};
+
+static struct trc_reader *reader;
+static struct trc_writer *writer;
+static struct strbuf brief;   /* the events of the present message */
+static struct map labelled;   /* the set of tids of tasks and hosts */
+static struct map open_calls; /* the set of tids that are inside a recorded call */
+static int traced[CHOSEN_MAX], traced_count;
+
+static const struct trc_field *find_field(const struct trc_event *event, const char *name)
+{
+    for (int i = 0; i < event->field_count; i++)
+        if (str_equal(event->fields[i].name, name) && event->fields[i].ints)
+            return &event->fields[i];
+    return NULL;
+}
+
+/* Writes [tid, step, name, microseconds, peer, sequence, ...]. The peer of a receive is negated. */
+static void write_brief(const struct trc_event *event)
+{
+    const struct trc_field *sequences = find_field(event, "WID");
+    const struct trc_field *source = find_field(event, "SRC"), *peers = source;
+    if (!peers && !(peers = find_field(event, "DST")))
+        peers = find_field(event, "MDL");
+    strbuf_addf(&brief, "[%d,%d,", event->tid, (int)event->step);
+    json_add_text(&brief, event->name);
+    strbuf_addf(&brief, ",%lld", event->time_us);
+    for (int i = 0; peers && sequences && i < MIN_OF(peers->count, sequences->count); i++)
+        if (peers->ints[i] > 0)
+            strbuf_addf(&brief, ",%s%lld,%lld", source ? "-" : "", peers->ints[i],
+                        sequences->ints[i]);
+    strbuf_add(&brief, "],", 2);
+}
+
+/* Gives the sequence numbers the name that the timeline knows. */
+static void write_call(struct trc_event event)
+{
+    struct trc_field fields[WINDOW_FIELDS_MAX];
+    if (event.field_count < 1 || event.field_count > WINDOW_FIELDS_MAX)
+        return;
+    event.fields = memcpy(fields, event.fields, (size_t)event.field_count * sizeof(*fields));
+    struct trc_field *last = &fields[event.field_count - 1];
+    last->name = "SEQ";
+    last->text = "Message Sequence";
+    event.field_count -= last->count == 0;
+    trc_write(writer, &event);
+}
+
+static void on_event(void *unused, const struct trc_event *event)
+{
+    struct trc_event gap = {.name = "not recorded", .time_us = event->time_us, .tid = event->tid};
+    if (event->step == TRC_HAPPENED) {
+        trc_write(writer, event);
+        return;
+    }
+    const bool was_open = map_remove(&open_calls, (uint64_t)event->tid);
+    if (event->number == TEV_SETTMASK) {
+        write_brief(&gap);
+        trc_write(writer, &gap);
+        gap.step = TRC_LEFT;
+        if (was_open)
+            trc_write(writer, &gap);
+    } else if (event->step == TRC_ENTERED || was_open) {
+        if (event->step == TRC_ENTERED && event->number != TEV_EXIT)
+            map_put(&open_calls, (uint64_t)event->tid, &open_calls);
+        write_brief(event);
+        write_call(*event);
+    }
+}
+
+void recorder_read(int source, const void *body, size_t length)
+{
+    trc_read_message(reader, source, body, length);
+    const char *text = need((char *)trc_writer_take(writer, &length));
+    model_lock();
+    journal_add(&model.timeline, text, length);
+    journal_add(&model.events, strbuf_text(&brief), brief.length);
+    model_unlock();
+    strbuf_fini(&brief);
+}
+
+/* Labels stay when the events around them are dropped. */
+static void store_labels(void)
+{
+    size_t length;
+    const char *text = need((char *)trc_writer_take(writer, &length));
+    model_lock();
+    if (model.labels.length < LABEL_BYTES_MAX)
+        strbuf_add(&model.labels, text, length);
+    model_unlock();
+}
+
+static bool is_new(int tid)
+{
+    return !map_get(&labelled, (uint64_t)tid) && map_put(&labelled, (uint64_t)tid, &labelled) == 0;
+}
+
+static void label_host(int tid)
+{
+    const int host = tid & (int)TID_HOST;
+    if (is_new(host))
+        hosts_record(reader, &host, 1);
+    store_labels();
+}
+
+static void label_task(const struct task *task)
+{
+    const char *name = task->name;
+    const struct trc_field field = {
+        .name = "TN", .text = "Task Name", .type = TRC_TEXT, .count = 1, .texts = &name};
+    if (is_new(task->tid))
+        trc_write(writer, &(struct trc_event){.name = "newtask",
+                                              .time_us = (long long)clock_wall_us(),
+                                              .tid = task->tid,
+                                              .field_count = 1,
+                                              .fields = &field});
+}
+
+void recorder_init(void)
+{
+    reader = need(trc_reader_create(on_event, NULL));
+    writer = need(trc_writer_create(TRC_TIMELINE, "", ""));
+    label_host(model.tid);
+}
+
+static void request(int *tids, int count, int budget_bytes)
+{
+    int numbers[] = {WINDOW_MAGIC, TAG_TRACE, budget_bytes};
+    Pvmtmask mask;
+    mask_for_timeline(mask);
+    TEV_MASK_UNSET(mask, TEV_MHF_INVOKE); /* these two are no calls */
+    TEV_MASK_UNSET(mask, TEV_USER_DEFINED);
+    pvm_initsend(PvmDataDefault);
+    pvm_pkint(numbers, ARRAY_LEN(numbers), 1);
+    pvm_pkstr(mask);
+    const int context = pvm_setcontext(TID_CONTEXT_CONTROL);
+    pvm_mcast(tids, count, TAG_CONTROL_NOOP);
+    pvm_setcontext(context);
+}
+
+static int list_chosen(int *tids)
+{
+    int count = 0;
+    model_lock();
+    for (int i = 0; i < model.chosen_count && now_s() < model.time_s + 1.5; i++) {
+        const struct task *task = map_get(&model.tasks, (uint64_t)model.chosen[i]);
+        if (!task || !task->host || !task->is_enrolled || host_is_silent(task->host))
+            continue;
+        label_task(task);
+        tids[count++] = task->tid;
+    }
+    model_unlock();
+    return count;
+}
+
+void recorder_renew(void)
+{
+    int tids[CHOSEN_MAX], dropped = 0;
+    const int count = list_chosen(tids);
+    for (int i = 0; i < traced_count; i++) {
+        bool stays = false;
+        for (int j = 0; j < count; j++)
+            stays |= tids[j] == traced[i];
+        if (!stays)
+            traced[dropped++] = traced[i];
+    }
+    if (dropped)
+        request(traced, dropped, 0);
+    for (traced_count = 0; traced_count < count; traced_count++)
+        label_host(traced[traced_count] = tids[traced_count]);
+    if (count)
+        request(tids, count, MAX_OF(SHARED_BYTES / count, TASK_BYTES_MIN));
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The HTTP server, with a thread for each connection. Every request passes the same guards before
+ * its method and path are looked at (docs/security.md). */
+#ifndef WEB_SERVER_H
+#define WEB_SERVER_H
+
+#include <stddef.h>
+
+/* The files of page/, which embed.py compiles in. The last entry has no path. */
+struct page_file {
+    const char *path;
+    const char *type;
+    const unsigned char *bytes;
+    size_t length;
+};
+extern const struct page_file page_files[];
+
+/* Returns 0 or -1. */
+int server_start(void);
+/* Accepts a connection from the non-blocking |listener|, and serves or refuses it. */
+void server_accept(int listener);
+
+#endif

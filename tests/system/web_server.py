@@ -1,0 +1,295 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""`pvm web` without a browser: guards, bad input, starting, history and tracing.
+
+Arguments choose stories by name; `late_token` waits a real minute and runs only if named."""
+import getpass
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import time
+
+# It replaces this folder, whose token.py hides a module of Python.
+sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
+import concurrent.futures  # noqa: E402
+import pvmtest  # noqa: E402
+import sshbed  # noqa: E402
+import webbed  # noqa: E402
+
+METHODS = ("GET", "POST", "DELETE")
+HALT = {"argv": ["halt"]}
+
+
+def raw(web, text, address="127.0.0.1"):
+    with socket.create_connection((address, web.port), 30) as link:
+        link.sendall(text.encode())
+        return link.recv(4096).decode()
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
+
+
+def guards(web):
+    """Host, Origin and key each refuse their own case, for every method"""
+    web.serve()
+    cases = [({"Host": name}, 421) for name in
+             ("other.test", "localhost.other.test", "127.0.0.1.other.test", "localhost:1@x")]
+    cases += [({"Origin": name}, 403) for name in ("http://other.test", "null", "http://127.0.0.1")]
+    cases += [({"Sec-Fetch-Site": site}, 403) for site in ("cross-site", "same-site")]
+    cases += [({"Authorization": "Bearer " + key}, 401) for key in ("", "0" * 64, web.key[:-1])]
+    for headers, status in cases:
+        paths = ["/do", "/now", "/task/t40001", "/run.json"] + ["/", "/login"] * (status != 401)
+        for method, path in ((method, path) for method in METHODS for path in paths):
+            assert web.ask(method, path, None, headers)[0] == status, (method, path, headers)
+    for host in ("localhost:8100", "LOCALHOST", "127.1.2.3:1", "[::1]:9"):
+        status, _, headers = web.ask("GET", "/", None, {"Host": host, "Origin": "http://" + host})
+        assert status == 200 and "default-src 'none'" in headers["Content-Security-Policy"]
+        assert headers["Cache-Control"] == "no-store" and "Set-Cookie" not in headers
+    assert [web.ask(method, "/do", HALT)[0] for method in ("GET", "DELETE")] == [405, 405]
+    token = {"token": web.new_url().split("=")[1]}
+    web.json("/login", token)
+    status, text, _ = web.ask("POST", "/login", token)
+    assert status == 401 and "press Enter" in text, text
+    late = web.run([web.build.helpers / "web_token", "59", "61"])
+    assert late.out.split() == ["accepted", "refused"], late
+
+
+def late_token(web):
+    """a token is refused after a real minute"""
+    web.serve()
+    token = {"token": web.new_url().split("=")[1]}
+    time.sleep(61)
+    assert [web.ask(method, "/login", token)[0] for method in METHODS] == [405, 401, 405]
+
+
+def other_user(web):
+    """another user is refused even with the key"""
+    if os.geteuid() != 0:
+        return "needs root"
+    web.serve("--relay")
+    client = ("import os, socket, sys; os.setuid(65534); s = socket.socket();"
+              "s.connect((b'127.0.0.1', int(sys.argv[1]))); s.send(sys.argv[2].encode());"
+              "print(s.recv(999))")
+    for method in METHODS:
+        outcome = web.run([sys.executable, "-c", client, web.port, (
+            f"{method} /now HTTP/1.1\r\nHost: localhost\r\n"
+            f"Authorization: Bearer {web.key}\r\n\r\n")])
+        assert " 403 " in outcome.out and "another user" in outcome.out, outcome
+
+
+def bad_input(web):
+    """bad requests get their status and name the word; a silent connection is closed"""
+    web.serve()
+    head = "POST /login HTTP/1.1\r\nHost: localhost\r\n"
+    for text, status in (("GET / HTTP/1.1\r\n", 400), ("GET / HTTP/1.0\r\n", 421),
+                         (head + "Content-Length: 0\r\ncontent-length: 0\r\n", 400),
+                         (head + "Content-Length: 65537\r\n", 413),
+                         (head + "Transfer-Encoding: chunked\r\n", 411),
+                         (head + "X: " + "x" * 32768 + "\r\n", 431)):
+        assert f" {status} " in raw(web, text + "\r\n")[:14], status
+    for body, word in (("kill it", "kill it"), ({"argv": ["setenv"]}, "setenv"), ("", "JSON"),
+                       ({"argv": ["kill", "t4\0x"]}, r"t4\u0000x"), ({"argv": []}, "JSON"),
+                       ({"argv": ["why"] * 2000}, "words"), ({"argv": ["spawn"]}, "program")):
+        status, text, _ = web.ask("POST", "/do", body)
+        assert status == 400 and word in text, (status, text)
+    assert web.ask("GET", "/task/t7ffff")[0] == 404
+    assert raw(web, "") == ""
+
+
+def actions(web):
+    """actions answer as the console does, take words as text, and the page outlives them"""
+    web.serve()
+    words = ["spawn", "/bin/echo", "$(id); 'é😀' *"]
+    spawned = web.json("/do", {"argv": words})
+    assert spawned.keys() == json.loads(web.pvm("spawn", "--json", "/bin/true")).keys(), spawned
+    web.until(lambda now: [spawned["tasks"][0]["tid"], words[2]] in now["lines"], "the output")
+    assert web.ask("POST", "/do", {"argv": ["spawn", "absent"]})[0] == 409
+    tid = web.spawn("waits")[0]
+    for words in (["add", "local"], ["why", tid], ["sig", "CONT", tid], ["reset"]):
+        web.json("/do", {"argv": words})
+    web.until(lambda now: any(task.get("how") == "signal 15" for task in now["tasks"]), "its end")
+    web.login(web.pvm("web"))
+    web.json("/do", HALT)
+    web.wait_for_master()
+    web.until(lambda now: now["over"], "the end of the machine")
+    assert web.json("/task/" + tid)["task"]["end"] == "failed"
+    web.process.send_signal(signal.SIGINT)
+    assert web.process.wait(20) == 0
+
+
+def starting(web):
+    """a taken port is replaced, the browser is opened, and a second start gets a new address"""
+    opener = web.tmp / "xdg-open"
+    opener.write_text('#!/bin/sh\necho "$1" > new && mv new opened\n')
+    opener.chmod(0o700)
+    web.env.update(DISPLAY=":9", PATH=f"{web.tmp}:{web.env['PATH']}")
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        web.launch("--port", taken.getsockname()[1])
+        assert "using another" in web.lines.next()
+    pvmtest.wait_until((web.tmp / "opened").exists, "the browser")
+    web.login((web.tmp / "opened").read_text())
+    web.login(web.pvm("web", "--no-browser"))
+    assert "65535" in web.run([web.build.pvm, "web", "--port", "x"]).err
+    web.env.update(SLURM_JOB_ID="7", SLURM_SUBMIT_HOST="login2", PVMSOCK=web.socket)
+    assert f"-J {getpass.getuser()}@login2 " in web.pvm("web")
+
+
+def over_ssh(web):
+    """the printed ssh command leads to the page"""
+    if not sshbed.sshd_path() or (os.geteuid() == 0 and not os.path.isdir("/run/sshd")):
+        return "needs sshd, and as root its folder /run/sshd"
+    port, local, key = free_port(), free_port(), web.tmp / "key"
+    web.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key])
+    server = web.popen([sshbed.sshd_path(), "-De", "-f/dev/null", "-h", key, "-oPidFile=none",
+                        f"-oListenAddress=127.0.0.1:{port}", f"-oAuthorizedKeysFile={key}.pub",
+                        "-oStrictModes=no"], stderr=subprocess.STDOUT)
+    assert "listening" in pvmtest.Lines(server).next()
+    web.env["SSH_CONNECTION"] = f"127.0.0.1 1 127.0.0.1 {port}"
+    web.launch()
+    line = web.lines.next()
+    assert line.startswith("On your own computer:") and line.endswith("@127.0.0.1"), line
+    words = shlex.split(line.split(":", 1)[1].replace("8100:", f"{local}:"))
+    lines = pvmtest.Lines(web.popen(
+        ["ssh", "-v", "-F/dev/null", "-i", key, "-oStrictHostKeyChecking=no", "-oBatchMode=yes",
+         "-oIdentityAgent=none", "-oUserKnownHostsFile=/dev/null", *words[1:]],
+        stderr=subprocess.STDOUT))
+    pvmtest.wait_until(lambda: "Entering interactive" in lines.next(), "the tunnel", step_s=0)
+    web.login(web.next_url().replace(":8100", f":{local}"))
+    assert web.json("/now")["name"] == "t"
+
+
+def history(web):
+    """a failed task leaves its last 4 KiB, and the page keeps 100 lines"""
+    tid = web.spawn("/bin/sh", "-c", "seq 3000; exit 3")[0]
+    web.pvm("wait")
+    output = re.search("^output (.*)", web.run([web.load, "ask", "ended"]).out, re.M)[1]
+    assert json.loads(output) == "".join(f"{n}\n" for n in range(3001))[-4096:]
+    web.serve()
+    web.until(lambda now: now["tasks"], "the task")
+    assert web.json("/task/" + tid)["output"].split() == [str(n) for n in range(2901, 3001)]
+
+
+def barrier(web):
+    """a barrier that does not fill is listed with its missing member"""
+    web.serve()
+    absent = web.spawn("waits", "meet", "0")[0]
+    web.spawn("waits", "meet", "1")
+    assert not web.json("/now")["barriers"]
+    assert web.until(lambda now: now["barriers"], "the barrier")[0]["missing"] == absent
+
+
+def unwatched(web):
+    """the inquiry tasks wakes nobody, and without requests the daemon is not asked"""
+    def switches(pid):
+        return int(re.search(rb"\nvoluntary_ctxt_switches:\s*(\d+)",
+                             pvmtest.read_proc(pid, "status"))[1])
+
+    def wakes(pid, action):
+        before = switches(pid)
+        action()
+        return switches(pid) - before
+
+    def sample():
+        return web.run([web.load, "ask", "tasks"]).out
+    web.spawn("waits")
+    pvmtest.wait_until(lambda: "] ready" in web.log() and 'state "waits"' in sample(), "its wait")
+    pvmtest.wait_until(lambda: not wakes(web.tasks("waits")[0], sample), "an undisturbed task")
+    web.serve()
+    web.json("/now")
+    pvmtest.wait_until(lambda: wakes(web.master.pid, lambda: time.sleep(3)) < 2, "a quiet daemon")
+
+
+def timeline(web):
+    """run.json has the form of `pvm trace`, and its arrows are right in a running program"""
+    def forms(events):
+        return {(e["ph"], e["name"], *e, *sorted(set(e.get("args", ())) - {"Message Sequence"}))
+                for e in events}
+    web.add("local")
+    web.serve()
+    tids = pvmtest.Lines(web.popen([web.load, "ring", 2, 5000])).next()
+    web.until(lambda now: len(now["events"]) > 400, "events", "view=time&tasks=" + tids)
+    events = web.json("/run.json")["traceEvents"]
+    sent, got = ({e["id"]: e for e in events if e["ph"] == phase} for phase in "sf")
+    assert len(sent.keys() & got.keys()) > 0.7 * len(got) > 30
+    for begin, end in ((sent[key]["ts"], got[key]["ts"]) for key in sent.keys() & got.keys()):
+        assert begin <= end and not any(begin < e["ts"] < end for e in sent.values())
+    tracer = web.popen([web.build.pvm, "trace", "--out", "t.json", web.load, "ring", 2, 5000])
+    web.until(lambda now: sum(task.get("traced", 0) and task.get("messages", 0) > 100
+                              for task in now["tasks"]) == 2, "traced tasks")
+    tracer.terminate()
+    tracer.wait(20)
+    other = forms(json.loads((web.tmp / "t.json").read_text())["traceEvents"])
+    extra = {form for form in forms(events) - other if form[1] not in ("newtask", "not recorded")}
+    assert not extra, extra
+
+
+def killed(web):
+    """tasks stop sending records when pvmweb is killed, or a window is not renewed"""
+    def bytes_to_first_host():
+        return re.findall(r'bytes_to "1:(\d+) 2:', web.run([web.load, "ask", "tasks"]).out)
+
+    def is_still():
+        before = bytes_to_first_host()
+        time.sleep(1)
+        return before and before == bytes_to_first_host()
+    web.add("local")
+    web.serve()
+    tid = web.spawn("--host=" + web.host_names()[1], web.load, "ring", 1, 5000)[0]
+    web.until(lambda now: now["events"], "events", "view=time&tasks=" + tid)
+    web.process.kill()
+    pvmtest.wait_until(is_still, "the end of the records")
+    assert int(web.run([web.load, "abandon", tid]).out) >= 2
+    web.serve()
+
+
+def sinks(web):
+    """TC_SETTRACE with -1 keeps the output sink, and Time leaves a traced task alone"""
+    console = web.popen([web.build.pvm, "spawn", "--follow", web.load, "ring", 2, 5000])
+    lines = pvmtest.Lines(console)
+    tids = pvmtest.wait_until(lambda: re.search(r"(t\w+),(t\w+)", lines.next()), "the tids")
+    assert web.run([web.load, "attach", tids[1]]).status == 0
+    web.serve()
+    events = web.until(lambda now: now["events"][50:], "events", "view=time&tasks=" + tids[0])
+    assert {f"t{event[0]:x}" for event in events} == {tids[2]}
+    web.pvm("sig", "USR1", tids[1])
+    assert "count" in lines.next()
+    web.pvm("reset")
+    console.wait(20)
+
+
+def absent(web):
+    """a console without pvmweb names the library that is missing"""
+    shutil.copy(web.build.pvm, web.tmp)
+    outcome = web.run([web.tmp / "pvm", "web"], env={**web.env, "PATH": str(web.tmp)})
+    assert outcome.status == 1 and "libmicrohttpd" in outcome.err, outcome
+
+
+def main():
+    def run(story):
+        with webbed.Web(build) as web:
+            return story(web.start())
+    build, tap = webbed.require_build(), pvmtest.Tap()
+    stories = [globals()[name] for name in sys.argv[1:]] or [
+        barrier, bad_input, unwatched, killed, guards, other_user, actions, starting, over_ssh,
+        history, timeline, sinks, absent]
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        for story, future in [(story, pool.submit(run, story)) for story in stories]:
+            if not future.exception() and future.result():
+                tap.skip(story.__doc__, future.result())
+                continue
+            with tap.story(story.__doc__):
+                future.result()
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
