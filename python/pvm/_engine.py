@@ -212,7 +212,8 @@ class Engine(Loop):
         for tid, name in hosts.items():
             channel.check()
             with suppress(errors.Error):
-                cpus[name] = max(_session.inquire("host", tid)[0].get("cpus", 1), 1)
+                facts = _session.inquire("host", tid)[0]
+                cpus[name] = max(facts.get("nodes") or facts.get("cpus", 1), 1)
         return partial(self.pool.set_cpus, cpus)
 
     def _spawn(self, channel: p.Channel, host: str, count: int) -> Event:

@@ -49,14 +49,6 @@ def _after_fork() -> None:
 os.register_at_fork(after_in_child=_after_fork)
 
 
-def _put(name: str, flags: int) -> int:
-    mid = lib.mkbuf(lib.PvmDataDefault)
-    try:
-        return lib.putinfo(name, mid, flags)
-    finally:
-        lib.freebuf(mid)
-
-
 def _owners(name: str) -> list[int]:
     return [owner for box in lib.getmboxinfo(name) if box.mi_name.startswith(name)
             for owner in box.mi_owners]
@@ -69,7 +61,8 @@ def _start_janitor() -> None:
     command = ["/bin/sh", "-c", 'read -r _ || exec "$0" "$@"', sys.executable,
                *_launch.python_arguments(__name__)]
     streams = [(os.POSIX_SPAWN_OPEN, fd, os.devnull, os.O_WRONLY, 0) for fd in (1, 2)]
-    pid = os.posix_spawn(command[0], command, os.environ, setsid=True,
+    # Its own process group keeps Ctrl-C away. conda's Python has no setsid= here.
+    pid = os.posix_spawn(command[0], command, os.environ, setpgroup=0,
                          file_actions=[(os.POSIX_SPAWN_DUP2, source, 0), *streams])
     os.close(source)
     _state.janitor = pid, pipe
@@ -103,7 +96,7 @@ def _join_or_start() -> bool:
     with _session.state.lock:
         lib.start_pvmd(0, None, 1)
         _session.join()
-    _put(TEMPORARY, lib.PvmMboxPersistent | lib.PvmMboxOverWritable)
+    _session.put_mark(TEMPORARY, lib.PvmMboxPersistent | lib.PvmMboxOverWritable)
     _state.remote_janitors = 0
     return True
 
@@ -112,7 +105,7 @@ def _register() -> bool:
     is_new = _join_or_start()
     enrolment = _core.enrolment()
     if _state.enrolment != enrolment:
-        _state.index = _put(USERS, lib.PvmMboxMultiInstance)
+        _state.index = _session.put_mark(USERS, lib.PvmMboxMultiInstance)
         while _owners(CLOSING):
             time.sleep(POLL_S)
         _state.enrolment = enrolment
@@ -188,7 +181,7 @@ def halt() -> None:
 
 def halt_if_unused() -> None:
     if _owners(TEMPORARY):
-        index = _put(CLOSING, lib.PvmMboxMultiInstance)
+        index = _session.put_mark(CLOSING, lib.PvmMboxMultiInstance)
         if _owners(USERS) or _owners(JOBS):
             lib.delinfo(CLOSING, index, 0)
         else:

@@ -20,7 +20,6 @@ T = TypeVar("T")
 GROUP_CONTEXT, OUTPUT_CONTEXT, JOB_CONTEXT, EMPTY_CONTEXT = range(0x3fff2, 0x3fff6)
 WAKE_TAG = 0
 SIGNAL_DELAY_S = 0.02
-ELECTION_S = 3.0
 OUTPUT_INTERVAL_S = 0.25
 
 
@@ -106,25 +105,12 @@ def _enrol() -> None:
         survive_halt()
 
 
-def _survives_loss_of(host: int) -> bool:
-    """Of two hosts only the first goes on alone; the second would wait for it for a day."""
-    deadline = time.monotonic() + ELECTION_S
-    while len(table := host_table()) == 2 and host in (row.hi_tid for row in table):
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(0.01)
-    return True
-
-
 def _enrol_nearby() -> bool:
-    own_socket, own_host = state.socket, state.host
-    for socket in sorted(local_sockets().values(), key=lambda path: path != own_socket):
+    for socket in sorted(local_sockets().values(), key=lambda path: path != state.socket):
         os.putenv("PVMSOCK", socket)
         with suppress(errors.NoDaemon):
             _enrol()
-            if socket == own_socket or _survives_loss_of(own_host):
-                return True
-            lib.halt()
+            return True
     return False
 
 
@@ -135,18 +121,27 @@ def join() -> None:
         if not state.socket or was_halted(state.enrolment) or not _enrol_nearby():
             release_socket()
             _enrol()
-        if state.socket:
-            with suppress(errors.Error):  # the library remembers the option of the last enrolment
-                lib.setopt(lib.PvmNoReset, 0)
-            lib.setopt(lib.PvmNoReset, 1)
+        if state.socket and lib.setopt(lib.PvmNoReset, 1):
+            # The option was still set, but its entry has ended with the last enrolment.
+            put_mark(lib.PVMNORESETCLASS, lib.PvmMboxMultiInstance)
+
+
+def put_mark(name: str, flags: int) -> int:
+    """Puts an empty mailbox entry, and returns its index."""
+    mid = lib.mkbuf(lib.PvmDataDefault)
+    try:
+        return lib.putinfo(name, mid, flags)
+    finally:
+        lib.freebuf(mid)
 
 
 def _error(call: str, code: int, text: bytes, reason: bytes) -> errors.Error:
     if code == lib.PvmSysErr and call != "mytid":
-        if state.lost_enrolment != state.enrolment and not was_halted(state.enrolment):
+        last = state.enrolment
+        if last not in (state.lost_enrolment, _core.enrolment()) and not was_halted(last):
             time.sleep(SIGNAL_DELAY_S)  # another thread may be handling the daemon's signal
-            state.lost_enrolment = state.enrolment
-        if was_halted(state.enrolment):
+            state.lost_enrolment = last
+        if was_halted(last):
             return halted(call)
     words = os.fsdecode(reason).strip() or f"{call}(): {text.decode()}"
     return errors.from_code(words, call, code)

@@ -40,6 +40,16 @@ def test_calls_bound_to_a_host_and_a_host_that_is_drained(vm):
         assert "is not in the" in str(ex.options(host="gpu1").submit(abs, 1).exception(20))
 
 
+def test_a_worker_for_each_compute_node(box):
+    box.start("-sz", "3", "-pool", "local")
+    with pvm.Executor() as ex:
+        futures = [ex.submit(work.hold, "a", "go") for _ in range(3)]
+        wait_until(lambda: len(work.runs("a")) == 3, "all run")
+        os.kill(work.runs("a")[0], signal.SIGKILL)
+        box.write("go", "")
+        assert [future.result() for future in futures] == ["a"] * ex._max_workers
+
+
 def test_an_unfit_host_that_joins_is_left_out(box, caplog):
     box.fake_nodes()
     box.old_python_on("node3")
