@@ -142,7 +142,7 @@ def ping_pong(is_first: bool, send: Callable[[Any], object], receive: Callable[[
             one(value)
             other(value)
 
-    return seconds(series, 9 if count > 1 else 5) / count * 1e6
+    return seconds(series, 9) / count * 1e6
 
 
 def messages(name: str) -> Figures:

@@ -28,8 +28,9 @@ class _PlainArray:
 
     @staticmethod
     def fits(obj: Any) -> bool:
-        return bool(type(obj) is getattr(sys.modules.get("numpy"), "ndarray", None) and obj.size and
-                    obj.dtype.isbuiltin == 1 and obj.dtype.kind in "biufc" and obj.flags.carray)
+        return bool(type(obj) is getattr(sys.modules.get("numpy"), "ndarray", None) and
+                    obj.nbytes > _core.IN_BAND_BYTES and obj.flags.carray and
+                    obj.dtype.isbuiltin == 1 and obj.dtype.kind in "biufc")
 
     def __reduce__(self) -> tuple[Any, ...]:
         array = self.array
@@ -74,10 +75,11 @@ def _cloud_pickler(to_client: bool) -> Any:
 
 
 def dumps(obj: object, copy: bool = False, to_client: bool = False) -> Parts:
-    """Large buffers are not copied unless `copy` is set: the parts refer to their memory."""
+    """Unless `copy` is set, the parts refer to the memory of large buffers and of a lone array."""
     buffers: list[memoryview | bytes] = []
-    if _PlainArray.fits(obj):
-        obj = _PlainArray(obj)
+    if not copy and _PlainArray.fits(obj):
+        return pickle.dumps(_PlainArray(obj), PROTOCOL,
+                            buffer_callback=lambda buffer: buffers.append(buffer.raw())), *buffers
 
     def is_in_band(buffer: pickle.PickleBuffer) -> bool:
         view = buffer.raw()
