@@ -15,7 +15,7 @@ LEFT_OUT = "python/", "tests/", "bench/", "examples/", "docs/", "tools/", "."
 NEEDED = r"tests/abi/.*\.symbols|docs/python\.md"
 FILES = {"bin/pvmd": "src/pvmd", "bin/pvm": "src/console", "lib/libpvm3.so.3": "src/libpvm",
          "lib/libpvm3seal.so": "src/libpvm", "lib/libgpvm3.so.3": "src/libgpvm",
-         "lib/libpvmjobs.a": "src/jobs"}
+         "lib/libpvmjobs.a": "src/jobs", "bin/pvm-run": "src/run"}
 NOT_FOREIGN = r"ld|lib(c|m|dl|rt|pthread|util|resolv|gcc_s|g?pvm3)\."
 
 
