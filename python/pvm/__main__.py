@@ -118,6 +118,8 @@ def run_map(options: argparse.Namespace) -> int:
                 progress.show(done)
         if shows:
             progress.show(done, is_last=True)
+    if not done:
+        print(f"pvm: {options.items or options.script} has no items", file=sys.stderr)
     if failed:
         print(f"pvm: {failed:,} of {done:,} items failed", file=sys.stderr)
     return 1 if failed else 0

@@ -213,7 +213,7 @@ class Engine(Loop):
             channel.check()
             with suppress(errors.Error):
                 facts = _session.inquire("host", tid)[0]
-                cpus[name] = max(facts.get("nodes") or facts.get("cpus", 1), 1)
+                cpus[name] = max(facts.get("nodes", 0) or facts.get("cpus", 1), 1)
         return partial(self.pool.set_cpus, cpus)
 
     def _spawn(self, channel: p.Channel, host: str, count: int) -> Event:
