@@ -13,7 +13,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-enum { TID_BYTES = 4, CLIENTS_MAX = 4096 /* each task deposits and may fetch, and may fork */ };
+enum { TID_BYTES = 4 };
 
 struct client {
     struct broker *broker;
@@ -28,7 +28,8 @@ struct broker {
     int listener;
     struct loop_watch *watch;
     char path[DIR_PATH_BYTES_MAX];
-    struct client clients[CLIENTS_MAX];
+    size_t clients_max;
+    struct client clients[];
 };
 
 static void client_close(struct client *client)
@@ -46,7 +47,7 @@ static void send_fds(const struct broker *broker, uint32_t tid, int to)
     uint8_t byte = 0;
     struct iovec vector = {&byte, 1};
     struct msghdr message = {.msg_iov = &vector, .msg_iovlen = 1};
-    for (size_t i = 0; i < CLIENTS_MAX; i++) {
+    for (size_t i = 0; i < broker->clients_max; i++) {
         if (broker->clients[i].left && broker->clients[i].tid == tid) {
             fds_send(to, &message, broker->clients[i].left);
             return;
@@ -80,10 +81,10 @@ static void client_ready(void *context, int events)
 static void client_accept(struct broker *broker, int fd)
 {
     struct client *client = broker->clients;
-    while (client < broker->clients + CLIENTS_MAX && client->watch)
+    while (client < broker->clients + broker->clients_max && client->watch)
         client++;
     struct loop_watch *watch = NULL;
-    if (client < broker->clients + CLIENTS_MAX)
+    if (client < broker->clients + broker->clients_max)
         watch = loop_watch_open(broker->loop, fd, client_ready, client);
     if (!watch) {
         close(fd);
@@ -129,12 +130,13 @@ int broker_listen(struct broker *broker, const char *directory)
     return 0;
 }
 
-struct broker *broker_open(struct loop *loop, const char *directory)
+struct broker *broker_open(struct loop *loop, const char *directory, size_t clients_max)
 {
-    struct broker *broker = mem_calloc(1, sizeof(*broker));
+    struct broker *broker = mem_calloc(1, sizeof(*broker) + clients_max * sizeof(struct client));
     if (!broker)
         return NULL;
     broker->loop = loop;
+    broker->clients_max = clients_max;
     broker->listener = -1;
     str_format(broker->path, sizeof(broker->path), "%s/shelf", directory);
     if (broker_listen(broker, directory) == 0)
@@ -147,7 +149,7 @@ void broker_close(struct broker *broker)
 {
     if (!broker)
         return;
-    for (size_t i = 0; i < CLIENTS_MAX; i++)
+    for (size_t i = 0; i < broker->clients_max; i++)
         client_close(&broker->clients[i]);
     stop_listening(broker);
     mem_free(broker);

@@ -12,8 +12,10 @@
 
 struct broker;
 
+enum { BROKER_CLIENTS_MAX = 4096 }; /* each task of a full node deposits, fetches and may fork */
+
 /* Returns NULL on failure; the tasks of this node then use the network. */
-struct broker *broker_open(struct loop *loop, const char *directory);
+struct broker *broker_open(struct loop *loop, const char *directory, size_t clients_max);
 /* Recreates the socket after it was removed, keeping all deposits. Returns 0 or -1. */
 int broker_listen(struct broker *broker, const char *directory);
 /* Also removes the socket. Accepts NULL. */

@@ -395,7 +395,7 @@ static int open_directory(char error[DIR_ERROR_BYTES])
     if (dir_open(&agent.dir, getenv("PVM_TMP"), machine, name, error) != DIR_OK)
         return -1;
     str_format(agent.mark, sizeof(agent.mark), "PVMAGENT=%s", name);
-    agent.broker = broker_open(agent.loop, agent.dir.path);
+    agent.broker = broker_open(agent.loop, agent.dir.path, BROKER_CLIENTS_MAX);
     return dir_watch_start(&agent.dir_watch, agent.loop, &agent.dir, restore_names, NULL);
 }
 

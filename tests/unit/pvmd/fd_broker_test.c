@@ -29,7 +29,7 @@ static void keep(int ready_fd)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     struct loop *loop = loop_create();
-    if (loop && broker_open(loop, folder) && write(ready_fd, "", 1) == 1)
+    if (loop && broker_open(loop, folder, 64) && write(ready_fd, "", 1) == 1)
         loop_run(loop);
     _exit(1);
 }
