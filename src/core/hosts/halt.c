@@ -8,6 +8,9 @@
 #include "core/hosts/rejoin.h"
 #include "core/tasks/child.h"
 
+/* In DM_HALT. A deleted host gets ORDER_ONE, which must not spread. */
+enum { ORDER_ONE = 1, ORDER_ALL, ORDER_ANNOUNCED };
+
 void node_stop(struct node *node, int32_t status)
 {
     if (node->state == NODE_STOPPED)
@@ -51,7 +54,8 @@ static void set_timer(struct node *node, uint64_t at_ns)
 
 void halt_send_order(struct node *node, uint64_t peer)
 {
-    struct message halt = {.type = DM_HALT, .dm_halt = {.order = 1}};
+    const bool is_for_all = node->state == NODE_HALTING && node->halting.kind == HALT_ORDERS;
+    struct message halt = {.type = DM_HALT, .dm_halt.order = is_for_all ? ORDER_ALL : ORDER_ONE};
     node_send(node, peer, &halt);
 }
 
@@ -174,6 +178,31 @@ void halt_check(struct node *node)
     set_timer(node, halting->until_ns);
 }
 
+static void await_order(struct node *node)
+{
+    if (node->state != NODE_RUNNING || node->halting.is_asked)
+        return;
+    node->halting.is_asked = true;
+    timer_init(&node->timer, TIMER_HALT);
+    if (timer_set(node, &node->timer, node->now_ns + HALT_ASK_NS) < 0)
+        halt_without_master(node);
+}
+
+/* A host that |orderer| reaches only through a relay may miss the order, because the relays stop
+ * too. Every host has links to voters, so these tell it to expect one. */
+static void announce_order(struct node *node, uint64_t orderer)
+{
+    struct message halt = {.type = DM_HALT, .dm_halt = {.order = ORDER_ANNOUNCED}};
+    if (node->state != NODE_RUNNING || !log_is_voter(node->log, node->config.epoch))
+        return;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.entries[i].value;
+        if (peer->epoch != orderer && peer->was_up && !peer->is_down && !peer->is_silent &&
+            host_by_epoch(&node->hosts, peer->epoch))
+            node_send(node, peer->epoch, &halt);
+    }
+}
+
 /* There is no answer. A task that survives the signal sees its connection close (API-16). */
 void halt_request(struct node *node, struct conn *conn, const struct message *message)
 {
@@ -187,17 +216,19 @@ void halt_request(struct node *node, struct conn *conn, const struct message *me
         halt_begin(node, HALT_ORDERS, EXIT_STATUS_OK, "a task asked for it");
         return;
     }
-    node->halting.is_asked = true;
-    timer_init(&node->timer, TIMER_HALT);
-    if (timer_set(node, &node->timer, node->now_ns + HALT_ASK_NS) < 0)
-        halt_without_master(node);
-    else
-        node_send(node, master, &halt);
+    await_order(node);
+    node_send(node, master, &halt);
 }
 
 void halt_message(struct node *node, uint64_t peer, const struct message *message)
 {
     bool is_order = message->dm_halt.order != 0;
+    if (message->dm_halt.order == ORDER_ANNOUNCED) {
+        await_order(node);
+        return;
+    }
+    if (message->dm_halt.order == ORDER_ALL)
+        announce_order(node, peer);
     /* If two daemons order each other to halt, only the one with the greater epoch waits. */
     if (node->state == NODE_HALTING && is_order && peer > rejoin_known_as(node))
         node->halting.kind = HALT_ORDERED;

@@ -30,7 +30,7 @@ struct halting {
     uint64_t told;          /* gets our goodbye: the sender of the order, or the master */
     uint64_t until_ns;      /* end of the wait for other hosts */
     bool tasks_are_killed;  /* SIGKILL was sent */
-    bool is_asked;          /* we have asked the master and await its order */
+    bool is_asked;          /* a halt was asked for, and this host awaits the order */
 };
 
 /* Starts the shutdown and logs |why|. Repeated calls are harmless. */
