@@ -158,8 +158,7 @@ bool answer_task(int tid, struct strbuf *json)
         model_unlock();
         return false;
     }
-    journal_read(&task->output, 0, SIZE_MAX, &output);
-    strbuf_addf(&output, "%s", strbuf_text(&task->partial));
+    strbuf_addf(&output, "%s", task_output(task));
     if (!output.length)
         find_logged_output(tid, &output);
     strbuf_addf(json, "{\"task\":");

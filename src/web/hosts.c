@@ -150,7 +150,7 @@ static void take_ended(struct poller *poller, struct facts *facts)
     task->has_exit_status = true;
     strbuf_fini(&task->facts);
     members_add(&task->facts, facts);
-    if (!task->output.count && !task->partial.length)
+    if (!task->output.length)
         task_print(task, output, strlen(output));
     task_print(task, "", 0);
     task_end(task, str_equal(facts_text(facts, "how", ""), "exit 0") ? "ended" : "failed", at_s);
@@ -200,7 +200,8 @@ static void *poll_host(void *argument)
         }
         poll_once(&poller);
         all_changes += poller.changes;
-        model_sleep(MIN_OF(MAX_OF(all_changes / CHANGES_PER_S_MAX, 1), INTERVAL_S_MAX));
+        const double least_s = model_is_large() ? 1.6 : 1;
+        model_sleep(MIN_OF(MAX_OF(all_changes / CHANGES_PER_S_MAX, least_s), INTERVAL_S_MAX));
         all_changes -= poller.changes;
     }
     poller.host->has_thread = false;

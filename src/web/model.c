@@ -67,9 +67,9 @@ static void journal_init(struct journal *journal, size_t count_max, size_t bytes
     list_init(&journal->entries);
 }
 
-static void journal_trim(struct journal *journal, size_t count_max)
+static void journal_trim(struct journal *journal)
 {
-    while (journal->count > count_max || journal->bytes > journal->bytes_max) {
+    while (journal->count > journal->count_max || journal->bytes > journal->bytes_max) {
         struct entry *entry = ENTRY_OF(journal->entries.next);
         list_remove(&entry->link);
         journal->count--;
@@ -87,7 +87,7 @@ void journal_add(struct journal *journal, const char *text, size_t length)
     list_push_back(&journal->entries, &entry->link);
     journal->count++;
     journal->bytes += sizeof(*entry) + length;
-    journal_trim(journal, journal->count_max);
+    journal_trim(journal);
 }
 
 void journal_read(const struct journal *journal, uint64_t serial, size_t bytes_max,
@@ -139,6 +139,11 @@ bool model_is_watched(void)
     return !model.is_over && now_s() < model.request_s + WATCHED_S;
 }
 
+bool model_is_large(void)
+{
+    return model.tasks.count - model.ended_count > 1000;
+}
+
 void model_watch(void)
 {
     model.request_s = now_s();
@@ -164,8 +169,9 @@ bool host_is_silent(const struct host *host)
 
 static void drop_output(struct task *task)
 {
-    model.output_bytes -= task->output.bytes;
-    journal_trim(&task->output, 0);
+    model.output_bytes -= task->output.capacity;
+    strbuf_fini(&task->output);
+    task->trimmed_bytes = task->unlogged_bytes = 0;
     list_remove(&task->output_link);
 }
 
@@ -178,7 +184,6 @@ static void forget(struct task *task)
     list_remove(&task->link);
     list_remove(&task->change_link);
     strbuf_fini(&task->facts);
-    strbuf_fini(&task->partial);
     mem_free(task->name);
     mem_free(task->bytes_to);
     mem_free(task);
@@ -202,7 +207,6 @@ struct task *task_get(int tid)
     list_init(&task->link);
     list_init(&task->change_link);
     list_init(&task->output_link);
-    journal_init(&task->output, LINES_MAX, SIZE_MAX);
     model.ended_count++;
     move_to_history(task);
     return task;
@@ -239,33 +243,85 @@ void task_end(struct task *task, const char *end, double at_s)
     move_to_history(task);
 }
 
-static void end_line(struct task *task)
+/* ---- output ---- */
+
+const char *task_output(const struct task *task)
 {
+    const size_t length = MIN_OF(task->output.length, (size_t)LINES_MAX * KEPT_LINE_BYTES_MAX);
+    const char *first = strbuf_text(&task->output) + task->output.length - length;
+    const char *at = length ? first + length - 1 : NULL;
+    for (int lines = 0; at && lines < LINES_MAX; lines++)
+        at = memrchr(first, '\n', (size_t)(at - first));
+    return at ? at + 1 : first;
+}
+
+static size_t log_line(int tid, const char *line, size_t length)
+{
+    char text[KEPT_LINE_BYTES_MAX + 1];
     struct strbuf json = {0};
-    strbuf_addf(&json, "[\"t%x\",", (unsigned)task->tid);
-    json_add_text(&json, strbuf_text(&task->partial));
+    str_format(text, sizeof(text), "%.*s", (int)length, line);
+    strbuf_addf(&json, "[\"t%x\",", (unsigned)tid);
+    json_add_text(&json, text);
     strbuf_addf(&json, "],");
-    journal_add(&model.lines, need(json.text), json.length);
+    journal_add(&model.lines, need(json.text), length = json.length);
     strbuf_fini(&json);
-    strbuf_add(&task->partial, "\n", 1);
-    model.output_bytes -= task->output.bytes;
-    journal_add(&task->output, need(task->partial.text), task->partial.length);
-    model.output_bytes += task->output.bytes;
-    strbuf_fini(&task->partial);
-    list_remove(&task->output_link);
-    list_push_back(&model.printers, &task->output_link);
-    while (model.output_bytes > OUTPUT_BYTES_MAX)
-        drop_output(LIST_ENTRY(model.printers.next, struct task, output_link));
+    return length;
+}
+
+/* The view Log gets only so much each second. We must take output faster than tasks can print it,
+ * or the library's queue would grow without limit. */
+static void log_lines(struct task *task)
+{
+    enum { BYTES_PER_S = 128 * 1024 };
+    static const char notice[] = "(too much output: some lines are left out here)";
+    static double second_s;
+    static size_t bytes;
+    const char *end = task->output.text + task->output.length, *at = end - task->unlogged_bytes;
+    if (now_s() > second_s + 1) {
+        second_s = now_s();
+        bytes = 0;
+    }
+    for (const char *newline; bytes < BYTES_PER_S && (newline = strchr(at, '\n'));) {
+        bytes += log_line(task->tid, at, (size_t)(newline - at));
+        if (bytes >= BYTES_PER_S)
+            log_line(task->tid, notice, strlen(notice));
+        at = newline + 1;
+    }
+    const size_t rest = MIN_OF((size_t)(end - at), (size_t)KEPT_LINE_BYTES_MAX);
+    task->unlogged_bytes = bytes < BYTES_PER_S ? rest : 0;
+}
+
+static void trim_output(struct task *task)
+{
+    struct strbuf kept = {0};
+    const char *lines = task_output(task);
+    strbuf_add(&kept, lines, strlen(lines));
+    need(kept.text);
+    strbuf_fini(&task->output);
+    task->output = kept;
+    task->trimmed_bytes = kept.length;
 }
 
 void task_print(struct task *task, const char *bytes, size_t length)
 {
-    if (length == 0 && task->partial.length)
-        end_line(task);
-    for (size_t i = 0; i < length; i++) {
-        if (bytes[i] == '\n')
-            end_line(task);
-        else if (task->partial.length < KEPT_LINE_BYTES_MAX)
-            strbuf_add(&task->partial, bytes[i] ? &bytes[i] : "\u2400", bytes[i] ? 1 : 3);
+    struct strbuf *output = &task->output;
+    if (length == 0) {
+        if (task->unlogged_bytes)
+            task_print(task, "\n", 1);
+        return;
     }
+    model.output_bytes -= output->capacity;
+    strbuf_add(output, bytes, length);
+    char *end = (char *)need(output->failed ? NULL : output->text) + output->length;
+    for (char *at = memchr(end - length, 0, length); at && at < end; at++)
+        *at = *at ? *at : '\032'; /* the page shows this as a substitute character */
+    task->unlogged_bytes += length;
+    log_lines(task);
+    if (output->length > 2 * task->trimmed_bytes)
+        trim_output(task);
+    model.output_bytes += output->capacity;
+    list_remove(&task->output_link);
+    list_push_back(&model.printers, &task->output_link);
+    while (model.output_bytes > OUTPUT_BYTES_MAX)
+        drop_output(LIST_ENTRY(model.printers.next, struct task, output_link));
 }

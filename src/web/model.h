@@ -69,8 +69,9 @@ struct task {
     double cpu_s;
     double messages;
     double active_s;         /* when it was last seen to work */
-    struct journal output;
-    struct strbuf partial;   /* an unfinished line of output */
+    struct strbuf output;    /* see task_output() */
+    size_t trimmed_bytes;    /* its length after it was last trimmed */
+    size_t unlogged_bytes;   /* at its end, not yet in model.lines */
     struct {                 /* web/waits.h */
         double asked_s;      /* 0 = not since it last worked */
         double since_s;
@@ -121,6 +122,8 @@ void model_unlock(void);
 /* Releases the lock for |seconds|. */
 void model_sleep(double seconds);
 bool model_is_watched(void);
+/* True with so many tasks that asking at the full rate would exceed the limits of cost. */
+bool model_is_large(void);
 /* Notes a request of a page. */
 void model_watch(void);
 /* Releases the lock until a page looks, a host ends or the virtual machine does. */
@@ -142,6 +145,8 @@ void task_place(struct task *task, struct host *host);
 void task_end(struct task *task, const char *end, double at_s);
 /* Adds output. A |length| of 0 completes the last line. */
 void task_print(struct task *task, const char *bytes, size_t length);
+/* Its last LINES_MAX lines. */
+const char *task_output(const struct task *task);
 
 #define HOST_OF(pos) LIST_ENTRY(pos, struct host, link)
 #define TASK_OF(pos) LIST_ENTRY(pos, struct task, link)

@@ -15,7 +15,7 @@
 
 enum {
     TASK_BYTES_MIN = 64 * 1024, /* of events in a second; 2 MiB for CHOSEN_MAX tasks */
-    SHARED_BYTES = 384 * 1024,  /* fewer tasks divide this */
+    SHARED_BYTES = 192 * 1024,  /* fewer tasks divide this */
     LABEL_BYTES_MAX = 1 << 20
 };
 

@@ -85,6 +85,8 @@ static struct task *choose(void)
             shortest = task;
     }
     are_all_asked = !longest;
+    if (!urgent && model_is_large())
+        questions_left = MIN_OF(questions_left, 2);
     return urgent && questions_left > 2 ? urgent : questions_left % 2 ? longest : shortest;
 }
 

@@ -106,6 +106,16 @@ def many_tasks(web, page):
     page.see("#tasks", "^16 tasks.*t51230")
 
 
+def long_queue(web, page):
+    """a host that reports more than 100 MB queued needs a look"""
+    page.open(web)
+    assert page.script("""return import("/store.js").then(({store, redraw}) => [1, 2].map(() => {
+        store.last.hosts[0].queued_bytes += 60e6;
+        redraw();
+        return document.getElementById("verdict").innerText; }))"""
+                       ) == ["all well", "120 MB are queued on h0"]
+
+
 def text(web, page):
     """markup, control characters and a broken byte are shown as text"""
     name = "<img src=x onerror=alert(1)>"
@@ -201,7 +211,7 @@ def main():
     if not webbed.has_browser():
         pvmtest.skip_all("needs chromium and chromedriver")
     stories = [globals()[name] for name in sys.argv[1:]] or [
-        deadlock, states, failure, lost_host, many_tasks, text, views, seven_tabs]
+        deadlock, states, failure, lost_host, many_tasks, long_queue, text, views, seven_tabs]
     with webbed.Browser(build) as page:
         page.begin()
         for story in stories:

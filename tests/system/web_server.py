@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`pvm web` without a browser: guards, bad input, starting, history and tracing.
 
-Arguments choose stories by name; `late_token` waits a real minute and runs only if named."""
+Arguments choose stories by name; the slow `late_token` and `limits` run only if named."""
 import getpass
 import json
 import os
@@ -176,6 +176,22 @@ def history(web):
     web.serve()
     web.until(lambda now: now["tasks"], "the task")
     assert web.json("/task/" + tid)["output"].split() == [str(n) for n in range(2901, 3001)]
+
+
+def limits(web):
+    """10,000 later tasks displace a task from the history; 160 MB of output fit into 100 MB"""
+    def run(*words):
+        tid = web.json("/do", {"argv": ["spawn", *words]})["tasks"][0]["tid"]
+        web.pvm("wait")
+        return "/task/" + tid
+    web.serve()
+    first = run("-400", "/bin/sh", "-c", "printf '%4000s\\n' $(seq 100)")
+    pvmtest.wait_until(lambda: not web.json(first)["output"], "the oldest output is dropped")
+    for _ in range(21):
+        last = run("-500", "/bin/echo", "x")
+    pvmtest.wait_until(lambda: web.ask("GET", first)[0] == 404, "the oldest task is dropped")
+    pvmtest.wait_until(lambda: '"x\\n"' in web.ask("GET", last)[1], "the newest output")
+    assert pvmtest.own_bytes(web.process.pid) < 100e6, pvmtest.own_bytes(web.process.pid)
 
 
 def barrier(web):
