@@ -10,6 +10,8 @@
 
 #include "os/loop.h"
 
+#include <stddef.h>
+
 struct broker;
 
 enum { BROKER_CLIENTS_MAX = 4096 }; /* each task of a full node deposits, fetches and may fork */
