@@ -1,7 +1,7 @@
 # Checks of style and layering. The symbol check needs a build without instrumentation.
 foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
                         'web page': 'check-page.py',
-                        'rooms of the core': 'check-rooms.py',
+                        'rooms of the core': 'check-rooms.py', 'words': 'check-words.py',
                         'protocol documented': 'check-protocol.py',
                         'manual pages': 'check-man.py', 'documents': 'check-docs.py',
                         'surface': 'check-surface.py', 'python': 'check-python.py',
