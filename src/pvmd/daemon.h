@@ -197,6 +197,8 @@ void perform_host_cancel(struct daemon *daemon, struct effect *effect);
 /* ---- supervise.c ---- */
 int supervise_start(struct daemon *daemon);
 void supervise_destroy(struct daemon *daemon);
+/* Ends the watchdog and starts another before the daemon does anything else. */
+void supervise_replace_watchdog(struct daemon *daemon);
 /* Called before each sleep. */
 void supervise_step(struct daemon *daemon);
 /* Registers |pid| with the watchdog if it |runs|, else unregisters it. */

@@ -7,8 +7,6 @@
 #include "os/unixsock.h"
 #include "pvmd/daemon.h"
 
-#include <signal.h>
-
 #define CLAIM_AFTER_NS UINT64_C(4000000000)
 
 /* This and the next: 0 if the name was there, 1 if it was made, -1 with |error|. */
@@ -18,9 +16,7 @@ static int restore_directory(struct daemon *daemon, char error[DIR_ERROR_BYTES])
     if (result <= 0)
         return result;
     presence_declare(daemon->dir);
-    /* The watchdog must share the new lock. supervise.c starts another, which inherits it. */
-    if (daemon->watchdog_watch)
-        kill(daemon->watchdog->pid, SIGKILL);
+    supervise_replace_watchdog(daemon); /* it must inherit the new lock */
     return 1;
 }
 

@@ -10,7 +10,9 @@
 #include "pvmd/daemonize.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define WATCHDOG_RETRY_NS UINT64_C(1000000000)
@@ -50,6 +52,16 @@ static void watchdog_ended(void *context, int wait_status)
     daemon->watchdog_watch = NULL;
     log_line(daemon->log, LOG_LEVEL_WARN, "the watchdog process was ended");
     watchdog_again(daemon);
+}
+
+void supervise_replace_watchdog(struct daemon *daemon)
+{
+    if (!daemon->watchdog_watch)
+        return;
+    kill(daemon->watchdog->pid, SIGKILL);
+    while (waitpid(daemon->watchdog->pid, NULL, 0) < 0 && errno == EINTR)
+        continue;
+    watchdog_ended(daemon, 0);
 }
 
 /* ---- the starter ---- */
