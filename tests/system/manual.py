@@ -33,13 +33,14 @@ VALUES = {
     "program": "/bin/true", "seconds": "30", "signal": "CONT", "sortedfile": "sorted",
     "tracefile": "trace", "value": "1", "vmid": "t", "word": "echo",
     "folder": "out", "hosts": "local", "input": "1", "list": "hosts", "separator": ",",
-    "size": "1G", "when": "now",
+    "size": "1G", "when": "now", "tasks": "2",
 }
 # Where a name means something else, or a form needs more than it shows: (pattern, replacement).
 SPECIAL = [
     (r"run \{option\}", "run -k"), (r"run --resume", "run --log log --resume"),
     (r"run --no-local", "run -S local --no-local"), (r"run --slurm", "run --dry-run --slurm"),
     (r"(run --(basefile|transferfile|return)) \{file\}", r"\1 hosts"),
+    (r"^pvm \{program\}", "pvm -np 1 {program}"),  # outside of a job
     (r"daemon-option \{word\}", "daemon-option -d0"),
     (r"add \{host\}", "add local"), (r"spawn \{option\}", "spawn -2"),
     (r"-policy \{name\}", "-policy cube"), (r"ip=\{name\}", "ip=127.0.0.1"),
@@ -150,7 +151,7 @@ class Stage(pvmtest.Machine):
                                ["pvmd", "-J", VALUES["file"]])
         elif words[0] == "pvmd":
             self.run_daemon(words)
-        elif words[0] == "pvmweb" or words[:2] == ["pvm", "web"]:
+        elif re.match("pvm ?web(?! -h| --help| --version)", line):
             lines = pvmtest.Lines(self.popen(words + ["--no-browser"]))
             pvmtest.wait_until(lambda: "/#k=" in lines.next(), "an address")
         elif "stack" in words:  # the system may lack a debugger, or forbid it
