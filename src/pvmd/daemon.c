@@ -399,7 +399,12 @@ int daemon_run(const struct daemon_parts *parts, struct daemon_end *end)
     map_init(&daemon.peers);
     map_init(&daemon.conns);
     map_init(&daemon.barriers);
-    if (daemon_start(&daemon, parts) == 0) {
+    /* Makes room for one effect now, or a core without memory could not even ask to stop. */
+    const bool can_stop = effects_add(&daemon.effects, EFFECT_STOP) != NULL;
+    effects_reset(&daemon.effects);
+    if (!can_stop)
+        log_line(daemon.log, LOG_LEVEL_ERROR, "no memory to start; raise ulimit -v");
+    if (can_stop && daemon_start(&daemon, parts) == 0) {
         struct event event = {.kind = EVENT_START};
         daemon_event(&daemon, &event);
         loop_run(daemon.loop);
