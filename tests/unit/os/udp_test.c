@@ -278,12 +278,13 @@ static void refused_with(int error)
     udp_close(two);
 }
 
-/* False on a kernel before 5.0, and under an emulator, which keeps UDP options from getsockopt. */
-static bool has_coalescing(const struct udp *udp)
+/* False on a kernel before 5.0, and under an emulator. */
+static bool has_coalescing(void)
 {
-    int value;
-    socklen_t length = sizeof(value);
-    return getsockopt(udp_fd(udp), IPPROTO_UDP, UDP_GRO, &value, &length) == 0;
+    const int on = 1, fd = socket(AF_INET, SOCK_DGRAM, 0);
+    const bool has = setsockopt(fd, IPPROTO_UDP, UDP_GRO, &on, sizeof(on)) == 0;
+    close(fd);
+    return has;
 }
 
 static void test_offload(void)
@@ -296,7 +297,7 @@ static void test_offload(void)
     for (int i = 0; i < RUN; i++)
         send_one(one, udp_port(two), i < RUN - 1 ? BYTES : 100, (uint8_t)i);
     OK(udp_flush(one) && poll(&readable, 1, 10000) == 1, "a run of datagrams is sent");
-    if (has_coalescing(two)) {
+    if (has_coalescing()) {
         EQUAL(segmented_calls, 1, "as one message");
         EQUAL(recv(udp_fd(two), NULL, 0, MSG_PEEK | MSG_TRUNC), TOTAL, "and received as one");
     } else {
