@@ -50,13 +50,25 @@ static bool is_well(const struct swarm *swarm, uint64_t epoch)
            !sim_net_place_of(&swarm->world->net, host->place)->isolated;
 }
 
+/* A voter that has not heard of a new one yet lacks its key, and cannot vote with it. */
+static bool knows_the_well(const struct swarm *swarm, uint64_t epoch, const uint64_t *ids,
+                           size_t count)
+{
+    const struct node *node = sim_host_of_epoch(swarm->world, epoch)->node;
+    for (size_t i = 0; i < count; i++) {
+        if (is_well(swarm, ids[i]) && !node_knows_host(node, ids[i]))
+            return false;
+    }
+    return true;
+}
+
 static bool outweigh(const struct swarm *swarm, const uint64_t *ids, size_t count, uint64_t tie)
 {
     uint32_t well = 0, all = 0;
     for (size_t i = 0; i < count; i++) {
         const uint32_t weight = ids[i] == tie ? LOG_WEIGHT_TIE : LOG_WEIGHT;
         all += weight;
-        well += is_well(swarm, ids[i]) ? weight : 0;
+        well += is_well(swarm, ids[i]) && knows_the_well(swarm, ids[i], ids, count) ? weight : 0;
     }
     return 2 * well > all;
 }
