@@ -196,7 +196,8 @@ void sim_promise_dropped(struct sim_world *world, struct sim_host *host, uint64_
         gone->dropped_epoch = epoch;
         return;
     }
-    if (gone->removed || ((host->leaving || host->removed) && node_knows_host(host->node, epoch)))
+    const bool is_ending = host->leaving || host->removed || node_is_halting(host->node);
+    if (gone->removed || (is_ending && node_knows_host(host->node, epoch)))
         return;
     gone->removed = true;
     gone->removed_ns = world->now_ns;
