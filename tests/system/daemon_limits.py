@@ -115,8 +115,9 @@ def start_or_words(machine, what):
     ready, _, _ = select.select([daemon.stdout], [], [], 20)
     expect(ready, "%s: it starts or ends" % what)
     line = os.read(daemon.stdout.fileno(), 4096).decode().strip()
-    if line:
-        os.kill(daemon.pid, signal.SIGKILL)
+    if line:  # without a watchdog, of which it warns, nothing cleans up after kill -9
+        is_alone = b"no watchdog" in (machine.tmp / "tight.err").read_bytes()
+        os.kill(daemon.pid, signal.SIGTERM if is_alone else signal.SIGKILL)
     status = daemon.wait(10)
     words = (machine.tmp / "tight.err").read_text(errors="replace").strip()
     if not line:

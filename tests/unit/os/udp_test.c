@@ -9,7 +9,9 @@
 #include <netinet/in.h>
 #include <netinet/udp.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 static struct loop *loop;
 
@@ -284,7 +286,7 @@ static bool has_coalescing(void)
     const int on = 1, fd = socket(AF_INET, SOCK_DGRAM, 0);
     const bool has = setsockopt(fd, IPPROTO_UDP, UDP_GRO, &on, sizeof(on)) == 0;
     close(fd);
-    return has;
+    return has && !getenv("MESON_EXE_WRAPPER");
 }
 
 static void test_offload(void)
