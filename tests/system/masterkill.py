@@ -88,7 +88,8 @@ class Repetition:
                 raise pvmtest.Failure("the call that adds hosts never came back") from None
             if b"successful" not in out and b"add" not in out:
                 raise pvmtest.Failure("adding hosts meanwhile ended with %s" % out.decode())
-        hosts = pvmtest.wait_until(self.table_is_true, "the table has the hosts that live", 15, 0.2)
+        # A host that was being added may end with the master, and is then removed as silent.
+        hosts = pvmtest.wait_until(self.table_is_true, "the table has the hosts that live", 35, 0.2)
         self.job.wait_until_steady(hosts, self.job.status()[0], STEADY_LIMIT_S)
         self.job.stop()
         ended = self.job.status()[4]
