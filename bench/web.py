@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Measures what `pvm web` costs, and rewrites its section of docs/performance.md."""
+"""Measures what `pvm web` costs, for its section of docs/performance.md."""
 import argparse
 import importlib
 import signal

@@ -232,12 +232,15 @@ def timeline(web):
     web.add("local")
     web.serve()
     tids = pvmtest.Lines(web.popen([web.load, "ring", 2, 5000])).next()
-    web.until(lambda now: len(now["events"]) > 400, "events", "view=time&tasks=" + tids)
-    events = web.json("/run.json")["traceEvents"]
-    sent, got = ({e["id"]: e for e in events if e["ph"] == phase} for phase in "sf")
-    assert len(sent.keys() & got.keys()) > 0.7 * len(got) > 30
+
+    def arrows(_now):
+        """One task may be traced sooner than the other, so the first arrows lack an end."""
+        events = web.json("/run.json")["traceEvents"]
+        sent, got = ({e["id"]: e for e in events if e["ph"] == phase} for phase in "sf")
+        return len(sent.keys() & got.keys()) > 0.7 * len(got) > 70 and (events, sent, got)
+    events, sent, got = web.until(arrows, "arrows with both ends", "view=time&tasks=" + tids)
     for begin, end in ((sent[key]["ts"], got[key]["ts"]) for key in sent.keys() & got.keys()):
-        assert begin <= end and not any(begin < e["ts"] < end for e in sent.values())
+        assert begin <= end and not any(begin < e["ts"] < end for e in sent.values()), (begin, end)
     tracer = web.popen([web.build.pvm, "trace", "--out", "t.json", web.load, "ring", 2, 5000])
     web.until(lambda now: sum(task.get("traced", 0) and task.get("messages", 0) > 100
                               for task in now["tasks"]) == 2, "traced tasks")
