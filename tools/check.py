@@ -241,8 +241,9 @@ class Runner:
         print("FAILED %s / %s (%s)" % (suite, result.name, result.log))
         for words in result.failures[:20]:
             print("  not ok: " + words)
-        tail = result.log.read_text(errors="replace").splitlines()[-TAIL_LINES:]
-        for line in tail:
+        # Passed points would push the reason for an early failure out of the tail.
+        lines = result.log.read_text(errors="replace").splitlines()
+        for line in [line for line in lines if not line.startswith("ok ")][-TAIL_LINES:]:
             print("  | " + line)
         sys.stdout.flush()
 

@@ -3,6 +3,8 @@
 """A multiprocessor as one host, without one: the rows of nodes_rows.md, on nodes that
 are processes of this machine, and on nodes far away that a little scheduler loads.
 """
+import collections
+import contextlib
 import os
 import pathlib
 import signal
@@ -278,6 +280,16 @@ def uses_network(pid):
     return b"libpvm3fabric" in read_proc(pid, "maps")
 
 
+def descriptors(pids):
+    """Counts the open descriptors by process and kind."""
+    found = collections.Counter()
+    for pid in pids:
+        for entry in pathlib.Path("/proc/%d/fd" % pid).iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                found[pid, os.readlink(entry).rstrip("[0123456789]")] += 1
+    return found
+
+
 def memory_far_away(tap, build):
     """Two tasks of one node share memory, though their daemon is elsewhere."""
     with Multiprocessor(build, "far", size=1) as machine:
@@ -302,19 +314,20 @@ def memory_far_away(tap, build):
                 os.kill(daemon, signal.SIGCONT)
             leader.lines.next(60)
             print("# one way between tasks of a far node %.1f us" % way_us)
-        with tap.story("many come and go there, and leave no descriptor with who stays"):
-            agents = [parent_of(pid) for pid in workers]
-
-            def descriptors():
-                return [len(os.listdir("/proc/%d/fd" % pid)) for pid in workers + agents]
-            before = descriptors()
+        with tap.story("tasks that come and go there leave no descriptor with those that stay"):
+            staying = workers + [parent_of(pid) for pid in workers]
+            before = descriptors(staying)
             for _ in range(10):
                 guests = leader.spawn(3)
                 for guest in guests:
                     leader.ask("pong", first, guest, "64", "8")
                 leader.end(guests)
             leader.ask("pong", first, second, "64", "8")
-            wait_until(lambda: descriptors() == before, "they are gone")
+            # |before| may hold more: a task reads its quota from a file just after a long exchange.
+            try:
+                wait_until(lambda: not descriptors(staying) - before, "they are closed")
+            except Failure as failure:
+                raise Failure("%s: %s" % (failure, descriptors(staying) - before)) from None
     with Multiprocessor(build, "far", size=1) as machine, \
             tap.story("row 18: who cannot have another's memory goes by the network"):
         leader = machine.leader
