@@ -12,6 +12,7 @@
 enum {
     POLLS_MAX = 4096,    /* a longer wait does not feel the cost of the general path */
     RIVAL_POLLS = 16,    /* a look at the other pairs counts as so many */
+    REPLIES_TIMED = 8,   /* together, as one job of pair->polls_body */
     CALLS_PER_PUMP = 256 /* other routes are served this often */
 };
 
@@ -65,25 +66,53 @@ static NOINLINE void resume_signals(bool is_unsignalled)
         task_update_fd();
 }
 
-static bool poll_ring(const struct pair *pair, int tid, bool *is_unsignalled)
+/* A body of several lines in the ring can be polled too, so that it arrives with the stamp and not
+ * after it. That saves a fifth where the tasks share no cache. Where they do, it can take twice as
+ * long, because it robs the sender of lines that it is still writing. */
+static NOINLINE bool should_poll_body(struct pair *pair)
+{
+    if (pair->sent_at <= pair->desc.time)
+        return false;
+    pair->reply_ticks += pair->sent_at - pair->desc.time;
+    if (++pair->replies == REPLIES_TIMED) {
+        choice_learn(&pair->polls_body, pair->reply_ticks);
+        pair->reply_ticks = pair->replies = 0;
+    }
+    return pair->polls_body.way;
+}
+
+/* Takes the memory of the next send out of the reader's cache, if it is like the last one. */
+static void prepare_send(const struct pair *pair)
+{
+    if (pairs_flags.sent_bytes > SHM_SPAN_BYTES_MAX)
+        shm_heap_prefetch(pairs.own.heap, pairs_flags.sent_bytes);
+    else if (shm_takes_more_lines(pairs_flags.sent_bytes))
+        shm_pair_claim_body(pair->shm, pairs_flags.sent_bytes);
+}
+
+static bool poll_ring(struct pair *pair, int tid, bool *is_unsignalled)
 {
     if (shm_pair_has_input(pair->shm))
         return true;
     *is_unsignalled = wait_is_shown() && suspend_signals(pair);
     if (!wait_spin_ticks(pair->tid))
         return false;
-    if (pairs_flags.sent_bytes > SHM_SPAN_BYTES_MAX)
-        shm_heap_prefetch(pairs.own.heap, pairs_flags.sent_bytes);
+    prepare_send(pair);
+    const bool expects_body = shm_takes_more_lines(pair->desc.length);
+    const bool polls_body = expects_body && should_poll_body(pair);
     for (int polls = 0; !shm_pair_has_input(pair->shm); polls++) {
         if (polls >= POLLS_MAX)
             return false;
-        shm_pair_prefetch_body(pair->shm, pair->desc.length);
+        if (polls_body)
+            shm_pair_prefetch_body(pair->shm, pair->desc.length);
         if (tid != -1 || shm_ready_is_only(&pairs.ready, pair->index))
             continue;
         if (pair_has_rival(pair))
             return false;
         polls += RIVAL_POLLS;
     }
+    if (expects_body)
+        shm_pair_prefetch_body(pair->shm, pair->desc.length);
     wait_spin_paid();
     return true;
 }

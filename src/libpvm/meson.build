@@ -31,7 +31,8 @@ lto_args = ['-flto=auto', '-fno-plt', '-fno-semantic-interposition']
 has_lto = (have_share and get_option('optimization') in ['2', '3'] and
            get_option('b_sanitize') == 'none' and cc.has_multi_link_arguments(lto_args))
 lto_args = has_lto ? lto_args : []
-libpvm3 = shared_library('pvm3', has_lto ? libpvm_sources + client_sources + shm_sources : [],
+lto_sources = libpvm_sources + client_sources + shm_sources + files('../base/buf.c')
+libpvm3 = shared_library('pvm3', has_lto ? lto_sources : [],
   link_whole: has_lto ? [] : libpvm_lib, dependencies: libpvm_deps,
   include_directories: libpvm_inc, c_args: os_args + lto_args,
   link_args: lto_args + ['-Wl,--version-script=' + meson.current_build_dir() / 'libpvm3.map'],

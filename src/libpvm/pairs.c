@@ -364,7 +364,7 @@ static FLATTEN int pair_send(struct client_route *route, const struct msg_desc *
 {
     struct pair *pair = CONTAINER_OF(route, struct pair, route);
     struct msg_desc stamped = *desc;
-    stamped.time = share_ticks();
+    stamped.time = pair->sent_at = share_ticks();
     int status = 1;
     const enum shm_result result = desc->length < PAIRS_PIPELINE_BYTES_MIN
                                        ? shm_pair_send(pair->shm, &stamped)

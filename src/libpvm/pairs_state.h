@@ -6,12 +6,12 @@
 #include "base/hints.h"
 #include "base/map.h"
 #include "libpvm/pairs.h"
-#include "share/copy.h"
+#include "share/choice.h"
 #include "share/segment.h"
 
 #pragma GCC visibility push(hidden)
 
-enum { COPY_SIZES = 4 };
+enum { COPY_SIZES = 11 };
 
 struct pair {
     struct client_route route;
@@ -31,7 +31,11 @@ struct pair {
     unsigned quiet;   /* empty polls since the last message */
     unsigned unpaced; /* sends since the last pace() */
     unsigned pace_every; /* sends between two calls of pace() */
-    struct copy_choice copies[COPY_SIZES]; /* by size */
+    uint64_t sent_at;    /* ticks, of the last message to the peer */
+    uint64_t reply_ticks; /* from the peer's send to the own reply, summed over |replies| */
+    unsigned replies;
+    struct choice polls_body;         /* way 1: while the ring is polled, the body is too */
+    struct choice copies[COPY_SIZES]; /* enum copy_way, by size */
     struct pair *retired; /* next in pairs.retired */
 };
 

@@ -2,14 +2,15 @@
 /* Overlaps the two copies of a large message (shm/pair.h, "parts").
  *
  * The sender copies the body into its segment part by part and publishes each. A receiver in
- * pvm_precv() copies them on into the program's buffer; any other receiver only pulls them into
- * its cache. So the message takes about the time of one copy, and unlike with process_vm_readv()
- * the sender never waits for the receiver. */
+ * pvm_precv() copies them on into the program's buffer. So the message takes about the time of one
+ * copy, and unlike with process_vm_readv() the sender never waits for the receiver. Any other
+ * receiver only pulls into its cache the parts that went to main memory. */
 #include "base/bulk_copy.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "libpvm/pairs_state.h"
 #include "libpvm/want.h"
+#include "share/copy.h"
 
 #include <string.h>
 
@@ -37,27 +38,29 @@ static bool wants_parts(const struct pair *pair, const struct msg_desc *desc)
     return desc->length >= WAKE_BYTES_MIN || (!peer->sleeping && !pairs_share_processor(pair->tid));
 }
 
-/* Sizes within a factor of 8 share a choice. */
-static struct copy_choice *choice_for(struct copy_choice choices[COPY_SIZES], size_t length)
+/* Sizes within a factor of 2 share a choice. */
+static struct choice *choice_for(struct choice choices[COPY_SIZES], size_t length)
 {
-    const size_t index = (size_t)(bit_width(length / PAIRS_PIPELINE_BYTES_MIN | 1) - 1) / 3;
+    const size_t index = (size_t)(bit_width(length / PAIRS_PIPELINE_BYTES_MIN | 1) - 1);
     return &choices[MIN_OF(index, COPY_SIZES - 1)];
 }
 
 void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
 {
-    static struct copy_choice choices[COPY_SIZES]; /* the receiver is not known yet */
+    static struct choice choices[COPY_SIZES]; /* the receiver is not known yet */
     if (!pairs.own.heap || !shm_heap_contains(pairs.own.heap, to)) {
         bulk_copy(to, from, length);
         return;
     }
     const size_t unaligned = -(uintptr_t)to % SHM_LINE_BYTES;
-    struct copy_choice *choice = choice_for(choices, length);
-    const enum copy_way way = copy_choose(choice);
+    struct choice *choice = choice_for(choices, length);
+    const enum copy_way way = choice->way;
     const uint64_t began = share_ticks();
     memcpy(to, from, unaligned);
     copy_body(way, to + unaligned, from + unaligned, length - unaligned);
-    copy_learn(choice, way, length, share_ticks() - began);
+    const uint64_t cost = (share_ticks() - began) * PART_BYTES_MIN / length;
+    /* Streaming must win by a quarter here, because no receiver fetches the bytes meanwhile. */
+    choice_learn(choice, way == COPY_STREAMING ? cost + cost / 4 : cost);
 }
 
 /* Copies the body of |desc| into the pieces from |piece| on, and publishes the parts. */
@@ -65,8 +68,8 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
 {
     const size_t pages = MAX_OF(desc->length / PARTS / PART_BYTES_MIN, 1);
     const size_t step = MIN_OF(pages * PART_BYTES_MIN, PART_BYTES_MAX);
-    struct copy_choice *choice = choice_for(pair->copies, desc->length);
-    const enum copy_way way = copy_choose(choice);
+    struct choice *choice = choice_for(pair->copies, desc->length);
+    const enum copy_way way = choice->way;
     uint64_t ticks = 0;
     for (size_t offset = 0; offset < desc->length; offset += piece++->length) {
         for (size_t done = 0; done < piece->length; done += step) {
@@ -75,12 +78,13 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
             const uint64_t began = share_ticks();
             copy_body(way, piece->buf->data + done, desc->bytes + offset + done, part.length);
             ticks += share_ticks() - began;
-            if (shm_pair_send_part(pair->shm, desc, part, offset + done) == SHM_OK &&
-                wakes_for_parts(pair, desc))
+            const enum shm_result result =
+                shm_pair_send_part(pair->shm, desc, part, offset + done, way == COPY_STREAMING);
+            if (result == SHM_OK && wakes_for_parts(pair, desc))
                 pair_ring(pair);
         }
     }
-    copy_learn(choice, way, desc->length, ticks);
+    choice_learn(choice, ticks * PART_BYTES_MIN / desc->length);
 }
 
 NOINLINE enum shm_result pipeline_send(struct pair *pair, const struct msg_desc *desc)
@@ -156,7 +160,7 @@ void pipeline_receive(struct pair *pair)
     const bool is_copied = copy_to_posted(pair);
     shm_pair_taken(pair->shm);
     /* A receiver that is behind has no time to spare for its cache. */
-    if (is_copied || shm_pair_has_input(pair->shm))
+    if (is_copied || !shm_pair_part(pair->shm).is_uncached || shm_pair_has_input(pair->shm))
         return;
     const volatile uint8_t *bytes = pair->desc.bytes;
     for (size_t i = 0, length = pair->desc.length; i < length; i += SHM_LINE_BYTES)

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 
-enum { SPARE_MAX = 64, PIECES_KEPT = 1024 };
+enum { SPARE_MAX = 64, PIECES_KEPT = 1024, PREFETCH_BYTES = 1024 };
 
 /* ---- returning loans ---- */
 
@@ -202,6 +202,9 @@ enum shm_result shm_borrow(struct shm_pair *pair, const struct shm_slot *slot,
         result = pieces_open(pair, references, count, pieces, &bytes);
     if (result != SHM_OK)
         return result;
+    /* The first lines travel while the message is handed over. */
+    for (size_t i = 0; i < MIN_OF(pieces[0].length, PREFETCH_BYTES); i += SHM_LINE_BYTES)
+        PREFETCH_READ(pieces[0].data + i);
     struct shm_borrow *borrow = borrow_create(pair);
     if (!borrow)
         return SHM_NO_MEMORY;

@@ -73,6 +73,7 @@ enum shm_kind {
 struct shm_part {
     uint32_t offset;
     uint32_t total_bytes;
+    uint32_t is_uncached; /* a hint: the sender wrote it past its cache */
 };
 
 enum {

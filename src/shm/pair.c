@@ -166,7 +166,8 @@ static inline void copy_inline(uint8_t *to, const uint8_t *from, size_t length)
 }
 
 /* The slow path: the ring is full, or the message is large, in pieces or has extra fields. */
-static NOINLINE enum shm_result send_other(struct shm_pair *pair, const struct msg_desc *desc)
+static NOINLINE FLATTEN enum shm_result send_other(struct shm_pair *pair,
+                                                   const struct msg_desc *desc)
 {
     if (desc->length > SHM_INLINE_BYTES_MAX || desc->is_mcast)
         return shm_span_send(pair, desc) ? SHM_OK : shm_lend(pair, desc);
@@ -201,14 +202,14 @@ enum shm_result shm_pair_send(struct shm_pair *pair, const struct msg_desc *desc
 }
 
 enum shm_result shm_pair_send_part(struct shm_pair *pair, const struct msg_desc *desc,
-                                   struct slice bytes, size_t offset)
+                                   struct slice bytes, size_t offset, bool is_uncached)
 {
     const enum shm_result room = shm_ring_room(pair);
     if (room != SHM_OK)
         return room;
     const uint64_t piece =
         shm_piece(shm_heap_offset(shm_heap_base(pair->heap), bytes.data), (uint32_t)bytes.length);
-    const struct shm_part part = {(uint32_t)offset, (uint32_t)desc->length};
+    const struct shm_part part = {(uint32_t)offset, (uint32_t)desc->length, is_uncached};
     struct shm_slot *slot = pair->out_slot;
     fill_head(slot, desc, SHM_PART, 0, 0);
     memcpy(slot->payload, &piece, sizeof(piece));
@@ -372,7 +373,7 @@ static inline enum shm_result take_plain(struct shm_pair *pair, struct slot_kind
 }
 
 /* The slow path: the slot holds a loan, a RELEASE or a MOVE, or is invalid. */
-static NOINLINE enum shm_result receive_other(struct shm_pair *pair, struct msg_desc *desc)
+static NOINLINE FLATTEN enum shm_result receive_other(struct shm_pair *pair, struct msg_desc *desc)
 {
     CHECK(!pair->in_borrow); /* shm_pair_taken() was called */
     for (;;) {

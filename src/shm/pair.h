@@ -98,7 +98,7 @@ void shm_pair_close(struct shm_pair *pair);
 
 /* Publishes |bytes|, which lie in the own segment, with the head of |desc|. As shm_pair_send(). */
 enum shm_result shm_pair_send_part(struct shm_pair *pair, const struct msg_desc *desc,
-                                   struct slice bytes, size_t offset);
+                                   struct slice bytes, size_t offset, bool is_uncached);
 /* Both sides understand SHM_SPAN and SHM_PART. From now on shm_pair_receive() can return
  * SHM_GOT_PART, with the message's head and the part's |bytes| and |length|. It returns the same
  * part until shm_pair_taken(). */
@@ -110,8 +110,13 @@ struct shm_part shm_pair_part(const struct shm_pair *pair);
 /* After a send: claims slots ahead, or each message of a burst would wait for a cache miss. It does
  * so at several distances, because the reader's prefetcher takes lines back. */
 void shm_pair_prefetch_out(const struct shm_pair *pair);
-/* For a reader that polls: fetches the further lines that a body of |length| would take in the
- * ring, so that they arrive together with the stamp and not after it. */
+/* True if a body of |length| lies in the ring, and not only in the line of the stamp. */
+static inline bool shm_takes_more_lines(size_t length)
+{
+    return length > SHM_INLINE_FIRST_LINE && length <= SHM_SPAN_BYTES_MAX;
+}
+/* Fetch the further lines of such a body all at once: for the next receive, for the next send. */
 void shm_pair_prefetch_body(const struct shm_pair *pair, size_t length);
+void shm_pair_claim_body(const struct shm_pair *pair, size_t length);
 
 #endif

@@ -8,7 +8,7 @@ enum { STAMP_BYTES = SHM_SLOT_BYTES - SHM_SPAN_STEP_BYTES };
 
 static size_t further_slots(size_t length)
 {
-    return (length - SHM_INLINE_BYTES_MAX + SHM_SPAN_STEP_BYTES - 1) / SHM_SPAN_STEP_BYTES;
+    return (length + SHM_SPAN_STEP_BYTES - 1 - SHM_INLINE_BYTES_MAX) / SHM_SPAN_STEP_BYTES;
 }
 
 static bool has_room(const struct shm_pair *pair, size_t further)
@@ -84,14 +84,21 @@ enum shm_result shm_span_receive(struct shm_pair *pair, size_t length, struct ms
     return SHM_OK;
 }
 
+/* Cache line |line| of the slots from |position| on. */
+static const uint8_t *line_of(const struct shm_slot *ring, uint32_t mask, uint64_t position,
+                              size_t line)
+{
+    return (const uint8_t *)&ring[(position + line / 2) & mask] + line % 2 * SHM_LINE_BYTES;
+}
+
 void shm_pair_prefetch_body(const struct shm_pair *pair, size_t length)
 {
-    if (length <= SHM_INLINE_FIRST_LINE || length > SHM_SPAN_BYTES_MAX)
-        return;
-    PREFETCH_READ((const uint8_t *)pair->in_slot + SHM_LINE_BYTES);
-    for (size_t i = 1, done = SHM_INLINE_BYTES_MAX; done < length; done += SHM_SPAN_STEP_BYTES) {
-        const uint8_t *next = (const void *)&pair->in_ring[(pair->in_next + i++) & pair->in_mask];
-        PREFETCH_READ(next);
-        PREFETCH_READ(next + SHM_LINE_BYTES);
-    }
+    for (size_t line = 1; line < 2 + 2 * further_slots(length); line++)
+        PREFETCH_READ(line_of(pair->in_ring, pair->in_mask, pair->in_next, line));
+}
+
+void shm_pair_claim_body(const struct shm_pair *pair, size_t length)
+{
+    for (size_t line = 1; line < 2 + 2 * further_slots(length); line++)
+        PREFETCH_WRITE(line_of(pair->out_ring, pair->out_mask, pair->out_next, line));
 }

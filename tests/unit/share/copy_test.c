@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Both ways copy exactly, and the choice follows the faster one. */
+/* Both ways copy exactly. */
 #include "share/copy.h"
 
 #include "tap.h"
@@ -23,31 +23,8 @@ static void test_bytes(void)
     EQUAL(failed, 0, "every length is copied, and no byte more");
 }
 
-/* Returns how many of |copies| were streamed. */
-static int play(struct copy_choice *choice, int copies, uint64_t cached, uint64_t streaming)
-{
-    int streamed = 0;
-    for (int i = 0; i < copies; i++) {
-        const enum copy_way way = copy_choose(choice);
-        copy_learn(choice, way, 4096, way == COPY_CACHED ? cached : streaming);
-        streamed += way == COPY_STREAMING;
-    }
-    return streamed;
-}
-
-static void test_choice(void)
-{
-    struct copy_choice choice = {0};
-    OK(play(&choice, 320, 200, 500) <= 11, "with a shared cache only the trials stream");
-    OK(play(&choice, 1, 99999, 500) + play(&choice, 9, 200, 500) == 0,
-       "one interrupted copy changes nothing");
-    OK(play(&choice, 320, 1500, 500) >= 300, "when the reader moves away, copies stream");
-    OK(play(&choice, 320, 200, 500) <= 10 + COPY_TRIAL_EVERY, "a trial notices its return");
-}
-
 int main(void)
 {
     TEST(test_bytes);
-    TEST(test_choice);
     return tap_done();
 }

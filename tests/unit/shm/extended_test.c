@@ -67,7 +67,7 @@ static enum shm_result pass_part(size_t offset, struct msg_desc *got)
     struct buf *buf = shm_heap_get(both.a.ground.heap, 100);
     body_write(buf->data, 100, 1, 0);
     const struct slice part = {.data = buf->data, .length = 100};
-    CHECK(shm_pair_send_part(both.a.pair, &head, part, offset) == SHM_OK);
+    CHECK(shm_pair_send_part(both.a.pair, &head, part, offset, false) == SHM_OK);
     buf_drop(buf);
     return shm_pair_receive(both.b.pair, got);
 }
