@@ -294,7 +294,7 @@ static enum shm_result body_make(struct body *body, struct shm_heap *heap,
     return result;
 }
 
-FLATTEN enum shm_result shm_lend(struct shm_pair *pair, const struct msg_desc *desc)
+enum shm_result shm_lend(struct shm_pair *pair, const struct msg_desc *desc)
 {
     CHECK(!desc->is_mcast || (!desc->bytes && desc->piece_count > 0));
     if (pair->loan_active > 0)

@@ -170,7 +170,7 @@ static NOINLINE FLATTEN enum shm_result send_other(struct shm_pair *pair,
                                                    const struct msg_desc *desc)
 {
     if (desc->length > SHM_INLINE_BYTES_MAX || desc->is_mcast)
-        return shm_span_send(pair, desc) ? SHM_OK : shm_lend(pair, desc);
+        return shm_lend(pair, desc);
     const enum shm_result room = shm_ring_room(pair);
     if (room != SHM_OK)
         return room;
@@ -189,6 +189,8 @@ enum shm_result shm_pair_send(struct shm_pair *pair, const struct msg_desc *desc
 {
     const size_t length = desc->length;
     const uint8_t *bytes = desc->bytes;
+    if (length > SHM_INLINE_BYTES_MAX && shm_span_send(pair, desc))
+        return SHM_OK;
     if (UNLIKELY(length > SHM_INLINE_BYTES_MAX || !bytes ||
                      (desc->wait_id | desc->other_tid | desc->is_mcast) != 0 ||
                      pair->out_next == pair->out_limit))
@@ -343,32 +345,36 @@ static inline struct slot_kind read_kind(const struct shm_slot *slot)
     return kind;
 }
 
-/* Is this a valid message with its body in the slot? */
-static inline bool is_plain(struct slot_kind kind)
+/* Is this a message with its body in the ring? */
+static inline bool is_in_ring(const struct shm_pair *pair, struct slot_kind kind)
 {
-    return ((kind.kind ^ SHM_BYTES) | (kind.flags & ~SHM_HAS_EXTRA)) == 0 &&
-           kind.count <= SHM_INLINE_BYTES_MAX;
+    if (kind.flags & ~SHM_HAS_EXTRA)
+        return false;
+    return kind.kind == SHM_BYTES ? kind.count <= SHM_INLINE_BYTES_MAX
+                                  : kind.kind == SHM_SPAN && pair->is_extended;
 }
 
-static inline enum shm_result take_plain(struct shm_pair *pair, struct slot_kind kind,
-                                         struct msg_desc *desc)
+static inline enum shm_result take_from_ring(struct shm_pair *pair, struct slot_kind kind,
+                                             struct msg_desc *desc)
 {
     const struct shm_slot *slot = pair->in_slot;
-    memcpy(pair->in_bytes, slot->payload, SHM_INLINE_FIRST_LINE);
-    if (kind.count > SHM_INLINE_FIRST_LINE)
-        memcpy(pair->in_bytes + SHM_INLINE_FIRST_LINE, slot->payload + SHM_INLINE_FIRST_LINE,
-               SHM_INLINE_BYTES_MAX - SHM_INLINE_FIRST_LINE);
     *desc = (struct msg_desc){.tag = slot->tag,
                               .context = slot->context,
                               .encoding = slot->encoding,
                               .sequence = slot->sequence,
                               .time = slot->time,
-                              .bytes = pair->in_bytes,
                               .length = kind.count};
     if (UNLIKELY(kind.flags != 0)) {
         desc->wait_id = slot->wait_id;
         desc->other_tid = slot->other_tid;
     }
+    if (kind.kind == SHM_SPAN)
+        return shm_span_receive(pair, kind.count, desc);
+    memcpy(pair->in_bytes, slot->payload, SHM_INLINE_FIRST_LINE);
+    if (kind.count > SHM_INLINE_FIRST_LINE)
+        memcpy(pair->in_bytes + SHM_INLINE_FIRST_LINE, slot->payload + SHM_INLINE_FIRST_LINE,
+               SHM_INLINE_BYTES_MAX - SHM_INLINE_FIRST_LINE);
+    desc->bytes = pair->in_bytes;
     return SHM_OK;
 }
 
@@ -384,10 +390,6 @@ static NOINLINE FLATTEN enum shm_result receive_other(struct shm_pair *pair, str
             const enum shm_result result = shm_borrow(pair, &slot, desc);
             return result == SHM_BAD ? shm_pair_fail(pair) : result;
         }
-        if (slot.kind == SHM_SPAN && pair->is_extended && !(slot.flags & ~SHM_HAS_EXTRA)) {
-            fill_desc_head(desc, &slot);
-            return shm_span_receive(pair, slot.count, desc);
-        }
         if (slot.kind == SHM_PART && pair->is_extended)
             return take_part(pair, &slot, desc);
         if (take_control(pair, &slot) != SHM_OK)
@@ -395,8 +397,8 @@ static NOINLINE FLATTEN enum shm_result receive_other(struct shm_pair *pair, str
         if (!shm_slot_is_published(pair))
             return pair->in_idle;
         const struct slot_kind kind = read_kind(pair->in_slot);
-        if (is_plain(kind))
-            return take_plain(pair, kind, desc);
+        if (is_in_ring(pair, kind))
+            return take_from_ring(pair, kind, desc);
     }
 }
 
@@ -405,9 +407,8 @@ enum shm_result shm_pair_receive(struct shm_pair *pair, struct msg_desc *desc)
     if (!shm_slot_is_published(pair))
         return pair->in_idle;
     const struct slot_kind kind = read_kind(pair->in_slot);
-    if (UNLIKELY(!is_plain(kind)))
-        return receive_other(pair, desc);
-    return take_plain(pair, kind, desc);
+    return LIKELY(is_in_ring(pair, kind)) ? take_from_ring(pair, kind, desc)
+                                          : receive_other(pair, desc);
 }
 
 static NOINLINE void drop_borrow(struct shm_pair *pair)
