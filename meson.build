@@ -1,4 +1,4 @@
-project('pvm', 'c', version: '0.1.0', license: 'BSD-3-Clause', meson_version: '>=1.0',
+project('pvm', 'c', version: '4.0.0', license: 'BSD-3-Clause', meson_version: '>=1.0',
         default_options: ['c_std=c11', 'libdir=lib', 'warning_level=3', 'b_ndebug=false',
                           'buildtype=debugoptimized'])
 
@@ -28,12 +28,36 @@ if platform == 'linux'
   os_args = ['-D_GNU_SOURCE', '-DPLATFORM_LINUX=1']
 endif
 
+# Every installed program uses these options and is added to the list. It finds its own library,
+# whatever else of that name the machine has.
+is_static = get_option('static_programs')
+programs = []
+program_options = {'install': true, 'install_tag': 'programs'}
+if is_static
+  add_project_arguments('-Dmap_init=base_map_init', language: 'c') # libedit.a has one too
+  program_options += {'link_args': ['-static-pie', '-Wl,--gc-sections,--wrap=dlopen'],
+                      'link_whole': static_library('static_libc', 'src/os/static_libc.c')}
+endif
+own_library = {'install_rpath': '$ORIGIN/..' / get_option('libdir')}
+task_options = program_options + (is_static ? {} : own_library)
+
 subdir('src')
 subdir('classic')
+alias_target('programs', programs)
+subdir('packaging')
+foreach folder : ['examples', 'docs/man'] # the Python source package has neither
+  if fs.is_dir(folder)
+    subdir(folder)
+  endif
+endforeach
+if not get_option('tests')
+  subdir_done()
+endif
+
 subdir('sim')
 # A copy of the Python package for tests and benches. Users install it by pip.
 python_dep = dependency('python3', version: '>=3.11', required: false, include_type: 'system')
-have_python = (fs.is_dir('python') and python_dep.found() and get_option('b_sanitize') == 'none' and
+have_python = (python_dep.found() and get_option('b_sanitize') == 'none' and
                not meson.is_cross_build() and cc.check_header('Python.h', dependencies: python_dep))
 if have_python
   python_core_deps = [python_dep.partial_dependency(compile_args: true), gpvm3_dep, pvm3_dep,
@@ -42,16 +66,5 @@ if have_python
   subdir('python/pvm')
   alias_target('python-package', python_targets)
 endif
-if fs.exists('examples/meson.build')
-  subdir('examples')
-endif
-if fs.exists('bench/meson.build')
-  subdir('bench')
-endif
-if fs.exists('docs/man/meson.build')
-  subdir('docs/man')
-endif
-subdir('packaging')
-if fs.exists('tests/meson.build')
-  subdir('tests')
-endif
+subdir('bench')
+subdir('tests')

@@ -3,14 +3,15 @@
 arch = cc.get_define('ARCH_NAME', include_directories: src_inc,
                      prefix: '#include "../src/pvmd/arch.c"').strip('"')
 pvmgetarch = executable('pvmgetarch', 'pvmgetarch.c', '../src/pvmd/arch.c',
-                        include_directories: src_inc, install: true)
+                        include_directories: src_inc, kwargs: program_options)
+programs += pvmgetarch
 if get_option('classic')
   root = get_option('prefix') / 'lib/pvm3'
   install_data('aimk', install_dir: root / 'lib', install_mode: 'rwxr-xr-x')
   install_symlink('aimk', install_dir: get_option('bindir'), pointing_to: '../lib/pvm3/lib/aimk')
   configure_file(input: 'arch.def.in', output: arch + '.def', configuration: {'PVM_ARCH': arch},
                  install_dir: root / 'conf')
-  executable('pvmgs', 'pvmgs.c', include_directories: src_inc, install: true)
+  programs += executable('pvmgs', 'pvmgs.c', include_directories: src_inc, kwargs: program_options)
   foreach name : ['pvm', 'pvmd', 'pvmgetarch', 'pvmgs']
     install_symlink(name, install_dir: root / 'lib',
                     pointing_to: '../../..' / get_option('bindir') / name)

@@ -25,3 +25,9 @@ configure_file(input: 'PVM3Config.cmake.in', output: 'PVM3Config.cmake',
                configuration: {'includedir': cmake_prefix / get_option('includedir')},
                install_dir: libdir / 'cmake/PVM3')
 install_data('PVM3ConfigVersion.cmake', install_dir: libdir / 'cmake/PVM3')
+
+# A file and not a macro, because the archive and the rpm hold the same programs.
+if get_option('installed_by') != ''
+  configure_file(output: 'installed_by', command: ['echo', get_option('installed_by')],
+                 capture: true, install_dir: 'lib/pvm3')
+endif

@@ -32,7 +32,8 @@ def copy_source(source: Path) -> None:
 
 
 def compile_pvm(source: Path, build: Path) -> None:
-    options = "-Ddebug=false", "-Ddaemon=enabled", "-Dfabric=disabled", "-Dfortran=disabled"
+    options = ("-Ddebug=false", "-Dtests=false", "-Ddaemon=enabled", "-Dfabric=disabled",
+               "-Dfortran=disabled")
     if subprocess.call(["meson", "setup", build, source, *options]):
         sys.exit("PVM needs a C compiler, libuv and OpenSSL 3; on Debian and Ubuntu: "
                  "apt-get install gcc pkg-config libuv1-dev libssl-dev libedit-dev")

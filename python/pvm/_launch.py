@@ -9,7 +9,7 @@ from threading import Lock
 
 from . import errors, lib
 
-VERSION = "0.1.0"
+VERSION = "4.0.0"
 PYTHON = "%d.%d" % sys.version_info[:2]
 
 # Any Python can run this far. It prefers this copy of the package, if the host sees it.

@@ -1,5 +1,6 @@
 # The only layer that knows OpenSSL; absent when libcrypto 3 is.
-libcrypto_dep = dependency('libcrypto', version: '>=3.0', required: get_option('daemon'))
+libcrypto_dep = dependency('libcrypto', version: '>=3.0', required: get_option('daemon'),
+                           static: is_static)
 have_crypto = libcrypto_dep.found()
 if have_crypto
   crypto_lib = static_library('crypto_openssl', files('openssl.c'), include_directories: src_inc,

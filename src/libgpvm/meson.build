@@ -8,7 +8,7 @@ libgpvm3 = both_libraries('gpvm3', 'collect.c', 'group.c', 'operator.c', 'traced
   link_depends: libgpvm3_map, soversion: '3', version: '3.4.6', install: true)
 gpvm3_dep = declare_dependency(link_with: libgpvm3.get_shared_lib(), include_directories: pub_inc)
 foreach program, source : {'pvm_gstat': 'gstat.c', 'pvmgroups': 'groups.c'}
-  executable(program, source, include_directories: [src_inc, pub_inc],
-             dependencies: [gpvm3_dep, pvm3_dep], install: true,
-             install_rpath: '$ORIGIN' / '..' / get_option('libdir'))
+  programs += executable(program, source, include_directories: src_inc, dependencies: task_dep,
+    link_with: is_static ? libgpvm3.get_static_lib() : libgpvm3.get_shared_lib(),
+    kwargs: task_options)
 endforeach

@@ -4,7 +4,8 @@ libpvm_sources = files('api_buf.c', 'api_group.c', 'api_handler.c', 'api_host.c'
   'api_mbox.c', 'api_msg.c', 'api_opt.c', 'api_proc.c', 'api_service.c', 'catchout.c', 'conn.c',
   'data.c', 'error.c', 'find.c', 'helpers.c', 'latch.c', 'lock.c', 'route.c', 'scm.c',
   'siblings.c', 'start.c', 'task.c', 'trace.c', 'traced.c', 'want.c', 'xport.c')
-libpvm_deps = [client_dep]
+# Before glibc 2.34 threads and the loader are libraries of their own.
+libpvm_deps = [client_dep, dependency('threads'), dependency('dl')]
 if have_share
   libpvm_sources += files('attach.c', 'barrier.c', 'connect.c', 'direct.c', 'fabric.c',
     'fd_broker.c', 'module.c', 'pairs_in.c', 'pairs.c', 'progress.c', 'sealing.c', 'sockets.c',
@@ -47,16 +48,22 @@ libpvm3_archive = custom_target('libpvm3.a', output: 'libpvm3.a',
             find_program('ld').full_path(), find_program('objcopy').full_path(),
             find_program('ar').full_path(), '@INPUT@'],
   build_by_default: true, install: true, install_dir: get_option('libdir'))
+# The library as our own programs link it.
+task_dep = declare_dependency(link_with: is_static ? libpvm3_archive : libpvm3,
+                              include_directories: pub_inc)
+
+module_options = {'link_args': '-Wl,--exclude-libs,ALL', 'install': true,
+                  'install_dir': get_option('libdir') / 'pvm3'}
 # The ciphers, loaded for the first direct TCP route.
 if have_share and have_crypto
   shared_module('pvm3seal', files('../crypto/module.c'), include_directories: src_inc,
-                dependencies: crypto_dep, link_args: '-Wl,--exclude-libs,ALL', install: true)
+                dependencies: crypto_dep, kwargs: module_options)
 endif
 # The libfabric endpoint, loaded for the first fabric route.
 if have_fabric
   shared_module('pvm3fabric', files('../ofi/ofi.c'), include_directories: src_inc, c_args: os_args,
-                dependencies: [base_dep, libfabric_dep], link_args: '-Wl,--exclude-libs,ALL',
-                gnu_symbol_visibility: 'hidden', install: true)
+                dependencies: [base_dep, libfabric_dep], gnu_symbol_visibility: 'hidden',
+                kwargs: module_options)
 endif
 install_headers('../../include/pvm3.h', '../../include/fpvm3.h', '../../include/pvmproto.h',
                 '../../include/pvmtev.h')

@@ -1,4 +1,5 @@
-uv_dep = dependency('libuv', version: '>=1.30', required: get_option('daemon'))
+uv_dep = dependency(is_static ? ['libuv-static', 'libuv'] : 'libuv', version: '>=1.30',
+                    required: get_option('daemon'), static: is_static)
 have_os = uv_dep.found()
 if have_os
   os_lib = static_library('os', files('affinity.c', 'child.c', 'clock.c', 'command.c', 'dir.c',

@@ -13,10 +13,13 @@ if have_pvmd
     pvmd_sources += files('barrier.c', 'share.c', 'share_in.c', 'share_out.c')
     pvmd_deps += [share_dep]
   endif
+  configure_file(input: 'root.h.in', output: 'root.h',
+                 configuration: {'root': get_option('pvm_root')})
   pvmd_lib = static_library('pvmd', pvmd_sources, c_args: pvmd_args, include_directories: src_inc,
     dependencies: pvmd_deps)
   pvmd_dep = declare_dependency(link_with: pvmd_lib,
     dependencies: pvmd_deps)
   pvmd_exe = executable('pvmd', files('main.c'), c_args: pvmd_args, dependencies: pvmd_dep,
-                        install: true)
+                        kwargs: program_options)
+  programs += pvmd_exe
 endif

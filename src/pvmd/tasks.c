@@ -11,8 +11,10 @@
 #include "pvmd/bound_child.h"
 #include "pvmd/pool.h"
 #include "pvmd/proxy.h"
+#include "pvmd/root.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,14 +44,33 @@ static void got_exited(void *context, uint64_t ticket, const struct child_end *e
 
 /* ---- settings ---- */
 
+static char default_root[PATH_MAX]; /* stands in for PVM_ROOT; empty if there is no such folder */
+
+static void find_default_root(const char *own_path)
+{
+    char path[PATH_MAX] = PVM_ROOT_DEFAULT;
+    const char *slash = strrchr(own_path, '/');
+    if (*path && *path != '/' && slash)
+        str_format(path, sizeof(path), "%.*s/../%s", (int)(slash - own_path), own_path,
+                   PVM_ROOT_DEFAULT);
+    if (*path != '/' || !realpath(path, default_root))
+        *default_root = '\0';
+}
+
+static char *variable(const char *name)
+{
+    char *value = getenv(name);
+    return !value && *default_root && str_equal(name, "PVM_ROOT") ? default_root : value;
+}
+
 /* The defaults for the hostfile options ep=, wd= and bx= (HF-7). */
 static const char *default_search(void)
 {
     const char *path = getenv("PVM_PATH");
     if (path && *path)
         return path;
-    return getenv("PVM_ROOT") ? "$HOME/pvm3/bin/$PVM_ARCH:$PVM_ROOT/bin/$PVM_ARCH"
-                              : "$HOME/pvm3/bin/$PVM_ARCH";
+    return variable("PVM_ROOT") ? "$HOME/pvm3/bin/$PVM_ARCH:$PVM_ROOT/bin/$PVM_ARCH"
+                                : "$HOME/pvm3/bin/$PVM_ARCH";
 }
 
 static const char *default_directory(void)
@@ -81,7 +102,7 @@ static void enter_directory(struct daemon *daemon, const char *directory)
 
 static char *variable_of_node(const char *name)
 {
-    return str_equal(name, "PVM_ARCH") ? (char *)(uintptr_t)arch_name_of_nodes() : getenv(name);
+    return str_equal(name, "PVM_ARCH") ? (char *)(uintptr_t)arch_name_of_nodes() : variable(name);
 }
 
 /* Returns |search| expanded for compute nodes, followed by |here|. */
@@ -100,10 +121,11 @@ static char *search_of_nodes(const char *search, const char *here)
 static void configure(struct daemon *daemon, const char *search, const char *directory,
                       const char *debugger)
 {
-    char *new_search = expand_variables(given_or(search, default_search()), getenv);
+    find_default_root(daemon->own_path);
+    char *new_search = expand_variables(given_or(search, default_search()), variable);
     char *node_search = search_of_nodes(given_or(search, default_search()), new_search);
-    char *new_debugger = expand_variables(given_or(debugger, default_debugger()), getenv);
-    char *new_directory = expand_variables(given_or(directory, default_directory()), getenv);
+    char *new_debugger = expand_variables(given_or(debugger, default_debugger()), variable);
+    char *new_directory = expand_variables(given_or(directory, default_directory()), variable);
     if (new_search && node_search && new_debugger) {
         mem_free(daemon->tasks.search);
         mem_free(daemon->tasks.node_search);

@@ -1,18 +1,18 @@
 # pvmweb: the command `pvm web`. It is a program of its own, so nothing else needs an HTTP library.
 web_option = get_option('web').require(have_os and have_share,
                                        error_message: 'pvm web needs Linux and the daemon')
-microhttpd = dependency('libmicrohttpd', version: '>=0.9.71', required: web_option)
+microhttpd = dependency('libmicrohttpd', version: '>=0.9.71', required: web_option,
+                        static: is_static)
 if microhttpd.found()
   web_page = custom_target('page_files.c', output: 'page_files.c', capture: true,
     input: files('page/index.html', 'page/page.css', 'page/actions.js', 'page/calls.js',
       'page/dom.js', 'page/log.js', 'page/machine.js', 'page/page.js', 'page/panel.js',
       'page/problems.js', 'page/store.js', 'page/tasks.js', 'page/time.js', 'page/traffic.js'),
     command: [find_program('python3'), files('embed.py'), '@INPUT@'])
-  executable('pvmweb', 'access.c', 'actions.c', 'address.c', 'answers.c', 'hosts.c', 'main.c',
-    'model.c', 'recorder.c', 'request.c', 'server.c', 'waits.c', web_page, tracer_common,
-    console_common, c_args: os_args,
-    dependencies: [base_dep, os_dep, trc_dep, pvm3_dep, microhttpd, dependency('threads')],
-    install: true, install_rpath: '$ORIGIN' / '..' / get_option('libdir'))
+  programs += executable('pvmweb', 'access.c', 'actions.c', 'address.c', 'answers.c', 'hosts.c',
+    'main.c', 'model.c', 'recorder.c', 'request.c', 'server.c', 'waits.c', web_page, tracer_common,
+    console_common, c_args: os_args, kwargs: task_options,
+    dependencies: [base_dep, os_dep, trc_dep, task_dep, microhttpd, dependency('threads')])
 elif not web_option.disabled()
   warning('no `pvm web`: libmicrohttpd was not found (Debian: libmicrohttpd-dev)')
 endif
