@@ -183,9 +183,14 @@ class Floor(Contestant):
         return bool(measure.floor) or super().takes_part(measure)
 
     def play_kind(self, measure, scale):
+        if measure.kind == "netpipe":
+            return {str(size): self.floor([measure.floor, str(size)], scale["data_ms"])["p50_us"]
+                    for size in measure.metrics}
+        return self.floor(measure.floor.format(**scale).split(),
+                          scale["asleep_ms" if measure.floor == "wake" else "ms"])
+
+    def floor(self, words, ms):
         program = self.compile("floor", ["floor.c"], "-pthread")
-        ms = scale["asleep_ms" if measure.floor == "wake" else "ms"]
-        words = measure.floor.format(**scale).split()
         return values(run([program, *words], env=dict(os.environ, MS=str(ms))))
 
 

@@ -20,7 +20,7 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "usual_hosts": (6, 1), "ucx": (5000000, 2000), "meet_ms": (1500, 20), "fi_trips": (300, 2),
     "jobs": (2000, 4), "flood": (10000, 8), "forget": (100, 4), "net_ms": (200, 2),
     # Runs of NetPIPE: smallest size, largest size, repeats.
-    "netpipe": (((1, 3072, 1000), (4096, 196608, 50), (256 * KIB, 8 * MIB, 4)),
+    "netpipe": (((1, 3072, 2000), (4096, 196608, 100), (256 * KIB, 8 * MIB, 8)),
                 ((4096, 4096, 2),)),
 }
 FULL = {name: values[0] for name, values in SCALE.items()}
@@ -55,7 +55,7 @@ def netpipe_goals(key: str, how: str) -> Iterator[Goal]:
 
 
 NETPIPE = Topic("sizes", "NetPIPE, one way", (
-    Measure("netpipe", "NetPIPE, bound", "netpipe", "pin=spread", NETPIPE_SHOWN),
+    Measure("netpipe", "NetPIPE, bound", "netpipe", "pin=spread", NETPIPE_SHOWN, floor="shared"),
     Measure("unbound", "NetPIPE, unbound", "netpipe", "pin=none", NETPIPE_SHOWN),
 ), (*netpipe_goals("netpipe", "bound"), *netpipe_goals("unbound", "unbound")))
 

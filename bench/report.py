@@ -95,7 +95,7 @@ def write_plot(results: Results, path: pathlib.Path) -> None:
                              results["medians"].get(key, {}).items() if who in cells}
               for key, ending in (("netpipe", ""), ("unbound", ", unbound"),
                                   ("across", ", two daemons"))
-              for who in results["contestants"]}
+              for who in results["contestants"] if who != goals.FLOOR}
     path.write_text(plot.draw("NetPIPE: one-way time against message size", series))
 
 
