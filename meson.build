@@ -26,6 +26,11 @@ endif
 os_args = ['-D_XOPEN_SOURCE=700']
 if platform == 'linux'
   os_args = ['-D_GNU_SOURCE', '-DPLATFORM_LINUX=1']
+  glibc_minor = cc.get_define('__GLIBC_MINOR__', prefix: '#include <unistd.h>')
+  if glibc_minor != '' and glibc_minor.to_int() < 34
+    old_libc = meson.current_source_dir() / 'src/os/old_libc'
+    os_args += ['-idirafter' + old_libc, '-include' + old_libc / 'missing.h']
+  endif
 endif
 
 # Every installed program uses these options and is added to the list. It finds its own library,
@@ -35,8 +40,11 @@ programs = []
 program_options = {'install': true, 'install_tag': 'programs'}
 if is_static
   add_project_arguments('-Dmap_init=base_map_init', language: 'c') # libedit.a has one too
-  program_options += {'link_args': ['-static-pie', '-Wl,--gc-sections,--wrap=dlopen'],
-                      'link_whole': static_library('static_libc', 'src/os/static_libc.c')}
+  program_options += {
+    'link_args': ['-static-pie', '-Wl,--gc-sections',
+                  '-Wl,--wrap=dlopen,--wrap=getaddrinfo,--wrap=getpwuid'],
+    'link_whole': static_library('static_libc', 'src/os/static_libc.c',
+                                 c_args: ['-D_GNU_SOURCE', '-ffunction-sections'])}
 endif
 own_library = {'install_rpath': '$ORIGIN/..' / get_option('libdir')}
 task_options = program_options + (is_static ? {} : own_library)

@@ -289,7 +289,7 @@ static void kick_clear(void)
 /* ---- waiting ---- */
 
 /* False when |deadline_ns| has come first. A signal may end it too early. */
-#if defined(PLATFORM_LINUX) && defined(__GLIBC__)
+#if defined(PLATFORM_LINUX) && defined(__GLIBC__) && __GLIBC_MINOR__ >= 30
 static bool sleep_until(sem_t *wake, int64_t deadline_ns)
 {
     if (deadline_ns == INT64_MAX)
