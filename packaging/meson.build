@@ -6,7 +6,7 @@ up_to_prefix = '..'
 foreach part : libdir.split('/')
   up_to_prefix = up_to_prefix / '..'
 endforeach
-is_system = get_option('prefix') == '/usr'
+is_system = get_option('prefix') == '/usr' and not get_option('pkgconfig.relocatable')
 folders = {
   'prefix': (is_system or fs.is_absolute(libdir) ? get_option('prefix')
                                                  : '${pcfiledir}' / up_to_prefix),

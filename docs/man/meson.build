@@ -1,6 +1,7 @@
 # Every page in this folder. Each is found by all names in its NAME section and by the Fortran calls
 # in its synopsis; routines that are in none lead to the page of them all.
 fortran_pages = {}
+aliases = [] # in lower case: man ignores the case of names, and so do some file systems
 foreach page : run_command('ls', meson.current_source_dir(), check: true).stdout().split()
   if fs.stem(page) == page or page in ['alias.in', 'meson.build']
     continue
@@ -10,6 +11,7 @@ foreach page : run_command('ls', meson.current_source_dir(), check: true).stdout
   text = fs.read(page)
   foreach line : text.split('.Nd ')[0].split('\n')
     if line.startswith('.Nm ') and line.split(' ')[1] + '.' + section != page
+      aliases += line.split(' ')[1].to_lower()
       install_man(configure_file(input: 'alias.in', output: line.split(' ')[1] + '.' + section,
                                  configuration: {'page': 'man' + section / page}))
     endif
@@ -21,8 +23,8 @@ foreach page : run_command('ls', meson.current_source_dir(), check: true).stdout
   endforeach
 endforeach
 foreach line : fs.read('../../src/libfpvm/fpvm.def').split('\n')
-  if line.startswith('FORTRAN')
-    routine = line.split('(')[1].split(',')[0]
+  routine = line.startswith('FORTRAN') ? line.split('(')[1].split(',')[0] : ''
+  if routine != '' and routine not in aliases
     install_man(configure_file(input: 'alias.in', output: routine + '.3', configuration:
                                {'page': 'man3' / fortran_pages.get(routine, 'pvm_fortran.3')}))
   endif

@@ -81,6 +81,12 @@ def stories(tap, machine, root):
         missing = [name for name in FILES if not (root / name).exists()]
         missing += [name for name in LIBRARIES if not (libraries / name).exists()]
         assert not missing, missing
+    with tap.story("no two names differ only in case"):
+        names = [str(path).lower() for path in root.rglob("*")]
+        assert len(set(names)) == len(names), [name for name in names if names.count(name) > 1]
+    with tap.story("modules are apart from the public libraries"):
+        for module in build.lib.glob("libpvm3?*.so"):
+            assert list(libraries.rglob(module.name)) == [libraries / "pvm3" / module.name]
     with tap.story("the installed console starts the installed daemon"):
         machine.env.pop("LD_LIBRARY_PATH")
         machine.env.pop("PVM_DPATH")
@@ -114,6 +120,16 @@ def stories(tap, machine, root):
     with tap.story("nothing is left after halt"):
         machine.run([root / "bin" / "pvm"], 30, text="halt\n")
         machine.expect_nothing_left()
+    if option_of(build, "pvm_root") == "lib/pvm3":
+        with tap.story("without PVM_ROOT the daemon finds programs in its own lib/pvm3/bin"):
+            machine.env.pop("PVM_PATH")
+            machine.env.pop("PVM_ROOT", None)
+            folder = root / "lib/pvm3/bin" / succeeds(machine, "pvmgetarch").strip()
+            folder.mkdir(parents=True, exist_ok=True)
+            (programs / "hello").rename(folder / "worker")
+            machine.run(["pvm"], 30, text="quit\n")
+            assert "1 hosts" in succeeds(machine, "pvm", "spawn", "--follow", "worker")
+            succeeds(machine, "pvm", "halt")
 
 
 def main():
