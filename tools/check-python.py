@@ -20,7 +20,8 @@ def main() -> int:
     typed += [f"bench/{name}.py" for name in ("goals", "measures", "page", "report")]
     typed += ["python", "bench/python.py", "bench/python_cases.py"]
     typed += ["bench/web.py", "src/web/embed.py"]
-    points.run("flake8", "bench", "bench/run", "examples", "python", "src", "tests", "tools")
+    points.run("flake8", "bench", "bench/run", "examples", "packaging", "python", "src", "tests",
+               "tools")
     points.run("mypy", "--strict", "--follow-imports=silent", f"--cache-dir={cache}", *typed)
     return points.done()
 

@@ -70,7 +70,8 @@ cmd  fi_pingpong  libfabric-bin   bench?
 cmd  clang        clang           check? lint? fuzz
 cmd  clang-tidy   clang-tidy      lint?
 cmd  clang-format clang-format    format
-cmd  shellcheck   shellcheck      lint?
+cmd  shellcheck   shellcheck      check? lint?
+cmd  yamllint     yamllint        check? lint?
 lib  python3      python3-dev         check? bench? python
 cmd  patchelf     patchelf            check? python
 cmd  git          git                 check? python

@@ -71,7 +71,7 @@ def files():
 
 
 def is_script(path):
-    if path.suffix or path.name in ("Makefile", "LICENSE") or path.name.startswith("."):
+    if path.suffix or path.name in ("Makefile", "rules", "LICENSE") or path.name.startswith("."):
         return path.name == "run"
     try:
         with path.open("rb") as stream:

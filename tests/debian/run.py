@@ -93,7 +93,7 @@ def tell_stories(side, hosts, tap, options):
         for story, programs in STORIES:
             name = "%s, %d host%s: %s" % (side.name, hosts, "s" if hosts > 1 else "",
                                           story.__name__.replace("_", " "))
-            if only and story.__name__ not in only:
+            if (only and story.__name__ not in only) or story.__name__ in options.without:
                 continue
             reason = cannot_run(side, programs)
             if reason:
@@ -130,6 +130,7 @@ def arguments():
     parser.add_argument("--hosts", type=int, action="append", help="how many hosts (1 and 4)")
     parser.add_argument("--nodes", choices=["local", "far"],
                         help="spawned tasks are on compute nodes of the first host")
+    parser.add_argument("--without", nargs="+", default=[], help="stories to leave out")
     parser.add_argument("only", nargs="*", help="stories to tell")
     return parser.parse_args()
 
