@@ -8,7 +8,7 @@
 #include "crypto/crypto.h"
 
 #include "base/check.h"
-#include "base/mem.h"
+#include "crypto/aead.h"
 
 #include <openssl/core_names.h>
 #include <openssl/evp.h>
@@ -22,19 +22,12 @@
 #include <sys/auxv.h>
 #endif
 
-enum { NONCE_BYTES = 12, HMAC_BLOCK_BYTES = 64 };
+enum { HMAC_BLOCK_BYTES = 64 };
 enum suite { AES_256, AES_128, CHACHA, SUITES };
-
-struct seal_cipher {
-    EVP_CIPHER_CTX *seal;
-    EVP_CIPHER_CTX *open;
-    bool nonce_is_little_endian;
-};
 
 struct crypto_suite {
     struct seal_crypto table;
-    EVP_CIPHER *cipher;
-    bool nonce_is_little_endian; /* Noise 12.3 and 12.4: ChaChaPoly little, AESGCM big */
+    struct aead aead;
 };
 
 static EVP_MD *sha256;
@@ -133,80 +126,6 @@ static void openssl_hmac(void *context, const uint8_t *key, const void *a, size_
     OPENSSL_cleanse(outer_pad, sizeof(outer_pad));
 }
 
-static void openssl_cipher_destroy(struct seal_cipher *cipher)
-{
-    if (!cipher)
-        return;
-    EVP_CIPHER_CTX_free(cipher->seal);
-    EVP_CIPHER_CTX_free(cipher->open);
-    mem_free(cipher);
-}
-
-static struct seal_cipher *openssl_cipher_create(void *context, const uint8_t *key)
-{
-    const struct crypto_suite *suite = context;
-    struct seal_cipher *cipher = mem_calloc(1, sizeof(*cipher));
-    if (!cipher)
-        return NULL;
-    cipher->nonce_is_little_endian = suite->nonce_is_little_endian;
-    cipher->seal = EVP_CIPHER_CTX_new();
-    cipher->open = EVP_CIPHER_CTX_new();
-    if (!cipher->seal || !cipher->open ||
-        EVP_EncryptInit_ex2(cipher->seal, suite->cipher, key, NULL, NULL) != 1 ||
-        EVP_DecryptInit_ex2(cipher->open, suite->cipher, key, NULL, NULL) != 1) {
-        openssl_cipher_destroy(cipher);
-        return NULL;
-    }
-    return cipher;
-}
-
-/* Four zero bytes, then the counter. */
-static void nonce_encode(const struct seal_cipher *cipher, uint64_t nonce, uint8_t *bytes)
-{
-    memset(bytes, 0, NONCE_BYTES);
-    for (unsigned i = 0; i < 8; i++) {
-        unsigned shift = 8 * (cipher->nonce_is_little_endian ? i : 7 - i);
-        bytes[4 + i] = (uint8_t)(nonce >> shift);
-    }
-}
-
-static int openssl_seal(struct seal_cipher *cipher, uint64_t nonce, const void *ad,
-                        size_t ad_length, const uint8_t *plain, size_t length, uint8_t *sealed)
-{
-    uint8_t iv[NONCE_BYTES];
-    int count = 0;
-    if (length > INT_MAX || ad_length > INT_MAX)
-        return -1;
-    nonce_encode(cipher, nonce, iv);
-    if (EVP_EncryptInit_ex2(cipher->seal, NULL, NULL, iv, NULL) != 1 ||
-        (ad_length && EVP_EncryptUpdate(cipher->seal, NULL, &count, ad, (int)ad_length) != 1) ||
-        (length && EVP_EncryptUpdate(cipher->seal, sealed, &count, plain, (int)length) != 1) ||
-        EVP_EncryptFinal_ex(cipher->seal, sealed + length, &count) != 1 ||
-        EVP_CIPHER_CTX_ctrl(cipher->seal, EVP_CTRL_AEAD_GET_TAG, SEAL_TAG_BYTES, sealed + length) !=
-            1)
-        return -1;
-    return 0;
-}
-
-static int openssl_open(struct seal_cipher *cipher, uint64_t nonce, const void *ad,
-                        size_t ad_length, const uint8_t *sealed, size_t length, uint8_t *plain)
-{
-    uint8_t iv[NONCE_BYTES], tag[SEAL_TAG_BYTES], none[SEAL_TAG_BYTES];
-    int count = 0;
-    if (length < SEAL_TAG_BYTES || length > INT_MAX || ad_length > INT_MAX)
-        return -1;
-    length -= SEAL_TAG_BYTES;
-    memcpy(tag, sealed + length, sizeof(tag));
-    nonce_encode(cipher, nonce, iv);
-    if (EVP_DecryptInit_ex2(cipher->open, NULL, NULL, iv, NULL) != 1 ||
-        EVP_CIPHER_CTX_ctrl(cipher->open, EVP_CTRL_AEAD_SET_TAG, SEAL_TAG_BYTES, tag) != 1 ||
-        (ad_length && EVP_DecryptUpdate(cipher->open, NULL, &count, ad, (int)ad_length) != 1) ||
-        (length && EVP_DecryptUpdate(cipher->open, plain, &count, sealed, (int)length) != 1) ||
-        EVP_DecryptFinal_ex(cipher->open, none, &count) != 1)
-        return -1;
-    return 0;
-}
-
 static bool cpu_has_aes(void)
 {
 #if defined(__x86_64__) || defined(__i386__)
@@ -223,22 +142,20 @@ static bool cpu_has_aes(void)
 static int suite_init(struct crypto_suite *suite, const char *cipher_name, const char *algorithm,
                       bool nonce_is_little_endian)
 {
-    suite->cipher = EVP_CIPHER_fetch(NULL, algorithm, NULL);
-    suite->nonce_is_little_endian = nonce_is_little_endian;
     suite->table = (struct seal_crypto){
-        .context = suite,
+        .context = &suite->aead,
         .cipher_name = cipher_name,
         .random_bytes = openssl_random_bytes,
         .dh = openssl_dh,
         .public_key = openssl_public_key,
         .hash = openssl_hash,
         .hmac = openssl_hmac,
-        .cipher_create = openssl_cipher_create,
-        .cipher_destroy = openssl_cipher_destroy,
-        .seal = openssl_seal,
-        .open = openssl_open,
+        .cipher_create = aead_create,
+        .cipher_destroy = aead_destroy,
+        .seal = aead_seal,
+        .open = aead_open,
     };
-    return suite->cipher ? 0 : -1;
+    return aead_fetch(&suite->aead, algorithm, nonce_is_little_endian);
 }
 
 /* Fetches the algorithms once per process. ChaCha20 may be missing, as in FIPS mode. */
@@ -264,7 +181,7 @@ static const struct seal_crypto *fastest(enum suite aes)
 {
     if (!openssl_prepare())
         return NULL;
-    return &suites[cpu_has_aes() || !suites[CHACHA].cipher ? aes : CHACHA].table;
+    return &suites[cpu_has_aes() || !suites[CHACHA].aead.fetched ? aes : CHACHA].table;
 }
 
 const struct seal_crypto *crypto_openssl(void)
@@ -282,7 +199,7 @@ const struct seal_crypto *crypto_openssl_with(const char *cipher_name)
     if (!openssl_prepare())
         return NULL;
     for (size_t i = 0; i < ARRAY_LEN(suites); i++) {
-        if (suites[i].cipher && strcmp(suites[i].table.cipher_name, cipher_name) == 0)
+        if (suites[i].aead.fetched && strcmp(suites[i].table.cipher_name, cipher_name) == 0)
             return &suites[i].table;
     }
     return NULL;
