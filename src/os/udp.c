@@ -200,12 +200,9 @@ uint8_t *udp_place(struct udp *udp)
 void udp_add(struct udp *udp, const struct net_address *to, size_t length)
 {
     CHECK(udp->out_count < UDP_BATCH_MAX && length <= UDP_DATAGRAM_BYTES_MAX);
-    struct udp_out *out = &udp->out[udp->out_count];
-    out->address_length = net_address_to_socket(to, udp->family, &out->address);
-    out->length = length;
-    if (out->address_length == 0) /* an IPv6 address, and this machine has no IPv6 */
+    if (udp->family == AF_INET && !net_address_is_mapped(to)) /* this machine has no IPv6 */
         return;
-    udp->out_count++;
+    udp->out[udp->out_count++] = (struct udp_out){*to, length};
     udp->out_length += length;
 }
 

@@ -240,6 +240,11 @@ bool udp_batch_receive(struct udp *udp)
     return got == UDP_IN_SLOTS;
 }
 
+static bool is_same_address(const struct net_address *a, const struct net_address *b)
+{
+    return a->port == b->port && a->scope_id == b->scope_id && !memcmp(a->ip, b->ip, sizeof(a->ip));
+}
+
 /* How many datagrams from |first| on can go as one call's segments: same place, same length but for
  * the last, which may be shorter; all together below the limit of one datagram. udp(7).
  * The first two are equal, so a size probe goes alone: it takes no data with it when it is refused,
@@ -251,9 +256,7 @@ static size_t run_length(const struct udp *udp, size_t first)
     while (!udp->no_segments && first >= udp->singles && first + count < udp->out_count) {
         const struct udp_out *next = &udp->out[first + count];
         if (next->length > head->length || total + next->length > UDP_DATAGRAM_BYTES_MAX ||
-            (count == 1 && next->length < head->length) ||
-            next->address_length != head->address_length ||
-            memcmp(&next->address, &head->address, head->address_length) != 0)
+            (count == 1 && next->length < head->length) || !is_same_address(&next->to, &head->to))
             break;
         total += next->length;
         count++;
@@ -266,6 +269,7 @@ static size_t run_length(const struct udp *udp, size_t first)
 struct out_call {
     struct mmsghdr messages[UDP_BATCH_MAX];
     struct iovec parts[UDP_BATCH_MAX];
+    struct sockaddr_storage to[UDP_BATCH_MAX];
     size_t datagrams[UDP_BATCH_MAX]; /* in each message */
     struct control control[UDP_BATCH_MAX];
     size_t message_count;
@@ -280,8 +284,10 @@ static void call_build(struct udp *udp, struct out_call *call)
         struct msghdr *message = &call->messages[index].msg_hdr;
         call->parts[index] = (struct iovec){bytes, out_span(udp, first, count)};
         bytes += call->parts[index].iov_len;
-        *message = (struct msghdr){.msg_name = &udp->out[first].address,
-                                   .msg_namelen = (socklen_t)udp->out[first].address_length,
+        struct sockaddr_storage *to = &call->to[index];
+        const size_t to_length = net_address_to_socket(&udp->out[first].to, udp->family, to);
+        *message = (struct msghdr){.msg_name = to,
+                                   .msg_namelen = (socklen_t)to_length,
                                    .msg_iov = &call->parts[index],
                                    .msg_iovlen = 1};
         if (count > 1)
@@ -362,9 +368,10 @@ void udp_batch_send(struct udp *udp)
     size_t done = 0;
     while (done < udp->out_count) {
         const struct udp_out *out = &udp->out[done];
+        struct sockaddr_storage to;
+        const size_t to_length = net_address_to_socket(&out->to, udp->family, &to);
         ssize_t sent = sendto(udp->fd, udp->out_bytes + out_span(udp, 0, done), out->length, 0,
-                              (const struct sockaddr *)&out->address,
-                              (socklen_t)out->address_length);
+                              (const struct sockaddr *)&to, (socklen_t)to_length);
         if (sent < 0 && errno == EINTR)
             continue;
         if (sent < 0 && is_full(errno)) {

@@ -14,8 +14,7 @@
 enum { UDP_SLOT_BYTES = 64 * 1024, UDP_IN_SLOTS = 4 };
 
 struct udp_out {
-    struct sockaddr_storage address;
-    size_t address_length;
+    struct net_address to;
     size_t length;
 };
 
