@@ -28,10 +28,7 @@ libpvm3_map = custom_target('libpvm3.map', output: 'libpvm3.map', input: symbols
                             capture: true, command: ['awk', map_script, '@INPUT@'])
 # A small message crosses three layers. Link-time optimisation makes straight code of that, so the
 # shared library compiles them once more. The archive does without, since any compiler may link it.
-lto_args = ['-flto=auto', '-fno-plt', '-fno-semantic-interposition']
-has_lto = (have_share and get_option('optimization') in ['2', '3'] and
-           get_option('b_sanitize') == 'none' and cc.has_multi_link_arguments(lto_args))
-lto_args = has_lto ? lto_args : []
+has_lto = have_share and can_lto
 lto_sources = libpvm_sources + client_sources + shm_sources + files('../base/buf.c')
 libpvm3 = shared_library('pvm3', has_lto ? lto_sources : [],
   link_whole: has_lto ? [] : libpvm_lib, dependencies: libpvm_deps,

@@ -19,7 +19,11 @@ if have_pvmd
     dependencies: pvmd_deps)
   pvmd_dep = declare_dependency(link_with: pvmd_lib,
     dependencies: pvmd_deps)
-  pvmd_exe = executable('pvmd', files('main.c'), c_args: pvmd_args, dependencies: pvmd_dep,
+  # A packet passes dozens of small functions. They are compiled once more, so that they inline.
+  packet_sources = link_sources + files('../base/map.c', '../base/mem.c', '../wire/rw.c')
+  pvmd_exe = executable('pvmd', files('main.c'), can_lto ? packet_sources : [],
+                        c_args: pvmd_args + (can_lto ? lto_args + ['-O3'] : []),
+                        dependencies: [pvmd_dep, declare_dependency(link_args: lto_args)],
                         kwargs: program_options)
   programs += pvmd_exe
 endif
