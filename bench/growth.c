@@ -207,11 +207,6 @@ static void trace(int count)
     receive(TAG_DONE, 1);
 }
 
-static void print_ms(const char *name, int64_t begin_ns, int repeats)
-{
-    printf("%s %.4f\n", name, (double)(now_ns() - begin_ns) / 1e6 / repeats);
-}
-
 static void time_items(int size, const char *only)
 {
     static const struct {

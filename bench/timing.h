@@ -27,6 +27,11 @@ static inline int64_t now_ns(void)
     return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
+static inline void print_ms(const char *name, int64_t begin_ns, int repeats)
+{
+    printf("%s %.4f\n", name, (double)(now_ns() - begin_ns) / 1e6 / repeats);
+}
+
 static inline void sleep_us(long us)
 {
     const struct timespec time = {us / 1000000, us % 1000000 * 1000};
