@@ -64,6 +64,13 @@ static void write_TEXT(struct wr *wr, const char *const *value)
     wr_bytes(wr, text, length);
 }
 
+/* In one piece, because each of n members gets the list of all n. */
+static void write_U32S(struct wr *wr, const struct wire_u32s *value)
+{
+    wr_u32(wr, (uint32_t)value->count);
+    wr_u32s(wr, value->items, value->count);
+}
+
 #define WRITE_LIST(KIND, list_type)                                                               \
     static void write_##KIND##S(struct wr *wr, const list_type *value)                            \
     {                                                                                             \
@@ -71,7 +78,6 @@ static void write_TEXT(struct wr *wr, const char *const *value)
         for (size_t i = 0; i < value->count; i++)                                                 \
             write_##KIND(wr, &value->items[i]);                                                   \
     }
-WRITE_LIST(U32, struct wire_u32s)
 WRITE_LIST(I32, struct wire_i32s)
 WRITE_LIST(TEXT, struct wire_texts)
 
@@ -181,6 +187,15 @@ static void read_TEXT(struct rd *rd, struct arena *arena, const char **value)
         rd->bad = true;
 }
 
+static void read_U32S(struct rd *rd, struct arena *arena, struct wire_u32s *value)
+{
+    const uint32_t count = rd_count(rd, sizeof(uint32_t));
+    uint32_t *items = arena_calloc(arena, count, sizeof(*items));
+    rd->bad |= !items;
+    rd_u32s(rd, items, count);
+    *value = (struct wire_u32s){.count = rd->bad ? 0 : count, .items = items};
+}
+
 #define READ_LIST(KIND, list_type, item_type)                                                     \
     static void read_##KIND##S(struct rd *rd, struct arena *arena, list_type *value)              \
     {                                                                                             \
@@ -192,7 +207,6 @@ static void read_TEXT(struct rd *rd, struct arena *arena, const char **value)
             read_##KIND(rd, arena, &items[i]);                                                    \
         *value = (list_type){.count = rd->bad ? 0 : count, .items = items};                       \
     }
-READ_LIST(U32, struct wire_u32s, uint32_t)
 READ_LIST(I32, struct wire_i32s, int32_t)
 READ_LIST(TEXT, struct wire_texts, const char *)
 

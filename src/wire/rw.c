@@ -43,6 +43,13 @@ uint32_t rd_u32(struct rd *rd)
     return (uint32_t)rd_big_endian(rd, 4);
 }
 
+void rd_u32s(struct rd *rd, uint32_t *values, size_t count)
+{
+    const uint8_t *at = rd_bytes(rd, count * sizeof(*values));
+    for (size_t i = 0; at && i < count; i++, at += sizeof(*values))
+        values[i] = (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 | (uint32_t)at[2] << 8 | at[3];
+}
+
 uint64_t rd_u64(struct rd *rd)
 {
     return rd_big_endian(rd, 8);
@@ -129,6 +136,18 @@ void wr_u16(struct wr *wr, uint16_t value)
 void wr_u32(struct wr *wr, uint32_t value)
 {
     wr_big_endian(wr, value, 4);
+}
+
+void wr_u32s(struct wr *wr, const uint32_t *values, size_t count)
+{
+    uint8_t *at = count ? wr_space(wr, count * sizeof(*values)) : NULL;
+    for (size_t i = 0; at && i < count; i++, at += sizeof(*values)) {
+        const uint32_t value = values[i];
+        at[0] = (uint8_t)(value >> 24);
+        at[1] = (uint8_t)(value >> 16);
+        at[2] = (uint8_t)(value >> 8);
+        at[3] = (uint8_t)value;
+    }
 }
 
 void wr_u64(struct wr *wr, uint64_t value)

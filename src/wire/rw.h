@@ -44,6 +44,8 @@ const uint8_t *rd_bytes(struct rd *rd, size_t length);
 uint8_t rd_u8(struct rd *rd);
 uint16_t rd_u16(struct rd *rd);
 uint32_t rd_u32(struct rd *rd);
+/* As |count| calls of rd_u32(), but |values| stays unchanged if they are not all there. */
+void rd_u32s(struct rd *rd, uint32_t *values, size_t count);
 uint64_t rd_u64(struct rd *rd);
 /* Variable-length integer, 1, 2, 4 or 8 bytes (RFC 9000 section 16). */
 uint64_t rd_varint(struct rd *rd);
@@ -69,6 +71,7 @@ void wr_bytes(struct wr *wr, const void *bytes, size_t length);
 void wr_u8(struct wr *wr, uint8_t value);
 void wr_u16(struct wr *wr, uint16_t value);
 void wr_u32(struct wr *wr, uint32_t value);
+void wr_u32s(struct wr *wr, const uint32_t *values, size_t count);
 void wr_u64(struct wr *wr, uint64_t value);
 void wr_varint(struct wr *wr, uint64_t value);
 /* Bytes that wr_varint() would take. */
