@@ -654,3 +654,9 @@ uint32_t node_conn_tid(const struct node *node, uint64_t conn)
     const struct conn *found = conn_find(node, conn);
     return found && found->task ? found->task->tid : 0;
 }
+
+uint64_t node_child_conn(const struct node *node, uint64_t ticket)
+{
+    const struct child *child = map_get(&node->children, ticket);
+    return child && child->task && child->task->conn ? child->task->conn->id : 0;
+}

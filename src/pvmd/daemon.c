@@ -158,7 +158,7 @@ void daemon_event(struct daemon *daemon, const struct event *event)
         return;
     }
     if (HAVE_SHARE && event->kind == EVENT_CHILD_EXITED)
-        shares_look(daemon);
+        share_look(daemon, event->ticket);
     if (daemon->stepping) {
         post(daemon, event);
         return;

@@ -331,14 +331,11 @@ static bool poll_ready_set(struct sharing *sharing)
     return is_found;
 }
 
-void shares_look(struct daemon *daemon)
+void share_look(struct daemon *daemon, uint64_t ticket)
 {
-    struct sharing *sharing = daemon->sharing;
-    for (size_t i = 0; sharing && i < daemon->conns.count; i++) {
-        struct conn *conn = daemon->conns.entries[i].value;
-        if (conn->share && conn->share->pair && shm_pair_has_input(conn->share->pair))
-            conn_make_ready(conn);
-    }
+    struct conn *conn = map_get(&daemon->conns, node_child_conn(daemon->node, ticket));
+    if (conn && conn->share)
+        conn_make_ready(conn);
 }
 
 static void retry_all(struct daemon *daemon)
@@ -377,11 +374,13 @@ static void release_all(struct sharing *sharing)
         share->seen_untaken = untaken;
         const bool sleeps =
             shm_doorbell_ring(share->peer.inbox, share->peer.header, SHM_INDEX_DAEMON);
-        if (!is_new || untaken == 0 || !sleeps)
-            continue;
-        share->owes_ring = true;
-        if (sharing->tidy_ns == UINT64_MAX)
+        share->owes_ring = untaken > 0 && (share->owes_ring || (is_new && sleeps));
+        if (share->owes_ring && sharing->tidy_ns == UINT64_MAX)
             sharing->tidy_ns = clock_now_ns() + TIDY_NS;
+        if (!share->owes_ring && shm_pair_is_settled(share->pair)) {
+            share->seen_untaken = 0;
+            list_remove(pos);
+        }
     }
 }
 

@@ -44,8 +44,8 @@ struct fds *share_fds(struct daemon *daemon, uint64_t fds_of);
 void shares_listen(struct daemon *daemon);
 /* Call before sleeping. Returns false if input has arrived and the loop must not sleep. */
 bool shares_sleep(struct daemon *daemon);
-/* Checks all pairs. A process may have died between publishing and ringing the doorbell. */
-void shares_look(struct daemon *daemon);
+/* Checks the pair of a child that has ended: it may have died between publishing and ringing. */
+void share_look(struct daemon *daemon, uint64_t ticket);
 /* The latest time for the next shares_listen(), or UINT64_MAX. */
 uint64_t shares_deadline(const struct daemon *daemon);
 void shares_destroy(struct daemon *daemon);

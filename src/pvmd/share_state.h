@@ -50,7 +50,7 @@ struct share {
     uint32_t quiet;          /* empty polls since the last message */
     uint64_t seen_untaken;   /* its unread slots when we last slept */
     bool owes_ring;          /* a loan was returned while it slept */
-    struct list lender;      /* in sharing->lenders from its first lent body on */
+    struct list lender;      /* in sharing->lenders while its loans need attention */
     struct inbound inbound;
     struct list gathers;
     size_t gathering_bytes;
