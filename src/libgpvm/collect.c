@@ -346,6 +346,11 @@ static NOINLINE int compute_branch(struct branch *branch, const struct meeting *
 {
     const size_t most = (size_t)meeting->group.count;
     branch->parent = branch->child_count = 0;
+    if (!meeting->group.is_frozen && meeting->group.self != meeting->root) {
+        branch->parent = meeting->root;
+        branch->children = branch->few;
+        return 0;
+    }
     branch->children = most > FEW ? malloc(3 * most * sizeof(int)) : branch->few;
     if (!branch->children)
         return PvmNoMem;

@@ -152,7 +152,9 @@ static NOINLINE int receive_within(int tid, int tag, int64_t timeout_ns)
 
 static int receive(int tid, int tag, int64_t timeout_ns)
 {
-    const int mid = HAVE_SHARE && timeout_ns != 0 ? fast_recv(tid, tag) : 0;
+    int mid = HAVE_SHARE && timeout_ns != 0 ? fast_recv(tid, tag) : 0;
+    if (HAVE_SHARE && !mid && timeout_ns == TASK_FOREVER && fast_yield(tid))
+        mid = fast_recv(tid, tag);
     if (mid)
         return mid;
     const int status = receive_within(tid, tag, timeout_ns);
@@ -272,7 +274,9 @@ static int precv(int tid, int tag, void *items, int count, int type, int *source
                  int *length)
 {
     const size_t room = client_items_bytes(count, type);
-    if (HAVE_SHARE && room && fast_precv(tid, tag, items, room, source, found_tag, length))
+    if (HAVE_SHARE && room &&
+        (fast_precv(tid, tag, items, room, source, found_tag, length) ||
+         (fast_yield(tid) && fast_precv(tid, tag, items, room, source, found_tag, length))))
         return 0;
     struct want want = {.tid = tid, .tag = tag};
     const bool may_land = ROUTE_IS_OPEN(ROUTES_DIRECT) || room >= PAIRS_PIPELINE_BYTES_MIN;

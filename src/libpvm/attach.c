@@ -55,7 +55,6 @@ static int attach(struct pair *pair, struct xport *xport)
     if (sends_fds)
         xport_give(xport, pairs.own.fds, SHARE_FDS);
     pairs.fds_sent |= sends_fds;
-    pair->must_attach = false;
     return 0;
 }
 
@@ -66,27 +65,25 @@ static void take_wants(void)
         if (pair_of_tid(pairs.wants[i]) || pairs_open_segment() < 0)
             continue;
         struct pair *pair = pair_create(pairs.wants[i]);
-        if (pair)
-            pair->must_attach = true;
+        if (!pair)
+            continue;
+        pair->must_attach = true;
+        pair_set_due(pair);
     }
     pairs.want_count = 0;
 }
 
-static bool wake(struct pair *pair)
+static void wake(struct pair *pair)
 {
     struct message message = {.type = TM_WAKE, .tm_wake = {.tid = (uint32_t)pair->tid}};
     pair->must_wake = client_request(routes.client, &message) < 0;
-    return pair->must_wake;
 }
 
-void pairs_work(struct xport *xport)
+/* Returns true if a request is left for lack of memory. */
+static bool serve_due(struct xport *xport)
 {
-    if (pairs.watchers)
-        return;
-    take_wants();
-    bool is_left = false;
-    for (size_t i = pairs.by_tid.count; i > 0; i--) {
-        struct pair *pair = pairs.by_tid.entries[i - 1].value;
+    LIST_EACH(pos, following, &pairs.due) {
+        struct pair *pair = LIST_ENTRY(pos, struct pair, due_link);
         if (pair->is_bad) {
             note("t%x wrote invalid data to shared memory: sending through the daemon",
                  (unsigned)pair->tid);
@@ -94,11 +91,21 @@ void pairs_work(struct xport *xport)
             continue;
         }
         if (pair->must_attach)
-            is_left |= attach(pair, xport) < 0;
+            pair->must_attach = attach(pair, xport) < 0;
         if (pair->must_wake)
-            is_left |= wake(pair);
+            wake(pair);
+        if (!pair->must_attach && !pair->must_wake)
+            list_remove(pos);
     }
-    route_set_busy(ROUTE_SHM, is_left);
+    return !list_is_empty(&pairs.due);
+}
+
+void pairs_work(struct xport *xport)
+{
+    if (pairs.watchers)
+        return;
+    take_wants();
+    route_set_busy(ROUTE_SHM, pairs.own.heap && serve_due(xport));
 }
 
 /* ---- in ---- */
@@ -160,7 +167,7 @@ static void peer_came(const struct wire_tm_peer *peer, int *fds)
     }
     pair->must_attach |= is_ours;
     if (pair->must_attach)
-        route_set_busy(ROUTE_SHM, true);
+        pair_set_due(pair);
     shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
     if (is_daemon) {
         pair_use(pair); /* on failure, pairs_receive() tries again */

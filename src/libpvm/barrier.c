@@ -186,6 +186,7 @@ static enum shm_barrier_state yield_to_others(struct barrier *barrier)
     const uint64_t began = share_ticks(), ticks = spin_budget(&barrier->spin);
     enum shm_barrier_state state = SHM_BARRIER_WAITS;
     uint64_t took = 0;
+    pairs_cool();
     for (int i = 0; i < YIELDS_MAX && took < ticks && state == SHM_BARRIER_WAITS; i++) {
         sched_yield();
         state = shm_barrier_poll(&barrier->participant);

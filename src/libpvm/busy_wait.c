@@ -23,7 +23,10 @@ enum {
      * decide between spinning and yielding. */
     WAKE_NS_MIN = 25000,
     WAKE_NS_MAX = 100000,
-    QUOTA_NS = 1000000000, /* how long the quota of the cgroup is cached */
+    /* The quota of the cgroup is cached for this time, and for this many waits. Reading it opens
+     * several files, which is not worth it for a task that hardly spins. */
+    QUOTA_NS = 1000000000,
+    QUOTA_WAITS = 1000,
     RATE_NS = 2000000,     /* over which the rate of the ticks is measured */
     /* A peer copies a large message before it answers, so the budget grows with the size. */
     BYTES_PER_BUDGET = 128 * 1024,
@@ -48,6 +51,7 @@ static struct {
     int64_t fixed_ns; /* PVM_SPIN_US */
     unsigned quota;   /* processors; 0 before the first wait */
     uint64_t quota_at;
+    uint64_t quota_waits; /* since then */
 } busy = {.wake_ns = WAKE_NS_MIN, .ticks_per_ns = 1};
 
 /* ---- measuring this machine ---- */
@@ -80,6 +84,7 @@ static void read_quota(void)
 {
     busy.quota = machine_cpus_quota("");
     busy.quota_at = share_ticks();
+    busy.quota_waits = 0;
 }
 
 /* Runs in each wait until enough time has passed to know the rate of the ticks. */
@@ -164,6 +169,7 @@ uint64_t wait_moment_ticks(void)
 
 void wait_spin_paid(void)
 {
+    busy.quota_waits++;
     spin_paid(&busy.spin, 0);
     spin_move_paid(&busy.move);
 }
@@ -286,6 +292,21 @@ static void consider_moving(int tid)
     pairs_publish_processor();
 }
 
+bool wait_yield_to(int tid)
+{
+    if (busy.spin.is_fixed || !LOCK_ALONE || !spin_budget(&busy.yields) || busy.crowd_waits ||
+        !pairs_share_processor(tid))
+        return false;
+    consider_moving(tid);
+    const unsigned depth = lock_drop();
+    sched_yield();
+    lock_take(depth);
+    const bool came = input_in_memory(tid);
+    if (came)
+        spin_paid(&busy.yields, 0);
+    return came;
+}
+
 bool wait_spin(int tid)
 {
     bool came;
@@ -300,7 +321,8 @@ bool wait_spin(int tid)
         consider_moving(tid);
         came = take_turns(tid);
     }
-    if (!came && share_ticks() - busy.quota_at > ticks_of(QUOTA_NS))
+    if (++busy.quota_waits > QUOTA_WAITS && !came &&
+        share_ticks() - busy.quota_at > ticks_of(QUOTA_NS))
         read_quota(); /* before the sleep, when no message is delayed by it */
     return came;
 }

@@ -33,6 +33,8 @@ void wait_expect_crowd(unsigned tasks_per_processor);
 /* Spins or yields, and returns true if there is input. A single-threaded program releases the lock
  * meanwhile, so that a signal handler may call the library as during a sleep. */
 bool wait_spin(int tid);
+/* The same with a single yield, if |tid| runs on this processor. */
+bool wait_yield_to(int tid);
 /* The time now. */
 uint64_t wait_moment(void);
 /* Reports that a wait which began at |began| has slept, and has received its input. */

@@ -28,7 +28,7 @@ static COLD bool serve_others(const struct pair *pair)
 }
 
 /* The pair from which the message is expected, or NULL. */
-static struct pair *expected_pair(int tid)
+static struct pair *likely_pair(int tid)
 {
     if (!pairs_flags.has_socket_flag || !client_can_bypass(task_client()))
         return NULL;
@@ -37,7 +37,14 @@ static struct pair *expected_pair(int tid)
                                                        : pairs.recent;
     if (!pair || !pair->has_route || pair->is_bad || pair->has_desc || pair == pairs.daemon)
         return NULL;
-    if ((++calls % CALLS_PER_PUMP == 0 || pairs_peek_socket_flag()) && serve_others(pair))
+    return pair;
+}
+
+/* The same, but NULL also when it is the turn of other peers. */
+static struct pair *expected_pair(int tid)
+{
+    struct pair *pair = likely_pair(tid);
+    if (pair && (++calls % CALLS_PER_PUMP == 0 || pairs_peek_socket_flag()) && serve_others(pair))
         return NULL;
     return pair;
 }
@@ -182,4 +189,14 @@ FLATTEN size_t fast_take(int tid, int tag, int context, void *memory, size_t roo
     client_bypass_copy(routes.client, &pair->desc, memory, room);
     finish(pair, is_unsignalled);
     return length;
+}
+
+/* One flat function, because each return that follows a switch of processes is mispredicted. */
+NOINLINE FLATTEN bool fast_yield(int tid)
+{
+    const struct pair *pair = likely_pair(tid);
+    if (!pair || routes.posted || routes.busy || ROUTE_IS_OPEN(ROUTES_DIRECT) || wait_is_shown() ||
+        pairs_peek_socket_flag() || shm_pair_has_input(pair->shm) || has_rival(pair, -1))
+        return false;
+    return wait_yield_to(pair->tid);
 }

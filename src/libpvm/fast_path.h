@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The short way of a receive: the next message in shared memory is the one that the call asks for.
  *
- * These calls check once that nothing else needs attention, poll one ring for a few microseconds,
+ * The receives check once that nothing else needs attention, poll one ring for a few microseconds,
  * and hand the message over without queueing it. They make no system call and report no error: if
  * they receive nothing, the caller takes the general path. |tid| and |tag| may be -1. Callers hold
  * the library lock and need not be enrolled. Exists only with HAVE_SHARE. */
@@ -20,6 +20,10 @@ bool fast_precv(int tid, int tag, void *memory, size_t room, int *source, int *f
                 int *length);
 /* As client_take_near(). Returns the length, or 0. */
 size_t fast_take(int tid, int tag, int context, void *memory, size_t room);
+
+/* Follows a call that received nothing. If the task has nothing else to do and the sender needs its
+ * processor, it yields as wait_yield_to() does. Returns true if a second call is worth it. */
+bool fast_yield(int tid);
 
 #pragma GCC visibility pop
 

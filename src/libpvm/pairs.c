@@ -53,6 +53,8 @@ int pairs_open_segment(void)
         pairs.is_refused = true;
         return -1;
     }
+    list_init(&pairs.due);
+    list_init(&pairs.unsettled);
     shm_ready_init(&pairs.ready, pairs.own.inbox, pairs.own.header);
     pairs_flags.doorbell = pairs.own.fds[2];
     route_set_open(ROUTE_SHM, true);
@@ -73,6 +75,8 @@ struct pair *pair_create(int tid)
     pair->route.send = shm_route.send;
     pair->tid = tid;
     pair->peer.doorbell = -1;
+    list_init(&pair->due_link);
+    list_init(&pair->unsettled_link);
     pair->pace_every = PACE_EVERY_MIN;
     pair->shm = shm_pair_create(pairs.own.heap, pair);
     if (pair->shm && map_put(&pairs.by_tid, (uint32_t)tid, pair) == 0) {
@@ -118,6 +122,8 @@ void pair_close(struct pair *pair)
         client_set_route(routes.client, pair->tid, NULL); /* cannot fail */
     pairs.routed -= pair->has_route;
     map_remove(&pairs.by_tid, (uint32_t)pair->tid);
+    list_remove(&pair->due_link);
+    list_remove(&pair->unsettled_link);
     if (pairs.recent == pair)
         pairs.recent = NULL;
     if (pair->is_joined) {
@@ -147,10 +153,17 @@ int pair_use(struct pair *pair)
     return 0;
 }
 
+NOINLINE void pair_set_due(struct pair *pair)
+{
+    if (list_is_empty(&pair->due_link))
+        list_push_front(&pairs.due, &pair->due_link);
+    route_set_busy(ROUTE_SHM, true);
+}
+
 void pair_fail(struct pair *pair)
 {
     pair->is_bad = true;
-    route_set_busy(ROUTE_SHM, true);
+    pair_set_due(pair);
 }
 
 /* ---- life ---- */
@@ -313,7 +326,7 @@ static NOINLINE void wake(struct pair *pair)
         return;
     }
     pair->must_wake = true;
-    route_set_busy(ROUTE_SHM, true);
+    pair_set_due(pair);
 }
 
 void pair_ring(struct pair *pair)
@@ -378,6 +391,7 @@ static FLATTEN int pair_send(struct client_route *route, const struct msg_desc *
     }
     shm_pair_prefetch_out(pair->shm);
     pair_ring(pair);
+    pair_unsettle(pair);
     pairs.recent = pair;
     pairs_flags.sent_bytes = desc->length;
     if (++pair->unpaced >= pair->pace_every ||

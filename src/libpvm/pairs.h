@@ -80,6 +80,9 @@ int pairs_drain_daemon(void);
 
 /* ---- sleeping ---- */
 
+/* Empties the ready set before the task gives up its processor. Afterwards each look at a ring
+ * misses the caches, which costs more than the sender's setting its bit again. */
+void pairs_cool(void);
 /* Returns finished loans and announces a sleep. The caller must then check pairs_have_input(). */
 void pairs_mark_sleeping(void);
 

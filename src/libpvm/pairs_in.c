@@ -21,7 +21,10 @@ enum {
 
 void pair_taken(struct pair *pair)
 {
-    pair->owes |= !pair->desc.bytes;
+    if (!pair->desc.bytes) {
+        pair->owes = pairs.owes = true;
+        pair_unsettle(pair);
+    }
     pair->has_desc = false;
     shm_pair_taken(pair->shm);
 }
@@ -81,15 +84,32 @@ static void drop_unknown(int index)
         shm_ready_remove(&pairs.ready, (uint32_t)index);
 }
 
-/* Removes a pair from the ready set after many empty polls. Its next message adds it again. */
-static void quiet(struct pair *pair)
+/* Removes a pair without input from the ready set. Its next message adds it again. */
+static void cool(struct pair *pair)
 {
-    if (++pair->quiet < (pairs.joined > FEW ? QUIET_MANY : QUIET_FEW) || !pair->has_route)
-        return;
     pair->quiet = 0;
     shm_ready_remove(&pairs.ready, pair->index);
     if (has_input(pair))
         shm_ready_add(&pairs.ready, pair->index);
+}
+
+/* Counts an empty poll. */
+static void quiet(struct pair *pair)
+{
+    if (++pair->quiet >= (pairs.joined > FEW ? QUIET_MANY : QUIET_FEW) && pair->has_route)
+        cool(pair);
+}
+
+/* A peer returns large loans without ringing, so a pair that has lent memory stays. */
+void pairs_cool(void)
+{
+    if (!pairs.ready.hot_words)
+        return;
+    for (int i = shm_ready_next(&pairs.ready, 0); i >= 0; i = shm_ready_next(&pairs.ready, i + 1)) {
+        struct pair *pair = pair_of_index(i);
+        if (pair && pair->has_route && shm_pair_lent_bytes(pair->shm) == 0)
+            cool(pair);
+    }
 }
 
 int pairs_receive(int most)
@@ -206,14 +226,17 @@ int pairs_drain_daemon(void)
 /* Returned loans are not worth waking the peer. */
 static void release(struct pair *pair)
 {
-    if (pair->is_joined && !pair->is_bad && shm_pair_release(pair->shm) == SHM_OK)
+    if (!pair->is_bad && shm_pair_release(pair->shm) == SHM_OK)
         shm_doorbell_ring(pair->peer.inbox, pair->peer.header, pairs.index);
+    pair->is_unsettled = !shm_pair_is_settled(pair->shm);
+    if (!pair->is_unsettled)
+        list_remove(&pair->unsettled_link);
 }
 
 void pairs_mark_sleeping(void)
 {
-    for (size_t i = 0; i < pairs.by_tid.count; i++)
-        release(pairs.by_tid.entries[i].value);
+    LIST_EACH(pos, following, &pairs.unsettled)
+        release(LIST_ENTRY(pos, struct pair, unsettled_link));
     shm_ready_sleep(&pairs.ready);
 }
 
@@ -239,28 +262,20 @@ static bool has_trimmable(void)
            stats.populated_bytes != pairs.trimmed_at;
 }
 
-static bool has_idle_work(void)
-{
-    if (has_trimmable())
-        return true;
-    for (size_t i = 0; i < pairs.by_tid.count; i++)
-        if (((const struct pair *)pairs.by_tid.entries[i].value)->owes)
-            return true;
-    return false;
-}
-
 int64_t pairs_arm(void)
 {
     publish_posted(routes.posted);
+    pairs_cool();
     pairs_mark_sleeping();
     barrier_arm();
     if (pairs_have_input(-1) || barrier_is_over())
         return 0;
-    return has_idle_work() ? ROUTE_IDLE_NS : INT64_MAX;
+    return pairs.owes || has_trimmable() ? ROUTE_IDLE_NS : INT64_MAX;
 }
 
 void pairs_idle(void)
 {
+    pairs.owes = false;
     for (size_t i = 0; i < pairs.by_tid.count; i++) {
         struct pair *pair = pairs.by_tid.entries[i].value;
         if (!pair->owes)

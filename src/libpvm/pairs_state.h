@@ -4,6 +4,7 @@
 #define LIBPVM_PAIRS_STATE_H
 
 #include "base/hints.h"
+#include "base/list.h"
 #include "base/map.h"
 #include "libpvm/pairs.h"
 #include "share/choice.h"
@@ -25,6 +26,7 @@ struct pair {
     bool must_attach; /* TM_ATTACH is due */
     bool must_wake;  /* TM_WAKE is due: the peer sleeps and we lack its doorbell */
     bool owes;       /* loans were received since the last idle time */
+    bool is_unsettled; /* it is in pairs.unsettled */
     bool has_desc; /* |desc| was received, and the client has not taken it yet */
     struct msg_desc desc;
     uint32_t signalled; /* for shm_doorbell_must_signal() */
@@ -36,6 +38,8 @@ struct pair {
     unsigned replies;
     struct choice polls_body;         /* way 1: while the ring is polled, the body is too */
     struct choice copies[COPY_SIZES]; /* enum copy_way, by size */
+    struct list due_link;
+    struct list unsettled_link;
     struct pair *retired; /* next in pairs.retired */
 };
 
@@ -48,6 +52,11 @@ struct pairs {
     size_t index_capacity;
     struct pair *recent; /* used last */
     struct pair *daemon;
+    /* These lists spare a task with many peers a walk over all of them for each message. They are
+     * valid once the segment exists. */
+    struct list due;       /* pairs with something to do in pairs_work() */
+    struct list unsettled; /* pairs that may have loans to return or rings to free */
+    bool owes;             /* some pair does */
     unsigned joined;
     unsigned asked;  /* not joined yet */
     unsigned routed; /* joined by both */
@@ -84,6 +93,16 @@ int pair_enter(struct pair *pair, uint32_t index);
 void pair_close(struct pair *pair);
 /* Makes |pair| the client's route to the peer. Returns 0, or -1 without memory. */
 int pair_use(struct pair *pair);
+/* Has the next flush visit |pair|. */
+void pair_set_due(struct pair *pair);
+/* Has each sleep visit |pair| until shm_pair_is_settled(). */
+static inline void pair_unsettle(struct pair *pair)
+{
+    if (LIKELY(pair->is_unsettled))
+        return;
+    pair->is_unsettled = true;
+    list_push_back(&pairs.unsettled, &pair->unsettled_link);
+}
 /* Marks a protocol violation. The next flush closes the pair. */
 void pair_fail(struct pair *pair);
 /* Passes up to |most| messages to the client. Returns their number, or PvmNoMem. */

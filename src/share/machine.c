@@ -73,6 +73,8 @@ static uint64_t lowest_above(const char *mount, const char *group,
     if (str_format(folder, sizeof(folder), "%s%s", mount, group) >= sizeof(folder) - 1)
         return UINT64_MAX;
     const size_t top = strlen(mount);
+    if (str_equal(group, "/"))
+        return limit_of(mount);
     uint64_t lowest = UINT64_MAX;
     for (;;) {
         const uint64_t limit = limit_of(folder);
@@ -162,8 +164,10 @@ static uint64_t quota_of(uint64_t quota_us, uint64_t period_us)
 
 static uint64_t quota_of1(const char *folder)
 {
-    return quota_of(number_read(folder, "cpu.cfs_quota_us", NULL),
-                    number_read(folder, "cpu.cfs_period_us", NULL));
+    const uint64_t quota_us = number_read(folder, "cpu.cfs_quota_us", NULL);
+    if (quota_us == UINT64_MAX)
+        return UINT64_MAX;
+    return quota_of(quota_us, number_read(folder, "cpu.cfs_period_us", NULL));
 }
 
 static uint64_t quota_of2(const char *folder)

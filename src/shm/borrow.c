@@ -55,6 +55,11 @@ enum shm_result shm_borrow_give_back(struct shm_pair *pair)
     return result;
 }
 
+bool shm_pair_is_settled(const struct shm_pair *pair)
+{
+    return pair->borrowed == 0 && !pair->done_first && pair->rings == pair->last_ring;
+}
+
 static void borrow_release(struct buf *buf)
 {
     struct shm_borrow *borrow = CONTAINER_OF(buf, struct shm_borrow, buf);

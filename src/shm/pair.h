@@ -80,6 +80,8 @@ const void *shm_pair_next_slot(const struct shm_pair *pair);
  * SHM_RELEASE_BYTES. Returns SHM_OK if it published a slot, SHM_NONE, SHM_NO_MEMORY or SHM_BAD. */
 enum { SHM_RELEASE_BYTES = 65536 };
 enum shm_result shm_pair_release(struct shm_pair *pair);
+/* True if shm_pair_release() has nothing to do until the next message is sent or borrowed. */
+bool shm_pair_is_settled(const struct shm_pair *pair);
 /* Frees the loans that the peer has returned. Stops at the peer's next unread message. */
 void shm_pair_collect(struct shm_pair *pair);
 /* The bytes that the peer has not returned, and the slots that it has not read. */
