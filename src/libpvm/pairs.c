@@ -279,6 +279,8 @@ struct buf *pairs_room(size_t wanted)
 {
     if (!pairs.own.heap)
         return NULL;
+    if (wanted >= SHM_RELEASE_BYTES)
+        pipeline_reclaim();
     struct buf *buf = shm_heap_get(pairs.own.heap, wanted);
     if (buf)
         return buf;

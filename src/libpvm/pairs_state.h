@@ -12,7 +12,7 @@
 
 #pragma GCC visibility push(hidden)
 
-enum { COPY_SIZES = 11 };
+enum { COPY_SIZES = 11, BORROWERS_KEPT = 16 };
 
 struct pair {
     struct client_route route;
@@ -57,6 +57,8 @@ struct pairs {
     struct list due;       /* pairs with something to do in pairs_work() */
     struct list unsettled; /* pairs that may have loans to return or rings to free */
     bool owes;             /* some pair does */
+    int borrowers[BORROWERS_KEPT]; /* tids that got the last large messages; 0 once returned */
+    unsigned next_borrower;
     unsigned joined;
     unsigned asked;  /* not joined yet */
     unsigned routed; /* joined by both */
@@ -116,6 +118,9 @@ void pair_ring(struct pair *pair);
 
 /* ---- pipeline.c ---- */
 
+/* Frees what the receivers of the last large messages have returned. So a task that serves many
+ * peers in turn fills a few blocks that are in the cache, and not one block for each peer. */
+void pipeline_reclaim(void);
 /* As shm_pair_send(), for at least PAIRS_PIPELINE_BYTES_MIN bytes. */
 enum shm_result pipeline_send(struct pair *pair, const struct msg_desc *desc);
 /* client_routes.copy: packs into the segment by the faster way of copy.h. */

@@ -87,8 +87,25 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
     choice_learn(choice, ticks * PART_BYTES_MIN / desc->length);
 }
 
+NOINLINE void pipeline_reclaim(void)
+{
+    for (size_t i = 0; i < BORROWERS_KEPT; i++) {
+        int *tid = &pairs.borrowers[(pairs.next_borrower + i) % BORROWERS_KEPT];
+        struct pair *pair = *tid ? map_get(&pairs.by_tid, (uint32_t)*tid) : NULL;
+        if (pair && !pair->is_bad)
+            shm_pair_collect(pair->shm);
+        if (!pair || shm_pair_lent_bytes(pair->shm) == 0)
+            *tid = 0;
+    }
+}
+
 NOINLINE enum shm_result pipeline_send(struct pair *pair, const struct msg_desc *desc)
 {
+    if (desc->length >= SHM_RELEASE_BYTES) {
+        if (desc->bytes)
+            pipeline_reclaim();
+        pairs.borrowers[pairs.next_borrower++ % BORROWERS_KEPT] = pair->tid;
+    }
     if (!wants_parts(pair, desc))
         return shm_pair_send(pair->shm, desc);
     struct slice *pieces = NULL;

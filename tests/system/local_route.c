@@ -647,6 +647,56 @@ static void exchange_peer(int parent)
     pvm_psend(parent, TAG_DATA, torn, 2 * MIB, PVM_BYTE);
 }
 
+/* ---- large messages to many peers in turn ---- */
+
+static long shared_kib(void)
+{
+    char row[256];
+    long kib = -1;
+    FILE *file = fopen("/proc/self/status", "r");
+    while (file && fgets(row, sizeof(row), file))
+        sscanf(row, "RssShmem: %ld", &kib);
+    if (file)
+        fclose(file);
+    return kib;
+}
+
+/* The peers answer by a signal, because a receive would also collect their returned loans. */
+static void in_turn(void)
+{
+    enum { PEERS = 12 };
+    int tids[PEERS];
+    sigset_t answer;
+    sigemptyset(&answer);
+    sigaddset(&answer, SIGUSR1);
+    sigprocmask(SIG_BLOCK, &answer, NULL);
+    spawn(PEERS, tids);
+    for (int i = 0; i < PEERS; i++) {
+        warm_up(tids[i]);
+        send_int(tids[i], TAG_GO, (int)getpid());
+    }
+    const long before = shared_kib();
+    for (int i = 0; i < PEERS; i++) {
+        pvm_initsend(i < PEERS / 2 ? PvmDataRaw : PvmDataInPlace);
+        pvm_pkbyte(bytes, MIB, 1);
+        expect("send", pvm_send(tids[i], TAG_DATA), 0);
+        expect("answer", sigtimedwait(&answer, NULL, &(struct timespec){WAIT_S, 0}), SIGUSR1);
+    }
+    printf("grown KiB %ld\n", shared_kib() - before);
+    for (int i = 0; i < PEERS; i++)
+        send_int(tids[i], TAG_END, 0);
+}
+
+static void in_turn_peer(int parent)
+{
+    answer_warm_up(parent);
+    const int pid = take_int(parent, TAG_GO);
+    pvm_freebuf(take(parent, TAG_DATA));
+    if (pid > 0)
+        kill(pid, SIGUSR1);
+    take(parent, TAG_END);
+}
+
 /* ---- the cases ---- */
 
 static const struct {
@@ -659,6 +709,7 @@ static const struct {
     {"limit", limit, limit_peer},       {"ends", ends, ends_peer},
     {"few", few, few_peer},             {"signals", signals, signals_peer},
     {"one_way", one_way, one_way_peer}, {"exchange", exchange, exchange_peer},
+    {"in_turn", in_turn, in_turn_peer},
 };
 
 int main(int argc, char **argv)
