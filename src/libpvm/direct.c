@@ -594,9 +594,10 @@ int direct_descriptors(int *fds, int max)
 {
     int count = 0;
     directs.program_has_fds = true;
+    exchange_end_streak();
     for (size_t i = 0; i < directs.by_tid.count; i++) {
         struct direct *route = directs.by_tid.entries[i].value;
-        stream_drop_peeked(route);
+        exchange_drop_peeked(route);
         if (route->is_used && route->reading.fd >= 0 && count < max)
             fds[count++] = route->reading.fd;
     }
@@ -607,6 +608,8 @@ int direct_descriptors(int *fds, int max)
 
 int64_t direct_arm(void)
 {
+    if (!exchange_end_streak())
+        return ROUTE_IDLE_NS;
     for (size_t i = 0; i < directs.by_tid.count; i++) {
         const struct direct *route = directs.by_tid.entries[i].value;
         if (route->quiet_at_ns || route->carrier->owes_ack(route))

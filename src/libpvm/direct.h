@@ -6,6 +6,7 @@
  *   direct.c    the table of routes, invitations, the actions of direct/life.h
  *   connect.c   TCP: listening, connecting, authenticating
  *   stream.c    TCP: messages
+ *   exchange.c  TCP: deferring the kernel's work for short messages
  *   stall.c     TCP: detecting stalled connections
  *   sockets.c   TCP: system calls
  *   fabric.c    the fabric: opening it, messages
@@ -28,6 +29,8 @@ void direct_callbacks(struct client_routes *callbacks);
 /* Handles the TM_INVITE or TM_DECLINE in the active receive buffer. */
 void direct_message(struct client *client, int source);
 
+/* Call before a spin for |tid| (-1 = any). */
+void direct_expect(int tid);
 /* Polls the fabric once, for a spin. */
 bool direct_has_fabric_input(void);
 /* Is it worth polling TCP in a spin for |tid| (-1 = any)? Needs no lock. */

@@ -78,12 +78,18 @@ struct write_progress {
     int64_t since_ns;     /* start of the wait for a TCP acknowledgement, or 0 */
 };
 
-/* The state of deferred TCP acknowledgements on the incoming connection: stream.c. */
+/* The state of deferred TCP acknowledgements on the incoming connection: exchange.c. */
 struct peek {
     size_t bytes;   /* already passed to |in|, but still in the socket */
     unsigned count; /* of all peeks that returned data */
     bool has_sent;  /* a message was sent since data last arrived */
     bool was_short; /* that data would have fit a peek */
+};
+
+/* The short messages that the spin has found in a row on one route: exchange.c. */
+struct streak {
+    struct direct *route; /* or NULL */
+    unsigned length;
 };
 
 struct direct {
@@ -132,6 +138,7 @@ extern struct direct_table {
     unsigned stall_users;
     int64_t stall_check_ns; /* when it expires; 0 = it does not run */
 
+    struct streak streak;
     struct direct *landing; /* the TCP route that writes into the program's buffer, or NULL */
 
     int taken;  /* messages received in this poll */
@@ -190,13 +197,25 @@ int stream_adopt_in(struct direct *route, int fd, struct direct_in *in);
 int stream_open_out(struct direct *route, int fd);
 /* Reads the socket once. Returns true if the next poll has work. */
 bool stream_try_read(struct direct *route);
-/* Removes bytes that were only peeked at from the socket, so that it is no longer readable. */
-void stream_drop_peeked(struct direct *route);
 /* Writes as much as the socket takes. */
 void stream_push(struct direct *route);
 /* The TCP parts of direct_post_buffer() and direct_reclaim(). */
 void stream_drop_target(void);
 void stream_reclaim(void);
+
+/* ---- exchange.c ---- */
+
+/* As tcp_read() on the incoming connection, of at most |*room| bytes; it may lower |*room|. */
+ssize_t exchange_read(struct direct *route, uint8_t *bytes, size_t *room);
+/* Call after a spin has read bytes, after a send, and before closing the incoming connection. */
+void exchange_spin_paid(struct direct *route);
+void exchange_sent(struct direct *route);
+void exchange_close(struct direct *route);
+/* Removes bytes that were only peeked at from the socket, so that it is no longer readable. */
+void exchange_drop_peeked(struct direct *route);
+/* Call before relying on epoll. Returns false if the kernel lacks memory to watch the socket again;
+ * the next poll then reads it anyway. */
+bool exchange_end_streak(void);
 
 /* ---- stall.c ---- */
 

@@ -7,9 +7,10 @@ libpvm_sources = files('api_buf.c', 'api_group.c', 'api_handler.c', 'api_host.c'
 # Before glibc 2.34 threads and the loader are libraries of their own.
 libpvm_deps = [client_dep, dependency('threads'), dependency('dl')]
 if have_share
-  libpvm_sources += files('attach.c', 'barrier.c', 'connect.c', 'direct.c', 'fabric.c',
-    'fd_broker.c', 'module.c', 'pairs_in.c', 'pairs.c', 'progress.c', 'sealing.c', 'sockets.c',
-    'spin.c', 'stall.c', 'stream.c', 'wait.c', 'busy_wait.c', 'fast_path.c', 'pipeline.c')
+  libpvm_sources += files('attach.c', 'barrier.c', 'connect.c', 'direct.c', 'exchange.c',
+    'fabric.c', 'fd_broker.c', 'module.c', 'pairs_in.c', 'pairs.c', 'progress.c', 'sealing.c',
+    'sockets.c', 'spin.c', 'stall.c', 'stream.c', 'wait.c', 'busy_wait.c', 'fast_path.c',
+    'pipeline.c')
   libpvm_deps += [share_dep, direct_dep, fabric_dep]
 else
   libpvm_sources += files('wait_poll.c')
@@ -29,7 +30,8 @@ libpvm3_map = custom_target('libpvm3.map', output: 'libpvm3.map', input: symbols
 # A small message crosses three layers. Link-time optimisation makes straight code of that, so the
 # shared library compiles them once more. The archive does without, since any compiler may link it.
 has_lto = have_share and can_lto
-lto_sources = libpvm_sources + client_sources + shm_sources + files('../base/buf.c')
+lto_sources = (libpvm_sources + client_sources + shm_sources + direct_sources +
+               files('../base/buf.c', '../wire/rw.c'))
 libpvm3 = shared_library('pvm3', has_lto ? lto_sources : [],
   link_whole: has_lto ? [] : libpvm_lib, dependencies: libpvm_deps,
   include_directories: libpvm_inc, c_args: os_args + lto_args,

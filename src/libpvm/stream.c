@@ -25,45 +25,6 @@ struct buf *direct_room(size_t wanted)
     return buf ? buf : buf_create(wanted);
 }
 
-/* ---- deferred TCP acknowledgements ----
- *
- * Each direction has its own connection, so no reply carries TCP's ACK. Linux sends a separate
- * packet from within the recv() that empties the socket, which delays a short message by half. In
- * an exchange of short messages the task therefore only peeks, and empties the socket after it has
- * sent its reply. A program that has the descriptors would find them readable without a message,
- * so it gets plain reads. */
-
-enum { PEEK_BYTES_MAX = 2048, PEEKS_PER_DELAY = 64 };
-
-void stream_drop_peeked(struct direct *route)
-{
-    uint8_t bytes[PEEK_BYTES_MAX];
-    struct peek *peek = &route->peek;
-    if (peek->bytes > 0 && tcp_read(route->reading.fd, bytes, peek->bytes) == (ssize_t)peek->bytes)
-        peek->bytes = 0;
-}
-
-/* As tcp_read(), of at most |*room| bytes; it may lower |*room| first. */
-static ssize_t read_or_peek(struct direct *route, uint8_t *bytes, size_t *room)
-{
-    struct peek *peek = &route->peek;
-    stream_drop_peeked(route);
-    if (peek->bytes > 0)
-        return -1;
-    const bool peeks = peek->has_sent && peek->was_short && !directs.program_has_fds;
-    if (peeks)
-        *room = MIN_OF(*room, (size_t)PEEK_BYTES_MAX);
-    const ssize_t got = (peeks ? tcp_peek : tcp_read)(route->reading.fd, bytes, *room);
-    if (got <= 0)
-        return got;
-    peek->bytes = peeks ? (size_t)got : 0;
-    peek->has_sent = false;
-    peek->was_short = got < PEEK_BYTES_MAX;
-    if (peeks && ++peek->count % PEEKS_PER_DELAY == 0)
-        tcp_delay_acks(route->reading.fd);
-    return got;
-}
-
 /* ---- out ---- */
 
 /* Leaves the handling to the next flush, because the client layer may be in the middle of a
@@ -124,8 +85,7 @@ static int stream_send(struct client_route *base, const struct msg_desc *desc)
     if (direct_out_put(&route->out, desc) < 0)
         return PvmNoMem;
     stream_push(route);
-    stream_drop_peeked(route);
-    route->peek.has_sent = true;
+    exchange_sent(route);
     stall_watch(route);
     if (route->out.unacked_bytes > UNACKED_LOOK_BYTES)
         route_set_busy(ROUTES_DIRECT, true);
@@ -234,11 +194,13 @@ bool stream_try_read(struct direct *route)
 {
     size_t room;
     uint8_t *bytes = route->in.has_desc ? NULL : direct_in_room(&route->in, &room);
-    const ssize_t got = bytes ? read_or_peek(route, bytes, &room) : -1;
+    const ssize_t got = bytes ? exchange_read(route, bytes, &room) : -1;
     if (got == 0)
         return false;
-    if (got > 0)
+    if (got > 0) {
         direct_in_filled(&route->in, (size_t)got);
+        exchange_spin_paid(route);
+    }
     route->was_read = got > 0;
     socket_again(&route->reading);
     return true;
@@ -287,7 +249,7 @@ static void stream_read(struct direct *route, bool was_read)
             status = PvmNoMem;
             break;
         }
-        const ssize_t got = read_or_peek(route, bytes, &room);
+        const ssize_t got = exchange_read(route, bytes, &room);
         if (got == 0)
             return;
         if (got < 0)
@@ -361,8 +323,7 @@ static void stream_close(struct direct *route)
 {
     connect_stop(route);
     stream_close_out(route);
-    stream_drop_peeked(route); /* closing with unread bytes would reset the connection */
-    route->peek = (struct peek){0};
+    exchange_close(route);
     socket_close(&route->reading);
     direct_in_fini(&route->in);
     if (directs.landing == route)
@@ -407,6 +368,8 @@ const struct carrier by_stream = {.row = &tcp_route,
 
 static int stream_poll(bool will_sleep)
 {
+    if (!will_sleep)
+        exchange_end_streak();
     if (!will_sleep && !sockets_have_events())
         wait_look();
     return direct_poll(sockets_serve);

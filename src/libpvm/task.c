@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "client/timeout.h"
+#include "libpvm/direct.h"
 #include "libpvm/error.h"
 #include "libpvm/find.h"
 #include "libpvm/barrier.h"
@@ -337,12 +338,14 @@ static int after_spin(int tid)
     int taken = 0;
     if (ROUTE_IS_OPEN(ROUTE_SHM))
         taken = tid > 0 ? pairs_receive_from(tid, 1) : pairs_receive(1);
-    if (taken <= 0 && ROUTE_IS_OPEN(ROUTE_FABRIC))
-        taken = routes_poll(ROUTE_FABRIC, true);
+    if (taken <= 0 && ROUTE_IS_OPEN(ROUTES_DIRECT))
+        taken = routes_poll(ROUTES_DIRECT, true);
     if (taken <= 0) {
         const int status = task_pump();
         return status < 0 ? status : 1;
     }
+    if (routes.busy & ROUTES_DIRECT)
+        routes_flush();
     lock_wake_all();
     const int status = handler_safe_point(task.client);
     return status < 0 ? status : 1;
@@ -364,6 +367,8 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
         return PvmSysErr;
     const bool wants_write = !client_out_is_empty(task.client);
     const uint64_t began = HAVE_SHARE ? wait_moment() : 0;
+    if (ROUTE_IS_OPEN(ROUTE_TCP))
+        direct_expect(want->tid);
     /* A signal handler may poll during the spin. It must not receive into this call's buffer. */
     const struct want *posted = routes.posted;
     routes.posted = NULL;
