@@ -31,3 +31,12 @@ if get_option('installed_by') != ''
   configure_file(output: 'installed_by', command: ['echo', get_option('installed_by')],
                  capture: true, install_dir: 'lib/pvm3')
 endif
+
+# Outside /usr, systemd finds the units of users in share/: in ~/.local and in /usr/local.
+if host_machine.system() == 'linux'
+  in_usr = get_option('prefix') == '/usr'
+  configure_file(input: 'pvm@.service.in', output: 'pvm@.service',
+                 configuration: {'bindir': get_option('prefix') / get_option('bindir')},
+                 install_dir: (in_usr ? 'lib' : get_option('datadir')) / 'systemd/user')
+  install_data('tmpfiles.conf', rename: 'pvm.conf', install_dir: 'lib/tmpfiles.d')
+endif
