@@ -50,6 +50,8 @@ cmd  valgrind     valgrind        check?
 cmd  gdb          gdb             check?
 cmd  parallel     parallel        check? bench?
 cmd  fish         fish            check?
+cmd  csh          tcsh            check?
+cmd  busybox      busybox-static  check?
 cmd  spin         spin            check?
 file /usr/bin/pvmd                pvm             check? bench?
 file /usr/include/pvm3.h          pvm-dev         check? bench?

@@ -291,6 +291,7 @@ static void (*const handlers[EVENT_KINDS])(struct node *node, const struct event
     [EVENT_DEADLINE] = deadline,
     [EVENT_STOP] = halt_signal,
     [EVENT_CHILD_FOUND] = tasker_found,
+    [EVENT_HOST_PROGRESS] = add_progressed,
     [EVENT_HOST_COMMAND] = hoster_command,
     [EVENT_LOOKED] = inquiry_looked,
     [EVENT_POOL_OPENED] = mpp_opened,

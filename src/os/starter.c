@@ -102,7 +102,10 @@ static void job_line(void *context, enum command_stream stream, const char *line
         log_line(starters->log, LOG_LEVEL_INFO, "stderr@%s: %s", job->host, line);
         return;
     }
-    if (!job->done && starters->handler.line(starters->handler.context, job->ticket, line)) {
+    const struct starter_handler *handler = &starters->handler;
+    if (!job->done && handler->progress && handler->progress(handler->context, job->ticket, line)) {
+        command_set_limit(job->command, STARTER_LIMIT_NS);
+    } else if (!job->done && handler->line(handler->context, job->ticket, line)) {
         job_done(job);
         command_set_limit(job->command, 0);
     } else {

@@ -23,6 +23,9 @@ enum { STARTERS_AT_ONCE_MAX = 5, STARTER_WORDS_BYTES = 1024 };
 
 struct starter_handler {
     void *context;
+    /* May be NULL. Sees each line of stdout first. Return true to consume it as a report of
+     * progress, which renews the time limit. */
+    bool (*progress)(void *context, uint64_t ticket, const char *line);
     /* Receives a line of stdout. Return true if it is the answer, which ends the ticket. */
     bool (*line)(void *context, uint64_t ticket, const char *line);
     /* The command could not start, or ended without an answer. This ends the ticket. */

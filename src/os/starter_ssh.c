@@ -18,8 +18,8 @@ void shell_quote(struct strbuf *text, const char *word)
     }
     strbuf_add(text, "'", 1);
     for (; *word; word++) {
-        if (*word == '\'')
-            strbuf_add(text, "'\\''", 4);
+        if (strchr("'\\!", *word)) /* between quotes, fish still reads a backslash and csh a '!' */
+            strbuf_addf(text, "'\\%c'", *word);
         else
             strbuf_add(text, word, 1);
     }
@@ -36,7 +36,7 @@ void starter_remote_command(struct strbuf *text, const struct starter_target *ta
     /* Try our own path first, as most clusters share their files; then PATH. */
     struct strbuf script;
     strbuf_init(&script);
-    strbuf_addf(&script, "p=");
+    strbuf_addf(&script, "%sp=", target->forbids_copy ? "export PVM_COPY=0; " : "");
     shell_quote(&script, target->own_path);
     strbuf_addf(&script, "; test -x \"$p\" || p=pvmd; exec \"$p\" \"$@\"");
     strbuf_addf(text, "sh -c ");

@@ -7,6 +7,8 @@
 
 #include "base/str.h"
 
+#include <stdbool.h>
+
 struct starter_target {
     const char *address;  /* where to log in */
     const char *login;    /* NULL = ssh's default */
@@ -14,6 +16,7 @@ struct starter_target {
     const char *daemon;   /* dx= or PVM_DPATH: a command for the shell there; NULL = look for it */
     const char *own_path; /* absolute path of this daemon's program */
     const char *arguments; /* of the new daemon, quoted for a shell, starting with a blank */
+    bool forbids_copy;     /* pass PVM_COPY=0 on, since the new host may become the master */
 };
 
 /* argv of the ssh, or of |rsh| (PVM_RSH: words separated by blanks; NULL or "" = ssh), freed by
@@ -28,7 +31,7 @@ const char *starter_advice(const char *last_error);
 void starter_remote_command(struct strbuf *text, const struct starter_target *target);
 /* argv that starts another daemon on this machine, from the same program when |daemon| is NULL. */
 char **starter_local_argv(const struct starter_target *target);
-/* Appends |word| so that a shell (sh or csh) reads it as one word. */
+/* Appends |word| so that a shell (sh, csh or fish) reads it as one word. */
 void shell_quote(struct strbuf *text, const char *word);
 
 #endif

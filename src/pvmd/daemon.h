@@ -99,6 +99,7 @@ struct daemon {
     struct node_pool *pool;  /* pool.h; NULL without a scheduler */
     struct remotes *remotes; /* remote_node.h; NULL without remote compute nodes */
     struct aliases *aliases; /* pvmd/lookup.h */
+    struct deploys *deploys; /* pvmd/deploy.h */
     struct starters *starters;
     struct manual *manual;
     size_t lookups; /* names being resolved */

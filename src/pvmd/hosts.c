@@ -6,8 +6,11 @@
 #include "pvmd/scheduler.h"
 #include "wire/status.h"
 #include "crypto/crypto.h"
+#include "deploy/dialog.h"
 #include "os/starter_ssh.h"
 #include "pvmd/batch.h"
+#include "pvmd/bundle_cache.h"
+#include "pvmd/deploy.h"
 #include "pvmd/lookup.h"
 
 #include <stdlib.h>
@@ -41,8 +44,18 @@ static bool got_line(void *context, uint64_t ticket, const char *line)
     default:
         return false;
     }
+    deploy_forget(context, ticket);
     daemon_event(context, &event);
     return true;
+}
+
+static void got_no_answer(void *context, uint64_t ticket, const char *how)
+{
+    struct strbuf words = {0};
+    const char *failure = deploy_ended(context, ticket, how, &words);
+    if (failure)
+        report_failure(context, ticket, failure);
+    strbuf_fini(&words);
 }
 
 static void got_typed_line(void *context, uint64_t ticket, const char *line)
@@ -59,19 +72,25 @@ static void got_process(void *context, pid_t pid, bool runs)
 
 int hosts_start(struct daemon *daemon)
 {
-    struct starter_handler handler = {
-        .context = daemon, .line = got_line, .failed = report_failure, .process = got_process};
+    struct starter_handler handler = {.context = daemon,
+                                      .progress = deploy_progress,
+                                      .line = got_line,
+                                      .failed = got_no_answer,
+                                      .process = got_process};
     struct manual_handler manual_handler = {
         .context = daemon, .line = got_typed_line, .failed = report_failure};
     daemon->starters = starters_create(daemon->loop, daemon->pids, daemon->log, &handler);
     daemon->manual = manual_create(daemon->loop, &manual_handler);
-    return daemon->starters && daemon->manual ? lookups_start(daemon) : -1;
+    if (!daemon->starters || !daemon->manual || deploys_start(daemon) < 0)
+        return -1;
+    return lookups_start(daemon);
 }
 
 void hosts_destroy(struct daemon *daemon)
 {
     batches_forget(daemon);
     lookups_destroy(daemon);
+    deploys_destroy(daemon);
     starters_destroy(daemon->starters);
     manual_destroy(daemon->manual);
     daemon->starters = NULL;
@@ -222,12 +241,20 @@ static int report_command(struct daemon *daemon, uint64_t ticket,
 }
 
 /* Many clusters allow no ssh between nodes, so srun starts the daemons on those of our own job. */
+static const struct slurm_node *node_for_srun(const struct daemon *daemon,
+                                              const struct starter_target *target)
+{
+    const char *rsh = getenv("PVM_RSH");
+    if ((rsh && *rsh) || target->login || target->port)
+        return NULL;
+    return slurm_job_node(&daemon->config->pool.job, target->address);
+}
+
 static char **remote_argv(const struct daemon *daemon, const struct starter_target *target)
 {
-    const struct slurm_node *node = slurm_job_node(&daemon->config->pool.job, target->address);
-    const char *rsh = getenv("PVM_RSH");
-    if (!node || (rsh && *rsh) || target->login || target->port)
-        return starter_ssh_argv(target, rsh);
+    const struct slurm_node *node = node_for_srun(daemon, target);
+    if (!node)
+        return starter_ssh_argv(target, getenv("PVM_RSH"));
     struct strbuf command;
     strbuf_init(&command);
     starter_remote_command(&command, target);
@@ -236,25 +263,40 @@ static char **remote_argv(const struct daemon *daemon, const struct starter_targ
     return argv;
 }
 
+static bool may_copy(const struct daemon *daemon, const struct starter_target *target)
+{
+    const bool is_named = target->daemon && *target->daemon;
+    return !is_named && !target->forbids_copy && !node_for_srun(daemon, target);
+}
+
+/* A bundle outside of the home lies where another user may own that path on another computer. */
+static const char *path_elsewhere(const struct daemon *daemon)
+{
+    const bool is_safe = !bundle_cache_is_entered() || strstr(daemon->own_path, "/.cache/pvm/");
+    return is_safe ? daemon->own_path : "pvmd";
+}
+
 static int start_by(struct daemon *daemon, const struct effect *effect,
                     const struct host_start *start, const char *arguments)
 {
     const struct host_spec *spec = start->spec;
+    const bool is_local = start->starter == HOST_STARTER_LOCAL;
     struct starter_target target = {
         .address = spec->address ? spec->address : spec->name,
         .login = spec->login,
         .port = spec->port,
         .daemon = daemon_command(start),
-        .own_path = daemon->own_path,
+        .own_path = is_local ? daemon->own_path : path_elsewhere(daemon),
         .arguments = arguments,
+        .forbids_copy = dialog_is_forbidden(getenv("PVM_COPY")),
     };
     if (start->starter == HOST_STARTER_MANUAL)
         return start_by_hand(daemon, effect->ticket, &target);
     if (start->starter == HOST_STARTER_HOSTER)
         return report_command(daemon, effect->ticket, &target);
-    char **argv = start->starter == HOST_STARTER_LOCAL
-                      ? starter_local_argv(&target)
-                      : remote_argv(daemon, &target);
+    if (!is_local && may_copy(daemon, &target))
+        return deploy_begin(daemon, effect->ticket, spec->name, &target);
+    char **argv = is_local ? starter_local_argv(&target) : remote_argv(daemon, &target);
     return argv ? starters_add(daemon->starters, effect->ticket, spec->name, argv, NULL) : -1;
 }
 
@@ -283,6 +325,7 @@ void perform_host_start(struct daemon *daemon, struct effect *effect)
 void perform_host_cancel(struct daemon *daemon, struct effect *effect)
 {
     starters_cancel(daemon->starters, effect->ticket);
+    deploy_forget(daemon, effect->ticket);
     manual_cancel(daemon->manual, effect->ticket);
     batch_cancel(daemon, effect->ticket);
     dir_remove_token(daemon->dir, effect->ticket);

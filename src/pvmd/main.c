@@ -15,6 +15,8 @@
 #include "pvmd/address.h"
 #include "pvmd/arch.h"
 #include "pvmd/bound_child.h"
+#include "pvmd/bundle_cache.h"
+#include "pvmd/bundle_file.h"
 #include "pvmd/token_join.h"
 #include "pvmd/node_agent.h"
 #include "pvmd/profile.h"
@@ -496,6 +498,9 @@ int main(int argc, char **argv)
         return agent_main();
     if (argc == 2 && str_equal(argv[1], "-relay"))
         return proxy_main();
+    find_own_path(parts.own_path, argv[0]);
+    if (argc == 3 && str_equal(argv[1], "-bundle"))
+        return bundle_file_main(parts.own_path, argv[2]);
     const char *answer = version_or_help(argc, argv, "pvmd " PVM_VERSION_WORDS "\n", config_help);
     if (answer)
         return fputs(answer, stdout) < 0;
@@ -508,8 +513,7 @@ int main(int argc, char **argv)
         show(&parts, argc, argv);
         return clean_up(&parts, 0);
     }
-    find_own_path(parts.own_path, argv[0]);
-    if (prepare(&parts) < 0)
+    if (bundle_cache_enter(parts.own_path) < 0 || prepare(&parts) < 0)
         return clean_up(&parts, 1);
     limits_raise_files();
     limits_keep_heap();

@@ -6,9 +6,10 @@ if have_pvmd
     'pool.c', 'pool_check.c', 'poolconf.c', 'profile.c', 'proxy.c', 'rejoin.c', 'remote_node.c',
     'samples.c', 'scheduler.c', 'succession.c', 'supervise.c', 'tasks.c', 'token.c',
     'token_join.c', 'tunnel.c', 'watchdog.c', 'watchdog_process.c')
+  pvmd_sources += files('bundle_cache.c', 'bundle_file.c', 'deploy.c')
   pvmd_args = os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE'])
   pvmd_deps = [base_dep, wire_dep, link_dep, log_dep, core_dep, crypto_dep, os_dep,
-               direct_dep]
+               direct_dep, deploy_dep]
   if have_share
     pvmd_sources += files('barrier.c', 'share.c', 'share_in.c', 'share_out.c')
     pvmd_deps += [share_dep]

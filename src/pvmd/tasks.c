@@ -7,8 +7,10 @@
 #include "pvmd/remote_node.h"
 #include "wire/status.h"
 #include "os/expand.h"
+#include "os/spawn.h"
 #include "pvmd/arch.h"
 #include "pvmd/bound_child.h"
+#include "pvmd/bundle_cache.h"
 #include "pvmd/pool.h"
 #include "pvmd/proxy.h"
 #include "pvmd/root.h"
@@ -210,22 +212,21 @@ static enum child_result start_proxy(struct daemon *daemon, const struct effect 
     return result;
 }
 
-/* The environment with the proxy's socket in place of ours; freed by mem_free(). */
-static const char **with_proxy(const struct daemon *daemon, const struct child_start *child,
-                               char *variable, size_t size_bytes)
+/* Returns the environment with the proxy's socket in place of ours and with a bundle's libraries,
+ * or NULL if it needs neither. Free it with mem_free(); the new strings lie in |variables|. */
+static char **adapt_environment(const struct daemon *daemon, const struct child_start *child,
+                                struct strbuf variables[2])
 {
     char path[DIR_PATH_BYTES_MAX];
-    size_t count = 0;
-    while (child->environment[count])
-        count++;
-    const char **environment = mem_calloc(count + 2, sizeof(*environment));
-    if (!environment)
-        return NULL;
-    proxy_path(daemon->dir, child->proxy, path);
-    str_format(variable, size_bytes, "PVMSOCK=%s", path);
-    memcpy(environment, child->environment, count * sizeof(*environment));
-    environment[count] = variable;
-    return environment;
+    if (child->proxy) {
+        proxy_path(daemon->dir, child->proxy, path);
+        strbuf_addf(&variables[0], "PVMSOCK=%s", path);
+    }
+    const char *const proxy[] = {variables[0].text, NULL};
+    const char *const search[] = {bundle_cache_library_path(child->environment, &variables[1]),
+                                  NULL};
+    const char *const *const lists[] = {child->environment, proxy, search};
+    return *proxy || *search ? spawn_environment(NULL, lists, ARRAY_LEN(lists), NULL) : NULL;
 }
 
 /* On the only node of a Slurm job, tasks are bound as they are on compute nodes. */
@@ -272,18 +273,18 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
     };
     char error[CHILD_ERROR_BYTES];
     struct event event = {.kind = EVENT_CHILD_STARTED, .ticket = effect->ticket};
-    char variable[DIR_PATH_BYTES_MAX + 16];
-    const char **environment = NULL;
+    struct strbuf variables[2] = {{0}};
     event.is_far = child->compute_node && pool_is_far(daemon);
-    if (child->proxy && !event.is_far)
-        environment = with_proxy(daemon, child, variable, sizeof(variable));
+    char **environment = event.is_far ? NULL : adapt_environment(daemon, child, variables);
     if (environment)
-        request.environment = environment;
+        request.environment = (const char *const *)environment;
     enum child_result result =
         child->is_proxy ? start_proxy(daemon, effect, &event.pid, error)
         : event.is_far  ? pool_load(daemon, effect, &request, error)
                         : start_here(daemon, effect, &request, &event.pid, error);
     mem_free(environment);
+    strbuf_fini(&variables[0]);
+    strbuf_fini(&variables[1]);
     if (event.is_far && result == CHILD_STARTED)
         return; /* the node's agent answers */
     event.status = codes[result];

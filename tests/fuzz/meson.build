@@ -6,6 +6,7 @@ fuzz_inc = [src_inc, pub_inc, include_directories('../unit/core')]
 harnesses = { # dependency, more sources, libraries, rounds of made-up inputs
   'answer': [core_dep, [], [], '100000'],
   'client': [client_dep, [], [], '100000'],
+  'deploy': [deploy_dep, [], [], '20000'],
   'detect': [detect_dep, [], [], '100000'],
   'direct': [direct_dep, [], [], '100000'],
   'fabric': [fabric_dep, [], [], '100000'],

@@ -180,10 +180,13 @@ class Bed:
         self.in_network("switch", "ip", "link", "set", "v-" + host, "master", "br0", "up")
         self.in_network(host, "ip", "addr", "add", self.address(host) + "/24", "dev", "eth0")
         self.in_network(host, "ip", "link", "set", "eth0", "up")
+        self.start_server(host)
+
+    def start_server(self, host, *options):
         self.servers.append(subprocess.Popen(
-            self.enter(host) + [sshd_path(), "-D", "-e", "-f", str(self.folder / "sshd_config")],
+            self.enter(host) + [sshd_path(), "-De", "-f", self.folder / "sshd_config", *options],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-            stderr=open(self.folder / ("sshd-" + host), "wb"), start_new_session=True))
+            stderr=open(self.folder / ("sshd-" + host), "ab"), start_new_session=True))
 
     def enter(self, host):
         """Words that run a command on the host."""

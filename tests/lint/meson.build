@@ -16,7 +16,7 @@ test('check of words', python, args: files('words.py'), suite: 'lint', protocol:
 
 pure_archives = []
 foreach layer : ['base', 'wire', 'link', 'log', 'detect', 'pool', 'core', 'client', 'direct',
-                 'fabric', 'jobs', 'trc']
+                 'fabric', 'deploy', 'jobs', 'trc']
   if is_variable(layer + '_lib')
     pure_archives += get_variable(layer + '_lib')
   endif

@@ -57,6 +57,7 @@ side_by_side = ['cluster', 'daemon_life', 'nodes_lost',
                 'console_jobs', 'mistakes',
                 'mixed', 'start_reasons', 'token']
 side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
+side_by_side += ['bare_host', 'deploy']
 side_by_side += ['burst', 'fips', 'outage']
 side_by_side += ['run_faults', 'run_usage']
 side_by_side += ['web_page', 'web_server']

@@ -1,6 +1,6 @@
 # Mirrors src/: tests/unit/<layer>/<file>_test.c.
 foreach layer : ['base', 'wire', 'link', 'log', 'detect', 'pool', 'core', 'client', 'shm', 'direct',
-                 'fabric', 'share', 'crypto', 'os', 'pvmd', 'libpvm', 'jobs', 'trc',
+                 'fabric', 'deploy', 'share', 'crypto', 'os', 'pvmd', 'libpvm', 'jobs', 'trc',
                  'console', 'sim']
   if fs.exists(layer / 'meson.build')
     subdir(layer)

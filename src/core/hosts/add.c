@@ -290,6 +290,13 @@ static void take_answer(struct node *node, struct add_item *item, const struct h
     }
 }
 
+void add_progressed(struct node *node, const struct event *event)
+{
+    struct add_item *item = item_by_ticket(node, event->ticket, ADD_STARTING);
+    if (item)
+        set_limit(node, item, ADD_ITEM_NS);
+}
+
 void add_started(struct node *node, const struct event *event)
 {
     struct add_item *item = item_by_ticket(node, event->ticket, ADD_STARTING);

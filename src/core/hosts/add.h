@@ -20,8 +20,9 @@ void arrived_message(struct node *node, uint64_t peer, const struct message *mes
 int32_t add_rejoined(struct node *node, const struct wire_dm_rejoin *request,
                      const struct wire_key *key, const char **why);
 
-/* EVENT_RESOLVED, EVENT_HOST_STARTED, EVENT_HOST_TOKEN, and a lost link to a new daemon. */
+/* EVENT_RESOLVED, EVENT_HOST_PROGRESS, _STARTED and _TOKEN, and a lost link to a new daemon. */
 void add_resolved(struct node *node, const struct event *event);
+void add_progressed(struct node *node, const struct event *event);
 void add_started(struct node *node, const struct event *event);
 void add_token_made(struct node *node, const struct event *event);
 void add_peer_down(struct node *node, uint64_t peer);

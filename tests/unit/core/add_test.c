@@ -3,6 +3,7 @@
 #include "fake.h"
 
 #include "base/str.h"
+#include "core/state.h"
 #include "fake_inside.h"
 #include "tap.h"
 
@@ -247,6 +248,23 @@ static void test_token_not_used(void)
     fake_destroy(fake);
 }
 
+static void test_progress_renews_limit(void)
+{
+    struct fake *fake = fake_create("");
+    struct fake_task *a = fake_task(fake, 0, 0, 0);
+    ask_by_token(fake, a, "b so=tk:90"); /* the only start that this shell leaves open */
+    const uint64_t ticket = fake->nodes[0].node->last_ticket;
+    for (int i = 0; i < 3; i++) {
+        fake_event(fake, 0, &(struct event){.kind = EVENT_HOST_PROGRESS, .ticket = ticket});
+        fake_run(fake);
+        fake_advance(fake, 80 * second);
+    }
+    EQUAL(fake_answer(fake, a).type, MESSAGE_NONE, "a start that advances outlasts its limit");
+    fake_advance(fake, 11 * second);
+    EQUAL(fake_answer(fake, a).type, TM_ADDED, "and ends when it stalls");
+    fake_destroy(fake);
+}
+
 static void test_slow_host_in_hostfile(void)
 {
     struct fake *fake = fake_create("slow so=tk\nlocal:2\n");
@@ -313,6 +331,7 @@ int main(void)
 {
     TEST(test_by_token);
     TEST(test_token_not_used);
+    TEST(test_progress_renews_limit);
     TEST(test_by_ssh);
     TEST(test_duplicates);
     TEST(test_starts_that_fail);

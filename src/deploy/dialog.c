@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Follows the scripts on a new host. */
+#include "deploy/dialog.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define INSTALL "install pvm there, or name it by dx="
+
+enum { CACHES = 3, MEGABYTE = 1000000 };
+
+/* Returns the rest of |line| if its first word is |word|, else NULL. */
+static const char *after(const char *line, const char *word)
+{
+    if (!str_has_prefix(line, word))
+        return NULL;
+    line += strlen(word);
+    return *line == ' ' ? line + 1 : *line ? NULL : line;
+}
+
+static enum dialog_line finding_line(struct dialog *dialog, const char *line)
+{
+    const char *machine = after(line, "pvm-agent?");
+    if (machine) {
+        str_copy(dialog->machine, sizeof(dialog->machine), machine);
+        dialog->state = DIALOG_ASKED;
+    } else if (str_equal(line, "pvm-gzip") && !dialog->has_gzip) {
+        dialog->has_gzip = true;
+    } else {
+        return DIALOG_OTHER;
+    }
+    return DIALOG_PROGRESS;
+}
+
+static bool take_once(char *field, size_t size_bytes, const char *text)
+{
+    if (!text || !*text || *field)
+        return false;
+    str_copy(field, size_bytes, text);
+    return true;
+}
+
+static bool take_received(struct dialog *dialog, const char *text)
+{
+    int64_t bytes;
+    if (!text || str_to_i64(text, &bytes) < 0 || bytes <= (int64_t)dialog->received_bytes ||
+        bytes > (int64_t)bundle_bytes(dialog->bundle))
+        return false;
+    dialog->received_bytes = (size_t)bytes;
+    return true;
+}
+
+static bool take_refusal(struct dialog *dialog, const char *text)
+{
+    const size_t length = strlen(dialog->refusals);
+    if (!text || dialog->refusal_count == CACHES)
+        return false;
+    str_format(dialog->refusals + length, sizeof(dialog->refusals) - length, "%s%s",
+               dialog->refusal_count++ ? "; " : "", text);
+    return true;
+}
+
+static enum dialog_line copying_line(struct dialog *dialog, const char *line)
+{
+    const bool is_stored = str_equal(line, "pvm-stored");
+    if (is_stored || str_equal(line, "pvm-cached")) {
+        dialog->state = DIALOG_STARTING;
+        return is_stored ? DIALOG_STORED : DIALOG_PROGRESS;
+    }
+    const bool is_taken =
+        take_received(dialog, after(line, "pvm-received")) ||
+        take_refusal(dialog, after(line, "pvm-refused")) ||
+        take_once(dialog->folder, sizeof(dialog->folder), after(line, "pvm-folder")) ||
+        take_once(dialog->write_error, sizeof(dialog->write_error), after(line, "pvm-unwritten"));
+    return is_taken ? DIALOG_PROGRESS : DIALOG_OTHER;
+}
+
+enum dialog_line dialog_line(struct dialog *dialog, const char *line)
+{
+    return dialog->state == DIALOG_FINDING   ? finding_line(dialog, line)
+           : dialog->state == DIALOG_COPYING ? copying_line(dialog, line)
+                                             : DIALOG_OTHER;
+}
+
+static bool choose_bundle(struct dialog *dialog, struct strbuf *words)
+{
+    const char *processor = after(dialog->machine, "Linux");
+    for (size_t i = 0; processor && i < dialog->bundles->count; i++) {
+        if (str_equal(dialog->bundles->items[i].processor, processor)) {
+            dialog->bundle = &dialog->bundles->items[i];
+            dialog->state = DIALOG_COPYING;
+            return true;
+        }
+    }
+    if (!*dialog->machine)
+        strbuf_addf(words, "%s has neither pvmd nor uname; " INSTALL, dialog->host);
+    else if (processor && dialog->bundles->count == 0)
+        strbuf_addf(words, "pvmd was not found on %s, and this installation has no "
+                           "lib/pvm3/agent/pvmd-%s to copy (the release archive and the package "
+                           "pvm-agents have static daemons); " INSTALL, dialog->host, processor);
+    else
+        strbuf_addf(words, "%s is a %s; " INSTALL, dialog->host,
+                    processor ? processor : dialog->machine);
+    return false;
+}
+
+static void explain_copy(const struct dialog *dialog, const char *how, struct strbuf *words)
+{
+    const size_t bytes = bundle_bytes(dialog->bundle);
+    const size_t needed_mb = (bundle_disk_bytes(dialog->bundle) + MEGABYTE - 1) / MEGABYTE;
+    if (dialog->refusal_count == CACHES)
+        strbuf_addf(words, "%s has no folder for a pvmd of %zu MB (%s); repair one, " INSTALL,
+                    dialog->host, needed_mb, dialog->refusals);
+    else if (*dialog->write_error)
+        strbuf_addf(words, "pvmd cannot be written to %s:%s: %s; it needs %zu MB, so make room "
+                           "there", dialog->host, dialog->folder, dialog->write_error, needed_mb);
+    else if (dialog->received_bytes == bytes)
+        strbuf_addf(words, "the pvmd copied to %s:%s does not run (%s); " INSTALL, dialog->host,
+                    dialog->folder, how);
+    else
+        strbuf_addf(words, "copying pvmd to %s stopped after %zu of %zu bytes (%s); %s",
+                    dialog->host, dialog->received_bytes, bytes, how,
+                    *dialog->folder && dialog->received_bytes == 0
+                        ? "ssh or PVM_RSH must pass its input on (no -n), and the start-up files "
+                          "of the shell there must not read it"
+                        : "add the host again");
+}
+
+bool dialog_ended(struct dialog *dialog, const char *how, struct strbuf *words)
+{
+    if (dialog->state == DIALOG_ASKED)
+        return choose_bundle(dialog, words);
+    if (dialog->state == DIALOG_COPYING)
+        explain_copy(dialog, how, words);
+    else
+        strbuf_addf(words, "%s", how);
+    return false;
+}
+
+bool dialog_is_forbidden(const char *setting)
+{
+    char word[8] = "";
+    for (size_t length = 0; setting && *setting && length + 1 < sizeof(word); setting++)
+        if (!isspace((unsigned char)*setting))
+            word[length++] = (char)tolower((unsigned char)*setting);
+    return str_equal(word, "0") || str_equal(word, "no") || str_equal(word, "off") ||
+           str_equal(word, "false");
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* In both scripts $h is the bundle's hash, $n its size, $c a cache and $d its folder there. */
+#include "deploy/scripts.h"
+
+/* The empty line ends a banner that has no line end. Outside of the home, the parent of the cache
+ * must be no link and closed to other writers, because anybody can create names in /tmp. */
+#define COMMON                                                                                     \
+    "echo; "                                                                                       \
+    "safe() { test -O \"${c%/*}\" && { test \"$c\" = \"$HOME/.cache/pvm\" || "                     \
+    "case $(ls -ld \"${c%/*}\") in d????\"-\"??\"-\"*) ;; *) false;; esac; }; }; "                 \
+    "whole() { test -f \"$1\" && test $(wc -c <\"$1\") = $n; }; "                                  \
+    "runs() { \"$1\" --version >/dev/null </dev/null; }; "                                         \
+    "cached() { safe && whole \"$d/pvmd\" && runs \"$d/pvmd\"; }; "
+
+#define FOR_EACH_CACHE                                                                             \
+    "for c in \"$HOME/.cache/pvm\" \"${XDG_RUNTIME_DIR:+$XDG_RUNTIME_DIR/pvm}\" "                  \
+    "\"${PVM_TMP:-/tmp}/pvm-$(id -u)/agent\"; do d=$c/$h; "
+
+const char deploy_find_script[] =
+    COMMON "p=$1 l=$2; shift 2; "
+    /* A shared folder may hold a daemon for another processor or other libraries. */
+    "test -x \"$p\" && { test -z \"$l\" || runs \"$p\"; } && exec \"$p\" \"$@\"; "
+    "command -v pvmd >/dev/null && { test \"$(command -v pvmd)\" -ef \"$p\" || "
+    "exec pvmd \"$@\"; }; "
+    "m=$(uname -sm); "
+    "for b in $l; do "
+        "test \"Linux ${b%%/*}\" = \"$m\" || continue; "
+        "b=${b#*/}; h=${b%/*} n=${b#*/}; "
+        FOR_EACH_CACHE "cached && exec \"$d/pvmd\" \"$@\"; done; "
+    "done; "
+    "command -v gzip >/dev/null && echo pvm-gzip; "
+    "echo \"pvm-agent? $m\"; exit 127";
+
+const char deploy_store_script[] =
+    COMMON "h=$1 n=$2 t=new.$3 z=$4; shift 4; "
+    "clean() { rm -f \"$d/$t\"; rmdir \"$d\" 2>/dev/null; }; "
+    /* Running an empty file detects noexec, which `test -x` of busybox does not. */
+    "prepare() { "
+        "mkdir -p \"${c%/*}\" || return; "
+        "safe || { echo \"${c%/*} is not yours alone\"; return 1; }; "
+        "mkdir -p \"$d\" && true >\"$d/$t\" && chmod 700 \"$d/$t\" && "
+        "{ \"$d/$t\" </dev/null || { echo \": programs may not run there\"; false; }; } || "
+        "{ clean; false; }; "
+    "}; "
+    /* It works in pieces, so that the master can tell a slow line from a dead one. */
+    "receive() { "
+        "s=0; "
+        "while e=$(dd bs=65536 count=8 2>&1 >>\"$d/$t\"); do "
+            "b=$s; s=$(wc -c <\"$d/$t\"); test $s -gt $b || return 0; echo pvm-received $s; "
+        "done; "
+        "echo \"pvm-unwritten ${e##*: }\"; false; "
+    "}; "
+    "store() ( "
+        "trap clean EXIT; trap \"exit 1\" HUP INT PIPE TERM; trap \"\" XFSZ; "
+        "echo \"pvm-folder $d\"; "
+        "if test $z = gzip; then gzip -dc | receive; else receive; fi && "
+        "whole \"$d/$t\" && \"$d/$t\" -bundle unpack && echo pvm-stored; "
+    "); "
+    FOR_EACH_CACHE
+        "test -n \"$c\" || { echo pvm-refused \\$XDG_RUNTIME_DIR: not set; continue; }; "
+        "if cached; then echo pvm-cached; "
+        "elif e=$(umask 077; prepare 2>&1); then store || exit; "
+        "else echo \"pvm-refused $c: ${e##*: }\"; continue; fi; "
+        "exec \"$d/pvmd\" \"$@\" </dev/null; "
+    "done; exit 1";

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The scripts that `sh -c` runs on a new host. Both end by starting the daemon with ARGUMENTS, and
+ * report by the lines of deploy/dialog.h. They need uname, id, ls, wc, dd, mkdir, chmod, rm and
+ * rmdir. Each is one line, because the login shell that passes it on may be csh.
+ *
+ * CACHE is the first of ~/.cache/pvm, $XDG_RUNTIME_DIR/pvm and ${PVM_TMP:-/tmp}/pvm-UID/agent that
+ * belongs to the user and allows execution. */
+#ifndef DEPLOY_SCRIPTS_H
+#define DEPLOY_SCRIPTS_H
+
+/* Arguments: PROGRAM "PROCESSOR/HASH/BYTES ..." ARGUMENTS. Starts PROGRAM, else the pvmd in PATH,
+ * else a listed bundle from CACHE. If there is none, it asks for one and exits with 127. */
+extern const char deploy_find_script[];
+/* Arguments: HASH BYTES UNIQUE gzip|plain ARGUMENTS. Stores the bundle from stdin in CACHE. UNIQUE
+ * names the temporary file, since hosts that share a home may have equal process numbers. */
+extern const char deploy_store_script[];
+
+#endif

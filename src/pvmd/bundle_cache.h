@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The duties of a daemon that runs from a bundle (deploy/bundle.h). It holds a shared lock on the
+ * file CACHE/HASH/used and renews that file's time daily. Either keeps other daemons from removing
+ * the folder: the time works where hosts share files but no locks. */
+#ifndef PVMD_BUNDLE_CACHE_H
+#define PVMD_BUNDLE_CACHE_H
+
+#include "base/str.h"
+
+#include <stdbool.h>
+
+/* Call it once, before the event loop. If this program is a bundle, it unpacks it, marks it as
+ * used, removes expired ones and extends LD_LIBRARY_PATH. Returns 0, or -1 after a message. */
+int bundle_cache_enter(const char *own_path);
+bool bundle_cache_is_entered(void);
+void bundle_cache_renew(void);
+/* If a task's |environment| overrides LD_LIBRARY_PATH, writes that variable with the bundle's
+ * libraries appended. Returns it, or NULL if there is nothing to change. */
+const char *bundle_cache_library_path(const char *const *environment, struct strbuf *variable);
+
+#endif

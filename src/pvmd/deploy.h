@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Starts a host by ssh or PVM_RSH, and copies a bundle (deploy/bundle.h) there if it has no daemon.
+ * Each step is a command of the daemon's starters, so the loop never reads, hashes or sends a file:
+ *
+ *   pvmd -bundle list                             once for all hosts that start together
+ *   ssh HOST find-script
+ *   pvmd -bundle PROCESSOR | gzip | ssh HOST store-script         if the host asks for it
+ *
+ * deploy/dialog.h has the rules. */
+#ifndef PVMD_DEPLOY_H
+#define PVMD_DEPLOY_H
+
+#include "os/starter_ssh.h"
+#include "pvmd/daemon.h"
+
+int deploys_start(struct daemon *daemon);
+void deploys_destroy(struct daemon *daemon);
+/* Begins the start of |host|. Copies its arguments. Returns 0, or -1 if out of memory. */
+int deploy_begin(struct daemon *daemon, uint64_t ticket, const char *host,
+                 const struct starter_target *target);
+/* Call it when |ticket| is answered or cancelled. It accepts any ticket, as do the next two. */
+void deploy_forget(struct daemon *daemon, uint64_t ticket);
+/* The callback |progress| of the starters; |context| is the daemon. */
+bool deploy_progress(void *context, uint64_t ticket, const char *line);
+/* A command ended without an answer, as |how| says. Returns NULL if the next step has begun, else
+ * the message of the failure, which may lie in |words|. */
+const char *deploy_ended(struct daemon *daemon, uint64_t ticket, const char *how,
+                         struct strbuf *words);
+
+#endif

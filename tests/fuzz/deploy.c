@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Fuzzes the index of a bundle and the lines of a new host. An empty line ends a command. */
+#include "base/mem.h"
+#include "deploy/dialog.h"
+
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct bundles bundles = {0};
+    struct dialog dialog = {.host = "north", .bundles = &bundles};
+    struct strbuf words = {0};
+    struct bundle bundle;
+    int copies = 0;
+    if (bundle_index_read(&bundle, (const char *)data, size) == 0)
+        CHECK(bundle_bytes(&bundle) == size);
+    char *text = mem_strndup((const char *)data, size);
+    for (char *line = text, *end; (end = strchr(line, '\n')); line = end + 1) {
+        *end = '\0';
+        if (!*line)
+            copies += dialog_ended(&dialog, "ended", &words);
+        else if (bundles_add(&bundles, line) == 0)
+            CHECK(bundle_bytes(&bundles.items[bundles.count - 1]) <= BUNDLE_BYTES_MAX);
+        else
+            dialog_line(&dialog, line);
+    }
+    CHECK(copies == (dialog.bundle != NULL));
+    CHECK(dialog.received_bytes <= (copies ? bundle_bytes(dialog.bundle) : 0));
+    strbuf_fini(&words);
+    mem_free(text);
+    return 0;
+}

@@ -1,0 +1,268 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The daemon copies itself to hosts without PVM. A script stands in for ssh; bare_host.py has the
+real one. With --slow it also sends over a line that needs longer than every time limit."""
+import hashlib
+import os
+import pathlib
+import shutil
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import pvmtest  # noqa: E402
+from deploy_lib import PROCESSOR, expect, files_below, install  # noqa: E402
+
+TOOLS = "sh uname id ls wc dd mkdir chmod rm rmdir gzip".split()
+FILES = ["lib/libgpvm3.so.3", "lib/libpvm3.so.3", "lib/pvm3/libpvm3seal.so", "pvm-run", "pvmd",
+         "used"]
+
+# The login selects the host's folder. The master's installation does not exist there.
+RSH = r"""#!/bin/sh
+PATH=$TEST_PATH host=$TEST_HOSTS/$3 shell=/bin/sh
+command=$(printf %s "$4" | sed 's|/installed/|/absent/|')
+echo >>"$host/logins"
+unset LD_LIBRARY_PATH PVM_COPY PVMSOCK
+export HOME="$host/home" PVM_TMP="$host/tmp"
+line() { cat; }
+. "$host/setup"
+line | PATH=$host/bin "$shell" -c "$command"
+"""
+
+
+class Host:
+    def __init__(self, machine, name, setup=""):
+        self.machine, self.name = machine, name
+        self.folder = machine.tmp / name
+        self.cache = self.folder / "home" / ".cache" / "pvm"
+        self.in_tmp = self.folder / "tmp" / ("pvm-%d" % os.getuid())
+        for part in "home", "tmp", "bin":
+            (self.folder / part).mkdir(parents=True)
+        for tool in TOOLS:
+            (self.folder / "bin" / tool).symlink_to(shutil.which(tool))
+        self.set_up(setup)
+
+    def set_up(self, text):
+        (self.folder / "setup").write_text(text + "\n")
+
+    def line(self, options=""):
+        return "$%s ip=127.0.0.1 lo=%s %s\n" % (self.name, self.name, options)
+
+    def add(self, options="", limit_s=60):
+        (self.folder / "logins").write_text("")
+        return load(self.machine, self.line(options), limit_s)
+
+    def join(self, logins, limit_s=60):
+        outcome = self.add(limit_s=limit_s)
+        assert self.name in self.machine.host_names(), "%s\n%s" % (outcome, self.machine.log())
+        assert len((self.folder / "logins").read_text()) == logins, self.machine.log()
+        return self
+
+    def leave(self):
+        expect(self.machine.console("delete " + self.name), "1 successful")
+        pvmtest.wait_until(lambda: self.name not in self.machine.daemons(), "its daemon ends", 20)
+
+    def bundle(self):
+        folder, = self.cache.iterdir()
+        return folder
+
+    def shell(self, command, exported=""):
+        machine = self.machine
+        return machine.run([machine.build.pvm, "spawn", "-" + self.name, "--follow", "/bin/sh",
+                            "-c", command], env=dict(machine.env, PVM_EXPORT=exported))
+
+
+def load(machine, hostfile, limit_s=60):
+    (machine.tmp / "hostfile").write_text(hostfile)
+    return machine.run([machine.build.pvm, "./hostfile"], limit_s)
+
+
+def make_old(*paths, days=31):
+    for path in paths:
+        os.utime(path, (time.time() - days * 86400,) * 2)
+
+
+def first_and_later_starts(tap, machine):
+    host = Host(machine, "north", "umask 002")
+    with tap.story("a host without PVM gets a private copy, and the log says where"):
+        daemon = host.join(2).bundle() / "pvmd"
+        content = daemon.read_bytes()
+        assert files_below(daemon.parent) == FILES, files_below(daemon.parent)
+        assert hashlib.sha256(content).hexdigest()[:16] == daemon.parent.name
+        assert not any(path.stat().st_mode & 0o77 for path in host.cache.parent.rglob("*"))
+        assert "pvmd-%s (%d bytes) to %s" % (PROCESSOR, len(content),
+                                             daemon.parent) in machine.log()
+    if tap.failed:
+        sys.exit(tap.done())
+    with tap.story("tasks have the login's umask and the libraries, behind exported ones"):
+        expect(host.shell("echo $(umask)=$LD_LIBRARY_PATH="), "002=%s/lib=" % daemon.parent)
+        expect(host.shell("echo =$LD_LIBRARY_PATH=", "LD_LIBRARY_PATH"),
+               "=%s:%s/lib=" % (machine.env["LD_LIBRARY_PATH"], daemon.parent))
+    with tap.story("a second start copies nothing, and restores damaged members"):
+        host.leave()
+        shutil.rmtree(daemon.parent / "lib")
+        os.truncate(daemon.parent / "pvm-run", 100)
+        assert files_below(host.join(1).bundle()) == FILES
+        expect(machine.run([machine.build.pvm, "run", "--no-local", "echo", "a", ":::", "b"]),
+               "a b\n")
+        host.leave()
+    with tap.story("a truncated daemon is replaced, and a changed one removes itself"):
+        os.truncate(daemon, len(content) - 1000)
+        host.join(2).leave()
+        assert daemon.read_bytes() == content
+        daemon.write_bytes(content[:-1000] + b"?" * 8 + content[-992:])
+        expect(host.add(), "was damaged")
+        assert not daemon.exists()
+
+
+def kinds_of_hosts(tap, machine):
+    for name in "csh", "fish", "zsh", "bash":
+        what = "a login shell %s with a banner, and a home with blanks and quotes" % name
+        shell = shutil.which(name)
+        if not shell:
+            tap.skip(what, "not installed")
+            continue
+        with tap.story(what):
+            host = Host(machine, name, "shell=%s; HOME=\"$HOME/it's *\"; mkdir -p \"$HOME\"\n"
+                                       "printf 'Hello\\r\\nno line end'" % shell)
+            host.join(2).leave()
+    with tap.story("the copy is compressed only where gzip exists"):
+        hosts = [Host(machine, name, 'line() { tee "$host/sent"; }') for name in ("gz", "plain")]
+        (hosts[1].folder / "bin" / "gzip").unlink()
+        for host, magic in zip(hosts, (b"\x1f\x8b", b"\x7fELF")):
+            host.join(2).leave()
+            assert (host.folder / "sent").read_bytes().startswith(magic)
+    with tap.story("a daemon at the same path or in PATH is preferred"):
+        hosts = Host(machine, "same", "command=$4"), Host(machine, "inpath")
+        (hosts[1].folder / "bin" / "pvmd").symlink_to(machine.build.pvmd)
+        for host in hosts:
+            host.join(1).leave()
+            assert not host.cache.exists()
+    with tap.story("a daemon at the same path that cannot run there is passed over"):
+        foreign = machine.tmp / "absent" / "bin" / "pvmd"
+        foreign.parent.mkdir(parents=True)
+        foreign.write_bytes(b"\x7fELF" + bytes(100))
+        foreign.chmod(0o755)
+        Host(machine, "foreign").join(2).leave()
+        foreign.unlink()
+    with tap.story("hosts that share a home and start together keep one copy"):
+        hosts = [Host(machine, "s%d" % i, "HOME=$TEST_HOSTS/s0/home") for i in range(6)]
+        outcome = load(machine, "".join(host.line() for host in hosts))
+        assert len(machine.host_names()) == 7, outcome
+        assert files_below(hosts[0].bundle()) == FILES
+        running = {os.readlink("/proc/%d/exe" % machine.daemons()[host.name]) for host in hosts}
+        assert running == {str(hosts[0].bundle() / "pvmd")}, running
+        expect(machine.console("delete s0 s1 s2 s3 s4 s5"), "6 successful")
+
+
+def other_folders(tap, machine):
+    host = Host(machine, "homeless", "export XDG_RUNTIME_DIR=$host/run")
+    host.cache.parent.write_text("no folder")
+    with tap.story("without a usable home it takes the runtime folder, then the one in /tmp"):
+        for cache in host.folder / "run" / "pvm", host.in_tmp / "agent":
+            host.join(2).leave()
+            host.join(1).leave()
+            assert list(cache.glob("*/pvmd"))
+            host.set_up("")
+    refusal = (host.cache, "$XDG_RUNTIME_DIR: not set", "%s is not yours alone" % host.in_tmp)
+    with tap.story("a folder in /tmp that others can write, or a link, is refused"):
+        host.in_tmp.chmod(0o707)
+        expect(host.add(), *refusal)
+        host.in_tmp.chmod(0o700)
+        host.in_tmp.symlink_to(host.in_tmp.rename(host.folder / "moved"))
+        expect(host.add(), *refusal)
+
+
+def failures(tap, machine):
+    for name, setup, phrases in (
+            ("cut", "line() { head -c 100000; }", ["stopped after", "add the host again"]),
+            ("noinput", "line() { :; }", ["stopped after 0 of", "pass its input on"]),
+            ("limited", "ulimit -f 100", ["limited:/", ".cache/pvm/", "too large; it needs"])):
+        with tap.story("a failed copy is explained and leaves nothing: " + name):
+            host = Host(machine, name, setup)
+            expect(host.add(), *phrases)
+            assert not list(host.cache.iterdir())
+    with tap.story("a processor without a daemon is named"):
+        host = Host(machine, "odd")
+        uname = host.folder / "bin" / "uname"
+        uname.unlink()
+        uname.write_text("#!/bin/sh\necho Linux m68k\n")
+        uname.chmod(0o755)
+        expect(host.add(), "odd is a m68k; install pvm there, or name it by dx=")
+    with tap.story("dx= forbids copying"):
+        host = Host(machine, "named")
+        expect(host.add("dx=pvmd"), "not found")
+        assert not host.cache.exists()
+
+
+def upgrade_and_new_master(tap, machine, travelling):
+    with tap.story("an upgrade is copied; it removes expired copies, but no running one"):
+        old = Host(machine, "old").join(2)
+        running = old.bundle()
+        expired, recent, other = (old.cache / name for name in ("a" * 16, "b" * 16, "notes"))
+        for folder in expired, recent, other:
+            shutil.copytree(running, folder)
+        make_old(*old.cache.rglob("*"))
+        make_old(recent / "used", days=29)
+        with open(travelling / ("lib-" + PROCESSOR) / "libgpvm3.so.3", "ab") as library:
+            library.write(b"newer")
+        Host(machine, "new", "HOME=$TEST_HOSTS/old/home").join(2).leave()
+        assert not expired.exists()
+        assert all(files_below(folder) == FILES for folder in (running, recent, other))
+    with tap.story("an installation without static daemons says what to do"):
+        shutil.rmtree(travelling)
+        expect(Host(machine, "bare").add(), "no lib/pvm3/agent/pvmd-" + PROCESSOR, "dx=")
+    with tap.story("a copy that has become the master copies itself"):
+        machine.env["PVM_TMP"] = str(old.folder / "tmp")
+        expect(machine.console("delete h0"), "1 successful")
+        assert Host(machine, "third").join(2).bundle().name == running.name
+
+
+def forbidden(tap, machine):
+    with tap.story("PVM_COPY=0 forbids copying, and new hosts inherit it"):
+        host = Host(machine, "north")
+        expect(host.add(), "not found", "dx=")
+        assert not host.cache.exists()
+        host.set_up("command=$4")
+        expect(host.join(1).shell("echo =$PVM_COPY="), "=0=")
+
+
+def slow_line(tap, machine):
+    with tap.story("a copy may take 100 s while it advances"):
+        host = Host(machine, "slow", "case $4 in *pvm-received*) line() { for i in $(seq 100); do "
+                                     "dd bs=4k count=1 status=none; sleep 1; done; cat; };; esac")
+        host.join(2, 150)
+
+
+def start(machine):
+    travelling = install(machine.build, machine.tmp / "installed")
+    rsh = machine.tmp / "rsh"
+    rsh.write_text(RSH)
+    rsh.chmod(0o755)
+    machine.env.update(PVM_RSH=str(rsh), PVM_DPATH="", TEST_HOSTS=str(machine.tmp),
+                       TEST_PATH=os.environ["PATH"])
+    machine.start()
+    return travelling
+
+
+def main():
+    pvmtest.end_on_signals()
+    tap = pvmtest.Tap()
+    with pvmtest.Machine(pvmtest.require_build()) as machine:
+        travelling = start(machine)
+        for stories in first_and_later_starts, kinds_of_hosts, other_folders, failures:
+            stories(tap, machine)
+        upgrade_and_new_master(tap, machine, travelling)
+        if "--slow" in sys.argv:
+            slow_line(tap, machine)
+        with tap.story("halt leaves nothing"):
+            machine.halt()
+            machine.expect_nothing_left(20)
+    with pvmtest.Machine(pvmtest.require_build(), {"PVM_COPY": "0"}) as machine:
+        start(machine)
+        forbidden(tap, machine)
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())

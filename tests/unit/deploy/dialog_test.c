@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The master's decisions and messages while it brings a daemon to a host. */
+#include "deploy/dialog.h"
+
+#include "tap.h"
+
+static const struct bundles two = {
+    .items = {{"x86_64", {5000000}, ""}, {"aarch64", {4000000, 1000000}, ""}}, .count = 2};
+static struct dialog dialog;
+
+static const char *outcome(void)
+{
+    static char text[1024];
+    struct strbuf words = {0};
+    const bool copies = dialog_ended(&dialog, "ssh ended", &words);
+    str_copy(text, sizeof(text), copies ? dialog.bundle->processor : strbuf_text(&words));
+    strbuf_fini(&words);
+    return text;
+}
+
+static const char *ask(const struct bundles *bundles, const char *line)
+{
+    dialog = (struct dialog){.host = "north", .bundles = bundles};
+    dialog_line(&dialog, line);
+    return outcome();
+}
+
+static void test_choice(void)
+{
+    static const struct bundles none;
+    SAME_TEXT(ask(&two, "pvm-agent? Linux aarch64"), "aarch64", "the fitting bundle is sent");
+    SAME_TEXT(ask(&two, "pvm-agent? Linux riscv64"),
+              "north is a riscv64; install pvm there, or name it by dx=", "another processor");
+    OK(strstr(ask(&two, "pvm-agent? Darwin x86_64"), "is a Darwin x86_64;"), "another system");
+    OK(strstr(ask(&two, "pvm-agent?"), "nor uname"), "an unknown system");
+    OK(strstr(ask(&none, "pvm-agent? Linux x86_64"), "pvm-agents"), "nothing to send");
+    SAME_TEXT(ask(&two, "Welcome"), "ssh ended", "other failures keep their words");
+}
+
+static void test_copy(void)
+{
+    ask(&two, "pvm-agent? Linux aarch64");
+    EQUAL(dialog_line(&dialog, "pvm-agent? Linux aarch64"), DIALOG_OTHER, "a host asks once");
+    dialog_line(&dialog, "pvm-folder /a b");
+    OK(strstr(outcome(), "pass its input on"), "no byte arrives");
+    EQUAL(dialog_line(&dialog, "pvm-received 9"), DIALOG_PROGRESS, "more bytes are progress");
+    EQUAL(dialog_line(&dialog, "pvm-received 9"), DIALOG_OTHER, "the same number is none");
+    EQUAL(dialog_line(&dialog, "pvm-received 5000129"), DIALOG_OTHER, "nor is too large a one");
+    OK(strstr(outcome(), "stopped after 9 of 5000128 bytes (ssh ended)"), "a cut connection");
+    dialog_line(&dialog, "pvm-received 5000128");
+    OK(strstr(outcome(), "north:/a b does not run"), "a whole file that fails");
+    dialog_line(&dialog, "pvm-unwritten Disk quota exceeded");
+    OK(strstr(outcome(), "north:/a b: Disk quota exceeded; it needs 7 MB"), "no room");
+    EQUAL(dialog_line(&dialog, "pvm-stored"), DIALOG_STORED, "the copy is complete");
+    SAME_TEXT(outcome(), "ssh ended", "later failures are the daemon's");
+}
+
+static void test_refusals(void)
+{
+    ask(&two, "pvm-agent? Linux x86_64");
+    dialog_line(&dialog, "pvm-refused /a: one");
+    dialog_line(&dialog, "pvm-refused /b: two");
+    dialog_line(&dialog, "pvm-refused /c: three");
+    EQUAL(dialog_line(&dialog, "pvm-refused /d: four"), DIALOG_OTHER, "there are three caches");
+    OK(strstr(outcome(), "(/a: one; /b: two; /c: three)"), "the message names all");
+}
+
+static void test_setting(void)
+{
+    OK(dialog_is_forbidden("0") && dialog_is_forbidden(" No\r"), "PVM_COPY forbids");
+    OK(!dialog_is_forbidden(NULL) && !dialog_is_forbidden("") && !dialog_is_forbidden("1"),
+       "or allows");
+}
+
+int main(void)
+{
+    TEST(test_choice);
+    TEST(test_copy);
+    TEST(test_refusals);
+    TEST(test_setting);
+    return tap_done();
+}
