@@ -21,7 +21,7 @@ unexport PVM_VMID PVM_TMP PVMSOCK PVMEPID MAKEFLAGS MFLAGS
 NINJA = ninja -C $(BUILD) $(if $(JOBS),-j$(JOBS)) --quiet
 
 .PHONY: build demo check check-quick bench install uninstall asan tsan generic musl clang fuzz night \
-        lint tidy format clean help
+        dist lint tidy format clean help
 
 DEMO_TARGETS = src/pvmd/pvmd src/console/pvm examples/picture
 SETUP = tools/setup.sh $(BUILD) $(MESON_OPTIONS)
@@ -53,6 +53,10 @@ uninstall:
 	@test -f $(BUILD)/meson-logs/install-log.txt || \
 	    { echo "make: $(BUILD) knows of no installation; uninstall where you installed" >&2; exit 1; }
 	@$(NINJA) uninstall
+
+# All packages, built and tested in fresh roots (docs/releasing.md).
+dist:
+	@tools/release.sh $(STEPS)
 
 # Other builds of the same tree, each with the tests that mean something there.
 asan: deps-build
@@ -87,4 +91,4 @@ deps-%:
 
 help:
 	@sed -n '3,9s/^# *//p' Makefile
-	@echo "more: build check-quick bench uninstall asan tsan generic musl clang fuzz night lint format clean"
+	@echo "more: build check-quick bench dist uninstall asan tsan generic musl clang fuzz night lint format clean"

@@ -3,8 +3,8 @@
 # Installs the missing dependencies of a make target, by apt as root or with sudo; other systems get
 # a list. It probes for programs and libraries, not packages, so any installation counts.
 #
-#   deps.sh build|check|bench|lint|fuzz|demo|python  OFFLINE=1 only says what is missing
-#   deps.sh absent                                   prints the missing things of all targets
+#   deps.sh build|check|bench|lint|fuzz|demo|python|dist  OFFLINE=1 only says what is missing
+#   deps.sh absent                                        prints the missing things of all targets
 #
 # Needed things that stay missing end it with 1. Things only some tests use are fetched where that
 # needs no password; without them those tests are skipped.
@@ -34,7 +34,7 @@ cmd  chromedriver chromium-driver check?
 cmd  eslint       eslint          check? lint?
 cmd  tsc          node-typescript check? lint?
 cmd  setpriv      util-linux      check?
-cmd  ip           iproute2        check?
+cmd  ip           iproute2        check? dist
 cmd  mandoc       mandoc          check? lint?
 cmd  gfortran     gfortran        check?
 cmd  c++          g++             check?
@@ -42,7 +42,7 @@ cmd  cmake        cmake           check?
 cmd  flake8       flake8          check? lint?
 cmd  mypy         mypy            check? lint?
 cmd  musl-gcc     musl-tools      check?
-cmd  ssh-keygen   openssh-client  check?
+cmd  ssh-keygen   openssh-client  check? dist
 cmd  sshd         openssh-server  check? service
 cmd  qemu-s390x   qemu-user       check?
 cmd  s390x-linux-gnu-ld           binutils-s390x-linux-gnu check?
@@ -72,11 +72,13 @@ cmd  fi_pingpong  libfabric-bin   bench?
 cmd  clang        clang           check? lint? fuzz
 cmd  clang-tidy   clang-tidy      lint?
 cmd  clang-format clang-format    format
+cmd  debootstrap  debootstrap     dist
+cmd  xz           xz-utils        dist
 cmd  shellcheck   shellcheck      check? lint?
 cmd  yamllint     yamllint        check? lint?
 lib  python3      python3-dev         check? bench? python
 cmd  patchelf     patchelf            check? python
-cmd  git          git                 check? python
+cmd  git          git                 check? python dist
 py   cloudpickle  python3-cloudpickle check? bench? python
 py   mesonpy      python3-mesonpy     check? python
 py   build        python3-build       check? python

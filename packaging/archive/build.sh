@@ -1,0 +1,118 @@
+#!/bin/sh
+# SPDX-License-Identifier: BSD-3-Clause
+# Writes the archives that run on any Linux. Debian's compilers make the static programs; those of
+# conda-forge, in /opt/compilers, make the libraries for glibc 2.17. prepare.sh has filled /opt/pvm.
+#
+#   build.sh DIST WORK
+set -eu
+dist=$1 work=$2 here=$PWD/packaging/archive
+processors='x86_64 aarch64'
+
+tree_of() { echo "$work/pvm-$VERSION-linux-$1"; }
+
+configure() { # folder, prefix of the tools, folders for pkg-config, linker flags, meson options
+    folder=$1
+    cat >"$folder.ini" <<END
+[binaries]
+c = '$2-gcc'
+ar = '$2-ar'
+ld = '$2-ld'
+objcopy = '$2-objcopy'
+strip = '$2-strip'
+gfortran = ['$debian-gfortran', '-ffile-prefix-map=$PWD=/usr/src/pvm']
+pkgconfig = 'pkg-config'
+[properties]
+pkg_config_libdir = '$3'
+[host_machine]
+system = 'linux'
+cpu_family = '$processor'
+cpu = '$processor'
+endian = 'little'
+END
+    link_args="$4 -Wl,-z,relro,-z,now,-Map=%.linked" # sbom.py reads the maps
+    shift 4
+    # __FILE__ is relative to the build folder.
+    names="-ffile-prefix-map=$(realpath -m --relative-to="$folder" .)=/usr/src/pvm"
+    meson setup "$folder" --cross-file "$folder.ini" --prefix=/usr -Ddebug=false -Dtests=false \
+        -Dc_args="$names -ffile-prefix-map=$PWD=/usr/src/pvm -fstack-protector-strong" \
+        -Dc_link_args="$link_args" "$@"
+}
+
+build_programs() {
+    # -B prefers the C library that gets security updates to the cross compiler's copy.
+    configure "$build/programs" "$debian" \
+        "/opt/pvm/$processor/libmicrohttpd/installed/lib/pkgconfig:/usr/lib/$debian/pkgconfig" \
+        "-B/usr/lib/$debian" -Dstatic_programs=true -Ddaemon=enabled -Dconsole=enabled -Dweb=enabled
+    ninja -C "$build/programs" -j "$(nproc)" programs
+    meson install -C "$build/programs" --quiet --no-rebuild --tags programs --destdir "$build"
+}
+
+offer() { # a library's name, version and linker arguments
+    printf 'Name: %s\nDescription:\nVersion: %s\nLibs: %s\nCflags: -I%s\n' "$@" "$build/include" \
+        >"$build/$1.pc"
+}
+
+# The modules see Debian's OpenSSL and libfabric, but nothing else of Debian.
+offer_dependencies() {
+    fabric=/opt/pvm/$processor/libfabric/usr
+    mkdir "$build/include"
+    for headers in /usr/include/openssl "/usr/include/$debian/openssl" "$fabric/include/rdma"; do
+        cp -R "$headers" "$build/include"
+    done
+    offer libcrypto "$(pkg-config --modversion libcrypto)" \
+        "/usr/lib/$debian/libcrypto.a -ldl -pthread -Wl,--no-undefined,-z,nodelete"
+    offer libfabric "$(sed -n 's/^Version: //p' "$fabric/lib/$debian/pkgconfig/libfabric.pc")" \
+        "$fabric/lib/$debian/libfabric.so"
+}
+
+build_libraries() {
+    offer_dependencies
+    configure "$build/libraries" "$conda" "$build" "" -Dconsole=disabled -Dweb=disabled \
+        -Dfabric=enabled -Dfortran=enabled -Dpkgconfig.relocatable=true \
+        -Dinstalled_by='archive; unpack a newer one and run its install.sh'
+    ninja -C "$build/libraries" -j "$(nproc)"
+    meson install -C "$build/libraries" --quiet --no-rebuild --destdir "$build"
+}
+
+# The files that a master copies to hosts without PVM.
+collect_agent() {
+    mkdir -p "$work/agent/lib-$processor"
+    for name in pvmd pvm-run; do cp "$tree/bin/$name" "$work/agent/$name-$processor"; done
+    (cd "$tree/lib" && cp --parents libpvm3.so.3 libgpvm3.so.3 pvm3/libpvm3seal.so \
+        "$work/agent/lib-$processor")
+}
+
+compile() {
+    debian=$processor-linux-gnu conda=/opt/compilers/bin/$processor-conda-linux-gnu
+    build=$work/$processor
+    mkdir -p "$build"
+    build_libraries
+    build_programs
+    mv "$build/usr" "$tree"
+    find "$tree" -type f \( -path "$tree/bin/*" -o -name '*.so*' \) -exec "$debian-strip" {} +
+    collect_agent
+}
+
+pack() {
+    cp -R "$work/agent" "$tree/lib/pvm3"
+    cp -R "$work/licenses" README.md CHANGELOG.md LICENSE "$tree/share/doc/pvm"
+    cp "$dist/SBOM.spdx.json" "$tree"
+    sed "s/@processor@/$processor/" "$here/install.sh" >"$tree/install.sh"
+    chmod +x "$tree/install.sh"
+    tar -C "$work" --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner \
+        --mode=go-w -I 'gzip -n' -cf "$dist/${tree##*/}.tar.gz" "${tree##*/}"
+}
+
+for_all_processors() { # a function, to run side by side
+    jobs=
+    for processor in $processors; do
+        tree=$(tree_of "$processor")
+        $1 &
+        jobs="$jobs $!"
+    done
+    for job in $jobs; do wait "$job"; done
+}
+
+for_all_processors compile
+"$here/sbom.py" "$work" "$work/licenses" >"$dist/SBOM.spdx.json"
+for_all_processors pack

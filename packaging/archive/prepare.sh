@@ -1,0 +1,34 @@
+#!/bin/sh
+# SPDX-License-Identifier: BSD-3-Clause
+# Fetches into /opt/pvm of the build root what the archive needs and apt cannot install. It does
+# nothing while this script and Debian's versions stay the same.
+set -eu
+sed 's/^deb /deb-src /' /etc/apt/sources.list >/etc/apt/sources.list.d/sources.list
+apt-get -q update
+state=$({ cat "$0" && apt-cache show libmicrohttpd-dev libfabric-dev; } | sha256sum)
+[ "$state" != "$(cat /opt/pvm/state 2>/dev/null)" ] || exit 0
+rm -rf /opt/pvm
+mkdir -p /opt/pvm
+cd /opt/pvm
+apt-get -q source libmicrohttpd
+mv libmicrohttpd-*/ libmicrohttpd
+
+prepare() ( # the processor's names for Linux and for Debian
+    mkdir -p "$1/libmicrohttpd"
+    cd "$1"
+    # The packages for two processors conflict.
+    apt-get -q download "libfabric1:$2" "libfabric-dev:$2"
+    for package in ./*.deb; do dpkg -x "$package" libfabric; done
+    # Debian's static library needs p11-kit for TLS, and that exists only as a shared one.
+    cd libmicrohttpd
+    unshare --net sh -ec "
+        ../../libmicrohttpd/configure --quiet --host=$1-linux-gnu --prefix=$PWD/installed \
+            --disable-https --disable-shared --disable-doc --disable-examples --disable-curl \
+            --disable-dependency-tracking CFLAGS='-O2 -fstack-protector-strong -D_FORTIFY_SOURCE=2'
+        make --quiet install"
+)
+
+prepare aarch64 arm64 &
+prepare x86_64 amd64
+wait $!
+echo "$state" >state
