@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 build=$1
 failed=0
 if command -v shellcheck >/dev/null; then
-    shellcheck tools/*.sh .ci/run src/libpvm/*.sh || failed=1
+    shellcheck tools/*.sh .ci/run src/libpvm/*.sh packaging/*.sh packaging/*/*.sh || failed=1
 else
     echo "lint: shellcheck is not installed: scripts not looked at" >&2
 fi

@@ -49,7 +49,7 @@ in_source() { # root, command
 
 build_form() {
     [ "$1" = archive ] && name=archive || name=forms
-    in_source $name "packaging/$1/build.sh" /dist "$folder/work"
+    in_source "$name" "packaging/$1/build.sh" /dist "$folder/work"
 }
 
 step_conda() { packaging/conda/build.sh "$dist" "$work"; }
@@ -128,7 +128,8 @@ root=packaging/root.sh compilers=$PVM_RELEASE_CACHE/compilers
 dist=$PWD/dist work=$PWD/build-release folder=/build
 umask 022
 mkdir -p "$work"
-for step in ${*:-$steps}; do run_step "$step"; done | tee "$work/results"
+chosen=${*:-$steps}
+for step in $chosen; do run_step "$step"; done | tee "$work/results"
 awk '/^not ok/ { failed++ } /^ok/ { if (/# SKIP/) skipped++; else passed++ }
      END { printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped; exit (failed > 0) }
     ' "$work/results"

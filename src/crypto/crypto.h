@@ -18,5 +18,7 @@ const struct seal_crypto *crypto_openssl_with(const char *cipher_name);
 /* Returns NULL if libcrypto provides all that links need, including the key exchange. Otherwise
  * returns a static message that names the missing algorithm and the remedy. */
 const char *crypto_openssl_refusal(void);
+/* Of the library in use, such as "3.0.17". */
+const char *crypto_openssl_version(void);
 
 #endif

@@ -226,3 +226,8 @@ const char *crypto_openssl_refusal(void)
         return REFUSES("SHA-256 or AES-GCM");
     return has_key_exchange() ? NULL : REFUSES("X25519");
 }
+
+const char *crypto_openssl_version(void)
+{
+    return OpenSSL_version(OPENSSL_VERSION_STRING);
+}

@@ -344,3 +344,8 @@ int loop_signal(struct loop *loop, int number, void (*callback)(void *context, i
     uv_close((uv_handle_t *)&signal->handle, free_handle_data);
     return -1;
 }
+
+const char *loop_libuv_version(void)
+{
+    return uv_version_string();
+}

@@ -50,5 +50,7 @@ int loop_signal(struct loop *loop, int number, void (*callback)(void *context, i
 
 /* Returns the uv_loop_t, for os/resolve.c. */
 void *loop_native(struct loop *loop);
+/* Of the library in use, such as "1.44.2". */
+const char *loop_libuv_version(void);
 
 #endif

@@ -140,7 +140,7 @@ static void show(const struct parts *parts, int argc, char **argv)
     printf("name \"%s\", arguments:", parts->name);
     for (int i = 1; i < argc; i++)
         printf(" %s", argv[i]);
-    printf("\n");
+    printf("\nOpenSSL %s, libuv %s\n", crypto_openssl_version(), loop_libuv_version());
 }
 
 /* ---- resources ---- */
@@ -507,7 +507,7 @@ int main(int argc, char **argv)
     profile_read();
     if (config_read(&parts.config, argc, argv, error) < 0)
         return complain(error) < 0 ? 1 : 0;
-    if (refuse_root() < 0 || choose_name(&parts) < 0)
+    if ((!parts.config.show && refuse_root() < 0) || choose_name(&parts) < 0)
         return clean_up(&parts, 1);
     if (parts.config.show) {
         show(&parts, argc, argv);

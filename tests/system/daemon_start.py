@@ -91,7 +91,8 @@ def bad_arguments(build):
             outcome = machine.run([build.pvmd, "-nh0"], env=dict(machine.env, **{name: value}))
             expect(outcome.status == 1 and outcome.err.strip(),
                    "%s=%s: %s" % (name, value, outcome))
-        outcome = machine.run([build.pvmd, "-t", "-nh0"])
+        outcome = machine.run(["env", "-u", "PVM_ALLOW_ROOT", build.pvmd, "-t", "-nh0"])
+        expect("OpenSSL 3." in outcome.out and "libuv 1." in outcome.out, str(outcome))
         expect(outcome.status == 0 and "3.4.6" in outcome.out, "-t shows and ends: %s" % outcome)
         expect(not machine.processes(), "nothing runs")
 
