@@ -219,8 +219,10 @@ static bool input_on_network(int tid)
 
 static bool poll_spinning(int tid, uint64_t end)
 {
+    const bool is_on_tcp = ROUTE_IS_OPEN(ROUTE_TCP) && tid > 0 && direct_is_likely(tid);
+    const int polls = is_on_tcp ? 1 : POLLS_BETWEEN;
     for (int eager = POLLS_EAGER;;) {
-        for (int i = 0; i < POLLS_BETWEEN; i++) {
+        for (int i = 0; i < polls; i++) {
             if (!is_open())
                 return false;
             if (input_in_memory(tid))
