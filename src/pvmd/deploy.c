@@ -17,19 +17,27 @@
 
 #define LIST_TICKET UINT64_MAX
 #define NO_MEMORY "no memory to start a daemon"
+#define QUEUE_PERIOD_NS (STARTER_LIMIT_NS / 4)
+
+/* More would starve each other on a slow line, and hosts that share a home need only the first. */
+enum { COPIES_AT_ONCE_MAX = 4 };
 
 struct deploy {
     uint64_t ticket;
     struct arena strings;
     struct starter_target target;
     struct dialog dialog;
+    bool is_sending; /* without it, a dialog that has a bundle waits in the queue */
 };
 
 struct deploys {
     struct map by_ticket;
     struct bundles bundles; /* listed anew when no start is under way, to notice an upgrade */
     bool is_listing;        /* all of |by_ticket| wait for the list */
-    struct loop_timer *renewal;
+    size_t sending_count;
+    uint64_t queue_due_ns; /* when the time limits of waiting hosts are renewed next */
+    struct loop_timer *queue_timer;
+    struct loop_timer *renewal; /* only if this daemon is a bundle */
 };
 
 /* ---- commands ---- */
@@ -96,6 +104,34 @@ static int copy(struct daemon *daemon, const struct deploy *deploy)
     return run_script(daemon, deploy, wrapper, deploy_store_script, &arguments);
 }
 
+static void report_progress(struct daemon *daemon, uint64_t ticket)
+{
+    daemon_event(daemon, &(struct event){.kind = EVENT_HOST_PROGRESS, .ticket = ticket});
+}
+
+/* Begins the copies that have room. The wait does not count against a host's time limit. */
+static void serve_queue(void *context)
+{
+    struct daemon *daemon = context;
+    struct deploys *deploys = daemon->deploys;
+    const bool renews = clock_now_ns() >= deploys->queue_due_ns;
+    if (renews)
+        deploys->queue_due_ns = clock_now_ns() + QUEUE_PERIOD_NS;
+    for (size_t i = 0; i < deploys->by_ticket.count; i++) {
+        struct deploy *deploy = deploys->by_ticket.entries[i].value;
+        if (!deploy->dialog.bundle || deploy->is_sending)
+            continue;
+        if (deploys->sending_count < COPIES_AT_ONCE_MAX && copy(daemon, deploy) == 0) {
+            deploy->is_sending = true;
+            deploys->sending_count++;
+        } else {
+            loop_timer_set(deploys->queue_timer, deploys->queue_due_ns);
+        }
+        if (renews || deploy->is_sending)
+            report_progress(daemon, deploy->ticket);
+    }
+}
+
 static void list_bundles(struct daemon *daemon)
 {
     const char *const words[] = {daemon->own_path, "-bundle", "list", NULL};
@@ -140,8 +176,13 @@ int deploy_begin(struct daemon *daemon, uint64_t ticket, const char *host,
 void deploy_forget(struct daemon *daemon, uint64_t ticket)
 {
     struct deploy *deploy = map_remove(&daemon->deploys->by_ticket, ticket);
-    if (deploy)
-        arena_fini(&deploy->strings);
+    if (!deploy)
+        return;
+    if (deploy->is_sending) {
+        daemon->deploys->sending_count--;
+        loop_timer_set(daemon->deploys->queue_timer, 0);
+    }
+    arena_fini(&deploy->strings);
     mem_free(deploy);
 }
 
@@ -158,7 +199,7 @@ bool deploy_progress(void *context, uint64_t ticket, const char *line)
     if (kind == DIALOG_STORED)
         log_line(daemon->log, LOG_LEVEL_INFO, "host \"%s\": copied pvmd-%s (%zu bytes) to %s",
                  dialog->host, dialog->bundle->processor, dialog->received_bytes, dialog->folder);
-    daemon_event(daemon, &(struct event){.kind = EVENT_HOST_PROGRESS, .ticket = ticket});
+    report_progress(daemon, ticket);
     return true;
 }
 
@@ -182,8 +223,10 @@ const char *deploy_ended(struct daemon *daemon, uint64_t ticket, const char *how
     }
     if (!deploy)
         return how;
-    if (dialog_ended(&deploy->dialog, how, words) && copy(daemon, deploy) == 0)
+    if (dialog_ended(&deploy->dialog, how, words)) {
+        loop_timer_set(daemon->deploys->queue_timer, 0);
         return NULL;
+    }
     deploy_forget(daemon, ticket);
     return words->length ? words->text : NO_MEMORY;
 }
@@ -203,6 +246,9 @@ int deploys_start(struct daemon *daemon)
     if (!deploys)
         return -1;
     map_init(&deploys->by_ticket);
+    deploys->queue_timer = loop_timer_open(daemon->loop, serve_queue, daemon);
+    if (!deploys->queue_timer)
+        return -1;
     if (!bundle_cache_is_entered())
         return 0;
     deploys->renewal = loop_timer_open(daemon->loop, renew_own_bundle, deploys);
@@ -220,6 +266,7 @@ void deploys_destroy(struct daemon *daemon)
     while (deploys->by_ticket.count > 0)
         deploy_forget(daemon, deploys->by_ticket.entries[0].key);
     map_fini(&deploys->by_ticket);
+    loop_timer_close(deploys->queue_timer);
     loop_timer_close(deploys->renewal);
     mem_free(deploys);
     daemon->deploys = NULL;

@@ -22,7 +22,7 @@ int deploy_begin(struct daemon *daemon, uint64_t ticket, const char *host,
 void deploy_forget(struct daemon *daemon, uint64_t ticket);
 /* The callback |progress| of the starters; |context| is the daemon. */
 bool deploy_progress(void *context, uint64_t ticket, const char *line);
-/* A command ended without an answer, as |how| says. Returns NULL if the next step has begun, else
+/* A command ended without an answer, as |how| says. Returns NULL if another step follows, else
  * the message of the failure, which may lie in |words|. */
 const char *deploy_ended(struct daemon *daemon, uint64_t ticket, const char *how,
                          struct strbuf *words);

@@ -149,6 +149,7 @@ def kinds_of_hosts(tap, machine):
         hosts = [Host(machine, "s%d" % i, "HOME=$TEST_HOSTS/s0/home") for i in range(6)]
         outcome = load(machine, "".join(host.line() for host in hosts))
         assert len(machine.host_names()) == 7, outcome
+        assert machine.log().count("to %s" % hosts[0].cache) <= 4, machine.log()
         assert files_below(hosts[0].bundle()) == FILES
         running = {os.readlink("/proc/%d/exe" % machine.daemons()[host.name]) for host in hosts}
         assert running == {str(hosts[0].bundle() / "pvmd")}, running
@@ -228,10 +229,13 @@ def forbidden(tap, machine):
 
 
 def slow_line(tap, machine):
-    with tap.story("a copy may take 100 s while it advances"):
-        host = Host(machine, "slow", "case $4 in *pvm-received*) line() { for i in $(seq 100); do "
-                                     "dd bs=4k count=1 status=none; sleep 1; done; cat; };; esac")
-        host.join(2, 150)
+    with tap.story("a copy may take 100 s while it advances, and a fifth may wait for that long"):
+        setup = """case $4 in *pvm-received*) test $(ls $TEST_HOSTS/slow*/done | wc -l) = 0 &&
+                   line() { for i in $(seq 100); do dd bs=12k count=1 status=none; sleep 1; done
+                            touch "$host/done"; cat; };; esac"""
+        hosts = [Host(machine, "slow%d" % i, setup) for i in range(5)]
+        expect(load(machine, "".join(host.line() for host in hosts), 150), "5 hosts added")
+        assert len(list(machine.tmp.glob("slow*/done"))) == 4
 
 
 def start(machine):
