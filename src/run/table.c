@@ -97,7 +97,8 @@ static const char *column_end(const struct columns *columns, const char *at, siz
         *length = (size_t)match.rm_so;
         return at + match.rm_eo;
     }
-    *length = strcspn(at, (char[]){columns->character, '\0'});
+    const char separator[] = {columns->character, '\0'};
+    *length = strcspn(at, separator);
     return at[*length] ? at + *length + 1 : NULL;
 }
 
