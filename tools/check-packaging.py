@@ -17,6 +17,7 @@ VERSIONS = {
     "packaging/conda/recipe.yaml": r" version: (.*)",
     "packaging/clusters/*.py": r'(?:version\("|pvm-)([\d.]+\d)',
     "packaging/clusters/*.eb": r"\nversion = '(.*)'",
+    "README.md": r"pvm-(\d+\.\d+\.\d+)",
     "docs/install.md": r"pvm[-:](\d+\.\d+\.\d+)",
 }
 
