@@ -190,8 +190,18 @@ class Floor(Contestant):
                           scale["asleep_ms" if measure.floor == "wake" else "ms"])
 
     def floor(self, words, ms):
-        program = self.compile("floor", ["floor.c"], "-pthread")
+        if words[0] in ("answer", "tasks"):
+            return self.many_tasks(words)
+        program = self.compile("floor", ["floor.c"])
         return values(run([program, *words], env=dict(os.environ, MS=str(ms))))
+
+    def many_tasks(self, words):
+        """Each process loads an empty shared library in place of ours."""
+        self.compile("libempty.so", [], "-shared", "-xc", os.devnull)
+        program = self.compile("floor_tasks", ["floor_tasks.c"], f"-L{self.work}",
+                               "-Wl,--no-as-needed", "-lempty")
+        return values(run([program, *words], cwd=self.work,
+                          env=dict(os.environ, LD_LIBRARY_PATH=str(self.work))))
 
 
 class Ucx(Contestant):

@@ -10,7 +10,6 @@
  *   floor shared SIZE             ping-pong of two copies each way: into a shared mapping and out
  *   floor unix|udp|tcp SIZE       ping-pong over a socketpair, over UDP or TCP on loopback
  *   floor spawn COUNT             posix_spawn of a program that ends at once, on all processors
- *   floor barrier COUNT           pthread_barrier_wait between so many processes
  *
  * MS in the environment sets the milliseconds to measure; the default is 200.
  */
@@ -18,7 +17,6 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <pthread.h>
 #include <spawn.h>
 #include <stdatomic.h>
 #include <string.h>
@@ -31,7 +29,7 @@
 
 enum {
     SIZE_MAX_BYTES = 256 * 1024 * 1024, UDP_MAX_BYTES = 60000, BLOCK_TRIPS = 10, FAST_US = 5,
-    SLEEP_US = 6000, SLEEPS_MIN = 20, ASLEEP_NS = 5000000, LINE_BYTES = 128, BARRIERS = 20
+    SLEEP_US = 6000, SLEEPS_MIN = 20, ASLEEP_NS = 5000000, LINE_BYTES = 128
 };
 
 /* One direction of a shared mapping; the counter has its line to itself. */
@@ -255,27 +253,9 @@ static void spawn(int count)
         printf("ms %.3f\n", (double)(now_ns() - begin_ns) / 1e6);
 }
 
-static void barrier(int count)
-{
-    pthread_barrier_t *const shared = map_shared(sizeof(*shared));
-    pthread_barrierattr_t attributes;
-    pthread_barrierattr_init(&attributes);
-    pthread_barrierattr_setpshared(&attributes, PTHREAD_PROCESS_SHARED);
-    pthread_barrier_init(shared, &attributes, (unsigned)count);
-    const int number = fork_into(count);
-    pthread_barrier_wait(shared);
-    const int64_t begin_ns = now_ns();
-    for (int i = 0; i < BARRIERS; i++)
-        pthread_barrier_wait(shared);
-    if (number == 0)
-        printf("barrier %.4f\n", (double)(now_ns() - begin_ns) / 1e6 / BARRIERS);
-    pthread_barrier_wait(shared); /* no process ends while the clock runs */
-    reap_all();
-}
-
 static int usage(void)
 {
-    fputs("usage: floor line|wake, copy|shared|unix|udp|tcp SIZE, spawn|barrier COUNT\n", stderr);
+    fputs("usage: floor line|wake, copy|shared|unix|udp|tcp SIZE, spawn COUNT\n", stderr);
     return 2;
 }
 
@@ -298,8 +278,6 @@ int main(int argc, char **argv)
         return copy(floor.size, ns), 0;
     if (strcmp(kind, "spawn") == 0)
         return spawn((int)floor.size), 0;
-    if (strcmp(kind, "barrier") == 0)
-        return barrier((int)floor.size), 0;
     if (!is_line && !is_wake && !is_socket && strcmp(kind, "shared") != 0)
         return usage();
     for (int i = 0; i < 2; i++)

@@ -33,7 +33,7 @@ class Measure:
     words: str                    # the program's arguments; names in braces come from the scale
     metrics: Mapping[Any, str]    # {metric: "unit" or "label, unit"}
     who: Sequence[str] = EVERYONE
-    floor: str = ""               # arguments of floor.c
+    floor: str = ""               # arguments of floor.c or floor_tasks.c
     ucx: str = ""                 # arguments of ucx_perftest
     rounds: Optional[int] = None  # a limit, for a long measure that counts instead of timing
     rival_rounds: Optional[int] = None
@@ -138,6 +138,16 @@ def judge(goal: Goal, samples: Samples) -> Optional[Result]:
     results = [judge_metric(goal, metric, samples) for metric, cells in
                samples.get(goal.key, {}).items() if is_wanted(metric) and OURS in cells]
     return max(results, key=badness) if results else None
+
+
+def floor_ratio(goal: Goal, metric: str, samples: Samples) -> Optional[float]:
+    """Returns the ratio that the floor reaches in a goal against a Base, if both have one."""
+    if not isinstance(goal.against, Base):
+        return None
+    own, base = (samples.get(key, {}).get(metric, {}).get(FLOOR, ())
+                 for key in (goal.key, goal.against.key))
+    ratios = [figure / other for figure, other in zip(own, base) if figure and other]
+    return median(ratios) if ratios else None
 
 
 def verdict(goal: Goal, result: Optional[Result]) -> str:

@@ -178,11 +178,14 @@ COLLECTIVES = Topic("collectives", "Collectives (2 tasks are bound to a core eac
 SPAWN = Topic("spawn", "Spawn", (
     Measure("true", "spawn 50 x true", "spawn", "true {spawn} 1",
             {"call_ms": "pvm_spawn, ms", "ms": "until all exits are reported, ms"}),
-    Measure("answer", "spawn 50 that answer", "spawn", "answer {spawn}", MS, PVMS, "spawn {spawn}"),
+    Measure("answer", "spawn 50 that answer", "spawn", "answer {spawn}", MS, PVMS,
+            "answer {spawn}"),
     Measure("answer1000", "spawn 1,000 that answer", "spawn", "answer {spawn_many}", MS, PVMS,
-            "spawn {spawn_many}"),
+            "answer {spawn_many}"),
     Measure("static1000", "the same, linked statically", "static", "answer {spawn_many}", MS,
             ONLY_OURS),
+    Measure("true1000", "spawn 1,000 x true", "spawn", "true {spawn_many} 1", MS, ONLY_OURS,
+            "spawn {spawn_many}"),
     Measure("job", "a whole job of 50 tasks", "job", "hello n={spawn}", MS),
     Measure("exits", "2,000 times 50 x true", "spawn", "true {spawn} {exits}",
             {"ms": "each, ms", "lost": "exits lost"}, ONLY_OURS, rounds=1, is_extra=True),
@@ -192,6 +195,7 @@ SPAWN = Topic("spawn", "Spawn", (
     Goal("50 tasks that answer", "answer", "ms", 60, unit="ms"),
     Goal("1,000 tasks that answer", "answer1000", "ms", 400, unit="ms"),
     Goal("the same, linked statically", "static1000", "ms", None, unit="ms"),
+    Goal("1,000 times /bin/true", "true1000", "ms", None, unit="ms"),
     Goal("50 times /bin/true; mpirun -n 50", "true", "ms", 1, MPIS, "ms"),
     Goal("daemon, 50 tasks, halt; mpirun -n 50", "job", "ms", 1, OPEN_MPI, "ms"),
     Goal("exits lost of 100,000", "exits", "lost", 0, unit=""),
@@ -227,7 +231,7 @@ def tenfold(name: str, kind: str, words: str, metrics: dict[str, str],
 
 GROWTH = Topic("growth", "Growth: ten times the usual size", (
     *tenfold("items", "growth", "items {usual}", JOBS["items"]),
-    *tenfold("tasks", "growth", "tasks {usual}", JOBS["tasks"], "barrier {usual}"),
+    *tenfold("tasks", "growth", "tasks {usual}", JOBS["tasks"], "tasks {usual}"),
     *tenfold("hosts", "hosts", "{usual_hosts}", {"ms": "60 local hosts added"}),
 ), [Goal(job, "grow_" + name, metric, GROWTH_LIMIT, Base("usual_" + name, "a tenth"), "ms")
     for name, jobs in {**JOBS, "hosts": {"ms": "60 local hosts added"}}.items()

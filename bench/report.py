@@ -40,6 +40,8 @@ def goal_row(goal: goals.Goal, samples: goals.Samples) -> list[str]:
             title += f" ({where} {goals.size_name(int(result.metric))})"
         if goals.FLOOR in cells and goals.FLOOR not in goal.peers():
             floor = number(goals.median(cells[goals.FLOOR]), goal.unit)
+            growth = goals.floor_ratio(goal, result.metric, samples)
+            floor += f", ratio {number(growth)}" if growth else ""
         if result.other and result.judged is not None:
             other = f"{number(result.other[0], goal.unit)}, {result.other[1]}"
             ratio = number(result.judged)
