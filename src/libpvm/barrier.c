@@ -23,6 +23,7 @@
 #define PATIENCE_NS 1000000000
 
 enum { YIELDS_MAX = 8 };
+enum { CROWD_CACHED_MAX = 32 }; /* the rings of more tasks do not stay in a core's caches */
 enum { LOOKS_BETWEEN = 32 }; /* polls between two clock readings */
 
 struct barrier {
@@ -87,6 +88,15 @@ bool barrier_is_possible(void)
 static bool is_whole(const struct barrier *barrier)
 {
     return barrier->seats == barrier->size;
+}
+
+bool barrier_has_yielded(void)
+{
+    LIST_EACH(pos, following, &barriers) {
+        if (&BARRIER_OF(pos)->participant == barrier_waiter)
+            return is_whole(BARRIER_OF(pos)) && BARRIER_OF(pos)->crowd > CROWD_CACHED_MAX;
+    }
+    return false;
 }
 
 /* ---- offers ---- */
@@ -179,6 +189,17 @@ static enum shm_barrier_state look_eagerly(struct barrier *barrier)
     return SHM_BARRIER_WAITS;
 }
 
+/* Among hundreds of tasks no page is in the TLB after a yield. The prefetches let the processor
+ * look up side by side the pages that the rest of the call needs. */
+static void yield_and_prefetch(const struct barrier *barrier)
+{
+    const void *const pages[] = {barrier->shared.memory, pairs.own.inbox, routes.client, &pairs,
+                                 &routes};
+    sched_yield();
+    for (size_t i = 0; i < ARRAY_LEN(pages); i++)
+        PREFETCH_READ(pages[i]);
+}
+
 /* With more members than cores, a yield lets the others arrive. The general wait would do the same,
  * but it touches many more pages, and among hundreds of tasks each of them misses the TLB. */
 static enum shm_barrier_state yield_to_others(struct barrier *barrier)
@@ -186,9 +207,10 @@ static enum shm_barrier_state yield_to_others(struct barrier *barrier)
     const uint64_t began = share_ticks(), ticks = spin_budget(&barrier->spin);
     enum shm_barrier_state state = SHM_BARRIER_WAITS;
     uint64_t took = 0;
-    pairs_cool();
+    if (barrier->crowd > CROWD_CACHED_MAX)
+        pairs_cool();
     for (int i = 0; i < YIELDS_MAX && took < ticks && state == SHM_BARRIER_WAITS; i++) {
-        sched_yield();
+        yield_and_prefetch(barrier);
         state = shm_barrier_poll(&barrier->participant);
         took = share_ticks() - began;
     }

@@ -21,6 +21,8 @@ static inline bool barrier_is_over(void)
 }
 /* Announces a sleep. The caller must then check barrier_is_over() again. */
 void barrier_arm(void);
+/* True while the task waits at a large barrier, which has yielded for as long as that pays. */
+bool barrier_has_yielded(void);
 
 /* Handles TM_SHM_BARRIER and returns 1. Returns 0 for any other message. */
 int barrier_control(const struct message *message, struct xport *xport);

@@ -267,6 +267,8 @@ static bool poll_within(bool (*poll)(int, uint64_t), int tid, struct spin *spin,
         spin_paid(spin, took);
     else if (took > ticks)
         spin_failed(spin);
+    if (!came && spin == &busy.yields)
+        spin_yield_failed(spin, took);
     return came;
 }
 
@@ -317,7 +319,7 @@ bool wait_spin(int tid)
         if (came)
             spin_move_paid(&busy.move);
     } else if (busy.crowd_waits) {
-        came = take_turns(tid);
+        came = !barrier_has_yielded() && take_turns(tid);
         busy.crowd_waits--;
     } else {
         consider_moving(tid);

@@ -32,9 +32,11 @@ libpvm3_map = custom_target('libpvm3.map', output: 'libpvm3.map', input: symbols
 has_lto = have_share and can_lto
 lto_sources = (libpvm_sources + client_sources + shm_sources + direct_sources +
                files('../base/buf.c', '../wire/rw.c'))
+# Every task pays for loading it, and without a PLT the loader would look up a hundred more symbols.
+load_args = has_lto ? cc.get_supported_arguments('-fplt') : []
 libpvm3 = shared_library('pvm3', has_lto ? lto_sources : [],
   link_whole: has_lto ? [] : libpvm_lib, dependencies: libpvm_deps,
-  include_directories: libpvm_inc, c_args: os_args + lto_args,
+  include_directories: libpvm_inc, c_args: os_args + lto_args + load_args,
   link_args: lto_args + ['-Wl,--version-script=' + meson.current_build_dir() / 'libpvm3.map'],
   link_depends: libpvm3_map, soversion: '3', version: '3.4.6', install: true)
 pvm3_dep = declare_dependency(link_with: libpvm3, include_directories: pub_inc)

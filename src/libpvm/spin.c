@@ -39,6 +39,12 @@ void spin_failed(struct spin *spin)
     spin->is_trial = false;
 }
 
+void spin_yield_failed(struct spin *spin, uint64_t time)
+{
+    if (time > spin->most << SPIN_HALVINGS)
+        spin->budget = 0;
+}
+
 void spin_slept(struct spin *spin, uint64_t time)
 {
     if (spin->budget > 0 || time > SPIN_NEAR_TIMES * spin->most)

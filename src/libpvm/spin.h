@@ -32,6 +32,9 @@ uint64_t spin_budget(const struct spin *spin);
 void spin_paid(struct spin *spin, uint64_t time);
 /* The spin used up its budget. */
 void spin_failed(struct spin *spin);
+/* A yield found nothing after |time|. If that is very long, hundreds of tasks are taking turns, and
+ * each yield delays the few that have work: the budget drops to zero at once. */
+void spin_yield_failed(struct spin *spin, uint64_t time);
 /* The wait slept, and took |time| in all. */
 void spin_slept(struct spin *spin, uint64_t time);
 

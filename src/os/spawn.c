@@ -468,8 +468,10 @@ int spawn_find_any(const char *file, const char *search, char *path, size_t size
 /* Does |entry| (NAME=value or NAME) name the same variable as |other|? */
 static bool same_name(const char *entry, const char *other)
 {
-    size_t length = strcspn(entry, "=");
-    return length == strcspn(other, "=") && strncmp(entry, other, length) == 0;
+    size_t i = 0;
+    while (entry[i] && entry[i] != '=' && entry[i] == other[i])
+        i++;
+    return (!entry[i] || entry[i] == '=') && (!other[i] || other[i] == '=');
 }
 
 static void environment_set(char **result, size_t *count, const char *entry)

@@ -145,7 +145,7 @@ uint8_t *share_map(int fd, uint64_t size_bytes, int protection)
         return NULL;
     }
     const size_t size = (size_t)size_bytes;
-    void *base = is_future_locked()
+    void *base = size > page_bytes() && is_future_locked()
                      ? map_unlocked(fd, size, protection)
                      : mmap(NULL, size, protection, MAP_SHARED | MAP_NORESERVE, fd, 0);
     if (base == MAP_FAILED)

@@ -9,6 +9,9 @@ if plain and not get_option('fuzz') and is_variable('pvm3_dep') and host_machine
   test('growth', python, args: files('growth.py'), suite: 'bench', protocol: 'tap', env: test_env,
        timeout: 120, depends: growth_program)
   if have_share
+    test('many-peers', python, args: files('peers.py'), suite: 'bench', protocol: 'tap',
+         env: test_env, timeout: 150,
+         depends: executable('peers', 'peers.c', dependencies: pvm3_dep, c_args: os_args))
     test('system-call-counts', python, args: files('syscalls.py'), suite: 'bench', protocol: 'tap',
          env: test_env, timeout: 240, is_parallel: false,
          depends: executable('syscalls', 'syscalls.c', dependencies: [gpvm3_dep, pvm3_dep],

@@ -82,6 +82,18 @@ static void scale(void)
     EQUAL(spin_budget(&spin), 3 * MOST, "of another whole");
 }
 
+static void long_yield(void)
+{
+    spin_init(&spin, MOST, false);
+    spin_yield_failed(&spin, 4 * MOST);
+    EQUAL(spin_budget(&spin), MOST, "one vain yield among a few tasks proves nothing");
+    spin_yield_failed(&spin, 100 * MOST);
+    EQUAL(spin_budget(&spin), 0, "among hundreds it is the last");
+    for (int i = 0; i < SPIN_NEAR_FIRST; i++)
+        spin_slept(&spin, MOST);
+    EQUAL(spin_budget(&spin), MOST, "until waits are short again");
+}
+
 static int waits_until_move(struct spin_move *move)
 {
     int waits = 1;
@@ -109,6 +121,7 @@ int main(void)
     TEST(crowd);
     TEST(fixed);
     TEST(scale);
+    TEST(long_yield);
     TEST(moves);
     return tap_done();
 }

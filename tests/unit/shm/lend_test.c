@@ -384,6 +384,30 @@ static void test_close_while_borrowed(void)
     pair_pair_close(&both);
 }
 
+static void test_settled(void)
+{
+    static const uint8_t bytes[5000];
+    struct msg_desc got, out = {.bytes = bytes, .length = sizeof(bytes)};
+    OK(pair_pair_open(&both, 32), "a pair of pairs");
+    shm_pair_send(both.a.pair, &out);
+    shm_pair_receive(both.b.pair, &got);
+    OK(!shm_pair_is_settled(both.b.pair), "a pair that borrows is not settled");
+    shm_pair_taken(both.b.pair);
+    OK(!shm_pair_is_settled(both.b.pair), "nor one that has a loan to return");
+    shm_pair_release(both.b.pair);
+    OK(shm_pair_is_settled(both.b.pair), "until it has returned it");
+    out.length = 1;
+    for (int i = 0; i < 2 * SHM_RING_SLOTS_FIRST; i++)
+        shm_pair_send(both.a.pair, &out);
+    shm_pair_release(both.a.pair);
+    OK(!shm_pair_is_settled(both.a.pair), "nor one with an old ring");
+    while (shm_pair_receive(both.b.pair, &got) == SHM_OK)
+        shm_pair_taken(both.b.pair);
+    shm_pair_release(both.a.pair);
+    OK(shm_pair_is_settled(both.a.pair), "until the peer has left that");
+    pair_pair_close(&both);
+}
+
 int main(void)
 {
     TEST(test_bytes);
@@ -397,5 +421,6 @@ int main(void)
     TEST(test_batches);
     TEST(test_collect_behind_message);
     TEST(test_close_while_borrowed);
+    TEST(test_settled);
     return tap_done();
 }
