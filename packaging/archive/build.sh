@@ -33,7 +33,7 @@ END
     shift 4
     # __FILE__ is relative to the build folder.
     names="-ffile-prefix-map=$(realpath -m --relative-to="$folder" .)=/usr/src/pvm"
-    meson setup "$folder" --cross-file "$folder.ini" --prefix=/usr -Ddebug=false -Dtests=false \
+    tools/setup.sh "$folder" --cross-file "$folder.ini" --prefix=/usr -Ddebug=false -Dtests=false \
         -Dc_args="$names -ffile-prefix-map=$PWD=/usr/src/pvm -fstack-protector-strong" \
         -Dc_link_args="$link_args" "$@"
 }
@@ -44,6 +44,9 @@ build_programs() {
         "/opt/pvm/$processor/libmicrohttpd/installed/lib/pkgconfig:/usr/lib/$debian/pkgconfig" \
         "-B/usr/lib/$debian" -Dstatic_programs=true -Ddaemon=enabled -Dconsole=enabled -Dweb=enabled
     ninja -C "$build/programs" -j "$(nproc)" programs
+}
+
+install_programs() {
     meson install -C "$build/programs" --quiet --no-rebuild --tags programs --destdir "$build"
 }
 
@@ -55,7 +58,7 @@ offer() { # a library's name, version and linker arguments
 # The modules see Debian's OpenSSL and libfabric, but nothing else of Debian.
 offer_dependencies() {
     fabric=/opt/pvm/$processor/libfabric/usr
-    mkdir "$build/include"
+    mkdir -p "$build/include"
     for headers in /usr/include/openssl "/usr/include/$debian/openssl" "$fabric/include/rdma"; do
         cp -R "$headers" "$build/include"
     done
@@ -70,8 +73,7 @@ build_libraries() {
     configure "$build/libraries" "$conda" "$build" "" -Dconsole=disabled -Dweb=disabled \
         -Dfabric=enabled -Dfortran=enabled -Dpkgconfig.relocatable=true \
         -Dinstalled_by='archive; unpack a newer one and run its install.sh'
-    ninja -C "$build/libraries" -j "$(nproc)"
-    meson install -C "$build/libraries" --quiet --no-rebuild --destdir "$build"
+    PREFIX=/usr DESTDIR=$build JOBS=$(nproc) tools/install.py "$build/libraries"
 }
 
 # The files that a master copies to hosts without PVM.
@@ -86,8 +88,10 @@ compile() {
     debian=$processor-linux-gnu conda=/opt/compilers/bin/$processor-conda-linux-gnu
     build=$work/$processor
     mkdir -p "$build"
-    build_libraries
     build_programs
+    install_programs # meson refuses to install links to missing files
+    build_libraries
+    install_programs # over the dynamic ones of that build
     mv "$build/usr" "$tree"
     find "$tree" -type f \( -path "$tree/bin/*" -o -name '*.so*' \) -exec "$debian-strip" {} +
     collect_agent
