@@ -8,6 +8,7 @@
 #include "sim/proc.h"
 #include "sim/shell.h"
 #include "sim/starter.h"
+#include "sim/release.h"
 #include "sim/world.h"
 
 #include "link/toycrypto.h"
@@ -140,6 +141,7 @@ int sim_host_begin(struct sim_host *host, struct node_config *config)
     struct wire_address own;
     sim_host_address(host, &own);
     config->name = host->name;
+    config->version = host->version = sim_release_next(host->world);
     config->arch = SIM_ARCH;
     config->signature = SIM_SIGNATURE;
     config->speed = config->speed ? config->speed : 1000;

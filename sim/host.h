@@ -42,6 +42,7 @@ struct sim_host {
     uint64_t serial;
     uint64_t life;       /* counts rejoins; events from before the last one are dropped */
     uint64_t epoch;
+    struct version version;
     uint32_t tid;        /* number in the host part of a tid */
     struct mesh_address address;
     struct sim_clock clock;

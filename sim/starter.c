@@ -109,8 +109,9 @@ static void write_answer(const struct sim_host *host, struct strbuf *line)
 {
     struct wire_address address;
     sim_host_address(host, &address);
-    struct host_answer answer = {.protocol = PROTOCOL_DAEMON_VERSION, .signature = SIM_SIGNATURE,
-                                 .addresses = &address, .address_count = 1};
+    struct host_answer answer = {.protocol = host->version.oldest, .version = host->version,
+                                 .signature = SIM_SIGNATURE, .addresses = &address,
+                                 .address_count = 1};
     str_copy(answer.arch, sizeof(answer.arch), SIM_ARCH);
     memcpy(answer.public_key, mesh_public_key(host->mesh), sizeof(answer.public_key));
     answer_write(line, &answer);

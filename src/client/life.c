@@ -163,7 +163,7 @@ int life_enrolled(struct client *client, const struct wire_tm_enrolled *answer)
     }
     if (answer->status < 0)
         return enrol_refused(client, answer->status, answer->error);
-    if (answer->version != PROTOCOL_TASK_VERSION)
+    if (answer->version < PROTOCOL_TASK_OLDEST || answer->version > PROTOCOL_TASK_VERSION)
         return enrol_refused(client, CLIENT_PvmBadVersion, "the daemon speaks another version");
     if (!tid_is_task((int)answer->tid))
         return enrol_refused(client, CLIENT_PvmSysErr,

@@ -13,6 +13,7 @@
 
 enum {
     SPAWN_COUNT_MAX = 262143, /* local part of a tid */
+    SPAWN_ON_HOST = 1,
     HOSTS_MAX = 4095,
     NOTIFY_TASK_EXIT = 1,
     NOTIFY_HOST_DELETE = 2,
@@ -31,6 +32,7 @@ struct request {
     struct strbuf reasons; /* that came before the answer */
     int manager;           /* the tid that was asked; 0 = the daemon */
     struct slice question; /* resent to the daemon if the manager ends */
+    bool is_probing;       /* |question| waits for the answer to probe() */
     struct upload *upload; /* of a long put; NULL */
 };
 
@@ -96,15 +98,57 @@ static void request_destroy(struct request *request)
     mem_free(request);
 }
 
+/* The first release drops a task that sends TM_HOSTFILE or TM_PUTPIECE, and has the same task
+ * protocol as the later ones. But only those give a reason for a spawn on no host. */
+static int probe(struct client *client, struct request *request, const struct message *message)
+{
+    const struct message spawn = {
+        .type = TM_SPAWN,
+        .tm_spawn = {.wait = message->tm_done.wait, .flags = SPAWN_ON_HOST, .where = "no host",
+                     .count = 1}};
+    const int status = encode(message, &request->question);
+    request->is_probing = true;
+    return status < 0 ? status : request_queue(client, &spawn);
+}
+
+static int probe_answered(struct client *client, struct request *request)
+{
+    request->is_probing = false;
+    if (request->reasons.length) {
+        strbuf_fini(&request->reasons);
+        if (queue_body(client, request->question) < 0)
+            return CLIENT_PvmNoMem;
+        request->question = (struct slice){0};
+        return 0;
+    }
+    const struct message refusal = {
+        .type = TM_DONE,
+        .tm_done.status = request->upload ? CLIENT_PvmNoMem : CLIENT_PvmBadVersion};
+    strbuf_addf(&request->reasons,
+                "%s needs a newer PVM than the daemon of host \"%s\"; delete and add that host, or "
+                "halt and start again\n",
+                request->upload ? "a mailbox message of more than 2 MiB"
+                                : "a hostfile for a running virtual machine",
+                client->identity.host_name);
+    request->failure = encode(&refusal, &request->answer);
+    request->is_answered = true;
+    return 0;
+}
+
 /* Sends the request to the resource manager or the daemon. */
 static int ask(struct client *client, struct request *request, int wait,
                const struct message *message)
 {
     if (upload_is_needed(&client->config, message)) {
         request->upload = upload_create(&client->config, &message->tm_putinfo);
-        return request->upload ? request_queue(client, upload_next(request->upload))
-                               : CLIENT_PvmNoMem;
+        if (!request->upload)
+            return CLIENT_PvmNoMem;
+        message = upload_next(request->upload);
     }
+    /* Tests that choose the size of pieces have a current daemon. */
+    if ((request->upload || message->type == TM_HOSTFILE) && client->config.wants_reasons &&
+        !client->config.piece_bytes)
+        return probe(client, request, message);
     const int manager = manager_of(client, message->type);
     if (!manager)
         return request_queue(client, message);
@@ -209,6 +253,8 @@ static int take_piece(struct client *client, struct request *request,
 static int take_answer(struct client *client, struct request *request,
                        const struct message *message, const struct slice *body)
 {
+    if (request->is_probing)
+        return probe_answered(client, request);
     if (message->type == TM_PIECE)
         return take_piece(client, request, &message->tm_piece);
     if (upload_has_more(request->upload) && message->type == TM_DONE &&

@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "console/versions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -23,9 +24,13 @@ int command_conf(struct console *console, int argc, char **argv)
         out_say("conf: %s\n", pvm_text(result));
         return 1;
     }
+    struct versions versions;
+    versions_ask(&versions, console);
+    const bool differ = versions.by_host.count > 0;
     out_head("%d host%s, %d data format%s\n", host_count, host_count == 1 ? "" : "s", format_count,
              format_count == 1 ? "" : "s");
-    out_head("%24s %8s %8s%8s %10s\n", "HOST", "DTID", "ARCH", "SPEED", "DSIG");
+    out_head("%24s %8s %8s%8s %10s%s\n", "HOST", "DTID", "ARCH", "SPEED", "DSIG",
+             differ ? "  VERSION" : "");
     out_list("hosts");
     for (int i = 0; i < host_count; i++) {
         out_row();
@@ -34,9 +39,12 @@ int command_conf(struct console *console, int argc, char **argv)
         out_text("arch", " %8s", hosts[i].hi_arch);
         out_number("speed", "%8d", hosts[i].hi_speed);
         out_number("dsig", " 0x%08x", hosts[i].hi_dsig);
+        if (differ)
+            out_text("version", "  %s", versions_of(&versions, hosts[i].hi_tid));
         out_row_end();
     }
     out_list_end();
+    versions_fini(&versions);
     return 0;
 }
 

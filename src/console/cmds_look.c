@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "console/versions.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,22 +67,28 @@ static bool hosts_show(const char *report)
     int rows = 0, seen = 0;
     bool is_alone = false;
     facts_init(&facts);
-    out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %s\n", "HOST", "DTID", "ROLE", "LOAD", "CPUS",
-             "TASKS", "ENDED", "QUEUED", "UP");
+    struct versions versions;
+    versions_read(&versions, report);
+    const int up_width = versions.by_host.count ? 13 : 0; /* VERSION follows */
+    out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %-*s%s\n", "HOST", "DTID", "ROLE", "LOAD", "CPUS",
+             "TASKS", "ENDED", "QUEUED", up_width, "UP", up_width ? "VERSION" : "");
     out_list("hosts");
     while (facts_next(&facts, &report)) {
+        const int tid = (int)strtol(bare_tid(&facts, "tid"), NULL, 16);
         is_alone = seen++ == 0 && strcmp(facts_text(&facts, "role", ""), "waits") == 0;
         if (out_is_json())
             facts_out(&facts);
         else if (rows++ < STATUS_HOSTS_MAX)
-            out_head("%24s %8s %7s %6.2f %4.0f %6.0f %7.0f %7.0fK  %s\n",
+            out_head("%24s %8s %7s %6.2f %4.0f %6.0f %7.0f %7.0fK  %-*s%s\n",
                      facts_text(&facts, "host", "-"), bare_tid(&facts, "tid"),
                      facts_text(&facts, "role", "-"), facts_number(&facts, "load", 0),
                      facts_number(&facts, "cpus", 0), facts_number(&facts, "tasks", 0),
                      facts_number(&facts, "ended", 0),
-                     facts_number(&facts, "queued_bytes", 0) / 1024,
-                     duration_text(facts_number(&facts, "up", 0), up));
+                     facts_number(&facts, "queued_bytes", 0) / 1024, up_width,
+                     duration_text(facts_number(&facts, "up", 0), up),
+                     up_width ? versions_of(&versions, tid) : "");
     }
+    versions_fini(&versions);
     out_list_end();
     if (rows > STATUS_HOSTS_MAX)
         out_head("%24s and %d more hosts: conf lists them\n", "", rows - STATUS_HOSTS_MAX);

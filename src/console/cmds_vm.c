@@ -5,6 +5,7 @@
 #include "console/cmds.h"
 
 #include "base/str.h"
+#include "console/versions.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +20,8 @@ int command_id(struct console *console, int argc, char **argv)
 int command_version(struct console *console, int argc, char **argv)
 {
     out_text("version", "%s\n", pvm_version());
+    if (!console->is_interactive || console->terminal || out_is_json())
+        versions_describe(console);
     return 0;
 }
 

@@ -3,7 +3,7 @@ console_sources = files('alias.c', 'cmds.c', 'cmds_env.c', 'cmds_host.c', 'cmds_
   'cmds_mbox.c', 'cmds_run.c', 'cmds_spawn.c', 'cmds_task.c', 'cmds_trace.c', 'cmds_vm.c',
   'cmds_wait.c', 'complete.c', 'ends.c', 'events.c', 'facts.c', 'job.c', 'lastlog.c', 'launch.c',
   'line.c', 'main.c', 'notice.c', 'out.c', 'paths.c', 'reader.c', 'record.c', 'spawnopts.c',
-  'spelling.c', 'startup.c', 'text.c', 'wait.c')
+  'spelling.c', 'startup.c', 'text.c', 'versions.c', 'wait.c')
 console_common = files('facts.c', 'out.c', 'paths.c', 'spawnopts.c', 'text.c') # for pvmweb too
 
 if not get_option('console').disabled()

@@ -3,6 +3,7 @@
 #include "console/console.h"
 
 #include "base/mem.h"
+#include "console/versions.h"
 #include "wire/tid.h"
 #include "console/events.h"
 
@@ -186,6 +187,8 @@ static int output_apply(struct console *console, struct job *job, int tid, int o
     int how;
     if (op == JOB_OUTPUT_EOF && pvm_upkint(&how, 1, 1) == 0)
         return job_task_ended(&console->jobs, job, tid, how);
+    if (op == JOB_OUTPUT_EOF)
+        versions_explain_no_status(tid);
     if (op < 0)
         notice_watch_host(console, tid);
     return job_output(&console->jobs, job, tid, op, bytes);

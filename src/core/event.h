@@ -13,7 +13,7 @@
 #include "base/buf.h"
 #include "pool/pool.h"
 #include "wire/frame.h"
-#include "wire/msgs.h"
+#include "wire/level.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -87,7 +87,8 @@ struct share_offer {
 
 /* The answer line of a new daemon (`ddpro<...> arch<...> ...`), parsed by core/hosts/answer.h. */
 struct host_answer {
-    uint32_t protocol;
+    uint32_t protocol;      /* the only one that a master before RULE_NEGOTIATION looks at */
+    struct version version; /* unknown for a daemon before that rule */
     char arch[32];
     uint32_t signature;
     uint8_t public_key[WIRE_KEY_BYTES];

@@ -10,6 +10,8 @@
 /* A blocked task replies at once. One that has not replied after this time is running. */
 #define ASK_NS (NODE_SECOND / 2)
 
+#define VERSIONS_NS (2 * NODE_SECOND)
+
 enum { MISSING_SHOWN = 16 }; /* missing members listed for one barrier */
 
 struct question {
@@ -86,6 +88,8 @@ static void report_host(const struct node *node, const char *seen, struct strbuf
     report_number(report, "ended", (int64_t)node->ended.total);
     report_number(report, "requests", (int64_t)(node->waits.by_number.count - 1));
     report_number(report, "queued_bytes", (int64_t)node->queued_bytes);
+    report_text(report, "version", node->config.version.release);
+    report_number(report, "level", node->level);
     mpp_report(node, report);
     strbuf_addf(report, "%s", seen);
     report_end(report);
@@ -126,6 +130,26 @@ static void host_look(struct node *node, struct wait *wait, struct wait_part *pa
 {
     part->wants_host = true;
     look(node, wait, part, question);
+}
+
+static void mixed_look(struct node *node, struct wait *wait, struct wait_part *part,
+                       const struct question *question)
+{
+    struct strbuf report;
+    (void)question;
+    strbuf_init(&report);
+    report_number(&report, "mixed", node->is_mixed);
+    report_end(&report);
+    answer_report(node, wait, part, &report);
+}
+
+static void versions_look(struct node *node, struct wait *wait, struct wait_part *part,
+                          const struct question *question)
+{
+    if (timer_set(node, &wait->timer, node->now_ns + VERSIONS_NS) < 0)
+        answer_part(node, wait, part, STATUS_NO_MEM, NULL);
+    else
+        host_look(node, wait, part, question);
 }
 
 /* ---- tasks that ended ---- */
@@ -442,7 +466,8 @@ static const struct topic {
     {"log", OF_HOST, look},         {"wait", OF_TASK, wait_look},
     {"stack", OF_TASK, look},       {"gates", OF_MASTER, pending_barriers_look},
     {"nodes", OF_HOST, nodes_look}, {"tasks", OF_HOST, look},
-    {"changes", OF_HOST, host_look},
+    {"changes", OF_HOST, host_look}, {"versions", OF_HOST, versions_look},
+    {"mixed", OF_HOST, mixed_look},
 };
 
 static const struct topic *topic_find(const char *name)
@@ -481,8 +506,11 @@ static int ask_host(struct node *node, struct wait *wait, const struct topic *to
                     const struct host *host, const struct question *question)
 {
     struct wait_part *part = wait_expect(node, wait, host->info.epoch, question->tid, 0);
+    const struct question known_to_all = {"host", question->tid, question->limit};
     if (!part)
         return -1;
+    if (topic->look == versions_look)
+        question = &known_to_all;
     if (host->info.epoch == node->config.epoch) {
         topic->look(node, wait, part, question);
         return 0;

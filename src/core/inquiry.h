@@ -4,6 +4,8 @@
  *     host    its role, uptime and counters
  *     tasks   the state and resource usage of its tasks (pvmd/samples.h)
  *     changes "host", and those records of "tasks" that have changed
+ *     mixed   whether the hosts' releases may differ
+ *     versions "host", without the hosts that do not answer within 2 s
  *     ended   its recently ended tasks and their resource usage
  *     log     the last lines of its log file
  *     wait    the call in which a task is blocked

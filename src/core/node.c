@@ -128,6 +128,7 @@ static const struct peer_rule {
     [DM_MEMBERS] = {join_members, FROM_WELCOMER | FROM_HOST}, /* may arrive after the join */
     [DM_READY] = {ready_message, FROM_JOINER | FROM_HOST},
     [DM_REJOIN] = {rejoin_message, FROM_LOST | FROM_HOST | FROM_WELCOMER},
+    [DM_VERSION] = {version_message, FROM_HOST | FROM_TOKEN | FROM_LOST | FROM_WELCOMER},
     [DM_ARRIVED] = {arrived_message, FROM_TOKEN},
     [DM_REJOINED] = {rejoined_message, FROM_WELCOMER},
     [DM_REMOVED] = {removed_message, FROM_HOST | FROM_WELCOMER},
@@ -328,7 +329,7 @@ void node_step(struct node *node, const struct event *event, struct effects *eff
     halt_check(node);
     if (node->state == NODE_HALTING)
         member_run_log(node); /* it may have transferred leadership */
-    if (node->suspension.was_removed)
+    if (node->suspension.must_rejoin)
         rejoin_lost(node);
     node_drop_lost(node);
     arena_reset(&node->scratch);
@@ -406,6 +407,9 @@ static int copy_config(struct node *node, const struct node_config *config)
         if (!node->hostfile_name || (*text && !node->hostfile_text.buf))
             return -1;
     }
+    if (!config->version.newest)
+        node->config.version = version_make(LEVEL_OLDEST, LEVEL_NEWEST, "");
+    replica_set_level(node, node->config.version.newest, false);
     if (node->config.dead_after_ns == 0)
         node->config.dead_after_ns = DEAD_AFTER_NS;
     if (node->config.majority_wait_ns == 0)
@@ -587,6 +591,11 @@ uint64_t node_table_hash(const struct node *node)
 uint64_t node_chain(const struct node *node)
 {
     return node->chain;
+}
+
+uint32_t node_level(const struct node *node)
+{
+    return node->level;
 }
 
 uint64_t node_term(const struct node *node)

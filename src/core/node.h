@@ -32,6 +32,7 @@ struct node_config {
     bool is_founder;             /* creates a new virtual machine; otherwise it joins one */
     const char *name;            /* of this host in the table */
     const char *arch;            /* "LINUX64" */
+    struct version version;      /* unknown = all protocols, and no name for the release */
     uint32_t signature;
     int32_t speed;
     uint32_t number;             /* 1 for a founder; otherwise provisional until it has joined */
@@ -102,6 +103,8 @@ const struct log_voters *node_voters(const struct node *node);
 uint64_t node_applied_index(const struct node *node);
 uint64_t node_table_hash(const struct node *node);
 uint64_t node_chain(const struct node *node);
+/* The protocol that the virtual machine speaks at that index. */
+uint32_t node_level(const struct node *node);
 /* A hash of only the mailboxes and the applied requests. */
 uint64_t node_mbox_hash(const struct node *node);
 /* The current term; whether this daemon is the master; the master's epoch, or 0 if unknown. */

@@ -66,6 +66,13 @@ struct slice node_encode(const struct message *message)
     return bytes;
 }
 
+struct slice node_encode_at(uint8_t level, const struct message *message)
+{
+    struct message copy = *message;
+    copy.level = level;
+    return node_encode(&copy);
+}
+
 static void send_bytes(struct node *node, uint64_t peer, struct slice bytes)
 {
     struct effect *effect = node_effect(node, EFFECT_PEER_SEND);
@@ -80,7 +87,11 @@ void node_send(struct node *node, uint64_t peer, const struct message *message)
     if (!to || (to->role == PEER_LOST && message->type != DM_REJOINED &&
                 message->type != DM_REMOVED && message->type != DM_HALT))
         return;
-    struct slice bytes = node_encode(message);
+    if (!level_allows(node->level, message))
+        return;
+    /* A snapshot keeps the level at which it was taken. */
+    struct slice bytes =
+        node_encode_at(message->type == DM_SNAPSHOT ? message->level : node->level, message);
     if (!bytes.buf)
         node_fatal(node, "no memory");
     else

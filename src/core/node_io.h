@@ -21,13 +21,15 @@ const char *node_text(struct node *node, const char *text);
 struct wire_address *node_addresses(struct node *node, const struct wire_address *addresses,
                                     size_t count);
 
-/* Sends |message| to another daemon; does nothing if |peer| is unknown. */
+/* Sends |message| to another daemon in the layout of the current level. Does nothing if |peer| is
+ * unknown or the level does not allow the message (wire/levels.def). */
 void node_send(struct node *node, uint64_t peer, const struct message *message);
 /* Send |message|, or a TM_DONE, to the task on |conn|; do nothing if |conn| is NULL. */
 void node_answer(struct node *node, struct conn *conn, const struct message *message);
 void node_answer_done(struct node *node, struct conn *conn, uint32_t wait, int32_t status);
 /* Encodes |message|. The caller drops the slice; its .buf is NULL without memory. */
 struct slice node_encode(const struct message *message);
+struct slice node_encode_at(uint8_t level, const struct message *message);
 void node_log(const struct node *node, enum log_level level, const char *format, ...)
     PRINTF_LIKE(3, 4);
 

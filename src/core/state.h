@@ -18,6 +18,7 @@
 #include "core/hosts/join.h"
 #include "core/hosts/lost.h"
 #include "core/hosts/master.h"
+#include "core/hosts/negotiate.h"
 #include "core/hosts/suspend.h"
 #include "core/messages/conn.h"
 #include "core/node.h"
@@ -144,6 +145,8 @@ struct node {
     uint64_t chain;           /* hash over all commands applied */
     uint64_t master;          /* by the last CMD_NOOP applied; 0 = none yet */
     uint64_t master_term;
+    uint8_t level;            /* replicated: core/hosts/negotiate.h */
+    bool is_mixed;            /* replicated: the hosts' releases may differ */
     struct lost lost;         /* failed hosts that may ask to rejoin */
     char *hostfile_name;      /* the founder's hostfile, from which every master takes defaults */
     struct slice hostfile_text;
@@ -192,6 +195,7 @@ struct node {
     struct adding adding;           /* core/hosts/addjob.h */
     struct leaving leaving;         /* core/hosts/leave.h */
     struct all_applied all_applied; /* core/replicated/all_applied.h */
+    struct negotiation negotiation; /* core/hosts/negotiate.h */
     struct alive alive;             /* core/hosts/alive.h */
     struct suspension suspension;   /* core/hosts/suspend.h */
     struct launches launches;       /* core/tasks/launch.h */

@@ -127,8 +127,9 @@ int accept_append(struct log *log, uint64_t from, const struct wire_dm_append *a
 
 /* InstallSnapshot (section 5.1). A member that has the snapshot's last entry keeps the later ones,
  * because it may have acknowledged them. */
-int accept_snapshot(struct log *log, uint64_t from, const struct wire_dm_snapshot *snapshot)
+int accept_snapshot(struct log *log, uint64_t from, const struct message *message)
 {
+    const struct wire_dm_snapshot *snapshot = &message->dm_snapshot;
     struct wire_cmd_voters fields = {snapshot->voters, snapshot->tie, snapshot->old_voters,
                                      snapshot->old_tie};
     struct log_voters voters;
@@ -145,6 +146,7 @@ int accept_snapshot(struct log *log, uint64_t from, const struct wire_dm_snapsho
         struct image *image = parts_take(log, from, snapshot);
         if (!image)
             return 0;
+        image->level = message->level;
         snapshot_install(log, snapshot, &voters, image);
     }
     answer(log, from, true, snapshot->index);

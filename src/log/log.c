@@ -84,13 +84,14 @@ bool log_next_committed(const struct log *log, struct log_entry *next)
     if (log->applied_index < log->base_index) {
         const struct image *image = log->snapshot.image;
         *next = (struct log_entry){log->snapshot.index, log->snapshot.term, true,
-                                   image->state.bytes, image->state.length, &image->attachments};
+                                   image->state.bytes, image->state.length, &image->attachments,
+                                   image->level};
         return true;
     }
     const struct entry *entry = entry_at(log, log->applied_index + 1);
     *next = (struct log_entry){log->applied_index + 1, entry->term, false,
                                entry->voters ? NULL : entry->command,
-                               entry->voters ? 0 : entry->length, NULL};
+                               entry->voters ? 0 : entry->length, NULL, 0};
     return true;
 }
 
@@ -136,7 +137,7 @@ int log_receive(struct log *log, uint64_t from, const struct message *message, u
     case DM_APPENDED:
         return replicate_receive_appended(log, from, &message->dm_appended);
     case DM_SNAPSHOT:
-        return accept_snapshot(log, from, &message->dm_snapshot);
+        return accept_snapshot(log, from, message);
     case DM_VOTE:
         return election_receive_vote(log, from, &message->dm_vote);
     case DM_VOTED:

@@ -4,6 +4,8 @@
  * attachments. */
 #include "log/state.h"
 
+#include "wire/level.h"
+
 size_t parts_bytes(const struct log *log)
 {
     return log->config.part_bytes ? log->config.part_bytes : LOG_PART_BYTES;
@@ -83,7 +85,10 @@ int parts_next(const struct log *log, struct follower *follower, struct arena *a
         .old_tie = fields.old_tie,
         .offset = (uint32_t)follower->sending_offset,
     };
-    return fill(&message->dm_snapshot, snapshot->image, parts_bytes(log), arena);
+    message->level = snapshot->image->level ? snapshot->image->level : LEVEL_NEWEST;
+    const size_t bytes = level_has(message->level, RULE_SNAPSHOT_PARTS) ? parts_bytes(log)
+                                                                        : SIZE_MAX;
+    return fill(&message->dm_snapshot, snapshot->image, bytes, arena);
 }
 
 /* Ignores a duplicate request, which would double all later parts. */

@@ -31,6 +31,7 @@ struct entry {
 /* The bytes of a snapshot. The log shares them with the transfers that are under way. */
 struct image {
     uint32_t references;
+    uint8_t level; /* of its DM_SNAPSHOT; 0 = the newest */
     uint64_t index;
     struct wr state;
     struct slices attachments;
@@ -108,6 +109,7 @@ struct log {
     uint64_t base_index;
     uint64_t base_term;
     struct snapshot snapshot;
+    uint8_t level; /* for the next one */
     size_t spared_count; /* entries that the last compaction kept for followers, beyond the tail */
     uint64_t spared_bytes;
     struct map arriving; /* sender -> incomplete struct image */
@@ -263,7 +265,7 @@ int replicate_receive_appended(struct log *log, uint64_t from,
 /* ---- accept.c: entries coming in ---- */
 
 int accept_append(struct log *log, uint64_t from, const struct wire_dm_append *append);
-int accept_snapshot(struct log *log, uint64_t from, const struct wire_dm_snapshot *snapshot);
+int accept_snapshot(struct log *log, uint64_t from, const struct message *message);
 /* Sends the current term to the stale leader |from|. */
 void accept_refuse(struct log *log, uint64_t from);
 /* All up to |index| is committed. */

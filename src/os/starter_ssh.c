@@ -155,6 +155,7 @@ const char *starter_advice(const char *last_error)
 {
     static const char *const advice[][2] = {
         {"pvmbailout", " (that is the pvmd of PVM 3.4, which cannot join: " WHICH_PVMD},
+        {"unknown option; usage: pvmd", " (that pvmd is too old for PVM_PORTS; update it)"},
         {"not found", " (" WHICH_PVMD},
         {"pvmd: No such file", " (" WHICH_PVMD},
         {"Permission denied (", " (ssh may not ask for a password here: install a key with "

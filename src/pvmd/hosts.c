@@ -12,6 +12,7 @@
 #include "pvmd/bundle_cache.h"
 #include "pvmd/deploy.h"
 #include "pvmd/lookup.h"
+#include "pvmd/old_master.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -154,7 +155,7 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
     if (config->ports_text)
         add_option(arguments, "-P", config->ports_text);
     char seconds[32];
-    str_format(seconds, sizeof(seconds), "%g", (double)config->dead_after_ns / 1e9);
+    str_format(seconds, sizeof(seconds), "%g", old_master_dead_after_s(config));
     add_option(arguments, "-a", seconds);
     strbuf_init(&join);
     join_args_write(&join, start);
@@ -170,7 +171,7 @@ static void write_token_options(const struct daemon *daemon, const struct host_s
 {
     const struct config *config = daemon->config;
     const char *vmid = vmid_of(config, start);
-    strbuf_addf(options, "-n%s\n-a%g\n", start->spec->name, (double)config->dead_after_ns / 1e9);
+    strbuf_addf(options, "-n%s\n-a%g\n", start->spec->name, old_master_dead_after_s(config));
     if (vmid)
         strbuf_addf(options, "-v%s\n", vmid);
     if (config->seal_name)

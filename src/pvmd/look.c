@@ -35,6 +35,7 @@ void look_at_host(struct daemon *daemon, uint64_t ticket)
     if (getloadavg(&load, 1) == 1)
         strbuf_addf(&text, "load %.2f\n", load);
     report_number(&text, "pid", getpid());
+    report_text(&text, "program", daemon->own_path);
     report_text(&text, "socket", daemon->dir->sock_path);
     if (pool_report(daemon, ticket, &text))
         report_result(daemon, ticket, text.failed ? STATUS_NO_MEM : STATUS_OK,

@@ -19,6 +19,7 @@
 #include "pvmd/bundle_file.h"
 #include "pvmd/token_join.h"
 #include "pvmd/node_agent.h"
+#include "pvmd/old_master.h"
 #include "pvmd/profile.h"
 #include "pvmd/proxy.h"
 #include "pvmd/daemon.h"
@@ -49,6 +50,8 @@ struct parts {
     struct config config;
     char name[HOST_NAME_BYTES_MAX + 1];
     char own_path[PATH_MAX];
+    struct version version;
+    uint32_t old_master_protocol; /* of a new host */
     struct host_dir dir;
     struct logfile logfile;
     struct udp *udp;
@@ -295,7 +298,8 @@ static int answer_by_token(const struct parts *parts, const struct host_answer *
 /* Prints the answer line for the starter, or with a token sends it to the master. */
 static int give_answer(const struct parts *parts)
 {
-    struct host_answer answer = {.protocol = PROTOCOL_DAEMON_VERSION,
+    struct host_answer answer = {.protocol = parts->old_master_protocol,
+                                 .version = parts->version,
                                  .signature = arch_signature(),
                                  .addresses = parts->wire_addresses,
                                  .address_count = parts->address_count};
@@ -364,6 +368,7 @@ static int run(struct parts *parts)
     struct node_config node_config = {
         .is_founder = !config->is_new_host,
         .name = parts->name,
+        .version = parts->version,
         .arch = config->pool.provider ? arch_name_of_nodes() : arch_name(),
         .mpp = {.policy = config->pool.provider ? config->pool.policy : NULL,
                 .cubes_max = config->pool.cubes_max,
@@ -513,6 +518,9 @@ int main(int argc, char **argv)
         show(&parts, argc, argv);
         return clean_up(&parts, 0);
     }
+    parts.version = version_make(LEVEL_OLDEST, LEVEL_NEWEST, PVM_RELEASE);
+    if (parts.config.is_new_host)
+        parts.old_master_protocol = old_master_protocol(&parts.config);
     if (bundle_cache_enter(parts.own_path) < 0 || prepare(&parts) < 0)
         return clean_up(&parts, 1);
     limits_raise_files();

@@ -2,10 +2,10 @@ have_pvmd = have_os and have_crypto
 if have_pvmd
   pvmd_sources = files('allocation.c', 'arch.c', 'batch.c', 'bound_child.c', 'config.c',
     'conns.c', 'daemon.c', 'daemonize.c', 'fd_broker.c', 'hosts.c', 'look.c', 'lookup.c',
-    'names.c', 'node_agent.c', 'node_channel.c', 'node_dial.c', 'node_listener.c', 'peers.c',
-    'pool.c', 'pool_check.c', 'poolconf.c', 'profile.c', 'proxy.c', 'rejoin.c', 'remote_node.c',
-    'samples.c', 'scheduler.c', 'succession.c', 'supervise.c', 'tasks.c', 'token.c',
-    'token_join.c', 'tunnel.c', 'watchdog.c', 'watchdog_process.c')
+    'names.c', 'node_agent.c', 'node_channel.c', 'node_dial.c', 'node_listener.c', 'old_master.c',
+    'peers.c', 'pool.c', 'pool_check.c', 'poolconf.c', 'profile.c', 'proxy.c', 'rejoin.c',
+    'remote_node.c', 'samples.c', 'scheduler.c', 'succession.c', 'supervise.c', 'tasks.c',
+    'token.c', 'token_join.c', 'tunnel.c', 'watchdog.c', 'watchdog_process.c')
   pvmd_sources += files('bundle_cache.c', 'bundle_file.c', 'deploy.c')
   pvmd_args = os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE'])
   pvmd_deps = [base_dep, wire_dep, link_dep, log_dep, core_dep, crypto_dep, os_dep,

@@ -141,11 +141,23 @@ static void socket_turned(void *context)
     (void)context; /* turn() does the work before each sleep */
 }
 
+static int send_message(struct attempt *attempt, const struct message *message)
+{
+    struct wr wr;
+    wr_init(&wr);
+    message_encode(&wr, message);
+    int result = wr.bad ? -1
+                        : mesh_send_control(attempt->mesh, attempt->config->join.master_epoch,
+                                            wr.bytes, wr.length, clock_now_ns());
+    wr_fini(&wr);
+    return result;
+}
+
 static int send_answer(struct attempt *attempt)
 {
     const struct host_answer *answer = attempt->answer;
     struct message message = {.type = DM_ARRIVED};
-    struct wr wr;
+    const struct message version = version_to_message(&answer->version);
     message.dm_arrived = (struct wire_dm_arrived){
         .version = answer->protocol,
         .epoch = attempt->config->join.epoch,
@@ -153,13 +165,7 @@ static int send_answer(struct attempt *attempt)
         .signature = answer->signature,
         .addresses = {.count = answer->address_count, .items = answer->addresses}};
     memcpy(message.dm_arrived.public_key.bytes, answer->public_key, WIRE_KEY_BYTES);
-    wr_init(&wr);
-    message_encode(&wr, &message);
-    int result = wr.bad ? -1
-                        : mesh_send_control(attempt->mesh, attempt->config->join.master_epoch,
-                                            wr.bytes, wr.length, clock_now_ns());
-    wr_fini(&wr);
-    return result;
+    return send_message(attempt, &version) < 0 ? -1 : send_message(attempt, &message);
 }
 
 static int make_link(struct attempt *attempt, const struct log_sink *log)

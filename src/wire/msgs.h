@@ -26,8 +26,9 @@
 #define WIRE_REASON_WAITING "waiting: "
 
 enum {
+    PROTOCOL_TASK_OLDEST = 2, /* never rises */
     PROTOCOL_TASK_VERSION = 2,
-    PROTOCOL_DAEMON_VERSION = 4,
+    PROTOCOL_DAEMON_VERSION = 5, /* the newest: wire/level.h */
     WIRE_KEY_BYTES = 32,
     WIRE_TEXT_BYTES_MAX = 1024 * 1024,
     WIRE_MESSAGE_BYTES_MAX = 16 * 1024 * 1024,
@@ -122,6 +123,7 @@ enum message_type {
 
 struct message {
     enum message_type type;
+    uint8_t level; /* selects the fields on the wire (wire/levels.def); 0 = the newest */
     union {
 #define WIRE_MEMBER(TYPE, message, number) struct wire_##message message;
         MSG_TABLE(WIRE_MEMBER)
@@ -135,6 +137,9 @@ void message_encode(struct wr *wr, const struct message *message);
 /* Decodes exactly |length| bytes. 0; -1 malformed, unknown, or no memory (then *message is of type
  * MESSAGE_NONE). */
 int message_decode(const void *bytes, size_t length, struct arena *arena, struct message *message);
+/* The same for the layout of one level. message_decode() takes the newest layout that fits. */
+int message_decode_at(uint8_t level, const void *bytes, size_t length, struct arena *arena,
+                      struct message *message);
 /* "DM_SPAWN", or "?" */
 const char *message_name(enum message_type type);
 /* One line for logs and simulated stories: `DM_WATCH subject=40001 watcher=80001`. Keys are left

@@ -21,6 +21,7 @@ static void answer_again(const struct host_answer *answer)
     CHECK(answer_parse(strbuf_text(&line), &again, addresses, ips, &status) == 0);
     CHECK(again.address_count == answer->address_count && again.signature == answer->signature);
     CHECK(strcmp(again.arch, answer->arch) == 0);
+    CHECK(!answer->version.newest || version_equal(&again.version, &answer->version));
     strbuf_fini(&line);
 }
 
@@ -33,8 +34,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct join_args args;
     char error[128];
     char *text = mem_strndup((const char *)data, size);
-    if (answer_parse(text, &answer, addresses, ips, &status) == 0 &&
-        answer.protocol == PROTOCOL_DAEMON_VERSION)
+    if (answer_parse(text, &answer, addresses, ips, &status) == 0 && answer.address_count)
         answer_again(&answer);
     struct ports ports;
     if (ports_parse(text, &ports) == 0)

@@ -3,6 +3,7 @@ foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
                         'web page': 'check-page.py',
                         'rooms of the core': 'check-rooms.py', 'words': 'check-words.py',
                         'protocol documented': 'check-protocol.py',
+                        'released layouts': 'check-layouts.py',
                         'manual pages': 'check-man.py', 'documents': 'check-docs.py',
                         'surface': 'check-surface.py', 'python': 'check-python.py',
                         'rows of nodes': 'mpp-rows.py', 'version': 'check-version.py'}

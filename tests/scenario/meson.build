@@ -7,7 +7,7 @@ if is_variable('pvmsim')
   endforeach
   # The mixes side by side, so that each has its own line in the report.
   foreach mix, count : {'calm': '100', 'wire': '100', 'crashes': '150', 'splits': '150',
-                        'outages': '150'}
+                        'outages': '150', 'versions': '100'}
     test('seeds_' + mix, pvmsim, args: ['seeds', '1', count, '--scenario', mix], suite: 'sim',
          protocol: 'tap', timeout: 300)
   endforeach

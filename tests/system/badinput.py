@@ -160,7 +160,7 @@ def bad_tasks(tap, build):
             with socket.socket(socket.AF_UNIX) as connection:
                 connection.settimeout(10)
                 connection.connect(machine.socket)
-                connection.sendall(enrol_frame(999))
+                connection.sendall(enrol_frame(1))
                 body = receive_frame(connection.makefile("rb"))
                 kind, status, length = struct.unpack(">HiI", body[:10])
                 assert (kind, status) == (TM_ENROLLED, BAD_VERSION), (kind, status)

@@ -33,7 +33,7 @@ if is_variable('pvm3_dep')
     system_programs += executable(name, name + '.c', dependencies: pvm3_dep,
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
-  foreach name : ['groups', 'mistakes', 'mixed_groups', 'native', 'node', 'waits']
+  foreach name : ['groups', 'mistakes', 'mixed_groups', 'native', 'node', 'releases', 'waits']
     system_programs += executable(name, name + '.c', dependencies: [gpvm3_dep, pvm3_dep],
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
@@ -61,7 +61,8 @@ side_by_side += ['bare_host', 'deploy']
 side_by_side += ['burst', 'fips', 'outage']
 side_by_side += ['run_faults', 'run_usage']
 side_by_side += ['web_page', 'web_server']
-system_limits_s += {'web_page': 400}
+side_by_side += ['mixed_versions']
+system_limits_s += {'web_page': 400, 'mixed_versions': 900}
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
 foreach name : found.stdout().split()
   if not name.endswith('_lib')

@@ -17,11 +17,13 @@
 #define GATHER_NS (2 * NODE_SECOND)
 /* A daemon that has answered its starter but sends no packet within this time is unreachable. */
 #define FIRST_PACKET_NS (8 * NODE_SECOND)
+/* For the hosts to tell their versions and to change the level. */
+#define NEGOTIATE_NS (5 * NODE_SECOND)
 
 static const char *const state_names[ADD_STATES] = {
     [ADD_NEW] = "new",           [ADD_RESOLVING] = "resolving", [ADD_STARTING] = "starting",
     [ADD_WELCOMED] = "welcomed", [ADD_READY] = "ready",         [ADD_PROPOSED] = "proposed",
-    [ADD_DONE] = "done",         [ADD_FAILED] = "failed",
+    [ADD_DONE] = "done",         [ADD_FAILED] = "failed",       [ADD_ANSWERED] = "answered",
 };
 
 static void set_state(struct node *node, struct add_item *item, enum add_state state)
@@ -44,7 +46,7 @@ void add_item_fail(struct node *node, struct add_item *item, int32_t status, con
     item->status = status;
     const char *words = arena_strndup(&job->arena, why, strlen(why));
     item->error = words ? words : "";
-    if (item->ticket && (before == ADD_STARTING || before == ADD_WELCOMED))
+    if (item->ticket && before >= ADD_STARTING && before <= ADD_WELCOMED)
         node_effect(node, EFFECT_HOST_CANCEL)->ticket = item->ticket;
     if (item->token) {
         peer_remove_later(node, item->token);
@@ -228,7 +230,7 @@ static void welcome(struct node *node, struct add_item *item)
     struct message message = {.type = DM_WELCOME};
     struct wire_dm_welcome *text = &message.dm_welcome;
     *text = (struct wire_dm_welcome){
-        .version = PROTOCOL_DAEMON_VERSION,
+        .version = node->level,
         .majority_wait_ns = node->config.majority_wait_ns,
         .epoch = item->epoch,
         .path = item->spec.path,
@@ -254,10 +256,12 @@ static void begin_link(struct node *node, struct add_item *item)
 {
     struct wire_host info = {
         .epoch = item->epoch, .public_key = item->public_key, .addresses = item->addresses};
-    if (!peer_add_as(node, PEER_JOINER, &info, 0)) {
+    struct peer *peer = peer_add_as(node, PEER_JOINER, &info, 0);
+    if (!peer) {
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
         return;
     }
+    peer->version = item->version;
     item->is_peer = true;
     welcome(node, item);
     replicate_announce_voters(node, item->epoch);
@@ -269,25 +273,32 @@ static void set_limit(struct node *node, struct add_item *item, uint64_t limit_n
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
 }
 
+/* Welcomes the daemon of |item| as soon as the level suits it. */
+static void admit(struct node *node, struct add_item *item, bool may_wait)
+{
+    char why[LOG_LINE_BYTES_MAX];
+    const enum admission admission = negotiate_admit(node, item->name, &item->version, why);
+    if (admission == ADMISSION_GRANTED) {
+        begin_link(node, item);
+        set_limit(node, item, item->awaits_link ? FIRST_PACKET_NS : ADD_ITEM_NS);
+    } else if (admission == ADMISSION_REFUSED || !may_wait) {
+        add_item_fail(node, item, STATUS_BAD_VERSION, why);
+    } else if (item->state != ADD_ANSWERED) {
+        set_state(node, item, ADD_ANSWERED);
+        set_limit(node, item, NEGOTIATE_NS);
+    }
+}
+
 static void take_answer(struct node *node, struct add_item *item, const struct host_answer *answer)
 {
-    if (answer->protocol != PROTOCOL_DAEMON_VERSION) {
-        char words[LOG_LINE_BYTES_MAX];
-        str_format(words, sizeof(words),
-                   "its daemon speaks version %u of the protocol, this one %u; install the same "
-                   "PVM there, or name its pvmd with dx=",
-                   answer->protocol, PROTOCOL_DAEMON_VERSION);
-        add_item_fail(node, item, STATUS_BAD_VERSION, words);
-    } else if (answer->address_count == 0) {
+    item->version = version_or_protocol(&answer->version, answer->protocol);
+    item->awaits_link = host_spec_starter(&item->spec) != HOST_STARTER_LOCAL;
+    if (answer->address_count == 0 && version_common(&node->config.version, &item->version))
         add_item_fail(node, item, STATUS_CANT_START, "its daemon named no address");
-    } else if (keep_answer(item, answer) < 0) {
+    else if (keep_answer(item, answer) < 0)
         add_item_fail(node, item, STATUS_NO_MEM, "no memory");
-    } else {
-        begin_link(node, item);
-        item->awaits_link = host_spec_starter(&item->spec) != HOST_STARTER_LOCAL;
-        if (item->awaits_link)
-            set_limit(node, item, FIRST_PACKET_NS);
-    }
+    else
+        admit(node, item, true);
 }
 
 void add_progressed(struct node *node, const struct event *event)
@@ -362,6 +373,7 @@ void arrived_message(struct node *node, uint64_t peer, const struct message *mes
         add_item_fail(node, item, STATUS_CANT_START, "its daemon came with a damaged token");
     } else {
         node_effect(node, EFFECT_HOST_CANCEL)->ticket = item->ticket;
+        host.version = peer_find(node, peer)->version;
         take_answer(node, item, &host);
     }
     answer.dm_rejoined = (struct wire_dm_rejoined){
@@ -379,7 +391,7 @@ void ready_message(struct node *node, uint64_t peer, const struct message *messa
         replicate_announce_parents(node, &peer, 1);
     if (!item || item->state != ADD_WELCOMED)
         return; /* DM_READY is repeated */
-    if (ready->status < 0 || ready->version != PROTOCOL_DAEMON_VERSION) {
+    if (ready->status < 0 || !version_speaks(&item->version, ready->version)) {
         bool says_why = ready->status < 0 && *ready->error;
         add_item_fail(node, item, ready->status < 0 ? ready->status : STATUS_BAD_VERSION,
                       says_why ? ready->error : "its daemon speaks another version");
@@ -550,6 +562,10 @@ void add_run(struct node *node)
 {
     ADD_JOBS_EACH(pos, following, node) {
         struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            if (job->items[i].state == ADD_ANSWERED)
+                admit(node, &job->items[i], true);
+        }
         if (should_propose(job))
             propose(node, job);
         else if (job->is_proposed && log_applied_index(node->log) >= job->index)
@@ -582,6 +598,8 @@ void add_timer(struct node *node, struct timer *timer)
     struct add_item *item = CONTAINER_OF(timer, struct add_item, timer);
     if (item->state == ADD_READY) {
         item->job->is_due = true;
+    } else if (item->state == ADD_ANSWERED) {
+        admit(node, item, false);
     } else if (is_cut_off(node, item)) {
         fail_cut_off(node, item);
     } else if (item->awaits_link) {
@@ -648,10 +666,10 @@ int32_t add_rejoined(struct node *node, const struct wire_dm_rejoin *request,
         return STATUS_NO_MEM;
     }
     struct add_item *item = &job->items[0];
-    if (timer_set(node, &item->timer, node->now_ns + ADD_ITEM_NS) < 0)
-        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
-    else
-        begin_link(node, item);
+    item->version =
+        version_or_protocol(&peer_find(node, request->old_epoch)->version, request->version);
+    admit(node, item, true);
     job->is_begun = true;
-    return STATUS_OK;
+    *why = item->error;
+    return item->status;
 }

@@ -12,6 +12,7 @@ enum add_state {
     ADD_NEW,
     ADD_RESOLVING, /* waits for EVENT_RESOLVED */
     ADD_STARTING,  /* waits for EVENT_HOST_STARTED, or for the token's use */
+    ADD_ANSWERED,  /* waits for a level that its daemon speaks */
     ADD_WELCOMED,  /* DM_WELCOME is sent */
     ADD_READY,     /* DM_READY has arrived */
     ADD_PROPOSED,  /* CMD_HOSTS_ADD is proposed */
@@ -38,6 +39,7 @@ struct add_item {
     bool is_peer;                       /* the mesh knows it */
     bool awaits_link;                   /* |timer| is the short one for its first packet */
     struct wire_address_list addresses; /* resolved; later those that its daemon reports */
+    struct version version;
     const char *arch;
     uint32_t signature;
     struct wire_key public_key;

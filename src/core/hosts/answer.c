@@ -160,8 +160,12 @@ void answer_write(struct strbuf *text, const struct host_answer *answer)
 {
     char key[2 * WIRE_KEY_BYTES + 1];
     str_to_hex(key, answer->public_key, WIRE_KEY_BYTES);
-    strbuf_addf(text, "ddpro<%" PRIu32 "> arch<%s> dsig<%" PRIu32 "> key<%s> addr<",
-                answer->protocol, answer->arch, answer->signature, key);
+    strbuf_addf(text, "ddpro<%" PRIu32 "> arch<%s> dsig<%" PRIu32 "> key<%s>", answer->protocol,
+                answer->arch, answer->signature, key);
+    if (answer->version.newest)
+        strbuf_addf(text, " oldest<%" PRIu32 "> newest<%" PRIu32 "> release<%s>",
+                    answer->version.oldest, answer->version.newest, answer->version.release);
+    strbuf_addf(text, " addr<");
     write_addresses(text, answer->addresses, answer->address_count);
     strbuf_addf(text, ">");
 }
@@ -223,7 +227,19 @@ static bool is_arch(const char *text, size_t length)
     return length > 0 && strspn(text, allowed) == length;
 }
 
-/* Only for our protocol version: another one may have other fields. */
+/* Unknown unless the line has all three fields. */
+static struct version parse_version(const char *line)
+{
+    uint32_t oldest, newest;
+    size_t length;
+    const char *release = find_value(line, "release", &length);
+    if (!release || find_number(line, "oldest", &oldest) < 0 ||
+        find_number(line, "newest", &newest) < 0)
+        return (struct version){0};
+    return version_make(oldest, newest, release);
+}
+
+/* Only for the protocols that we speak: another one may have other fields. */
 static int parse_rest(const char *line, struct host_answer *answer,
                       struct wire_address addresses[ANSWER_ADDRESSES_MAX], uint8_t ips[][IP_BYTES])
 {
@@ -252,7 +268,9 @@ int answer_parse(const char *line, struct host_answer *answer,
         return parse_error_name(line, status);
     if (find_number(line, "ddpro", &answer->protocol) < 0)
         return -1;
-    if (answer->protocol != PROTOCOL_DAEMON_VERSION)
+    answer->version = parse_version(line);
+    const struct version version = version_or_protocol(&answer->version, answer->protocol);
+    if (version.newest < LEVEL_OLDEST || version.oldest > LEVEL_NEWEST)
         return 0;
     return parse_rest(line, answer, addresses, ips);
 }

@@ -193,7 +193,8 @@ static void await_order(struct node *node)
 static void announce_order(struct node *node, uint64_t orderer)
 {
     struct message halt = {.type = DM_HALT, .dm_halt = {.order = ORDER_ANNOUNCED}};
-    if (node->state != NODE_RUNNING || !log_is_voter(node->log, node->config.epoch))
+    if (node->state != NODE_RUNNING || !log_is_voter(node->log, node->config.epoch) ||
+        !level_has(node->level, RULE_HALT_ANNOUNCED))
         return;
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.entries[i].value;

@@ -83,7 +83,7 @@ static void give_up(struct node *node, const char *why)
 /* Repeating it keeps the link busy, so the link notices if the welcomer dies. */
 static void send_ready(struct node *node)
 {
-    struct message ready = {.type = DM_READY, .dm_ready = {.version = PROTOCOL_DAEMON_VERSION}};
+    struct message ready = {.type = DM_READY, .dm_ready = {.version = node->level}};
     node_send(node, node->joining.welcomer, &ready);
     set_timer(node, MIN_OF(node->now_ns + READY_AGAIN_NS, node->joining.until_ns));
 }
@@ -121,7 +121,7 @@ static void refuse(struct node *node, uint64_t peer, int32_t status, const char 
 {
     struct message ready = {.type = DM_READY};
     ready.dm_ready = (struct wire_dm_ready){
-        .version = PROTOCOL_DAEMON_VERSION, .status = status, .error = why};
+        .version = node->level, .status = status, .error = why};
     node_log(node, LOG_LEVEL_ERROR, "cannot join: %s", why);
     node_send(node, peer, &ready);
     node_stop(node, EXIT_STATUS_FAILED);
@@ -132,10 +132,12 @@ void join_welcome(struct node *node, uint64_t peer, const struct message *messag
     const struct wire_dm_welcome *welcome = &message->dm_welcome;
     if (node->state != NODE_JOINING || node->joining.welcomer)
         return;
-    if (welcome->version != PROTOCOL_DAEMON_VERSION) {
+    if (!version_speaks(&node->config.version, welcome->version)) {
+        char own[VERSION_WORDS_BYTES];
         const char *words = arena_format(
-            &node->scratch, "the master speaks version %u of the daemon protocol, this host %u",
-            welcome->version, PROTOCOL_DAEMON_VERSION);
+            &node->scratch, "the master speaks version %u of the daemon protocol, and this host "
+            "runs %s; update the older one", welcome->version,
+            version_words(&node->config.version, own));
         refuse(node, peer, STATUS_BAD_VERSION,
                words ? words : "another version of the daemon protocol");
     } else if (welcome->epoch != node->config.epoch) {
@@ -144,7 +146,9 @@ void join_welcome(struct node *node, uint64_t peer, const struct message *messag
         node->joining.welcomer = peer;
         if (node->rejoin)
             node->joining.until_ns = node->rejoin->until_ns;
-        node->config.majority_wait_ns = welcome->majority_wait_ns;
+        node->level = (uint8_t)welcome->version;
+        if (welcome->majority_wait_ns)
+            node->config.majority_wait_ns = welcome->majority_wait_ns;
         configure(node, welcome->path, welcome->directory, welcome->debugger);
         send_ready(node);
     }

@@ -2,6 +2,8 @@
 /* A bounded list of the keys of removed hosts. */
 #include "core/hosts/lost.h"
 
+#include "core/hosts/host.h"
+
 #include <string.h>
 
 static void drop(struct lost *lost, size_t index)
@@ -24,6 +26,14 @@ void lost_forget_key(struct lost *lost, const struct wire_key *key)
 {
     for (size_t i = lost->count; i-- > 0;) {
         if (memcmp(lost->hosts[i].public_key.bytes, key->bytes, sizeof(key->bytes)) == 0)
+            drop(lost, i);
+    }
+}
+
+void lost_forget_deleted(struct lost *lost)
+{
+    for (size_t i = lost->count; i-- > 0;) {
+        if (lost->hosts[i].reason != REMOVAL_FAILED)
             drop(lost, i);
     }
 }

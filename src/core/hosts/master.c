@@ -52,6 +52,7 @@ void master_read_hostfile(struct node *node, const struct log_sink *log)
 static void begin(struct node *node)
 {
     node->lead.is_begun = true;
+    node->negotiation.is_due = true;
     leave_master_began(node);
     all_applied_master_began(node);
     node->members_changed = true;
@@ -227,12 +228,14 @@ void master_run(struct node *node)
 {
     node->lead.has_work = false;
     update_role(node);
+    negotiate_tell_master(node);
     if (!node->lead.is_begun || halt_is_for_all(node))
         return;
     remove_marked(node);
     choose_voters(node);
     leave_run(node);
     add_run(node);
+    negotiate_raise(node);
     all_applied_run(node);
     pending_barriers_run(node);
 }

@@ -49,6 +49,7 @@ void peer_destroy(struct node *node, struct peer *peer)
 {
     timer_stop(node, &peer->timer);
     map_remove(&node->peers, peer->epoch);
+    node->negotiation.is_due = true;
     mem_free(peer);
 }
 
@@ -261,12 +262,27 @@ static void table_changed(struct node *node, const struct hosts_change *change)
 
 /* ---- the log ---- */
 
-static int restore(struct node *node, const struct message *state, const struct slices *attachments)
+/* The states of levels 3 and 4 can be the same bytes, but their DM_SNAPSHOT differ. */
+static int decode_state(struct node *node, const struct log_entry *entry, struct message *state)
 {
+    if (!level_has(entry->level, RULE_SNAPSHOT_PARTS))
+        return message_decode_at(entry->level, entry->command, entry->length, &node->scratch,
+                                 state);
+    if (message_decode(entry->command, entry->length, &node->scratch, state) < 0)
+        return -1;
+    return level_has(state->level, RULE_SNAPSHOT_PARTS) ? 0 : -1;
+}
+
+static int restore(struct node *node, const struct log_entry *entry)
+{
+    struct message state;
     struct hosts_change change;
+    if (decode_state(node, entry, &state) < 0 || state.type != CMD_STATE)
+        return -1;
+    if (!level_has(state.level, RULE_NEGOTIATION))
+        state.cmd_state.level = state.level;
     hosts_change_init(&change);
-    int failed = state->type != CMD_STATE ||
-                 replica_restore(node, &state->cmd_state, attachments, &change) < 0;
+    int failed = replica_restore(node, &state.cmd_state, entry->attachments, &change) < 0;
     if (!failed) {
         table_changed(node, &change);
         commands_restored(node);
@@ -285,10 +301,10 @@ static int apply_entry(struct node *node, const struct log_entry *entry)
         node->members_changed = true;
         return 0; /* a change of voters */
     }
+    if (entry->is_snapshot)
+        return restore(node, entry);
     if (message_decode(entry->command, entry->length, &node->scratch, &command) < 0)
         return -1;
-    if (entry->is_snapshot)
-        return restore(node, &command, entry->attachments);
     node->chain = hash_bytes(node->chain, entry->command, entry->length);
     hosts_change_init(&change);
     int failed = replica_apply(node, &command, &change);
@@ -302,11 +318,14 @@ static void apply_committed(struct node *node)
 {
     struct log_entry entry;
     while (!node->is_broken && log_next_committed(node->log, &entry)) {
+        const uint8_t level = node->level;
         node->applying = entry.index;
         if (apply_entry(node, &entry) < 0)
             node_fatal(node, "a command of the log could not be applied");
         else
             log_applied(node->log);
+        if (node->level != level && !entry.is_snapshot && member_compact(node) < 0)
+            node_fatal(node, "no memory to change the protocol");
     }
 }
 
@@ -316,6 +335,7 @@ int member_compact(struct node *node)
     struct slices attachments = {0};
     int failed = -1;
     wr_init(&wr);
+    log_set_level(node->log, node->level);
     replica_encode(node, &wr, &attachments);
     if (!wr.bad)
         failed = log_compact(node->log, wr.bytes, wr.length, &attachments);
@@ -380,7 +400,7 @@ void member_run_log(struct node *node)
 
 uint64_t member_propose(struct node *node, const struct message *command)
 {
-    struct slice bytes = node_encode(command);
+    struct slice bytes = node_encode_at(negotiate_log_level(node), command);
     uint64_t index = bytes.buf ? log_propose(node->log, bytes.data, bytes.length) : 0;
     slice_drop(&bytes);
     return index;
@@ -446,6 +466,8 @@ void member_peer_up(struct node *node, const struct event *event)
         return;
     if (node->log)
         log_follower_retry(node->log, event->peer);
+    if (event->peer == node->master)
+        node->negotiation.told_term = 0;
     commands_peer_up(node, event->peer);
 }
 

@@ -29,6 +29,7 @@ struct peer {
     bool is_marked_for_removal; /* core/hosts/master.h */
     uint64_t removal_term;      /* in which that was proposed */
     uint64_t direct_until_ns;   /* multicasts go to it directly: core/messages/mcast.h */
+    struct version version;     /* known only to a master: core/hosts/negotiate.h */
     struct timer timer;         /* TIMER_PEER: parting */
 };
 

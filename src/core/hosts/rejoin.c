@@ -18,8 +18,10 @@ void rejoin_lost(struct node *node)
 {
     if (node->state != NODE_RUNNING)
         return; /* it is stopping anyway */
-    node_log(node, LOG_LEVEL_WARN, "the other hosts removed this one while they could not hear it: "
-                                   "its tasks end, and it joins again as a new host");
+    node_log(node, LOG_LEVEL_WARN, "%s: its tasks end, and it joins again as a new host",
+             level_has(node->level, RULE_SUSPENSION)
+                 ? "the other hosts removed this one while they could not hear it"
+                 : "this host has lost its lease, and hosts with an older PVM cannot renew it");
     node->state = NODE_LOST;
     node_effect(node, EFFECT_REJOIN);
 }
@@ -44,7 +46,7 @@ static void send_rejoin(struct node *node, uint64_t to)
     const struct node_config *config = &node->config;
     struct message message = {.type = DM_REJOIN};
     message.dm_rejoin = (struct wire_dm_rejoin){
-        .version = PROTOCOL_DAEMON_VERSION,
+        .version = node->level,
         .old_epoch = node->rejoin->old_epoch,
         .epoch = config->epoch,
         .name = config->name,
@@ -53,6 +55,7 @@ static void send_rejoin(struct node *node, uint64_t to)
         .signature = config->signature,
         .addresses = {.count = config->address_count, .items = config->addresses},
     };
+    negotiate_tell(node, to);
     node_send(node, to, &message);
 }
 
@@ -172,6 +175,7 @@ int rejoin_remember_hosts(struct node *node, const struct node *old)
     if (!rejoin)
         return -1;
     node->rejoin = rejoin;
+    node->level = old->level;
     rejoin->old_epoch = old->config.epoch;
     rejoin->capacity = old->hosts.count + REJOIN_MASTERS_MAX;
     rejoin->hosts = arena_calloc(&node->keep, rejoin->capacity, sizeof(*rejoin->hosts));
@@ -226,6 +230,8 @@ void rejoin_message(struct node *node, uint64_t peer, const struct message *mess
     }
     if (node->state == NODE_JOINING)
         return;
+    if (!lost && !level_has(request->version, RULE_SUSPENSION))
+        alive_dead(node, peer, "it has lost its lease and ended its tasks");
     if (lost && lost->reason == REMOVAL_DELETED) {
         halt_send_order(node, peer);
     } else if (!lost || node->state != NODE_RUNNING) {
@@ -235,8 +241,6 @@ void rejoin_message(struct node *node, uint64_t peer, const struct message *mess
             name_master(node, peer, master);
         else
             answer(node, peer, REJOIN_LATER, "");
-    } else if (request->version != PROTOCOL_DAEMON_VERSION) {
-        answer(node, peer, STATUS_BAD_VERSION, "the master speaks another version");
     } else if (!is_valid(request, peer)) {
         answer(node, peer, STATUS_BAD_PARAM, "the request is invalid");
     } else {

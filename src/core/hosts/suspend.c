@@ -100,6 +100,8 @@ void suspend_begin(struct node *node)
     if (suspension->is_on)
         return;
     suspension->is_on = true;
+    if (!level_has(node->level, RULE_SUSPENSION))
+        return; /* see suspend_run() */
     suspension->since_ns = node->now_ns;
     suspension->probed = 0;
     suspension->left_ns = node->config.majority_wait_ns;
@@ -129,16 +131,22 @@ static void resume(struct node *node)
 /* |command->wait| is the number of the suspension. */
 static void returned(struct node *node, struct command *command, struct message *answer)
 {
-    const struct suspension *suspension = &node->suspension;
-    (void)answer;
-    if (suspension->is_on && command->wait == suspension->number && detect_may_act(node->detect))
+    struct suspension *suspension = &node->suspension;
+    if (!suspension->is_on || command->wait != suspension->number)
+        return;
+    if (answer->tm_done.status < 0) /* the level has fallen */
+        suspension->must_rejoin = true;
+    else if (detect_may_act(node->detect))
         resume(node);
 }
 
 void suspend_run(struct node *node)
 {
     struct suspension *suspension = &node->suspension;
-    if (!suspension->is_on || suspension->has_asked || !detect_may_act(node->detect))
+    if (!suspension->is_on)
+        return;
+    suspension->must_rejoin |= !level_has(node->level, RULE_SUSPENSION);
+    if (suspension->must_rejoin || suspension->has_asked || !detect_may_act(node->detect))
         return;
     const struct command_ask ask = {
         .wait = suspension->number, .lane = COMMAND_SHORT, .finish = returned};
@@ -238,7 +246,7 @@ void suspend_timer(struct node *node, struct timer *timer)
 
 void suspend_removed(struct node *node)
 {
-    node->suspension.was_removed = true;
+    node->suspension.must_rejoin = true;
 }
 
 void removed_message(struct node *node, uint64_t peer, const struct message *message)

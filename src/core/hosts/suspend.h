@@ -18,6 +18,9 @@
  * - j > i, and the same leader appended i after T0. The message from X ended that inquiry, so j
  *   rests on a later one. return_apply() cancels a removal that was decided but not proposed.
  *
+ * The last case needs a master that knows CMD_RETURN. Below RULE_SUSPENSION a host therefore never
+ * resumes: it ends its tasks and rejoins.
+ *
  * Votes are only in memory, so a dead majority never returns. A host that is certain of that stops.
  * Otherwise it waits for config.majority_wait_ns of running time, then logs the reason and stops.
  *
@@ -38,7 +41,7 @@ struct task;
 struct suspension {
     bool is_on;
     bool has_asked;      /* CMD_RETURN is on its way */
-    bool was_removed;    /* rejoin_lost() follows at the end of the step */
+    bool must_rejoin;    /* rejoin_lost() follows at the end of the step */
     uint64_t removed_by; /* the sender of DM_REMOVED; 0 = learned from the log */
     size_t probed;       /* position of the next probe in the host table */
     uint32_t number;     /* counts suspensions, to ignore answers to earlier ones */

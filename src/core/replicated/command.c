@@ -9,7 +9,7 @@
 #include "core/hosts/member.h"
 #include "core/replicated/all_applied.h"
 #include "core/replicated/mbox_request.h"
-#include "core/state.h"
+#include "core/wait.h"
 
 /* The requests that the master accepts. */
 static const struct {
@@ -147,23 +147,62 @@ static void open_queued(struct commands *commands, enum command_lane lane)
 }
 
 static bool accept_request(struct node *node, const struct command_id *id, struct slice request);
+static struct command *close_open(struct node *node, const struct command_id *id);
+
+/* Encodes the request again, since the level may have changed while it waited. False if the level
+ * does not allow it; the request has then failed. */
+static bool encode_for_level(struct node *node, struct command *command, struct slice *body)
+{
+    struct message request, refusal = {.type = TM_DONE};
+    *body = (struct slice){0};
+    if (node->level == LEVEL_NEWEST) {
+        *body = slice_hold(command->body);
+        return true;
+    }
+    if (message_decode(command->body.data, command->body.length, &node->scratch, &request) < 0)
+        return true;
+    if (level_allows(node->level, &request)) {
+        *body = node_encode_at(node->level, &request);
+        return true;
+    }
+    const bool is_put = request.type == CMD_MBOX_PUT;
+    refusal.tm_done.status = is_put ? STATUS_NO_MEM : STATUS_BAD_VERSION;
+    negotiate_explain(node, &(struct asker){.conn = command->conn, .wait = command->wait},
+                      is_put ? "a mailbox message of more than 2 MiB" : "this request");
+    command_finish(node, close_open(node, &command->id), &refusal);
+    return false;
+}
 
 /* True when it went into our own log. */
-static bool propose(struct node *node, uint64_t master, struct command *command)
+static bool send_request(struct node *node, uint64_t master, struct command *command,
+                         struct slice body)
 {
     struct command_id id = command->id;
     id.floor = floor_of(&node->commands, id.lane);
     command->is_sent = true;
     if (master == node->config.epoch)
-        return accept_request(node, &id, command->body);
+        return accept_request(node, &id, body);
     struct message message = {.type = DM_PROPOSE};
     message.dm_propose = (struct wire_dm_propose){
         .lane = (uint8_t)id.lane,
         .number = id.number,
         .floor = id.floor,
-        .request = {command->body.data, command->body.length}};
+        .request = {body.data, body.length}};
     node_send(node, master, &message);
     return false;
+}
+
+/* True when it went into our own log or failed, so that further requests may be ready. */
+static bool propose(struct node *node, uint64_t master, struct command *command)
+{
+    struct slice body;
+    if (!encode_for_level(node, command, &body))
+        return true;
+    if (!body.buf)
+        node_fatal(node, "no memory for a command");
+    const bool appended = body.buf && send_request(node, master, command, body);
+    slice_drop(&body);
+    return appended;
 }
 
 bool commands_run(struct node *node)
@@ -325,7 +364,7 @@ uint64_t command_append(struct node *node, const struct command_id *id,
     struct slice said = {0};
     uint64_t index = 0;
     if (command)
-        what = node_encode(command);
+        what = node_encode_at(negotiate_log_level(node), command);
     if (answer)
         said = node_encode(answer);
     if ((command && !what.buf) || (answer && !said.buf))
@@ -363,10 +402,15 @@ static bool accept_request(struct node *node, const struct command_id *id, struc
         node->counters.peer_malformed++;
         return false;
     }
-    if (map_put2(&commands->in_work, id->asker, work_key(id), &marker) < 0)
+    /* The requester may not know the level yet. Once it does, it refuses the request itself. */
+    const uint8_t level = negotiate_log_level(node);
+    if (!level_allows(level, &message) ||
+        map_put2(&commands->in_work, id->asker, work_key(id), &marker) < 0)
         request_retry(node, id);
     else if (work)
         work(node, id, &message);
+    else if (message.level != level)
+        command_append(node, id, &message, NULL);
     else
         append(node, id, bytes_of(request), (struct wire_bytes){NULL, 0});
     return log_last_index(node->log) != last;

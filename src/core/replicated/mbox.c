@@ -350,6 +350,13 @@ static uint64_t whole_length(const struct wire_cmd_mbox_put *put)
     return (uint64_t)put->offset + put->message.length + put->left;
 }
 
+static bool within_limits(const struct mboxes *mboxes, uint64_t table_bytes, uint64_t body_bytes)
+{
+    if (mboxes->are_small)
+        return table_bytes + body_bytes <= MBOX_SMALL_BYTES_MAX;
+    return table_bytes <= MBOX_TABLES_BYTES_MAX && body_bytes <= MBOX_BODIES_BYTES_MAX;
+}
+
 /* A replaced body does not count if this command frees it. */
 static bool has_room(const struct mboxes *mboxes, const struct mbox_class *class,
                      const struct mbox_entry *replaced, const struct wire_cmd_mbox_put *put)
@@ -359,8 +366,8 @@ static bool has_room(const struct mboxes *mboxes, const struct mbox_class *class
     uint64_t body_bytes = mboxes->body_bytes + (put->offset ? 0 : whole_length(put));
     if (replaced && replaced->body->references == 1 && !put->left)
         body_bytes -= replaced->body->length;
-    return whole_length(put) <= WIRE_MBOX_BYTES_MAX && table_bytes <= MBOX_TABLES_BYTES_MAX &&
-           body_bytes <= MBOX_BODIES_BYTES_MAX;
+    return whole_length(put) <= WIRE_MBOX_BYTES_MAX &&
+           within_limits(mboxes, table_bytes, body_bytes);
 }
 
 /* The index that |put| would get now, or an error. |begun| has the pieces before it, or is NULL. */
@@ -464,7 +471,7 @@ int mboxes_put(struct mboxes *mboxes, const struct wire_cmd_mbox_put *put, int32
 static enum mbox_read wait_for(struct mboxes *mboxes, const struct mbox_asker *asker,
                                const char *name, int32_t index, uint32_t flags, int32_t *status)
 {
-    if (mboxes->table_bytes + item_bytes(name) > MBOX_TABLES_BYTES_MAX) {
+    if (!within_limits(mboxes, mboxes->table_bytes + item_bytes(name), mboxes->body_bytes)) {
         *status = STATUS_NO_MEM;
         return MBOX_FAILED;
     }

@@ -107,9 +107,11 @@ static int save_bodies(const struct mboxes *mboxes, struct arena *arena,
     list->items = records;
     LIST_EACH(pos, following, &mboxes->bodies) {
         const struct mbox_body *body = MBOX_BODY_OF(pos);
+        const struct slice *first = &body->pieces.items[0];
         records[list->count++] =
             (struct wire_mbox_body){body->number, (uint32_t)body->length,
-                                    (uint32_t)body->pieces.count, body->uploader, body->upload};
+                                    (uint32_t)body->pieces.count, body->uploader, body->upload,
+                                    {first->data, first->length}};
     }
     return 0;
 }
@@ -193,8 +195,19 @@ int mboxes_save(const struct mboxes *mboxes, struct arena *arena, struct wire_cm
                : 0;
 }
 
+bool mboxes_fit_small(const struct mboxes *mboxes)
+{
+    LIST_EACH(pos, following, &mboxes->bodies) {
+        if (MBOX_BODY_OF(pos)->pieces.count > 1 || MBOX_BODY_OF(pos)->uploader)
+            return false;
+    }
+    return mboxes->table_bytes + mboxes->body_bytes <= MBOX_SMALL_BYTES_MAX;
+}
+
 int mboxes_save_pieces(const struct mboxes *mboxes, struct slices *pieces)
 {
+    if (mboxes->are_small)
+        return 0; /* the records hold the bytes */
     LIST_EACH(pos, following, &mboxes->bodies) {
         const struct slices *own = &MBOX_BODY_OF(pos)->pieces;
         if (slices_add(pieces, own->items, own->count) < 0)
@@ -206,9 +219,13 @@ int mboxes_save_pieces(const struct mboxes *mboxes, struct slices *pieces)
 /* ---- from a snapshot ---- */
 
 static int restore_pieces(struct mboxes *mboxes, struct mbox_body *body,
-                          const struct wire_mbox_body *record, const struct slice *pieces)
+                          const struct wire_mbox_body *record, const struct slices *pieces,
+                          size_t used)
 {
-    if (slices_add(&body->pieces, pieces, record->pieces) < 0)
+    if (mboxes->are_small)
+        return slices_add_copy(&body->pieces, record->bytes.data, record->bytes.length);
+    if (record->pieces == 0 || record->pieces > pieces->count - used ||
+        slices_add(&body->pieces, pieces->items + used, record->pieces) < 0)
         return -1;
     if (record->tid && body->pieces.bytes < body->length)
         return mbox_upload_begin(mboxes, body, record->tid, record->upload);
@@ -221,17 +238,17 @@ static int restore_bodies(struct mboxes *mboxes, const struct wire_mbox_body_lis
     size_t used = 0;
     for (size_t i = 0; i < list->count; i++) {
         const struct wire_mbox_body *record = &list->items[i];
-        if (record->number == 0 || map_get(bodies, record->number) || record->pieces == 0 ||
-            record->pieces > pieces->count - used)
+        if (record->number == 0 || map_get(bodies, record->number))
             return -1;
-        struct mbox_body *body = mbox_body_create(mboxes, record->number, record->length);
+        const size_t length = mboxes->are_small ? record->bytes.length : record->length;
+        struct mbox_body *body = mbox_body_create(mboxes, record->number, length);
         if (!body)
             return -1;
         if (map_put(bodies, record->number, body) < 0) {
             mbox_body_drop(mboxes, body);
             return -1;
         }
-        if (restore_pieces(mboxes, body, record, pieces->items + used) < 0)
+        if (restore_pieces(mboxes, body, record, pieces, used) < 0)
             return -1;
         used += record->pieces;
     }
@@ -292,7 +309,9 @@ int mboxes_restore(struct mboxes *mboxes, const struct wire_cmd_state *state,
 {
     struct map bodies;
     map_init(&bodies);
+    const bool are_small = mboxes->are_small;
     mboxes_fini(mboxes);
+    mboxes->are_small = are_small;
     mboxes->last_body = state->mbox_last_body;
     int failed = restore_bodies(mboxes, &state->mbox_bodies, pieces, &bodies);
     if (failed == 0)

@@ -10,7 +10,58 @@
 #include "core/replicated/mbox_state.h"
 #include "core/replicated/service.h"
 
+/* ---- the level ---- */
+
+bool replica_fits(const struct node *node, uint32_t level)
+{
+    return level_has(level, RULE_LARGE_MAILBOXES) || mboxes_fit_small(&node->mboxes);
+}
+
+void replica_set_level(struct node *node, uint32_t level, bool is_mixed)
+{
+    node->level = (uint8_t)level;
+    node->is_mixed = is_mixed || !level_has(level, RULE_NEGOTIATION);
+    node->mboxes.are_small = !level_has(level, RULE_LARGE_MAILBOXES);
+    if (!level_has(level, RULE_DELETED_KEYS))
+        lost_forget_deleted(&node->lost);
+}
+
+static int apply_level(struct node *node, const struct wire_cmd_level *command)
+{
+    if (!version_speaks(&node->config.version, command->level))
+        return -1;
+    if (!replica_fits(node, command->level))
+        return 0; /* it grew after the proposal */
+    if (command->level != node->level)
+        node_log(node, LOG_LEVEL_INFO, "the virtual machine speaks protocol %u now, after %u",
+                 command->level, node->level);
+    replica_set_level(node, command->level, command->is_mixed);
+    node->members_changed = true;
+    return 0;
+}
+
 /* ---- the parts ---- */
+
+static int save_level(const struct node *node, struct arena *arena, struct wire_cmd_state *state)
+{
+    (void)arena;
+    state->level = node->level;
+    state->is_mixed = node->is_mixed;
+    return 0;
+}
+
+static int restore_level(struct node *node, const struct wire_cmd_state *state)
+{
+    if (!version_speaks(&node->config.version, state->level))
+        return -1;
+    replica_set_level(node, state->level, state->is_mixed);
+    return 0;
+}
+
+static uint64_t hash_level(const struct node *node)
+{
+    return hash_number(hash_number(HASH_BEGIN, node->level), node->is_mixed);
+}
 
 static int save_hosts(const struct node *node, struct arena *arena, struct wire_cmd_state *state)
 {
@@ -54,6 +105,8 @@ static int save_lost(const struct node *node, struct arena *arena, struct wire_c
 static int restore_lost(struct node *node, const struct wire_cmd_state *state)
 {
     lost_restore(&node->lost, &state->lost);
+    for (size_t i = 0; !level_has(node->level, RULE_DELETED_KEYS) && i < node->lost.count; i++)
+        node->lost.hosts[i].reason = REMOVAL_FAILED;
     return 0;
 }
 
@@ -138,9 +191,10 @@ static uint64_t hash_groups(const struct node *node)
     return groups_hash(&node->groups);
 }
 
-/* Hosts come first, because other parts may look them up. */
+/* Hosts and level come first, because other parts may look them up. */
 static const struct replica_part parts[] = {
     {"hosts", save_hosts, NULL, hash_hosts}, /* see replica_restore() */
+    {"level", save_level, restore_level, hash_level},
     {"master", save_master, restore_master, hash_master},
     {"lost", save_lost, restore_lost, hash_lost},
     {"hostfile", save_hostfile, restore_hostfile, hash_hostfile},
@@ -160,7 +214,8 @@ static void forget_removed(struct node *node, const struct hosts_change *change)
         mboxes_host_gone(&node->mboxes, info->number, info->epoch);
         groups_host_gone(&node->groups, info->number);
         group_calls_changed(node);
-        if (change->reason != REMOVAL_LEFT)
+        if (change->reason == REMOVAL_FAILED ||
+            (change->reason == REMOVAL_DELETED && level_has(node->level, RULE_DELETED_KEYS)))
             lost_note(&node->lost, info->epoch, &info->public_key, change->reason);
     }
     LIST_EACH(pos, following, &change->added)
@@ -179,6 +234,8 @@ static void tasks_ended(struct node *node, const struct wire_cmd_tasks_ended *en
 static int apply(struct node *node, struct command_origin *origin, const struct message *command,
                  struct hosts_change *change)
 {
+    if (command->type == CMD_LEVEL)
+        return apply_level(node, &command->cmd_level);
     if (command->type == CMD_NOOP) {
         node->master = command->cmd_noop.leader;
         node->master_term = command->cmd_noop.term;
@@ -214,7 +271,7 @@ int replica_apply(struct node *node, const struct message *command, struct hosts
 
 void replica_encode(const struct node *node, struct wr *wr, struct slices *attachments)
 {
-    struct message message = {.type = CMD_STATE};
+    struct message message = {.type = CMD_STATE, .level = node->level};
     struct arena arena;
     arena_init(&arena);
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {

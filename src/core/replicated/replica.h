@@ -28,6 +28,10 @@ void replica_encode(const struct node *node, struct wr *wr, struct slices *attac
  * commands_restored(). */
 int replica_restore(struct node *node, const struct wire_cmd_state *state,
                     const struct slices *attachments, struct hosts_change *change);
+/* True if the state can be written at |level|. */
+bool replica_fits(const struct node *node, uint32_t level);
+/* Puts the rules of |level| in force. The state must fit it. */
+void replica_set_level(struct node *node, uint32_t level, bool is_mixed);
 uint64_t replica_hash(const struct node *node);
 
 #endif

@@ -22,16 +22,18 @@ static const char *wrong_version(struct node *node, uint32_t version)
 {
     const char *words = arena_format(&node->scratch,
                                      "the program's library speaks version %u of the task "
-                                     "protocol, "
-                                     "this daemon version %u", version, PROTOCOL_TASK_VERSION);
+                                     "protocol, this daemon version %u; link the program again",
+                                     version, PROTOCOL_TASK_VERSION);
     return words ? words : "the program's library speaks another version of the task protocol";
 }
 
-static void answer_enrolled(struct node *node, struct conn *conn, const struct task *task)
+/* Both sides then speak the older of their two protocols. */
+static void answer_enrolled(struct node *node, struct conn *conn, const struct task *task,
+                            uint32_t version)
 {
     struct message answer = {.type = TM_ENROLLED};
     answer.tm_enrolled = (struct wire_tm_enrolled){
-        .version = PROTOCOL_TASK_VERSION,
+        .version = MIN_OF(version, (uint32_t)PROTOCOL_TASK_VERSION),
         .tid = task->tid,
         .parent = task->parent ? task->parent : STATUS_NO_PARENT,
         .sinks = {.count = ARRAY_LEN(task->sinks), .items = task->sinks},
@@ -70,7 +72,7 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
         conn_close(node, conn, "it enrolled twice");
         return;
     }
-    if (enrol->version != PROTOCOL_TASK_VERSION) {
+    if (enrol->version < PROTOCOL_TASK_OLDEST) {
         refuse(node, conn, STATUS_BAD_VERSION, wrong_version(node, enrol->version));
         return;
     }
@@ -104,7 +106,7 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
     node_log(node, LOG_LEVEL_DEBUG, "task t%x: enrolled, pid %u", task->tid, task->pid);
     share_begin(node, conn, enrol->signature);
     services_tell(node, conn);
-    answer_enrolled(node, conn, task);
+    answer_enrolled(node, conn, task, enrol->version);
     if (node->suspension.is_on)
         suspend_tell_task(node, task);
     route_flush_pending(node, task);

@@ -57,10 +57,11 @@ static void test_starts_that_fail(void)
     fake->host_start_status = STATUS_CANT_START;
     EQUAL(add_one(fake, a, "b"), STATUS_CANT_START, "a daemon that does not start");
     fake->host_start_status = 0;
-    fake->host_protocol = 9;
+    fake->version = version_make(8, 9, "7.0.0");
     EQUAL(add_one(fake, a, "c"), STATUS_BAD_VERSION, "one of another version");
-    OK(fake_logged(fake, "its daemon speaks version 9 of the protocol"), "in words");
-    fake->host_protocol = PROTOCOL_DAEMON_VERSION;
+    OK(fake_logged(fake, "it runs PVM 7.0.0 (protocols 8 to 9) and host \"alpha\" runs") &&
+       fake_logged(fake, "update PVM on \"alpha\""), "in words");
+    fake->version = version_make(LEVEL_OLDEST, LEVEL_NEWEST, "");
     fake->hosts_are_silent = true;
     EQUAL(add_one(fake, a, "d"), -99, "one that never says a word");
     fake_advance(fake, 100 * second);
@@ -185,7 +186,7 @@ static void arrive(struct fake *fake, int index, uint64_t token, uint64_t epoch)
     uint8_t ip[16] = {[10] = 0xff, [11] = 0xff, 10, 0, 0, 9};
     struct wire_address address = {.ip = {ip, sizeof(ip)}, .port = 4001};
     struct message message = {.type = DM_ARRIVED};
-    message.dm_arrived = (struct wire_dm_arrived){.version = fake->host_protocol,
+    message.dm_arrived = (struct wire_dm_arrived){.version = fake->version.newest,
                                                   .epoch = epoch,
                                                   .arch = "LINUX64",
                                                   .signature = 0x00408c41,

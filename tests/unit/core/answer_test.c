@@ -74,7 +74,7 @@ static void test_answer(void)
     struct wire_address addresses[ANSWER_ADDRESSES_MAX];
     uint8_t ips[ANSWER_ADDRESSES_MAX][16];
     int32_t status;
-    write_answer(&text, PROTOCOL_DAEMON_VERSION);
+    write_answer(&text, 4);
     OK(str_has_prefix(strbuf_text(&text), "ddpro<4> arch<LINUX64> dsig<4230209> key<abab"),
        "the line begins as it ever did");
     EQUAL(answer_parse(strbuf_text(&text), &answer, addresses, ips, &status), 0, "it is read");
@@ -95,6 +95,10 @@ static void test_answer(void)
     write_answer(&text, PROTOCOL_DAEMON_VERSION + 1);
     EQUAL(answer_parse(strbuf_text(&text), &answer, addresses, ips, &status), 0, "a newer one");
     EQUAL(answer.protocol, PROTOCOL_DAEMON_VERSION + 1, "is told by its number");
+    strbuf_addf(&text, " oldest<%d> newest<99> release<9.1.0\033> more<1>", LEVEL_NEWEST);
+    EQUAL(answer_parse(strbuf_text(&text), &answer, addresses, ips, &status), 0, "with a range");
+    OK(answer.version.newest == 99 && answer.address_count == 2, "that has ours it is read");
+    SAME_TEXT(answer.version.release, "9.1.0", "and the release is printable");
     strbuf_fini(&text);
 }
 

@@ -8,14 +8,14 @@ static void test_versions(void)
 {
     struct fake *fake = fake_create("");
     struct fake_task *task = fake_task(fake, 0, 0, 0);
-    struct message enrol = {.type = TM_ENROL, .tm_enrol = {.version = 9, .name = ""}};
+    struct message enrol = {.type = TM_ENROL, .tm_enrol = {.version = 1, .name = ""}};
     fake_close(fake, task);
     struct event opened = {.kind = EVENT_CONN_OPENED, .conn = task->conn = 77, .pid = 5};
     task->is_open = true;
     fake_event(fake, 0, &opened);
     struct message answer = fake_request(fake, task, &enrol);
     EQUAL(answer.tm_enrolled.status, STATUS_BAD_VERSION, "another version is refused");
-    OK(strstr(answer.tm_enrolled.error, "version 9"), "in words with both numbers");
+    OK(strstr(answer.tm_enrolled.error, "version 1"), "in words with both numbers");
     OK(!task->is_open, "and the connection is closed");
     fake_destroy(fake);
 }

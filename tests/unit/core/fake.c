@@ -236,6 +236,7 @@ struct fake_node *fake_node_new(struct fake *fake, const char *name, uint64_t ep
     config->name = node->name;
     config->arch = node->index == 2 ? "LINUX" : "LINUX64";
     config->signature = 0x00408c41;
+    config->version = fake->version;
     config->speed = 1000;
     config->epoch = epoch;
     memcpy(config->public_key, node->key, sizeof(node->key));
@@ -264,7 +265,7 @@ struct fake *fake_create_unstarted(void)
     struct fake *fake = calloc(1, sizeof(*fake));
     fake->flow_window_bytes = 1024 * 1024;
     fake->queue_bytes_max = 64 * 1024 * 1024;
-    fake->host_protocol = PROTOCOL_DAEMON_VERSION;
+    fake->version = version_make(LEVEL_OLDEST, LEVEL_NEWEST, "");
     fake->dead_after_ns = UINT64_C(5000000000);
     fake->next_pid = 1000;
     fake->next_conn = 1;

@@ -150,7 +150,7 @@ struct fake {
     int32_t share_status;      /* of the daemon's side of pairs */
     int32_t start_status;      /* of the next children */
     int32_t host_start_status; /* of the next hosts */
-    uint32_t host_protocol;    /* in their answer */
+    struct version version;    /* of the next daemons */
     uint64_t token;            /* of the last host that is to come by one */
     bool hosts_are_silent;     /* new daemons never run */
     bool holds_starts;         /* children neither start nor fail for now */

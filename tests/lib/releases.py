@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Builds earlier releases from the git history, once for each build folder."""
+import collections
+import os
+import shutil
+import subprocess
+
+import pvmtest
+
+Release = collections.namedtuple("Release", "commit name protocol")
+RELEASES = {release.commit: release for release in (Release("7c5368b", "0.1.0", 3),
+                                                    Release("5b8655f", "0.1.0", 4))}
+TARGETS = ["src/pvmd/pvmd", "src/console/pvm", "src/tracer/tracer", "examples/farm/farm",
+           "src/libpvm/libpvm3.a", "src/libpvm/libpvm3seal.so", "src/libgpvm/libgpvm3.a",
+           "src/libgpvm/libgpvm3.so.3.4.6"]
+
+
+def run(command, **more):
+    """The output of a build step. The flags of the current build do not apply to it."""
+    env = {name: value for name, value in os.environ.items() if not name.endswith("FLAGS")}
+    done = subprocess.run([str(word) for word in command], capture_output=True, env=env,
+                          timeout=900, check=False, **more)
+    if done.returncode:
+        raise pvmtest.Failure("%s: %s" % (command[0], (done.stdout + done.stderr)[-2000:].decode(
+            errors="replace")))
+    return done.stdout
+
+
+def git(build, *words):
+    return run(["git", "-c", "safe.directory=%s" % build.source, "-C", build.source, *words])
+
+
+def missing(build, release):
+    """Why |release| cannot be built here, or None."""
+    try:
+        git(build, "cat-file", "-e", release.commit + "^{commit}")
+    except (OSError, pvmtest.Failure):
+        return "no git history with the release %s; `git fetch --unshallow` gets it" % (
+            release.commit)
+    return None
+
+
+def make(build, release):
+    """A Build of |release| with the TARGETS, not optimised."""
+    source = build.folder / "releases" / release.commit
+    old = pvmtest.Build(source / "build")
+    old.source, old.include = source, source / "include"
+    if (source / "built").exists():
+        return old
+    shutil.rmtree(source, ignore_errors=True)
+    source.mkdir(parents=True)
+    run(["tar", "x", "-C", source], input=git(build, "archive", release.commit))
+    run(["meson", "setup", old.folder, source, "-Doptimization=0", "-Ddebug=false",
+         "-Dwerror=false", "-Dfortran=disabled", "-Dfabric=disabled"])
+    run(["ninja", "-C", old.folder] + TARGETS)
+    (source / "built").touch()
+    return old
