@@ -64,7 +64,7 @@ def unpack(archive, machine):
     sshbed.command("tar", "xf", archive, "-C", str(machine.tmp))
     prefix, = machine.tmp.iterdir()
     build.pvmd, build.pvm = prefix / "bin" / "pvmd", prefix / "bin" / "pvm"
-    build.examples = machine.tmp
+    build.examples, build.lib = machine.tmp, prefix / "lib"
     sshbed.command("cc", str(build.source / "examples" / "hosts.c"), "-I%s/include" % prefix,
                    "-L%s/lib" % prefix, "-lpvm3", "-o", str(build.examples / "hosts"))
 
@@ -91,6 +91,7 @@ def stories(tap, machine, host):
     with tap.story("a second start copies nothing"):
         join("second start", 1)
     with tap.story("a program that needs libpvm3.so.3 finds the copied one"):
+        host.add_system_libraries(machine.build.lib / "libpvm3.so.3")
         host.add_program(machine.build.examples / "hosts")
         expect(pvm("spawn", "-south", "--follow", "/bin/hosts"), "2 hosts")
         leave()
