@@ -43,7 +43,7 @@ cmd  flake8       flake8          check? lint?
 cmd  mypy         mypy            check? lint?
 cmd  musl-gcc     musl-tools      check?
 cmd  ssh-keygen   openssh-client  check? dist
-cmd  sshd         openssh-server  check? service
+cmd  sshd         openssh-server  check? dist? service
 cmd  qemu-s390x   qemu-user       check?
 cmd  s390x-linux-gnu-ld           binutils-s390x-linux-gnu check?
 cmd  valgrind     valgrind        check?
@@ -51,7 +51,7 @@ cmd  gdb          gdb             check?
 cmd  parallel     parallel        check? bench?
 cmd  fish         fish            check?
 cmd  csh          tcsh            check?
-cmd  busybox      busybox-static  check?
+cmd  busybox      busybox-static  check? dist
 cmd  spin         spin            check?
 file /usr/bin/pvmd                pvm             check? bench?
 file /usr/include/pvm3.h          pvm-dev         check? bench?
