@@ -19,7 +19,7 @@ def main() -> int:
     typed = [str(path) for path in sorted(ROOT.glob("tools/*.py")) if path.stem not in UNTYPED]
     typed += [f"bench/{name}.py" for name in ("goals", "measures", "page", "report")]
     typed += ["python", "bench/python.py", "bench/python_cases.py"]
-    typed += ["bench/web.py", "src/web/embed.py"]
+    typed += ["bench/web.py", "src/web/embed.py", "packaging/archive/sbom.py"]
     points.run("flake8", "bench", "bench/run", "examples", "packaging", "python", "src", "tests",
                "tools")
     points.run("mypy", "--strict", "--follow-imports=silent", f"--cache-dir={cache}", *typed)
