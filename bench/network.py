@@ -151,5 +151,7 @@ NETWORK = Topic("network", "Between hosts: network namespaces, MTU 1500", (
     Goal("direct stream; TCP with the same cipher", "net_direct", "stream", None,
          Base("net_cipher", "floor"), "MB/s", True),
     Goal("direct, 8 B; plain TCP that polls", "net_direct", "small", 1, (FLOOR,)),
+    Goal("direct, 8 B; TCP with the same cipher", "net_direct", "small", None,
+         Base("net_cipher", "floor")),
     Goal("multicast of 1 MiB to 8 hosts", "net_mcast", "mcast", 1.5, OPEN_MPI),
 ))
