@@ -6,7 +6,8 @@ foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
                         'released layouts': 'check-layouts.py',
                         'manual pages': 'check-man.py', 'documents': 'check-docs.py',
                         'surface': 'check-surface.py', 'python': 'check-python.py',
-                        'rows of nodes': 'mpp-rows.py', 'version': 'check-version.py'}
+                        'rows of nodes': 'mpp-rows.py', 'packaging': 'check-packaging.py',
+                        'version': 'check-version.py'}
   if fs.exists('../../tools' / script)
     test(name, python, args: files('../../tools' / script), suite: 'lint', protocol: 'tap',
          env: test_env, timeout: 120)

@@ -1,0 +1,255 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Installs, uses and removes one form in a root that has Debian's PVM 3.4.6, and prints TAP."""
+import json
+import os
+import pathlib
+import re
+import shlex
+import signal
+import sys
+
+import computer
+from computer import (DIST, HOME, SOURCE, WORK, documented, expect_files, files, finish, pvmtest,
+                      root, user, virtual_machine)
+
+MACHINE = os.uname().machine
+ARCHIVE = f"{DIST}/pvm-*-linux-{MACHINE}.tar.gz"
+DEBIANS = "pvm pvm-dev libpvm3"
+TOOLS = {"deb": "gfortran", "rpm": "rpm", "image": "bubblewrap skopeo umoci",
+         "source": "make meson xz-utils libuv1-dev libssl-dev libedit-dev",
+         "wheel": "python3-venv python3-cloudpickle"}
+# Folders that all programs of a user share.
+HOME_FOLDERS = rf"{HOME}/\.local(/bin|/share)? d"
+tap = pvmtest.Tap()
+
+
+def use_prefix(prefix):
+    user.env.update(PATH=f"{prefix}/bin:/usr/bin", PKG_CONFIG_PATH=f"{prefix}/lib/pkgconfig")
+
+
+def compile_picture(prefix, options=""):
+    user(f"cc -O2 {options} -o picture {prefix}/share/doc/pvm/examples/{{picture,scene,png}}.c "
+         "$(pkg-config --cflags --libs pvm3) -lm")
+
+
+def draw():
+    said = user(f"rm -f picture.png; {WORK}/picture -q 1 -o picture.png", "; 0 tiles lost")
+    assert len(re.findall(r"(?m)^\S+ +in +1 +[1-9]", said)) == 3, said
+    assert (WORK / "picture.png").read_bytes().startswith(b"\x89PNG")
+
+
+def run_debians_programs(prefix, lib, pvmd):
+    # The root has no X server. In /usr our console and tracer have replaced the original's.
+    without = "window console tracer" if prefix == "/usr" else "window"
+    with tap.story("tablix2, slang-pvm, netpipe-pvm and pvm-examples run on 3 hosts"):
+        said = user(f"{SOURCE}/tests/debian/run.py --hosts 3 --include {prefix}/include "
+                    f"--lib {prefix}/{lib} --pvmd {pvmd} --without {without}", ", 0 failed")
+        assert "SKIP" not in said, said
+
+
+def run_programs(prefix, lib, installed_by):
+    with tap.story("the demo's program compiles, and draws on 3 hosts"), virtual_machine():
+        compile_picture(prefix)
+        draw()
+    with tap.story("pvm run works, and pvm version names the form"), virtual_machine():
+        user("pvm run -k echo job {} ::: 1 2", "job 1\njob 2\n")
+        user("pvm version", installed_by)
+    run_debians_programs(prefix, lib, f"{prefix}/bin/pvmd")
+
+
+def run_service(unit):
+    with tap.story("the commands of the user service start and stop a virtual machine"):
+        text = pathlib.Path(unit).read_text().replace("%i", "default").replace("%h", str(HOME))
+        keys = dict(re.findall(r"(?m)^(\w+)=(.*)", text.replace('="-', '="')))
+        daemon = user.start("{Environment} {ExecStart}".format_map(keys))
+        daemon.stdout.readline()
+        user("pvm add local; pvm conf", "2 hosts")
+        user("{Environment} {ExecStop}".format_map(keys))
+        finish(daemon)
+        computer.expect_no_process()
+
+
+def run_system_programs(lib, installed_by):
+    run_programs("/usr", lib, installed_by)
+    with tap.story("tablix2 and pvm web need no variable"), virtual_machine():
+        user(f"tablix2 -n 3 {SOURCE}/tests/debian/helpers/school.xml; test -s result0.xml")
+        user("pvm web --help", "usage")
+    with tap.story("no link is broken, and the agents are there"):
+        user("find /usr/lib*/pvm3 -xtype l", r"\A\Z")
+        user(f"/usr/lib/pvm3/agent/pvmd-{MACHINE} -t")
+    run_service("/usr/lib/systemd/user/pvm@.service")
+
+
+def download():
+    """Gives the user the archive and its signature; a release without one gets a test key."""
+    user(f"cp {ARCHIVE} .")
+    if (DIST / "allowed_signers").exists():
+        user(f"cp {DIST}/{{allowed_signers,SHA256SUMS,SHA256SUMS.sig}} .")
+    else:
+        user("sha256sum *.tar.gz >SHA256SUMS; ssh-keygen -q -t ed25519 -N '' -f key; "
+             "ssh-keygen -Y sign -f key -n file SHA256SUMS; "
+             "echo pvm $(cat key.pub) >allowed_signers")
+
+
+def archive():
+    before, prefix = files(), HOME / ".local/share/pvm"
+    download()
+    with tap.story("the README's lines verify and install it, as an ordinary user"):
+        user(documented("README.md", "install.sh"), r"(?s)Good .*tar.gz: OK")
+    with tap.story("a changed archive fails the verification"):
+        user(f"echo >>$(ls *.tar.gz); ! ({documented('docs/install.md', 'verify')})", "FAILED")
+    user("rm -r pvm-*")
+    user.env.update(PATH=f"{HOME}/.local/bin:/usr/bin", PKG_CONFIG_PATH=f"{prefix}/lib/pkgconfig")
+    run_programs(prefix, "lib", "archive")
+    user(documented("docs/install.md", "pvm@.service"))
+    run_service(HOME / ".config/systemd/user/pvm@.service")
+    with tap.story("removing it leaves no file"):
+        user(f"rm -r ~/.config; {prefix}/install.sh --uninstall")
+        expect_files(before, HOME_FOLDERS)
+
+
+def upgrade_under_job():
+    """Installs the same files under a higher version, while the job's master is stopped."""
+    root(r"""mkdir /srv/newer; cd /srv/newer
+             for deb in ../dist/*.deb; do
+                 dpkg-deb -R $deb files
+                 sed -i -E 's/^Version: .*|\(= [^)]*/&+1/g' files/DEBIAN/control
+                 dpkg-deb -Znone -b files .; rm -r files
+             done""")
+    job = user.start(f"exec {WORK}/picture -q 36 -s status -o picture.png")
+    pvmtest.wait_until((WORK / "status").exists, "the job draws")
+    job.send_signal(signal.SIGSTOP)
+    root("apt-get install /srv/newer/*.deb", "4 upgraded")
+    programs = [os.readlink(f"/proc/{pid}/exe") for pid in computer.processes()]
+    assert "/usr/bin/pvmd (deleted)" in programs and job.poll() is None, programs
+    job.send_signal(signal.SIGCONT)
+    finish(job, "; 0 tiles lost")
+    user("pvm add local; pvm delete fresh-1")
+    draw()
+
+
+def deb():
+    before = files()
+    with tap.story("apt installs it over Debian's version"):
+        root("apt-get install ./*.deb; apt-get check", "3 upgraded, .* 0 to remove")
+    run_system_programs(f"lib/{MACHINE}-linux-gnu", "Debian package")
+    with tap.story("pkg-config serves Fortran"):
+        user(f"gfortran {SOURCE}/examples/hello.f90 $(pkg-config --cflags --libs fpvm3)")
+    with tap.story("a job outlives an upgrade, and a new host joins after it"), virtual_machine():
+        upgrade_under_job()
+    with tap.story("going back to Debian's version leaves no file"):
+        root(documented("docs/install.md", "--allow-downgrades"), "3 downgraded")
+        root("apt-get autopurge")
+        expect_files(before)
+
+
+def rpm():
+    root(f"dpkg --purge --force-depends {DEBIANS}; echo /usr/lib64 >/etc/ld.so.conf.d/rpm.conf; "
+         "ldconfig")
+    before = files()
+    with tap.story("it provides the library, and needs only glibc 2.17"):
+        root("rpm -qp --provides *.rpm", re.escape("libpvm3.so.3()(64bit)"))
+        needs = root("rpm -qp --requires *.rpm")
+        assert max(map(int, re.findall(r"GLIBC_2\.(\d+)", needs))) <= 17, needs
+        assert not re.search(r"(?m)^lib(?!(c|m|dl|rt|pthread|[fg]?pvm3)\.so)", needs), needs
+    with tap.story("rpm installs it"):  # its database knows none of Debian's packages
+        root("rpm -U --nodeps *.rpm; rpm -V --nodeps pvm")
+    user.env["PKG_CONFIG_PATH"] = "/usr/lib64/pkgconfig"
+    run_system_programs("lib64", "RPM package")
+    with tap.story("removing it leaves no file"):
+        root("rpm -e pvm")
+        expect_files(before)
+    root(f"apt-get install {DEBIANS}")
+
+
+def conda():
+    before, prefix = files(), "/opt/conda/env"
+    micromamba = f"/opt/conda/micromamba --offline -y -r /srv/mamba -p {prefix}"
+    with tap.story("micromamba installs it"):
+        root(f"{micromamba} install ./pvm-*.conda")
+    use_prefix(prefix)
+    run_programs(prefix, "lib", "conda package")
+    with tap.story("removing it leaves no file"):
+        root(f"{micromamba} remove --force pvm")
+        expect_files(before, f"{prefix}/conda-meta/history ")
+
+
+def start_container(name):
+    """Adds a host that runs the image as an engine would, with the user's folder as a volume."""
+    process = json.loads((WORK / "bundle/config.json").read_text())["process"]
+    adding = user.start(f"pvm add '{name} so=tk ep={WORK}'")
+    token, = pvmtest.wait_until(lambda: [path for path in pathlib.Path("/tmp").glob(
+        f"pvm-*/default/fresh/join-*-{name}") if path.stat().st_size], "a token")
+    container = user.start(
+        f"cp -a bundle/rootfs {name}; cat {token} | env -i {shlex.join(process['env'])} bwrap "
+        f"--unshare-all --share-net --as-pid-1 --hostname {name} --uid {process['user']['uid']} "
+        f"--bind {name} / --proc /proc --dev /dev --ro-bind {WORK} {WORK} "
+        f"{shlex.join(process['args'])}")
+    pvmtest.wait_until(lambda: (adding.poll(), container.poll()) != (None, None), "it joins")
+    assert container.poll() is None, container.communicate()[0]
+    finish(adding, "1 successful")
+    return container
+
+
+def image():
+    before, prefix = files(), WORK / "master"
+    user(f"mkdir {prefix}; tar xf {ARCHIVE} -C {prefix} --strip-components=1")
+    use_prefix(prefix)
+    with tap.story("skopeo converts it, and umoci unpacks it"):
+        root(f"cd {WORK}; skopeo copy oci-archive:$(ls {DIST}/*-image-*) docker-archive:image.tar; "
+             "skopeo copy docker-archive:image.tar oci:oci:pvm; "
+             "umoci unpack --image oci:pvm bundle; chmod 755 bundle")
+    with tap.story("two containers join by token, draw with the master, and end at halt"):
+        compile_picture(prefix, "-static")
+        with virtual_machine("conf"):
+            containers = [start_container(name) for name in ("box1", "box2")]
+            draw()
+        for container in containers:
+            finish(container)
+    run_debians_programs(prefix, "lib", WORK / "bundle/rootfs/usr/bin/pvmd")  # as by COPY --from
+    with tap.story("it leaves no file"):
+        expect_files(before)
+
+
+def source():
+    before = files()
+    with tap.story("an ordinary user compiles and installs it"):
+        user(f"tar xf {DIST}/pvm-*.tar.xz; "
+             "make -C pvm-*/ install PREFIX=~/.local OFFLINE=1 MESON_OPTIONS=--buildtype=plain")
+    use_prefix(HOME / ".local")
+    run_programs(HOME / ".local", "lib", "source")
+    run_service(HOME / ".local/share/systemd/user/pvm@.service")
+    with tap.story("removing it leaves no file"):
+        user("make -C pvm-*/ uninstall")
+        expect_files(before, HOME_FOLDERS)
+
+
+def wheel():
+    user("python3 -m venv --system-site-packages ~/env")
+    before = files()
+    with tap.story("pip installs it, and an executor works on 3 hosts"):
+        user(f"~/env/bin/pip install --no-index --no-cache-dir {DIST}/*.whl")
+        user("~/env/bin/python -c 'import pvm\nwith pvm.Executor(hosts=[\"local:2\"]) as ex: "
+             "print(sum(ex.map(lambda x: x * x, range(10))))'", "285")
+        computer.expect_no_process()
+    with tap.story("removing it leaves no file"):
+        user("~/env/bin/pip uninstall -y pvm")
+        expect_files(before)
+
+
+FORMS = {form.__name__: form for form in (archive, deb, rpm, conda, image, source, wheel)}
+
+
+def main(name):
+    computer.set_up()
+    root("apt-get install " + TOOLS.get(name, ""))
+    FORMS[name]()
+    use_prefix("/usr")
+    with tap.story("Debian's version is intact, and works again"):
+        root(f"dpkg --verify {DEBIANS}", r"\A\Z")
+        user(f"{SOURCE}/tests/debian/run.py --original hello", "\nok . - original, 1 host: hello\n")
+    tap.done()
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])
