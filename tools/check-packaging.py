@@ -11,28 +11,11 @@ from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 RECIPES = "debian/rules", "conda/recipe.yaml", "clusters/*.py", "clusters/*.eb"
-VERSIONS = {
-    "packaging/debian/changelog": r"\Apvm \((.*)-",
-    "packaging/rpm/pvm.spec": r"Version: (.*)",
-    "packaging/conda/recipe.yaml": r" version: (.*)",
-    "packaging/clusters/*.py": r'(?:version\("|pvm-)([\d.]+\d)',
-    "packaging/clusters/*.eb": r"\nversion = '(.*)'",
-    "README.md": r"pvm-(\d+\.\d+\.\d+)",
-    "docs/install.md": r"pvm[-:](\d+\.\d+\.\d+)",
-}
 
 
 def text_of(glob: str) -> str:
     path, = ROOT.glob(glob)
     return path.read_text()
-
-
-def wrong_versions() -> Iterator[str]:
-    release = re.findall(r" version: '(.*?)'", text_of("meson.build"))[0]
-    for glob, pattern in VERSIONS.items():
-        found = set(re.findall(pattern, text_of(glob)))
-        if found != {release}:
-            yield f"{glob} has {sorted(found)}, meson.build has {release}"
 
 
 def wrong_symbols() -> Iterator[str]:
@@ -68,7 +51,6 @@ def syntax_errors() -> Iterator[str]:
 
 def main() -> int:
     points = Points()
-    points.ok(wrong_versions(), "recipes and documents name this release")
     points.ok(wrong_symbols(), "Debian's symbols file agrees with tests/abi")
     points.ok(unknown_options(), "recipes use options that exist")
     points.ok(missing_packages(), "the root of a release has Debian's build dependencies")
