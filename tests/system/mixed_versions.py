@@ -229,11 +229,12 @@ def upgrade(sides):
         machine.popen([program, "-n", 1200, "-t", 20, "-w", 6])
         pvmtest.wait_until(lambda: "farm.farm.page" in machine.pvm("old0", "names").out,
                            "the old program has written to the ledger")
-        # A stopped worker keeps its items, so the job cannot end before the last host is replaced.
-        os.kill(pvmtest.wait_until(lambda: workers(machine, "old2"), "a worker")[0], signal.SIGSTOP)
         (machine.tmp / "next").symlink_to(sides.new.examples / "farm" / "farm")
         (machine.tmp / "next").rename(program)
         for new in "new1", "new2", "new3":
+            for pid in workers(machine, hosts[0]):  # they take unfinished items with them
+                pvmtest.end_pid(pid, signal.SIGSTOP)
+            print("# %s goes, %d tasks of the farm run" % (hosts[0], len(machine.tasks("farm"))))
             machine.pvm(hosts[1], "delete", hosts[0])
             machine.pvm(hosts[1], "add", new)
             hosts = hosts[1:] + [new]
