@@ -14,7 +14,7 @@ from points import Points
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 LINE_COLUMNS_MAX = 100
 FILE_LINES_MAX = 800
-SKIPPED_FOLDERS = {".git", "expected", "corpus", "__pycache__", "golden"}
+SKIPPED_FOLDERS = {".git", "dist", "expected", "corpus", "__pycache__", "golden"}
 PURE = ("src/base", "src/wire", "src/link", "src/log", "src/core", "src/client")
 LICENCE = "SPDX-License-Identifier: BSD-3-Clause"
 

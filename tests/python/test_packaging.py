@@ -65,7 +65,8 @@ def test_source_package_to_complete_wheel(box, checkout, pytestconfig):
     source, = box.tmp.glob(f"dist/pvm-{pvm.__version__}.tar.gz")
     wheel, = box.tmp.glob("dist/pvm-*-abi3-*.whl")
     shutil.unpack_archive(source)
-    run("meson", "setup", "configured", f"pvm-{pvm.__version__}/runtime", "-Dfortran=disabled")
+    run("meson", "setup", "configured", f"pvm-{pvm.__version__}/runtime", "-Dtests=false",
+        "-Dfortran=disabled")
     run(sys.executable, "-m", "venv", "--without-pip", "env")
     pip_install(wheel)
     packages, = box.tmp.glob("env/lib/*/site-packages")

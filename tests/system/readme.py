@@ -51,7 +51,8 @@ class Shell:
         self.source = machine.tmp / "pvm"
         self.programs = machine.tmp / "programs"
         shutil.copytree(machine.build.source, self.source, ignore=lambda folder, names: [
-            n for n in names if n == ".git" or os.path.exists("%s/%s/build.ninja" % (folder, n))])
+            n for n in names if n in (".git", "dist", "build-release")
+            or os.path.exists("%s/%s/build.ninja" % (folder, n))])
         self.programs.mkdir()
         found = {path.name: path for folder in reversed(SYSTEM_PATH.split(":"))
                  for path in pathlib.Path(folder).glob("*")}
