@@ -3,12 +3,14 @@
 #include "deploy/scripts.h"
 
 /* The empty line ends a banner that has no line end. Outside of the home, the parent of the cache
- * must be no link and closed to other writers, because anybody can create names in /tmp. */
+ * must be no link and closed to other writers, because anybody can create names in /tmp.
+ * size() sets $s by ls, because `wc -c` of busybox reads the whole file. */
 #define COMMON                                                                                     \
     "echo; "                                                                                       \
     "safe() { test -O \"${c%/*}\" && { test \"$c\" = \"$HOME/.cache/pvm\" || "                     \
     "case $(ls -ld \"${c%/*}\") in d????\"-\"??\"-\"*) ;; *) false;; esac; }; }; "                 \
-    "whole() { test -f \"$1\" && test $(wc -c <\"$1\") = $n; }; "                                  \
+    "size() { set -- $(LS_BLOCK_SIZE=1 ls -ln \"$1\"); s=$5; }; "                                  \
+    "whole() { test -f \"$1\" && size \"$1\" && test $s = $n; }; "                                 \
     "runs() { \"$1\" --version >/dev/null </dev/null; }; "                                         \
     "cached() { safe && whole \"$d/pvmd\" && runs \"$d/pvmd\"; }; "
 
@@ -46,7 +48,7 @@ const char deploy_store_script[] =
     "receive() { "
         "s=0; "
         "while e=$(dd bs=65536 count=8 2>&1 >>\"$d/$t\"); do "
-            "b=$s; s=$(wc -c <\"$d/$t\"); test $s -gt $b || return 0; echo pvm-received $s; "
+            "b=$s; size \"$d/$t\"; test $s -gt $b || return 0; echo pvm-received $s; "
         "done; "
         "echo \"pvm-unwritten ${e##*: }\"; false; "
     "}; "

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The scripts that `sh -c` runs on a new host. Both end by starting the daemon with ARGUMENTS, and
- * report by the lines of deploy/dialog.h. They need uname, id, ls, wc, dd, mkdir, chmod, rm and
+ * report by the lines of deploy/dialog.h. They need uname, id, ls, dd, mkdir, chmod, rm and
  * rmdir. Each is one line, because the login shell that passes it on may be csh.
  *
  * CACHE is the first of ~/.cache/pvm, $XDG_RUNTIME_DIR/pvm and ${PVM_TMP:-/tmp}/pvm-UID/agent that

@@ -13,7 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
 from deploy_lib import PROCESSOR, expect, files_below, install  # noqa: E402
 
-TOOLS = "sh uname id ls wc dd mkdir chmod rm rmdir gzip".split()
+TOOLS = "sh uname id ls dd mkdir chmod rm rmdir gzip".split()
 FILES = ["lib/libgpvm3.so.3", "lib/libpvm3.so.3", "lib/pvm3/libpvm3seal.so", "pvm-run", "pvmd",
          "used"]
 
@@ -83,7 +83,7 @@ def make_old(*paths, days=31):
 
 
 def first_and_later_starts(tap, machine):
-    host = Host(machine, "north", "umask 002")
+    host = Host(machine, "north", "umask 002; export BLOCK_SIZE=1M")
     with tap.story("a host without PVM gets a private copy, and the log says where"):
         daemon = host.join(2).bundle() / "pvmd"
         content = daemon.read_bytes()
