@@ -18,4 +18,4 @@ awk '/^[a-zA-Z]/ { print $1 }' "$list" > "$directory/names"
 "$ld" -r -o "$directory/all.o" --whole-archive $libraries --no-whole-archive
 "$objcopy" --keep-global-symbols="$directory/names" "$directory/all.o" "$directory/pvm3.o"
 rm -f "$output"
-"$ar" crs "$output" "$directory/pvm3.o"
+"$ar" crsD "$output" "$directory/pvm3.o" # D: without a time stamp
