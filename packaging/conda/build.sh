@@ -9,5 +9,5 @@ unpack "$source_archive" source
 micromamba create -qy -p "$work/tools" --override-channels -c conda-forge rattler-build
 micromamba run -p "$work/tools" rattler-build build --recipe source/packaging/conda/recipe.yaml \
     --channel conda-forge --output-dir output --no-build-id --log-style plain
-cp output/linux-*/pvm-*.conda "$dist"
+install -m 644 output/linux-*/pvm-*.conda "$dist"
 rm -rf "$work" # it holds a second copy of the source
