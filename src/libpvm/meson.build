@@ -50,8 +50,12 @@ libpvm3_archive = custom_target('libpvm3.a', output: 'libpvm3.a',
             find_program('ar').full_path(), '@INPUT@'],
   build_by_default: true, install: true, install_dir: get_option('libdir'))
 # The library as our own programs link it.
-task_dep = declare_dependency(link_with: is_static ? libpvm3_archive : libpvm3,
-                              include_directories: pub_inc)
+task_dep = pvm3_dep
+if is_static # link_with would add a run path, and a static program crashes on one
+  task_dep = declare_dependency(link_args: libpvm3_archive.full_path(),
+                                include_directories: pub_inc)
+  task_options += {'link_depends': libpvm3_archive}
+endif
 
 module_options = {'link_args': '-Wl,--exclude-libs,ALL', 'install': true,
                   'install_dir': get_option('libdir') / 'pvm3'}
