@@ -504,7 +504,7 @@ int main(int argc, char **argv)
     if (argc == 2 && str_equal(argv[1], "-relay"))
         return proxy_main();
     find_own_path(parts.own_path, argv[0]);
-    if (argc == 3 && str_equal(argv[1], "-bundle"))
+    if (argc >= 3 && str_equal(argv[1], "-bundle"))
         return bundle_file_main(parts.own_path, argv[2]);
     const char *answer = version_or_help(argc, argv, "pvmd " PVM_VERSION_WORDS "\n", config_help);
     if (answer)

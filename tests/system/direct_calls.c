@@ -7,6 +7,7 @@
  * The program starts itself on HOST and prints "name number" lines for direct.py to judge.
  */
 #undef _FORTIFY_SOURCE /* its inline recv() would collide with ours */
+#define _GNU_SOURCE    /* for struct tcp_info of musl */
 #include <pvm3.h>
 
 #include <netinet/in.h>
