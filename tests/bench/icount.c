@@ -25,7 +25,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { CALLS = 8, WARM_CALLS = 24, TAG = 1, KIB = 1024, SKIPPED = 77 };
+enum { CALLS = 8, WARM_CALLS = 24, MEET_ROUNDS = 8, TAG = 1, KIB = 1024, SKIPPED = 77 };
 /* A request to the peer is a number of ints, or one of these. */
 enum order { GIVE_PART = KIB, TAKE_PART, TAKE_MESSAGE = 0, END = -1, NOTHING = -2 };
 
@@ -135,8 +135,14 @@ static int enrol(struct line line)
     return peer_tid < 0 ? -1 : 0;
 }
 
+/* The daemon's answer ends each round, so each takes the set-up of shared memory one step on. */
 static void meet(void)
 {
+    for (int round = 0; round < MEET_ROUNDS; round++) {
+        psend();
+        precv();
+        pvm_pstat(peer_tid);
+    }
     instance = pvm_joingroup("both");
     pvm_barrier("both", 2);
     pvm_freezegroup("both", 2);
