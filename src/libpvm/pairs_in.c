@@ -265,7 +265,8 @@ static bool has_trimmable(void)
 int64_t pairs_arm(void)
 {
     publish_posted(routes.posted);
-    pairs_cool();
+    if (pairs.joined > FEW) /* else setting the bit again would delay the wake-up by more */
+        pairs_cool();
     pairs_mark_sleeping();
     barrier_arm();
     if (pairs_have_input(-1) || barrier_is_over())

@@ -84,7 +84,9 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
                 pair_ring(pair);
         }
     }
-    choice_learn(choice, ticks * PART_BYTES_MIN / desc->length);
+    const uint64_t cost = ticks * PART_BYTES_MIN / desc->length;
+    /* A cached copy that is nearly as slow has outgrown the cache, and slows the receiver too. */
+    choice_learn(choice, way == COPY_CACHED ? cost + cost / 4 : cost);
 }
 
 NOINLINE void pipeline_reclaim(void)

@@ -24,6 +24,8 @@ void choice_learn(struct choice *choice, uint64_t cost)
         choice->trials = 0;
     else if (choice->way != best && choice->trials < DOUBLINGS_MAX)
         choice->trials++;
+    if (choice->costs[best] && choice->costs[!best] / 3 > choice->costs[best] / 2)
+        choice->trials = MAX_OF(choice->trials, DOUBLINGS_MAX - 1); /* a trial costs much */
     choice->best = best;
     if (choice->way != best || choice->jobs >= JOBS_BETWEEN_TRIALS_MIN << choice->trials) {
         choice->way = !choice->way;

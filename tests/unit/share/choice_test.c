@@ -20,6 +20,7 @@ static int play(struct choice *choice, int jobs, uint64_t first, uint64_t second
 static void test_follows(void)
 {
     struct choice choice = {0};
+    EQUAL(play(&choice, 60, 200, 500, 0), 2, "a much dearer way is not soon tried again");
     OK(play(&choice, 1000, 200, 500, 0) <= 25, "the dearer way gets only trials");
     OK(play(&choice, 2, 99999, 500, 0) + play(&choice, 9, 200, 500, 0) == 0,
        "two interrupted jobs change nothing");
