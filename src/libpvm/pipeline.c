@@ -18,6 +18,7 @@ enum {
     PARTS = 8, /* of a message, within the bounds below */
     PART_BYTES_MIN = 4096,
     PART_BYTES_MAX = 64 * 1024,
+    EVICTING_BYTES_MIN = 5 * 1024 * 1024,
     WAKE_BYTES_MIN = 256 * 1024 /* a shorter copy is over before a sleeping peer runs */
 };
 
@@ -45,6 +46,15 @@ static struct choice *choice_for(struct choice choices[COPY_SIZES], size_t lengt
     return &choices[MIN_OF(index, COPY_SIZES - 1)];
 }
 
+/* Only the sender's time is known. At a tie, the receiver is faster if the body stays in the cache,
+ * unless it is so large that it evicts both tasks' buffers. The other way must win by a quarter. */
+static void learn(struct choice *choice, size_t length, uint64_t ticks)
+{
+    const enum copy_way preferred = length < EVICTING_BYTES_MIN ? COPY_CACHED : COPY_STREAMING;
+    const uint64_t cost = ticks * PART_BYTES_MIN / length;
+    choice_learn(choice, choice->way == preferred ? cost : cost + cost / 4);
+}
+
 void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
 {
     static struct choice choices[COPY_SIZES]; /* the receiver is not known yet */
@@ -58,9 +68,7 @@ void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
     const uint64_t began = share_ticks();
     memcpy(to, from, unaligned);
     copy_body(way, to + unaligned, from + unaligned, length - unaligned);
-    const uint64_t cost = (share_ticks() - began) * PART_BYTES_MIN / length;
-    /* Streaming must win by a quarter here, because no receiver fetches the bytes meanwhile. */
-    choice_learn(choice, way == COPY_STREAMING ? cost + cost / 4 : cost);
+    learn(choice, length, share_ticks() - began);
 }
 
 /* Copies the body of |desc| into the pieces from |piece| on, and publishes the parts. */
@@ -84,9 +92,7 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
                 pair_ring(pair);
         }
     }
-    const uint64_t cost = ticks * PART_BYTES_MIN / desc->length;
-    /* A cached copy that is nearly as slow has outgrown the cache, and slows the receiver too. */
-    choice_learn(choice, way == COPY_CACHED ? cost + cost / 4 : cost);
+    learn(choice, desc->length, ticks);
 }
 
 NOINLINE void pipeline_reclaim(void)
