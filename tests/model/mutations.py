@@ -36,10 +36,9 @@ MUTATIONS = [
      "        pair->in_slot = &pair->in_ring[pair->in_next & pair->in_mask];\n"
      "        copy_slot(pair, &slot);\n        if (slot.kind == SHM_PIECES"),
     ("a slot is given back before it is read", "pair.c",
-     "    const struct shm_slot *slot = pair->in_slot;\n    memcpy(pair->in_bytes",
-     "    const struct shm_slot *slot = pair->in_slot;\n"
+     "    memcpy(pair->in_bytes, slot",
      "    atomic_store(&pair->in_back->consumed, pair->in_next + 1);\n"
-     "    SHM_POINT(\"mutant\");\n    memcpy(pair->in_bytes"),
+     "    SHM_POINT(\"mutant\");\n    memcpy(pair->in_bytes, slot"),
     ("a body is given back when its slot is", "pair.c",
      "    pair->in_borrow = NULL;\n    buf_drop(&borrow->buf);",
      "    pair->in_borrow = NULL;\n    buf_hold(&borrow->buf);\n    buf_drop(&borrow->buf);\n"
