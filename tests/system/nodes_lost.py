@@ -14,10 +14,11 @@ import sys
 sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
 from fakeslurm import Cluster, run_at_once  # noqa: E402
 from mppbed import OUT_OF_RES, Multiprocessor  # noqa: E402
-from pvmtest import Tap, end_on_signals, require_build, wait_until  # noqa: E402
+from pvmtest import Failure, Tap, end_on_signals, require_build, wait_until  # noqa: E402
 
 UNTIL_GO = "until [ -e go ]; do sleep 0.1; done"
-END_ONCE = 'rm -f hooks/*; end_job "$(ls jobs)"'
+# Two sruns can reach this at once. Only one acts, and the daemon cannot stop it half way.
+END_ONCE = '(trap "" TERM; id=$(ls jobs); rm hooks/* 2> /dev/null && end_job "$id"); true'
 
 
 def cluster(build, policy="nodes", **hooks):
@@ -25,9 +26,13 @@ def cluster(build, policy="nodes", **hooks):
 
 
 def take_back(machine):
-    machine.cancel(*machine.jobs())
-    wait_until(lambda: "no compute nodes" in machine.run([machine.build.pvm, "nodes"]).out,
-               "the daemon lets go of the nodes", 40)
+    def has_let_go():
+        machine.cancel(*machine.jobs())  # a replacement for lost nodes may be granted only now
+        return "no compute nodes" in machine.run([machine.build.pvm, "nodes"]).out
+    try:
+        wait_until(has_let_go, "the daemon lets go of the nodes", 40)
+    except Failure as failure:
+        raise Failure("%s; jobs %s\n%s" % (failure, machine.jobs(), machine.log())) from None
 
 
 def lost_early(machine):
