@@ -82,6 +82,13 @@ def make_old(*paths, days=31):
         os.utime(path, (time.time() - days * 86400,) * 2)
 
 
+def replace_program(path, content):
+    """The old file cannot be written while the last process of a deleted host is still ending."""
+    path.unlink()
+    path.write_bytes(content)
+    path.chmod(0o700)
+
+
 def first_and_later_starts(tap, machine):
     host = Host(machine, "north", "umask 002; export BLOCK_SIZE=1M")
     with tap.story("a host without PVM gets a private copy, and the log says where"):
@@ -107,10 +114,10 @@ def first_and_later_starts(tap, machine):
                "a b\n")
         host.leave()
     with tap.story("a truncated daemon is replaced, and a changed one removes itself"):
-        os.truncate(daemon, len(content) - 1000)
+        replace_program(daemon, content[:-1000])
         host.join(2).leave()
         assert daemon.read_bytes() == content
-        daemon.write_bytes(content[:-1000] + b"?" * 8 + content[-992:])
+        replace_program(daemon, content[:-1000] + b"?" * 8 + content[-992:])
         expect(host.add(), "was damaged")
         assert not daemon.exists()
 
