@@ -272,6 +272,9 @@ void client_want_daemon_route(struct client *client);
 /* Sends raw bytes in |context| if |tid| has a shared-memory route. Returns as client_send_f. */
 int client_send_near(struct client *client, int tid, int tag, int context, const void *bytes,
                      size_t length);
+/* The same for a body in two pieces. */
+int client_send_near_two(struct client *client, int tid, int tag, int context,
+                         const struct slice pieces[2]);
 /* Whether a message went through the daemon to another task of this host since the last call. */
 bool client_take_relayed(struct client *client);
 

@@ -261,8 +261,8 @@ int client_send_again(struct client *client, int tid, const struct msg_desc *des
     int status = 0;
     if (client->daemon_route)
         status = client->daemon_route->send(client->daemon_route, &again);
-    if (status != 0)
-        return MIN_OF(status, 0);
+    if (status > 0)
+        return 0;
     struct msg *msg = msg_create(NULL, desc->encoding);
     status = msg ? 0 : CLIENT_PvmNoMem;
     if (status == 0 && desc->bytes)
@@ -528,20 +528,26 @@ int client_mcast(struct client *client, const int *tids, int count, int tag)
     return 0;
 }
 
-/* Sends |items| through shared memory without building a message. Returns as client_send_f. */
+/* Sends the body of |desc| through shared memory without building a message. Returns as
+ * client_send_f. */
+static inline int send_raw(struct client *client, struct peer *peer, int tag, int context,
+                           struct msg_desc *desc)
+{
+    desc->tag = tag;
+    desc->context = (uint32_t)context;
+    desc->encoding = client->config.signature;
+    desc->sequence = peer->sent + 1;
+    const int status = peer->route->send(peer->route, desc);
+    if (status == 1)
+        peer_sent(client, peer, client->identity.tid, desc->length); /* the same host */
+    return status;
+}
+
 static inline int send_near(struct client *client, struct peer *peer, int tag, int context,
                             const void *items, size_t length)
 {
-    const struct msg_desc desc = {.tag = tag,
-                                  .context = (uint32_t)context,
-                                  .encoding = client->config.signature,
-                                  .sequence = peer->sent + 1,
-                                  .bytes = items ? items : (const uint8_t *)"",
-                                  .length = length};
-    const int status = peer->route->send(peer->route, &desc);
-    if (status == 1)
-        peer_sent(client, peer, client->identity.tid, length); /* the same host */
-    return status;
+    struct msg_desc desc = {.bytes = items ? items : (const uint8_t *)"", .length = length};
+    return send_raw(client, peer, tag, context, &desc);
 }
 
 bool client_is_near(struct client *client, int tid)
@@ -555,6 +561,17 @@ int client_send_near(struct client *client, int tid, int tag, int context, const
 {
     struct peer *peer = peer_get(client, tid);
     return peer && peer->is_near ? send_near(client, peer, tag, context, bytes, length) : 0;
+}
+
+int client_send_near_two(struct client *client, int tid, int tag, int context,
+                         const struct slice pieces[2])
+{
+    struct peer *peer = peer_get(client, tid);
+    struct msg_desc desc = {
+        .pieces = pieces, .piece_count = 2, .length = pieces[0].length + pieces[1].length};
+    if (!peer || !peer->is_near || desc.length > MSG_BODY_BYTES_MAX)
+        return 0;
+    return send_raw(client, peer, tag, context, &desc);
 }
 
 /* Sends long data in place. The shell flushes before it returns to the program. */

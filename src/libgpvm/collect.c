@@ -8,6 +8,7 @@
  * member sends to the root, because two members may have different views of the membership. */
 #include "libgpvm/plain.h"
 
+#include "base/bulk_copy.h"
 #include "base/hints.h"
 #include "libpvm/error.h"
 #include "libpvm/group.h"
@@ -20,6 +21,7 @@
 #include <string.h>
 
 enum { TREE_FAN = 16, CHILDREN_MAX = 2 * TREE_FAN, FEW = 64, FEW_BYTES = FEW * sizeof(double) };
+enum { LENT_BYTES_MIN = 16 * 1024 }; /* of one part of a scatter */
 
 typedef void (*operator_f)(int *type, void *x, void *y, int *count, int *info);
 
@@ -120,6 +122,7 @@ struct transfer {
     int type;
     size_t bytes; /* of the items */
     struct surroundings *around;
+    bool is_lent; /* members on the root's host may fetch the items from its memory */
 };
 
 /* A long that overflows XDR must fail in a raw message too. */
@@ -158,9 +161,11 @@ static NOINLINE int give_message(const struct transfer *transfer, int tid, int s
 static NOINLINE int take_message(const struct transfer *transfer, int tid, void *items)
 {
     int head[2];
+    const struct pvmi_body body = {head, sizeof(head), items, transfer->bytes};
     enter(transfer->around);
     do {
-        const int mid = pvm_recv(tid, transfer->tag);
+        const int mid = transfer->is_lent ? pvmi_group_recv(tid, transfer->tag, &body)
+                                          : pvm_recv(tid, transfer->tag);
         if (mid < 0)
             return mid;
         if (pvm_upkint(head, 2, 1) < 0)
@@ -432,11 +437,47 @@ int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), void *data
     if (status == 0) {
         struct surroundings around = {0};
         const struct transfer transfer = {
-            meeting.group.id, tag, count, type, (size_t)count * size_of(type), &around};
+            meeting.group.id, tag, count, type, (size_t)count * size_of(type), &around, false};
         status = reduce(&transfer, &meeting, function, data);
         leave(&around);
     }
     return result("pvm_reduce", status);
+}
+
+static bool do_overlap(const void *a, size_t a_bytes, const void *b, size_t b_bytes)
+{
+    return (uintptr_t)a < (uintptr_t)b + b_bytes && (uintptr_t)b < (uintptr_t)a + a_bytes;
+}
+
+static int lend(const struct transfer *transfer, int tid, const struct pvmi_body *body)
+{
+    const int lent = do_fit(transfer, body->items) ? pvmi_group_lend(tid, transfer->tag, body) : 0;
+    return lent ? (lent < 0 ? lent : 0) : give_message(transfer, tid, 0, body->items);
+}
+
+/* The root's side of a large scatter. It copies its own part while the others fetch theirs. */
+static NOINLINE int scatter_lent(const struct transfer *transfer, const struct pvmi_group *group,
+                                 char *whole, char *mine)
+{
+    int head[2] = {transfer->group, 0}, status = 0;
+    const size_t bytes = transfer->bytes;
+    const char *own = mine;
+    for (int i = 0; i < group->count; i++) {
+        const struct pvmi_body body = {head, sizeof(head), whole + (size_t)i * bytes, bytes};
+        int done = 0;
+        if (group->tids[i] == group->self)
+            own = body.items;
+        else
+            done = lend(transfer, group->tids[i], &body);
+        status = status ? status : done;
+    }
+    const bool is_in_place = do_overlap(mine, bytes, whole, (size_t)group->count * bytes);
+    if (!is_in_place)
+        bulk_copy(mine, own, bytes);
+    const int flushed = pvmi_group_flush();
+    if (is_in_place)
+        memmove(mine, own, bytes);
+    return status ? status : flushed;
 }
 
 /* Scatters or gathers between the root's |whole| and each member's |mine|. The root serves all
@@ -448,6 +489,8 @@ static int exchange(const struct transfer *transfer, const struct meeting *meeti
     if (meeting->group.self != meeting->root)
         return is_scatter ? take(transfer, meeting->root, mine)
                           : give(transfer, meeting->root, 0, mine);
+    if (transfer->is_lent)
+        return scatter_lent(transfer, &meeting->group, whole, mine);
     for (int i = 0; i < meeting->group.count; i++, whole += transfer->bytes) {
         const int tid = meeting->group.tids[i];
         int done = 0;
@@ -475,6 +518,7 @@ static int meet_and_exchange(struct transfer transfer, const char *group, int ro
     transfer.group = meeting.group.id;
     transfer.bytes = (size_t)transfer.count * size_of(transfer.type);
     transfer.around = &around;
+    transfer.is_lent = is_scatter && transfer.bytes >= LENT_BYTES_MIN && transfer.tag >= 0;
     status = exchange(&transfer, &meeting, is_scatter, whole, mine);
     leave(&around);
     return status;

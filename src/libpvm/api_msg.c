@@ -187,6 +187,26 @@ int pvm_trecv(int tid, int tag, struct timeval *timeout)
     return api_leave("pvm_trecv", receive(tid, tag, length_of(timeout)));
 }
 
+static void post_buffer(const struct want *want)
+{
+    if (!HAVE_SHARE)
+        return;
+    direct_post_buffer(want);
+    pairs_post_buffer();
+}
+
+/* As receive(), but a long body may be in the buffer of |want| already. */
+static int receive_into(const struct want *want, int64_t timeout_ns)
+{
+    post_buffer(want);
+    const int status = receive(want->tid, want->tag, timeout_ns);
+    const int landed =
+        status < 0 && task_tid() ? client_receive(task_client(), want->tid, want->tag) : 0;
+    if (HAVE_SHARE)
+        direct_reclaim();
+    return landed > 0 ? landed : status;
+}
+
 /* For the Python package, which cannot wait in pvm_precv() because it must notice Ctrl-C. As
  * pvm_trecv(), but a long body from shared memory may be in |memory| already, so that unpacking it
  * to there is free. The caller frees the buffer before it changes that memory. */
@@ -197,16 +217,9 @@ int pvmi_trecv_into(int tid, int tag, struct timeval *timeout, void *memory, siz
     const struct want want = {.tid = tid, .tag = tag, .memory = memory, .memory_bytes = room};
     lock_enter();
     /* A time limit that ends within a transfer of a direct route would cost that route. */
-    const bool may_land = HAVE_SHARE && !ROUTE_IS_OPEN(ROUTES_DIRECT);
-    if (HAVE_SHARE && may_land) {
-        pipeline_forget();
-        direct_post_buffer(&want);
-    }
-    const int status = receive(tid, tag, length_of(timeout));
-    const int landed = status < 0 && task_tid() ? client_receive(task_client(), tid, tag) : 0;
-    if (HAVE_SHARE && may_land)
-        direct_reclaim();
-    return api_leave("pvm_trecv", landed > 0 ? landed : status);
+    const int status = ROUTE_IS_OPEN(ROUTES_DIRECT) ? receive(tid, tag, length_of(timeout))
+                                                    : receive_into(&want, length_of(timeout));
+    return api_leave("pvm_trecv", status);
 }
 
 /* PVM_POLL=all: see pvm_nrecv(3). */
@@ -283,8 +296,7 @@ static int precv(int tid, int tag, void *items, int count, int type, int *source
     if (HAVE_SHARE && may_land) {
         want.memory = items;
         want.memory_bytes = room;
-        pipeline_forget();
-        direct_post_buffer(&want);
+        post_buffer(&want);
     }
     const int status = precv_until(&want, items, count, type, source, found_tag, length);
     if (HAVE_SHARE && may_land)
@@ -356,6 +368,35 @@ int pvmi_group_take(int tid, int tag, void *bytes, size_t room)
         task_update_fd();
     }
     return api_leave("pvm_recv", status);
+}
+
+int pvmi_group_lend(int tid, int tag, const struct pvmi_body *body)
+{
+    const struct slice pieces[] = {{.data = body->head, .length = body->head_bytes},
+                                   {.data = body->items, .length = body->items_bytes}};
+    lock_enter();
+    int status = task_enrol();
+    if (status == 0)
+        status = client_send_near_two(task_client(), tid, tag, PVMI_CONTEXT, pieces);
+    return api_leave("pvm_send", status);
+}
+
+int pvmi_group_flush(void)
+{
+    lock_enter();
+    return api_leave("pvm_send", task_tid() ? handler_poll(task_flush()) : PvmSysErr);
+}
+
+int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body)
+{
+    const struct want want = {.tid = tid,
+                              .tag = tag,
+                              .memory = body->items,
+                              .memory_bytes = body->items_bytes,
+                              .head = body->head,
+                              .head_bytes = body->head_bytes};
+    lock_enter();
+    return api_leave("pvm_recv", receive_into(&want, TASK_FOREVER));
 }
 
 /* ---- matching ---- */

@@ -69,15 +69,15 @@ uint64_t wait_moment(void)
     return share_ticks();
 }
 
-static uint64_t ticks_of(int64_t ns)
+uint64_t wait_ticks_of(int64_t ns)
 {
     return (uint64_t)((double)ns * busy.ticks_per_ns);
 }
 
 static void scale_budgets(void)
 {
-    spin_scale(&busy.spin, ticks_of(busy.spin.is_fixed ? busy.fixed_ns : 2 * busy.wake_ns));
-    spin_scale(&busy.yields, ticks_of(2 * busy.wake_ns));
+    spin_scale(&busy.spin, wait_ticks_of(busy.spin.is_fixed ? busy.fixed_ns : 2 * busy.wake_ns));
+    spin_scale(&busy.yields, wait_ticks_of(2 * busy.wake_ns));
 }
 
 static void read_quota(void)
@@ -164,7 +164,7 @@ void wait_expect_crowd(unsigned tasks_per_processor)
 
 uint64_t wait_moment_ticks(void)
 {
-    return wait_spin_ticks(-1) || !busy.spin.is_fixed ? ticks_of(busy.wake_ns) : 0;
+    return wait_spin_ticks(-1) || !busy.spin.is_fixed ? wait_ticks_of(busy.wake_ns) : 0;
 }
 
 void wait_spin_paid(void)
@@ -311,6 +311,14 @@ bool wait_yield_to(int tid)
     return came;
 }
 
+void wait_step_aside(bool is_in_the_way)
+{
+    if (is_in_the_way)
+        sched_yield();
+    else
+        wait_pause();
+}
+
 bool wait_spin(int tid)
 {
     bool came;
@@ -326,7 +334,7 @@ bool wait_spin(int tid)
         came = take_turns(tid);
     }
     if (++busy.quota_waits > QUOTA_WAITS && !came &&
-        share_ticks() - busy.quota_at > ticks_of(QUOTA_NS))
+        share_ticks() - busy.quota_at > wait_ticks_of(QUOTA_NS))
         read_quota(); /* before the sleep, when no message is delayed by it */
     return came;
 }

@@ -35,8 +35,11 @@ void wait_expect_crowd(unsigned tasks_per_processor);
 bool wait_spin(int tid);
 /* The same with a single yield, if |tid| runs on this processor. */
 bool wait_yield_to(int tid);
-/* The time now. */
+/* One step of a sender's wait for its receivers: a yield if one of them needs this processor. */
+void wait_step_aside(bool is_in_the_way);
+/* The time now, and a duration in its unit. */
 uint64_t wait_moment(void);
+uint64_t wait_ticks_of(int64_t ns);
 /* Reports that a wait which began at |began| has slept, and has received its input. */
 void wait_learn(uint64_t began);
 

@@ -470,7 +470,7 @@ uint8_t *direct_target(void *route, const struct msg_desc *desc)
 {
     const struct want *want = routes.posted;
     const bool fits = want && want->tid == ((const struct direct *)route)->tid &&
-                      desc->length <= want->memory_bytes &&
+                      !want->head && desc->length <= want->memory_bytes &&
                       client_is_next(routes.client, want->tid, want->tag, desc);
     return fits ? want->memory : NULL;
 }

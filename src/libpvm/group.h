@@ -44,6 +44,21 @@ int pvmi_group_give(int tid, int tag, const void *bytes, size_t length);
  * longer than |room| or not raw, and so still queued; or an error, which is printed. */
 int pvmi_group_take(int tid, int tag, void *bytes, size_t room);
 
+/* A long raw message, or the place for one. */
+struct pvmi_body {
+    void *head;
+    size_t head_bytes;
+    void *items;
+    size_t items_bytes;
+};
+/* As pvmi_group_give(), but the memory must not change until pvmi_group_flush() has returned. So
+ * several members can fetch their parts at once. */
+int pvmi_group_lend(int tid, int tag, const struct pvmi_body *body);
+int pvmi_group_flush(void);
+/* As pvm_recv(), but a lent message may be in |body| already, so that unpacking it to there is
+ * free. The buffer must not be read after that memory has changed. */
+int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body);
+
 /* Stores |status| as the last error and returns it. */
 int pvmi_group_error(int status);
 

@@ -53,6 +53,7 @@ int pairs_open_segment(void)
         pairs.is_refused = true;
         return -1;
     }
+    pairs.pid = getpid();
     list_init(&pairs.due);
     list_init(&pairs.unsettled);
     shm_ready_init(&pairs.ready, pairs.own.inbox, pairs.own.header);
@@ -113,6 +114,7 @@ static void pair_free(struct pair *pair)
 {
     shm_pair_close(pair->shm);
     share_peer_close(&pair->peer, false);
+    mem_free(pair->pull);
     mem_free(pair);
 }
 
@@ -198,12 +200,14 @@ static void pairs_close(void)
 {
     if (routes.client)
         client_move_counters(routes.client, NULL);
+    single_copy_forget();
     barriers_leave();
     pairs_leave();
 }
 
 static void pairs_forked(void)
 {
+    single_copy_forget();
     barriers_forked();
     broker_clear();
     for (size_t i = 0; i < pairs.by_tid.count; i++) {
@@ -375,6 +379,11 @@ static COLD int send_short_of_memory(struct pair *pair, const struct msg_desc *d
     return result == SHM_OK ? 1 : result == SHM_NO_MEMORY ? PvmNoMem : 0;
 }
 
+static NOINLINE enum shm_result send_large(struct pair *pair, const struct msg_desc *desc)
+{
+    return single_copy_send(pair, desc) ? SHM_OK : pipeline_send(pair, desc);
+}
+
 static FLATTEN int pair_send(struct client_route *route, const struct msg_desc *desc)
 {
     struct pair *pair = CONTAINER_OF(route, struct pair, route);
@@ -383,7 +392,7 @@ static FLATTEN int pair_send(struct client_route *route, const struct msg_desc *
     int status = 1;
     const enum shm_result result = desc->length < PAIRS_PIPELINE_BYTES_MIN
                                        ? shm_pair_send(pair->shm, &stamped)
-                                       : pipeline_send(pair, &stamped);
+                                       : send_large(pair, &stamped);
     if (result != SHM_OK) {
         status = result == SHM_NO_MEMORY ? send_short_of_memory(pair, &stamped) : 0;
         if (status == 0)
@@ -416,6 +425,7 @@ const struct route_ops shm_route = {.send = pair_send,
                                     .poll = pairs_poll,
                                     .wants_poll = pairs_want_poll,
                                     .flush = conn_flush,
+                                    .drain = single_copy_drain,
                                     .arm = pairs_arm,
                                     .disarm = pairs_disarm,
                                     .idle = pairs_idle,

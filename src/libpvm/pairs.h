@@ -2,13 +2,14 @@
 /* The shared-memory route (docs/datapath.md): one pair for each local task with which this task
  * exchanges many messages, and one for the daemon. Exists only with HAVE_SHARE.
  *
- *   pairs.c      the table of pairs; sending
- *   pairs_in.c   receiving, sleeping, returning loans
- *   pipeline.c   large messages in parts
- *   attach.c     setting pairs up: TM_ATTACH, TM_PEER, TM_GONE
- *   fd_broker.c  passing descriptors on a remote compute node
+ *   pairs.c        the table of pairs; sending
+ *   pairs_in.c     receiving, sleeping, returning loans
+ *   pipeline.c     large messages in parts
+ *   single_copy.c  large messages that the receiver fetches
+ *   attach.c       setting pairs up: TM_ATTACH, TM_PEER, TM_GONE
+ *   fd_broker.c    passing descriptors on a remote compute node
  *
- * Callers hold the library lock (libpvm/lock.h). No call waits for another task. */
+ * Callers hold the library lock (libpvm/lock.h). Any wait for another task is short and bounded. */
 #ifndef LIBPVM_PAIRS_H
 #define LIBPVM_PAIRS_H
 
@@ -49,11 +50,6 @@ void pairs_withdraw_processor(void);
 /* Publishes it, and returns true if |tid| (-1 = the most recent peer) ran on the same one last. */
 bool pairs_share_processor(int tid);
 
-/* ---- pipeline.c ---- */
-
-/* A buffer is posted anew: parts that an earlier call copied there do not count. */
-void pipeline_forget(void);
-
 /* ---- attach.c ---- */
 
 /* Handles a control message from the daemon. Returns 1 if it concerned shared memory, 0 if not, or
@@ -65,6 +61,8 @@ void pairs_work(struct xport *xport);
 
 /* ---- pairs_in.c ---- */
 
+/* Call when a receive has set routes.posted. */
+void pairs_post_buffer(void);
 /* Passes up to |most| messages of each pair to the client. Returns their number, or PvmNoMem. */
 int pairs_receive(int most);
 /* The same for the pair with |tid|. Returns -1 if there is no usable pair. */

@@ -54,6 +54,10 @@ int pair_take(struct pair *pair, int most)
                 pipeline_receive(pair);
                 continue;
             }
+            if (result == SHM_GOT_PULL) {
+                taken += single_copy_receive(pair);
+                continue;
+            }
             if (result == SHM_NO_MEMORY)
                 return taken ? taken : PvmNoMem;
             if (result == SHM_BAD) {
@@ -73,6 +77,28 @@ int pair_take(struct pair *pair, int most)
 static inline bool has_input(const struct pair *pair)
 {
     return shm_pair_has_input(pair->shm) || pair->has_desc;
+}
+
+/* ---- the posted buffer ---- */
+
+bool pair_is_posted(const struct pair *pair, const struct msg_desc *desc, size_t head_bytes,
+                    size_t items_bytes)
+{
+    const struct want *want = routes.posted;
+    return want && want->tid == pair->tid && head_bytes == want->head_bytes &&
+           items_bytes <= want->memory_bytes &&
+           client_is_next(routes.client, want->tid, want->tag, desc);
+}
+
+void pairs_post_buffer(void)
+{
+    const struct want *want = routes.posted;
+    pipeline_forget();
+    if (!want || want->tid <= 0 || want->memory_bytes < PAIRS_PIPELINE_BYTES_MIN)
+        return;
+    struct pair *pair = pair_of_tid(want->tid);
+    if (pair && !pair->is_bad)
+        single_copy_post(pair);
 }
 
 /* ---- all pairs ---- */

@@ -12,7 +12,7 @@
 
 #pragma GCC visibility push(hidden)
 
-enum { COPY_SIZES = 11, BORROWERS_KEPT = 16 };
+enum { COPY_SIZES = 13, BORROWERS_KEPT = 16 };
 
 struct pair {
     struct client_route route;
@@ -27,6 +27,7 @@ struct pair {
     bool must_wake;  /* TM_WAKE is due: the peer sleeps and we lack its doorbell */
     bool owes;       /* loans were received since the last idle time */
     bool is_unsettled; /* it is in pairs.unsettled */
+    bool cannot_pull;  /* the kernel does not let the peer read this task's memory */
     bool has_desc; /* |desc| was received, and the client has not taken it yet */
     struct msg_desc desc;
     uint32_t signalled; /* for shm_doorbell_must_signal() */
@@ -38,6 +39,7 @@ struct pair {
     unsigned replies;
     struct choice polls_body;         /* way 1: while the ring is polled, the body is too */
     struct choice copies[COPY_SIZES]; /* enum copy_way, by size */
+    struct peer_pull *pull;           /* single_copy.c; NULL until the first */
     struct list due_link;
     struct list unsettled_link;
     struct pair *retired; /* next in pairs.retired */
@@ -45,6 +47,7 @@ struct pair {
 
 struct pairs {
     uint32_t index; /* own; 0 = no sharing */
+    int pid;
     struct share_own own;
     struct shm_ready_set ready;
     struct map by_tid;
@@ -115,9 +118,46 @@ void pair_taken(struct pair *pair);
 bool pair_has_rival(const struct pair *pair);
 /* Rings the peer's doorbell after publishing. */
 void pair_ring(struct pair *pair);
+/* True if the posted receive will take the message |desc| of |pair|, and has room for it. */
+bool pair_is_posted(const struct pair *pair, const struct msg_desc *desc, size_t head_bytes,
+                    size_t items_bytes);
+
+/* ---- large bodies in the program's memory ---- */
+
+/* Such a body is |bytes|, or as in a scatter a short head and then the items. */
+static inline bool is_headed(const struct msg_desc *desc)
+{
+    return desc->piece_count == 2 && !desc->pieces[0].buf && !desc->pieces[1].buf &&
+           desc->pieces[0].length <= SHM_INLINE_BYTES_MAX;
+}
+static inline struct slice head_of(const struct msg_desc *desc)
+{
+    return desc->bytes ? (struct slice){0} : desc->pieces[0];
+}
+static inline struct slice items_of(const struct msg_desc *desc)
+{
+    return desc->bytes ? (struct slice){.data = desc->bytes, .length = desc->length}
+                       : desc->pieces[1];
+}
+
+/* ---- single_copy.c ---- */
+
+/* Returns true if it has published a pull for |desc|. The body must not change before the drain. */
+bool single_copy_send(struct pair *pair, const struct msg_desc *desc);
+/* The slot of shm_route. */
+int single_copy_drain(bool is_leaving);
+void single_copy_forget(void);
+/* Takes the pull in pair->desc. Returns true if it has passed a message to the client. */
+bool single_copy_receive(struct pair *pair);
+/* A large buffer is posted for the peer of |pair|. */
+void single_copy_post(struct pair *pair);
 
 /* ---- pipeline.c ---- */
 
+/* Below COPY_SIZES. Lengths within a factor of 2 share an index. */
+size_t pipeline_size_index(size_t length);
+/* Parts that an earlier call copied to the posted buffer count no longer. */
+void pipeline_forget(void);
 /* Frees what the receivers of the last large messages have returned. So a task that serves many
  * peers in turn fills a few blocks that are in the cache, and not one block for each peer. */
 void pipeline_reclaim(void);

@@ -3,12 +3,13 @@
  *
  * The sender copies the body into its segment part by part and publishes each. A receiver in
  * pvm_precv() copies them on into the program's buffer. So the message takes about the time of one
- * copy, and unlike with process_vm_readv() the sender never waits for the receiver. Any other
+ * copy, and unlike in single_copy.c the sender never waits for the receiver. Any other
  * receiver only pulls into its cache the parts that went to main memory. */
 #include "base/bulk_copy.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "libpvm/pairs_state.h"
+#include "libpvm/wait.h"
 #include "libpvm/want.h"
 #include "share/copy.h"
 
@@ -19,6 +20,8 @@ enum {
     PART_BYTES_MIN = 4096,
     PART_BYTES_MAX = 64 * 1024,
     EVICTING_BYTES_MIN = 5 * 1024 * 1024,
+    BACKLOG_BYTES_MAX = 4 * 1024 * 1024,
+    BACKLOG_WAKES = 32, /* the longest wait for a backlog, in wake-ups */
     WAKE_BYTES_MIN = 256 * 1024 /* a shorter copy is over before a sleeping peer runs */
 };
 
@@ -39,11 +42,10 @@ static bool wants_parts(const struct pair *pair, const struct msg_desc *desc)
     return desc->length >= WAKE_BYTES_MIN || (!peer->sleeping && !pairs_share_processor(pair->tid));
 }
 
-/* Sizes within a factor of 2 share a choice. */
-static struct choice *choice_for(struct choice choices[COPY_SIZES], size_t length)
+size_t pipeline_size_index(size_t length)
 {
     const size_t index = (size_t)(bit_width(length / PAIRS_PIPELINE_BYTES_MIN | 1) - 1);
-    return &choices[MIN_OF(index, COPY_SIZES - 1)];
+    return MIN_OF(index, COPY_SIZES - 1);
 }
 
 /* Only the sender's time is known. At a tie, the receiver is faster if the body stays in the cache,
@@ -58,12 +60,13 @@ static void learn(struct choice *choice, size_t length, uint64_t ticks)
 void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
 {
     static struct choice choices[COPY_SIZES]; /* the receiver is not known yet */
-    if (!pairs.own.heap || !shm_heap_contains(pairs.own.heap, to)) {
+    if (length < PAIRS_PIPELINE_BYTES_MIN || !pairs.own.heap ||
+        !shm_heap_contains(pairs.own.heap, to)) {
         bulk_copy(to, from, length);
         return;
     }
     const size_t unaligned = -(uintptr_t)to % SHM_LINE_BYTES;
-    struct choice *choice = choice_for(choices, length);
+    struct choice *choice = &choices[pipeline_size_index(length)];
     const enum copy_way way = choice->way;
     const uint64_t began = share_ticks();
     memcpy(to, from, unaligned);
@@ -76,7 +79,7 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
 {
     const size_t pages = MAX_OF(desc->length / PARTS / PART_BYTES_MIN, 1);
     const size_t step = MIN_OF(pages * PART_BYTES_MIN, PART_BYTES_MAX);
-    struct choice *choice = choice_for(pair->copies, desc->length);
+    struct choice *choice = &pair->copies[pipeline_size_index(desc->length)];
     const enum copy_way way = choice->way;
     uint64_t ticks = 0;
     for (size_t offset = 0; offset < desc->length; offset += piece++->length) {
@@ -107,34 +110,81 @@ NOINLINE void pipeline_reclaim(void)
     }
 }
 
+static bool is_in_borrowers_way(void)
+{
+    for (size_t i = 0; i < BORROWERS_KEPT; i++)
+        if (pairs.borrowers[i] && pairs_share_processor(pairs.borrowers[i]))
+            return true;
+    return false;
+}
+
+/* The root of a scatter outruns members that share processors. Its blocks then leave the cache,
+ * which slows both copies by a fifth. So it lets them catch up, but waits in vain only once. */
+static void limit_backlog(void)
+{
+    static bool has_given_up;
+    const uint64_t end = share_ticks() + BACKLOG_WAKES * wait_moment_ticks();
+    while (shm_heap_stats(pairs.own.heap).used_bytes > BACKLOG_BYTES_MAX) {
+        has_given_up |= share_ticks() > end;
+        if (has_given_up)
+            return;
+        wait_step_aside(is_in_borrowers_way());
+        pipeline_reclaim();
+    }
+    has_given_up = false;
+}
+
+/* Takes blocks for |length| bytes and appends them to *|pieces|. Returns false without memory. */
+static bool add_blocks(struct slice **pieces, size_t *count, size_t length)
+{
+    for (size_t capacity = *count; length > 0; length -= (*pieces)[(*count)++].length) {
+        if (mem_grow((void **)pieces, &capacity, *count + 1, sizeof(**pieces)) < 0)
+            return false;
+        struct buf *buf = shm_heap_get(pairs.own.heap, shm_heap_block_for(length));
+        if (!buf)
+            return false;
+        (*pieces)[*count] = (struct slice){
+            .buf = buf, .data = buf->data, .length = MIN_OF(buf->capacity, length)};
+    }
+    return true;
+}
+
+/* As fill(), without parts. The head has a block of its own, so that the items are aligned. */
+static void fill_headed(const struct msg_desc *desc, const struct slice *piece)
+{
+    const struct slice head = head_of(desc), items = items_of(desc);
+    if (head.length > 0)
+        memcpy(piece++->buf->data, head.data, head.length);
+    for (size_t offset = 0; offset < items.length; offset += piece++->length)
+        pipeline_pack(piece->buf->data, items.data + offset, piece->length);
+}
+
 NOINLINE enum shm_result pipeline_send(struct pair *pair, const struct msg_desc *desc)
 {
     if (desc->length >= SHM_RELEASE_BYTES) {
-        if (desc->bytes)
+        if (desc->bytes || is_headed(desc))
             pipeline_reclaim();
+        if (is_headed(desc) && desc->length < BACKLOG_BYTES_MAX / 2)
+            limit_backlog();
         pairs.borrowers[pairs.next_borrower++ % BORROWERS_KEPT] = pair->tid;
     }
-    if (!wants_parts(pair, desc))
+    if (!wants_parts(pair, desc) && !is_headed(desc))
         return shm_pair_send(pair->shm, desc);
     struct slice *pieces = NULL;
-    size_t capacity = 0, count = 0, left = desc->length;
+    size_t count = 0;
     shm_pair_collect(pair->shm);
     /* All memory is taken first: a send that fails should not have touched the peer's buffer. */
-    while (left > 0 && mem_grow((void **)&pieces, &capacity, count + 1, sizeof(*pieces)) == 0) {
-        struct buf *buf = shm_heap_get(pairs.own.heap, shm_heap_block_for(left));
-        if (!buf)
-            break;
-        pieces[count] = (struct slice){
-            .buf = buf, .data = buf->data, .length = MIN_OF(buf->capacity, left)};
-        left -= pieces[count++].length;
-    }
-    if (left == 0)
+    const bool has_room = add_blocks(&pieces, &count, head_of(desc).length) &&
+                          add_blocks(&pieces, &count, items_of(desc).length);
+    if (has_room && desc->bytes)
         fill(pair, desc, pieces);
+    else if (has_room)
+        fill_headed(desc, pieces);
     struct msg_desc whole = *desc;
     whole.bytes = NULL;
     whole.pieces = pieces;
     whole.piece_count = count;
-    const enum shm_result result = left ? SHM_NO_MEMORY : shm_pair_send(pair->shm, &whole);
+    const enum shm_result result = has_room ? shm_pair_send(pair->shm, &whole) : SHM_NO_MEMORY;
     for (size_t i = 0; i < count; i++)
         slice_drop(&pieces[i]);
     mem_free(pieces);
@@ -154,12 +204,9 @@ void pipeline_forget(void)
     filled.bytes = (struct slice){0};
 }
 
-/* True if the posted receive will take the message in pair->desc, and has room for it. */
 static bool is_posted(const struct pair *pair, size_t total_bytes)
 {
-    const struct want *want = routes.posted;
-    return want && want->tid == pair->tid && total_bytes <= want->memory_bytes &&
-           client_is_next(routes.client, want->tid, want->tag, &pair->desc);
+    return pair_is_posted(pair, &pair->desc, 0, total_bytes);
 }
 
 static bool is_filled_to(const struct pair *pair, size_t offset)

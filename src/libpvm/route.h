@@ -66,7 +66,7 @@ extern struct routes {
     struct client *client;
     unsigned open;   /* bits of the rows that can have input */
     unsigned busy;   /* bits of the rows that need flush() */
-    unsigned unsent; /* number of peers that need drain() */
+    unsigned unsent; /* number of peers and jobs that need drain() */
     /* The pvm_precv() that is polling now and accepts a body straight into its buffer, or NULL. */
     const struct want *posted;
 } routes;

@@ -26,6 +26,8 @@ struct want {
     bool is_other;             /* neither a message nor an answer */
     void *memory;              /* the buffer of pvm_precv() */
     size_t memory_bytes;       /* 0 = none */
+    void *head;                /* takes the first bytes of a collective operation's message */
+    size_t head_bytes;
     int context;               /* 0 = the current one */
 };
 

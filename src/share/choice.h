@@ -21,5 +21,10 @@ struct choice {
 
 /* Reports the cost of one job, in any unit that stays the same. */
 void choice_learn(struct choice *choice, uint64_t cost);
+/* The last cost of |way|; 0 = not measured yet. */
+static inline uint64_t choice_cost(const struct choice *choice, unsigned way)
+{
+    return choice->costs[way];
+}
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "shm/pair_state.h"
+#include "shm/pull.h"
 
 enum { PREFETCH_SLOTS = 8 };
 
@@ -32,7 +33,7 @@ struct shm_pair *shm_pair_create(struct shm_heap *own, void *cookie)
     }
     pair->in_back = (void *)pair->back_buf->data;
     pair->first_ring_offset = shm_heap_offset(shm_heap_base(own), pair->out_ring);
-    atomic_store_explicit(&pair->in_back->consumed, 0, memory_order_relaxed);
+    memset(pair->back_buf->data, 0, sizeof(struct shm_back));
     return pair;
 }
 
@@ -84,6 +85,7 @@ void shm_pair_close(struct shm_pair *pair)
 {
     CHECK(!pair->is_closed);
     pair->is_closed = true;
+    shm_pull_close(pair);
     shm_lend_fini(pair);
     shm_ring_fini(pair);
     buf_drop(pair->back_buf);
@@ -231,7 +233,7 @@ void shm_pair_prefetch_out(const struct shm_pair *pair)
 /* Decides from the first cache line of |slot| whether the second is in use. */
 static bool needs_second_line(const struct shm_slot *slot)
 {
-    return (slot->flags & SHM_HAS_EXTRA) || slot->kind == SHM_LIST ||
+    return (slot->flags & SHM_HAS_EXTRA) || slot->kind == SHM_LIST || slot->kind == SHM_PULL ||
            (slot->kind == SHM_PIECES && slot->count * 8 > SHM_INLINE_FIRST_LINE) ||
            (slot->kind == SHM_RELEASE && slot->count * 4 > SHM_INLINE_FIRST_LINE);
 }
@@ -285,6 +287,15 @@ static enum shm_result take_part(struct shm_pair *pair, const struct shm_slot *s
     desc->bytes = bytes.data;
     desc->length = bytes.length;
     return SHM_GOT_PART;
+}
+
+static enum shm_result take_pull(struct shm_pair *pair, const struct shm_slot *slot,
+                                 struct msg_desc *desc)
+{
+    fill_desc_head(desc, slot);
+    desc->length = sizeof(struct shm_remote);
+    desc->bytes = memcpy(pair->in_bytes, slot->payload, sizeof(struct shm_remote));
+    return SHM_GOT_PULL;
 }
 
 static enum shm_result take_release(struct shm_pair *pair, const struct shm_slot *slot)
@@ -392,6 +403,8 @@ static NOINLINE FLATTEN enum shm_result receive_other(struct shm_pair *pair, str
         }
         if (slot.kind == SHM_PART && pair->is_extended)
             return take_part(pair, &slot, desc);
+        if (slot.kind == SHM_PULL && pair->is_extended)
+            return take_pull(pair, &slot, desc);
         if (take_control(pair, &slot) != SHM_OK)
             return shm_pair_fail(pair);
         if (!shm_slot_is_published(pair))

@@ -190,7 +190,7 @@ static bool receive_one(struct world *world)
     const enum shm_result result = shm_pair_receive(world->pair, &desc);
     CHECK(result != SHM_NO_MEMORY);
     CHECK(!world->pair->is_bad || result == SHM_BAD);
-    if (result != SHM_OK && result != SHM_GOT_PART)
+    if (result < SHM_OK)
         return false;
     look_at_desc(world, &desc);
     shm_pair_taken(world->pair);

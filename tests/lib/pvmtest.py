@@ -43,6 +43,10 @@ class Build:
                                check=False).stdout
         return b"libasan" in needs or b"libtsan" in needs
 
+    def shares_memory(self):
+        """False for a generic build."""
+        return (self.folder / "src" / "share" / "libshare.a").exists()
+
     def missing(self):
         """Words about what is not built, or None."""
         for path in (self.pvmd, self.pvm, self.lib / "libpvm3.so.3"):

@@ -195,7 +195,7 @@ def main():
     if unshare_works("--mount", *root):
         with tap.story("a full disk does not stop it"):
             full_disk(build)
-        if (build.folder / "src" / "share" / "libshare.a").exists():  # not in a generic build
+        if build.shares_memory():
             with tap.story("it counts on the memory of its own cgroup"):
                 own_cgroup(build, root)
     else:

@@ -39,6 +39,8 @@ if is_variable('pvm3_dep')
   endforeach
   system_programs += executable('wrong_numbers', 'wrong_numbers.c', c_args: '-D_DEFAULT_SOURCE',
                                 dependencies: [gpvm3_dep, pvm3_dep, base_dep])
+  system_programs += executable('single_copy', 'single_copy.c', c_args: '-D_GNU_SOURCE',
+                                dependencies: [gpvm3_dep, pvm3_dep])
   if microhttpd.found()
     system_programs += executable('web_load', 'web_load.c', c_args: os_args,
                                   dependencies: [pvm3_dep, base_dep])

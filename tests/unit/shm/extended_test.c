@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Bodies that span slots, and parts of large messages: only between peers that know them. */
+/* Bodies that span slots, parts and pulls: only between peers that know them. */
 #include "bodies.h"
 #include "pair_pair.h"
+#include "shm/pull.h"
 #include "tap.h"
 
 static struct pair_pair both;
@@ -86,6 +87,34 @@ static void test_parts(void)
     pair_pair_close(&both);
 }
 
+static enum shm_result open_pull(uint64_t time)
+{
+    const struct msg_desc head = {.tag = 5, .time = time};
+    return shm_pull_open(both.a.pair, &head, (struct shm_remote){.pid = 3, .items_bytes = 99});
+}
+
+static void test_pulls(void)
+{
+    struct msg_desc got;
+    struct shm_remote remote;
+    begin();
+    OK(open_pull(7) == SHM_OK && open_pull(8) == SHM_NONE, "one pull is open at a time");
+    CHECK(shm_pair_receive(both.b.pair, &got) == SHM_GOT_PULL && got.length == sizeof(remote));
+    memcpy(&remote, got.bytes, sizeof(remote));
+    shm_pair_taken(both.b.pair);
+    OK(got.tag == 5 && remote.pid == 3 && remote.items_bytes == 99, "the reader learns of it");
+    EQUAL(*(const uint64_t *)(uintptr_t)remote.proof_address, 7, "and where its proof lies");
+    EQUAL(shm_pull_state(both.a.pair, 7), SHM_PULL_WAITING, "it waits");
+    OK(shm_pull_begin(both.b.pair, 7), "until the reader begins");
+    EQUAL(shm_pull_state(both.a.pair, 7), SHM_PULL_COPYING, "which the sender sees");
+    shm_pull_close(both.a.pair);
+    OK(!shm_pull_is_open(both.b.pair, 7) && !shm_pull_is_open(both.b.pair, 0), "it can be closed");
+    OK(open_pull(8) == SHM_OK && !shm_pull_begin(both.b.pair, 7), "and the next does not open it");
+    shm_pull_report(both.b.pair, 7, SHM_PULL_DONE);
+    EQUAL(shm_pull_state(both.a.pair, 8), SHM_PULL_WAITING, "a late report is not for the next");
+    pair_pair_close(&both);
+}
+
 static void test_older_peer(void)
 {
     struct msg_desc got;
@@ -101,6 +130,7 @@ int main(void)
     TEST(test_every_length);
     TEST(test_held_body);
     TEST(test_parts);
+    TEST(test_pulls);
     TEST(test_older_peer);
     return tap_done();
 }
