@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "wire/rw.h"
+#include "wire/status.h"
 
 #include <string.h>
 
@@ -26,6 +27,22 @@ int direct_out_init(struct direct_out *out, const struct direct_secret *secret,
     return -1;
 }
 
+/* The buffer in which |start| and |end| count. */
+static uint8_t *buffer_of(const struct direct_out *out)
+{
+    return out->kept ? out->kept->data : out->bytes;
+}
+
+/* Moves the unsent rest of a kept record to |bytes|. */
+static void drop_kept(struct direct_out *out)
+{
+    if (!out->kept)
+        return;
+    memcpy(out->bytes + out->start, out->kept->data + out->start, out->end - out->start);
+    buf_drop(out->kept);
+    out->kept = NULL;
+}
+
 /* ---- the unacknowledged queue ---- */
 
 static void unacked_drop(struct direct_out *out, struct unacked *unacked)
@@ -46,6 +63,7 @@ void direct_out_fini(struct direct_out *out)
         return;
     LIST_EACH(pos, following, &out->unacked)
     unacked_drop(out, LIST_ENTRY(pos, struct unacked, link));
+    drop_kept(out);
     record_seal_fini(&out->seal);
     mem_free(out->bytes);
     out->bytes = NULL;
@@ -72,7 +90,7 @@ int direct_out_put(struct direct_out *out, const struct msg_desc *desc)
     const bool is_short = desc->length <= DIRECT_SHORT_BYTES;
     if (!is_short && grow(out) < 0)
         return -1;
-    struct unacked *unacked = unacked_create(desc, out->room);
+    struct unacked *unacked = unacked_create_sealed(desc, out->room);
     if (!unacked)
         return -1;
     list_push_back(&out->unacked, &unacked->link);
@@ -85,7 +103,8 @@ int direct_out_put(struct direct_out *out, const struct msg_desc *desc)
 static bool seal_record(struct direct_out *out, enum record_kind kind, const void *payload,
                         size_t length)
 {
-    const size_t sealed = record_write(&out->seal, kind, payload, length, out->bytes + out->end);
+    const size_t sealed =
+        record_write(&out->seal, kind, payload, length, buffer_of(out) + out->end);
     out->is_broken |= sealed == 0;
     out->end += sealed;
     out->sealed_bytes += sealed;
@@ -185,9 +204,14 @@ static bool seal_more(struct direct_out *out)
         return false;
     const uint8_t *bytes;
     struct unacked *unacked = out->current;
+    /* The first record shares its packet with the head. */
+    out->kept = out->end == 0 ? unacked_keep_record(unacked, out->piece, &out->seal) : NULL;
+    if (out->kept)
+        buf_hold(out->kept);
     const size_t length = next_bytes(out, record_payload_bytes(unacked->desc.length, out->done),
                                      out->bytes + out->end + RECORD_HEADER_BYTES, &bytes);
-    seal_record(out, RECORD_MORE, bytes, length);
+    if (!seal_record(out, RECORD_MORE, bytes, length) && out->kept)
+        unacked->records->end--; /* so that it is copied */
     out->done += length;
     if (out->done == unacked->desc.length) {
         unacked->end = out->sealed_bytes;
@@ -215,7 +239,7 @@ static bool seal_next(struct direct_out *out)
 {
     enum { HEAD_ROOM = MESSAGE_HEAD_RECORD_BYTES + DIRECT_SHORT_BYTES + RECORD_OVERHEAD };
     const size_t room = out->capacity - out->end;
-    if (out->is_broken || room < HEAD_ROOM)
+    if (out->is_broken || out->kept || room < HEAD_ROOM)
         return false;
     if (out->due && seal_due(out, RECORD_WELCOME, RECORD_CANCEL))
         return true;
@@ -232,11 +256,12 @@ static bool seal_next(struct direct_out *out)
 size_t direct_out_bytes(struct direct_out *out, const uint8_t **bytes)
 {
     if (out->start == out->end) {
+        drop_kept(out);
         out->start = out->end = 0;
         while (seal_next(out))
             continue;
     }
-    *bytes = out->bytes + out->start;
+    *bytes = buffer_of(out) + out->start;
     return out->end - out->start;
 }
 
@@ -307,13 +332,14 @@ static void cancel_message(struct direct_out *out, struct unacked *unacked)
 
 int direct_out_divert(struct direct_out *out, bool all, direct_divert_f give, void *context)
 {
+    drop_kept(out);
     LIST_EACH(pos, following, &out->unacked)
     {
         struct unacked *unacked = LIST_ENTRY(pos, struct unacked, link);
         if (unacked->was_diverted || (!all && is_sent(out, unacked)))
             continue;
-        unacked_copy(unacked);
-        const int status = give(context, &unacked->desc);
+        const int status =
+            unacked_restore(unacked) < 0 ? STATUS_NO_MEM : give(context, &unacked->desc);
         if (status < 0)
             return status;
         cancel_message(out, unacked);

@@ -3,8 +3,8 @@
  *
  * Each message stays in the unacknowledged queue until the peer confirms it. If the connection
  * breaks, the shell resends the queue through the daemons, and the receiver drops duplicates by
- * their sequence numbers (docs/decisions/0005). The program's own memory is sealed in place and
- * copied only after it is sent, while the peer is still decrypting. */
+ * their sequence numbers (docs/decisions/0005). The program's own memory is sealed in place. What
+ * the queue must copy of it is copied after it is sent, while the peer is still decrypting. */
 #ifndef DIRECT_OUT_H
 #define DIRECT_OUT_H
 
@@ -34,6 +34,7 @@ struct direct_out {
 
     uint8_t *bytes; /* sealed, and not yet sent: [start, end) */
     size_t start, end, capacity;
+    struct buf *kept; /* if set, they lie here instead: unacked_keep_record() */
     uint64_t sealed_bytes; /* since the connection began */
 
     uint32_t due; /* control records to send: a bit for each kind */

@@ -125,6 +125,23 @@ int record_open(struct record_seal *seal, const uint8_t *record, size_t length, 
     return status;
 }
 
+int record_reopen(struct record_seal *before, uint8_t *record, size_t payload_length)
+{
+    struct record_seal seal = *before;
+    if (seal.mode != SEAL_ENCRYPT)
+        return 0;
+    seal.cipher = seal.crypto->cipher_create(seal.crypto->context, seal.key);
+    if (!seal.cipher)
+        return -1;
+    const int status = record_open(&seal, record, payload_length + RECORD_OVERHEAD,
+                                   record + RECORD_HEADER_BYTES);
+    seal.crypto->cipher_destroy(seal.cipher);
+    seal.cipher = NULL;
+    if (status == 0)
+        *before = seal;
+    return status;
+}
+
 /* ---- the preamble ---- */
 
 /* The proof is a MAC over the clear part. With sealing off it is the secret itself, since all

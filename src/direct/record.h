@@ -79,6 +79,9 @@ size_t record_length(const struct record_seal *seal, const uint8_t *header, enum
 /* Opens the next complete record into |payload|, which may be in place. Returns 0, or -1 if
  * authentication fails. */
 int record_open(struct record_seal *seal, const uint8_t *record, size_t length, uint8_t *payload);
+/* Opens in place a record that this side has sealed. |before| is a copy of its state at that time,
+ * without the cipher. Returns 0 and advances it, or -1 without memory. */
+int record_reopen(struct record_seal *before, uint8_t *record, size_t payload_length);
 
 /* Writes the caller's proof that it was invited. |direction| is the side that will send on this
  * connection. */

@@ -11,6 +11,9 @@ void unacked_empty(struct unacked *unacked)
     for (size_t i = 0; i < unacked->desc.piece_count; i++)
         slice_drop(&unacked->pieces[i]);
     unacked->desc.piece_count = 0;
+    if (unacked->records)
+        mem_free(unacked->records);
+    unacked->records = NULL;
 }
 
 static struct unacked *keep_short(const struct msg_desc *desc)
@@ -36,7 +39,8 @@ static void copy_from(struct unacked *unacked, size_t first)
 {
     for (size_t i = first; i < unacked->desc.piece_count; i++) {
         struct slice *piece = &unacked->pieces[i];
-        memcpy(piece->buf->data, piece->data, piece->length);
+        if (!unacked->records || i < unacked->records->first || i >= unacked->records->end)
+            memcpy(piece->buf->data, piece->data, piece->length);
         piece->data = piece->buf->data;
     }
 }
@@ -91,30 +95,100 @@ static size_t pieces_needed(const struct slice *pieces, size_t count)
     return needed;
 }
 
-/* Data outside any buffer belongs to the program, which may change it after the send. */
-static struct unacked *keep_long(direct_room_f room, const struct msg_desc *desc)
+/* An entry with room for |count| pieces, or NULL. */
+static struct unacked *create_long(const struct msg_desc *desc, size_t count)
 {
-    const struct slice whole = {.data = desc->bytes, .length = desc->length};
-    const struct slice *pieces = desc->bytes ? &whole : desc->pieces;
-    const size_t count = desc->bytes ? 1 : desc->piece_count;
-    struct unacked *unacked = mem_alloc(sizeof(*unacked) +
-                                        pieces_needed(pieces, count) * sizeof(*pieces));
+    struct unacked *unacked = mem_alloc(sizeof(*unacked) + count * sizeof(struct slice));
     if (!unacked)
         return NULL;
     *unacked = (struct unacked){.desc = *desc};
     unacked->desc.bytes = NULL;
     unacked->desc.pieces = unacked->pieces;
     unacked->desc.piece_count = 0;
-    unacked->is_zero_copy = room && count == 1 && !pieces->buf;
-    if ((unacked->is_zero_copy ? add_room(room, unacked, pieces->data, desc->length)
-                               : hold_pieces(room, unacked, pieces, count)) == 0)
-        return unacked;
+    return unacked;
+}
+
+static struct unacked *discard(struct unacked *unacked)
+{
     unacked_empty(unacked);
     mem_free(unacked);
     return NULL;
 }
 
+/* Data outside any buffer belongs to the program, which may change it after the send. */
+static struct unacked *keep_long(direct_room_f room, const struct msg_desc *desc)
+{
+    const struct slice whole = {.data = desc->bytes, .length = desc->length};
+    const struct slice *pieces = desc->bytes ? &whole : desc->pieces;
+    const size_t count = desc->bytes ? 1 : desc->piece_count;
+    struct unacked *unacked = create_long(desc, pieces_needed(pieces, count));
+    if (!unacked)
+        return NULL;
+    unacked->is_zero_copy = room && count == 1 && !pieces->buf;
+    if ((unacked->is_zero_copy ? add_room(room, unacked, pieces->data, desc->length)
+                               : hold_pieces(room, unacked, pieces, count)) == 0)
+        return unacked;
+    return discard(unacked);
+}
+
 struct unacked *unacked_create(const struct msg_desc *desc, direct_room_f room)
 {
     return desc->length <= DIRECT_SHORT_BYTES ? keep_short(desc) : keep_long(room, desc);
+}
+
+/* ---- records in place of a copy ---- */
+
+/* Cuts the program's |bytes| as record_payload_bytes() does. Returns 0 or -1. */
+static int add_records(direct_room_f room, struct unacked *unacked, const uint8_t *bytes)
+{
+    for (size_t done = 0, take; done < unacked->desc.length; done += take) {
+        take = record_payload_bytes(unacked->desc.length, done);
+        struct buf *buf = room(take + RECORD_OVERHEAD);
+        if (!buf)
+            return -1;
+        unacked->pieces[unacked->desc.piece_count++] = (struct slice){
+            .buf = buf, .data = bytes + done, .length = take};
+    }
+    unacked->records = mem_calloc(1, sizeof(*unacked->records));
+    return unacked->records ? 0 : -1;
+}
+
+struct unacked *unacked_create_sealed(const struct msg_desc *desc, direct_room_f room)
+{
+    if (!desc->bytes || desc->length <= (size_t)2 * RECORD_PAYLOAD_MAX)
+        return unacked_create(desc, room);
+    const size_t most = desc->length / RECORD_PAYLOAD_MAX + desc->length / DIRECT_PIECE_BYTES + 1;
+    struct unacked *unacked = create_long(desc, most);
+    if (!unacked)
+        return NULL;
+    unacked->is_zero_copy = true;
+    return add_records(room, unacked, desc->bytes) == 0 ? unacked : discard(unacked);
+}
+
+struct buf *unacked_keep_record(struct unacked *unacked, size_t index,
+                                const struct record_seal *seal)
+{
+    struct kept_records *records = unacked->records;
+    if (!records || !unacked->is_zero_copy)
+        return NULL;
+    if (records->end == 0) {
+        *records = (struct kept_records){.seal = *seal, .first = index, .end = index};
+        records->seal.cipher = NULL;
+    }
+    if (index != records->end || seal->number != records->seal.number + (index - records->first))
+        return NULL; /* another record came between */
+    return unacked->pieces[records->end++].buf;
+}
+
+int unacked_restore(struct unacked *unacked)
+{
+    struct kept_records *records = unacked->records;
+    unacked_copy(unacked);
+    for (; records && records->first < records->end; records->first++) {
+        struct slice *piece = &unacked->pieces[records->first];
+        if (record_reopen(&records->seal, piece->buf->data, piece->length) < 0)
+            return -1;
+        piece->data = piece->buf->data + RECORD_HEADER_BYTES;
+    }
+    return 0;
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* An entry of the unacknowledged queue, for TCP and the fabric alike. It references a body that
- * lies in buffers, and copies short bodies and the program's own memory. */
+ * lies in buffers, and copies short bodies and the program's own memory.
+ *
+ * Over TCP that copy would take a twelfth of the sender's time. So there the entry keeps the sealed
+ * records instead, and opens them again in the rare case of a resend. */
 #ifndef DIRECT_UNACKED_H
 #define DIRECT_UNACKED_H
 
@@ -12,6 +15,12 @@
 
 enum { DIRECT_SHORT_BYTES = 4096 }; /* bodies up to here are copied, and travel with the head */
 
+/* The pieces from |first| up to |end|, whose buffers hold a record and not their bytes. */
+struct kept_records {
+    struct record_seal seal; /* before the record of |first|; it has no cipher */
+    size_t first, end;
+};
+
 struct unacked {
     struct list link;
     struct msg_desc desc; /* its bytes or pieces lie behind this struct */
@@ -22,6 +31,7 @@ struct unacked {
     bool is_orphan; /* free it when |under_way| reaches 0 */
     /* the pieces still point to the program's memory; their buffers are reserved */
     bool is_zero_copy;
+    struct kept_records *records; /* NULL unless each piece is the payload of one record */
     struct slice pieces[];
 };
 
@@ -31,6 +41,15 @@ typedef int (*direct_divert_f)(void *context, const struct msg_desc *desc);
 /* Returns NULL without memory. If |room| is NULL, a long body in the program's memory is never
  * copied and must not change while the entry lives. */
 struct unacked *unacked_create(const struct msg_desc *desc, direct_room_f room);
+/* The same for a sender that calls unacked_keep_record(). */
+struct unacked *unacked_create_sealed(const struct msg_desc *desc, direct_room_f room);
+/* The buffer into which |seal| must write its next record, that of piece |index|. NULL if the entry
+ * will copy that piece instead. */
+struct buf *unacked_keep_record(struct unacked *unacked, size_t index,
+                                const struct record_seal *seal);
+/* Makes |desc| whole again for a resend; it overwrites the records. Returns -1 without memory, and
+ * may then be repeated. */
+int unacked_restore(struct unacked *unacked);
 /* Makes the deferred copy of the program's memory. Call it before the send returns. */
 void unacked_copy(struct unacked *unacked);
 /* Drops the body. The caller frees the entry with mem_free(). */

@@ -165,6 +165,26 @@ static void memory_is_returned(void)
     ends_close(&ends);
 }
 
+static void records_are_opened_again(void)
+{
+    for (enum seal_mode mode = SEAL_ENCRYPT; mode <= SEAL_OFF; mode++) {
+        struct ends ends;
+        given_reset();
+        ends_open(&ends, mode);
+        ends.out.seal.number = ends.in.seal.number = RECORDS_PER_KEY - 5;
+        put(&ends, 2100000);
+        EQUAL(next(&ends, SIZE_MAX), DIRECT_IN_MESSAGE, "a message comes across a change of keys");
+        direct_in_consume(&ends.in);
+        const struct unacked *sent = LIST_ENTRY(ends.out.unacked.next, struct unacked, link);
+        EQUAL(sent->records->end - sent->records->first, 34, "only its first record was copied");
+        put(&ends, 10);
+        put(&ends, 2100000);
+        EQUAL(direct_out_divert(&ends.out, true, take, NULL), 0, "the program changes its memory");
+        OK(given_count == 3 && given_same, "and the records give the message back");
+        ends_close(&ends);
+    }
+}
+
 static void other_does_not_read(void)
 {
     struct ends ends;
@@ -254,6 +274,7 @@ int main(void)
     TEST(lands);
     TEST(connection_breaks);
     TEST(memory_is_returned);
+    TEST(records_are_opened_again);
     TEST(other_does_not_read);
     TEST(held);
     TEST(no_memory);
