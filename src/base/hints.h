@@ -27,6 +27,13 @@
 #define NOINLINE
 #endif
 
+/* Starts to load |length| bytes that will soon be copied. */
+static inline void prefetch_range(const uint8_t *bytes, uint64_t length)
+{
+    for (uint64_t i = 0; i < length; i += 64)
+        PREFETCH_READ(bytes + i);
+}
+
 /* The lowest set bit of |word|, which is not 0. */
 static inline int lowest_bit(uint64_t word)
 {

@@ -2,9 +2,12 @@
 /* Cuts the units of a lane into parts and retransmits lost ones. */
 #include "link/outlane.h"
 
+#include "base/hints.h"
 #include "base/mem.h"
 
 #include <string.h>
+
+enum { PREFETCH_BYTES = 1536 };
 
 void outlane_init(struct outlane *lane, uint64_t id, uint32_t source, uint32_t destination,
                   uint64_t limit)
@@ -146,6 +149,10 @@ static size_t outframe_fill(struct outframe *frame, struct wr *wr, struct sent_i
         return 0;
     frame_encode_data(wr, &data);
     CHECK(!wr->bad);
+    /* The next packet's bytes arrive in the cache while this one is sealed. */
+    if (part_end > frame->head_length)
+        prefetch_range(frame->data.data + (part_end - frame->head_length),
+                       MIN_OF(range.end - part_end, PREFETCH_BYTES));
     frame->references++;
     items->items[items->count++] = (struct sent_item){SENT_DATA, (uint32_t)data.part_length,
                                                       data.part_offset, frame};

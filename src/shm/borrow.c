@@ -208,8 +208,7 @@ enum shm_result shm_borrow(struct shm_pair *pair, const struct shm_slot *slot,
     if (result != SHM_OK)
         return result;
     /* The first lines travel while the message is handed over. */
-    for (size_t i = 0; i < MIN_OF(pieces[0].length, PREFETCH_BYTES); i += SHM_LINE_BYTES)
-        PREFETCH_READ(pieces[0].data + i);
+    prefetch_range(pieces[0].data, MIN_OF(pieces[0].length, PREFETCH_BYTES));
     struct shm_borrow *borrow = borrow_create(pair);
     if (!borrow)
         return SHM_NO_MEMORY;

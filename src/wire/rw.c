@@ -3,6 +3,7 @@
 #include "wire/rw.h"
 
 #include "base/check.h"
+#include "base/hints.h"
 #include "base/mem.h"
 
 #include <string.h>
@@ -93,17 +94,17 @@ void wr_fini(struct wr *wr)
     wr_init(wr);
 }
 
+static NOINLINE bool wr_grow(struct wr *wr, size_t length)
+{
+    wr->bad = wr->fixed || length > SIZE_MAX / 2 - wr->length ||
+              mem_grow((void **)&wr->bytes, &wr->capacity, wr->length + length, 1) < 0;
+    return !wr->bad;
+}
+
 uint8_t *wr_space(struct wr *wr, size_t length)
 {
-    if (wr->bad)
+    if (wr->bad || (length > wr->capacity - wr->length && !wr_grow(wr, length)))
         return NULL;
-    if (length > wr->capacity - wr->length) {
-        if (wr->fixed || length > SIZE_MAX / 2 - wr->length ||
-            mem_grow((void **)&wr->bytes, &wr->capacity, wr->length + length, 1) < 0) {
-            wr->bad = true;
-            return NULL;
-        }
-    }
     uint8_t *space = wr->bytes + wr->length;
     wr->length += length;
     return space;
