@@ -275,7 +275,8 @@ int client_send_near(struct client *client, int tid, int tag, int context, const
 /* The same for a body in two pieces. */
 int client_send_near_two(struct client *client, int tid, int tag, int context,
                          const struct slice pieces[2]);
-/* Whether a message went through the daemon to another task of this host since the last call. */
+/* Whether a message went through the daemon to another task of this host since the last call.
+ * Those of collective operations do not count, because no program polls for them. */
 bool client_take_relayed(struct client *client);
 
 /* ---- receiving (API-51 to API-55) ---- */

@@ -160,7 +160,7 @@ static NOINLINE void want_route(struct client *client, struct peer *peer, int ti
     const struct client_routes *routes = &client->config.routes;
     const struct client_identity *identity = &client->identity;
     const bool is_near = tid != identity->tid && ((tid ^ identity->tid) & (int)TID_HOST) == 0;
-    client->has_relayed |= is_near;
+    client->has_relayed |= is_near && client->thread->context != TID_CONTEXT_GROUPS;
     if (!routes->wanted || (peer->sent == 0 && length < LARGE_BYTES))
         return;
     if (!peer->route_wanted && is_near) {

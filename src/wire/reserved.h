@@ -10,6 +10,7 @@
 enum { ENCODING_XDR = 0x10000000, ENCODING_IN_PLACE = 0x20000000, ENCODING_TRACE = 0x40000000 };
 
 enum { TID_CONTEXT_CONTROL = 0x7ffff }; /* TC: messages between libraries, output of tasks */
+enum { TID_CONTEXT_GROUPS = 0x7fffc };  /* messages of collective operations */
 
 #define TAG_CONTROL_FIRST ((int)0x80030001u)
 #define TAG_CONTROL_DIRECT TAG_CONTROL_FIRST /* TM_INVITE, TM_DECLINE */

@@ -238,6 +238,30 @@ static int near_take(struct client *client, int tag, void *bytes)
     return client_take_near(client, room_tid(0), tag, 9, bytes, 8);
 }
 
+static void relayed(void)
+{
+    shell_reset();
+    struct client *a = routed_task(room_tid(0));
+    send_number(a, room_tid(1), 6, 7);
+    OK(client_take_relayed(a), "a barrier must wait for a message through the daemon");
+    client_setcontext(a, TID_CONTEXT_GROUPS);
+    send_number(a, room_tid(1), 6, 7);
+    OK(!client_take_relayed(a), "but not for that of a collective operation");
+    client_destroy(a);
+}
+
+static void resend_without_shared_memory(void)
+{
+    const struct msg_desc desc = {.sequence = 1, .bytes = (const uint8_t *)"x", .length = 1};
+    shell_reset();
+    struct client *a = routed_task(room_tid(0));
+    client_set_route(a, client_identity(a)->daemon_tid, &to_task);
+    shell.answer = CLIENT_PvmNoMem;
+    OK(client_send_again(a, room_tid(1), &desc) == 0 && !client_out_is_empty(a),
+       "a resend takes the socket if the segment is full");
+    client_destroy(a);
+}
+
 static void near(void)
 {
     shell_reset();
@@ -364,6 +388,8 @@ int main(void)
     TEST(bodies);
     TEST(small_then_large);
     TEST(routes_change);
+    TEST(relayed);
+    TEST(resend_without_shared_memory);
     TEST(near);
     TEST(multicast);
     TEST(notice_after);
