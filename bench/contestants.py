@@ -184,8 +184,9 @@ class Floor(Contestant):
 
     def play_kind(self, measure, scale):
         if measure.kind == "netpipe":
+            low, high, _ = scale["heat"]
             return {str(size): self.floor([measure.floor, str(size)], scale["data_ms"])["p50_us"]
-                    for size in measure.metrics}
+                    for size in measure.metrics if low <= size <= high}
         return self.floor(measure.floor.format(**scale).split(),
                           scale["asleep_ms" if measure.floor == "wake" else "ms"])
 
@@ -289,14 +290,11 @@ class Mpi(Contestant):
 
     def play_netpipe(self, measure, scale):
         need(self.netpipe)
-        found = {}
-        for chunk in scale["netpipe"]:
-            out = self.work / "out"
-            out.unlink(missing_ok=True)
-            run([*self.mpirun(measure.command(scale)), self.netpipe,
-                 *netpipe_arguments(chunk, out)], cwd=self.work)
-            found.update(netpipe_results(out))
-        return found
+        out = self.work / "out"
+        out.unlink(missing_ok=True)
+        run([*self.mpirun(measure.command(scale)), self.netpipe,
+             *netpipe_arguments(scale["heat"], out)], cwd=self.work)
+        return netpipe_results(out)
 
     def play_patterns(self, measure, scale):
         words = measure.command(scale)
@@ -404,16 +402,13 @@ class Pvm(Contestant):
         need("NPpvm", "taskset")
         bound = [["taskset", "-c", str(core)] if "pin=spread" in measure.words else []
                  for core in (CORES[0], CORES[1 % len(CORES)])]
-        found = {}
-        for chunk in scale["netpipe"]:
-            with self.machine(hosts) as machine:
-                out = self.work / "out"
-                out.unlink(missing_ok=True)
-                environments = [dict(one, **more) for one in machine.environments]
-                pvmtest.wait_until(lambda: self.game(machine, environments, bound, chunk, out),
-                                   "the two NPpvm meet", MEET_S)
-                found.update(netpipe_results(out))
-        return found
+        out = self.work / "out"
+        out.unlink(missing_ok=True)
+        with self.machine(hosts) as machine:
+            environments = [dict(one, **more) for one in machine.environments]
+            pvmtest.wait_until(lambda: self.game(machine, environments, bound, scale["heat"], out),
+                               "the two NPpvm meet", MEET_S)
+        return netpipe_results(out)
 
     def game(self, machine, environments, bound, chunk, out):
         """Returns False if the two NPpvm did not find each other: each looks only once."""
@@ -500,9 +495,18 @@ class Ours(Pvm):
     def absent(self):
         return self.build.missing()
 
+    def libraries(self):
+        """As in an installation, the loader finds all of them in one folder."""
+        folder = self.work / "lib"
+        if not folder.exists():
+            folder.mkdir()
+            for path in self.build.lib.parent.glob("lib*pvm/*.so*"):
+                (folder / path.name).symlink_to(path)
+        return str(folder)
+
     @contextlib.contextmanager
     def machine(self, hosts=1):
-        with pvmtest.Machine(self.build) as machine:
+        with pvmtest.Machine(self.build, {"LD_LIBRARY_PATH": self.libraries()}) as machine:
             hostfile = machine.tmp / "hosts"
             hostfile.write_text("local\n" * (hosts - 1))
             machine.start(str(hostfile))

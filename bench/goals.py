@@ -2,7 +2,8 @@
 """Defines measures and goals, and judges a goal from the samples of a run.
 
 A machine is faster in one minute than in the next. So a ratio is formed from two figures of the
-same round, and the median of those ratios is judged.
+same round, and the median of those ratios is judged. A measure that feels changes within
+seconds splits each round into heats, and each heat gives a ratio.
 """
 import dataclasses
 import math
@@ -17,14 +18,14 @@ EVERYONE = PVMS + MPIS
 KIB, MIB = 1 << 10, 1 << 20
 
 Scale = Mapping[str, Any]
-# By measure, metric and contestant: one figure a round, None for a round that failed.
+# By measure, metric and contestant: one figure a heat, None for a heat without one.
 Series = Sequence[Optional[float]]
 Samples = Mapping[str, Mapping[str, Mapping[str, Series]]]
 
 
 @dataclasses.dataclass(frozen=True)
 class Measure:
-    """One experiment, which each contestant runs once a round."""
+    """One experiment, which each contestant runs once a heat."""
     key: str
     title: str
     # X for the contestants' method play_X, or a function of the same form:
@@ -38,6 +39,10 @@ class Measure:
     rounds: Optional[int] = None  # a limit, for a long measure that counts instead of timing
     rival_rounds: Optional[int] = None
     is_extra: bool = False        # runs only with --all or by its key
+    heats: str = ""               # a list in the scale; each heat finds one item under "heat"
+
+    def heat_scales(self, scale: Scale) -> list[Scale]:
+        return [{**scale, "heat": item} for item in scale[self.heats]] if self.heats else [scale]
 
     def command(self, scale: Scale) -> list[str]:
         return self.words.format(**scale).split()

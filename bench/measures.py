@@ -19,8 +19,9 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "large": (64 * MIB, 2 * MIB), "team": (16, 3), "members": (64, 4), "usual": (100, 2),
     "usual_hosts": (6, 1), "ucx": (5000000, 2000), "meet_ms": (1500, 20), "fi_trips": (300, 2),
     "jobs": (2000, 4), "flood": (10000, 8), "forget": (100, 4), "net_ms": (200, 2),
+    "thrice": ((1, 2, 3), (1,)),
     # Runs of NetPIPE: smallest size, largest size, repeats.
-    "netpipe": (((1, 3072, 2000), (4096, 196608, 100), (256 * KIB, 8 * MIB, 8)),
+    "netpipe": (((1, 3072, 2000), (4096, 196608, 100)) * 3 + ((256 * KIB, 8 * MIB, 8),),
                 ((4096, 4096, 2),)),
 }
 FULL = {name: values[0] for name, values in SCALE.items()}
@@ -43,7 +44,7 @@ def pattern(key: str, title: str, words: str, metrics: dict[str, str],
 
 # ---- NetPIPE ----
 
-NETPIPE_SHOWN = by_size((1, 8, 64, KIB, 4 * KIB, 64 * KIB, MIB, 8 * MIB))
+NETPIPE_SHOWN = by_size((1, 8, 64, KIB, 4 * KIB, 64 * KIB, MIB, 4 * MIB, 8 * MIB))
 
 
 def netpipe_goals(key: str, how: str) -> Iterator[Goal]:
@@ -55,8 +56,9 @@ def netpipe_goals(key: str, how: str) -> Iterator[Goal]:
 
 
 NETPIPE = Topic("sizes", "NetPIPE, one way", (
-    Measure("netpipe", "NetPIPE, bound", "netpipe", "pin=spread", NETPIPE_SHOWN, floor="shared"),
-    Measure("unbound", "NetPIPE, unbound", "netpipe", "pin=none", NETPIPE_SHOWN),
+    Measure("netpipe", "NetPIPE, bound", "netpipe", "pin=spread", NETPIPE_SHOWN, floor="shared",
+            heats="netpipe"),
+    Measure("unbound", "NetPIPE, unbound", "netpipe", "pin=none", NETPIPE_SHOWN, heats="netpipe"),
 ), (*netpipe_goals("netpipe", "bound"), *netpipe_goals("unbound", "unbound")))
 
 
@@ -125,7 +127,7 @@ WAITING = Topic("waiting", "Waiting, and a shared machine", (
     pattern("poll", "8 B, both wait in poll()", "ping n=2 mode=poll pin=spread", P50_P99,
             ONLY_OURS, floor="unix 8"),
     Measure("asleep", "8 B, receiver asleep", "patterns", "asleep n=2 pin=spread ms={asleep_ms}",
-            P50_P99, PVMS, "wake"),
+            P50_P99, PVMS, "wake", heats="thrice"),
     pattern("alone", "one core, 1 pair, per message", "ping n=2 pin=one", US),
     pattern("crowd", "one core, 16 pairs, per message", "ping n={pairs} pin=one", US),
     Measure("idle", "200 blocked tasks, 8 daemons", "idle", "idle n={blocked}",
@@ -214,8 +216,8 @@ JOBS = {
     "tasks": {
         "spawn": "spawn of 1,000 tasks", "join": "1,000 tasks join a group",
         "first_barrier": "their first barrier", "barrier": "a later barrier",
-        "reduce": "their reduction", "multicast": "multicast to 1,000, with answers",
-        "notices": "notices of 1,000 exits"},
+        "reduce": "their first reductions", "later_reduce": "a later reduction",
+        "multicast": "multicast to 1,000, with answers", "notices": "notices of 1,000 exits"},
 }
 GROWTH_LIMIT = 15
 
@@ -252,7 +254,7 @@ def nodes(route: str, title: str, who: Sequence[str] = ONLY_OURS) -> Measure:
 
 LOOPBACK = Topic("loopback", "Hosts and compute nodes on loopback", (
     Measure("across", "NetPIPE through two daemons", "across", "pin=spread", NETPIPE_SHOWN, PVMS,
-            is_extra=True),
+            is_extra=True, heats="netpipe"),
     direct("direct8", 8, P50_P99), direct("direct1", MIB, US), direct("direct8m", 8 * MIB, US),
     nodes("native", "libfabric by TCP", (OURS, *OPEN_MPI, "fi_pingpong")),
     nodes("daemon", "through the daemon"),
