@@ -60,7 +60,7 @@ int pairs_open_segment(void)
     pairs_flags.doorbell = pairs.own.fds[2];
     route_set_open(ROUTE_SHM, true);
     pairs_flags.has_socket_flag = !broker_is_used();
-    pairs.own.header->is_extended = 1;
+    pairs.own.header->is_extended = pairs.own.header->only_unpacks = 1;
     client_move_counters(routes.client, &pairs.own.header->sent);
     wait_changed();
     if (wait_is_shown())

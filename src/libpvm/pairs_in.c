@@ -97,8 +97,11 @@ void pairs_post_buffer(void)
     if (!want || want->tid <= 0 || want->memory_bytes < PAIRS_PIPELINE_BYTES_MIN)
         return;
     struct pair *pair = pair_of_tid(want->tid);
-    if (pair && !pair->is_bad)
-        single_copy_post(pair);
+    if (!pair || pair->is_bad)
+        return;
+    if (pairs.own.header->only_unpacks)
+        pairs.own.header->only_unpacks = 0;
+    single_copy_post(pair);
 }
 
 /* ---- all pairs ---- */

@@ -48,13 +48,15 @@ size_t pipeline_size_index(size_t length)
     return MIN_OF(index, COPY_SIZES - 1);
 }
 
-/* Only the sender's time is known. At a tie, the receiver is faster if the body stays in the cache,
- * unless it is so large that it evicts both tasks' buffers. The other way must win by a quarter. */
+/* Only the sender's time is known. The receiver is much faster if the body stays in the cache, and
+ * a little slower if it is so large that it evicts both tasks' buffers. */
 static void learn(struct choice *choice, size_t length, uint64_t ticks)
 {
-    const enum copy_way preferred = length < EVICTING_BYTES_MIN ? COPY_CACHED : COPY_STREAMING;
     const uint64_t cost = ticks * PART_BYTES_MIN / length;
-    choice_learn(choice, choice->way == preferred ? cost : cost + cost / 4);
+    if (length < EVICTING_BYTES_MIN)
+        choice_learn(choice, choice->way == COPY_STREAMING ? cost + cost / 2 : cost);
+    else
+        choice_learn(choice, choice->way == COPY_CACHED ? cost + cost / 4 : cost);
 }
 
 void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
@@ -74,13 +76,14 @@ void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
     learn(choice, length, share_ticks() - began);
 }
 
-/* Copies the body of |desc| into the pieces from |piece| on, and publishes the parts. */
+/* Copies the body of |desc| into the pieces from |piece| on, and publishes parts that are of use. */
 static void fill(struct pair *pair, const struct msg_desc *desc, const struct slice *piece)
 {
-    const size_t pages = MAX_OF(desc->length / PARTS / PART_BYTES_MIN, 1);
-    const size_t step = MIN_OF(pages * PART_BYTES_MIN, PART_BYTES_MAX);
     struct choice *choice = &pair->copies[pipeline_size_index(desc->length)];
     const enum copy_way way = choice->way;
+    const bool has_parts = way == COPY_STREAMING || !pair->peer.header->only_unpacks;
+    const size_t pages = MAX_OF(desc->length / PARTS / PART_BYTES_MIN, 1);
+    const size_t step = has_parts ? MIN_OF(pages * PART_BYTES_MIN, PART_BYTES_MAX) : PART_BYTES_MAX;
     uint64_t ticks = 0;
     for (size_t offset = 0; offset < desc->length; offset += piece++->length) {
         for (size_t done = 0; done < piece->length; done += step) {
@@ -89,6 +92,8 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
             const uint64_t began = share_ticks();
             copy_body(way, piece->buf->data + done, desc->bytes + offset + done, part.length);
             ticks += share_ticks() - began;
+            if (!has_parts)
+                continue;
             const enum shm_result result =
                 shm_pair_send_part(pair->shm, desc, part, offset + done, way == COPY_STREAMING);
             if (result == SHM_OK && wakes_for_parts(pair, desc))

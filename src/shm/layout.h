@@ -49,7 +49,8 @@ struct shm_header {
     _Atomic uint32_t is_extended; /* the owner understands SHM_PART and SHM_SPAN */
     _Atomic uint32_t posted_tid; /* the owner sleeps in pvm_precv() for this task: parts wake it */
     _Atomic uint32_t pulls;      /* the owner understands SHM_PULL, and has a use for it */
-    uint8_t unused[SHM_LINE_BYTES - 32];
+    _Atomic uint32_t only_unpacks; /* so far: no part could have gone to a buffer of the program */
+    uint8_t unused[SHM_LINE_BYTES - 36];
     /* Non-zero while senders must signal the doorbell: the owner sleeps, or the program may sleep
      * on pvm_getfds(). Each sleep has a new number, so a sender signals it only once. Peers read it
      * after every message, so it has its own cache line. */
