@@ -7,7 +7,7 @@
 #include "base/bulk_copy.h"
 #include "base/mem.h"
 
-enum { LOANS_KEPT = 64 };
+enum { LOANS_KEPT = 64, ONE_BLOCK_BYTES_MAX = 16384 };
 #define LOAN_NONE UINT32_MAX
 
 /* A body under construction. It holds a reference to each piece's buffer. */
@@ -294,14 +294,34 @@ static enum shm_result body_make(struct body *body, struct shm_heap *heap,
     return result;
 }
 
+/* The short way for the usual case: a copy into one block. */
+static enum shm_result lend_block(struct shm_pair *pair, const struct msg_desc *desc)
+{
+    struct buf *buf = loan_reserve(pair) ? shm_heap_get(pair->heap, desc->length) : NULL;
+    if (!buf)
+        return SHM_NO_MEMORY;
+    bulk_copy(buf->data, desc->bytes, desc->length);
+    const uint64_t offset = shm_heap_offset(shm_heap_base(pair->heap), buf->data);
+    struct body body;
+    body_init(&body);
+    body.direct[body.count++] =
+        (struct shm_lent_piece){buf, shm_piece(offset, (uint32_t)desc->length)};
+    body.bytes = desc->length;
+    lend_publish(pair, desc, &body, 1, 0);
+    return SHM_OK;
+}
+
 enum shm_result shm_lend(struct shm_pair *pair, const struct msg_desc *desc)
 {
     CHECK(!desc->is_mcast || (!desc->bytes && desc->piece_count > 0));
-    if (pair->loan_active > 0)
+    /* The look costs a cache miss, and a running peer returns nothing below these bounds. */
+    if (pair->loan_active >= SHM_RELEASES_MAX || pair->lent_bytes >= SHM_RELEASE_BYTES)
         shm_pair_collect(pair);
     const enum shm_result room = shm_ring_room(pair);
     if (room != SHM_OK)
         return room;
+    if (desc->bytes && desc->length <= ONE_BLOCK_BYTES_MAX)
+        return lend_block(pair, desc);
     struct body body;
     uint64_t list = 0;
     enum shm_result result = body_make(&body, pair->heap, desc);

@@ -59,9 +59,9 @@ enum shm_result shm_pair_join(struct shm_pair *pair, const struct shm_view *view
 bool shm_pair_is_joined(const struct shm_pair *pair);
 
 /* Publishes |desc|, even before joining; the caller then calls shm_doorbell_ring(). Pieces in the
- * own segment are lent and hold a reference until they are returned. Other pieces are copied. A
- * large send first runs shm_pair_collect(). Returns SHM_OK, SHM_BAD, or SHM_NO_MEMORY at the heap's
- * limit or for a multicast list above SHM_BLOCK_BYTES_MAX. */
+ * own segment are lent and hold a reference until they are returned. Other pieces are copied. If
+ * much is lent, it first runs shm_pair_collect(). Returns SHM_OK, SHM_BAD, or SHM_NO_MEMORY at the
+ * heap's limit or for a multicast list above SHM_BLOCK_BYTES_MAX. */
 enum shm_result shm_pair_send(struct shm_pair *pair, const struct msg_desc *desc);
 
 /* Gets the next message. desc->bytes and the array desc->pieces are valid until shm_pair_taken(),
