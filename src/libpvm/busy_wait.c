@@ -140,12 +140,16 @@ void wait_learn(uint64_t began)
 
 /* ---- the rule ---- */
 
-uint64_t wait_spin_ticks(int tid)
+bool wait_can_peer_run(int tid)
 {
     if (!busy.is_rate_known)
         calibrate();
-    const bool can_peer_run = !pairs_share_processor(tid) && busy.quota > 1 && !busy.crowd_waits;
-    return can_peer_run || busy.spin.is_fixed ? spin_budget(&busy.spin) : 0;
+    return !pairs_share_processor(tid) && busy.quota > 1 && !busy.crowd_waits;
+}
+
+uint64_t wait_spin_ticks(int tid)
+{
+    return wait_can_peer_run(tid) || busy.spin.is_fixed ? spin_budget(&busy.spin) : 0;
 }
 
 unsigned wait_tasks_per_processor(unsigned tasks)

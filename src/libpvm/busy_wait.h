@@ -19,6 +19,8 @@
 
 /* Begins to measure the rate of the ticks; called at enrolment. */
 void wait_start_clock(void);
+/* True if |tid| can work while this task keeps its processor. */
+bool wait_can_peer_run(int tid);
 /* How long to spin for |tid| now; 0 = not at all. */
 uint64_t wait_spin_ticks(int tid);
 /* Reports that a spin of the caller's own found input at once. */

@@ -27,7 +27,7 @@
 enum {
     ALONE_BYTES_MIN = 1024 * 1024, /* a single receiver gains nothing while the body fits a cache */
     COST_BYTES = 4096,             /* a cost is the ticks for so many bytes */
-    JOBS_UNTIMED = 8,              /* the first jobs of a size also populate the segment */
+    JOBS_UNTIMED = 16,             /* fewer would not repay a trial */
     COPYING_PATIENCE = 8,          /* times the sender's own copy, for a receiver that has begun */
     FORCED_PATIENCE_NS = 1000 * 1000 * 1000
 };
@@ -80,7 +80,8 @@ static bool may_open(const struct pair *pair, const struct msg_desc *desc)
 {
     const bool is_suitable = desc->bytes ? desc->length >= ALONE_BYTES_MIN : is_headed(desc);
     return is_suitable && pair->peer.header->pulls && !pair->cannot_pull && LOCK_ALONE &&
-           setting() != SETTING_NEVER;
+           setting() != SETTING_NEVER &&
+           (wait_can_peer_run(pair->tid) || setting() == SETTING_ALWAYS);
 }
 
 static void join_job(const struct msg_desc *desc)
