@@ -111,21 +111,27 @@ def references(goal: Goal, metric: str, samples: Samples) -> dict[str, Series]:
     return {who: series for who, series in samples[goal.key][metric].items() if who in goal.against}
 
 
+def worst(goal: Goal, results: Sequence[Result]) -> Optional[Result]:
+    def badness(result: Result) -> float:
+        if result.judged is None:
+            return -math.inf
+        return -result.judged if goal.at_least else result.judged
+
+    return max(results, key=badness, default=None)
+
+
 def judge_metric(goal: Goal, metric: str, samples: Samples) -> Result:
+    """Takes the median for each peer by itself. Against the luckier of two peers in each heat, even
+    a copy of them would lose."""
     ours = samples[goal.key][metric][OURS]
     if not goal.against:
         return Result(metric, median(ours), None, median(ours))
-    others = references(goal, metric, samples)
-    best = max if goal.at_least else min
-    ratios = []
-    for number, figure in enumerate(ours):
-        rivals = present([series[number] for series in others.values() if number < len(series)])
-        if figure is not None and rivals and best(rivals) > 0:
-            ratios.append(figure / best(rivals))
-    if not ratios:
-        return Result(metric, median(ours), None, None)
-    other = best((median(series), who) for who, series in others.items())
-    return Result(metric, median(ours), other, median(ratios))
+    results = []
+    for who, series in references(goal, metric, samples).items():
+        ratios = [own / other for own, other in zip(ours, series) if own is not None and other]
+        if ratios:
+            results.append(Result(metric, median(ours), (median(series), who), median(ratios)))
+    return worst(goal, results) or Result(metric, median(ours), None, None)
 
 
 def judge(goal: Goal, samples: Samples) -> Optional[Result]:
@@ -135,14 +141,9 @@ def judge(goal: Goal, samples: Samples) -> Optional[Result]:
             return int(metric) in goal.metric
         return metric == str(goal.metric)
 
-    def badness(result: Result) -> float:
-        if result.judged is None:
-            return -math.inf
-        return -result.judged if goal.at_least else result.judged
-
     results = [judge_metric(goal, metric, samples) for metric, cells in
                samples.get(goal.key, {}).items() if is_wanted(metric) and OURS in cells]
-    return max(results, key=badness) if results else None
+    return worst(goal, results)
 
 
 def floor_ratio(goal: Goal, metric: str, samples: Samples) -> Optional[float]:

@@ -121,9 +121,10 @@ def busy_goals(key: str, how: str) -> Iterator[Goal]:
 
 
 WAITING = Topic("waiting", "Waiting, and a shared machine", (
+    pattern("nofds", "8 B without pvm_getfds", "ping n=2 mode=xdr", P50_P99, ONLY_OURS),
+    pattern("getfds", "8 B after pvm_getfds", "ping n=2 mode=getfds", P50_P99, ONLY_OURS),
     busy("busy", "unbound", "none"),
     busy("busy_bound", "bound", "spread"),
-    pattern("getfds", "8 B after pvm_getfds", "ping n=2 mode=getfds", P50_P99, ONLY_OURS),
     pattern("poll", "8 B, both wait in poll()", "ping n=2 mode=poll pin=spread", P50_P99,
             ONLY_OURS, floor="unix 8"),
     Measure("asleep", "8 B, receiver asleep", "patterns", "asleep n=2 pin=spread ms={asleep_ms}",
@@ -135,7 +136,7 @@ WAITING = Topic("waiting", "Waiting, and a shared machine", (
              "cpu_percent": "% of a core in all"}, ONLY_OURS, rounds=1),
 ), (
     *busy_goals("busy", "unbound"), *busy_goals("busy_bound", "bound"),
-    Goal("8 B after pvm_getfds", "getfds", "p50_us", 1.5, Base("pack", "without")),
+    Goal("8 B after pvm_getfds", "getfds", "p50_us", 1.5, Base("nofds", "without")),
     Goal("8 B to a task in its own poll()", "poll", "p50_us", None, (FLOOR,)),
     Goal("8 B to a sleeping task", "asleep", "p50_us", 1.3, (FLOOR,)),
     Goal("8 B, one pair on one core", "alone", "us", None, OPEN_MPI),
@@ -216,7 +217,7 @@ JOBS = {
     "tasks": {
         "spawn": "spawn of 1,000 tasks", "join": "1,000 tasks join a group",
         "first_barrier": "their first barrier", "barrier": "a later barrier",
-        "reduce": "their first reductions", "later_reduce": "a later reduction",
+        "reduce": "their first 10 reductions", "later_reduce": "reductions 11 to 50",
         "multicast": "multicast to 1,000, with answers", "notices": "notices of 1,000 exits"},
 }
 GROWTH_LIMIT = 15

@@ -88,6 +88,8 @@ def expect_ratios_within_rounds():
         goal = goals.Goal("", "m", metric, 1, ("a", "b"), at_least=at_least)
         result = goals.judge(goal, samples)
         assert (result.judged, goals.verdict(goal, result)) == (judged, verdict), result
+    equals = {"m": {"8": {"ours": [2, 2, 2], "a": [1, 2, 3], "b": [3, 1, 2]}}}
+    assert goals.judge(goals.Goal("", "m", 8, 1, ("a", "b")), equals).judged == 1
     floors = {"m": {"8": {"floor": [10, None, 60]}}, "n": {"8": {"floor": [1, 9, 2]}}}
     assert goals.floor_ratio(goals.Goal("", "m", 8, 1, goals.Base("n", "")), "8", floors) == 20
 
