@@ -150,7 +150,7 @@ static void time_group(void)
     time_order("first_barrier", ORDER_BARRIER, 1);
     time_order("barrier", ORDER_BARRIER, 2 * REPEATS);
     time_order("reduce", ORDER_REDUCE, REPEATS);
-    time_order("later_reduce", ORDER_REDUCE, 4 * REPEATS);
+    time_order("later_reduce", ORDER_REDUCE, later_reductions());
     time_order("notices", ORDER_EXIT, 1);
 }
 

@@ -255,7 +255,7 @@ static void time_tasks(int size)
     time_order("first_barrier", ORDER_BARRIER, 1);
     time_order("barrier", ORDER_BARRIER, 2 * REPEATS);
     time_order("reduce", ORDER_REDUCE, REPEATS);
-    time_order("later_reduce", ORDER_REDUCE, 4 * REPEATS);
+    time_order("later_reduce", ORDER_REDUCE, later_reductions());
     begin_ns = now_ns();
     end_workers();
     print_ms("notices", begin_ns, 1);

@@ -87,4 +87,11 @@ static inline void pin_to(int number)
         }
 }
 
+/* For growth.c and its floor. A profile asks for many more. */
+static inline int later_reductions(void)
+{
+    const char *const given = getenv("BENCH_REDUCTIONS");
+    return given ? atoi(given) : 40;
+}
+
 #endif

@@ -17,7 +17,7 @@ def main() -> int:
     points = Points()
     cache = pathlib.Path(os.environ.get("PVM_TEST_BUILD", "build"), "mypy").resolve()
     typed = [str(path) for path in sorted(ROOT.glob("tools/*.py")) if path.stem not in UNTYPED]
-    typed += [f"bench/{name}.py" for name in ("goals", "measures", "page", "report")]
+    typed += [f"bench/{name}.py" for name in ("goals", "measures", "page", "profiles", "report")]
     typed += ["python", "bench/python.py", "bench/python_cases.py"]
     typed += ["bench/web.py", "src/web/embed.py", "packaging/archive/sbom.py"]
     points.run("flake8", "bench", "bench/run", "examples", "packaging", "python", "src", "tests",

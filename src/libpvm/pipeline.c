@@ -232,7 +232,7 @@ static bool copy_to_posted(const struct pair *pair)
     return true;
 }
 
-void pipeline_receive(struct pair *pair)
+NOINLINE void pipeline_receive(struct pair *pair)
 {
     const bool is_copied = copy_to_posted(pair);
     shm_pair_taken(pair->shm);

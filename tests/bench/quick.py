@@ -19,6 +19,7 @@ import goals  # noqa: E402
 import measures  # noqa: E402
 import network  # noqa: E402
 import page  # noqa: E402
+import profiles  # noqa: E402
 import pvmtest  # noqa: E402
 import report  # noqa: E402
 
@@ -94,6 +95,14 @@ def expect_ratios_within_rounds():
     assert goals.floor_ratio(goals.Goal("", "m", 8, 1, goals.Base("n", "")), "8", floors) == 20
 
 
+def expect_profile():
+    samples = ["schedule ([kernel.kallsyms])", "fast_recv (/lib/libpvm3.so.3)",
+               "pump.part.0 (/lib/libpvm3.so.3)", "pump (/lib/libpvm3.so.3)"]
+    assert profiles.shares(samples) == [*"25 0 0 0 25 0 50 0".split(), "`pump` 50.0"]
+    metrics = {measure.key: measure.metrics for measure in measures.MEASURES}
+    assert all(case.metric in metrics[case.key] for case in profiles.CASES.values())
+
+
 def expect_run_without_peers(build, out):
     tools = out / "bin"
     tools.mkdir()
@@ -143,6 +152,7 @@ def main():
                      lambda: expect_samples(results)),
                     ("every goal has a figure", lambda: expect_goals(results)),
                     ("ratios come from within a round", expect_ratios_within_rounds),
+                    ("a profile sorts its samples", expect_profile),
                     ("the table names every measure", lambda: expect_table(text)),
                     ("the plot has curves", lambda: expect_plot(out / "bench.svg")),
                     ("a run rewrites only its section", lambda: expect_page(results, out)),
