@@ -16,6 +16,8 @@
 #endif
 #define FLATTEN __attribute__((flatten)) /* inlines every callee that is not NOINLINE or COLD */
 #define COLD __attribute__((noinline, cold))
+/* Packs a function beside its like. A task among hundreds misses the TLB for each page of code. */
+#define HOT __attribute__((hot))
 #define NOINLINE __attribute__((noinline))
 #else
 #define LIKELY(condition) (condition)
@@ -24,6 +26,7 @@
 #define PREFETCH_WRITE(address) ((void)(address))
 #define FLATTEN
 #define COLD
+#define HOT
 #define NOINLINE
 #endif
 

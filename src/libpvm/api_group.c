@@ -123,7 +123,7 @@ static bool pass_in_memory(const char *name, int *count, uint32_t *generation, i
     return true;
 }
 
-static int pass(const char *name, enum pvmi_group_call call, int count)
+static HOT int pass(const char *name, enum pvmi_group_call call, int count)
 {
     struct message answer;
     uint32_t generation = 0;
@@ -145,7 +145,7 @@ static int pass(const char *name, enum pvmi_group_call call, int count)
     return answer.type == TM_DONE ? answer.tm_done.status : PvmBadMsg;
 }
 
-int pvmi_group_gate(const char *name, enum pvmi_group_call call, int count)
+HOT int pvmi_group_gate(const char *name, enum pvmi_group_call call, int count)
 {
     lock_enter();
     const int status = begin(name);
@@ -226,7 +226,7 @@ static int members(const char *name, struct pvmi_group *group)
     return status < 0 ? status : last.version;
 }
 
-int pvmi_group_members(const char *name, struct pvmi_group *group)
+HOT int pvmi_group_members(const char *name, struct pvmi_group *group)
 {
     lock_enter();
     const int status = begin(name);

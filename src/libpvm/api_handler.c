@@ -39,7 +39,7 @@ static void call(client_handler_f function, int mid, int context)
     pvm_setcontext(previous);
 }
 
-int handler_safe_point(struct client *client)
+HOT int handler_safe_point(struct client *client)
 {
     /* No handler may run before enrolment has set pvmmytid. */
     if (!client || !client_has_handlers(client) || pvmmytid != task_tid())

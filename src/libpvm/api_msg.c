@@ -336,7 +336,7 @@ static int give(int tid, int tag, const void *bytes, size_t length)
     return status < 0 ? status : 1;
 }
 
-FLATTEN int pvmi_group_give(int tid, int tag, const void *bytes, size_t length)
+HOT FLATTEN int pvmi_group_give(int tid, int tag, const void *bytes, size_t length)
 {
     lock_enter();
     return api_leave("pvm_send", give(tid, tag, bytes, length));

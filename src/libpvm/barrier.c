@@ -257,7 +257,7 @@ static int say_all_here(const struct barrier *barrier)
 
 /* Returns true if the barrier is passed or *status is an error. Else *generation is the one that
  * this task waited for, or 0 if the barrier was already closed. */
-static bool pass(struct barrier *barrier, uint32_t *generation, int *status)
+static HOT bool pass(struct barrier *barrier, uint32_t *generation, int *status)
 {
     const struct shm_barrier_arrival arrival = shm_barrier_arrive(&barrier->participant);
     enum shm_barrier_state state = arrival.state;

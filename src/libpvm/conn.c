@@ -4,6 +4,7 @@
  * (docs/datapath.md, "Order, ends and deaths"). */
 #include "libpvm/conn.h"
 
+#include "base/hints.h"
 #include "libpvm/direct.h"
 #include "libpvm/error.h"
 #include "libpvm/barrier.h"
@@ -97,7 +98,7 @@ static bool is_read_due(void)
            ++task_conn.polls % POLLS_PER_READ == 0;
 }
 
-static int conn_poll(bool will_sleep)
+static HOT int conn_poll(bool will_sleep)
 {
     (void)will_sleep;
     if (!is_read_due())

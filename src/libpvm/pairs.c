@@ -384,7 +384,7 @@ static NOINLINE enum shm_result send_large(struct pair *pair, const struct msg_d
     return single_copy_send(pair, desc) ? SHM_OK : pipeline_send(pair, desc);
 }
 
-static FLATTEN int pair_send(struct client_route *route, const struct msg_desc *desc)
+static HOT FLATTEN int pair_send(struct client_route *route, const struct msg_desc *desc)
 {
     struct pair *pair = CONTAINER_OF(route, struct pair, route);
     struct msg_desc stamped = *desc;

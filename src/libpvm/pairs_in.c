@@ -130,7 +130,7 @@ static void quiet(struct pair *pair)
 }
 
 /* A peer returns large loans without ringing, so a pair that has lent memory stays. */
-void pairs_cool(void)
+HOT void pairs_cool(void)
 {
     if (!pairs.ready.hot_words)
         return;
@@ -141,7 +141,7 @@ void pairs_cool(void)
     }
 }
 
-int pairs_receive(int most)
+HOT int pairs_receive(int most)
 {
     int taken = 0;
     if (!shm_ready_collect(&pairs.ready))
@@ -167,7 +167,7 @@ int pairs_receive(int most)
     return taken;
 }
 
-int pairs_poll(bool will_sleep)
+HOT int pairs_poll(bool will_sleep)
 {
     int came = 0, taken;
     (void)will_sleep;

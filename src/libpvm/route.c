@@ -3,6 +3,7 @@
 #include "libpvm/route.h"
 
 #include "base/check.h"
+#include "base/hints.h"
 #include "libpvm/direct.h"
 #include "libpvm/pairs.h"
 
@@ -33,7 +34,7 @@ struct client_routes routes_callbacks(void)
 }
 
 /* A direct route repeats its error in the next poll, so input from other rows goes first. */
-int routes_poll(unsigned rows, bool will_sleep)
+HOT int routes_poll(unsigned rows, bool will_sleep)
 {
     int came = 0;
     EACH_ROW(row, routes.open & rows) {

@@ -102,7 +102,7 @@ static COLD bool create_client(void)
     return true;
 }
 
-struct client *task_client(void)
+HOT struct client *task_client(void)
 {
     if (!task.client && !create_client())
         return NULL;
@@ -171,7 +171,7 @@ bool task_was_lost(void)
 }
 
 /* |is_waiting|: the caller will sleep if it finds nothing. */
-static int pump(bool is_waiting)
+static HOT int pump(bool is_waiting)
 {
     if (!task_conn.xport)
         return PvmSysErr;
@@ -266,7 +266,7 @@ int task_flush(void)
     return is_done && task_conn.xport ? 0 : flush();
 }
 
-void task_update_fd(void)
+HOT void task_update_fd(void)
 {
     if (!HAVE_SHARE)
         return;
