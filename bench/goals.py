@@ -117,7 +117,7 @@ def worst(goal: Goal, results: Sequence[Result]) -> Optional[Result]:
             return -math.inf
         return -result.judged if goal.at_least else result.judged
 
-    return max(results, key=badness, default=None)
+    return max(results, key=badness) if results else None
 
 
 def judge_metric(goal: Goal, metric: str, samples: Samples) -> Result:

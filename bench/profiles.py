@@ -21,6 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 import contestants  # noqa: E402
 import measures  # noqa: E402
 import page  # noqa: E402
+import pvmtest  # type: ignore  # noqa: E402
 from goals import FLOOR, KIB, MIB, OURS  # noqa: E402
 
 
@@ -97,7 +98,7 @@ def main() -> None:
     parser.add_argument("--write-docs", action="store_true", help="update docs/performance.md")
     parser.add_argument("--play", nargs=2, help=argparse.SUPPRESS)
     options = parser.parse_args()
-    contestants.pvmtest.end_on_signals()
+    pvmtest.end_on_signals()
     if options.play:
         play(options.build, *options.play)
         return

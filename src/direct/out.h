@@ -3,8 +3,8 @@
  *
  * Each message stays in the unacknowledged queue until the peer confirms it. If the connection
  * breaks, the shell resends the queue through the daemons, and the receiver drops duplicates by
- * their sequence numbers (docs/decisions/0005). The program's own memory is sealed in place. What
- * the queue must copy of it is copied after it is sent, while the peer is still decrypting. */
+ * their sequence numbers (docs/decisions/0005). The program's own memory is sealed in place. The
+ * queue makes any copy of it only after the send, while the peer is still decrypting. */
 #ifndef DIRECT_OUT_H
 #define DIRECT_OUT_H
 

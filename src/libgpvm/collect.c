@@ -12,7 +12,6 @@
 #include "base/hints.h"
 #include "libpvm/error.h"
 #include "libpvm/group.h"
-#include "wire/reserved.h"
 #include "wire/tid.h"
 
 #include "pvm3.h"
@@ -93,7 +92,7 @@ static void enter(struct surroundings *around)
 {
     if (!around->is_entered)
         *around = (struct surroundings){.is_entered = true,
-                                        .context = pvm_setcontext(TID_CONTEXT_GROUPS),
+                                        .context = pvm_setcontext(PVMI_CONTEXT),
                                         .send_mid = pvm_setsbuf(0),
                                         .receive_mid = pvm_setrbuf(0),
                                         .matcher = pvm_recvf(NULL)};

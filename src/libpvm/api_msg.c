@@ -329,7 +329,7 @@ static int give(int tid, int tag, const void *bytes, size_t length)
 {
     int status = task_enrol();
     if (status == 0)
-        status = client_send_near(task_client(), tid, tag, TID_CONTEXT_GROUPS, bytes, length);
+        status = client_send_near(task_client(), tid, tag, PVMI_CONTEXT, bytes, length);
     if (status <= 0)
         return status;
     status = handler_poll(task_flush());
@@ -344,13 +344,13 @@ HOT FLATTEN int pvmi_group_give(int tid, int tag, const void *bytes, size_t leng
 
 static NOINLINE int take(int tid, int tag, void *bytes, size_t room)
 {
-    const struct want want = {.tid = tid, .tag = tag, .context = TID_CONTEXT_GROUPS};
+    const struct want want = {.tid = tid, .tag = tag, .context = PVMI_CONTEXT};
     int status = task_enrol();
     if (status == 0)
         status = task_poll_next(tid);
     for (bool is_pumped = false; status >= 0; is_pumped = true) {
         struct client *client = task_client();
-        status = client_take_near(client, tid, tag, TID_CONTEXT_GROUPS, bytes, room);
+        status = client_take_near(client, tid, tag, PVMI_CONTEXT, bytes, room);
         if (status != 0)
             return status == PvmBadMsg ? 0 : status;
         status = is_pumped ? wait_for(client, &want) : task_pump_before_wait();
@@ -361,7 +361,7 @@ static NOINLINE int take(int tid, int tag, void *bytes, size_t room)
 int pvmi_group_take(int tid, int tag, void *bytes, size_t room)
 {
     lock_enter();
-    int status = HAVE_SHARE ? (int)fast_take(tid, tag, TID_CONTEXT_GROUPS, bytes, room) : 0;
+    int status = HAVE_SHARE ? (int)fast_take(tid, tag, PVMI_CONTEXT, bytes, room) : 0;
     if (status == 0) {
         status = take(tid, tag, bytes, room);
         want_end();
@@ -377,7 +377,7 @@ int pvmi_group_lend(int tid, int tag, const struct pvmi_body *body)
     lock_enter();
     int status = task_enrol();
     if (status == 0)
-        status = client_send_near_two(task_client(), tid, tag, TID_CONTEXT_GROUPS, pieces);
+        status = client_send_near_two(task_client(), tid, tag, PVMI_CONTEXT, pieces);
     return api_leave("pvm_send", status);
 }
 

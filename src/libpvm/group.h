@@ -5,6 +5,8 @@
 #ifndef LIBPVM_GROUP_H
 #define LIBPVM_GROUP_H
 
+#include "wire/reserved.h"
+
 #include <stddef.h>
 
 enum pvmi_group_call { PVMI_BARRIER, PVMI_FREEZE };
@@ -33,10 +35,12 @@ int pvmi_group_members(const char *name, struct pvmi_group *group);
 /* The same for all groups. Returns their number or an error. */
 int pvmi_groups(struct pvmi_group **groups);
 
+/* The context of the messages of collective operations. */
+enum { PVMI_CONTEXT = TID_CONTEXT_GROUPS };
 /* True if |tid| shares memory with this task, and so reads its raw data. */
 int pvmi_group_is_near(int tid);
-/* Sends raw |bytes| in TID_CONTEXT_GROUPS if |tid| shares memory with this task. Returns 1, 0 if it
- * does not, or an error, which is printed. */
+/* Sends raw |bytes| in that context if |tid| shares memory with this task. Returns 1, 0 if it does
+ * not, or an error, which is printed. */
 int pvmi_group_give(int tid, int tag, const void *bytes, size_t length);
 /* Waits as pvm_recv() does and copies such a message to |bytes|. Returns its length; 0 if it is
  * longer than |room| or not raw, and so still queued; or an error, which is printed. */

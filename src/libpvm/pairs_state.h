@@ -9,6 +9,7 @@
 #include "libpvm/pairs.h"
 #include "share/choice.h"
 #include "share/segment.h"
+#include "wire/reserved.h"
 
 #pragma GCC visibility push(hidden)
 
@@ -124,11 +125,11 @@ bool pair_is_posted(const struct pair *pair, const struct msg_desc *desc, size_t
 
 /* ---- large bodies in the program's memory ---- */
 
-/* Such a body is |bytes|, or as in a scatter a short head and then the items. */
+/* Such a body is |bytes|, or in a scatter a short head and then the items. */
 static inline bool is_headed(const struct msg_desc *desc)
 {
-    return desc->piece_count == 2 && !desc->pieces[0].buf && !desc->pieces[1].buf &&
-           desc->pieces[0].length <= SHM_INLINE_BYTES_MAX;
+    return desc->context == TID_CONTEXT_GROUPS && desc->piece_count == 2 && !desc->pieces[0].buf &&
+           !desc->pieces[1].buf && desc->pieces[0].length <= SHM_INLINE_BYTES_MAX;
 }
 static inline struct slice head_of(const struct msg_desc *desc)
 {

@@ -76,7 +76,7 @@ void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
     learn(choice, length, share_ticks() - began);
 }
 
-/* Copies the body of |desc| into the pieces from |piece| on, and publishes parts that are of use. */
+/* Copies the body of |desc| into the pieces from |piece| on, and publishes useful parts. */
 static void fill(struct pair *pair, const struct msg_desc *desc, const struct slice *piece)
 {
     struct choice *choice = &pair->copies[pipeline_size_index(desc->length)];
