@@ -124,6 +124,7 @@ def programs(sides, own, other):
 
 def consoles(sides, own, other):
     """both consoles work on both daemons, and show versions only while they differ"""
+    differ = sides.name != sides.release.name
     with Machine(sides, own) as machine:
         machine.begin()
         for command in "conf", "status":
@@ -132,14 +133,16 @@ def consoles(sides, own, other):
         for host in own + "0", other + "1":
             for command in "conf", "status":
                 out = machine.pvm(host, command).out
-                assert "VERSION" in out and re.search(r"new\d .* %s\n" % sides.name, out), out
-                assert re.search(r"old\d .* %s\n" % sides.release.name, out), out
+                assert ("VERSION" in out) == differ, out
+                for role, name in ("new", sides.name), ("old", sides.release.name):
+                    assert not differ or re.search(r"%s\d .* %s\n" % (role, name), out), out
             for side in sides.old, sides.new:
                 out = machine.on(host, side.pvm, "spawn", "->", "-2", "/bin/echo", "hi").out
                 assert out.count("hi\n") == 2, out
             version = machine.pvm(host, "version")
             assert version.out == "3.4.6\n" and str(sides.new.pvm) in version.err, version
-            assert ("both work" if "old" in host else str(sides.new.pvmd)) in version.err, version
+            of_old = "both work" if differ else str(sides.old.pvmd)
+            assert (of_old if "old" in host else str(sides.new.pvmd)) in version.err, version
 
 
 def mailboxes(sides, own, other):
