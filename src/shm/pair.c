@@ -401,9 +401,10 @@ static NOINLINE FLATTEN enum shm_result receive_other(struct shm_pair *pair, str
             const enum shm_result result = shm_borrow(pair, &slot, desc);
             return result == SHM_BAD ? shm_pair_fail(pair) : result;
         }
-        if (slot.kind == SHM_PART && pair->is_extended)
+        const bool is_extended = pair->is_extended && !(slot.flags & ~SHM_HAS_EXTRA);
+        if (slot.kind == SHM_PART && is_extended)
             return take_part(pair, &slot, desc);
-        if (slot.kind == SHM_PULL && pair->is_extended)
+        if (slot.kind == SHM_PULL && is_extended)
             return take_pull(pair, &slot, desc);
         if (take_control(pair, &slot) != SHM_OK)
             return shm_pair_fail(pair);
