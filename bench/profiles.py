@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Shows where the processor time goes in the measures whose floor is near or beyond their goal.
+"""Shows where the processor time goes in the measures that miss their goal or come near it.
 
 It runs each one under perf, for us and for the floor. Sampling the kernel takes root, or
 kernel.perf_event_paranoid of at most 1.
@@ -30,6 +30,7 @@ class Case(NamedTuple):
     metric: Union[str, int]
     scale: Mapping[str, Any]
     window: tuple[float, float] = (0.4, 0.9)  # of the samples; it leaves out start and end
+    has_floor: bool = True
 
 
 def netpipe(size: int) -> Case:
@@ -40,11 +41,13 @@ CASES = {
     "NetPIPE, 64 KiB": netpipe(64 * KIB),
     "NetPIPE, 1 MiB": netpipe(MIB),
     "NetPIPE, 8 MiB": netpipe(8 * MIB),
+    "scatter of 1 MiB, 16 tasks": Case("data16", f"scatter{MIB}", {"data_ms": 1500},
+                                       has_floor=False),
     "direct, 8 B": Case("net_direct", "small", {"net_ms": 2000}),
     "1,000 spawns": Case("answer1000", "ms", {}, (0, 1)),
     "reductions and barriers of 1,000": Case("grow_tasks", "later_reduce", {}),
 }
-PROGRAMS = "NPpvm,floor,floor_tasks,growth,network,pvmd,spawner,tcp"
+PROGRAMS = "NPpvm,floor,floor_tasks,growth,network,patterns,pvmd,spawner,tcp"
 OUR_CODE = "our other code"
 # A sample "function (file)" counts for the first column that matches.
 COLUMNS = {
@@ -73,7 +76,8 @@ def record(build: pathlib.Path, title: str, who: str) -> list[str]:
         data = os.path.join(work, "samples")
         contestants.run(["perf", "record", "-q", "-N", "-e", "cpu-clock", "-o", data,
                          sys.executable, __file__, str(build), "--play", title, who],
-                        env=dict(os.environ, BENCH_REDUCTIONS="800"))
+                        env=dict(os.environ, BENCH_REDUCTIONS="800",
+                                 BENCH_METRIC=str(CASES[title].metric)))
         lines = contestants.run(["perf", "script", "-i", data, "--comms", PROGRAMS,
                                  "-F", "ip,sym,dso"]).splitlines()
     begin, end = (int(part * len(lines)) for part in CASES[title].window)
@@ -105,9 +109,10 @@ def main() -> None:
     contestants.need("perf")
     conditions = page.conditions()
     rows = [["% of processor time", *COLUMNS, "largest of our other code"]]
-    for title in CASES:
+    for title, case in CASES.items():
         rows.append([title, *shares(record(options.build, title, OURS))])
-        rows.append(["its floor", *shares(record(options.build, title, FLOOR))])
+        if case.has_floor:
+            rows.append(["its floor", *shares(record(options.build, title, FLOOR))])
     print(page.describe(conditions), *page.text_table(rows), sep="\n")
     if options.write_docs:
         page.write_section("profiles", "bench/profiles.py build", conditions,
