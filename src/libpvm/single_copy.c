@@ -29,7 +29,9 @@ enum {
     COST_BYTES = 4096,             /* a cost is the ticks for so many bytes */
     JOBS_UNTIMED = 16,             /* fewer would not repay a trial */
     COPYING_PATIENCE = 8,          /* times the sender's own copy, for a receiver that has begun */
-    FORCED_PATIENCE_NS = 1000 * 1000 * 1000
+    /* These bound a wait whose estimate was taken while the task stood still. */
+    WAITING_NS_MAX = 10 * 1000 * 1000,
+    COPYING_NS_MAX = 1000 * 1000 * 1000
 };
 
 enum way { WAY_SHARED, WAY_SINGLE };
@@ -150,9 +152,11 @@ static struct progress look(void)
 static uint64_t patience_ticks(const struct progress *progress)
 {
     if (setting() == SETTING_ALWAYS)
-        return wait_ticks_of(FORCED_PATIENCE_NS);
+        return wait_ticks_of(COPYING_NS_MAX);
     const uint64_t own_copy = choice_cost(&job.kind->choice, WAY_SHARED) * (job.bytes / COST_BYTES);
-    return progress->copying ? COPYING_PATIENCE * own_copy : own_copy;
+    if (progress->copying)
+        return MIN_OF(COPYING_PATIENCE * own_copy, wait_ticks_of(COPYING_NS_MAX));
+    return MIN_OF(own_copy, wait_ticks_of(WAITING_NS_MAX));
 }
 
 static void wait_for_receivers(void)
