@@ -88,13 +88,18 @@ static NOINLINE bool should_poll_body(struct pair *pair)
     return pair->polls_body.way;
 }
 
-/* Takes the memory of the next send out of the reader's cache, if it is like the last one. */
+/* Uses the wait to claim the memory of the next send. Loans go back at once, so that the peer takes
+ * turns with two blocks, which stay in its cache. */
 static void prepare_send(const struct pair *pair)
 {
-    if (pairs_flags.sent_bytes > SHM_SPAN_BYTES_MAX)
-        shm_heap_prefetch(pairs.own.heap, pairs_flags.sent_bytes);
-    else if (shm_takes_more_lines(pairs_flags.sent_bytes))
-        shm_pair_claim_body(pair->shm, pairs_flags.sent_bytes);
+    if (pair->owes)
+        shm_pair_release(pair->shm);
+    if (pairs.claim.bytes > SHM_SPAN_BYTES_MAX) {
+        pairs.claim.is_begun = true;
+        shm_pair_claim_blocks(pair->shm, pairs.claim.bytes, pairs.claim.block_bytes);
+    } else if (pairs.claim.bytes > SHM_INLINE_BYTES_MAX) {
+        shm_pair_claim_slots(pair->shm, pairs.claim.bytes);
+    }
 }
 
 static bool poll_ring(struct pair *pair, int tid, bool *is_unsignalled)

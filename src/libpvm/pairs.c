@@ -379,9 +379,15 @@ static COLD int send_short_of_memory(struct pair *pair, const struct msg_desc *d
     return result == SHM_OK ? 1 : result == SHM_NO_MEMORY ? PvmNoMem : 0;
 }
 
-static NOINLINE enum shm_result send_large(struct pair *pair, const struct msg_desc *desc)
+static NOINLINE enum shm_result send_loan(struct pair *pair, const struct msg_desc *desc)
 {
-    return single_copy_send(pair, desc) ? SHM_OK : pipeline_send(pair, desc);
+    enum shm_result result = SHM_OK;
+    if (desc->length < PAIRS_PIPELINE_BYTES_MIN)
+        result = shm_pair_send(pair->shm, desc);
+    else if (!single_copy_send(pair, desc))
+        result = pipeline_send(pair, desc);
+    pipeline_plan_claim(pair, desc);
+    return result;
 }
 
 static HOT FLATTEN int pair_send(struct client_route *route, const struct msg_desc *desc)
@@ -389,10 +395,11 @@ static HOT FLATTEN int pair_send(struct client_route *route, const struct msg_de
     struct pair *pair = CONTAINER_OF(route, struct pair, route);
     struct msg_desc stamped = *desc;
     stamped.time = pair->sent_at = share_ticks();
+    pairs.claim.bytes = desc->length;
     int status = 1;
-    const enum shm_result result = desc->length < PAIRS_PIPELINE_BYTES_MIN
+    const enum shm_result result = desc->length <= SHM_SPAN_BYTES_MAX
                                        ? shm_pair_send(pair->shm, &stamped)
-                                       : send_large(pair, &stamped);
+                                       : send_loan(pair, &stamped);
     if (result != SHM_OK) {
         status = result == SHM_NO_MEMORY ? send_short_of_memory(pair, &stamped) : 0;
         if (status == 0)

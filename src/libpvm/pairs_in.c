@@ -26,6 +26,7 @@ void pair_taken(struct pair *pair)
         pair_unsettle(pair);
     }
     pair->has_desc = false;
+    pairs.claim.bytes = 0;
     shm_pair_taken(pair->shm);
 }
 

@@ -46,6 +46,13 @@ struct pair {
     struct pair *retired; /* next in pairs.retired */
 };
 
+/* The next send is taken to be like the last one (shm_pair_claim_blocks()). */
+struct claim {
+    size_t bytes;       /* 0 = claim nothing */
+    size_t block_bytes; /* if it is a loan */
+    bool is_begun;      /* since the last loan */
+};
+
 struct pairs {
     uint32_t index; /* own; 0 = no sharing */
     int pid;
@@ -56,6 +63,7 @@ struct pairs {
     size_t index_capacity;
     struct pair *recent; /* used last */
     struct pair *daemon;
+    struct claim claim;
     /* These lists spare a task with many peers a walk over all of them for each message. They are
      * valid once the segment exists. */
     struct list due;       /* pairs with something to do in pairs_work() */
@@ -159,8 +167,11 @@ void single_copy_post(struct pair *pair);
 size_t pipeline_size_index(size_t length);
 /* Parts that an earlier call copied to the posted buffer count no longer. */
 void pipeline_forget(void);
+/* Sets pairs.claim after |desc| was sent as a loan. */
+void pipeline_plan_claim(const struct pair *pair, const struct msg_desc *desc);
 /* Frees what the receivers of the last large messages have returned. So a task that serves many
- * peers in turn fills a few blocks that are in the cache, and not one block for each peer. */
+ * peers in turn fills a few blocks that are in the cache, and not one block for each peer. After a
+ * claim it does nothing, because the blocks freed last would be used in place of the claimed. */
 void pipeline_reclaim(void);
 /* As shm_pair_send(), for at least PAIRS_PIPELINE_BYTES_MIN bytes. */
 enum shm_result pipeline_send(struct pair *pair, const struct msg_desc *desc);

@@ -19,11 +19,14 @@ enum {
     PARTS = 8, /* of a message, within the bounds below */
     PART_BYTES_MIN = 4096,
     PART_BYTES_MAX = 64 * 1024,
+    CLAIMED_BYTES_MAX = 768 * 1024, /* a longer body leaves the reader's own cache by itself */
     EVICTING_BYTES_MIN = 5 * 1024 * 1024,
     BACKLOG_BYTES_MAX = 4 * 1024 * 1024,
     BACKLOG_WAKES = 32, /* the longest wait for a backlog, in wake-ups */
     WAKE_BYTES_MIN = 256 * 1024 /* a shorter copy is over before a sleeping peer runs */
 };
+
+static struct choice pack_copies[COPY_SIZES]; /* the receiver is not known yet */
 
 /* ---- sending ---- */
 
@@ -61,14 +64,13 @@ static void learn(struct choice *choice, size_t length, uint64_t ticks)
 
 void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
 {
-    static struct choice choices[COPY_SIZES]; /* the receiver is not known yet */
     if (length < PAIRS_PIPELINE_BYTES_MIN || !pairs.own.heap ||
         !shm_heap_contains(pairs.own.heap, to)) {
         bulk_copy(to, from, length);
         return;
     }
     const size_t unaligned = -(uintptr_t)to % SHM_LINE_BYTES;
-    struct choice *choice = &choices[pipeline_size_index(length)];
+    struct choice *choice = &pack_copies[pipeline_size_index(length)];
     const enum copy_way way = choice->way;
     const uint64_t began = share_ticks();
     memcpy(to, from, unaligned);
@@ -103,9 +105,20 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
     learn(choice, desc->length, ticks);
 }
 
+void pipeline_plan_claim(const struct pair *pair, const struct msg_desc *desc)
+{
+    const struct buf *last = desc->bytes ? NULL : desc->pieces[desc->piece_count - 1].buf;
+    const struct choice *choices = desc->bytes ? pair->copies : pack_copies;
+    const bool is_cached = desc->length < PAIRS_PIPELINE_BYTES_MIN ||
+                           choices[pipeline_size_index(desc->length)].way == COPY_CACHED;
+    pairs.claim = (struct claim){
+        .bytes = is_cached && desc->length <= CLAIMED_BYTES_MAX ? desc->length : 0,
+        .block_bytes = last ? last->capacity : shm_heap_block_for(desc->length)};
+}
+
 NOINLINE void pipeline_reclaim(void)
 {
-    for (size_t i = 0; i < BORROWERS_KEPT; i++) {
+    for (size_t i = 0; i < BORROWERS_KEPT && !pairs.claim.is_begun; i++) {
         int *tid = &pairs.borrowers[(pairs.next_borrower + i) % BORROWERS_KEPT];
         struct pair *pair = *tid ? map_get(&pairs.by_tid, (uint32_t)*tid) : NULL;
         if (pair && !pair->is_bad)
@@ -177,7 +190,8 @@ NOINLINE enum shm_result pipeline_send(struct pair *pair, const struct msg_desc 
         return shm_pair_send(pair->shm, desc);
     struct slice *pieces = NULL;
     size_t count = 0;
-    shm_pair_collect(pair->shm);
+    if (!pairs.claim.is_begun)
+        shm_pair_collect(pair->shm);
     /* All memory is taken first: a send that fails should not have touched the peer's buffer. */
     const bool has_room = add_blocks(&pieces, &count, head_of(desc).length) &&
                           add_blocks(&pieces, &count, items_of(desc).length);

@@ -362,14 +362,14 @@ size_t shm_heap_block_for(size_t left)
     return bytes > 16384 && left <= bytes / 2 ? bytes / 4 : bytes;
 }
 
-NOINLINE void shm_heap_prefetch(const struct shm_heap *heap, size_t wanted)
+const struct buf *shm_heap_peek(const struct shm_heap *heap, size_t wanted, size_t skipped)
 {
-    enum { BYTES_MAX = 16384, LINE_BYTES = 64 };
-    const struct list *lists = heap->lists[size_index_of(wanted)];
-    struct list *first = list_first(&lists[AREA_WARM]);
-    if (!first)
-        first = list_first(&lists[AREA_EMPTY]);
-    const struct block *block = first ? LIST_ENTRY(first, struct area, node)->warm : NULL;
-    for (size_t i = 0; block && wanted <= BYTES_MAX && i < wanted; i += LINE_BYTES)
-        PREFETCH_WRITE(block->buf.data + i);
+    static const enum area_state order[] = {AREA_WARM, AREA_EMPTY};
+    for (size_t i = 0; i < ARRAY_LEN(order); i++)
+        LIST_EACH (node, following, &heap->lists[size_index_of(wanted)][order[i]])
+            for (const struct block *block = LIST_ENTRY(node, struct area, node)->warm; block;
+                 block = block->next)
+                if (skipped-- == 0)
+                    return &block->buf;
+    return NULL;
 }

@@ -64,8 +64,7 @@ struct shm_heap_stats {
 struct shm_heap_stats shm_heap_stats(const struct shm_heap *heap);
 /* The block size for |left| bytes. Avoids large blocks that would be half empty. */
 size_t shm_heap_block_for(size_t left);
-/* For a sender with time to spare: takes the next block for |wanted| bytes out of its last reader's
- * cache, if it is small, so that filling it causes no cache misses. */
-void shm_heap_prefetch(const struct shm_heap *heap, size_t wanted);
+/* The free block that shm_heap_get() will probably return after |skipped| others, or NULL. */
+const struct buf *shm_heap_peek(const struct shm_heap *heap, size_t wanted, size_t skipped);
 
 #endif

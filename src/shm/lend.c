@@ -7,7 +7,7 @@
 #include "base/bulk_copy.h"
 #include "base/mem.h"
 
-enum { LOANS_KEPT = 64, ONE_BLOCK_BYTES_MAX = 16384 };
+enum { LOANS_KEPT = 64, ONE_BLOCK_BYTES_MAX = 16384, CLAIM_STEP_BYTES = 1024 };
 #define LOAN_NONE UINT32_MAX
 
 /* A body under construction. It holds a reference to each piece's buffer. */
@@ -267,6 +267,8 @@ static void lend_publish(struct shm_pair *pair, const struct msg_desc *desc, str
 {
     struct shm_slot *slot = pair->out_slot;
     const bool is_list = piece_count > SHM_PIECES_DIRECT_MAX;
+    /* The reader polls the slot, so other work between its stores would lose the line again. */
+    const uint32_t handle = loan_add(pair, body);
     SHM_POINT("slot before");
     shm_slot_fill_head(slot, desc, is_list ? SHM_LIST : SHM_PIECES, is_list ? 1 : piece_count);
     if (is_list) {
@@ -277,7 +279,7 @@ static void lend_publish(struct shm_pair *pair, const struct msg_desc *desc, str
             memcpy(slot->payload + i * sizeof(uint64_t), &body->pieces[i].reference,
                    sizeof(uint64_t));
     }
-    slot->handle = loan_add(pair, body);
+    slot->handle = handle;
     shm_ring_publish(pair, slot);
 }
 
@@ -337,4 +339,20 @@ enum shm_result shm_lend(struct shm_pair *pair, const struct msg_desc *desc)
     CHECK(body.bytes == desc->length);
     lend_publish(pair, desc, &body, piece_count, list);
     return SHM_OK;
+}
+
+NOINLINE void shm_pair_claim_blocks(const struct shm_pair *pair, size_t length, size_t block_bytes)
+{
+    for (size_t taken = 0; length > 0; taken++) {
+        const struct buf *buf = shm_heap_peek(pair->heap, block_bytes, taken);
+        if (!buf)
+            return;
+        const size_t used = MIN_OF(buf->capacity, length);
+        for (size_t done = 0; done < used; done += SHM_LINE_BYTES) {
+            if (done % CLAIM_STEP_BYTES == 0 && shm_slot_is_published(pair))
+                return;
+            shm_claim_line(buf->data + done);
+        }
+        length -= used;
+    }
 }

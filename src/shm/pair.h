@@ -118,8 +118,13 @@ static inline bool shm_takes_more_lines(size_t length)
 {
     return length > SHM_INLINE_FIRST_LINE && length <= SHM_SPAN_BYTES_MAX;
 }
-/* Fetch the further lines of such a body all at once: for the next receive, for the next send. */
+/* Fetches the further lines of such a body all at once, for the next receive. */
 void shm_pair_prefetch_body(const struct shm_pair *pair, size_t length);
-void shm_pair_claim_body(const struct shm_pair *pair, size_t length);
+
+/* Most of a send's time goes to taking its memory out of the last reader's cache. A task that waits
+ * can claim that memory ahead, if it guesses the |length|. Claims write only to free memory. */
+void shm_pair_claim_slots(const struct shm_pair *pair, size_t length);
+/* For a loan in blocks that hold |block_bytes|. Stops when the peer publishes a slot. */
+void shm_pair_claim_blocks(const struct shm_pair *pair, size_t length, size_t block_bytes);
 
 #endif

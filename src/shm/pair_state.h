@@ -109,6 +109,13 @@ struct shm_pair {
     size_t in_pieces_capacity;
 };
 
+/* Takes a free cache line away from its last reader. It needs a store: AMD's processors ignore
+ * PREFETCHW for a line that they hold as shared. The last byte of a line is never a stamp. */
+static inline void shm_claim_line(uint8_t *line)
+{
+    ((volatile uint8_t *)line)[SHM_LINE_BYTES - 1] = 0;
+}
+
 /* ---- ring.c ---- */
 
 extern const struct shm_slot shm_no_slot; /* never stamped */

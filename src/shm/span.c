@@ -4,7 +4,10 @@
  * slot publishes them all. */
 #include "shm/pair_state.h"
 
-enum { STAMP_BYTES = SHM_SLOT_BYTES - SHM_SPAN_STEP_BYTES };
+enum {
+    STAMP_BYTES = SHM_SLOT_BYTES - SHM_SPAN_STEP_BYTES,
+    FIRST_LINE_BYTES = SHM_LINE_BYTES - STAMP_BYTES /* of a body, in a further slot */
+};
 
 static size_t further_slots(size_t length)
 {
@@ -76,7 +79,11 @@ enum shm_result shm_span_receive(struct shm_pair *pair, size_t length, struct ms
     memcpy(room, pair->in_slot->payload, SHM_INLINE_BYTES_MAX);
     for (size_t done = SHM_INLINE_BYTES_MAX; done < length; done += SHM_SPAN_STEP_BYTES) {
         pair->in_slot = &pair->in_ring[++pair->in_next & pair->in_mask];
-        memcpy(room + done, (const uint8_t *)pair->in_slot + STAMP_BYTES, SHM_SPAN_STEP_BYTES);
+        const uint8_t *from = (const uint8_t *)pair->in_slot + STAMP_BYTES;
+        if (length - done > FIRST_LINE_BYTES)
+            memcpy(room + done, from, SHM_SPAN_STEP_BYTES);
+        else /* the second line would be one more cache miss */
+            memcpy(room + done, from, FIRST_LINE_BYTES);
     }
     desc->pieces = &pair->in_span;
     desc->piece_count = 1;
@@ -84,21 +91,35 @@ enum shm_result shm_span_receive(struct shm_pair *pair, size_t length, struct ms
     return SHM_OK;
 }
 
-/* Cache line |line| of the slots from |position| on. */
-static const uint8_t *line_of(const struct shm_slot *ring, uint32_t mask, uint64_t position,
-                              size_t line)
+/* The cache lines that the head and a body of |length| bytes take. */
+static size_t line_count(size_t length)
 {
-    return (const uint8_t *)&ring[(position + line / 2) & mask] + line % 2 * SHM_LINE_BYTES;
+    if (length <= SHM_INLINE_BYTES_MAX)
+        return 2;
+    const size_t further = further_slots(length);
+    const size_t rest = length - SHM_INLINE_BYTES_MAX + further * STAMP_BYTES;
+    return 2 + (rest + SHM_LINE_BYTES - 1) / SHM_LINE_BYTES;
+}
+
+/* The place in a ring of cache line |line| of the slots from |position| on. */
+static size_t line_offset(uint32_t mask, uint64_t position, size_t line)
+{
+    return (size_t)((position + line / 2) & mask) * SHM_SLOT_BYTES + line % 2 * SHM_LINE_BYTES;
 }
 
 void shm_pair_prefetch_body(const struct shm_pair *pair, size_t length)
 {
-    for (size_t line = 1; line < 2 + 2 * further_slots(length); line++)
-        PREFETCH_READ(line_of(pair->in_ring, pair->in_mask, pair->in_next, line));
+    const uint8_t *ring = (const uint8_t *)pair->in_ring;
+    for (size_t line = 1, count = line_count(length); line < count; line++)
+        PREFETCH_READ(ring + line_offset(pair->in_mask, pair->in_next, line));
 }
 
-void shm_pair_claim_body(const struct shm_pair *pair, size_t length)
+/* The first slot is left alone, because the reader polls it. */
+void shm_pair_claim_slots(const struct shm_pair *pair, size_t length)
 {
-    for (size_t line = 1; line < 2 + 2 * further_slots(length); line++)
-        PREFETCH_WRITE(line_of(pair->out_ring, pair->out_mask, pair->out_next, line));
+    uint8_t *ring = (uint8_t *)pair->out_ring;
+    if (!has_room(pair, further_slots(length)))
+        return;
+    for (size_t line = 2, count = line_count(length); line < count; line++)
+        shm_claim_line(ring + line_offset(pair->out_mask, pair->out_next, line));
 }

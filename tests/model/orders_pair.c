@@ -277,9 +277,10 @@ static bool cool(void)
     return true;
 }
 
-/* Gives back what was read, then sleeps until there is news. */
+/* Claims memory for the next send, gives back what was read, then sleeps until there is news. */
 static void rest(void)
 {
+    shm_pair_claim_blocks(me()->pair, LARGE_BYTES, LARGE_BYTES);
     if (shm_pair_release(me()->pair) == SHM_OK)
         ring_doorbell();
     me()->doorbell = 0;

@@ -48,6 +48,49 @@ static void test_every_length(void)
     pair_pair_close(&both);
 }
 
+static void claim_for(size_t length)
+{
+    if (length > SHM_SPAN_BYTES_MAX)
+        shm_pair_claim_blocks(both.a.pair, length, length);
+    else if (length > SHM_INLINE_BYTES_MAX)
+        shm_pair_claim_slots(both.a.pair, length);
+}
+
+/* The reader stays |behind| by so many messages, so the claims meet full rings and loans. */
+static void test_claims_spare_unread_messages(void)
+{
+    int failed = 0;
+    for (size_t behind = 1; behind < 40; behind++) {
+        begin();
+        for (size_t length = 0; length < sizeof(bytes); length++) {
+            failed += !send_of(length);
+            claim_for(length * 7 % sizeof(bytes));
+            failed += length >= behind && !receive_of(length - behind);
+        }
+        pair_pair_close(&both);
+    }
+    EQUAL(failed, 0, "each message arrives whole");
+}
+
+static void test_claim_takes_the_next_block(void)
+{
+    struct msg_desc got;
+    begin();
+    struct buf *block = shm_heap_get(both.a.ground.heap, 4096);
+    const uint8_t *data = memset(block->data, 1, 4096);
+    buf_drop(block);
+    CHECK(shm_pair_send(both.b.pair, &(struct msg_desc){.bytes = bytes}) == SHM_OK);
+    claim_for(2048);
+    OK(!memchr(data, 0, 4096), "with input waiting nothing is claimed");
+    CHECK(shm_pair_receive(both.a.pair, &got) == SHM_OK);
+    shm_pair_taken(both.a.pair);
+    claim_for(2048);
+    OK(memchr(data, 0, SHM_LINE_BYTES) && memchr(data + 2048 - SHM_LINE_BYTES, 0, SHM_LINE_BYTES),
+       "else the lines of the body are");
+    OK(!memchr(data + 2048, 0, 2048), "and no others");
+    pair_pair_close(&both);
+}
+
 static void test_held_body(void)
 {
     struct msg_desc got;
@@ -128,6 +171,8 @@ static void test_older_peer(void)
 int main(void)
 {
     TEST(test_every_length);
+    TEST(test_claims_spare_unread_messages);
+    TEST(test_claim_takes_the_next_block);
     TEST(test_held_body);
     TEST(test_parts);
     TEST(test_pulls);
