@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A memcpy() for the bodies of messages.
+/* A memcpy() for the bodies of messages. It steers the way that glibc takes: vector instructions up
+ * to about 2 KiB, then REP MOVSB, and on AMD's processors vectors again from at most 1 MiB on.
  *
- * Above about 2 KiB glibc copies with REP MOVSB. On AMD Zen 3 that takes 16 times as long if the
- * destination lies 1 to 31 bytes behind the source, modulo the page size. This is our usual case:
- * blocks of shared memory begin at a page, and a large malloc() begins 16 bytes behind one. Such a
- * copy is cut into steps for which glibc uses vector instructions. They run from the end, which is
- * a quarter faster for a body in main memory. */
+ * On Zen 3 REP MOVSB takes 16 times as long if the destination lies 1 to 31 bytes behind the
+ * source, modulo the page size. This is our usual case: blocks of shared memory begin at a page,
+ * and a large malloc() begins 16 bytes behind one. Such a copy is cut into steps for vectors. They
+ * run from the end, which is a quarter faster for a body in main memory.
+ *
+ * Where both sides are aligned alike, REP MOVSB is the fastest way, but it stalls at each page that
+ * is not in the TLB. So a long copy looks up the pages of its next stride ahead. */
 #ifndef BASE_BULK_COPY_H
 #define BASE_BULK_COPY_H
 
@@ -13,19 +16,48 @@
 
 #include <string.h>
 
-enum { BULK_STEP_BYTES = 2048, BULK_PAGE_BYTES = 4096, BULK_SLOW_DISTANCE_MAX = 31 };
+enum {
+    BULK_LINE_BYTES = 64,
+    BULK_STEP_BYTES = 2048,
+    BULK_PAGE_BYTES = 4096,
+    BULK_STRIDE_BYTES = 64 * 1024,
+    BULK_VECTOR_BYTES_MIN = 1024 * 1024,
+    BULK_SLOW_DISTANCE_MAX = 31
+};
+
+/* These call memmove(), because GCC would turn a memcpy() of known length into REP MOVS itself. */
+static inline void bulk_copy_steps(char *to, const char *from, size_t length)
+{
+    while (length > BULK_STEP_BYTES) {
+        length -= BULK_STEP_BYTES;
+        memmove(to + length, from + length, BULK_STEP_BYTES);
+    }
+    memmove(to, from, length);
+}
+
+static inline void bulk_copy_strides(char *to, const char *from, size_t length)
+{
+    size_t done = 0;
+    for (; length - done >= 2 * BULK_STRIDE_BYTES; done += BULK_STRIDE_BYTES) {
+        for (size_t at = BULK_STRIDE_BYTES; at < 2 * BULK_STRIDE_BYTES; at += BULK_PAGE_BYTES) {
+            PREFETCH_READ(from + done + at);
+            PREFETCH_READ(to + done + at);
+        }
+        memmove(to + done, from + done, BULK_STRIDE_BYTES);
+    }
+    memmove(to + done, from + done, length - done);
+}
 
 static inline void bulk_copy(void *to, const void *from, size_t length)
 {
-    if (UNLIKELY(length > BULK_STEP_BYTES) &&
-        ((uintptr_t)to - (uintptr_t)from - 1) % BULK_PAGE_BYTES < BULK_SLOW_DISTANCE_MAX) {
-        /* GCC would turn a memcpy() of known length into REP MOVS itself. */
-        while (length > BULK_STEP_BYTES) {
-            length -= BULK_STEP_BYTES;
-            memmove((char *)to + length, (const char *)from + length, BULK_STEP_BYTES);
-        }
-    }
-    memmove(to, from, length);
+    const uintptr_t distance = ((uintptr_t)to - (uintptr_t)from) % BULK_PAGE_BYTES;
+    if (UNLIKELY(length > BULK_STRIDE_BYTES) && distance % BULK_LINE_BYTES == 0)
+        bulk_copy_strides(to, from, length);
+    else if (UNLIKELY(length > BULK_STEP_BYTES) && length < BULK_VECTOR_BYTES_MIN &&
+             distance - 1 < BULK_SLOW_DISTANCE_MAX)
+        bulk_copy_steps(to, from, length);
+    else
+        memmove(to, from, length);
 }
 
 #endif

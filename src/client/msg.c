@@ -281,8 +281,8 @@ static void skip_fragments(struct msg *msg, size_t length)
     }
 }
 
-/* Copies the end first. It was written last, so it is still in the cache, and afterwards the
- * beginning is, where the program goes on. That saves a tenth on a body larger than a cache. */
+/* Copies the last fragment first. It was written last, so it is still in the cache, and afterwards
+ * the first is, where the program goes on. That saves a tenth on a body larger than a cache. */
 void msg_read(struct msg *msg, void *bytes, size_t length)
 {
     if (is_small(msg)) {
@@ -295,7 +295,7 @@ void msg_read(struct msg *msg, void *bytes, size_t length)
     for (size_t end = msg->read_offset; length > 0;) {
         while (end == 0)
             end = (--fragment)->slice.length;
-        const size_t part = MIN_OF(MIN_OF(end, length), (size_t)MSG_READ_STEP_BYTES);
+        const size_t part = MIN_OF(end, length);
         end -= part;
         length -= part;
         uint8_t *to = (uint8_t *)bytes + length;

@@ -23,7 +23,6 @@ enum {
     MSG_FRAGMENT_BYTES_FIRST = 4096,
     MSG_ROUTED_BYTES_MAX = 1024 * 1024, /* the largest fragment from msg_pool.room */
     MSG_SMALL_BYTES = 128,
-    MSG_READ_STEP_BYTES = 64 * 1024, /* longer reads go in steps */
     MSG_BODY_BYTES_MAX = INT32_MAX
 };
 

@@ -329,7 +329,7 @@ static bool unpack_short(const struct client *client, struct msg *msg, enum clie
         return false;
     const uint64_t parts = (uint64_t)count * types[type].parts;
     const uint64_t length = parts * (xdr ? types[type].xdr_bytes : types[type].native_bytes);
-    if (length > msg_left(msg) || length > MSG_READ_STEP_BYTES)
+    if (length > msg_left(msg))
         return false;
     const uint8_t *from = msg->fragments[0].slice.data + msg->read_offset;
     msg_skip(msg, (size_t)length);

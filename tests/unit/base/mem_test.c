@@ -7,18 +7,22 @@
 
 static void test_bulk_copy(void)
 {
-    static uint8_t areas[2][2 * BULK_PAGE_BYTES];
+    static const size_t lengths[] = {BULK_STEP_BYTES,         BULK_STEP_BYTES + 1,
+                                     7000,                    BULK_STRIDE_BYTES + 1,
+                                     2 * BULK_STRIDE_BYTES,   4 * BULK_STRIDE_BYTES - 1,
+                                     BULK_VECTOR_BYTES_MIN};
+    static uint8_t areas[2][BULK_VECTOR_BYTES_MIN + BULK_PAGE_BYTES];
     int wrong = 0;
     for (size_t i = 0; i < sizeof(areas[0]); i++)
         areas[0][i] = (uint8_t)(1 + i % 251);
-    for (size_t distance = 0; distance <= BULK_SLOW_DISTANCE_MAX + 1; distance++) {
-        for (size_t length = BULK_STEP_BYTES - 1; length < 7000; length += BULK_STEP_BYTES + 1) {
-            memset(areas[1], 0, sizeof(areas[1]));
-            bulk_copy(areas[1] + distance, areas[0], length);
-            wrong += memcmp(areas[1] + distance, areas[0], length) || areas[1][distance + length];
+    for (size_t distance = 0; distance <= BULK_LINE_BYTES; distance++) {
+        for (size_t i = 0; i < sizeof(lengths) / sizeof(lengths[0]); i++) {
+            uint8_t *to = memset(areas[1] + distance, 0, lengths[i] + 1);
+            bulk_copy(to, areas[0], lengths[i]);
+            wrong += memcmp(to, areas[0], lengths[i]) || to[lengths[i]];
         }
     }
-    EQUAL(wrong, 0, "a copy in steps writes all its bytes and no others");
+    EQUAL(wrong, 0, "each way of copying writes all its bytes and no others");
 }
 
 int main(void)
