@@ -82,7 +82,7 @@ static NOINLINE bool should_poll_body(struct pair *pair)
         return false;
     pair->reply_ticks += pair->sent_at - pair->desc.time;
     if (++pair->replies == REPLIES_TIMED) {
-        choice_learn(&pair->polls_body, pair->reply_ticks);
+        choice_learn(&pair->polls_body, pair->reply_ticks, 1);
         pair->reply_ticks = pair->replies = 0;
     }
     return pair->polls_body.way;

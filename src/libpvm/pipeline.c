@@ -51,15 +51,24 @@ size_t pipeline_size_index(size_t length)
     return MIN_OF(index, COPY_SIZES - 1);
 }
 
+/* The bodies that are under way take turns with their blocks. A way shows its cost only when it has
+ * written each of them once. */
+static unsigned cold_jobs(size_t length)
+{
+    const uint64_t bodies = shm_heap_stats(pairs.own.heap).used_bytes / length;
+    return (unsigned)MIN_OF(MAX_OF(bodies, 1), CHOICE_COLD_JOBS_MAX);
+}
+
 /* Only the sender's time is known. The receiver is much faster if the body stays in the cache, and
  * a little slower if it is so large that it evicts both tasks' buffers. */
 static void learn(struct choice *choice, size_t length, uint64_t ticks)
 {
-    const uint64_t cost = ticks * PART_BYTES_MIN / length;
+    uint64_t cost = ticks * PART_BYTES_MIN / length;
     if (length < EVICTING_BYTES_MIN)
-        choice_learn(choice, choice->way == COPY_STREAMING ? cost + cost / 2 : cost);
+        cost += choice->way == COPY_STREAMING ? cost / 2 : 0;
     else
-        choice_learn(choice, choice->way == COPY_CACHED ? cost + cost / 4 : cost);
+        cost += choice->way == COPY_CACHED ? cost / 4 : 0;
+    choice_learn(choice, cost, cold_jobs(length));
 }
 
 void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
@@ -85,7 +94,7 @@ static void fill(struct pair *pair, const struct msg_desc *desc, const struct sl
     const enum copy_way way = choice->way;
     const bool has_parts = way == COPY_STREAMING || !pair->peer.header->only_unpacks;
     const size_t pages = MAX_OF(desc->length / PARTS / PART_BYTES_MIN, 1);
-    const size_t step = has_parts ? MIN_OF(pages * PART_BYTES_MIN, PART_BYTES_MAX) : PART_BYTES_MAX;
+    const size_t step = has_parts ? MIN_OF(pages * PART_BYTES_MIN, PART_BYTES_MAX) : desc->length;
     uint64_t ticks = 0;
     for (size_t offset = 0; offset < desc->length; offset += piece++->length) {
         for (size_t done = 0; done < piece->length; done += step) {

@@ -204,7 +204,7 @@ int single_copy_drain(bool is_leaving)
     if (job.kind->untimed < JOBS_UNTIMED)
         job.kind->untimed++;
     else
-        choice_learn(&job.kind->choice, (share_ticks() - job.began) * COST_BYTES / job.bytes);
+        choice_learn(&job.kind->choice, (share_ticks() - job.began) * COST_BYTES / job.bytes, 1);
     routes.unsent--;
     single_copy_forget();
     return status;

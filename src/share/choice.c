@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 
-enum { JOBS_BETWEEN_TRIALS_MIN = 8, DOUBLINGS_MAX = 4 };
+enum { TRIAL_LENGTHS_BETWEEN_MIN = 4, DOUBLINGS_MAX = 4 };
 
 /* A cost grows by a quarter at most, since one slow job may only have been interrupted. */
 static void record(uint32_t *known, uint64_t cost)
@@ -13,10 +13,9 @@ static void record(uint32_t *known, uint64_t cost)
     *known = (uint32_t)MIN_OF(MIN_OF(cost | 1, most), UINT32_MAX);
 }
 
-void choice_learn(struct choice *choice, uint64_t cost)
+void choice_learn(struct choice *choice, uint64_t cost, unsigned cold_jobs)
 {
-    /* The first job of a way finds the caches as the other way has left them. */
-    if (choice->jobs++ == 0)
+    if (choice->jobs++ < cold_jobs)
         return;
     record(&choice->costs[choice->way], cost);
     const uint8_t best = choice->costs[1] < choice->costs[0];
@@ -27,7 +26,8 @@ void choice_learn(struct choice *choice, uint64_t cost)
     if (choice->costs[best] && choice->costs[!best] / 3 > choice->costs[best] / 2)
         choice->trials = MAX_OF(choice->trials, DOUBLINGS_MAX - 1); /* a trial costs much */
     choice->best = best;
-    if (choice->way != best || choice->jobs >= JOBS_BETWEEN_TRIALS_MIN << choice->trials) {
+    const unsigned jobs_between = (cold_jobs + 1) * TRIAL_LENGTHS_BETWEEN_MIN << choice->trials;
+    if (choice->way != best || choice->jobs >= jobs_between) {
         choice->way = !choice->way;
         choice->jobs = 0;
     }

@@ -14,13 +14,15 @@
 struct choice {
     uint8_t way;       /* 0 or 1, for the next job; the other fields are private */
     uint8_t best;
-    uint8_t jobs;      /* since |way| changed */
     uint8_t trials;    /* that the other way has lost in a row */
+    uint16_t jobs;     /* since |way| changed */
     uint32_t costs[2]; /* 0 = not measured yet */
 };
 
-/* Reports the cost of one job, in any unit that stays the same. */
-void choice_learn(struct choice *choice, uint64_t cost);
+/* Reports the cost of one job, in any unit that stays the same. The first |cold_jobs| of a way do
+ * not count, because they find the caches as the other way has left them. */
+enum { CHOICE_COLD_JOBS_MAX = 8 };
+void choice_learn(struct choice *choice, uint64_t cost, unsigned cold_jobs);
 /* The last cost of |way|; 0 = not measured yet. */
 static inline uint64_t choice_cost(const struct choice *choice, unsigned way)
 {

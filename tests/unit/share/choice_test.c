@@ -10,7 +10,7 @@ static int play(struct choice *choice, int jobs, uint64_t first, uint64_t second
     int seconds = 0;
     for (int i = 0, last = choice->way; i < jobs; i++) {
         const int way = choice->way;
-        choice_learn(choice, (way ? second : first) + (way != last ? change : 0));
+        choice_learn(choice, (way ? second : first) + (way != last ? change : 0), 1);
         seconds += way;
         last = way;
     }
@@ -36,9 +36,24 @@ static void test_is_not_misled(void)
     OK(play(&choice, 30, 600, 500, 0) >= 18, "a change that one slow job caused is soon undone");
 }
 
+/* The first way is the cheaper one, but only once it has done four jobs in a row. */
+static void test_cold_jobs(void)
+{
+    struct choice choice = {0};
+    int seconds = 0;
+    for (int i = 0, in_a_row = 0; i < 2000; i++) {
+        const int way = choice.way;
+        in_a_row = way ? 0 : in_a_row + 1;
+        choice_learn(&choice, way ? 500 : in_a_row > 4 ? 400 : 900, 4);
+        seconds += way;
+    }
+    OK(seconds <= 100, "a way is judged when it is warm");
+}
+
 int main(void)
 {
     TEST(test_follows);
     TEST(test_is_not_misled);
+    TEST(test_cold_jobs);
     return tap_done();
 }
