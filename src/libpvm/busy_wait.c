@@ -125,6 +125,13 @@ static unsigned yield_budgets(void)
     return busy.crowd_waits ? MIN_OF(1 + busy.crowd / TURNS_PER_BUDGET, BUDGETS_MAX) : 1;
 }
 
+/* A message from another host has no time of sending. But a short wait for it holds two wake-ups,
+ * if its sender has slept too. */
+static bool is_short_wait(uint64_t ticks)
+{
+    return ticks < wait_ticks_of(SPIN_NEAR_TIMES * WAKE_NS_MAX);
+}
+
 void wait_learn(uint64_t began)
 {
     const uint64_t now = share_ticks(), sent_at = pairs_flags.input_sent_at;
@@ -132,6 +139,8 @@ void wait_learn(uint64_t began)
         return;
     if (began < sent_at && sent_at < now)
         measure_wake(now - sent_at);
+    else if (ROUTE_IS_OPEN(ROUTES_DIRECT) && is_short_wait(now - began))
+        measure_wake((now - began) / 2);
     spin_slept(&busy.spin, (now - began) / budgets());
     spin_slept(&busy.yields, (now - began) / yield_budgets());
     pairs_flags.sent_bytes = 0;

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Counts the system calls with which two tasks wait for and wake each other in a ping-pong.
  *
- *   syscalls apart|together|unbound GOAL [slow] [getfds] [barrier]
+ *   syscalls apart|together|unbound GOAL [slow] [late] [getfds] [barrier]
  *
  * Prints the calls per message in the best window of TRIPS round trips. It plays until a window
  * reaches GOAL or a deadline passes, so other load on the machine only makes it take longer. The
- * functions below replace those of the C library for libpvm3; "slow" adds a delay to each. */
+ * functions below replace those of the C library for libpvm3; "slow" adds a delay to each, and
+ * "late" a long one to each wake-up. If PEER_PVMSOCK names the daemon of another host, the peer
+ * runs there, and the tasks use a direct route; its send() and recv() are not counted. */
 #undef _FORTIFY_SOURCE
 #include <pvm3.h>
 
@@ -21,10 +23,11 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { TRIPS = 200, DEADLINE_S = 15, DELAY_US = 3, TAG = 1, END = -1 };
+enum { TRIPS = 200, DEADLINE_S = 15, DELAY_US = 3, LATE_US = 60, TAG = 1, END = -1, PAUSE = -2 };
+enum { PAUSED_TRIPS = 20, PAUSE_US = 2000 };
 
 static int calls;
-static bool is_slow;
+static bool is_slow, is_late;
 
 static double now_s(void)
 {
@@ -33,11 +36,17 @@ static double now_s(void)
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
+static void delay(int us)
+{
+    for (const double end_s = now_s() + us / 1e6; now_s() < end_s;)
+        continue;
+}
+
 static void count(void)
 {
     calls++;
-    for (const double end_s = now_s() + DELAY_US / 1e6; is_slow && now_s() < end_s;)
-        continue;
+    if (is_slow)
+        delay(DELAY_US);
 }
 
 #define COUNTED(type, name, parameters, call)                                                      \
@@ -51,8 +60,15 @@ COUNTED(ssize_t, read, (int fd, void *to, size_t n), syscall(SYS_read, fd, to, n
 COUNTED(ssize_t, write, (int fd, const void *from, size_t n), syscall(SYS_write, fd, from, n))
 COUNTED(ssize_t, recvmsg, (int fd, struct msghdr *m, int f), syscall(SYS_recvmsg, fd, m, f))
 COUNTED(ssize_t, sendmsg, (int fd, const struct msghdr *m, int f), syscall(SYS_sendmsg, fd, m, f))
-COUNTED(int, epoll_wait, (int fd, struct epoll_event *events, int n, int ms),
-        epoll_pwait(fd, events, n, ms, NULL))
+
+int epoll_wait(int fd, struct epoll_event *events, int n, int ms)
+{
+    count();
+    const int ready = epoll_pwait(fd, events, n, ms, NULL);
+    if (is_late && ms != 0)
+        delay(LATE_US);
+    return ready;
+}
 
 /* Binds the process to the first processor of |allowed|, or to the second. */
 static void bind_to(const cpu_set_t *allowed, int skipped)
@@ -80,11 +96,31 @@ static int get(int tid)
     return value;
 }
 
+/* Both tasks give up spinning here, so that they must find their way back to it. */
+static void play_with_pauses(int peer)
+{
+    for (int i = 0; i < PAUSED_TRIPS; i++) {
+        usleep(PAUSE_US);
+        put(peer, PAUSE);
+        get(peer);
+    }
+}
+
+static void answer(int leader)
+{
+    put(leader, pvm_mytid());
+    for (int order; (order = get(leader)) != END; put(leader, calls))
+        if (order == PAUSE)
+            usleep(PAUSE_US);
+}
+
 /* Each answer has the peer's count. */
 static double best_window(int peer, double goal)
 {
     double best = TRIPS;
     int both = 0;
+    if (is_late)
+        play_with_pauses(peer);
     for (const double end_s = now_s() + DEADLINE_S; best > goal && now_s() < end_s;) {
         const int before = both;
         for (int i = 0; i < TRIPS; i++) {
@@ -141,7 +177,13 @@ int main(int argc, char **argv)
     if (argc < 3 || leader < 0 || sched_getaffinity(0, sizeof(allowed), &allowed) < 0)
         return 1;
     is_slow = has_word(argv, "slow");
+    is_late = has_word(argv, "late");
     const bool is_leader = fork() != 0;
+    const char *const peer_socket = getenv("PEER_PVMSOCK");
+    if (peer_socket && !is_leader)
+        setenv("PVMSOCK", peer_socket, 1);
+    if (peer_socket)
+        pvm_setopt(PvmRoute, PvmRouteDirect);
     bind_to(&allowed, is_leader && has_word(argv, "apart"));
     if (has_word(argv, "unbound")) /* both begin on one processor, and must part */
         sched_setaffinity(0, sizeof(allowed), &allowed);
@@ -153,9 +195,7 @@ int main(int argc, char **argv)
     } else if (is_leader) {
         printf("%.2f\n", best_window(get(-1), strtod(argv[2], NULL)));
     } else {
-        put(leader, pvm_mytid());
-        while (get(leader) != END)
-            put(leader, calls);
+        answer(leader);
     }
     pvm_exit();
     int status = 0;

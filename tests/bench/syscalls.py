@@ -20,12 +20,17 @@ BASELINE = (
     ("barriers in place of messages", "apart", ["barrier"], 0, 0),
     ("bound, beside a busy process", "apart", [], 1, 0),
     ("unbound, beside a busy process", "unbound", [], 1, 0),
+    ("with late wake-ups", "apart", ["late"], 0, 0),
+    ("with late wake-ups, on a direct route", "apart", ["late", "direct"], 0, 0.1),
 )
 
 
 def count(build, arguments, busy):
     with pvmtest.Machine(build) as machine:
         machine.start()
+        if "direct" in arguments:
+            machine.add("local")
+            machine.env["PEER_PVMSOCK"] = str(machine.host_folder(machine.host_names()[1]) / "sock")
         neighbours = [machine.popen(["sh", "-c", "while :; do :; done"]) for _ in range(busy)]
         outcome = machine.run([build.folder / "tests" / "bench" / "syscalls", *arguments], 60)
         for neighbour in neighbours:
@@ -51,6 +56,9 @@ def main():
             name = f"{words}, {speed} system calls: at most {most} a message"
             if placement != "together" and not has_two_processors():
                 tap.skip(name, "it needs two processors")
+                continue
+            if "direct" in options and not (build.lib / "libpvm3seal.so").exists():
+                tap.skip(name, "this build has no direct routes")
                 continue
             with tap.story(name):
                 found = count(build, [placement, most, speed, *options], busy)
