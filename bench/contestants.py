@@ -190,6 +190,10 @@ class Floor(Contestant):
         return self.floor(measure.floor.format(**scale).split(),
                           scale["asleep_ms" if measure.floor == "wake" else "ms"])
 
+    def distance_us(self):
+        """Returns the time in which a cache line goes from one core to the other now."""
+        return self.floor(["line"], 2)["p50_us"]
+
     def floor(self, words, ms):
         if words[0] in ("answer", "tasks"):
             return self.many_tasks(words)

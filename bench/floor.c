@@ -29,13 +29,13 @@
 
 enum {
     SIZE_MAX_BYTES = 256 * 1024 * 1024, UDP_MAX_BYTES = 60000, BLOCK_TRIPS = 10, FAST_US = 5,
-    SLEEP_US = 6000, SLEEPS_MIN = 20, ASLEEP_NS = 5000000, LINE_BYTES = 128
+    SLEEP_US = 6000, SLEEPS_MIN = 20, ASLEEP_NS = 5000000, PAGE_BYTES = 4096
 };
 
-/* One direction of a shared mapping; the counter has its line to itself. */
+/* One direction of a shared mapping. All bytes begin at a page, as those of NetPIPE do. */
 struct lane {
-    _Alignas(LINE_BYTES) atomic_int count;
-    _Alignas(LINE_BYTES) char bytes[];
+    atomic_int count;
+    _Alignas(PAGE_BYTES) char bytes[];
 };
 
 struct floor {
@@ -120,7 +120,8 @@ static int64_t trips_until(struct floor *floor, void (*pass)(struct floor *, int
 
 static void ping(struct floor *floor, void (*pass)(struct floor *, int), int64_t ns)
 {
-    floor->bytes = touched_memory(floor->size);
+    floor->bytes = touched_memory(floor->size + PAGE_BYTES);
+    floor->bytes += -(uintptr_t)floor->bytes % PAGE_BYTES;
     if (floor->side == 1) {
         do
             trip(floor, pass, 0);

@@ -3,7 +3,7 @@
  * The floors of spawner.c and growth.c: the same jobs with bare system calls, and without a daemon.
  * It prints the same lines "name milliseconds".
  *
- *   floor_tasks answer COUNT    copies of itself connect, are greeted, answer and exit
+ *   floor_tasks answer COUNT    copies of itself connect, answer and exit
  *   floor_tasks tasks COUNT     they stay, work as a group and exit
  *
  * Workers get their orders by a UNIX socket in the working directory, and meet in shared memory.
@@ -92,12 +92,11 @@ static void work(int does_stay)
 {
     const int parent = socket(AF_UNIX, SOCK_STREAM, 0);
     require(connect(parent, (const struct sockaddr *)&address, sizeof(address)) == 0, "connect");
-    for (struct order order = get(parent); order.kind != ORDER_EXIT; order = get(parent)) {
+    put(parent, ORDER_ANSWER, 0);
+    for (struct order order; does_stay && (order = get(parent)).kind != ORDER_EXIT;) {
         for (int i = 0; i < order.count; i++)
             step(order.kind, parent);
         put(parent, ORDER_ANSWER, 0);
-        if (!does_stay)
-            break;
     }
 }
 
@@ -127,10 +126,11 @@ static void start_workers(char *program, char *mode)
                 listen(listener, WORKERS_MAX) == 0, address.sun_path);
     for (int i = 0; i < worker_count; i++)
         require(posix_spawn(NULL, program, NULL, NULL, words, environ) == 0, program);
-    for (int i = 0; i < worker_count; i++)
+    for (int i = 0; i < worker_count; i++) {
         require((workers[i] = accept(listener, NULL, NULL)) >= 0, "accept");
+        get(workers[i]);
+    }
     unlink(address.sun_path);
-    have_done(ORDER_ANSWER, 0);
 }
 
 static void time_order(const char *name, int kind, int count)

@@ -3,7 +3,8 @@
 
 A machine is faster in one minute than in the next. So a ratio is formed from two figures of the
 same round, and the median of those ratios is judged. A measure that feels changes within
-seconds splits each round into heats, and each heat gives a ratio.
+seconds splits each round into heats, and each heat gives a ratio. A hypervisor may also move the
+cores at any time, so that they share a cache or not. A heat that feels this is played again.
 """
 import dataclasses
 import math
@@ -16,8 +17,10 @@ MPIS = (*OPEN_MPI, "MPICH")
 PVMS = (OURS, ORIGINAL)
 EVERYONE = PVMS + MPIS
 KIB, MIB = 1 << 10, 1 << 20
+DISTANCE_CHANGE = 1.8  # one core, one cache and two caches are each more than twice the one before
 
 Scale = Mapping[str, Any]
+Figures = Mapping[Any, float]  # by metric
 # By measure, metric and contestant: one figure a heat, None for a heat without one.
 Series = Sequence[Optional[float]]
 Samples = Mapping[str, Mapping[str, Mapping[str, Series]]]
@@ -30,7 +33,7 @@ class Measure:
     title: str
     # X for the contestants' method play_X, or a function of the same form:
     # (contestant, measure, scale) -> {metric: figure}.
-    kind: Union[str, Callable[[Any, "Measure", Scale], Mapping[Any, float]]]
+    kind: Union[str, Callable[[Any, "Measure", Scale], Figures]]
     words: str                    # the program's arguments; names in braces come from the scale
     metrics: Mapping[Any, str]    # {metric: "unit" or "label, unit"}
     who: Sequence[str] = EVERYONE
@@ -40,6 +43,7 @@ class Measure:
     rival_rounds: Optional[int] = None
     is_extra: bool = False        # runs only with --all or by its key
     heats: str = ""               # a list in the scale; each heat finds one item under "heat"
+    feels_distance: bool = False  # two tasks on two cores, whose time is that of cache lines
 
     def heat_scales(self, scale: Scale) -> list[Scale]:
         return [{**scale, "heat": item} for item in scale[self.heats]] if self.heats else [scale]
@@ -87,6 +91,21 @@ class Result(NamedTuple):
     ours: float
     other: Optional[tuple[float, str]]  # the median and the name of the best reference
     judged: Optional[float]             # the ratio, or our figure; None if the reference is missing
+
+
+def play_at_one_distance(turns: Mapping[str, Callable[[], Figures]],
+                         distance_us: Callable[[], float], replays: int) -> dict[str, Figures]:
+    """Returns each contestant's figures. The turns begin again when the time for a cache line from
+    core to core has changed, whatever their figures were. The last replay always counts."""
+    for _ in range(replays):
+        figures, before_us = {}, distance_us()
+        for who, turn in turns.items():
+            figures[who] = turn()
+            if not 1 / DISTANCE_CHANGE < distance_us() / before_us < DISTANCE_CHANGE:
+                break
+        else:
+            return figures
+    return {who: turn() for who, turn in turns.items()}
 
 
 def size_name(size: int) -> str:

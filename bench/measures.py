@@ -19,7 +19,7 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "large": (64 * MIB, 2 * MIB), "team": (16, 3), "members": (64, 4), "usual": (100, 2),
     "usual_hosts": (6, 1), "ucx": (5000000, 2000), "meet_ms": (1500, 20), "fi_trips": (300, 2),
     "jobs": (2000, 4), "flood": (10000, 8), "forget": (100, 4), "net_ms": (200, 2),
-    "thrice": ((1, 2, 3), (1,)),
+    "thrice": ((1, 2, 3), (1,)), "replays": (3, 0),
     # Runs of NetPIPE: smallest size, largest size, repeats.
     "netpipe": (((1, 3072, 2000), (4096, 196608, 100)) * 3 + ((256 * KIB, 8 * MIB, 8),),
                 ((4096, 4096, 2),)),
@@ -57,8 +57,9 @@ def netpipe_goals(key: str, how: str) -> Iterator[Goal]:
 
 NETPIPE = Topic("sizes", "NetPIPE, one way", (
     Measure("netpipe", "NetPIPE, bound", "netpipe", "pin=spread", NETPIPE_SHOWN, floor="shared",
-            heats="netpipe"),
-    Measure("unbound", "NetPIPE, unbound", "netpipe", "pin=none", NETPIPE_SHOWN, heats="netpipe"),
+            heats="netpipe", feels_distance=True),
+    Measure("unbound", "NetPIPE, unbound", "netpipe", "pin=none", NETPIPE_SHOWN, heats="netpipe",
+            feels_distance=True),
 ), (*netpipe_goals("netpipe", "bound"), *netpipe_goals("unbound", "unbound")))
 
 
@@ -67,7 +68,8 @@ NETPIPE = Topic("sizes", "NetPIPE, one way", (
 def large(mode: str, mib: int, title: str, who: Sequence[str] = PVMS, ucx: str = "") -> Measure:
     size = MIB if mib == 1 else "{large}"
     return pattern(f"{mode}{mib}", f"{mib} MiB, {title}", f"ping n=2 size={size} mode={mode}", US,
-                   who, floor=f"shared {size}", ucx=ucx, is_extra=mode != "psend")
+                   who, floor=f"shared {size}", ucx=ucx, is_extra=mode != "psend",
+                   feels_distance=mib == 1)
 
 
 def stream(key: str, title: str, words: str, **more: Any) -> Measure:
@@ -75,14 +77,15 @@ def stream(key: str, title: str, words: str, **more: Any) -> Measure:
 
 
 MESSAGES = Topic("messages", "Messages inside a host, one way", (
-    pattern("psend", "8 B, psend / precv", "ping n=2", P50_P99, floor="line", ucx="tag_lat -s 8"),
+    pattern("psend", "8 B, psend / precv", "ping n=2", P50_P99, floor="line", ucx="tag_lat -s 8",
+            feels_distance=True),
     pattern("pack", "8 B, packed", "ping n=2 mode=xdr", P50_P99, PVMS, floor="line"),
     large("psend", 1, "psend / precv", EVERYONE, f"tag_lat -s {MIB}"),
     large("psend", 64, "psend / precv", EVERYONE),
     *(large(mode, mib, title) for mib in (1, 64)
       for mode, title in (("raw", "packed raw"), ("inplace", "in place"))),
     large("xdr", 1, "pkint in the default encoding"),
-    stream("pair", "one pair", "out n=2", ucx="tag_bw -s 8"),
+    stream("pair", "one pair", "out n=2", ucx="tag_bw -s 8", feels_distance=True),
     stream("out", "1 to 8", "out n={others}", is_extra=True),
     stream("in", "8 to 1 by task", "in n={others}", is_extra=True),
     stream("any", "8 to 1, wildcard", "any n={others}", is_extra=True),
@@ -158,13 +161,15 @@ MOVING = {f"{name}{size}": f"{name} of {size_name(size)}"
 
 COLLECTIVES = Topic("collectives", "Collectives (2 tasks are bound to a core each)", (
     *(pattern(f"both{count}", f"{count} tasks", "both " + words,
-              {key: title + ", µs" for key, title in SYNCHRONISING.items()})
+              {key: title + ", µs" for key, title in SYNCHRONISING.items()},
+              feels_distance=count == 2)
       for count, (words, _, _) in GROUPS.items()),
     *(pattern(f"{key}{count}", f"{title} of {count}", f"{key} {words}", US, is_extra=True)
       for count, (words, _, _) in GROUPS.items() for key, title in SYNCHRONISING.items()),
     *(Measure(f"data{count}", f"{count} tasks", "patterns",
               f"data {GROUPS[count][0]} ms={{data_ms}}",
-              {metric: title + ", µs" for metric, title in MOVING.items()}, (OURS, *MPIS))
+              {metric: title + ", µs" for metric, title in MOVING.items()}, (OURS, *MPIS),
+              feels_distance=count == 2)
       for count in (2, 16)),
     *(Measure(key + "8", title + " of 64 on 8 local hosts", "eight", key + " n={members} ms={ms}",
               US, (OURS, *MPIS), is_extra=True) for key, title in SYNCHRONISING.items()),

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`bench/run --quick` runs every measure, and its JSON, table, plot and page are complete. No time
 is judged. Peers take part where they are installed."""
+import itertools
 import json
 import os
 import pathlib
@@ -95,6 +96,16 @@ def expect_ratios_within_rounds():
     assert goals.floor_ratio(goals.Goal("", "m", 8, 1, goals.Base("n", "")), "8", floors) == 20
 
 
+def expect_replays():
+    """The cores move during the first turn of "b", and later they never rest."""
+    numbers = itertools.count(1)
+    turns = {who: lambda: {"turn": next(numbers)} for who in "ab"}
+    distances = iter([1, 1, 4, 4, 4.5, 4, 1, 4, 1, 4])
+    for expected_turns in ((3, 4), (7, 8)):
+        figures = goals.play_at_one_distance(turns, lambda: next(distances), 2)
+        assert (figures["a"]["turn"], figures["b"]["turn"]) == expected_turns, figures
+
+
 def expect_profile():
     samples = ["schedule ([kernel.kallsyms])", "fast_recv (/lib/libpvm3.so.3)",
                "pump.part.0 (/lib/libpvm3.so.3)", "pump (/lib/libpvm3.so.3)"]
@@ -152,6 +163,7 @@ def main():
                      lambda: expect_samples(results)),
                     ("every goal has a figure", lambda: expect_goals(results)),
                     ("ratios come from within a round", expect_ratios_within_rounds),
+                    ("a heat is played again when the cores move", expect_replays),
                     ("a profile sorts its samples", expect_profile),
                     ("the table names every measure", lambda: expect_table(text)),
                     ("the plot has curves", lambda: expect_plot(out / "bench.svg")),
