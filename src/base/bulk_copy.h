@@ -5,7 +5,7 @@
  * On Zen 3 REP MOVSB takes 16 times as long if the destination lies 1 to 31 bytes behind the
  * source, modulo the page size. This is our usual case: blocks of shared memory begin at a page,
  * and a large malloc() begins 16 bytes behind one. Such a copy is cut into steps for vectors. They
- * run from the end, which is a quarter faster for a body in main memory.
+ * run from the end and prefetch the source, which halves the time for a body in main memory.
  *
  * Where both sides are aligned alike, REP MOVSB is the fastest way, but it stalls at each page that
  * is not in the TLB. So a long copy looks up the pages of its next stride ahead. */
@@ -20,6 +20,7 @@ enum {
     BULK_LINE_BYTES = 64,
     BULK_STEP_BYTES = 2048,
     BULK_PAGE_BYTES = 4096,
+    BULK_AHEAD_BYTES = 10 * 1024,
     BULK_STRIDE_BYTES = 64 * 1024,
     BULK_VECTOR_BYTES_MIN = 1024 * 1024,
     BULK_SLOW_DISTANCE_MAX = 31
@@ -28,7 +29,10 @@ enum {
 /* These call memmove(), because GCC would turn a memcpy() of known length into REP MOVS itself. */
 static inline void bulk_copy_steps(char *to, const char *from, size_t length)
 {
-    while (length > BULK_STEP_BYTES) {
+    for (size_t unfetched = length; length > BULK_STEP_BYTES;) {
+        for (; unfetched >= BULK_LINE_BYTES && unfetched + BULK_AHEAD_BYTES > length;
+             unfetched -= BULK_LINE_BYTES)
+            PREFETCH_LATER(from + unfetched - 1);
         length -= BULK_STEP_BYTES;
         memmove(to + length, from + length, BULK_STEP_BYTES);
     }
@@ -40,8 +44,8 @@ static inline void bulk_copy_strides(char *to, const char *from, size_t length)
     size_t done = 0;
     for (; length - done >= 2 * BULK_STRIDE_BYTES; done += BULK_STRIDE_BYTES) {
         for (size_t at = BULK_STRIDE_BYTES; at < 2 * BULK_STRIDE_BYTES; at += BULK_PAGE_BYTES) {
-            PREFETCH_READ(from + done + at);
-            PREFETCH_READ(to + done + at);
+            PREFETCH_LATER(from + done + at);
+            PREFETCH_LATER(to + done + at);
         }
         memmove(to + done, from + done, BULK_STRIDE_BYTES);
     }

@@ -9,6 +9,8 @@
 #define LIKELY(condition) __builtin_expect(!!(condition), 1)
 #define UNLIKELY(condition) __builtin_expect(!!(condition), 0)
 #define PREFETCH_READ(address) __builtin_prefetch((address), 0, 3)
+/* Into the second cache, which can have more misses under way than the first. */
+#define PREFETCH_LATER(address) __builtin_prefetch((address), 0, 2)
 #if defined(__x86_64__) /* the builtin needs -mprfchw; processors without it ignore PREFETCHW */
 #define PREFETCH_WRITE(address) __asm__("prefetchw %0" : : "m"(*(const char *)(address)))
 #else
@@ -23,6 +25,7 @@
 #define LIKELY(condition) (condition)
 #define UNLIKELY(condition) (condition)
 #define PREFETCH_READ(address) ((void)(address))
+#define PREFETCH_LATER(address) ((void)(address))
 #define PREFETCH_WRITE(address) ((void)(address))
 #define FLATTEN
 #define COLD
