@@ -2,6 +2,7 @@
 /* Builds and reads the fragments of a message body. */
 #include "client/msg.h"
 
+#include "base/bulk_stream.h"
 #include "base/mem.h"
 
 #include <string.h>
@@ -292,6 +293,7 @@ void msg_read(struct msg *msg, void *bytes, size_t length)
     }
     skip_fragments(msg, length);
     const struct fragment *fragment = &msg->fragments[msg->read_fragment];
+    const size_t total_bytes = length;
     for (size_t end = msg->read_offset; length > 0;) {
         while (end == 0)
             end = (--fragment)->slice.length;
@@ -300,6 +302,6 @@ void msg_read(struct msg *msg, void *bytes, size_t length)
         length -= part;
         uint8_t *to = (uint8_t *)bytes + length;
         if (to != fragment->slice.data + end) /* a route may have written it there already */
-            bulk_copy(to, fragment->slice.data + end, part);
+            bulk_deliver(to, fragment->slice.data + end, part, total_bytes);
     }
 }

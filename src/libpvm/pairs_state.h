@@ -175,7 +175,7 @@ void pipeline_plan_claim(const struct pair *pair, const struct msg_desc *desc);
 void pipeline_reclaim(void);
 /* As shm_pair_send(), for at least PAIRS_PIPELINE_BYTES_MIN bytes. */
 enum shm_result pipeline_send(struct pair *pair, const struct msg_desc *desc);
-/* client_routes.copy: packs into the segment by the faster way of copy.h. */
+/* client_routes.copy: packs into the segment by the faster way of copying. */
 void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length);
 /* Takes the part in pair->desc. */
 void pipeline_receive(struct pair *pair);

@@ -5,13 +5,12 @@
  * pvm_precv() copies them on into the program's buffer. So the message takes about the time of one
  * copy, and unlike in single_copy.c the sender never waits for the receiver. Any other
  * receiver only pulls into its cache the parts that went to main memory. */
-#include "base/bulk_copy.h"
+#include "base/bulk_stream.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "libpvm/pairs_state.h"
 #include "libpvm/wait.h"
 #include "libpvm/want.h"
-#include "share/copy.h"
 
 #include <string.h>
 
@@ -26,9 +25,21 @@ enum {
     WAKE_BYTES_MIN = 256 * 1024 /* a shorter copy is over before a sleeping peer runs */
 };
 
+/* ---- sending ---- */
+
+/* Where sender and reader share a cache, the first way is the faster. The second wins where they do
+ * not, and for a body that outgrows the cache. share/choice.h finds out. */
+enum copy_way { COPY_CACHED, COPY_STREAMING };
+
 static struct choice pack_copies[COPY_SIZES]; /* the receiver is not known yet */
 
-/* ---- sending ---- */
+static void copy_body(enum copy_way way, uint8_t *to, const uint8_t *from, size_t length)
+{
+    if (way == COPY_STREAMING)
+        bulk_stream(to, from, length);
+    else
+        bulk_copy(to, from, length);
+}
 
 static bool wakes_for_parts(const struct pair *pair, const struct msg_desc *desc)
 {
@@ -78,12 +89,9 @@ void pipeline_pack(uint8_t *to, const uint8_t *from, size_t length)
         bulk_copy(to, from, length);
         return;
     }
-    const size_t unaligned = -(uintptr_t)to % SHM_LINE_BYTES;
     struct choice *choice = &pack_copies[pipeline_size_index(length)];
-    const enum copy_way way = choice->way;
     const uint64_t began = share_ticks();
-    memcpy(to, from, unaligned);
-    copy_body(way, to + unaligned, from + unaligned, length - unaligned);
+    copy_body(choice->way, to, from, length);
     learn(choice, length, share_ticks() - began);
 }
 
@@ -249,7 +257,7 @@ static bool copy_to_posted(const struct pair *pair)
     if (!is_posted(pair, part.total_bytes) || (part.offset && !is_filled_to(pair, part.offset)))
         return false;
     uint8_t *memory = routes.posted->memory;
-    bulk_copy(memory + part.offset, pair->desc.bytes, pair->desc.length);
+    bulk_deliver(memory + part.offset, pair->desc.bytes, pair->desc.length, part.total_bytes);
     filled.bytes = (struct slice){.data = memory, .length = part.offset + pair->desc.length};
     filled.time = pair->desc.time;
     return true;
