@@ -76,6 +76,16 @@ static void barrier(struct group *group)
         sched_yield();
 }
 
+/* The first worker that ever adds is the root, and waits for the result. */
+static void reduce(struct group *group)
+{
+    static int is_root;
+    const int before = group->sum++;
+    is_root |= before == 0;
+    while (is_root && group->sum < (before / group->size + 1) * group->size)
+        sched_yield();
+}
+
 static void step(int kind, int parent)
 {
     if (kind == ORDER_ASK) {
@@ -84,7 +94,7 @@ static void step(int kind, int parent)
         return;
     }
     if (kind == ORDER_REDUCE)
-        group_map()->sum++;
+        reduce(group_map());
     barrier(group_map());
 }
 

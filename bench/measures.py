@@ -78,7 +78,7 @@ def stream(key: str, title: str, words: str, **more: Any) -> Measure:
 
 MESSAGES = Topic("messages", "Messages inside a host, one way", (
     pattern("psend", "8 B, psend / precv", "ping n=2", P50_P99, floor="line", ucx="tag_lat -s 8",
-            feels_distance=True),
+            heats="thrice", feels_distance=True),
     pattern("pack", "8 B, packed", "ping n=2 mode=xdr", P50_P99, PVMS, floor="line"),
     large("psend", 1, "psend / precv", EVERYONE, f"tag_lat -s {MIB}"),
     large("psend", 64, "psend / precv", EVERYONE),
@@ -162,7 +162,7 @@ MOVING = {f"{name}{size}": f"{name} of {size_name(size)}"
 COLLECTIVES = Topic("collectives", "Collectives (2 tasks are bound to a core each)", (
     *(pattern(f"both{count}", f"{count} tasks", "both " + words,
               {key: title + ", µs" for key, title in SYNCHRONISING.items()},
-              feels_distance=count == 2)
+              heats="thrice" if count == 2 else "", feels_distance=count == 2)
       for count, (words, _, _) in GROUPS.items()),
     *(pattern(f"{key}{count}", f"{title} of {count}", f"{key} {words}", US, is_extra=True)
       for count, (words, _, _) in GROUPS.items() for key, title in SYNCHRONISING.items()),
