@@ -18,6 +18,7 @@ enum {
     PARTS = 8, /* of a message, within the bounds below */
     PART_BYTES_MIN = 4096,
     PART_BYTES_MAX = 64 * 1024,
+    ALIGNED_BYTES_MIN = 1024 * 1024, /* a shorter body gains nothing by lead_bytes() */
     CLAIMED_BYTES_MAX = 768 * 1024, /* a longer body leaves the reader's own cache by itself */
     EVICTING_BYTES_MIN = 5 * 1024 * 1024,
     BACKLOG_BYTES_MAX = 4 * 1024 * 1024,
@@ -184,13 +185,23 @@ static bool add_blocks(struct slice **pieces, size_t *count, size_t length)
     return true;
 }
 
-/* As fill(), without parts. The head has a block of its own, so that the items are aligned. */
+/* The bytes of long |items| before their first whole cache line. They get a block of their own, so
+ * that the rest is aligned as in both programs, if they are alike. That speeds both copies up. */
+static size_t lead_bytes(struct slice items)
+{
+    return items.length >= ALIGNED_BYTES_MIN ? -(uintptr_t)items.data % SHM_LINE_BYTES : 0;
+}
+
+/* As fill(), without parts. The first block has the head and the lead. */
 static void fill_headed(const struct msg_desc *desc, const struct slice *piece)
 {
     const struct slice head = head_of(desc), items = items_of(desc);
-    if (head.length > 0)
-        memcpy(piece++->buf->data, head.data, head.length);
-    for (size_t offset = 0; offset < items.length; offset += piece++->length)
+    const size_t lead = lead_bytes(items);
+    if (head.length + lead > 0) {
+        memcpy(piece->buf->data, head.data, head.length);
+        memcpy(piece++->buf->data + head.length, items.data, lead);
+    }
+    for (size_t offset = lead; offset < items.length; offset += piece++->length)
         pipeline_pack(piece->buf->data, items.data + offset, piece->length);
 }
 
@@ -210,8 +221,9 @@ NOINLINE enum shm_result pipeline_send(struct pair *pair, const struct msg_desc 
     if (!pairs.claim.is_begun)
         shm_pair_collect(pair->shm);
     /* All memory is taken first: a send that fails should not have touched the peer's buffer. */
-    const bool has_room = add_blocks(&pieces, &count, head_of(desc).length) &&
-                          add_blocks(&pieces, &count, items_of(desc).length);
+    const size_t lead = lead_bytes(items_of(desc));
+    const bool has_room = add_blocks(&pieces, &count, head_of(desc).length + lead) &&
+                          add_blocks(&pieces, &count, items_of(desc).length - lead);
     if (has_room && desc->bytes)
         fill(pair, desc, pieces);
     else if (has_room)
