@@ -56,7 +56,7 @@ COLUMNS = {
     "C library": r"/libc\.",
     "cipher": r"/libg?crypt",
     "our polling": r"^(fast_p?recv|poll_spinning|pairs_have_input|pipeline_receive|input_on_net)",
-    "our copying": r"^bulk_stream",
+    "our copying": r"^stream_copy",
     OUR_CODE: r"/libg?pvm3|/pvmd|/libuv",
     "program": r"",
 }

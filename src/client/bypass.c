@@ -2,7 +2,6 @@
 /* Receives without the queue. After a match, client->recent is the sender. */
 #include "client/bypass.h"
 
-#include "base/bulk_stream.h"
 #include "client/state.h"
 
 #include <string.h>
@@ -37,7 +36,7 @@ void client_bypass_copy(struct client *client, const struct msg_desc *desc, void
         msg_copy(memory, desc->bytes, MIN_OF(room, desc->length));
     for (size_t i = 0, done = 0; i < desc->piece_count && done < room; i++) {
         const size_t length = MIN_OF(room - done, desc->pieces[i].length);
-        bulk_deliver((uint8_t *)memory + done, desc->pieces[i].data, length,
+        msg_copy_out(&client->pool, (uint8_t *)memory + done, desc->pieces[i].data, length,
                      MIN_OF(room, desc->length));
         done += length;
     }

@@ -60,6 +60,8 @@ struct client_routes {
     struct buf *(*room)(void *context, size_t wanted);
     /* Replaces memcpy() for packing 16 KiB or more at once. */
     void (*copy)(uint8_t *to, const uint8_t *from, size_t length);
+    /* Replaces it for unpacking BULK_UNCACHED_BYTES_MIN bytes or more at once. */
+    void (*copy_uncached)(uint8_t *to, const uint8_t *from, size_t length);
     /* Requests a shared-memory route to |tid|, a local task or the daemon. Called once for each. */
     void (*wanted)(void *context, int tid);
     /* Requests a direct route to |tid|. Called again after such a route is lost. */

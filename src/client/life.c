@@ -41,6 +41,7 @@ struct client *client_create(const struct client_config *config)
     client->thread = &client->main_thread;
     client->pool.room = config->routes.room;
     client->pool.copy = config->routes.copy;
+    client->pool.copy_uncached = config->routes.copy_uncached;
     client->pool.context = config->routes.context;
     map_init(&client->peers);
     map_init(&client->requests);

@@ -2,7 +2,6 @@
 /* Builds and reads the fragments of a message body. */
 #include "client/msg.h"
 
-#include "base/bulk_stream.h"
 #include "base/mem.h"
 
 #include <string.h>
@@ -302,6 +301,6 @@ void msg_read(struct msg *msg, void *bytes, size_t length)
         length -= part;
         uint8_t *to = (uint8_t *)bytes + length;
         if (to != fragment->slice.data + end) /* a route may have written it there already */
-            bulk_deliver(to, fragment->slice.data + end, part, total_bytes);
+            msg_copy_out(msg->pool, to, fragment->slice.data + end, part, total_bytes);
     }
 }

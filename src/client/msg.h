@@ -45,7 +45,9 @@ struct msg_pool {
     size_t free_count;
     /* A buffer of about |wanted| bytes for a fragment, or NULL (then buf_create()); may be NULL. */
     struct buf *(*room)(void *context, size_t wanted);
-    void (*copy)(uint8_t *to, const uint8_t *from, size_t length); /* see client_routes; or NULL */
+    /* See client_routes; they may be NULL. */
+    void (*copy)(uint8_t *to, const uint8_t *from, size_t length);
+    void (*copy_uncached)(uint8_t *to, const uint8_t *from, size_t length);
     void *context;
 };
 
@@ -163,5 +165,14 @@ static inline void msg_skip(struct msg *msg, size_t length)
 }
 /* Copies out and consumes |length| bytes, which must not exceed msg_left(). */
 void msg_read(struct msg *msg, void *bytes, size_t length);
+/* Copies one piece of a read of |total_bytes| to the program's memory. |pool| may be NULL. */
+static inline void msg_copy_out(const struct msg_pool *pool, uint8_t *to, const uint8_t *from,
+                                size_t length, size_t total_bytes)
+{
+    if (UNLIKELY(total_bytes >= BULK_UNCACHED_BYTES_MIN) && pool && pool->copy_uncached)
+        pool->copy_uncached(to, from, length);
+    else
+        bulk_copy(to, from, length);
+}
 
 #endif

@@ -9,6 +9,7 @@
 #include "libpvm/pairs_state.h"
 #include "libpvm/fd_broker.h"
 #include "libpvm/wait.h"
+#include "share/stream_copy.h"
 
 #include "pvm3.h"
 
@@ -425,6 +426,7 @@ void pairs_callbacks(struct client_routes *callbacks)
 {
     callbacks->room = route_room;
     callbacks->copy = pipeline_pack;
+    callbacks->copy_uncached = stream_copy;
     callbacks->wanted = route_wanted;
 }
 

@@ -5,12 +5,13 @@
  * pvm_precv() copies them on into the program's buffer. So the message takes about the time of one
  * copy, and unlike in single_copy.c the sender never waits for the receiver. Any other
  * receiver only pulls into its cache the parts that went to main memory. */
-#include "base/bulk_stream.h"
+#include "base/bulk_copy.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "libpvm/pairs_state.h"
 #include "libpvm/wait.h"
 #include "libpvm/want.h"
+#include "share/stream_copy.h"
 
 #include <string.h>
 
@@ -19,10 +20,10 @@ enum {
     PART_BYTES_MIN = 4096,
     PART_BYTES_MAX = 64 * 1024,
     ALIGNED_BYTES_MIN = 1024 * 1024, /* a shorter body gains nothing by lead_bytes() */
-    CLAIMED_BYTES_MAX = 768 * 1024, /* a longer body leaves the reader's own cache by itself */
+    CLAIMED_BYTES_MAX = 768 * 1024,  /* a longer body leaves the reader's own cache by itself */
     EVICTING_BYTES_MIN = 5 * 1024 * 1024,
     BACKLOG_BYTES_MAX = 4 * 1024 * 1024,
-    BACKLOG_WAKES = 32, /* the longest wait for a backlog, in wake-ups */
+    BACKLOG_WAKES = 32,         /* the longest wait for a backlog, in wake-ups */
     WAKE_BYTES_MIN = 256 * 1024 /* a shorter copy is over before a sleeping peer runs */
 };
 
@@ -37,7 +38,7 @@ static struct choice pack_copies[COPY_SIZES]; /* the receiver is not known yet *
 static void copy_body(enum copy_way way, uint8_t *to, const uint8_t *from, size_t length)
 {
     if (way == COPY_STREAMING)
-        bulk_stream(to, from, length);
+        stream_copy(to, from, length);
     else
         bulk_copy(to, from, length);
 }
@@ -134,9 +135,9 @@ void pipeline_plan_claim(const struct pair *pair, const struct msg_desc *desc)
         .block_bytes = last ? last->capacity : shm_heap_block_for(desc->length)};
 }
 
-NOINLINE void pipeline_reclaim(void)
+static void collect_from_borrowers(void)
 {
-    for (size_t i = 0; i < BORROWERS_KEPT && !pairs.claim.is_begun; i++) {
+    for (size_t i = 0; i < BORROWERS_KEPT; i++) {
         int *tid = &pairs.borrowers[(pairs.next_borrower + i) % BORROWERS_KEPT];
         struct pair *pair = *tid ? map_get(&pairs.by_tid, (uint32_t)*tid) : NULL;
         if (pair && !pair->is_bad)
@@ -144,6 +145,12 @@ NOINLINE void pipeline_reclaim(void)
         if (!pair || shm_pair_lent_bytes(pair->shm) == 0)
             *tid = 0;
     }
+}
+
+NOINLINE void pipeline_reclaim(void)
+{
+    if (!pairs.claim.is_begun)
+        collect_from_borrowers();
 }
 
 static bool is_in_borrowers_way(void)
@@ -165,7 +172,7 @@ static void limit_backlog(void)
         if (has_given_up)
             return;
         wait_step_aside(is_in_borrowers_way());
-        pipeline_reclaim();
+        collect_from_borrowers();
     }
     has_given_up = false;
 }
@@ -269,7 +276,8 @@ static bool copy_to_posted(const struct pair *pair)
     if (!is_posted(pair, part.total_bytes) || (part.offset && !is_filled_to(pair, part.offset)))
         return false;
     uint8_t *memory = routes.posted->memory;
-    bulk_deliver(memory + part.offset, pair->desc.bytes, pair->desc.length, part.total_bytes);
+    copy_body(part.total_bytes < BULK_UNCACHED_BYTES_MIN ? COPY_CACHED : COPY_STREAMING,
+              memory + part.offset, pair->desc.bytes, pair->desc.length);
     filled.bytes = (struct slice){.data = memory, .length = part.offset + pair->desc.length};
     filled.time = pair->desc.time;
     return true;

@@ -2,7 +2,8 @@
 have_share = platform == 'linux' and is_variable('shm_dep')
 if have_share
   share_lib = static_library('share',
-                             files('barrier.c', 'choice.c', 'machine.c', 'segment.c'),
+                             files('barrier.c', 'choice.c', 'machine.c', 'segment.c',
+                                   'stream_copy.c'),
                              c_args: os_args, pic: true, include_directories: src_inc,
                              dependencies: [base_dep, shm_dep])
   share_dep = declare_dependency(link_with: share_lib, include_directories: src_inc,

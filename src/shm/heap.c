@@ -366,7 +366,7 @@ const struct buf *shm_heap_peek(const struct shm_heap *heap, size_t wanted, size
 {
     static const enum area_state order[] = {AREA_WARM, AREA_EMPTY};
     for (size_t i = 0; i < ARRAY_LEN(order); i++)
-        LIST_EACH (node, following, &heap->lists[size_index_of(wanted)][order[i]])
+        LIST_EACH(node, following, &heap->lists[size_index_of(wanted)][order[i]])
             for (const struct block *block = LIST_ENTRY(node, struct area, node)->warm; block;
                  block = block->next)
                 if (skipped-- == 0)

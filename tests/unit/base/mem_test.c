@@ -7,10 +7,10 @@
 
 static void test_bulk_copy(void)
 {
-    static const size_t lengths[] = {BULK_STEP_BYTES,         BULK_STEP_BYTES + 1,
-                                     7000,                    BULK_STRIDE_BYTES + 1,
-                                     2 * BULK_STRIDE_BYTES,   4 * BULK_STRIDE_BYTES - 1,
-                                     BULK_VECTOR_BYTES_MIN};
+    static const size_t lengths[] = {
+        BULK_STEP_BYTES,       BULK_STEP_BYTES + 1,   7000,
+        BULK_STRIDE_BYTES + 1, 2 * BULK_STRIDE_BYTES, 4 * BULK_STRIDE_BYTES - 1,
+        BULK_VECTOR_BYTES_MIN};
     static uint8_t areas[2][BULK_VECTOR_BYTES_MIN + BULK_PAGE_BYTES];
     int wrong = 0;
     for (size_t i = 0; i < sizeof(areas[0]); i++)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A streaming copy is exact. */
-#include "base/bulk_stream.h"
+#include "share/stream_copy.h"
 
+#include "base/bulk_copy.h"
 #include "tap.h"
 
 static void test_bytes(void)
@@ -13,7 +14,7 @@ static void test_bytes(void)
     for (size_t start = 1; start <= BULK_LINE_BYTES; start++) {
         for (size_t length = 0; length < sizeof(from); length++) {
             memset(to, 0, sizeof(to));
-            bulk_deliver(to + start, from + 1, length, BULK_UNCACHED_BYTES_MIN);
+            stream_copy(to + start, from + 1, length);
             failed += memcmp(to + start, from + 1, length) || to[start - 1] || to[start + length];
         }
     }

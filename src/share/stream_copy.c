@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Streams whole cache lines with SSE2. */
-#include "base/bulk_stream.h"
+#include "share/stream_copy.h"
 
+#include "base/bulk_copy.h"
 #include "base/check.h"
 
 #if defined(__SSE2__)
 #include <emmintrin.h>
 
-void bulk_stream(uint8_t *to, const uint8_t *from, size_t length)
+void stream_copy(uint8_t *to, const uint8_t *from, size_t length)
 {
     size_t done = MIN_OF(-(uintptr_t)to % BULK_LINE_BYTES, length);
     memmove(to, from, done);
@@ -28,7 +29,7 @@ void bulk_stream(uint8_t *to, const uint8_t *from, size_t length)
 
 #else
 
-void bulk_stream(uint8_t *to, const uint8_t *from, size_t length)
+void stream_copy(uint8_t *to, const uint8_t *from, size_t length)
 {
     bulk_copy(to, from, length);
 }
