@@ -697,6 +697,54 @@ static void in_turn_peer(int parent)
     take(parent, TAG_END);
 }
 
+/* ---- echo: each wait claims memory, while the peer still reads the message ---- */
+
+enum { ECHO_TRIPS = 6, ECHO_BYTES_MAX = 16 * MIB + 5 };
+
+static void echo_once(int peer, int trip, char *out, char *in, int length)
+{
+    for (int i = 0; i < length; i++)
+        out[i] = (char)(1 + (i + trip) % 251);
+    if (trip % 3 == 0) {
+        pvm_psend(peer, TAG_DATA, out, length, PVM_BYTE);
+    } else {
+        pvm_initsend(trip % 3 == 1 ? PvmDataRaw : PvmDataInPlace);
+        pvm_pkbyte(out, length, 1);
+        pvm_send(peer, TAG_DATA);
+    }
+    for (int copy = 0; copy < 2; copy++) {
+        memset(in, 0, (size_t)length + 1);
+        if (copy == 0)
+            pvm_precv(peer, TAG_DATA, in, length, PVM_BYTE, NULL, NULL, NULL);
+        else if (pvm_recv(peer, TAG_DATA) > 0)
+            pvm_upkbyte(in, length, 1);
+        const int is_wrong = memcmp(in, out, (size_t)length) != 0 || in[length] != 0;
+        expect("wrong echo of length", is_wrong ? length : 0, 0);
+    }
+}
+
+static void echo(void)
+{
+    static const int lengths[] = {129, 500, 600, 4096, 20000, 65536, 300000, MIB, ECHO_BYTES_MAX};
+    static _Alignas(64) char out[ECHO_BYTES_MAX + 64], in[ECHO_BYTES_MAX + 64];
+    int peer;
+    spawn(1, &peer);
+    for (size_t i = 0; i < sizeof(lengths) / sizeof(lengths[0]); i++)
+        for (int trip = 0; trip < ECHO_TRIPS; trip++)
+            echo_once(peer, trip, out + trip / 3 * 17, in + trip % 2 * 17, lengths[i]);
+    pvm_psend(peer, TAG_END, out, 0, PVM_BYTE);
+}
+
+/* Sends each message back twice, out of the sender's own memory. */
+static void echo_peer(int parent)
+{
+    for (int tag; pvm_bufinfo(take(parent, -1), NULL, &tag, NULL) == 0 && tag == TAG_DATA;) {
+        pvm_freebuf(pvm_setsbuf(pvm_getrbuf()));
+        pvm_send(parent, TAG_DATA);
+        pvm_send(parent, TAG_DATA);
+    }
+}
+
 /* ---- the cases ---- */
 
 static const struct {
@@ -709,7 +757,7 @@ static const struct {
     {"limit", limit, limit_peer},       {"ends", ends, ends_peer},
     {"few", few, few_peer},             {"signals", signals, signals_peer},
     {"one_way", one_way, one_way_peer}, {"exchange", exchange, exchange_peer},
-    {"in_turn", in_turn, in_turn_peer},
+    {"in_turn", in_turn, in_turn_peer}, {"echo", echo, echo_peer},
 };
 
 int main(int argc, char **argv)

@@ -21,6 +21,7 @@ STORIES = (
     ("route", "the same with little memory", {"PVM_SHM_LIMIT": "64m"}, {"mapped": SHARED}),
     ("exchange", "a waiting pvm_precv gets exactly its message, at every size", {}, {}),
     ("exchange", "the same with a receiver that sleeps", {"PVM_SPIN_US": "0"}, {}),
+    ("echo", "every way of copying is exact, at any alignment", {}, {}),
     ("in_turn", "1 MiB to each of twelve peers uses the same memory", {},
      {"grown KiB": (1024, 4096)}),
     ("one_way", "who only sends comes to share too", {}, {"mapped": SHARED}),
