@@ -85,7 +85,7 @@ MESSAGES = Topic("messages", "Messages inside a host, one way", (
     *(large(mode, mib, title) for mib in (1, 64)
       for mode, title in (("raw", "packed raw"), ("inplace", "in place"))),
     large("xdr", 1, "pkint in the default encoding"),
-    stream("pair", "one pair", "out n=2", ucx="tag_bw -s 8", feels_distance=True),
+    stream("pair", "one pair", "out n=2", ucx="tag_bw -s 8", heats="thrice", feels_distance=True),
     stream("out", "1 to 8", "out n={others}", is_extra=True),
     stream("in", "8 to 1 by task", "in n={others}", is_extra=True),
     stream("any", "8 to 1, wildcard", "any n={others}", is_extra=True),

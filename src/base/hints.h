@@ -11,11 +11,6 @@
 #define PREFETCH_READ(address) __builtin_prefetch((address), 0, 3)
 /* Into the second cache, which can have more misses under way than the first. */
 #define PREFETCH_LATER(address) __builtin_prefetch((address), 0, 2)
-#if defined(__x86_64__) /* the builtin needs -mprfchw; processors without it ignore PREFETCHW */
-#define PREFETCH_WRITE(address) __asm__("prefetchw %0" : : "m"(*(const char *)(address)))
-#else
-#define PREFETCH_WRITE(address) __builtin_prefetch((address), 1, 3)
-#endif
 #define FLATTEN __attribute__((flatten)) /* inlines every callee that is not NOINLINE or COLD */
 #define COLD __attribute__((noinline, cold))
 /* Packs a function beside its like. A task among hundreds misses the TLB for each page of code. */
@@ -26,7 +21,6 @@
 #define UNLIKELY(condition) (condition)
 #define PREFETCH_READ(address) ((void)(address))
 #define PREFETCH_LATER(address) ((void)(address))
-#define PREFETCH_WRITE(address) ((void)(address))
 #define FLATTEN
 #define COLD
 #define HOT

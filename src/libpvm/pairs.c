@@ -408,7 +408,7 @@ static HOT FLATTEN int pair_send(struct client_route *route, const struct msg_de
         if (status <= 0)
             return status;
     }
-    shm_pair_prefetch_out(pair->shm);
+    shm_pair_claim_ahead(pair->shm);
     pair_ring(pair);
     pair_unsettle(pair);
     pairs.recent = pair;

@@ -7,7 +7,7 @@
 #include "shm/pair_state.h"
 #include "shm/pull.h"
 
-enum { PREFETCH_SLOTS = 8 };
+enum { CLAIMED_SLOTS = 8 };
 
 /* ---- life ---- */
 
@@ -222,10 +222,13 @@ enum shm_result shm_pair_send_part(struct shm_pair *pair, const struct msg_desc 
     return SHM_OK;
 }
 
-void shm_pair_prefetch_out(const struct shm_pair *pair)
+void shm_pair_claim_ahead(const struct shm_pair *pair)
 {
-    for (unsigned ahead = 1; ahead < PREFETCH_SLOTS; ahead = 2 * ahead + 1)
-        PREFETCH_WRITE(&pair->out_ring[(pair->out_next + ahead) & pair->out_mask]);
+    if (pair->out_next % CLAIMED_SLOTS != 0)
+        return;
+    const uint64_t end = MIN_OF(pair->out_next + CLAIMED_SLOTS, pair->out_limit);
+    for (uint64_t position = pair->out_next; position < end; position++)
+        shm_claim_line((uint8_t *)&pair->out_ring[position & pair->out_mask]);
 }
 
 /* ---- receiving ---- */

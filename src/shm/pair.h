@@ -110,9 +110,6 @@ struct shm_part shm_pair_part(const struct shm_pair *pair);
 
 /* ---- hints for the cache ---- */
 
-/* After a send: claims slots ahead, or each message of a burst would wait for a cache miss. It does
- * so at several distances, because the reader's prefetcher takes lines back. */
-void shm_pair_prefetch_out(const struct shm_pair *pair);
 /* True if a body of |length| lies in the ring, and not only in the line of the stamp. */
 static inline bool shm_takes_more_lines(size_t length)
 {
@@ -126,5 +123,8 @@ void shm_pair_prefetch_body(const struct shm_pair *pair, size_t length);
 void shm_pair_claim_slots(const struct shm_pair *pair, size_t length);
 /* For a loan in blocks that hold |block_bytes|. Stops when the peer publishes a slot. */
 void shm_pair_claim_blocks(const struct shm_pair *pair, size_t length, size_t block_bytes);
+/* After a send: claims a run of slots now and then, so that the messages of a burst share the wait
+ * for their cache misses. */
+void shm_pair_claim_ahead(const struct shm_pair *pair);
 
 #endif

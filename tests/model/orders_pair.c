@@ -192,6 +192,7 @@ static void send(size_t length)
         to[i] = byte_of(me()->sent, i);
     orders_check(shm_pair_send(me()->pair, &desc) == SHM_OK, "a message cannot be sent");
     buf_drop(buf);
+    shm_pair_claim_ahead(me()->pair);
     me()->sent++;
     ring_doorbell();
 }

@@ -64,6 +64,7 @@ static void test_claims_spare_unread_messages(void)
         begin();
         for (size_t length = 0; length < sizeof(bytes); length++) {
             failed += !send_of(length);
+            shm_pair_claim_ahead(both.a.pair);
             claim_for(length * 7 % sizeof(bytes));
             failed += length >= behind && !receive_of(length - behind);
         }
