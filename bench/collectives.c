@@ -89,9 +89,6 @@ static double us_each(void (*operation)(void), int64_t ns)
 
 static void print_time(const char *name, void (*operation)(void), int64_t ns)
 {
-    const char *const only = getenv("BENCH_METRIC"); /* for a profile */
-    if (only && strcmp(only, name) != 0)
-        return;
     const double us = us_each(operation, ns);
     if (rank == 0)
         printf("%s %.4f\n", name, us);

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Shows where the processor time goes in the measures that miss their goal or come near it.
+"""Shows where the processor time goes in the measures that miss their goal.
 
 It runs each one under perf, for us and for the floor. Sampling the kernel takes root, or
 kernel.perf_event_paranoid of at most 1.
@@ -14,7 +14,7 @@ import pathlib
 import re
 import sys
 import tempfile
-from typing import Any, Mapping, NamedTuple, Sequence, Union
+from typing import Any, Mapping, NamedTuple, Sequence
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
@@ -22,32 +22,23 @@ import contestants  # noqa: E402
 import measures  # noqa: E402
 import page  # noqa: E402
 import pvmtest  # type: ignore  # noqa: E402
-from goals import FLOOR, KIB, MIB, OURS  # noqa: E402
+from goals import FLOOR, OURS  # noqa: E402
 
 
 class Case(NamedTuple):
     key: str
-    metric: Union[str, int]
+    metric: str
     scale: Mapping[str, Any]
     window: tuple[float, float] = (0.4, 0.9)  # of the samples; it leaves out start and end
-    has_floor: bool = True
-
-
-def netpipe(size: int) -> Case:
-    return Case("netpipe", size, {"heat": (size, size, 1024 * MIB // size), "data_ms": 1000})
 
 
 CASES = {
-    "NetPIPE, 64 KiB": netpipe(64 * KIB),
-    "NetPIPE, 1 MiB": netpipe(MIB),
-    "NetPIPE, 8 MiB": netpipe(8 * MIB),
-    "scatter of 1 MiB, 16 tasks": Case("data16", f"scatter{MIB}", {"data_ms": 1500},
-                                       has_floor=False),
+    "direct stream": Case("net_direct", "stream", {"net_ms": 2000}),
     "direct, 8 B": Case("net_direct", "small", {"net_ms": 2000}),
     "1,000 spawns": Case("answer1000", "ms", {}, (0, 1)),
     "reductions and barriers of 1,000": Case("grow_tasks", "later_reduce", {}),
 }
-PROGRAMS = "NPpvm,floor,floor_tasks,growth,network,patterns,pvmd,spawner,tcp"
+PROGRAMS = "floor_tasks,growth,network,pvmd,spawner,tcp"
 OUR_CODE = "our other code"
 # A sample "function (file)" counts for the first column that matches.
 COLUMNS = {
@@ -55,8 +46,7 @@ COLUMNS = {
     "loader": r"/ld-",
     "C library": r"/libc\.",
     "cipher": r"/libg?crypt",
-    "our polling": r"^(fast_p?recv|poll_spinning|pairs_have_input|pipeline_receive|input_on_net)",
-    "our copying": r"^stream_copy",
+    "our polling": r"^(fast_p?recv|poll_spinning|pairs_have_input|input_on_net)",
     OUR_CODE: r"/libg?pvm3|/pvmd|/libuv",
     "program": r"",
 }
@@ -76,8 +66,7 @@ def record(build: pathlib.Path, title: str, who: str) -> list[str]:
         data = os.path.join(work, "samples")
         contestants.run(["perf", "record", "-q", "-N", "-e", "cpu-clock", "-o", data,
                          sys.executable, __file__, str(build), "--play", title, who],
-                        env=dict(os.environ, BENCH_REDUCTIONS="800",
-                                 BENCH_METRIC=str(CASES[title].metric)))
+                        env=dict(os.environ, BENCH_REDUCTIONS="800"))
         lines = contestants.run(["perf", "script", "-i", data, "--comms", PROGRAMS,
                                  "-F", "ip,sym,dso"]).splitlines()
     begin, end = (int(part * len(lines)) for part in CASES[title].window)
@@ -109,10 +98,9 @@ def main() -> None:
     contestants.need("perf")
     conditions = page.conditions()
     rows = [["% of processor time", *COLUMNS, "largest of our other code"]]
-    for title, case in CASES.items():
+    for title in CASES:
         rows.append([title, *shares(record(options.build, title, OURS))])
-        if case.has_floor:
-            rows.append(["its floor", *shares(record(options.build, title, FLOOR))])
+        rows.append(["its floor", *shares(record(options.build, title, FLOOR))])
     print(page.describe(conditions), *page.text_table(rows), sep="\n")
     if options.write_docs:
         page.write_section("profiles", "bench/profiles.py build", conditions,

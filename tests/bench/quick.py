@@ -109,7 +109,7 @@ def expect_replays():
 def expect_profile():
     samples = ["schedule ([kernel.kallsyms])", "fast_recv (/lib/libpvm3.so.3)",
                "pump.part.0 (/lib/libpvm3.so.3)", "pump (/lib/libpvm3.so.3)"]
-    assert profiles.shares(samples) == [*"25 0 0 0 25 0 50 0".split(), "`pump` 50.0"]
+    assert profiles.shares(samples) == [*"25 0 0 0 25 50 0".split(), "`pump` 50.0"]
     metrics = {measure.key: measure.metrics for measure in measures.MEASURES}
     assert all(case.metric in metrics[case.key] for case in profiles.CASES.values())
 
