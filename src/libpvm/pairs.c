@@ -396,6 +396,7 @@ static HOT FLATTEN int pair_send(struct client_route *route, const struct msg_de
     struct pair *pair = CONTAINER_OF(route, struct pair, route);
     struct msg_desc stamped = *desc;
     stamped.time = pair->sent_at = share_ticks();
+    const bool is_burst = pairs.claim.bytes > 0; /* nothing has come since the last send */
     pairs.claim.bytes = desc->length;
     int status = 1;
     const enum shm_result result = desc->length <= SHM_SPAN_BYTES_MAX
@@ -408,7 +409,8 @@ static HOT FLATTEN int pair_send(struct client_route *route, const struct msg_de
         if (status <= 0)
             return status;
     }
-    shm_pair_claim_ahead(pair->shm);
+    if (is_burst)
+        shm_pair_claim_ahead(pair->shm);
     pair_ring(pair);
     pair_unsettle(pair);
     pairs.recent = pair;
