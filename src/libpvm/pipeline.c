@@ -22,6 +22,7 @@ enum {
     ALIGNED_BYTES_MIN = 1024 * 1024, /* a shorter body gains nothing by lead_bytes() */
     CLAIMED_BYTES_MAX = 768 * 1024,  /* a longer body leaves the reader's own cache by itself */
     EVICTING_BYTES_MIN = 5 * 1024 * 1024,
+    COLD_JOBS_MAX = 8,
     BACKLOG_BYTES_MAX = 4 * 1024 * 1024,
     BACKLOG_WAKES = 32,         /* the longest wait for a backlog, in wake-ups */
     WAKE_BYTES_MIN = 256 * 1024 /* a shorter copy is over before a sleeping peer runs */
@@ -69,7 +70,7 @@ size_t pipeline_size_index(size_t length)
 static unsigned cold_jobs(size_t length)
 {
     const uint64_t bodies = shm_heap_stats(pairs.own.heap).used_bytes / length;
-    return (unsigned)MIN_OF(MAX_OF(bodies, 1), CHOICE_COLD_JOBS_MAX);
+    return (unsigned)MIN_OF(MAX_OF(bodies, 1), COLD_JOBS_MAX);
 }
 
 /* Only the sender's time is known. The receiver is much faster if the body stays in the cache, and

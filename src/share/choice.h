@@ -21,7 +21,6 @@ struct choice {
 
 /* Reports the cost of one job, in any unit that stays the same. The first |cold_jobs| of a way do
  * not count, because they find the caches as the other way has left them. */
-enum { CHOICE_COLD_JOBS_MAX = 8 };
 void choice_learn(struct choice *choice, uint64_t cost, unsigned cold_jobs);
 /* The last cost of |way|; 0 = not measured yet. */
 static inline uint64_t choice_cost(const struct choice *choice, unsigned way)
