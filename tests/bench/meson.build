@@ -14,8 +14,8 @@ if plain and not get_option('fuzz') and is_variable('pvm3_dep') and host_machine
          depends: executable('peers', 'peers.c', dependencies: pvm3_dep, c_args: os_args))
     test('system-call-counts', python, args: files('syscalls.py'), suite: 'bench', protocol: 'tap',
          env: test_env, timeout: 240, is_parallel: false,
-         depends: executable('syscalls', 'syscalls.c', dependencies: [gpvm3_dep, pvm3_dep],
-                             c_args: os_args))
+         depends: executable('syscalls', 'syscalls.c', c_args: os_args,
+                             dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')]))
   endif
   if host_machine.cpu_family() in ['x86_64', 'aarch64']
     icount_program = executable('icount', 'icount.c', dependencies: [gpvm3_dep, pvm3_dep],

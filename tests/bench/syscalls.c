@@ -11,6 +11,7 @@
 #undef _FORTIFY_SOURCE
 #include <pvm3.h>
 
+#include <pthread.h>
 #include <sched.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -60,6 +61,8 @@ COUNTED(ssize_t, read, (int fd, void *to, size_t n), syscall(SYS_read, fd, to, n
 COUNTED(ssize_t, write, (int fd, const void *from, size_t n), syscall(SYS_write, fd, from, n))
 COUNTED(ssize_t, recvmsg, (int fd, struct msghdr *m, int f), syscall(SYS_recvmsg, fd, m, f))
 COUNTED(ssize_t, sendmsg, (int fd, const struct msghdr *m, int f), syscall(SYS_sendmsg, fd, m, f))
+COUNTED(int, sched_getaffinity, (pid_t pid, size_t n, cpu_set_t *set),
+        -pthread_getaffinity_np(pthread_self(), n, set))
 
 int epoll_wait(int fd, struct epoll_event *events, int n, int ms)
 {
