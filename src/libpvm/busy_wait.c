@@ -20,9 +20,12 @@
 
 enum {
     /* Bounds of the measured cost of a wake-up. They limit the time spent on one wait, and do not
-     * decide between spinning and yielding. */
+     * decide between spinning and yielding. A slow wake-up may be due to load, so the budgets count
+     * only WAKE_NS_BUDGETED of it, and the rest is overtime. */
     WAKE_NS_MIN = 25000,
-    WAKE_NS_MAX = 100000,
+    WAKE_NS_BUDGETED = 100000,
+    WAKE_NS_MAX = 1000000,
+    OVERTIME_DECAY = 64, /* each use takes this fraction off */
     /* The quota of the cgroup is cached for this time, and for this many waits. Reading it opens
      * several files, which is not worth it for a task that hardly spins. */
     QUOTA_NS = 1000000000,
@@ -47,7 +50,8 @@ static struct {
     double ticks_per_ns;
     uint64_t first_ticks;
     int64_t first_ns;
-    int64_t wake_ns;
+    int64_t wake_ns;  /* up to WAKE_NS_BUDGETED */
+    int64_t overtime_ns; /* the rest */
     int64_t fixed_ns; /* PVM_SPIN_US */
     unsigned quota;   /* processors; 0 before the first wait */
     uint64_t quota_at;
@@ -109,9 +113,16 @@ static COLD void calibrate(void)
 static void measure_wake(uint64_t ticks)
 {
     const int64_t took_ns = (int64_t)((double)ticks / busy.ticks_per_ns);
-    const int64_t wake_ns = MIN_OF(took_ns, busy.wake_ns + busy.wake_ns / 8);
-    busy.wake_ns = MIN_OF(MAX_OF(wake_ns, WAKE_NS_MIN), WAKE_NS_MAX);
+    const int64_t most_ns = MIN_OF((busy.wake_ns + busy.overtime_ns) * 9 / 8, WAKE_NS_MAX);
+    const int64_t wake_ns = MIN_OF(MAX_OF(took_ns, WAKE_NS_MIN), most_ns);
+    busy.wake_ns = MIN_OF(wake_ns, WAKE_NS_BUDGETED);
+    busy.overtime_ns = wake_ns - busy.wake_ns;
     scale_budgets();
+}
+
+static uint64_t overtime_ticks(void)
+{
+    return busy.spin.is_fixed ? 0 : wait_ticks_of(2 * busy.overtime_ns);
 }
 
 static unsigned budgets(void)
@@ -129,7 +140,7 @@ static unsigned yield_budgets(void)
  * if its sender has slept too. */
 static bool is_short_wait(uint64_t ticks)
 {
-    return ticks < wait_ticks_of(SPIN_NEAR_TIMES * WAKE_NS_MAX);
+    return ticks < wait_ticks_of(SPIN_NEAR_TIMES * WAKE_NS_BUDGETED);
 }
 
 void wait_learn(uint64_t began)
@@ -141,7 +152,7 @@ void wait_learn(uint64_t began)
         measure_wake(now - sent_at);
     else if (ROUTE_IS_OPEN(ROUTES_DIRECT) && is_short_wait(now - began))
         measure_wake((now - began) / 2);
-    spin_slept(&busy.spin, (now - began) / budgets());
+    spin_slept(&busy.spin, (now - began - MIN_OF(now - began, overtime_ticks())) / budgets());
     spin_slept(&busy.yields, (now - began) / yield_budgets());
     pairs_flags.sent_bytes = 0;
     pairs_publish_processor();
@@ -260,8 +271,22 @@ static bool poll_yielding(int tid, uint64_t end)
         sched_yield();
         if (input_in_memory(tid) || input_on_network(tid))
             return true;
-    } while (is_open() && share_ticks() <= end);
+    } while (is_open() && share_ticks() <= end && (LOCK_ALONE || !lock_is_wanted()));
     return false;
+}
+
+/* Two tasks that have fallen asleep get back to polling only if one outlasts the other's wake-up.
+ * It yields meanwhile, so that it keeps only a processor that nobody else wants. A task that does
+ * not sleep measures no wake-up, so the overtime wears off. */
+static bool poll_with_overtime(int tid, uint64_t end)
+{
+    if (poll_spinning(tid, end))
+        return true;
+    const uint64_t ticks = overtime_ticks();
+    if (!ticks || share_ticks() <= end)
+        return false;
+    busy.overtime_ns -= busy.overtime_ns / OVERTIME_DECAY;
+    return poll_yielding(tid, end + ticks);
 }
 
 /* Polls for |factor| times the budget of |spin|, and adapts that budget. */
@@ -336,7 +361,8 @@ bool wait_spin(int tid)
 {
     bool came;
     if (wait_spin_ticks(tid)) {
-        came = poll_within(poll_spinning, tid, &busy.spin, busy.spin.is_fixed ? 1 : budgets());
+        const unsigned factor = busy.spin.is_fixed ? 1 : budgets();
+        came = poll_within(poll_with_overtime, tid, &busy.spin, factor);
         if (came)
             spin_move_paid(&busy.move);
     } else if (busy.crowd_waits) {

@@ -5,7 +5,8 @@
  * spins. If both run on the same one, only a yield lets the peer answer; after some such waits the
  * task moves to another processor, where its affinity allows. Both ways have a budget of about two
  * wake-ups, whose cost is measured, and each is given up while it does not pay (libpvm/spin.h).
- * PVM_SPIN_US replaces all this by a spin of fixed length.
+ * Where wake-ups are very slow, the end of a spin consists of yields. PVM_SPIN_US replaces all this
+ * by a spin of fixed length.
  *
  * Times are in share_ticks(). |tid| is the expected sender, -1 = any. Callers hold the library
  * lock. Exists only with HAVE_SHARE. */

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Counts the system calls with which two tasks wait for and wake each other in a ping-pong.
  *
- *   syscalls apart|together|unbound GOAL [slow] [late] [getfds] [barrier]
+ *   syscalls apart|together|unbound GOAL [slow] [late|later] [getfds] [barrier]
  *
  * Prints the calls per message in the best window of TRIPS round trips. It plays until a window
  * reaches GOAL or a deadline passes, so other load on the machine only makes it take longer. The
  * functions below replace those of the C library for libpvm3; "slow" adds a delay to each, and
- * "late" a long one to each wake-up. If PEER_PVMSOCK names the daemon of another host, the peer
- * runs there, and the tasks use a direct route; its send() and recv() are not counted. */
+ * "late" and "later" a long one to each wake-up. If PEER_PVMSOCK names the daemon of another host,
+ * the peer runs there, and the tasks use a direct route; its send() and recv() are not counted. */
 #undef _FORTIFY_SOURCE
 #include <pvm3.h>
 
@@ -24,11 +24,11 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { TRIPS = 200, DEADLINE_S = 15, DELAY_US = 3, LATE_US = 60, TAG = 1, END = -1, PAUSE = -2 };
-enum { PAUSED_TRIPS = 20, PAUSE_US = 2000 };
+enum { TRIPS = 200, DEADLINE_S = 15, TAG = 1, END = -1, PAUSE = -2, PAUSED_TRIPS = 20 };
+enum { DELAY_US = 3, LATE_US = 60, LATER_US = 400, PAUSE_US = 5000 };
 
-static int calls;
-static bool is_slow, is_late;
+static int calls, late_us;
+static bool is_slow;
 
 static double now_s(void)
 {
@@ -68,8 +68,8 @@ int epoll_wait(int fd, struct epoll_event *events, int n, int ms)
 {
     count();
     const int ready = epoll_pwait(fd, events, n, ms, NULL);
-    if (is_late && ms != 0)
-        delay(LATE_US);
+    if (ms != 0)
+        delay(late_us);
     return ready;
 }
 
@@ -122,7 +122,7 @@ static double best_window(int peer, double goal)
 {
     double best = TRIPS;
     int both = 0;
-    if (is_late)
+    if (late_us)
         play_with_pauses(peer);
     for (const double end_s = now_s() + DEADLINE_S; best > goal && now_s() < end_s;) {
         const int before = both;
@@ -180,7 +180,7 @@ int main(int argc, char **argv)
     if (argc < 3 || leader < 0 || sched_getaffinity(0, sizeof(allowed), &allowed) < 0)
         return 1;
     is_slow = has_word(argv, "slow");
-    is_late = has_word(argv, "late");
+    late_us = has_word(argv, "late") ? LATE_US : has_word(argv, "later") ? LATER_US : 0;
     const bool is_leader = fork() != 0;
     const char *const peer_socket = getenv("PEER_PVMSOCK");
     if (peer_socket && !is_leader)
