@@ -530,14 +530,14 @@ int client_mcast(struct client *client, const int *tids, int count, int tag)
 
 /* Sends the body of |desc| through shared memory without building a message. Returns as
  * client_send_f. */
-static inline int send_raw(struct client *client, struct peer *peer, int tag, int context,
-                           struct msg_desc *desc)
+static inline int send_raw(struct client *client, struct peer *peer, struct client_route *route,
+                           int tag, int context, struct msg_desc *desc)
 {
     desc->tag = tag;
     desc->context = (uint32_t)context;
     desc->encoding = client->config.signature;
     desc->sequence = peer->sent + 1;
-    const int status = peer->route->send(peer->route, desc);
+    const int status = route->send(route, desc);
     if (status == 1)
         peer_sent(client, peer, client->identity.tid, desc->length); /* the same host */
     return status;
@@ -547,7 +547,7 @@ static inline int send_near(struct client *client, struct peer *peer, int tag, i
                             const void *items, size_t length)
 {
     struct msg_desc desc = {.bytes = items ? items : (const uint8_t *)"", .length = length};
-    return send_raw(client, peer, tag, context, &desc);
+    return send_raw(client, peer, peer->route, tag, context, &desc);
 }
 
 bool client_is_near(struct client *client, int tid)
@@ -563,6 +563,14 @@ int client_send_near(struct client *client, int tid, int tag, int context, const
     return peer && peer->is_near ? send_near(client, peer, tag, context, bytes, length) : 0;
 }
 
+int client_send_by(struct client *client, struct client_route *route, int tid, int tag, int context,
+                   const void *bytes, size_t length)
+{
+    struct peer *peer = peer_get(client, tid);
+    struct msg_desc desc = {.bytes = bytes, .length = length};
+    return peer ? send_raw(client, peer, route, tag, context, &desc) : 0;
+}
+
 int client_send_near_two(struct client *client, int tid, int tag, int context,
                          const struct slice pieces[2])
 {
@@ -571,7 +579,7 @@ int client_send_near_two(struct client *client, int tid, int tag, int context,
         .pieces = pieces, .piece_count = 2, .length = pieces[0].length + pieces[1].length};
     if (!peer || !peer->is_near || desc.length > MSG_BODY_BYTES_MAX)
         return 0;
-    return send_raw(client, peer, tag, context, &desc);
+    return send_raw(client, peer, peer->route, tag, context, &desc);
 }
 
 /* Sends long data in place. The shell flushes before it returns to the program. */

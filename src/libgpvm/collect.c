@@ -271,6 +271,13 @@ static inline int meet(struct meeting *meeting, const char *name, int root, int 
     return meeting->place->is_member ? 0 : PvmNotInGroup;
 }
 
+/* The root of a large group may get its parts in trays (libpvm/trays.h). */
+static void expect_all(const struct meeting *meeting, const char *name)
+{
+    if (meeting->group.count > FEW && meeting->group.self == meeting->root)
+        pvmi_group_collect(name);
+}
+
 /* Instances index the data, so they must have no gaps. */
 static int meet_in_order(struct meeting *meeting, const char *name, int root, int count, int type)
 {
@@ -438,6 +445,8 @@ int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), void *data
         struct surroundings around = {0};
         const struct transfer transfer = {
             meeting.group.id, tag, count, type, (size_t)count * size_of(type), &around, false};
+        if (!meeting.group.is_frozen)
+            expect_all(&meeting, group);
         status = reduce(&transfer, &meeting, function, data);
         leave(&around);
     }
@@ -519,6 +528,8 @@ static int meet_and_exchange(struct transfer transfer, const char *group, int ro
     transfer.bytes = (size_t)transfer.count * size_of(transfer.type);
     transfer.around = &around;
     transfer.is_lent = is_scatter && transfer.bytes >= LENT_BYTES_MIN && transfer.tag >= 0;
+    if (!is_scatter)
+        expect_all(&meeting, group);
     status = exchange(&transfer, &meeting, is_scatter, whole, mine);
     leave(&around);
     return status;

@@ -3,6 +3,7 @@
 #include "libpvm/api.h"
 #include "libpvm/group.h"
 #include "libpvm/barrier.h"
+#include "libpvm/trays.h"
 
 #include "pvm3.h"
 #include "libpvm/data.h"
@@ -130,12 +131,13 @@ static HOT int pass(const char *name, enum pvmi_group_call call, int count)
     int status;
     if (call == PVMI_BARRIER && pass_in_memory(name, &count, &generation, &status))
         return status;
+    const uint8_t could_meet = HAVE_SHARE && barrier_is_possible() ? WIRE_MEETS_WITH_TRAYS : 0;
     struct message request = {.type = TM_BARRIER};
     request.tm_barrier = (struct wire_tm_barrier){.name = name,
                                             .kind = (uint8_t)call,
                                             .count = count,
                                             .grace_ms = task_grace_ms(),
-                                            .could_meet = HAVE_SHARE && barrier_is_possible(),
+                                            .could_meet = could_meet,
                                             .generation = generation};
     status = task_answer(client_request(task_client(), &request), &answer);
     if (status < 0)
@@ -197,17 +199,18 @@ static const struct wire_group_info *cached_group(const char *name)
     return NULL;
 }
 
-/* Fills |last| from |cached|, or from the daemon if that is NULL. Returns 0 or an error. */
+/* Fills |last| from |cached|, else from the trays or the daemon. Returns 0 or an error. */
 static NOINLINE int load_members(const char *name, const struct wire_group_info *cached)
 {
     struct message answer;
     const struct wire_group_info *info = cached;
     if (!info) {
         const bool is_steady = HAVE_SHARE && barrier_is_open(name);
-        const int status = ask(name, &answer);
+        const struct trays *trays = HAVE_SHARE ? barrier_trays(name) : NULL;
+        const int status = trays ? 0 : ask(name, &answer);
         if (status < 0)
             return status;
-        info = &answer.tm_groupinfo.groups.items[0];
+        info = trays ? trays_members(trays) : &answer.tm_groupinfo.groups.items[0];
         if (is_steady || client_group_is_frozen(info))
             client_cache_group(task_client(), info);
     }
@@ -231,6 +234,15 @@ HOT int pvmi_group_members(const char *name, struct pvmi_group *group)
     lock_enter();
     const int status = begin(name);
     return leave_quietly(status < 0 ? status : members(name, group));
+}
+
+void pvmi_group_collect(const char *name)
+{
+    lock_enter();
+    struct trays *trays = HAVE_SHARE ? barrier_trays(name) : NULL;
+    if (trays)
+        trays_collect(trays);
+    lock_leave();
 }
 
 static int all(struct pvmi_group **groups)

@@ -8,6 +8,7 @@
 #include "libpvm/pairs_state.h"
 #include "libpvm/spin.h"
 #include "libpvm/task.h"
+#include "libpvm/trays.h"
 #include "libpvm/wait.h"
 #include "libpvm/want.h"
 #include "share/barrier.h"
@@ -30,6 +31,7 @@ struct barrier {
     struct list link; /* in barriers */
     char *group;
     struct share_barrier shared;
+    struct trays *trays; /* or NULL */
     struct shm_participant participant;
     struct spin spin;
     unsigned crowd; /* participants for each processor */
@@ -43,6 +45,7 @@ static struct list barriers = {&barriers, &barriers};
 static bool has_failed; /* mapping a barrier failed, so accept no more */
 
 const struct shm_participant *barrier_waiter;
+unsigned barriers_with_trays;
 
 void barrier_arm(void)
 {
@@ -61,6 +64,11 @@ static struct barrier *find(const char *group)
 
 static void destroy(struct barrier *barrier)
 {
+    if (!trays_destroy(barrier->trays)) {
+        barrier->group[0] = '\0'; /* the name of no group */
+        return;
+    }
+    barriers_with_trays -= barrier->trays != NULL;
     list_remove(&barrier->link);
     wait_remove_doorbell(barrier->shared.doorbell);
     share_barrier_close(&barrier->shared);
@@ -68,9 +76,9 @@ static void destroy(struct barrier *barrier)
     mem_free(barrier);
 }
 
-static void fds_close(const int fds[SHARE_BARRIER_FDS])
+static void fds_close(const int *fds, uint32_t count)
 {
-    for (int i = 0; i < SHARE_BARRIER_FDS; i++)
+    for (uint32_t i = 0; i < count; i++)
         close(fds[i]);
 }
 
@@ -108,7 +116,7 @@ static int enter(struct barrier *barrier, const struct wire_tm_shm_barrier *invi
     barrier->seats = invitation->seats;
     barrier->size = invitation->size;
     barrier->group = mem_strdup(invitation->name);
-    if (share_barrier_open(&barrier->shared, fds) < 0)
+    if (share_barrier_open(&barrier->shared, fds, invitation->fds) < 0)
         return -1;
     barrier->participant = (struct shm_participant){
         .barrier = barrier->shared.memory,
@@ -122,14 +130,12 @@ static int enter(struct barrier *barrier, const struct wire_tm_shm_barrier *invi
     return -1;
 }
 
-int barrier_control(const struct message *message, struct xport *xport)
+static void take_invitation(const struct wire_tm_shm_barrier *invitation, struct xport *xport)
 {
-    const struct wire_tm_shm_barrier *invitation = &message->tm_shm_barrier;
-    int fds[SHARE_BARRIER_FDS];
-    if (message->type != TM_SHM_BARRIER)
-        return 0;
-    if (invitation->fds != SHARE_BARRIER_FDS || xport_take(xport, fds, SHARE_BARRIER_FDS) < 0)
-        return 1;
+    int fds[SHARE_BARRIER_FDS_WITH_TRAYS];
+    if (invitation->fds < SHARE_BARRIER_FDS || invitation->fds > ARRAY_LEN(fds) ||
+        xport_take(xport, fds, invitation->fds) < 0)
+        return;
     const struct wire_group_info *kept = client_cached_group(routes.client, invitation->name);
     /* The cached members belong to an earlier barrier. */
     if (kept && !client_group_is_frozen(kept))
@@ -137,8 +143,8 @@ int barrier_control(const struct message *message, struct xport *xport)
     struct barrier *old = find(invitation->name);
     /* a message handler called the barrier at which we wait */
     if (old && &old->participant == barrier_waiter) {
-        fds_close(fds);
-        return 1;
+        fds_close(fds, invitation->fds);
+        return;
     }
     if (old)
         destroy(old);
@@ -147,16 +153,56 @@ int barrier_control(const struct message *message, struct xport *xport)
     if (barrier && is_good && enter(barrier, invitation, fds) == 0) {
         list_push_back(&barriers, &barrier->link);
         client_want_daemon_route(routes.client); /* else each barrier would read the socket */
-        return 1;
+        return;
     }
     has_failed = true;
     if (barrier && is_good) {
         mem_free(barrier->group);
     } else {
-        fds_close(fds);
+        fds_close(fds, invitation->fds);
     }
     mem_free(barrier);
+}
+
+static void take_members(const struct wire_group_info *members)
+{
+    struct barrier *barrier = find(members->name);
+    if (!barrier || !barrier->shared.trays || barrier->trays ||
+        shm_barrier_is_closed(barrier->shared.memory))
+        return;
+    struct wire_group_info named = *members;
+    named.name = barrier->group;
+    barrier->trays = trays_create(&barrier->shared, &named);
+    barriers_with_trays += barrier->trays != NULL;
+}
+
+int barrier_control(const struct message *message, struct xport *xport)
+{
+    const struct wire_tm_groupinfo *info = &message->tm_groupinfo;
+    if (message->type == TM_SHM_BARRIER)
+        take_invitation(&message->tm_shm_barrier, xport);
+    else if (message->type == TM_GROUPINFO && info->wait == 0 && info->groups.count == 1)
+        take_members(&info->groups.items[0]);
+    else
+        return 0;
     return 1;
+}
+
+struct trays *barrier_trays(const char *group)
+{
+    const struct barrier *barrier = find(group);
+    return barrier && !shm_barrier_is_closed(barrier->shared.memory) ? barrier->trays : NULL;
+}
+
+HOT NOINLINE FLATTEN int barriers_send(int tid, int tag, const void *bytes, size_t length)
+{
+    int status = 0;
+    LIST_EACH(pos, following, &barriers) {
+        const struct barrier *barrier = BARRIER_OF(pos);
+        if (status == 0 && barrier->trays && !shm_barrier_is_closed(barrier->shared.memory))
+            status = trays_send(barrier->trays, tid, tag, bytes, length);
+    }
+    return status;
 }
 
 /* ---- barriers ---- */
@@ -316,8 +362,13 @@ void barriers_leave(void)
 
 void barriers_forked(void)
 {
-    LIST_EACH(pos, following, &barriers)
-        close(BARRIER_OF(pos)->shared.doorbell);
+    LIST_EACH(pos, following, &barriers) {
+        const struct share_barrier *shared = &BARRIER_OF(pos)->shared;
+        close(shared->doorbell);
+        if (shared->trays)
+            close(shared->trays_doorbell);
+    }
     list_init(&barriers);
+    barriers_with_trays = 0;
     barrier_waiter = NULL;
 }

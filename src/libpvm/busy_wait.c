@@ -11,6 +11,7 @@
 #include "libpvm/sockets.h"
 #include "libpvm/spin.h"
 #include "libpvm/task.h"
+#include "libpvm/trays.h"
 #include "libpvm/wait.h"
 #include "share/machine.h"
 #include "share/segment.h"
@@ -206,18 +207,20 @@ static bool is_open(void)
     return ROUTE_IS_OPEN(ROUTE_SHM | ROUTES_DIRECT);
 }
 
-static bool input_in_memory(int tid)
-{
-    return ROUTE_IS_OPEN(ROUTE_SHM) && (pairs_have_input(tid) || barrier_is_over());
-}
-
 /* Takes the lock, so that a signal handler cannot enter the library meanwhile. */
-static bool input_on_fabric(void)
+static NOINLINE bool ask_locked(bool (*has_input)(void))
 {
     lock_enter();
-    const bool came = direct_has_fabric_input();
+    const bool came = has_input();
     lock_leave();
     return came;
+}
+
+static bool input_in_memory(int tid)
+{
+    return ROUTE_IS_OPEN(ROUTE_SHM) &&
+           (pairs_have_input(tid) || barrier_is_over() ||
+            (ROUTE_IS_OPEN(ROUTE_TRAYS) && ask_locked(trays_have_input)));
 }
 
 static bool input_from(int tid)
@@ -231,7 +234,7 @@ static bool input_from(int tid)
 /* Costs a system call, so it checks only routes on which input is likely. */
 static bool input_on_network(int tid)
 {
-    if (ROUTE_IS_OPEN(ROUTE_FABRIC) && input_on_fabric())
+    if (ROUTE_IS_OPEN(ROUTE_FABRIC) && ask_locked(direct_has_fabric_input))
         return true;
     if (!ROUTE_IS_OPEN(ROUTES_DIRECT) || !direct_is_likely(tid))
         return false;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The daemon's route: moves frames between the socket and the client layer. Notices and aborts must
- * not overtake messages in the pair with the daemon, so that pair is drained first
+ * not overtake messages in trays or in the pair with the daemon, so these are drained first
  * (docs/datapath.md, "Order, ends and deaths"). */
 #include "libpvm/conn.h"
 
@@ -63,7 +63,7 @@ static int input_control(struct client *client, const struct frame *frame)
         note("%s", message.tm_suspended.text);
     else if (HAVE_SHARE)
         status = pairs_control(&message, task_conn.xport);
-    if (HAVE_SHARE && status == 0 && message.type == TM_SHM_BARRIER)
+    if (HAVE_SHARE && status == 0)
         status = barrier_control(&message, task_conn.xport);
     if (status == 0)
         status = client_input(client, frame);
@@ -78,7 +78,9 @@ static int input(struct client *client, const struct frame *frame)
     if (frame->kind == FRAME_CONTROL)
         return input_control(client, frame);
     if (ROUTE_IS_OPEN(ROUTE_SHM) && (frame->kind == FRAME_NOTICE || frame->kind == FRAME_ABORT)) {
-        const int status = pairs_drain_daemon();
+        int status = pairs_drain_daemon();
+        if (status >= 0)
+            status = routes_poll(ROUTE_TRAYS, false);
         if (status < 0)
             return status;
     }

@@ -37,6 +37,8 @@ int pvmi_groups(struct pvmi_group **groups);
 
 /* The context of the messages of collective operations. */
 enum { PVMI_CONTEXT = TID_CONTEXT_GROUPS };
+/* Tells the library that this task is the root to which all members of |name| will give. */
+void pvmi_group_collect(const char *name);
 /* True if |tid| shares memory with this task, and so reads its raw data. */
 int pvmi_group_is_near(int tid);
 /* Sends raw |bytes| in that context if |tid| shares memory with this task. Returns 1, 0 if it does

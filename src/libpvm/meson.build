@@ -10,7 +10,7 @@ if have_share
   libpvm_sources += files('attach.c', 'barrier.c', 'connect.c', 'direct.c', 'exchange.c',
     'fabric.c', 'fd_broker.c', 'module.c', 'pairs_in.c', 'pairs.c', 'progress.c', 'sealing.c',
     'sockets.c', 'spin.c', 'stall.c', 'stream.c', 'wait.c', 'busy_wait.c', 'fast_path.c',
-    'pipeline.c', 'single_copy.c')
+    'pipeline.c', 'single_copy.c', 'trays.c')
   libpvm_deps += [share_dep, direct_dep, fabric_dep]
 else
   libpvm_sources += files('wait_poll.c')

@@ -15,6 +15,7 @@ static const struct route_ops *const table[] = {
     [ROUTE_SHM] = &shm_route,
     [ROUTE_TCP] = &tcp_route,
     [ROUTE_FABRIC] = &fabric_route,
+    [ROUTE_TRAYS] = &trays_route,
 #endif
 };
 
@@ -99,10 +100,10 @@ void routes_idle(void)
     }
 }
 
-/* Direct routes go first: they hold buffers in the shared segment. */
+/* Shared memory goes last, because the other rows use it. */
 void routes_close(void)
 {
-    for (unsigned row = ROUTE_FABRIC; row > 0; row /= 2)
+    for (unsigned row = ROUTE_TRAYS; row > 0; row /= 2)
         if (row & ROUTES_BUILT)
             table[row]->close();
     routes = (struct routes){.client = routes.client};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The table of routes: the four ways in which messages leave and reach a task (docs/datapath.md).
+ * The table of routes: the five ways in which messages leave and reach a task (docs/datapath.md).
  * task.c drives them through the loops below. The client layer picks the route for each message
  * (struct client_route) and restores order at the receiver, so a route may open, refuse a message
  * or close at any time. Without HAVE_SHARE the table has only the daemon's row.
@@ -21,14 +21,17 @@ enum {
     ROUTE_DAEMON = 2, /* the socket to the daemon: conn.h */
     ROUTE_TCP = 4,    /* to tasks of other hosts: direct.h */
     ROUTE_FABRIC = 8, /* to tasks on other compute nodes: direct.h */
+    /* From the members of a large group: trays.h. It is last, so that a poll which finds a later
+     * message of the same sender finds this one too. */
+    ROUTE_TRAYS = 16,
     ROUTES_DIRECT = ROUTE_TCP | ROUTE_FABRIC,
-    ROUTES_BUILT = HAVE_SHARE ? ROUTE_SHM | ROUTE_DAEMON | ROUTES_DIRECT : ROUTE_DAEMON
+    ROUTES_BUILT = ROUTE_DAEMON | (HAVE_SHARE ? ROUTE_SHM | ROUTES_DIRECT | ROUTE_TRAYS : 0)
 };
 
 enum { ROUTE_IDLE_NS = 200 * 1000 * 1000 }; /* a task that has slept this long is idle */
 
-/* Only drain() sleeps, lets other threads in or runs message handlers. poll, flush, close and
- * forked are required; the other slots may be NULL. */
+/* Only drain() sleeps, lets other threads in or runs message handlers. poll, close and forked are
+ * required, and flush in a row that becomes busy; the other slots may be NULL. */
 struct route_ops {
     /* Sends one message to one peer: see client_send_f. The route copies this pointer into the
      * struct client_route of each peer. NULL for the daemon's socket, which takes all other
@@ -59,7 +62,7 @@ struct route_ops {
      * rest. It must not change anything that the parent still uses. */
     void (*forked)(void);
 };
-extern const struct route_ops shm_route, daemon_route, tcp_route, fabric_route;
+extern const struct route_ops shm_route, daemon_route, tcp_route, fabric_route, trays_route;
 
 /* Routes update this when their state changes, so a call pays nothing for an unused route. */
 extern struct routes {

@@ -22,6 +22,8 @@
 #define WIRE_WAIT_WANTS_REASONS UINT32_C(0x80000000)
 /* Set in the question of TM_ASK by a daemon that understands TM_UNREAD. */
 #define WIRE_QUESTION_TAKES_UNREAD UINT32_C(0x80000000)
+/* |could_meet| of TM_BARRIER. Older daemons take any value but 0 for the first. */
+enum { WIRE_MEETS_IN_MEMORY = 1, WIRE_MEETS_WITH_TRAYS = 2 };
 /* A reason with this prefix reports a long wait. The library prints it at once. */
 #define WIRE_REASON_WAITING "waiting: "
 

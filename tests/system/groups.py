@@ -40,6 +40,9 @@ def main():
                 play(machine, build, "groups", "right", MEMBERS, BARRIERS)
             with tap.story("two members reduce, and no value is taken for another"):
                 play(machine, build, "reduce")
+            if hosts == 1:
+                with tap.story("a large group reduces in trays, and loses no part"):
+                    play(machine, build, "trays")
             with tap.story("%d of them are killed, the others go on" % KILLS):
                 play(machine, build, "groups", "lost", MEMBERS, KILLS)
             with tap.story("nothing stays"):

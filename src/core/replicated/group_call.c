@@ -18,7 +18,7 @@ struct call {
     uint32_t count;
     uint32_t grace_ms;
     struct wire_group_call name; /* .number is 0 while an earlier call of the task is open */
-    bool could_meet;       /* the task can use a shared-memory barrier */
+    uint8_t could_meet;    /* WIRE_MEETS_*: the shared memory that the task can use */
     uint32_t generation;         /* awaited in shared memory; 0 = the task awaits a message */
     int32_t status;        /* the result, once decided */
     bool is_sent;          /* to the current master */
@@ -188,7 +188,7 @@ static int call_add(struct node *node, struct conn *conn, const struct group *gr
     call->kind = (enum group_call_kind)request->kind;
     call->count = request->count == -1 ? (uint32_t)group->size : (uint32_t)request->count;
     call->grace_ms = request->grace_ms;
-    call->could_meet = request->could_meet != 0;
+    call->could_meet = request->could_meet;
     call->generation = request->generation;
     call->name.seat = (uint32_t)group_instance(group, call->tid);
     list_push_back(&arrivals->calls, &call->link);
@@ -256,8 +256,10 @@ void all_here_request(struct node *node, struct conn *conn, const struct message
     const struct group *group = group_find(&node->groups, all->name);
     struct shm_barrier_record *shm_barrier = group ? shm_barrier_find(node, group->id) : NULL;
     struct local_arrivals *arrivals = shm_barrier ? arrivals_of(node, group->id) : NULL;
-    const struct wire_tm_barrier request = {
-        .count = -1, .grace_ms = all->grace_ms, .could_meet = 1, .generation = all->generation};
+    const struct wire_tm_barrier request = {.count = -1,
+                                            .grace_ms = all->grace_ms,
+                                            .could_meet = WIRE_MEETS_IN_MEMORY,
+                                            .generation = all->generation};
     if (!arrivals || all->generation != shm_barrier->generation + 1 ||
         group_instance(group, conn->task->tid) < 0)
         return; /* a duplicate, or the barrier is closed */
@@ -461,7 +463,7 @@ struct passing {
 };
 
 /* A shm_barrier_member_f. */
-static struct conn *passing_conn(void *context, uint32_t tid)
+static struct conn *passing_conn(void *context, uint32_t tid, bool *has_trays)
 {
     const struct passing *passing = context;
     const struct task *task = task_find(&passing->node->tasks, tid);
@@ -470,6 +472,7 @@ static struct conn *passing_conn(void *context, uint32_t tid)
     int32_t status;
     if (!call || call->kind != GROUP_CALL_BARRIER || !call->could_meet || call->generation)
         return NULL;
+    *has_trays &= call->could_meet >= WIRE_MEETS_WITH_TRAYS;
     return is_answered(call, passing->group, &status) && status == 0 ? call->conn : NULL;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "core/messages/share.h"
+#include "core/replicated/group_request.h"
 #include "core/state.h"
 
 #define SHM_BARRIER_OF(pos) LIST_ENTRY(pos, struct shm_barrier_record, link)
@@ -33,7 +34,7 @@ void shm_barrier_withdraw(struct node *node, uint64_t group)
 }
 
 static struct shm_barrier_record *create(struct node *node, const struct group *group,
-                                         uint32_t seats)
+                                         uint32_t seats, bool has_trays)
 {
     struct shm_barrier_record *shm_barrier = mem_calloc(1, sizeof(*shm_barrier));
     if (!shm_barrier)
@@ -45,6 +46,7 @@ static struct shm_barrier_record *create(struct node *node, const struct group *
     struct effect *effect = node_effect(node, EFFECT_SHM_BARRIER_MAKE);
     effect->ticket = shm_barrier->ticket;
     effect->count = seats;
+    effect->flag = has_trays;
     return shm_barrier;
 }
 
@@ -73,7 +75,8 @@ void shm_barrier_open(struct node *node, const struct shm_barrier_record *shm_ba
 
 /* The connections of the local members. Sets |*count| to 0 unless all can take part. */
 static struct conn **members_of(struct node *node, const struct group *group,
-                                shm_barrier_member_f member, void *context, uint32_t *count)
+                                shm_barrier_member_f member, void *context, uint32_t *count,
+                                bool *has_trays)
 {
     struct conn **conns = arena_calloc(&node->scratch, group->size, sizeof(struct conn *));
     *count = 0;
@@ -81,7 +84,7 @@ static struct conn **members_of(struct node *node, const struct group *group,
         const uint32_t tid = group->seats[i].tid;
         if (!tid || !node_is_own_tid(node, tid))
             continue;
-        conns[*count] = member(context, tid);
+        conns[*count] = member(context, tid, has_trays);
         if (!conns[*count] || !share_is_here(conns[*count])) {
             *count = 0;
             return NULL;
@@ -91,17 +94,17 @@ static struct conn **members_of(struct node *node, const struct group *group,
     return conns;
 }
 
-static void invite(struct node *node, struct conn *conn,
-                   const struct wire_tm_shm_barrier *invitation, uint64_t ticket)
+static void tell_all(struct node *node, struct conn **conns, uint32_t count,
+                     const struct message *message, uint64_t fds_of)
 {
-    const struct message message = {.type = TM_SHM_BARRIER, .tm_shm_barrier = *invitation};
-    struct frame frame = {.kind = FRAME_CONTROL, .source = node_daemon_tid(node),
-                          .destination = conn->task->tid};
-    frame.body = node_encode(&message);
+    struct frame frame = {.kind = FRAME_CONTROL, .source = node_daemon_tid(node)};
+    frame.body = node_encode(message);
     if (!frame.body.buf)
         node_fatal(node, "no memory");
-    else
-        conn_send_fds(node, conn, &frame, EFFECT_FDS_SHM_BARRIER | ticket);
+    for (uint32_t i = 0; frame.body.buf && i < count; i++) {
+        frame.destination = conns[i]->task->tid;
+        conn_send_fds(node, conns[i], &frame, fds_of);
+    }
     frame_drop(&frame);
 }
 
@@ -111,14 +114,26 @@ void shm_barrier_offer(struct node *node, const struct group *group, shm_barrier
     if (shm_barrier_find(node, group->id))
         return;
     uint32_t count;
-    struct conn **conns = members_of(node, group, member, context, &count);
+    bool has_trays = group->seat_count <= SHM_BARRIER_SEATS_MAX;
+    struct conn **conns = members_of(node, group, member, context, &count, &has_trays);
     if (count < 2 || count > SHM_BARRIER_SEATS_MAX)
         return;
-    const struct shm_barrier_record *shm_barrier = create(node, group, count);
-    const struct wire_tm_shm_barrier invitation = {.name = group->name,
-                                                   .seats = count,
-                                                   .size = (uint32_t)group->size,
-                                                   .fds = SHM_BARRIER_FDS_COUNT};
-    for (uint32_t i = 0; shm_barrier && i < count; i++)
-        invite(node, conns[i], &invitation, shm_barrier->ticket);
+    struct wire_group_info info;
+    has_trays = has_trays && count == group->size && count >= SHM_BARRIER_TRAYS_SEATS_MIN &&
+                group_describe(node, group, &node->scratch, &info) == 0;
+    const struct shm_barrier_record *shm_barrier = create(node, group, count, has_trays);
+    if (!shm_barrier)
+        return;
+    const struct message invitation = {
+        .type = TM_SHM_BARRIER,
+        .tm_shm_barrier = {.name = group->name,
+                           .seats = count,
+                           .size = (uint32_t)group->size,
+                           .fds = SHM_BARRIER_FDS_COUNT + has_trays}};
+    tell_all(node, conns, count, &invitation, EFFECT_FDS_SHM_BARRIER | shm_barrier->ticket);
+    if (!has_trays)
+        return;
+    info.waiting.count = 0;
+    const struct message members = {.type = TM_GROUPINFO, .tm_groupinfo.groups = {1, &info}};
+    tell_all(node, conns, count, &members, 0);
 }

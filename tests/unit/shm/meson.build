@@ -1,5 +1,5 @@
 foreach name : ['barrier', 'corrupt', 'extended', 'heap', 'inbox', 'lend', 'memory', 'pair',
-                'stress']
+                'stress', 'trays']
   test('shm_' + name, executable('shm_' + name + '_test', name + '_test.c',
        include_directories: tap_inc, dependencies: [shm_dep, dependency('threads')]),
        suite: 'unit', protocol: 'tap', timeout: 120)
