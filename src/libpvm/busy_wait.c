@@ -51,10 +51,11 @@ static struct {
     double ticks_per_ns;
     uint64_t first_ticks;
     int64_t first_ns;
-    int64_t wake_ns;  /* up to WAKE_NS_BUDGETED */
+    int64_t wake_ns;     /* up to WAKE_NS_BUDGETED */
     int64_t overtime_ns; /* the rest */
-    int64_t fixed_ns; /* PVM_SPIN_US */
-    unsigned quota;   /* processors; 0 before the first wait */
+    int64_t deadline_ns; /* of the current wait */
+    int64_t fixed_ns;    /* PVM_SPIN_US */
+    unsigned quota;      /* processors; 0 before the first wait */
     uint64_t quota_at;
     uint64_t quota_waits; /* since then */
 } busy = {.wake_ns = WAKE_NS_MIN, .ticks_per_ns = 1};
@@ -285,11 +286,12 @@ static bool poll_with_overtime(int tid, uint64_t end)
 {
     if (poll_spinning(tid, end))
         return true;
-    const uint64_t ticks = overtime_ticks();
-    if (!ticks || share_ticks() <= end)
+    const uint64_t ticks = overtime_ticks() + spin_trial_overtime(&busy.spin);
+    const int64_t left_ns = ticks ? MIN_OF(busy.deadline_ns - task_now_ns(), INT32_MAX) : 0;
+    if (left_ns <= 0 || share_ticks() <= end)
         return false;
     busy.overtime_ns -= busy.overtime_ns / OVERTIME_DECAY;
-    return poll_yielding(tid, end + ticks);
+    return poll_yielding(tid, end + MIN_OF(ticks, wait_ticks_of(left_ns)));
 }
 
 /* Polls for |factor| times the budget of |spin|, and adapts that budget. */
@@ -360,11 +362,12 @@ void wait_step_aside(bool is_in_the_way)
         wait_pause();
 }
 
-bool wait_spin(int tid)
+bool wait_spin(int tid, int64_t deadline_ns)
 {
     bool came;
     if (wait_spin_ticks(tid)) {
         const unsigned factor = busy.spin.is_fixed ? 1 : budgets();
+        busy.deadline_ns = deadline_ns;
         came = poll_within(poll_with_overtime, tid, &busy.spin, factor);
         if (came)
             spin_move_paid(&busy.move);

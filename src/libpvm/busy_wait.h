@@ -5,8 +5,8 @@
  * spins. If both run on the same one, only a yield lets the peer answer; after some such waits the
  * task moves to another processor, where its affinity allows. Both ways have a budget of about two
  * wake-ups, whose cost is measured, and each is given up while it does not pay (libpvm/spin.h).
- * Where wake-ups are very slow, the end of a spin consists of yields. PVM_SPIN_US replaces all this
- * by a spin of fixed length.
+ * A spin goes into overtime, in which it yields, if the peer may need longer to wake. PVM_SPIN_US
+ * replaces all this by a spin of fixed length.
  *
  * Times are in share_ticks(). |tid| is the expected sender, -1 = any. Callers hold the library
  * lock. Exists only with HAVE_SHARE. */
@@ -34,8 +34,9 @@ unsigned wait_tasks_per_processor(unsigned tasks);
  * spinning, because a spin would delay the tasks for which they wait. */
 void wait_expect_crowd(unsigned tasks_per_processor);
 /* Spins or yields, and returns true if there is input. A single-threaded program releases the lock
- * meanwhile, so that a signal handler may call the library as during a sleep. */
-bool wait_spin(int tid);
+ * meanwhile, so that a signal handler may call the library as during a sleep. Only a spin's
+ * overtime is long enough to need |deadline_ns|. */
+bool wait_spin(int tid, int64_t deadline_ns);
 /* The same with a single yield, if |tid| runs on this processor. */
 bool wait_yield_to(int tid);
 /* One step of a sender's wait for its receivers: a yield if one of them needs this processor. */

@@ -373,7 +373,7 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
     const struct want *posted = routes.posted;
     routes.posted = NULL;
     const bool has_spun = ROUTE_IS_OPEN(ROUTE_SHM | ROUTES_DIRECT) && !wants_write &&
-                          wait_spin(want->tid);
+                          wait_spin(want->tid, deadline_ns);
     routes.posted = posted;
     if (has_spun)
         return after_spin(want->tid);
