@@ -175,6 +175,14 @@ class Contestant:
             run([compiler, *COMPILER, "-o", str(path), *[str(HERE / s) for s in sources], *more])
         return str(path)
 
+    def many_tasks(self, name, words):
+        """Runs a floor whose processes load an empty shared library in place of ours."""
+        self.compile("libempty.so", [], "-shared", "-xc", os.devnull)
+        program = self.compile(name, [name + ".c"], f"-L{self.work}", "-Wl,--no-as-needed",
+                               "-lempty")
+        return values(run([program, *words], cwd=self.work,
+                          env=dict(os.environ, LD_LIBRARY_PATH=str(self.work))))
+
 
 class Floor(Contestant):
     """The machine itself, without a library."""
@@ -196,17 +204,9 @@ class Floor(Contestant):
 
     def floor(self, words, ms):
         if words[0] in ("answer", "tasks"):
-            return self.many_tasks(words)
+            return self.many_tasks("floor_tasks", words)
         program = self.compile("floor", ["floor.c"])
         return values(run([program, *words], env=dict(os.environ, MS=str(ms))))
-
-    def many_tasks(self, words):
-        """Each process loads an empty shared library in place of ours."""
-        self.compile("libempty.so", [], "-shared", "-xc", os.devnull)
-        program = self.compile("floor_tasks", ["floor_tasks.c"], f"-L{self.work}",
-                               "-Wl,--no-as-needed", "-lempty")
-        return values(run([program, *words], cwd=self.work,
-                          env=dict(os.environ, LD_LIBRARY_PATH=str(self.work))))
 
 
 class Ucx(Contestant):
@@ -541,6 +541,9 @@ class Ours(Pvm):
                 words = ["aside", "n=3", *node_words(size, scale)]
                 found[size] = self.task(machine, [program, *words])["us"]
         return found
+
+    def play_bare_daemon(self, measure, scale):
+        return self.many_tasks("floor_daemon", measure.command(scale))
 
     def play_static(self, measure, scale):
         try:

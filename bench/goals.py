@@ -56,6 +56,7 @@ class Base(NamedTuple):
     """Another measure of ours, with the name that the table gives it."""
     key: str
     name: str
+    metric: Optional[str] = None  # None: the same as the goal's
 
 
 @dataclasses.dataclass(frozen=True)
@@ -125,7 +126,7 @@ def median(series: Series) -> float:
 
 def references(goal: Goal, metric: str, samples: Samples) -> dict[str, Series]:
     if isinstance(goal.against, Base):
-        series = samples.get(goal.against.key, {}).get(metric, {}).get(OURS)
+        series = samples.get(goal.against.key, {}).get(goal.against.metric or metric, {}).get(OURS)
         return {goal.against.name: series} if series else {}
     return {who: series for who, series in samples[goal.key][metric].items() if who in goal.against}
 

@@ -124,8 +124,9 @@ def busy_goals(key: str, how: str) -> Iterator[Goal]:
 
 
 WAITING = Topic("waiting", "Waiting, and a shared machine", (
-    pattern("nofds", "8 B without pvm_getfds", "ping n=2 mode=xdr", P50_P99, ONLY_OURS),
-    pattern("getfds", "8 B after pvm_getfds", "ping n=2 mode=getfds", P50_P99, ONLY_OURS),
+    Measure("getfds", "8 B and pvm_getfds", "patterns", "getfds n=2 mode=xdr ms={data_ms}",
+            {"before_us": "p50 before, µs", **P50_P99}, ONLY_OURS, heats="thrice",
+            feels_distance=True),
     busy("busy", "unbound", "none"),
     busy("busy_bound", "bound", "spread"),
     pattern("poll", "8 B, both wait in poll()", "ping n=2 mode=poll pin=spread", P50_P99,
@@ -139,7 +140,7 @@ WAITING = Topic("waiting", "Waiting, and a shared machine", (
              "cpu_percent": "% of a core in all"}, ONLY_OURS, rounds=1),
 ), (
     *busy_goals("busy", "unbound"), *busy_goals("busy_bound", "bound"),
-    Goal("8 B after pvm_getfds", "getfds", "p50_us", 1.5, Base("nofds", "without")),
+    Goal("8 B after pvm_getfds", "getfds", "p50_us", 1.5, Base("getfds", "before", "before_us")),
     Goal("8 B to a task in its own poll()", "poll", "p50_us", None, (FLOOR,)),
     Goal("8 B to a sleeping task", "asleep", "p50_us", 1.3, (FLOOR,)),
     Goal("8 B, one pair on one core", "alone", "us", None, OPEN_MPI),
@@ -190,6 +191,8 @@ SPAWN = Topic("spawn", "Spawn", (
             "answer {spawn}"),
     Measure("answer1000", "spawn 1,000 that answer", "spawn", "answer {spawn_many}", MS, PVMS,
             "answer {spawn_many}"),
+    Measure("bare1000", "the same requests to a bare daemon", "bare_daemon", "serve {spawn_many}",
+            MS, ONLY_OURS),
     Measure("static1000", "the same, linked statically", "static", "answer {spawn_many}", MS,
             ONLY_OURS),
     Measure("true1000", "spawn 1,000 x true", "spawn", "true {spawn_many} 1", MS, ONLY_OURS,
@@ -202,6 +205,8 @@ SPAWN = Topic("spawn", "Spawn", (
 ), (
     Goal("50 tasks that answer", "answer", "ms", 60, unit="ms"),
     Goal("1,000 tasks that answer", "answer1000", "ms", 400, unit="ms"),
+    Goal("the same; a daemon of bare system calls", "answer1000", "ms", None,
+         Base("bare1000", "floor"), "ms"),
     Goal("the same, linked statically", "static1000", "ms", None, unit="ms"),
     Goal("1,000 times /bin/true", "true1000", "ms", None, unit="ms"),
     Goal("50 times /bin/true; mpirun -n 50", "true", "ms", 1, MPIS, "ms"),

@@ -7,6 +7,7 @@
  *            [pin=none|one|spread] [neighbour=PID]
  *
  *   ping     ranks i and i + n/2 play ping-pong, all pairs at once
+ *   getfds   one pair does, before and after a call of pvm_getfds()
  *   aside    ranks 1 and 2 do, and rank 0 only prints: it does not run on a compute node
  *   asleep   one way to a receiver that has been blocked for 5 ms or more
  *   out      rank 0 sends windows to each of the others; with n=2 this is the rate of one pair
@@ -151,6 +152,19 @@ static void ping(void)
     printf("us %.4f\n", us_of(&lead));
     if (pairs == 1)
         samples_print(&samples);
+}
+
+static void getfds(void)
+{
+    int word[2] = {0, 0};
+    if (rank == 0) {
+        ping_lead(1, word);
+        printf("before_us %.4f\n", samples_quantile(&samples, 0.5));
+    } else {
+        ping_follow(0, word);
+    }
+    world_set_mode("getfds");
+    ping();
 }
 
 static void aside(void)
@@ -392,7 +406,7 @@ static const struct {
     {"ping", ping},   {"aside", aside}, {"asleep", asleep}, {"out", out},
     {"in", in},       {"any", any},     {"queue", queue},   {"all", all},
     {"idle", idle},   {"meet", meet},   {"sum", sum},       {"data", data},
-    {"both", both},   {"hello", barrier},
+    {"both", both},   {"hello", barrier}, {"getfds", getfds},
 };
 
 static int option_read(const char *word)

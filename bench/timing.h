@@ -62,13 +62,18 @@ static inline int float_order(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
+static inline double samples_quantile(struct samples *samples, double part)
+{
+    qsort(samples->us, (size_t)samples->count, sizeof(samples->us[0]), float_order);
+    return (double)samples->us[(int)(samples->count * part)];
+}
+
 static inline void samples_print(struct samples *samples)
 {
     if (samples->count == 0)
         return;
-    qsort(samples->us, (size_t)samples->count, sizeof(samples->us[0]), float_order);
-    printf("p50_us %.4f\n", (double)samples->us[samples->count / 2]);
-    printf("p99_us %.4f\n", (double)samples->us[(int)(samples->count * 0.99)]);
+    printf("p50_us %.4f\n", samples_quantile(samples, 0.5));
+    printf("p99_us %.4f\n", samples_quantile(samples, 0.99));
 }
 
 /* Binds the process to one of its allowed processors: |number| modulo their count. */

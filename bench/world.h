@@ -19,6 +19,7 @@ enum { WORLD_ANY = -1, WORLD_MAX = 4096 };
  * of pvm_getfds(); or poll, which also waits in poll() as an event loop does.
  */
 int world_open(int argc, char **argv, int size, const char *mode, int is_bound);
+void world_set_mode(const char *mode);
 void world_close(void);
 
 /* |bytes| is aligned for int and |size| a multiple of 4. */

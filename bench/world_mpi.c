@@ -11,6 +11,11 @@
 
 enum { WINDOW_MAX = 1024 };
 
+void world_set_mode(const char *mode)
+{
+    (void)mode;
+}
+
 int world_open(int argc, char **argv, int size, const char *mode, int is_bound)
 {
     int rank, present;

@@ -30,7 +30,7 @@ static int must(int result, const char *call)
     return result;
 }
 
-static void mode_set(const char *mode)
+void world_set_mode(const char *mode)
 {
     is_psend = strcmp(mode, "psend") == 0;
     is_polling = strcmp(mode, "poll") == 0;
@@ -94,7 +94,7 @@ int world_open(int argc, char **argv, int size, const char *mode, int is_bound)
         pin_to(core ? atoi(core) : 0);
     const int me = must(pvm_mytid(), "pvm_mytid");
     const int parent = pvm_parent();
-    mode_set(mode);
+    world_set_mode(mode);
     if (getenv("BENCH_DIRECT"))
         pvm_setopt(PvmRoute, PvmRouteDirect);
     if (getenv("BENCH_DAEMONS"))
