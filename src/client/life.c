@@ -96,6 +96,7 @@ void client_leave(struct client *client)
     client->multicasts = 0;
     client->daemon_route = NULL;
     client->daemon_route_wanted = false;
+    client->requests_made = 0;
     client->identity.tid = 0;
     client->identity.daemon_tid = 0;
     client->identity.parent = CLIENT_PvmNoParent;

@@ -21,7 +21,9 @@ enum {
     NOTIFY_ROUTE_ADD = 4,
     NOTIFY_ROUTE_DELETE = 5,
     NOTIFY_CANCEL = 256,
-    OPTION_RESERVED_TIDS = 11
+    OPTION_RESERVED_TIDS = 11,
+    /* A task that shares memory with its daemon can poll for answers, which halves their time. */
+    REQUESTS_BEFORE_ROUTE = 32
 };
 
 struct request {
@@ -219,6 +221,8 @@ int client_request(struct client *client, struct message *message)
         return status;
     }
     client->last_wait = wait;
+    if (++client->requests_made == REQUESTS_BEFORE_ROUTE)
+        client_want_daemon_route(client);
     return wait;
 }
 

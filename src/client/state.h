@@ -126,6 +126,7 @@ struct client {
     bool has_relayed; /* client_take_relayed() */
 
     /* request.c */
+    uint64_t requests_made; /* since the enrolment */
     struct map requests; /* wait number to struct request */
     int last_wait;
 

@@ -26,7 +26,7 @@ enum {
     WAKE_NS_MIN = 25000,
     WAKE_NS_BUDGETED = 100000,
     WAKE_NS_MAX = 1000000,
-    OVERTIME_DECAY = 64, /* each use takes this fraction off */
+    OVERTIME_DECAY = 64, /* each use takes this fraction off the cost */
     /* The quota of the cgroup is cached for this time, and for this many waits. Reading it opens
      * several files, which is not worth it for a task that hardly spins. */
     QUOTA_NS = 1000000000,
@@ -290,7 +290,8 @@ static bool poll_with_overtime(int tid, uint64_t end)
     const int64_t left_ns = ticks ? MIN_OF(busy.deadline_ns - task_now_ns(), INT32_MAX) : 0;
     if (left_ns <= 0 || share_ticks() <= end)
         return false;
-    busy.overtime_ns -= busy.overtime_ns / OVERTIME_DECAY;
+    const int64_t decay_ns = (busy.wake_ns + busy.overtime_ns) / OVERTIME_DECAY;
+    busy.overtime_ns -= MIN_OF(busy.overtime_ns, decay_ns);
     return poll_yielding(tid, end + MIN_OF(ticks, wait_ticks_of(left_ns)));
 }
 

@@ -382,9 +382,23 @@ static void no_memory(void)
     EQUAL(buf_live_count(), 0, "no buffer is left");
 }
 
+static void many_requests(void)
+{
+    shell_reset();
+    struct client *client = routed_task(room_tid(0));
+    for (int i = 1; i <= 100; i++) {
+        client_forget(client, client_request(client, &(struct message){.type = TM_CONFIG}));
+        if (i == 10)
+            EQUAL(shell.wanted_count, 0, "a few requests want no route");
+    }
+    OK(shell.wanted_count == 1 && shell.wanted[0] == daemon_tid, "many want one to the daemon");
+    client_destroy(client);
+}
+
 int main(void)
 {
     TEST(wanted);
+    TEST(many_requests);
     TEST(bodies);
     TEST(small_then_large);
     TEST(routes_change);
