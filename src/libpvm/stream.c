@@ -297,10 +297,12 @@ int stream_open_in(struct direct *route, int fd)
 /* ---- the carrier ---- */
 
 /* Creates the segment for long bodies even if no memory is shared: malloc() would return their
- * pages to the system and fault in new ones for each message. */
+ * pages to the system and fault in new ones for each message. The daemon must map it too, or each
+ * receive would have to read the daemon's socket. */
 static void send_ready(struct direct *route)
 {
     pairs_open_segment();
+    client_want_daemon_route(routes.client);
     direct_out_control(&route->out, RECORD_READY);
     stream_push(route);
     socket_again(&route->reading);

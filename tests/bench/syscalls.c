@@ -25,7 +25,7 @@
 #include <unistd.h>
 
 enum { TRIPS = 200, DEADLINE_S = 15, TAG = 1, END = -1, PAUSE = -2, PAUSED_TRIPS = 20 };
-enum { DELAY_US = 3, LATE_US = 60, LATER_US = 400, PAUSE_US = 5000 };
+enum { DELAY_US = 3, LATE_US = 60, LATER_US = 400, PAUSE_US = 5000, OPENING_US = 100000 };
 
 static int calls, late_us;
 static bool is_slow;
@@ -196,7 +196,10 @@ int main(int argc, char **argv)
     if (has_word(argv, "barrier")) {
         pass_barriers(is_leader, strtod(argv[2], NULL));
     } else if (is_leader) {
-        printf("%.2f\n", best_window(get(-1), strtod(argv[2], NULL)));
+        const int peer = get(-1);
+        if (peer_socket) /* the route opens before this task has sent through its daemon */
+            pvm_trecv(peer, TAG, &(struct timeval){.tv_usec = OPENING_US});
+        printf("%.2f\n", best_window(peer, strtod(argv[2], NULL)));
     } else {
         answer(leader);
     }
