@@ -170,7 +170,7 @@ COLLECTIVES = Topic("collectives", "Collectives (2 tasks are bound to a core eac
     *(Measure(f"data{count}", f"{count} tasks", "patterns",
               f"data {GROUPS[count][0]} ms={{data_ms}}",
               {metric: title + ", µs" for metric, title in MOVING.items()}, (OURS, *MPIS),
-              feels_distance=count == 2)
+              heats="thrice" if count == 2 else "", feels_distance=count == 2)
       for count in (2, 16)),
     *(Measure(key + "8", title + " of 64 on 8 local hosts", "eight", key + " n={members} ms={ms}",
               US, (OURS, *MPIS), is_extra=True) for key, title in SYNCHRONISING.items()),
