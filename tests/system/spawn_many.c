@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TAG_ENDED = 7, LOCAL_MASK = 0x3ffff, BATCH_MAX = 4096 };
+enum { TAG_ENDED = 7, LOCAL_MASK = 0x3ffff, BATCH_MAX = 4096, WARMING_REQUESTS = 100 };
 
 static unsigned char open_notices[LOCAL_MASK + 1];
 static int tids[BATCH_MAX];
@@ -58,6 +58,9 @@ int main(int argc, char **argv)
     const int checkpoints = atoi(argv[2]), per_checkpoint = atoi(argv[3]), batch = atoi(argv[4]);
     if (batch < 1 || batch > BATCH_MAX)
         return 2;
+    /* After many requests a task shares memory with its daemon, which takes descriptors once. */
+    for (int i = 0; i < WARMING_REQUESTS; i++)
+        pvm_config(NULL, NULL, NULL);
     for (int checkpoint = 0; checkpoint < checkpoints; checkpoint++) {
         for (int done = 0; done < per_checkpoint; done += batch)
             run_batch(argv[1], per_checkpoint - done < batch ? per_checkpoint - done : batch);
