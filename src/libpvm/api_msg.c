@@ -329,7 +329,7 @@ int pvmi_group_is_near(int tid)
 static int give(int tid, int tag, const void *bytes, size_t length)
 {
     int status = task_enrol();
-    if (HAVE_SHARE && status == 0 && barriers_with_trays)
+    if (HAVE_SHARE && status == 0)
         status = barriers_send(tid, tag, bytes, length);
     if (status == 0)
         status = client_send_near(task_client(), tid, tag, PVMI_CONTEXT, bytes, length);
@@ -364,8 +364,7 @@ static NOINLINE int take(int tid, int tag, void *bytes, size_t room)
 int pvmi_group_take(int tid, int tag, void *bytes, size_t room)
 {
     lock_enter();
-    const bool is_in_ring = HAVE_SHARE && !ROUTE_IS_OPEN(ROUTE_TRAYS);
-    int status = is_in_ring ? (int)fast_take(tid, tag, PVMI_CONTEXT, bytes, room) : 0;
+    int status = HAVE_SHARE ? (int)fast_take(tid, tag, PVMI_CONTEXT, bytes, room) : 0;
     if (status == 0) {
         status = take(tid, tag, bytes, room);
         want_end();

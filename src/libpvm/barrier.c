@@ -45,7 +45,6 @@ static struct list barriers = {&barriers, &barriers};
 static bool has_failed; /* mapping a barrier failed, so accept no more */
 
 const struct shm_participant *barrier_waiter;
-unsigned barriers_with_trays;
 
 void barrier_arm(void)
 {
@@ -68,7 +67,6 @@ static void destroy(struct barrier *barrier)
         barrier->group[0] = '\0'; /* the name of no group */
         return;
     }
-    barriers_with_trays -= barrier->trays != NULL;
     list_remove(&barrier->link);
     wait_remove_doorbell(barrier->shared.doorbell);
     share_barrier_close(&barrier->shared);
@@ -173,7 +171,6 @@ static void take_members(const struct wire_group_info *members)
     struct wire_group_info named = *members;
     named.name = barrier->group;
     barrier->trays = trays_create(&barrier->shared, &named);
-    barriers_with_trays += barrier->trays != NULL;
 }
 
 int barrier_control(const struct message *message, struct xport *xport)
@@ -194,7 +191,7 @@ struct trays *barrier_trays(const char *group)
     return barrier && !shm_barrier_is_closed(barrier->shared.memory) ? barrier->trays : NULL;
 }
 
-HOT NOINLINE FLATTEN int barriers_send(int tid, int tag, const void *bytes, size_t length)
+int barriers_send(int tid, int tag, const void *bytes, size_t length)
 {
     int status = 0;
     LIST_EACH(pos, following, &barriers) {
@@ -369,6 +366,5 @@ void barriers_forked(void)
             close(shared->trays_doorbell);
     }
     list_init(&barriers);
-    barriers_with_trays = 0;
     barrier_waiter = NULL;
 }

@@ -30,9 +30,8 @@ int barrier_control(const struct message *message, struct xport *xport);
 bool barrier_is_open(const char *group);
 /* The trays of |group| while its barrier is open, else NULL. */
 struct trays *barrier_trays(const char *group);
-/* As trays_send(), by the trays of any group. It is worth a call if |barriers_with_trays| > 0. */
+/* As trays_send(), by the trays of any group. */
 int barriers_send(int tid, int tag, const void *bytes, size_t length);
-extern unsigned barriers_with_trays;
 /* May the daemon offer this task a barrier? */
 bool barrier_is_possible(void);
 /* Tries pvm_barrier() in shared memory; blocks for up to a second. Returns true with the result in

@@ -9,8 +9,7 @@ _Static_assert(sizeof(struct shm_tray) == SHM_LINE_BYTES, "one cache line for ea
 bool shm_trays_claim(struct shm_trays *trays, int tid)
 {
     int32_t nobody = 0;
-    return shm_trays_collector(trays) == 0 &&
-           atomic_compare_exchange_strong(&trays->collector, &nobody, tid);
+    return atomic_compare_exchange_strong(&trays->collector, &nobody, tid);
 }
 
 bool shm_tray_put(struct shm_tray *tray, const struct msg_desc *desc)

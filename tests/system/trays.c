@@ -65,17 +65,20 @@ static double now_s(void)
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
-/* A wait of a second closes the barrier, and the members then rightly set up pairs. */
+/* A wait of a second closes the barrier, and the members then rightly set up pairs. Such a wait
+ * spans at most two rounds of the root. */
 static void without_pairs(void)
 {
+    int has_stalled = 0;
     meet();
-    const double began_s = now_s();
     for (int i = 0; i < ROUNDS; i++) {
+        const double began_s = now_s();
         meet();
         sum(i);
+        has_stalled |= now_s() - began_s > 0.5;
     }
     const int segments = count_segments();
-    want(segments < MEMBERS / 2 || now_s() - began_s > 0.5, "segments of pairs", segments);
+    want(segments < MEMBERS / 2 || has_stalled, "segments of pairs", segments);
 }
 
 static void gathering(void)
