@@ -6,7 +6,7 @@
  * A member fills its empty tray and publishes it with one atomic step, so a message is complete or
  * absent, and a death harms no other tray. The collector finds full trays and sleeps as with pairs
  * (shm/inbox.h). To give up its role it shuts the trays, which changes the same word: a message is
- * either refused or taken.
+ * either refused or taken. tests/model/trays.c checks every interleaving.
  *
  * All members can write this memory, so the collector copies a tray before it checks it. */
 #ifndef SHM_TRAYS_H

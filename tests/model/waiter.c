@@ -42,6 +42,8 @@ enum { CONSUMED = DOORBELL + 1, VARS = CONSUMED + SENDERS };
     M(HOT_ONLY_BEFORE_SLEEP, "the last look does not listen")                                      \
     M(LISTEN_ONLY_BEFORE_SLEEP, "the last look only listens")                                      \
     M(DOORBELL_EMPTIED_LATE, "the doorbell is emptied after the last look")                        \
+    M(SAME_NUMBER, "two sleeps have the same number")                                              \
+    M(DISCARD_IN_SAME_SLEEP, "a wake-up is discarded and no new sleep is announced")               \
     M(NO_DRAIN, "a dead sender's ring is not looked at again")
 
 #define MUTATION_ENUM(name, words) name,
@@ -64,6 +66,9 @@ static struct scenario {
     /* The owner also reads rings that are not in its ready set (libpvm/fast_path.c), and senders
      * skip the doorbell for a message that is consumed. */
     bool has_fast_path;
+    /* Sleeps have numbers, and a sender rings once for each. The owner has called pvm_getfds(), so
+     * it announces a sleep whenever it returns to the program, which may then call it again. */
+    bool has_descriptor;
 } scenario;
 enum { UNBOUNDED = 255 };
 
@@ -93,9 +98,10 @@ static uint8_t summary_of(int sender)
     S(FENCE_AGAIN)                                                                                 \
     S(LOOK_AT_SLEEPING)                                                                            \
     S(LOOK_AT_CONSUMED)                                                                            \
+    S(LOOK_AT_NUMBER)                                                                              \
     S(RING) S(LISTEN) S(CLEAR_SUMMARY) S(TAKE_WORD) S(LOOK) S(NOTHING) S(COOL) S(COOL_FENCE)       \
         S(COOL_LOOK) S(WARM) S(DRAIN) S(SAY_SLEEPING) S(SLEEP_FENCE) S(SLEEP) S(EMPTY_DOORBELL)    \
-            S(SAY_AWAKE)
+            S(SAY_AWAKE) S(RETURN) S(DISCARD)
 #define STEP_ENUM(name) name,
 #define STEP_WORDS(name) #name,
 enum { STEPS_OF_ALL(STEP_ENUM) };
@@ -103,7 +109,7 @@ static const char *const step_names[] = {STEPS_OF_ALL(STEP_WORDS)};
 
 /* ---- the sender ---- */
 
-enum { SENT, SAW_SLEEPING };
+enum { SENT, SAW_SLEEPING, SIGNALLED };
 
 static void sender_next(struct step *step)
 {
@@ -130,6 +136,18 @@ static void sender_then(struct step *step)
         sender_rings(step);
     else
         model_go(step, mutation == BIT_BEFORE_SLOT ? PUBLISH : LOOK_AT_SLEEPING);
+}
+
+static void sender_rings_once(struct step *step)
+{
+    uint8_t *local = model_local(step);
+    const uint8_t number = model_load(step, SLEEPING, RELAXED);
+    if (number == 0 || number == local[SIGNALLED]) {
+        sender_next(step);
+        return;
+    }
+    local[SIGNALLED] = number;
+    model_go(step, RING);
 }
 
 static void sender(struct step *step)
@@ -188,7 +206,10 @@ static void sender(struct step *step)
             local[SENT])
             sender_next(step);
         else
-            model_go(step, RING);
+            model_go(step, scenario.has_descriptor ? LOOK_AT_NUMBER : RING);
+        break;
+    case LOOK_AT_NUMBER:
+        sender_rings_once(step);
         break;
     case RING:
         model_change(step, DOORBELL, 0, 1);
@@ -259,6 +280,7 @@ static void owner_next(struct step *step)
     local[AT] = 0;
     model_go(step, !local[SLEEPY]                      ? NOTHING
                    : mutation == DOORBELL_EMPTIED_LATE ? EMPTY_DOORBELL
+                   : scenario.has_descriptor           ? RETURN
                                                        : SLEEP);
 }
 
@@ -391,7 +413,9 @@ static void owner_sleeps(struct step *step)
     int pick;
     switch (step->machine->process[step->self].step) {
     case SAY_SLEEPING:
-        model_store(step, SLEEPING, 1, RELAXED);
+        model_store(step, SLEEPING,
+                    scenario.has_descriptor && mutation != SAME_NUMBER ? local[SLEEPS] : 1,
+                    RELAXED);
         model_go(step, mutation == NO_FENCE_BEFORE_SLEEP  ? LISTEN
                        : mutation == NO_LOOK_BEFORE_SLEEP ? SLEEP
                                                           : SLEEP_FENCE);
@@ -425,6 +449,22 @@ static void owner_sleeps(struct step *step)
     }
 }
 
+/* The program sleeps on the descriptor, or calls the library. That either polls with the signals
+ * off (libpvm/fast_path.c), or empties the doorbell so that the descriptor is not readable. */
+static void owner_returns(struct step *step)
+{
+    static const int nexts[] = {SLEEP, SAY_AWAKE, DISCARD};
+    if (step->machine->process[step->self].step == RETURN) {
+        const int next = nexts[model_pick(step, ARRAY_LEN(nexts))];
+        if (next == DISCARD)
+            step->is_blocked = is_spent(&model_local(step)[SLEEPS], scenario.sleeps_max);
+        model_go(step, next);
+    } else {
+        model_change(step, DOORBELL, 0, 0);
+        model_go(step, mutation == DISCARD_IN_SAME_SLEEP ? SLEEP_FENCE : SAY_SLEEPING);
+    }
+}
+
 static void owner(struct step *step)
 {
     switch (step->machine->process[step->self].step) {
@@ -447,6 +487,10 @@ static void owner(struct step *step)
     case DRAIN:
         owner_cools(step);
         break;
+    case RETURN:
+    case DISCARD:
+        owner_returns(step);
+        break;
     default:
         owner_sleeps(step);
         break;
@@ -466,14 +510,16 @@ static bool is_done(const struct machine *machine)
 }
 
 static const struct scenario scenarios[] = {
-    {"TSO, bits in one word", TSO, {2, 2}, UNBOUNDED, UNBOUNDED, false, 0, false},
-    {"TSO, bits in two words", TSO, {2, 2}, UNBOUNDED, UNBOUNDED, true, 0, false},
-    {"TSO, senders may die", TSO, {2, 1}, UNBOUNDED, UNBOUNDED, false, 6, false},
-    {"weak, bits in one word", WEAK, {2, 1}, 1, 1, false, 0, false},
-    {"weak, bits in two words", WEAK, {2, 1}, 1, 1, true, 0, false},
-    {"weak, senders may die", WEAK, {1, 1}, 1, 1, false, 6, false},
-    {"TSO, fast path", TSO, {2, 1}, UNBOUNDED, UNBOUNDED, false, 0, true},
-    {"weak, fast path", WEAK, {1, 1}, 1, 1, false, 0, true},
+    {"TSO, descriptor", TSO, {2, 1}, 2, 1, false, 0, true, true},
+    {"weak, descriptor", WEAK, {2, 0}, 2, 1, false, 0, true, true},
+    {"TSO, bits in one word", TSO, {2, 2}, UNBOUNDED, UNBOUNDED, false, 0, false, false},
+    {"TSO, bits in two words", TSO, {2, 2}, UNBOUNDED, UNBOUNDED, true, 0, false, false},
+    {"TSO, senders may die", TSO, {2, 1}, UNBOUNDED, UNBOUNDED, false, 6, false, false},
+    {"weak, bits in one word", WEAK, {2, 1}, 1, 1, false, 0, false, false},
+    {"weak, bits in two words", WEAK, {2, 1}, 1, 1, true, 0, false, false},
+    {"weak, senders may die", WEAK, {1, 1}, 1, 1, false, 6, false, false},
+    {"TSO, fast path", TSO, {2, 1}, UNBOUNDED, UNBOUNDED, false, 0, true, false},
+    {"weak, fast path", WEAK, {1, 1}, 1, 1, false, 0, true, false},
 };
 
 static bool set(size_t number, int what, struct scene *scene)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Trays, step by step and with a member that races the collector. Their wake-ups are those of
- * shm/inbox.h, which tests/model/waiter.c covers. */
+/* Trays, step by step and with a member that races the collector. */
 #include "shm/trays.h"
 
 #include "tap.h"
