@@ -9,6 +9,7 @@
 #include "libpvm/error.h"
 #include "libpvm/barrier.h"
 #include "libpvm/pairs.h"
+#include "libpvm/trays.h"
 #include "libpvm/wait.h"
 #include "libpvm/want.h"
 
@@ -73,6 +74,13 @@ static int input_control(struct client *client, const struct frame *frame)
     return status < 0 ? status : 0;
 }
 
+/* Returns the task whose end a notice or an abort reports. */
+static uint32_t subject_of(const struct frame *frame)
+{
+    struct rd rd = rd_init(frame->body.data, frame->body.length);
+    return frame->kind == FRAME_NOTICE ? rd_u32(&rd) : frame->source;
+}
+
 static int input(struct client *client, const struct frame *frame)
 {
     if (frame->kind == FRAME_CONTROL)
@@ -80,7 +88,7 @@ static int input(struct client *client, const struct frame *frame)
     if (ROUTE_IS_OPEN(ROUTE_SHM) && (frame->kind == FRAME_NOTICE || frame->kind == FRAME_ABORT)) {
         int status = pairs_drain_daemon();
         if (status >= 0)
-            status = routes_poll(ROUTE_TRAYS, false);
+            status = trays_drain(subject_of(frame));
         if (status < 0)
             return status;
     }

@@ -136,6 +136,15 @@ static int trays_poll(bool will_sleep)
     return came;
 }
 
+int trays_drain(uint32_t tid)
+{
+    const struct trays *trays = collector.trays;
+    for (uint32_t i = 0; trays && i < trays->members.tids.count; i++)
+        if (trays->tids[i] == tid)
+            return take(trays, i);
+    return 0;
+}
+
 static int64_t trays_arm(void)
 {
     shm_ready_sleep(&collector.ready);

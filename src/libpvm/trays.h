@@ -29,6 +29,9 @@ const struct wire_group_info *trays_members(const struct trays *trays);
 void trays_collect(struct trays *trays);
 /* True if a poll of the route may find a message. */
 bool trays_have_input(void);
+/* Delivers what is in the tray of |tid|, which may have died before it rang. Returns as
+ * route_ops.poll. */
+int trays_drain(uint32_t tid);
 /* Sends raw |bytes| if |tid| is the collector. Returns as client_send_f. */
 int trays_send(struct trays *trays, int tid, int tag, const void *bytes, size_t length);
 

@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <time.h>
+#include <unistd.h>
 
 enum { MEMBERS = 70, ROUNDS = 20, ITEMS = 200, LATE_NS = 300000000 };
 enum { TAG_FIRST = 1, TAG_SECOND, TAG_NOTE };
@@ -141,6 +143,27 @@ static void a_barrier_that_closes(void)
         sum(4);
 }
 
+static void die(int number)
+{
+    (void)number;
+    raise(SIGKILL);
+}
+
+/* The last member's tray lies behind the first 4 KiB of the barrier's memory, and the collector's
+ * inbox within them. So its next part kills it when it has filled its tray and is about to ring. */
+static void die_before_ringing(void)
+{
+    char line[512];
+    void *start;
+    FILE *maps = sysconf(_SC_PAGESIZE) == 4096 ? fopen("/proc/self/maps", "r") : NULL;
+    signal(SIGSEGV, die);
+    while (maps && fgets(line, sizeof(line), maps))
+        if (strstr(line, "pvm-barrier") && sscanf(line, "%p", &start) == 1)
+            want(mprotect(start, 4096, PROT_READ) == 0, "protecting the inbox", 0);
+    if (maps)
+        fclose(maps);
+}
+
 /* A contribution made before a death counts, and nobody waits for a missing one. */
 static void the_dead(void)
 {
@@ -151,6 +174,8 @@ static void the_dead(void)
     int last = pvm_gettid(group, MEMBERS - 1);
     while (instance == 0 && pvm_pstat(last) == PvmOk)
         continue;
+    if (instance == MEMBERS - 1)
+        die_before_ringing();
     want(pvm_gather(tids, &last, 1, PVM_INT, TAG_FIRST, group, 0) == 0, "a last gather", 0);
     if (instance == MEMBERS - 1)
         raise(SIGKILL);
