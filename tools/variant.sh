@@ -33,6 +33,7 @@ asan)
     tools/check.py "$build" $in_one_process --suite system --patience 5 ;;
 tsan)
     setup -Db_sanitize=thread -Db_lundef=false
+    export TSAN_OPTIONS=report_signal_unsafe=0 # PVM programs call pvm_exit() in signal handlers
     # shellcheck disable=SC2086
     tools/check.py "$build" $in_one_process --patience 10
     PVM_TEST_BUILD=$build tests/system/threads.py ;;

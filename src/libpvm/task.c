@@ -389,10 +389,10 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
     wait_prepare(&wait);
     struct lock_wait lock;
     int status = 0;
+    routes.posted = NULL; /* as above */
     if (lock_wait_begin(&lock, deadline_ns, wants_write)) {
         wait.kick = lock.kick;
         wait.deadline_ns = MIN_OF(lock.deadline_ns, idle_ns);
-        routes.posted = NULL; /* as above */
         const int ready = sleep_for_all(&wait, lock.deadline_ns);
         lock_wait_end(&lock);
         routes.posted = posted;

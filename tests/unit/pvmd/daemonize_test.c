@@ -21,6 +21,7 @@ static pid_t start(bool is_held, const char *words)
     if (pipe(out) < 0 || pipe(told) < 0)
         return -1;
     char byte = 0;
+    fflush(stdout); /* the thread sanitizer would flush it into the closed pipe at _exit() */
     pid_t pid = fork();
     if (pid != 0) {
         close(out[1]);
