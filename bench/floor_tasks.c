@@ -19,7 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { ORDER_ANSWER, ORDER_ASK, ORDER_BARRIER, ORDER_REDUCE, ORDER_EXIT };
+enum { ORDER_ANSWER, ORDER_ASK, ORDER_FIRST_BARRIER, ORDER_BARRIER, ORDER_REDUCE, ORDER_EXIT };
 enum { WORKERS_MAX = 4000, REPEATS = 10, GROUP_FD = STDIN_FILENO };
 
 struct order {
@@ -98,22 +98,36 @@ static void step(int kind, int parent)
     barrier(group_map());
 }
 
+/* As in growth.c. */
+static int carry_out(struct order order, int parent)
+{
+    const int is_fenced = order.kind == ORDER_BARRIER || order.kind == ORDER_REDUCE;
+    if (is_fenced)
+        barrier(group_map());
+    const int64_t begin_ns = now_ns();
+    for (int i = 0; i < order.count; i++)
+        step(order.kind, parent);
+    const int us = (int)((now_ns() - begin_ns) / 1000);
+    if (is_fenced)
+        barrier(group_map());
+    return us;
+}
+
 static void work(int does_stay)
 {
     const int parent = socket(AF_UNIX, SOCK_STREAM, 0);
     require(connect(parent, (const struct sockaddr *)&address, sizeof(address)) == 0, "connect");
     put(parent, ORDER_ANSWER, 0);
-    for (struct order order; does_stay && (order = get(parent)).kind != ORDER_EXIT;) {
-        for (int i = 0; i < order.count; i++)
-            step(order.kind, parent);
-        put(parent, ORDER_ANSWER, 0);
-    }
+    for (struct order order; does_stay && (order = get(parent)).kind != ORDER_EXIT;)
+        put(parent, ORDER_ANSWER, carry_out(order, parent));
 }
 
 /* ---- the parent ---- */
 
-static void have_done(int kind, int count)
+/* Returns the workers' mean time in microseconds. */
+static double have_done(int kind, int count)
 {
+    double sum_us = 0;
     for (int i = 0; i < worker_count; i++)
         put(workers[i], kind, count);
     for (int i = 0; i < worker_count && kind == ORDER_ASK; i++)
@@ -122,8 +136,9 @@ static void have_done(int kind, int count)
         if (kind == ORDER_EXIT)
             wait(NULL);
         else
-            get(workers[i]);
+            sum_us += get(workers[i]).count;
     }
+    return sum_us / worker_count;
 }
 
 /* It accepts after the last start, so that no start copies a long table of descriptors. */
@@ -150,6 +165,11 @@ static void time_order(const char *name, int kind, int count)
     print_ms(name, begin_ns, count);
 }
 
+static void time_in_workers(const char *name, int kind, int count)
+{
+    printf("%s %.4f\n", name, have_done(kind, count) / 1e3 / count);
+}
+
 static void time_group(void)
 {
     const int64_t begin_ns = now_ns();
@@ -157,10 +177,10 @@ static void time_group(void)
         have_done(ORDER_ANSWER, 0);
     print_ms("multicast", begin_ns, REPEATS);
     time_order("join", ORDER_ASK, 1);
-    time_order("first_barrier", ORDER_BARRIER, 1);
-    time_order("barrier", ORDER_BARRIER, 2 * REPEATS);
-    time_order("reduce", ORDER_REDUCE, REPEATS);
-    time_order("later_reduce", ORDER_REDUCE, later_reductions());
+    time_order("first_barrier", ORDER_FIRST_BARRIER, 1);
+    time_in_workers("barrier", ORDER_BARRIER, 2 * REPEATS);
+    time_in_workers("reduce", ORDER_REDUCE, REPEATS);
+    time_in_workers("later_reduce", ORDER_REDUCE, later_reductions());
     time_order("notices", ORDER_EXIT, 1);
 }
 

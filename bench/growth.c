@@ -11,10 +11,11 @@
 #include <pvm3.h>
 #include <pvmtev.h>
 
-/* A worker receives an order as a tag and a count, carries it out and answers TAG_DONE. */
+/* A worker receives an order as a tag and a count, carries it out and answers TAG_DONE. It times
+ * the orders of a group itself, since an order and its answers take as long as several barriers. */
 enum {
     ORDER_ANSWER = 1, ORDER_STREAM, ORDER_QUEUE, ORDER_PRINT, ORDER_TRACE, ORDER_JOIN,
-    ORDER_BARRIER, ORDER_REDUCE, ORDER_EXIT,
+    ORDER_FIRST_BARRIER, ORDER_BARRIER, ORDER_REDUCE, ORDER_EXIT,
     TAG_DONE, TAG_DATA, TAG_NOTICE, TAG_TRACE, TAG_FIRST_FREE
 };
 enum { WORKERS_MAX = 4000, REPEATS = 10, WINDOW = 100 };
@@ -74,6 +75,7 @@ static void step(int order, int number, int parent)
     case ORDER_REDUCE:
         checked(pvm_reduce(PvmSum, &number, 1, PVM_INT, TAG_DATA, group, 0));
         /* fall through */
+    case ORDER_FIRST_BARRIER:
     case ORDER_BARRIER:
         checked(pvm_barrier(group, -1));
         break;
@@ -82,12 +84,25 @@ static void step(int order, int number, int parent)
     }
 }
 
+/* Returns the microseconds that the steps took. */
+static int carry_out(int order, int count, int parent)
+{
+    const int is_fenced = order == ORDER_BARRIER || order == ORDER_REDUCE;
+    if (is_fenced)
+        step(ORDER_BARRIER, 0, parent);
+    const int64_t begin_ns = now_ns();
+    for (int i = 0; i < count; i++)
+        step(order, i, parent);
+    const int us = (int)((now_ns() - begin_ns) / 1000);
+    if (is_fenced)
+        step(ORDER_BARRIER, 0, parent);
+    return us;
+}
+
 static void work(int parent)
 {
     for (int order = 0, count = 0; order != ORDER_EXIT;) {
-        for (int i = 0; i < count; i++)
-            step(order, i, parent);
-        send_int(parent, TAG_DONE, 0);
+        send_int(parent, TAG_DONE, carry_out(order, count, parent));
         checked(pvm_bufinfo(checked(pvm_recv(parent, -1)), NULL, &order, NULL));
         checked(pvm_upkint(&count, 1, 1));
     }
@@ -242,6 +257,17 @@ static void time_order(const char *name, int order, int count)
     print_ms(name, begin_ns, count);
 }
 
+static void time_in_workers(const char *name, int order, int count)
+{
+    double sum_us = 0;
+    give_order(order, count);
+    for (int i = 0, us; i < worker_count; i++, sum_us += us) {
+        receive(TAG_DONE, 1);
+        checked(pvm_upkint(&us, 1, 1));
+    }
+    printf("%s %.4f\n", name, sum_us / 1e3 / worker_count / count);
+}
+
 static void time_tasks(int size)
 {
     int64_t begin_ns = now_ns();
@@ -252,10 +278,10 @@ static void time_tasks(int size)
         have_done(ORDER_ANSWER, 0);
     print_ms("multicast", begin_ns, REPEATS);
     time_order("join", ORDER_JOIN, 1);
-    time_order("first_barrier", ORDER_BARRIER, 1);
-    time_order("barrier", ORDER_BARRIER, 2 * REPEATS);
-    time_order("reduce", ORDER_REDUCE, REPEATS);
-    time_order("later_reduce", ORDER_REDUCE, later_reductions());
+    time_order("first_barrier", ORDER_FIRST_BARRIER, 1);
+    time_in_workers("barrier", ORDER_BARRIER, 2 * REPEATS);
+    time_in_workers("reduce", ORDER_REDUCE, REPEATS);
+    time_in_workers("later_reduce", ORDER_REDUCE, later_reductions());
     begin_ns = now_ns();
     end_workers();
     print_ms("notices", begin_ns, 1);
