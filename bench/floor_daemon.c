@@ -2,15 +2,19 @@
 /*
  * The floor of spawner.c with what a task needs of its daemon, in bare system calls. Each copy of
  * this program has a pipe for its output and a watch for its exit. It waits for a reply when it
- * enrols and when it leaves, and answers in between. Prints the line "ms milliseconds".
+ * enrols and when it leaves, and answers in between. Three threads start the copies. Prints the
+ * line "ms milliseconds".
  *
  *   floor_daemon serve COUNT
  */
 #include "timing.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <spawn.h>
+#include <stdatomic.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -18,11 +22,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { REQUEST = 'r', ANSWER = 'a', STARTS_PER_POLL = 16, EVENTS_MAX = 256 };
+enum { REQUEST = 'r', ANSWER = 'a', THREADS = 3, EVENTS_MAX = 256 };
 enum source { LISTENER, STREAM, EXIT };
 
 static const struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = "floor.sock"};
 static int set, answers, exits;
+static atomic_int unstarted;
 
 static int must(long result, const char *call)
 {
@@ -85,10 +90,11 @@ static void serve_stream(int fd)
     }
 }
 
-static void serve(int timeout_ms)
+static void serve(void)
 {
     struct epoll_event events[EVENTS_MAX];
-    const int count = must(epoll_wait(set, events, EVENTS_MAX, timeout_ms), "epoll_wait");
+    const int count = epoll_wait(set, events, EVENTS_MAX, -1);
+    must(count < 0 && errno != EINTR ? -1 : 0, "epoll_wait");
     for (int i = 0; i < count; i++) {
         const int fd = (int)(uint32_t)events[i].data.u64;
         switch ((enum source)(events[i].data.u64 >> 32)) {
@@ -100,7 +106,8 @@ static void serve(int timeout_ms)
             serve_stream(fd);
             break;
         case EXIT:
-            exits += wait(NULL) > 0;
+            must(waitid(P_PIDFD, (id_t)fd, &(siginfo_t){0}, WEXITED), "waitid");
+            exits++;
             forget(fd);
             break;
         }
@@ -123,6 +130,13 @@ static void start(char *program)
     watch(must(syscall(SYS_pidfd_open, pid, 0), "pidfd_open"), EXIT);
 }
 
+static void *start_all(void *program)
+{
+    while (unstarted-- > 0)
+        start(program);
+    return NULL;
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 1)
@@ -136,17 +150,16 @@ int main(int argc, char **argv)
     must(listen(listener, count), "listen");
     set = must(epoll_create1(EPOLL_CLOEXEC), "epoll_create1");
     watch(listener, LISTENER);
+    close(fcntl(set, F_DUPFD, count)); /* with threads the table would grow slowly */
+    unstarted = count;
     const int64_t begin_ns = now_ns();
-    for (int i = 1; i <= count; i++) {
-        start(argv[0]);
-        if (i % STARTS_PER_POLL == 0)
-            serve(0);
-    }
+    for (int i = 0; i < THREADS; i++)
+        must(-pthread_create(&(pthread_t){0}, NULL, start_all, argv[0]), "pthread_create");
     while (answers < count)
-        serve(-1);
+        serve();
     print_ms("ms", begin_ns, 1);
     while (exits < count)
-        serve(-1);
+        serve();
     unlink(address.sun_path);
     return 0;
 }

@@ -18,6 +18,7 @@
 extern char **environ;
 
 enum {
+    QUEUE_MAX = 48,
     OUTPUT_PIECE_BYTES = 16 * 1024,
     OUTPUT_BYTES_PER_TURN = 64 * 1024,
     OUTPUT_BYTES_AFTER_END =
@@ -45,6 +46,9 @@ struct children {
     struct loop_timer *kick; /* finishes children that ended while paused */
     /* our session has a terminal or is the starter's: children get their own */
     bool needs_sessions;
+    struct child *queued[QUEUE_MAX];
+    struct spawn_job jobs[QUEUE_MAX]; /* of the queued */
+    size_t queued_count;
 };
 
 static void finish_resumed(void *context);
@@ -215,51 +219,52 @@ static void finish_resumed(void *context)
 
 /* ---- start ---- */
 
-/* argv of the process: [debugger] path arguments. */
+/* argv of the process: [debugger] path arguments. The same block holds a copy of |path|. */
 static char **argv_make(const struct child_request *request, const char *path)
 {
     size_t count = 0;
     while (request->argv && request->argv[count])
         count++;
-    const char **argv = mem_calloc(count + 3, sizeof(*argv));
+    const char **argv = mem_calloc(1, (count + 3) * sizeof(*argv) + strlen(path) + 1);
     if (!argv)
         return NULL;
     size_t used = 0;
     if (request->debugger)
         argv[used++] = request->debugger;
-    argv[used++] = path;
+    argv[used++] = memcpy(argv + count + 3, path, strlen(path));
     for (size_t i = 0; i < count; i++)
         argv[used++] = request->argv[i];
     return (char **)(uintptr_t)argv; /* execve() wants it without const, and changes nothing */
 }
 
-static int spawn_with_pipe(const struct children *children, const struct child_request *request,
-                           const char *path, int *output_fd, pid_t *pid)
+/* Returns 0 or an errno value. In both cases the caller frees |plan| with plan_fini(). */
+static int plan_init(struct spawn_plan *plan, struct child *child,
+                     const struct child_request *request, const char *path)
 {
-    int write_fd = -1;
     const char *const *lists[] = {request->environment};
-    char **argv = argv_make(request, path);
-    char **environment = spawn_environment(environ, lists, 1, NULL);
-    int failure = argv && environment ? spawn_pipe(output_fd, &write_fd) : ENOMEM;
-    if (!failure) {
-        struct spawn_plan plan = {.path = argv[0],
-                                  .argv = argv,
-                                  .environment = environment,
-                                  .directory = request->directory,
-                                  .stdin_fd = request->input ? request->input : -1,
-                                  .stdout_fd = write_fd,
-                                  .stderr_fd = write_fd,
-                                  .new_session = children->needs_sessions || request->dies_with_us,
-                                  .dies_with_us = request->dies_with_us,
-                                  .exec_failure_is_exit = true};
-        failure = spawn_process(&plan, pid);
-        close(write_fd);
-        if (failure)
-            close(*output_fd);
-    }
-    mem_free(argv);
-    mem_free(environment);
+    *plan = (struct spawn_plan){
+        .argv = argv_make(request, path),
+        .environment = spawn_environment(environ, lists, 1, NULL),
+        .directory = request->directory,
+        .stdin_fd = request->input ? request->input : -1,
+        .stdout_fd = -1,
+        .new_session = child->children->needs_sessions || request->dies_with_us,
+        .dies_with_us = request->dies_with_us,
+        .exec_failure_is_exit = true};
+    if (!plan->argv || !plan->environment)
+        return ENOMEM;
+    plan->path = plan->argv[0];
+    const int failure = spawn_pipe(&child->output_fd, &plan->stdout_fd);
+    plan->stderr_fd = plan->stdout_fd;
     return failure;
+}
+
+static void plan_fini(const struct spawn_plan *plan)
+{
+    if (plan->stdout_fd >= 0)
+        close(plan->stdout_fd);
+    mem_free((void *)(uintptr_t)plan->argv);
+    mem_free((void *)(uintptr_t)plan->environment);
 }
 
 /* Starts watching the process. Returns 0, or -1 after killing it and freeing |child|. */
@@ -336,32 +341,93 @@ enum child_result child_find(const struct child_request *request, char *path, si
     return CHILD_NO_FILE;
 }
 
-enum child_result child_start(struct children *children, uint64_t ticket,
-                              const struct child_request *request, uint32_t *pid,
-                              char error[CHILD_ERROR_BYTES])
+static enum child_result explain_failure(const char *path, int failure,
+                                         char error[CHILD_ERROR_BYTES])
+{
+    str_format(error, CHILD_ERROR_BYTES, "%s: cannot start: %s%s", path, strerror(failure),
+               limit_hint(failure));
+    return CHILD_NO_RESOURCES;
+}
+
+/* Does all that precedes the start. After CHILD_STARTED the caller runs |job| and conclude(). */
+static enum child_result prepare(struct children *children, uint64_t ticket,
+                                 const struct child_request *request, struct child **made,
+                                 struct spawn_job *job, char error[CHILD_ERROR_BYTES])
 {
     char path[CHILD_PATH_BYTES];
     if (child_find(request, path, sizeof(path), error) != CHILD_STARTED)
         return CHILD_NO_FILE;
-    struct child *child = mem_calloc(1, sizeof(*child));
-    int failure = child ? 0 : ENOMEM;
-    if (child) {
-        *child = (struct child){.children = children, .ticket = ticket, .output_fd = -1};
-        failure = spawn_with_pipe(children, request, path, &child->output_fd, &child->pid);
-    }
-    if (failure) {
+    struct child *child = *made = mem_calloc(1, sizeof(*child));
+    if (!child)
+        return explain_failure(path, ENOMEM, error);
+    *child = (struct child){.children = children, .ticket = ticket, .output_fd = -1};
+    const int failure = plan_init(&job->plan, child, request, path);
+    if (!failure)
+        return CHILD_STARTED;
+    plan_fini(&job->plan);
+    mem_free(child);
+    return explain_failure(path, failure, error);
+}
+
+static enum child_result conclude(struct child *child, const struct spawn_job *job,
+                                  char error[CHILD_ERROR_BYTES])
+{
+    if (job->failure)
+        explain_failure(job->plan.path, job->failure, error);
+    plan_fini(&job->plan);
+    if (job->failure) {
+        close(child->output_fd);
         mem_free(child);
-        str_format(error, CHILD_ERROR_BYTES, "%s: cannot start: %s%s",
-                   request->debugger ? request->debugger : path, strerror(failure),
-                   limit_hint(failure));
         return CHILD_NO_RESOURCES;
     }
-    *pid = (uint32_t)child->pid;
-    if (child_adopt(child) < 0) {
-        str_copy(error, CHILD_ERROR_BYTES, "no memory or descriptors to watch the process");
-        return CHILD_NO_RESOURCES;
+    child->pid = job->pid;
+    if (child_adopt(child) == 0)
+        return CHILD_STARTED;
+    str_copy(error, CHILD_ERROR_BYTES, "no memory or descriptors to watch the process");
+    return CHILD_NO_RESOURCES;
+}
+
+enum child_result child_start(struct children *children, uint64_t ticket,
+                              const struct child_request *request, uint32_t *pid,
+                              char error[CHILD_ERROR_BYTES])
+{
+    struct child *child;
+    struct spawn_job job = {0};
+    const enum child_result result = prepare(children, ticket, request, &child, &job, error);
+    if (result != CHILD_STARTED)
+        return result;
+    job.failure = spawn_process(&job.plan, &job.pid);
+    *pid = (uint32_t)job.pid;
+    return conclude(child, &job, error);
+}
+
+void child_queue(struct children *children, uint64_t ticket, const struct child_request *request)
+{
+    char error[CHILD_ERROR_BYTES];
+    const size_t at = children->queued_count;
+    CHECK(!request->input && !request->dies_with_us);
+    const enum child_result result =
+        prepare(children, ticket, request, &children->queued[at], &children->jobs[at], error);
+    if (result != CHILD_STARTED)
+        children->handler.started(children->handler.context, ticket, result, 0, error);
+    else if (++children->queued_count == QUEUE_MAX)
+        children_launch(children);
+}
+
+void children_launch(struct children *children)
+{
+    char error[CHILD_ERROR_BYTES];
+    const size_t count = children->queued_count;
+    if (count == 0)
+        return;
+    children->queued_count = 0;
+    spawn_processes(children->jobs, count);
+    for (size_t i = 0; i < count; i++) {
+        const uint64_t ticket = children->queued[i]->ticket;
+        const enum child_result result = conclude(children->queued[i], &children->jobs[i], error);
+        children->handler.started(children->handler.context, ticket, result,
+                                  (uint32_t)children->jobs[i].pid, error);
     }
-    return CHILD_STARTED;
 }
 
 /* ---- signals ---- */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Starts the processes of tasks and reports their output and exit (API-30, API-31, DMN-22).
- * Callbacks come from the event loop.
+ * Callbacks about a running child come from the event loop.
  *
  * A child's stdout and stderr share one pipe. Its exit is reported after the last of its output.
  * Later output of its background processes is not read. */
@@ -22,8 +22,13 @@ struct child_end {
     struct pid_usage usage;
 };
 
+enum child_result { CHILD_STARTED, CHILD_NO_FILE, CHILD_NO_RESOURCES };
+
 struct child_handler {
     void *context;
+    /* The outcome of child_queue(), as child_start() gives it. It must not queue another. */
+    void (*started)(void *context, uint64_t ticket, enum child_result result, uint32_t pid,
+                    const char *error);
     /* Length 0 = end of file. The slice is borrowed. Never from inside child_start(). */
     void (*output)(void *context, uint64_t ticket, struct slice bytes);
     /* The last callback for |ticket|. */
@@ -41,8 +46,6 @@ struct child_request {
     bool dies_with_us;              /* as in os/spawn.h; it also leads a session of its own */
 };
 
-enum child_result { CHILD_STARTED, CHILD_NO_FILE, CHILD_NO_RESOURCES };
-
 struct children;
 
 /* Copies |handler|. Returns NULL if out of memory. */
@@ -56,6 +59,11 @@ void children_destroy(struct children *children);
 enum child_result child_start(struct children *children, uint64_t ticket,
                               const struct child_request *request, uint32_t *pid,
                               char error[CHILD_ERROR_BYTES]);
+/* The same for one of many children, which start faster together. Each has started or failed, and
+ * handler.started() has been called, when children_launch() returns. The strings of |request| must
+ * last until then. It may ask for neither |input| nor |dies_with_us|. */
+void child_queue(struct children *children, uint64_t ticket, const struct child_request *request);
+void children_launch(struct children *children);
 /* Only searches for the program and writes its |path|. Returns as child_start(). */
 enum child_result child_find(const struct child_request *request, char *path, size_t size_bytes,
                              char error[CHILD_ERROR_BYTES]);

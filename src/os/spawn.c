@@ -10,9 +10,11 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "os/limits.h"
+#include "os/parallel.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdint.h>
 #include <string.h>
@@ -35,6 +37,7 @@ struct launch {
     int files[3];            /* the plan's descriptors, or their slots */
     int keep_fd;             /* not closed; -1 = none */
     int shared_above;        /* the highest descriptor to keep when unsharing, or -1 */
+    unsigned lane;           /* of os/parallel.h */
     volatile int refusal;    /* errno: the child could not get a table of its own */
     volatile int failure;    /* errno of a failure up to and including exec */
 };
@@ -207,8 +210,9 @@ static int start_by_fork(struct launch *launch, pid_t *pid)
  * close_range(2), which copies only the descriptors below the range. A full copy, as vfork() makes,
  * takes 100 us with 2,000 descriptors. To give the child's descriptors low numbers, we reserve
  * three slots at the first start; a fourth descriptor fills them between starts. If the slots
- * cannot be opened we use vfork(). */
+ * cannot be opened we use vfork(). Children that start side by side need only one slot each. */
 enum { SLOTS = 4, SLOT_PARKED = 3 };
+_Static_assert((int)PARALLEL_LANES <= (int)SLOT_PARKED, "a slot for each lane");
 static int slots[SLOTS];
 static bool slots_are_open;
 
@@ -246,7 +250,12 @@ static bool slots_prepare(void)
 /* Cannot fail: both descriptors are open, which also rules out the EBUSY of dup(2). */
 static void slot_set(int slot, int fd)
 {
-    CHECK(dup3(fd, slots[slot], O_CLOEXEC) == slots[slot]);
+    CHECK(dup3(fd, slot, O_CLOEXEC) == slot);
+}
+
+static int slot_of(const struct launch *launch, int file)
+{
+    return slots[((unsigned)file + launch->lane) % SLOT_PARKED];
 }
 
 static void slots_fill(struct launch *launch)
@@ -259,9 +268,9 @@ static void slots_fill(struct launch *launch)
         if (given[i] < 0)
             continue;
         if (same == i)
-            slot_set(i, given[i]);
-        launch->files[i] = slots[same];
-        launch->shared_above = MAX_OF(launch->shared_above, slots[same]);
+            slot_set(slot_of(launch, i), given[i]);
+        launch->files[i] = slot_of(launch, same);
+        launch->shared_above = MAX_OF(launch->shared_above, launch->files[i]);
     }
     launch->shared_above = MAX_OF(launch->shared_above, 2);
 }
@@ -269,8 +278,8 @@ static void slots_fill(struct launch *launch)
 static void slots_empty(const struct launch *launch)
 {
     for (int i = 0; i < 3; i++)
-        if (launch->files[i] == slots[i])
-            slot_set(i, slots[SLOT_PARKED]);
+        if (launch->files[i] == slot_of(launch, i))
+            slot_set(launch->files[i], slots[SLOT_PARKED]);
 }
 
 /* Gives the child its own descriptor table. */
@@ -297,12 +306,12 @@ static int child_main(void *context)
     _exit(127);
 }
 
-/* A static stack suffices, because the parent sleeps until the child execs or exits. */
+/* One stack for each lane suffices, because its thread sleeps until the child execs or exits. */
 static pid_t clone_child(struct launch *launch)
 {
-    static _Alignas(64) char stack[64 * 1024];
-    return clone(child_main, stack + sizeof(stack), CLONE_VM | CLONE_VFORK | CLONE_FILES | SIGCHLD,
-                 launch);
+    static _Alignas(64) char stacks[PARALLEL_LANES][64 * 1024];
+    return clone(child_main, stacks[launch->lane] + sizeof(stacks[0]),
+                 CLONE_VM | CLONE_VFORK | CLONE_FILES | SIGCHLD, launch);
 }
 
 static pid_t vfork_child(struct launch *launch)
@@ -317,7 +326,7 @@ static pid_t vfork_child(struct launch *launch)
 
 static pid_t start_in_our_memory(struct launch *launch)
 {
-    if (!slots_prepare())
+    if (!slots_are_open)
         return vfork_child(launch);
     slots_fill(launch);
     pid_t child = clone_child(launch);
@@ -338,21 +347,12 @@ static bool is_refusal(int failure)
     return failure == EINVAL || failure == ENOSYS || failure == EPERM;
 }
 
-static int start(struct launch *launch, pid_t *pid)
+/* Returns as spawn_process(), but the negative errno value for a refusal. */
+static int start_by_clone(struct launch *launch, pid_t *pid)
 {
-    const struct launch asked = *launch;
-    if (clone_is_refused)
-        return start_by_fork(launch, pid);
-    pid_t child = start_in_our_memory(launch);
-    if (child < 0 && is_refusal(errno)) {
-        log_line(refusal_log, LOG_LEVEL_WARN, "clone refused (%s): processes are started by fork",
-                 strerror(errno));
-        clone_is_refused = true;
-        *launch = asked;
-        return start_by_fork(launch, pid);
-    }
+    const pid_t child = start_in_our_memory(launch);
     if (child < 0)
-        return errno;
+        return is_refusal(errno) ? -errno : errno;
     if (launch->failure) {
         waitpid(child, NULL, 0);
         return launch->failure;
@@ -363,31 +363,71 @@ static int start(struct launch *launch, pid_t *pid)
 
 #else
 
-static int start(struct launch *launch, pid_t *pid)
+static bool slots_prepare(void)
+{
+    return false;
+}
+
+static int start_by_clone(struct launch *launch, pid_t *pid)
 {
     return start_by_fork(launch, pid);
 }
 
 #endif
 
-int spawn_process(const struct spawn_plan *plan, pid_t *pid)
+struct batch {
+    struct spawn_job *jobs;
+    const sigset_t *mask;
+    const sigset_t *ignored;
+};
+
+static void start_job(void *context, size_t index, unsigned lane)
 {
-    CHECK(plan->stdin_fd < 0 || plan->stdin_fd > 2);
-    CHECK(plan->stdout_fd < 0 || plan->stdout_fd > 2);
-    CHECK(plan->stderr_fd < 0 || plan->stderr_fd > 2);
-    /* No handler of ours may run in the child while it shares our memory. */
-    sigset_t all, before;
-    sigfillset(&all);
-    sigprocmask(SIG_SETMASK, &all, &before);
+    const struct batch *batch = context;
+    struct spawn_job *job = &batch->jobs[index];
+    const struct spawn_plan *plan = &job->plan;
     struct launch launch = {.plan = plan,
-                            .mask = &before,
-                            .ignored = ignored_signals(),
+                            .mask = batch->mask,
+                            .ignored = batch->ignored,
                             .files = {plan->stdin_fd, plan->stdout_fd, plan->stderr_fd},
                             .keep_fd = -1,
-                            .shared_above = -1};
-    int failure = start(&launch, pid);
-    sigprocmask(SIG_SETMASK, &before, NULL);
-    return failure;
+                            .shared_above = -1,
+                            .lane = lane};
+    for (int i = 0; i < 3; i++)
+        CHECK(launch.files[i] < 0 || launch.files[i] > 2);
+    job->failure = clone_is_refused ? start_by_fork(&launch, &job->pid)
+                                    : start_by_clone(&launch, &job->pid);
+}
+
+void spawn_processes(struct spawn_job *jobs, size_t count)
+{
+    /* No handler of ours may run in a child while it shares our memory, nor in a helper thread. */
+    sigset_t all, before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    struct batch batch = {jobs, &before, ignored_signals()};
+    slots_prepare();
+    parallel_for(count, start_job, &batch);
+    for (size_t i = 0; i < count; i++) {
+        if (jobs[i].failure >= 0)
+            continue;
+        if (!clone_is_refused)
+            log_line(refusal_log, LOG_LEVEL_WARN,
+                     "clone refused (%s): processes are started by fork",
+                     strerror(-jobs[i].failure));
+        clone_is_refused = true;
+        start_job(&batch, i, 0);
+    }
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+}
+
+int spawn_process(const struct spawn_plan *plan, pid_t *pid)
+{
+    struct spawn_job job = {.plan = *plan};
+    spawn_processes(&job, 1);
+    if (!job.failure)
+        *pid = job.pid;
+    return job.failure;
 }
 
 int spawn_pipe(int *read_fd, int *write_fd)

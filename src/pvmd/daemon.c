@@ -117,6 +117,7 @@ static void perform_all(struct daemon *daemon)
         struct effect *effect = &daemon->effects.items[i];
         performers[effect->kind](daemon, effect);
     }
+    children_launch(daemon->children);
     effects_reset(&daemon->effects);
 }
 

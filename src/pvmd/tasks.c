@@ -25,6 +25,24 @@
 
 /* ---- events ---- */
 
+static void got_started(void *context, uint64_t ticket, enum child_result result, uint32_t pid,
+                        const char *error)
+{
+    static const int32_t codes[] = {[CHILD_STARTED] = STATUS_OK,
+                                    [CHILD_NO_FILE] = STATUS_NO_FILE,
+                                    [CHILD_NO_RESOURCES] = STATUS_OUT_OF_RES};
+    struct daemon *daemon = context;
+    struct event event = {.kind = EVENT_CHILD_STARTED, .ticket = ticket, .status = codes[result]};
+    if (result == CHILD_STARTED) {
+        event.pid = pid;
+        supervise_process(daemon, (pid_t)pid, true);
+    } else {
+        event.text = error;
+        log_line(daemon->log, LOG_LEVEL_INFO, "%s", error);
+    }
+    daemon_event(daemon, &event);
+}
+
 static void got_output(void *context, uint64_t ticket, struct slice bytes)
 {
     struct event event = {.kind = EVENT_CHILD_OUTPUT, .ticket = ticket, .bytes = bytes};
@@ -147,12 +165,14 @@ static void configure(struct daemon *daemon, const char *search, const char *dir
 
 void perform_configure(struct daemon *daemon, struct effect *effect)
 {
+    children_launch(daemon->children); /* they refer to the old settings */
     configure(daemon, effect->text, effect->text2, effect->text3);
 }
 
 static int children_open(struct daemon *daemon)
 {
-    struct child_handler handler = {.context = daemon, .output = got_output, .exited = got_exited};
+    const struct child_handler handler = {
+        .context = daemon, .started = got_started, .output = got_output, .exited = got_exited};
     daemon->children = children_create(daemon->loop, daemon->pids, &handler);
     return daemon->children ? 0 : -1;
 }
@@ -195,52 +215,76 @@ static const char *debugger_of(const struct daemon *daemon, const struct child_s
 }
 
 /* Runs this program as a proxy, with the listening socket for its group as stdin. */
-static enum child_result start_proxy(struct daemon *daemon, const struct effect *effect,
-                                     uint32_t *pid, char error[CHILD_ERROR_BYTES])
+static void start_proxy(struct daemon *daemon, const struct effect *effect)
 {
     static const char *const argv[] = {"-relay", NULL};
     const struct child_request request = {.file = daemon->own_path,
                                           .argv = argv,
                                           .environment = effect->child.environment,
                                           .input = proxy_listen(daemon->dir, effect->ticket)};
-    str_copy(error, CHILD_ERROR_BYTES, "no socket for the proxy of a group");
-    if (request.input < 0)
-        return CHILD_NO_RESOURCES;
-    const enum child_result result =
-        child_start(daemon->children, effect->ticket, &request, pid, error);
-    close(request.input);
-    return result;
+    char error[CHILD_ERROR_BYTES] = "no socket for the proxy of a group";
+    enum child_result result = CHILD_NO_RESOURCES;
+    uint32_t pid = 0;
+    if (request.input >= 0) {
+        result = child_start(daemon->children, effect->ticket, &request, &pid, error);
+        close(request.input);
+    }
+    got_started(daemon, effect->ticket, result, pid, error);
 }
 
 /* Returns the environment with the proxy's socket in place of ours and with a bundle's libraries,
- * or NULL if it needs neither. Free it with mem_free(); the new strings lie in |variables|. */
-static char **adapt_environment(const struct daemon *daemon, const struct child_start *child,
-                                struct strbuf variables[2])
+ * or NULL if it needs neither. Free it with mem_free(); the strings last as long as the effect. */
+static char **adapt_environment(struct daemon *daemon, const struct child_start *child)
 {
+    struct arena *arena = &daemon->effects.arena;
     char path[DIR_PATH_BYTES_MAX];
-    if (child->proxy) {
+    struct strbuf text = {0};
+    const char *libraries = bundle_cache_library_path(child->environment, &text);
+    if (child->proxy)
         proxy_path(daemon->dir, child->proxy, path);
-        strbuf_addf(&variables[0], "PVMSOCK=%s", path);
-    }
-    const char *const proxy[] = {variables[0].text, NULL};
-    const char *const search[] = {bundle_cache_library_path(child->environment, &variables[1]),
-                                  NULL};
+    const char *const proxy[] = {child->proxy ? arena_format(arena, "PVMSOCK=%s", path) : NULL,
+                                 NULL};
+    const char *const search[] = {libraries ? arena_format(arena, "%s", libraries) : NULL, NULL};
     const char *const *const lists[] = {child->environment, proxy, search};
+    strbuf_fini(&text);
     return *proxy || *search ? spawn_environment(NULL, lists, ARRAY_LEN(lists), NULL) : NULL;
 }
 
 /* On the only node of a Slurm job, tasks are bound as they are on compute nodes. */
-static enum child_result start_here(struct daemon *daemon, const struct effect *effect,
-                                    const struct child_request *request, uint32_t *pid,
-                                    char error[CHILD_ERROR_BYTES])
+static void start_bound(struct daemon *daemon, const struct effect *effect,
+                        const struct child_request *request)
 {
-    const struct pool_settings *settings = &daemon->config->pool;
-    if (!settings->is_only_node || !effect->child.place.together)
-        return child_start(daemon->children, effect->ticket, request, pid, error);
-    const struct slurm_node *node = settings->job.nodes;
+    const struct slurm_node *node = daemon->config->pool.job.nodes;
     const struct bound_request bound = {*request, effect->child.place, node->cpus_per_task,
                                         node->gpus_per_task};
-    return bound_child_start(daemon->children, effect->ticket, &bound, pid, error);
+    char error[CHILD_ERROR_BYTES];
+    uint32_t pid = 0;
+    const enum child_result result =
+        bound_child_start(daemon->children, effect->ticket, &bound, &pid, error);
+    got_started(daemon, effect->ticket, result, pid, error);
+}
+
+static void start_here(struct daemon *daemon, const struct effect *effect,
+                       struct child_request request)
+{
+    char **environment = adapt_environment(daemon, &effect->child);
+    if (environment)
+        request.environment = (const char *const *)environment;
+    if (daemon->config->pool.is_only_node && effect->child.place.together)
+        start_bound(daemon, effect, &request);
+    else
+        child_queue(daemon->children, effect->ticket, &request);
+    mem_free(environment);
+}
+
+/* After a success the node's agent answers. */
+static void start_far(struct daemon *daemon, struct effect *effect,
+                      const struct child_request *request)
+{
+    char error[CHILD_ERROR_BYTES];
+    const enum child_result result = pool_load(daemon, effect, request, error);
+    if (result != CHILD_STARTED)
+        got_started(daemon, effect->ticket, result, 0, error);
 }
 
 /* The worker of `pvm run` is also looked for beside this program, installed or in a build folder,
@@ -259,11 +303,8 @@ const char *tasks_search(const struct daemon *daemon, const char *file, bool is_
 
 void perform_child_start(struct daemon *daemon, struct effect *effect)
 {
-    static const int32_t codes[] = {[CHILD_STARTED] = STATUS_OK,
-                                    [CHILD_NO_FILE] = STATUS_NO_FILE,
-                                    [CHILD_NO_RESOURCES] = STATUS_OUT_OF_RES};
     const struct child_start *child = &effect->child;
-    struct child_request request = {
+    const struct child_request request = {
         .file = child->file,
         .search = tasks_search(daemon, child->file, child->compute_node),
         .directory = child->directory,
@@ -271,30 +312,12 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
         .argv = child->argv,
         .environment = child->environment,
     };
-    char error[CHILD_ERROR_BYTES];
-    struct event event = {.kind = EVENT_CHILD_STARTED, .ticket = effect->ticket};
-    struct strbuf variables[2] = {{0}};
-    event.is_far = child->compute_node && pool_is_far(daemon);
-    char **environment = event.is_far ? NULL : adapt_environment(daemon, child, variables);
-    if (environment)
-        request.environment = (const char *const *)environment;
-    enum child_result result =
-        child->is_proxy ? start_proxy(daemon, effect, &event.pid, error)
-        : event.is_far  ? pool_load(daemon, effect, &request, error)
-                        : start_here(daemon, effect, &request, &event.pid, error);
-    mem_free(environment);
-    strbuf_fini(&variables[0]);
-    strbuf_fini(&variables[1]);
-    if (event.is_far && result == CHILD_STARTED)
-        return; /* the node's agent answers */
-    event.status = codes[result];
-    if (result == CHILD_STARTED) {
-        supervise_process(daemon, (pid_t)event.pid, true);
-    } else {
-        event.text = error;
-        log_line(daemon->log, LOG_LEVEL_INFO, "%s", error);
-    }
-    daemon_event(daemon, &event);
+    if (child->is_proxy)
+        start_proxy(daemon, effect);
+    else if (child->compute_node && pool_is_far(daemon))
+        start_far(daemon, effect, &request);
+    else
+        start_here(daemon, effect, request);
 }
 
 void perform_child_find(struct daemon *daemon, struct effect *effect)

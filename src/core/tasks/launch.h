@@ -12,7 +12,8 @@
 struct node;
 struct child;
 
-enum { LAUNCH_BATCH = 16 };
+/* The shell starts a batch in three threads. Smaller ones leave processors idle between them. */
+enum { LAUNCH_BATCH = 48 };
 
 /* A part of struct node. */
 struct launches {
