@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Creates, enrols and destroys a client. Also has the error texts and the data signature. */
+#include "base/hints.h"
 #include "base/mem.h"
 #include "client/state.h"
 
@@ -55,6 +56,11 @@ struct client *client_create(const struct client_config *config)
     list_init(&client->lacking);
     opts_init(client);
     return client;
+}
+
+void client_prefetch(const struct client *client)
+{
+    prefetch_range((const uint8_t *)client, offsetof(struct client, own_sent));
 }
 
 static void enrol_forget(struct client *client)

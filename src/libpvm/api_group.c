@@ -124,13 +124,10 @@ static bool pass_in_memory(const char *name, int *count, uint32_t *generation, i
     return true;
 }
 
-static HOT int pass(const char *name, enum pvmi_group_call call, int count)
+static NOINLINE int pass_by_daemon(const char *name, enum pvmi_group_call call, int count,
+                                   uint32_t generation)
 {
     struct message answer;
-    uint32_t generation = 0;
-    int status;
-    if (call == PVMI_BARRIER && pass_in_memory(name, &count, &generation, &status))
-        return status;
     const uint8_t could_meet = HAVE_SHARE && barrier_is_possible() ? WIRE_MEETS_WITH_TRAYS : 0;
     struct message request = {.type = TM_BARRIER};
     request.tm_barrier = (struct wire_tm_barrier){.name = name,
@@ -139,12 +136,21 @@ static HOT int pass(const char *name, enum pvmi_group_call call, int count)
                                             .grace_ms = task_grace_ms(),
                                             .could_meet = could_meet,
                                             .generation = generation};
-    status = task_answer(client_request(task_client(), &request), &answer);
+    const int status = task_answer(client_request(task_client(), &request), &answer);
     if (status < 0)
         return status;
     if (answer.type == TM_GROUPINFO)
         return frozen(&answer.tm_groupinfo);
     return answer.type == TM_DONE ? answer.tm_done.status : PvmBadMsg;
+}
+
+static HOT int pass(const char *name, enum pvmi_group_call call, int count)
+{
+    uint32_t generation = 0;
+    int status;
+    if (call == PVMI_BARRIER && pass_in_memory(name, &count, &generation, &status))
+        return status;
+    return pass_by_daemon(name, call, count, generation);
 }
 
 HOT int pvmi_group_gate(const char *name, enum pvmi_group_call call, int count)

@@ -4,6 +4,7 @@
 
 #include "base/list.h"
 #include "base/mem.h"
+#include "libpvm/conn.h"
 #include "libpvm/lock.h"
 #include "libpvm/pairs_state.h"
 #include "libpvm/spin.h"
@@ -15,7 +16,6 @@
 
 #include "pvm3.h"
 
-#include <sched.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -24,7 +24,7 @@
 #define PATIENCE_NS 1000000000
 
 enum { YIELDS_MAX = 8 };
-enum { CROWD_CACHED_MAX = 32 }; /* the rings of more tasks do not stay in a core's caches */
+enum { FRAME_BYTES = 192 }; /* of the stack, about, for one function */
 enum { LOOKS_BETWEEN = 32 }; /* polls between two clock readings */
 
 struct barrier {
@@ -232,15 +232,32 @@ static enum shm_barrier_state look_eagerly(struct barrier *barrier)
     return SHM_BARRIER_WAITS;
 }
 
-/* Among hundreds of tasks no page is in the TLB after a yield. The prefetches let the processor
- * look up side by side the pages that the rest of the call needs. */
+/* Among hundreds of tasks, a yield leaves none of this one's memory in the caches or the TLB. The
+ * prefetches let the processor fetch side by side what this call and the next one need. */
 static void yield_and_prefetch(const struct barrier *barrier)
 {
-    const void *const pages[] = {barrier->shared.memory, pairs.own.inbox, routes.client, &pairs,
-                                 &routes};
-    sched_yield();
-    for (size_t i = 0; i < ARRAY_LEN(pages); i++)
-        PREFETCH_READ(pages[i]);
+    const void *const word = barrier->shared.memory, *const inbox = pairs.own.inbox;
+    const char *const group = barrier->group;
+    const struct client *const client = routes.client;
+    share_yield();
+    PREFETCH_READ(word);
+    PREFETCH_READ(inbox);
+    PREFETCH_READ(group);
+    prefetch_range((const uint8_t *)barrier, sizeof(*barrier));
+    prefetch_range((const uint8_t *)__builtin_frame_address(0) - FRAME_BYTES, 3 * FRAME_BYTES);
+    client_prefetch(client);
+    PREFETCH_READ(&barriers);
+    PREFETCH_READ(&barrier_waiter);
+    PREFETCH_READ(&lock_inside);
+    PREFETCH_READ(&task_conn);
+    PREFETCH_READ(&task_conn.polls);
+    PREFETCH_READ(&pairs);
+    PREFETCH_READ(&pairs.ready);
+    PREFETCH_READ(&pairs.ready.hot_words);
+    PREFETCH_READ(&pairs_flags);
+    PREFETCH_READ(&routes);
+    PREFETCH_READ(&shm_route);
+    PREFETCH_READ(&daemon_route);
 }
 
 /* With more members than cores, a yield lets the others arrive. The general wait would do the same,
@@ -288,7 +305,7 @@ static enum shm_barrier_state wait_for_others(struct barrier *barrier, int *stat
 }
 
 /* Reports the local arrivals to the daemon, which waits for the other hosts. */
-static int say_all_here(const struct barrier *barrier)
+static NOINLINE int say_all_here(const struct barrier *barrier)
 {
     struct message message = {.type = TM_ALL_HERE};
     message.tm_all_here = (struct wire_tm_all_here){.name = barrier->group,

@@ -188,6 +188,11 @@ void wait_expect_crowd(unsigned tasks_per_processor)
     busy.crowd_waits = CROWD_WAITS;
 }
 
+bool wait_is_in_large_crowd(void)
+{
+    return busy.crowd_waits && busy.crowd > CROWD_CACHED_MAX;
+}
+
 uint64_t wait_moment_ticks(void)
 {
     return wait_spin_ticks(-1) || !busy.spin.is_fixed ? wait_ticks_of(busy.wake_ns) : 0;

@@ -12,8 +12,10 @@
 #include "shm/inbox.h"
 #include "shm/pair.h"
 
+#include <sched.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/syscall.h>
 
 /* Segment (read only), inbox, doorbell: in this order in TM_ATTACH and TM_PEER. */
 enum { SHARE_FDS = 3 };
@@ -72,6 +74,18 @@ static inline uint64_t share_ticks(void)
     return count | 1;
 #else
     return share_ticks_slow();
+#endif
+}
+
+/* As sched_yield(). After a long yield the C library's page of code is not in the TLB, and the
+ * return from it is mispredicted. */
+static inline void share_yield(void)
+{
+#if defined(__x86_64__) && defined(__LP64__)
+    long number = SYS_sched_yield;
+    __asm__ volatile("syscall" : "+a"(number) : : "rcx", "r11", "memory");
+#else
+    sched_yield();
 #endif
 }
 
