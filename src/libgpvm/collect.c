@@ -12,6 +12,7 @@
 #include "base/hints.h"
 #include "libpvm/error.h"
 #include "libpvm/group.h"
+#include "libpvm/lock.h"
 #include "wire/tid.h"
 
 #include "pvm3.h"
@@ -208,15 +209,16 @@ static int give(const struct transfer *transfer, int tid, int status, void *item
 static int take(const struct transfer *transfer, int tid, void *items)
 {
     struct few few;
+    const size_t room = sizeof(few.head) + transfer->bytes;
     int length;
     do {
-        length = are_few(transfer) ? pvmi_group_take(tid, transfer->tag, &few, sizeof(few)) : 0;
+        length = are_few(transfer) ? pvmi_group_take(tid, transfer->tag, &few, room) : 0;
         if (length == 0)
             return take_message(transfer, tid, items);
         if (length < (int)sizeof(few.head))
             return length < 0 ? length : PvmBadMsg;
     } while (few.head[0] != transfer->group);
-    if (length - sizeof(few.head) < transfer->bytes)
+    if ((size_t)length < room)
         return PvmNoData;
     memmove(items, few.items, transfer->bytes);
     return 0;
@@ -256,6 +258,7 @@ static void find_place(struct place *place, const struct pvmi_group *group, int 
 static inline int meet(struct meeting *meeting, const char *name, int root, int count, int type)
 {
     static _Thread_local struct place place;
+    static struct place only_place; /* thread-local memory costs four more misses of the TLB */
     if (count <= 0 || !size_of(type))
         return PvmBadParam;
     const int version = pvmi_group_members(name, &meeting->group);
@@ -265,7 +268,7 @@ static inline int meet(struct meeting *meeting, const char *name, int root, int 
     if (root < 0 || root >= group->count || !group->tids[root])
         return PvmNoInst;
     meeting->root = group->tids[root];
-    meeting->place = &place;
+    meeting->place = LOCK_ALONE ? &only_place : &place;
     if (version != meeting->place->version)
         find_place(meeting->place, group, version);
     return meeting->place->is_member ? 0 : PvmNotInGroup;

@@ -14,6 +14,7 @@
 #include "pvm3.h"
 #include "pvmtev.h"
 #include "libpvm/data.h"
+#include "shm/trays.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -347,7 +348,8 @@ HOT FLATTEN int pvmi_group_give(int tid, int tag, const void *bytes, size_t leng
 
 static NOINLINE int take(int tid, int tag, void *bytes, size_t room)
 {
-    const struct want want = {.tid = tid, .tag = tag, .context = PVMI_CONTEXT};
+    const struct want want = {
+        .tid = tid, .tag = tag, .fits_tray = room <= SHM_TRAY_BYTES_MAX, .context = PVMI_CONTEXT};
     int status = task_enrol();
     if (status == 0)
         status = task_poll_next(tid);

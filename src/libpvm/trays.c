@@ -3,7 +3,9 @@
 #include "libpvm/trays.h"
 
 #include "base/check.h"
+#include "base/hints.h"
 #include "base/mem.h"
+#include "libpvm/lock.h"
 #include "libpvm/route.h"
 #include "libpvm/task.h"
 #include "libpvm/wait.h"
@@ -29,13 +31,14 @@ static struct {
 
 /* ---- members ---- */
 
-static int tray_send(struct client_route *route, const struct msg_desc *desc)
+static HOT int tray_send(struct client_route *route, const struct msg_desc *desc)
 {
     struct trays *trays = CONTAINER_OF(route, struct trays, route);
     struct shm_trays *memory = trays->memory;
     if (!shm_tray_put(&memory->by_instance[trays->instance], desc))
         return 0;
     if (shm_doorbell_ring(&memory->inbox, &memory->header, trays->instance) &&
+        shm_trays_is_awaited(memory, task_tid()) &&
         shm_doorbell_must_signal(&memory->header, &trays->signalled))
         share_doorbell(trays->doorbell);
     return 1;
@@ -143,6 +146,13 @@ int trays_drain(uint32_t tid)
         if (trays->tids[i] == tid)
             return take(trays, i);
     return 0;
+}
+
+/* Another thread, or the wait that a signal handler has interrupted, may want any member. */
+void trays_await(int tid)
+{
+    const bool is_only = tid > 0 && LOCK_ALONE && !lock_has_poller();
+    shm_trays_await(collector.trays->memory, is_only ? tid : 0);
 }
 
 static int64_t trays_arm(void)

@@ -29,6 +29,8 @@ const struct wire_group_info *trays_members(const struct trays *trays);
 void trays_collect(struct trays *trays);
 /* True if a poll of the route may find a message. */
 bool trays_have_input(void);
+/* The collector calls this before each sleep, with the sender that it waits for or -1. */
+void trays_await(int tid);
 /* Delivers what is in the tray of |tid|, which may have died before it rang. Returns as
  * route_ops.poll. */
 int trays_drain(uint32_t tid);

@@ -12,6 +12,17 @@ bool shm_trays_claim(struct shm_trays *trays, int tid)
     return atomic_compare_exchange_strong(&trays->collector, &nobody, tid);
 }
 
+void shm_trays_await(struct shm_trays *trays, int tid)
+{
+    atomic_store_explicit(&trays->awaited, tid, memory_order_relaxed);
+}
+
+bool shm_trays_is_awaited(const struct shm_trays *trays, int tid)
+{
+    const int awaited = atomic_load_explicit(&trays->awaited, memory_order_relaxed);
+    return awaited == 0 || awaited == tid;
+}
+
 bool shm_tray_put(struct shm_tray *tray, const struct msg_desc *desc)
 {
     uint32_t state = atomic_load_explicit(&tray->state, memory_order_acquire);

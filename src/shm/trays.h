@@ -8,6 +8,9 @@
  * (shm/inbox.h). To give up its role it shuts the trays, which changes the same word: a message is
  * either refused or taken. tests/model/trays.c checks every interleaving.
  *
+ * A collector that sleeps for one member names it beforehand, and the others then do not wake it.
+ * A later message by another route does, and the collector then finds the tray too.
+ *
  * All members can write this memory, so the collector copies a tray before it checks it. */
 #ifndef SHM_TRAYS_H
 #define SHM_TRAYS_H
@@ -35,6 +38,7 @@ struct shm_tray {
 /* Begins as all zeros. */
 struct shm_trays {
     _Alignas(SHM_LINE_BYTES) _Atomic int32_t collector; /* a tid; 0 = none yet */
+    _Atomic int32_t awaited;                            /* a tid; 0 = any member */
     _Alignas(SHM_LINE_BYTES) struct shm_header header;  /* only for |sleeping| */
     _Alignas(SHM_LINE_BYTES) struct shm_inbox inbox;
     struct shm_tray by_instance[SHM_TRAYS];
@@ -46,6 +50,11 @@ static inline int shm_trays_collector(const struct shm_trays *trays)
 {
     return atomic_load_explicit(&trays->collector, memory_order_relaxed);
 }
+
+/* The collector calls this before shm_ready_sleep(). */
+void shm_trays_await(struct shm_trays *trays, int tid);
+/* The member |tid| calls this after shm_doorbell_ring() has found the collector asleep. */
+bool shm_trays_is_awaited(const struct shm_trays *trays, int tid);
 
 /* Returns false if the tray is full or shut, or if the message does not fit. Otherwise the caller
  * goes on with shm_doorbell_ring(). */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -48,7 +49,7 @@ static void sum(int offset)
     sum_at(0, TAG_FIRST, 1, offset);
 }
 
-static int count_segments(void)
+static int has_pairs(void)
 {
     char line[512];
     int count = 0;
@@ -57,7 +58,7 @@ static int count_segments(void)
         count += strstr(line, "pvm-segment") != NULL;
     if (maps)
         fclose(maps);
-    return count;
+    return count >= MEMBERS / 2;
 }
 
 static double now_s(void)
@@ -79,8 +80,7 @@ static void without_pairs(void)
         sum(i);
         has_stalled |= now_s() - began_s > 0.5;
     }
-    const int segments = count_segments();
-    want(segments < MEMBERS / 2 || has_stalled, "segments of pairs", segments);
+    want(!has_pairs() || has_stalled, "no pairs", 0);
 }
 
 static void gathering(void)
@@ -92,13 +92,24 @@ static void gathering(void)
         want(whole[i] == i, "a part", i);
 }
 
-/* The root must wake for a tray, since nothing else follows. */
+static long sleeps(void)
+{
+    struct rusage usage;
+    getrusage(RUSAGE_SELF, &usage);
+    return usage.ru_nvcsw;
+}
+
+/* The root must wake for the tray that it awaits, since nothing else follows, and for no other.
+ * The parts come one by one, and the first comes last. */
 static void a_root_that_sleeps(void)
 {
     meet();
-    if (instance == MEMBERS / 2)
-        nanosleep(&(struct timespec){.tv_nsec = LATE_NS}, NULL);
+    const long before = sleeps();
+    if (instance > 0)
+        nanosleep(&(struct timespec){.tv_nsec = LATE_NS / MEMBERS * (MEMBERS - instance)}, NULL);
     sum(1);
+    const long count = sleeps() - before;
+    want(instance > 0 || count < MEMBERS / 2 || has_pairs(), "sleeps of the root", count);
     if (instance == 0)
         pvm_initsend(PvmDataDefault);
     want((instance == 0 ? pvm_bcast(group, TAG_NOTE) : pvm_recv(-1, TAG_NOTE)) >= 0, "a note", 0);
