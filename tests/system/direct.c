@@ -492,7 +492,8 @@ static void strangers(const char *host)
         close(fds[i]);
 }
 
-/* Senders that are gone when their messages are read: all of them come, then the notice. */
+/* Senders that are gone when their messages are read: all of them come, then the notice. Most are
+ * gone before their TCP route opens, so the rounds go on until one was not. */
 static void gone(const char *host, int way_count)
 {
     static const char *const ways[] = {"leave", "end", "die"};
@@ -500,7 +501,8 @@ static void gone(const char *host, int way_count)
     pvm_setopt(PvmRoute, PvmRouteDirect);
     pvm_addmhf(pvm_mytid(), TAG_ROUTE, pvm_getcontext(), count_route);
     pvm_notify(PvmRouteAdd, TAG_ROUTE, -1, NULL);
-    for (int round = 0; round < ROUNDS * way_count; round++) {
+    const double end = nodes_counts ? 0 : now_s() + WAIT_S;
+    for (int round = 0; round < ROUNDS * way_count || (!routes_added && now_s() < end); round++) {
         const int tid = start(host, ways[round % way_count], COUNT, PvmRouteDirect);
         int ended = tid;
         pvm_notify(PvmTaskExit, TAG_EXIT, 1, &ended);
