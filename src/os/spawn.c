@@ -433,6 +433,7 @@ int spawn_process(const struct spawn_plan *plan, pid_t *pid)
 int spawn_pipe(int *read_fd, int *write_fd)
 {
     int ends[2];
+    slots_prepare(); /* before the pipes of a whole batch take the low numbers */
 #ifdef PLATFORM_LINUX
     if (pipe2(ends, O_CLOEXEC) < 0)
         return errno;
