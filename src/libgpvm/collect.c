@@ -12,7 +12,6 @@
 #include "base/hints.h"
 #include "libpvm/error.h"
 #include "libpvm/group.h"
-#include "libpvm/lock.h"
 #include "wire/tid.h"
 
 #include "pvm3.h"
@@ -258,7 +257,6 @@ static void find_place(struct place *place, const struct pvmi_group *group, int 
 static inline int meet(struct meeting *meeting, const char *name, int root, int count, int type)
 {
     static _Thread_local struct place place;
-    static struct place only_place; /* thread-local memory costs four more misses of the TLB */
     if (count <= 0 || !size_of(type))
         return PvmBadParam;
     const int version = pvmi_group_members(name, &meeting->group);
@@ -268,7 +266,7 @@ static inline int meet(struct meeting *meeting, const char *name, int root, int 
     if (root < 0 || root >= group->count || !group->tids[root])
         return PvmNoInst;
     meeting->root = group->tids[root];
-    meeting->place = LOCK_ALONE ? &only_place : &place;
+    meeting->place = &place;
     if (version != meeting->place->version)
         find_place(meeting->place, group, version);
     return meeting->place->is_member ? 0 : PvmNotInGroup;

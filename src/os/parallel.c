@@ -44,7 +44,7 @@ static void *help(void *lane)
     return NULL;
 }
 
-/* Once threads share the table of descriptors, Linux stalls for tens of milliseconds whenever it
+/* Once threads share the table of descriptors, Linux waits for an RCU grace period whenever it
  * doubles it. So it grows now. */
 static void grow_descriptor_table(void)
 {

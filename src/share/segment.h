@@ -77,8 +77,8 @@ static inline uint64_t share_ticks(void)
 #endif
 }
 
-/* As sched_yield(). After a long yield the C library's page of code is not in the TLB, and the
- * return from it is mispredicted. */
+/* As sched_yield(). After a long yield the caller need not return through the C library, whose
+ * page of code has left the TLB. */
 static inline void share_yield(void)
 {
 #if defined(__x86_64__) && defined(__LP64__)

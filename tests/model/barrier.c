@@ -25,10 +25,7 @@ enum { LATE_BITS = 3, CLOSED_BIT = 0x80 };
     M(CLOSER_SILENT, "who closes does not ring")                                                   \
     M(LATE_COUNT, "who comes when it is closed counts like those before")
 
-#define MUTATION_ENUM(name, words) name,
-#define MUTATION_WORDS(name, words) words,
-static enum mutation { MUTATIONS(MUTATION_ENUM) MUTATION_COUNT } mutation;
-static const char *const mutation_words[] = {MUTATIONS(MUTATION_WORDS)};
+DECLARE_MUTATIONS(MUTATIONS);
 
 static struct scenario {
     const char *name;

@@ -8,6 +8,13 @@
 
 #include "explore.h"
 
+/* Declares |mutation|, its values, MUTATION_COUNT and |mutation_words| from rows M(name, words). */
+#define MUTATION_ENUM(name, words) name,
+#define MUTATION_WORDS(name, words) words,
+#define DECLARE_MUTATIONS(ROWS)                                                                    \
+    static enum mutation { ROWS(MUTATION_ENUM) MUTATION_COUNT } mutation;                          \
+    static const char *const mutation_words[] = {ROWS(MUTATION_WORDS)}
+
 struct scene {
     const char *name;
     enum memory memory;

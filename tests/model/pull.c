@@ -21,10 +21,7 @@ enum { PULL, COPY, DELIVERED };               /* local variables */
     M(NO_FENCE_AFTER_CLOSING, "no fence between closing and changing the body")                    \
     M(NO_FENCE_AFTER_COPY, "no fence between the copy and the look")
 
-#define MUTATION_ENUM(name, words) name,
-#define MUTATION_WORDS(name, words) words,
-static enum mutation { MUTATIONS(MUTATION_ENUM) MUTATION_COUNT } mutation;
-static const char *const mutation_words[] = {MUTATIONS(MUTATION_WORDS)};
+DECLARE_MUTATIONS(MUTATIONS);
 
 enum { BEGIN, OPEN, PUBLISH, CLOSE, FENCE, LOOK, FETCH, TELL };
 static const char *const step_names[] = {"BEGIN", "OPEN", "PUBLISH", "CLOSE",

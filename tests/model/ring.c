@@ -45,10 +45,7 @@ enum { LENT = 32, MOVE = 64, ANY = 255 };
     M(NO_DRAIN, "what a dead sender had published is not read")                                    \
     M(LENT_TO_DEAD, "what was lent to a dead receiver stays lent")
 
-#define MUTATION_ENUM(name, words) name,
-#define MUTATION_WORDS(name, words) words,
-static enum mutation { MUTATIONS(MUTATION_ENUM) MUTATION_COUNT } mutation;
-static const char *const mutation_words[] = {MUTATIONS(MUTATION_WORDS)};
+DECLARE_MUTATIONS(MUTATIONS);
 /* On TSO every store is a release, every load an acquire. */
 static const bool only_weak[MUTATION_COUNT] = {[STAMP_RELAXED] = true,
                                                [STAMP_READ_RELAXED] = true,

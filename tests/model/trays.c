@@ -25,10 +25,7 @@ enum { DELIVERED, IS_ENDING }; /* the collector's */
     M(NO_LOOK_AFTER_SHUTTING, "the collector resigns without a last look")                         \
     M(DRAIN_BY_BIT, "a dead member's tray is read only if its bit is set")
 
-#define MUTATION_ENUM(name, words) name,
-#define MUTATION_WORDS(name, words) words,
-static enum mutation { MUTATIONS(MUTATION_ENUM) MUTATION_COUNT } mutation;
-static const char *const mutation_words[] = {MUTATIONS(MUTATION_WORDS)};
+DECLARE_MUTATIONS(MUTATIONS);
 
 enum { BEGIN, FILL, PUBLISH, RING, DRAIN, RESIGN, READ, COPY, CLEAR, TAKEN };
 static const char *const step_names[] = {"BEGIN",  "FILL", "PUBLISH", "RING",  "DRAIN",

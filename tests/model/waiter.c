@@ -47,10 +47,7 @@ enum { AWAITED = DOORBELL + 1, CONSUMED, VARS = CONSUMED + SENDERS };
     M(AWAITED_LATE, "the awaited sender is named after the last look")                             \
     M(NO_DRAIN, "a dead sender's ring is not looked at again")
 
-#define MUTATION_ENUM(name, words) name,
-#define MUTATION_WORDS(name, words) words,
-static enum mutation { MUTATIONS(MUTATION_ENUM) MUTATION_COUNT } mutation;
-static const char *const mutation_words[] = {MUTATIONS(MUTATION_WORDS)};
+DECLARE_MUTATIONS(MUTATIONS);
 /* Full fences come with every RMW on x86: there nothing shows. */
 static const bool only_weak[MUTATION_COUNT] = {
     [NO_FENCE_AFTER_BIT] = true, [SUMMARY_UNLESS_SET] = true, [NO_FENCE_AFTER_COOLING] = true};
