@@ -2,7 +2,8 @@
 /* Tunes the daemon's allocator, time slice and limit of open files. */
 #include "os/limits.h"
 
-#include <stdbool.h>
+#include "base/mem.h"
+
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -18,6 +19,7 @@ enum {
     MEMORY_GUESS_BYTES = 1 << 30,
     HEAP_KEPT_BYTES = 16 << 20,
     HEAP_STEP_BYTES = 1 << 20, /* the heap's growth; larger blocks get their own mapping */
+    SPARE_BYTES = 512 << 10,   /* below HEAP_STEP_BYTES, or glibc would map it at each trial */
     TURN_NS = 100000,          /* the shortest that Linux gives */
     RESET_ON_FORK = 1          /* SCHED_FLAG_RESET_ON_FORK */
 };
@@ -39,6 +41,15 @@ void limits_trim_heap(void)
 #ifdef __GLIBC__
     malloc_trim(0);
 #endif
+}
+
+bool limits_can_spare(size_t size_bytes)
+{
+    /* A compiler may drop an allocation that nobody uses. */
+    void *volatile trial = mem_alloc(size_bytes + SPARE_BYTES);
+    const bool can_spare = trial != NULL;
+    mem_free(trial);
+    return can_spare;
 }
 
 void limits_short_slices(void)

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "os/limits.h"
 #include "os/outqueue.h"
 
 #include <errno.h>
@@ -11,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { READ_ROOM_BYTES_MIN = 16 * 1024 /* below this a new buffer is taken for the next read */ };
+enum { READ_ROOM_PARTS = 16 /* with less than one such part of a buffer left, take a new one */ };
 
 struct stream {
     int fd;
@@ -53,7 +54,7 @@ static void on_watch(void *context, int events)
 struct stream *stream_create(struct loop *loop, int fd, const struct stream_handler *handler)
 {
     CHECK(handler->header_bytes <= STREAM_HEADER_BYTES_MAX);
-    struct stream *stream = mem_calloc(1, sizeof(*stream));
+    struct stream *stream = limits_can_spare(0) ? mem_calloc(1, sizeof(*stream)) : NULL;
     if (!stream)
         return NULL;
     stream->watch = loop_watch_open(loop, fd, on_watch, stream);
@@ -131,14 +132,17 @@ static int make_room(struct stream *stream)
     if (stream->chunk) {
         size_t room = stream->chunk->capacity - stream->filled;
         bool frame_fits = stream->parsed + need <= stream->chunk->capacity;
-        if (frame_fits && (rest ? room > 0 : room >= READ_ROOM_BYTES_MIN))
+        if (frame_fits && (rest ? room > 0 : room >= stream->chunk->capacity / READ_ROOM_PARTS))
             return 0;
-        if (rest == 0 && stream->chunk->references == 1) { /* nobody holds a part: use it again */
-            stream->parsed = stream->filled = 0;
+        bool is_outgrown = room == 0 && stream->chunk->capacity < STREAM_CHUNK_BYTES;
+        if (rest == 0 && stream->chunk->references == 1 && !is_outgrown) {
+            stream->parsed = stream->filled = 0; /* nobody holds a part: use it again */
             return 0;
         }
     }
-    struct buf *fresh = buf_create(MAX_OF(need, (size_t)STREAM_CHUNK_BYTES));
+    const size_t size_bytes =
+        stream->chunk ? MAX_OF(need, (size_t)STREAM_CHUNK_BYTES) : STREAM_FIRST_CHUNK_BYTES;
+    struct buf *fresh = limits_can_spare(size_bytes) ? buf_create(size_bytes) : NULL;
     if (!fresh)
         return -1;
     if (rest)

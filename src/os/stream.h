@@ -3,7 +3,8 @@
  *
  * Input is read in large pieces into reference-counted buffers, and whole frames are handed out as
  * slices of them, so only the kernel copies a frame. Output is queued as slices and written in
- * batches. The owner defines the framing with |frame_bytes|.
+ * batches. The first buffer is small, because a daemon has thousands of quiet tasks. The owner
+ * defines the framing with |frame_bytes|.
  *
  * Up to FDS_MAX received descriptors wait for stream_take_fds(); further ones are closed. The owner
  * must know from a frame's contents whether descriptors belong to it.
@@ -20,9 +21,9 @@
 #include <stdint.h>
 
 enum {
-    STREAM_CHUNK_BYTES = 4 *
-                         (64 * 1024 + 24),    /* one read, one buffer: four of the largest frames */
-    STREAM_READ_BYTES_PER_TURN = 1024 * 1024, /* then others have their turn */
+    STREAM_FIRST_CHUNK_BYTES = 4 * 1024,       /* until a read fills it */
+    STREAM_CHUNK_BYTES = 4 * (64 * 1024 + 24), /* one read: four of the largest frames */
+    STREAM_READ_BYTES_PER_TURN = 1024 * 1024,  /* then others have their turn */
     STREAM_WRITE_BYTES_PER_TURN = 4 * 1024 * 1024,
     STREAM_HEADER_BYTES_MAX = 32
 };

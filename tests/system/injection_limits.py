@@ -201,15 +201,32 @@ def has_ended(work):
     return bool(names)
 
 
+def shortages(work):
+    """The lines of the logs that tell of a process or a connection that was refused."""
+    return [line for name in work.daemons for line in work.machine.log(name).splitlines()
+            if re.search("no memory (for|to|or)|cannot start: .* memory", line)]
+
+
+def recover(work, limited):
+    for pid in limited:
+        limit_memory(pid, 0)
+    outcome = work.machine.run([work.machine.build.helpers / "across", "h0-1", 4, 8 << 20, 500], 60,
+                               env=dict(work.machine.env, PVMSOCK=work.machine.socket))
+    expect(outcome.out.startswith("ok"), outcome)
+
+
 def little_memory(build):
-    """The daemons of two hosts may not grow by more than some MB: messages that need more are
-    refused or wait, and everything else goes on."""
+    """The daemons of two hosts may not grow by more than some MB. That is enough for hundreds of
+    tasks; messages that need more are refused or wait, and everything else goes on."""
     with Work(build, home="h0-2") as work:
         machine = work.machine
         far = dict(machine.env, PVMSOCK=machine.socket)
         limited = [pid for name, pid in work.daemons.items() if name != work.home]
         for pid in limited:
             limit_memory(pid, 24 << 20)
+        machine.console("spawn -300 hello", 60)
+        work.expect_unharmed()
+        expect(not shortages(work), shortages(work)[:5])
         for count, size in ((4, 32 << 20), (2000, 60000), (1, 100 << 20)):
             outcome = machine.run([build.helpers / "across", "h0-1", count, size, 100], 100,
                                   env=far)
@@ -218,13 +235,24 @@ def little_memory(build):
             if has_ended(work):
                 break
         else:
-            machine.console("spawn -300 hello", 60)
-            if not has_ended(work):
-                for pid in limited:
-                    limit_memory(pid, 0)
-                outcome = machine.run([build.helpers / "across", "h0-1", 4, 8 << 20, 500], 60,
-                                      env=far)
-                expect(outcome.out.startswith("ok"), outcome)
+            recover(work, limited)
+        work.end()
+
+
+def no_memory_for_tasks(build):
+    """Two of three daemons cannot grow at all. They refuse new tasks while they still have the
+    memory to say so, because the end of both would be the end of the majority."""
+    with Work(build, home="h0-2") as work:
+        limited = [pid for name, pid in work.daemons.items() if name != work.home]
+        for pid in limited:
+            limit_memory(pid, 1)
+        for _ in range(5):  # a daemon's heap has some room left from before
+            work.machine.console("spawn -900 /bin/sleep 600\nspawn -300 hello", 60)
+            work.expect_unharmed()
+            if shortages(work):
+                break
+        expect(shortages(work), "no task was refused")
+        recover(work, limited)
         work.end()
 
 
@@ -237,12 +265,14 @@ def main():
     full_disk(tap)
     with tap.story("without descriptors new ones wait or are refused, and the work goes on"):
         few_descriptors(build)
-    name = "without memory what needs it is refused, and the work goes on"
-    if build.is_sanitized() or not hasattr(resource, "prlimit"):
-        tap.skip(name, "a sanitizer needs more address space than there would be")
-    else:
+    for name, story in (
+            ("without memory what needs it is refused, and the work goes on", little_memory),
+            ("new tasks do not take a daemon's last memory", no_memory_for_tasks)):
+        if build.is_sanitized() or not hasattr(resource, "prlimit"):
+            tap.skip(name, "a sanitizer needs more address space than there would be")
+            continue
         with tap.story(name):
-            little_memory(build)
+            story(build)
     return tap.done()
 
 

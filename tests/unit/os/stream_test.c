@@ -21,6 +21,7 @@ struct owner {
     size_t frames;
     size_t lengths[FRAMES_MAX];
     uint8_t firsts[FRAMES_MAX];
+    size_t buffer_bytes; /* behind the last frame */
     bool intact;
     size_t pause_after;
     size_t close_after;
@@ -51,6 +52,7 @@ static void got_frame(void *context, struct slice raw)
         if (raw.data[i] != raw.data[HEADER])
             owner->intact = false;
     owner->frames++;
+    owner->buffer_bytes = raw.buf->capacity;
     if (owner->pause_after && owner->frames == owner->pause_after)
         stream_pause(owner->stream, true);
     if (owner->close_after && owner->frames == owner->close_after)
@@ -193,6 +195,24 @@ static void test_many_and_large(void)
     mem_free(bytes);
     owner_close(&owner);
     EQUAL(buf_live_count(), 0, "and nothing after the end");
+}
+
+static void test_buffer_grows_with_traffic(void)
+{
+    enum { SMALL_BYTES = 64 }; /* frames that fill the first buffer exactly */
+    struct owner owner;
+    uint8_t bytes[2 * STREAM_FIRST_CHUNK_BYTES];
+    for (size_t at = 0; at < sizeof(bytes); at += SMALL_BYTES)
+        put_frame(bytes + at, SMALL_BYTES, 1);
+    owner_open(&owner);
+    EQUAL(write(owner.peer, bytes, SMALL_BYTES), SMALL_BYTES, "one frame");
+    wait_and_turn(&owner);
+    EQUAL(owner.buffer_bytes, STREAM_FIRST_CHUNK_BYTES, "needs a small buffer");
+    EQUAL(write(owner.peer, bytes, sizeof(bytes)), sizeof(bytes), "a burst");
+    owner.wanted = 1 + sizeof(bytes) / SMALL_BYTES;
+    OK(until(loop, has_frames, &owner) && owner.intact, "comes whole");
+    EQUAL(owner.buffer_bytes, STREAM_CHUNK_BYTES, "and gets a large one");
+    owner_close(&owner);
 }
 
 static void test_bad_frame(void)
@@ -510,6 +530,7 @@ int main(void)
     loop = loop_create();
     TEST(test_cut_anywhere);
     TEST(test_many_and_large);
+    TEST(test_buffer_grows_with_traffic);
     TEST(test_bad_frame);
     TEST(test_end_after_data);
     TEST(test_pause);
