@@ -40,7 +40,7 @@ def main():
                 play(machine, build, "groups", "right", MEMBERS, BARRIERS)
             with tap.story("two members reduce, and no value is taken for another"):
                 play(machine, build, "reduce")
-            if hosts == 1:
+            if hosts == 1 and build.shares_memory():
                 with tap.story("a large group reduces in trays, and loses no part"):
                     play(machine, build, "trays")
             with tap.story("%d of them are killed, the others go on" % KILLS):
