@@ -358,7 +358,7 @@ static enum child_result prepare(struct children *children, uint64_t ticket,
     char path[CHILD_PATH_BYTES];
     if (child_find(request, path, sizeof(path), error) != CHILD_STARTED)
         return CHILD_NO_FILE;
-    struct child *child = *made = limits_can_spare(0) ? mem_calloc(1, sizeof(*child)) : NULL;
+    struct child *child = *made = limits_can_take_task() ? mem_calloc(1, sizeof(*child)) : NULL;
     if (!child)
         return explain_failure(path, ENOMEM, error);
     *child = (struct child){.children = children, .ticket = ticket, .output_fd = -1};

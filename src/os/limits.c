@@ -19,7 +19,7 @@ enum {
     MEMORY_GUESS_BYTES = 1 << 30,
     HEAP_KEPT_BYTES = 16 << 20,
     HEAP_STEP_BYTES = 1 << 20, /* the heap's growth; larger blocks get their own mapping */
-    SPARE_BYTES = 512 << 10,   /* below HEAP_STEP_BYTES, or glibc would map it at each trial */
+    SPARE_BYTES = 384 << 10,   /* twice this is below HEAP_STEP_BYTES, so a trial maps nothing */
     TURN_NS = 100000,          /* the shortest that Linux gives */
     RESET_ON_FORK = 1          /* SCHED_FLAG_RESET_ON_FORK */
 };
@@ -33,13 +33,16 @@ void limits_keep_heap(void)
     mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_BYTES);
     mallopt(M_MMAP_THRESHOLD, HEAP_STEP_BYTES);
     mallopt(M_TOP_PAD, HEAP_STEP_BYTES);
+    /* Otherwise a process with threads and a full heap gets a page for each small block. */
+    mallopt(M_ARENA_MAX, 1);
 #endif
 }
 
 void limits_trim_heap(void)
 {
 #ifdef __GLIBC__
-    malloc_trim(0);
+    if (limits_can_spare(HEAP_STEP_BYTES)) /* or the heap could not grow again */
+        malloc_trim(0);
 #endif
 }
 
@@ -50,6 +53,11 @@ bool limits_can_spare(size_t size_bytes)
     const bool can_spare = trial != NULL;
     mem_free(trial);
     return can_spare;
+}
+
+bool limits_can_take_task(void)
+{
+    return limits_can_spare(SPARE_BYTES);
 }
 
 void limits_short_slices(void)

@@ -18,7 +18,7 @@ struct stream {
     int fd;
     struct loop_watch *watch;
     struct stream_handler handler;
-    struct buf *chunk; /* being filled; NULL before the first read */
+    struct buf *chunk; /* being filled */
     size_t parsed;     /* bytes of it handed out as frames */
     size_t filled;     /* bytes of it read */
     struct outqueue out;
@@ -54,11 +54,13 @@ static void on_watch(void *context, int events)
 struct stream *stream_create(struct loop *loop, int fd, const struct stream_handler *handler)
 {
     CHECK(handler->header_bytes <= STREAM_HEADER_BYTES_MAX);
-    struct stream *stream = limits_can_spare(0) ? mem_calloc(1, sizeof(*stream)) : NULL;
+    struct stream *stream = limits_can_take_task() ? mem_calloc(1, sizeof(*stream)) : NULL;
     if (!stream)
         return NULL;
-    stream->watch = loop_watch_open(loop, fd, on_watch, stream);
+    stream->chunk = buf_create(STREAM_SMALL_CHUNK_BYTES);
+    stream->watch = stream->chunk ? loop_watch_open(loop, fd, on_watch, stream) : NULL;
     if (!stream->watch) {
+        buf_drop(stream->chunk);
         mem_free(stream);
         return NULL;
     }
@@ -123,26 +125,31 @@ static void parse(struct stream *stream)
     }
 }
 
+/* Returns a large buffer, or one that just holds |need| bytes if memory is short, or NULL. */
+static struct buf *chunk_create(size_t need)
+{
+    const size_t large = MAX_OF(need, (size_t)STREAM_CHUNK_BYTES);
+    const size_t small = MAX_OF(need, (size_t)STREAM_SMALL_CHUNK_BYTES);
+    if (limits_can_spare(large))
+        return buf_create(large);
+    return limits_can_spare(small) ? buf_create(small) : NULL;
+}
+
 /* Makes room behind the bytes read so far. A started frame moves to the new buffer: at most one
  * copy of a part of a frame for each buffer. 0 or -1 without memory. */
 static int make_room(struct stream *stream)
 {
-    size_t rest = stream->filled - stream->parsed;
-    size_t need = rest ? frame_need(stream) : 0;
-    if (stream->chunk) {
-        size_t room = stream->chunk->capacity - stream->filled;
-        bool frame_fits = stream->parsed + need <= stream->chunk->capacity;
-        if (frame_fits && (rest ? room > 0 : room >= stream->chunk->capacity / READ_ROOM_PARTS))
-            return 0;
-        bool is_outgrown = room == 0 && stream->chunk->capacity < STREAM_CHUNK_BYTES;
-        if (rest == 0 && stream->chunk->references == 1 && !is_outgrown) {
-            stream->parsed = stream->filled = 0; /* nobody holds a part: use it again */
-            return 0;
-        }
+    const size_t capacity = stream->chunk->capacity, room = capacity - stream->filled;
+    const size_t rest = stream->filled - stream->parsed;
+    const size_t need = rest ? frame_need(stream) : 0;
+    if (stream->parsed + need <= capacity && room >= (rest ? 1 : capacity / READ_ROOM_PARTS))
+        return 0;
+    const bool is_outgrown = room == 0 && capacity < STREAM_CHUNK_BYTES;
+    if (rest == 0 && stream->chunk->references == 1 && !is_outgrown) {
+        stream->parsed = stream->filled = 0; /* nobody holds a part: use it again */
+        return 0;
     }
-    const size_t size_bytes =
-        stream->chunk ? MAX_OF(need, (size_t)STREAM_CHUNK_BYTES) : STREAM_FIRST_CHUNK_BYTES;
-    struct buf *fresh = limits_can_spare(size_bytes) ? buf_create(size_bytes) : NULL;
+    struct buf *fresh = chunk_create(need);
     if (!fresh)
         return -1;
     if (rest)

@@ -21,7 +21,7 @@
 #include <stdint.h>
 
 enum {
-    STREAM_FIRST_CHUNK_BYTES = 4 * 1024,       /* until a read fills it */
+    STREAM_SMALL_CHUNK_BYTES = 4 * 1024,       /* until a read fills it */
     STREAM_CHUNK_BYTES = 4 * (64 * 1024 + 24), /* one read: four of the largest frames */
     STREAM_READ_BYTES_PER_TURN = 1024 * 1024,  /* then others have their turn */
     STREAM_WRITE_BYTES_PER_TURN = 4 * 1024 * 1024,

@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Daemons run out of disk, descriptors and memory while injection.c checks the promises. Requests
 fail with a message, nothing is lost, and all works again afterwards."""
+import contextlib
 import os
 import pathlib
 import re
 import resource
+import select
 import shutil
 import socket
 import subprocess
@@ -20,6 +22,7 @@ import pvmtest  # noqa: E402
 INSIDE = "PVM_TEST_FULL_DISK"
 HOSTS = 3
 STEADY_LIMIT_S = 30
+CONNECTIONS_MAX = 1500
 
 
 class Work:
@@ -239,20 +242,32 @@ def little_memory(build):
         work.end()
 
 
+def connect_until_refused(path, held):
+    """Keeps connections to a daemon open until it closes one."""
+    watch = select.poll()
+    for _ in range(CONNECTIONS_MAX):
+        one = held.enter_context(socket.socket(socket.AF_UNIX))
+        one.connect(str(path))
+        watch.register(one, select.POLLHUP)
+        if watch.poll(1):
+            return
+    raise pvmtest.Failure("%s takes %d connections" % (path, CONNECTIONS_MAX))
+
+
 def no_memory_for_tasks(build):
-    """Two of three daemons cannot grow at all. They refuse new tasks while they still have the
-    memory to say so, because the end of both would be the end of the majority."""
+    """Connections use up the memory of two of three daemons, whose end would be the end of the
+    majority. They refuse new tasks while they still have the memory to serve the old ones."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with Work(build, home="h0-2") as work:
-        limited = [pid for name, pid in work.daemons.items() if name != work.home]
-        for pid in limited:
-            limit_memory(pid, 1)
-        for _ in range(5):  # a daemon's heap has some room left from before
-            work.machine.console("spawn -900 /bin/sleep 600\nspawn -300 hello", 60)
+        limited = {name: pid for name, pid in work.daemons.items() if name != work.home}
+        with contextlib.ExitStack() as held:
+            for name, pid in limited.items():
+                limit_memory(pid, 2 << 20)
+                connect_until_refused(work.machine.host_folder(name) / "sock", held)
+            work.machine.console("spawn -300 hello", 60)
             work.expect_unharmed()
-            if shortages(work):
-                break
-        expect(shortages(work), "no task was refused")
-        recover(work, limited)
+            expect(any("cannot start" in line for line in shortages(work)), "no task was refused")
+        recover(work, limited.values())
         work.end()
 
 

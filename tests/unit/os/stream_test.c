@@ -201,13 +201,13 @@ static void test_buffer_grows_with_traffic(void)
 {
     enum { SMALL_BYTES = 64 }; /* frames that fill the first buffer exactly */
     struct owner owner;
-    uint8_t bytes[2 * STREAM_FIRST_CHUNK_BYTES];
+    uint8_t bytes[2 * STREAM_SMALL_CHUNK_BYTES];
     for (size_t at = 0; at < sizeof(bytes); at += SMALL_BYTES)
         put_frame(bytes + at, SMALL_BYTES, 1);
     owner_open(&owner);
     EQUAL(write(owner.peer, bytes, SMALL_BYTES), SMALL_BYTES, "one frame");
     wait_and_turn(&owner);
-    EQUAL(owner.buffer_bytes, STREAM_FIRST_CHUNK_BYTES, "needs a small buffer");
+    EQUAL(owner.buffer_bytes, STREAM_SMALL_CHUNK_BYTES, "needs a small buffer");
     EQUAL(write(owner.peer, bytes, sizeof(bytes)), sizeof(bytes), "a burst");
     owner.wanted = 1 + sizeof(bytes) / SMALL_BYTES;
     OK(until(loop, has_frames, &owner) && owner.intact, "comes whole");
@@ -509,9 +509,17 @@ static void test_no_memory(void)
 {
     struct owner owner;
     owner_open(&owner);
-    uint8_t bytes[16];
-    size_t length = put_frame(bytes, 8, 3);
-    OK(write(owner.peer, bytes, length) == (ssize_t)length, "a frame comes");
+    uint8_t bytes[3 * STREAM_SMALL_CHUNK_BYTES];
+    size_t length = put_frame(bytes, sizeof(bytes), 3);
+    OK(write(owner.peer, bytes, length) == (ssize_t)length, "a frame outgrows the buffer");
+    OK(until(loop, is_ready, &owner), "and is seen");
+    mem_fail_at(1, 0);
+    turn(&owner);
+    OK(owner.frames == 1 && owner.intact, "it comes without the memory for a large buffer");
+    EQUAL(owner.buffer_bytes, length, "in one of its own size");
+    owner_close(&owner);
+    owner_open(&owner);
+    OK(write(owner.peer, bytes, length) == (ssize_t)length, "the same frame comes");
     struct slice body = slice_copy("x", 1);
     OK(until(loop, is_ready, &owner), "and is seen");
     mem_fail_at(1, 1);

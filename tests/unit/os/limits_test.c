@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* When new tasks are refused, the spare memory is there: also with threads, and after a trim. */
+#include "os/limits.h"
+
+#include "base/mem.h"
+#include "os/parallel.h"
+#include "tap.h"
+
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#if defined(PLATFORM_LINUX) && !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+
+enum { TASK_BYTES = 5000, PIECE_BYTES = 64, PIECES = 4096 };
+
+static void do_nothing(void *context, size_t index, unsigned lane)
+{
+    (void)context, (void)index, (void)lane;
+}
+
+static bool limit_growth(size_t extra_bytes)
+{
+    unsigned long pages = 0;
+    FILE *file = fopen("/proc/self/statm", "r");
+    if (!file || fscanf(file, "%lu", &pages) != 1)
+        return false;
+    fclose(file);
+    const rlim_t bytes = pages * (rlim_t)sysconf(_SC_PAGESIZE) + extra_bytes;
+    return setrlimit(RLIMIT_AS, &(struct rlimit){bytes, bytes}) == 0;
+}
+
+static bool keeps_spare(size_t extra_bytes)
+{
+    limits_keep_heap();
+    parallel_for(PARALLEL_LANES, do_nothing, NULL);
+    bool has_memory = limit_growth(extra_bytes);
+    while (has_memory && limits_can_take_task())
+        has_memory = mem_alloc(TASK_BYTES) != NULL;
+    limits_trim_heap();
+    for (int i = 0; i < PIECES && has_memory; i++)
+        has_memory = mem_alloc(PIECE_BYTES) != NULL;
+    return has_memory;
+}
+
+/* The heap grows in steps, so the outcome depends on where in a step the limit lies. */
+static void test_spare(void)
+{
+    for (size_t extra_bytes = 2 << 20; extra_bytes < 3 << 20; extra_bytes += 64 << 10) {
+        int status = -1;
+        const pid_t pid = fork();
+        if (pid == 0)
+            _exit(!keeps_spare(extra_bytes));
+        waitpid(pid, &status, 0);
+        EQUAL(status, 0, "256 KiB remain in small pieces");
+    }
+}
+
+#else
+
+static void test_spare(void)
+{
+    SKIP("the spare memory", "needs Linux, and no sanitizer");
+}
+
+#endif
+
+int main(void)
+{
+    TEST(test_spare);
+    return tap_done();
+}
