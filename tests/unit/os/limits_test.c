@@ -12,7 +12,8 @@
 
 #if defined(PLATFORM_LINUX) && !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 
-enum { TASK_BYTES = 5000, PIECE_BYTES = 64, PIECES = 4096 };
+enum { TASK_BYTES = 5000, TASKS_MAX = 2000, PIECE_BYTES = 64, PIECES = 4096 };
+enum outcome { SPARE_KEPT, SPARE_LOST, NOT_LIMITED };
 
 static void do_nothing(void *context, size_t index, unsigned lane)
 {
@@ -27,20 +28,25 @@ static bool limit_growth(size_t extra_bytes)
         return false;
     fclose(file);
     const rlim_t bytes = pages * (rlim_t)sysconf(_SC_PAGESIZE) + extra_bytes;
-    return setrlimit(RLIMIT_AS, &(struct rlimit){bytes, bytes}) == 0;
+    struct rlimit limit = {bytes, bytes};
+    return setrlimit(RLIMIT_AS, &limit) == 0 && getrlimit(RLIMIT_AS, &limit) == 0 &&
+           limit.rlim_cur == bytes; /* qemu accepts the limit and ignores it */
 }
 
-static bool keeps_spare(size_t extra_bytes)
+static enum outcome fill_heap(size_t extra_bytes)
 {
     limits_keep_heap();
     parallel_for(PARALLEL_LANES, do_nothing, NULL);
-    bool has_memory = limit_growth(extra_bytes);
-    while (has_memory && limits_can_take_task())
-        has_memory = mem_alloc(TASK_BYTES) != NULL;
+    if (!limit_growth(extra_bytes))
+        return NOT_LIMITED;
+    for (int i = 0; limits_can_take_task(); i++)
+        if (i == TASKS_MAX || !mem_alloc(TASK_BYTES))
+            return SPARE_LOST;
     limits_trim_heap();
-    for (int i = 0; i < PIECES && has_memory; i++)
-        has_memory = mem_alloc(PIECE_BYTES) != NULL;
-    return has_memory;
+    for (int i = 0; i < PIECES; i++)
+        if (!mem_alloc(PIECE_BYTES))
+            return SPARE_LOST;
+    return SPARE_KEPT;
 }
 
 /* The heap grows in steps, so the outcome depends on where in a step the limit lies. */
@@ -50,9 +56,13 @@ static void test_spare(void)
         int status = -1;
         const pid_t pid = fork();
         if (pid == 0)
-            _exit(!keeps_spare(extra_bytes));
+            _exit((int)fill_heap(extra_bytes));
         waitpid(pid, &status, 0);
-        EQUAL(status, 0, "256 KiB remain in small pieces");
+        if (WIFEXITED(status) && WEXITSTATUS(status) == NOT_LIMITED) {
+            SKIP("the spare memory", "the address space cannot be limited here");
+            return;
+        }
+        EQUAL(status, SPARE_KEPT, "256 KiB remain in small pieces");
     }
 }
 
