@@ -40,8 +40,11 @@ def main():
                 play(machine, build, "groups", "right", MEMBERS, BARRIERS)
             with tap.story("two members reduce, and no value is taken for another"):
                 play(machine, build, "reduce")
-            if hosts == 1 and build.shares_memory():
-                with tap.story("a large group reduces in trays, and loses no part"):
+            name = "a large group reduces in trays, and loses no part"
+            if hosts == 1 and not build.shares_memory():
+                tap.skip(name, "tasks share no memory here")
+            elif hosts == 1:
+                with tap.story(name):
                     play(machine, build, "trays")
             with tap.story("%d of them are killed, the others go on" % KILLS):
                 play(machine, build, "groups", "lost", MEMBERS, KILLS)
