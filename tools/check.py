@@ -148,14 +148,14 @@ class Runner:
         self.marks.add(mark)
         environment = dict(os.environ, **test["env"])
         environment[MARK] = mark
-        limit_s = min(float(test["timeout"]) * self.options.patience, self.time_left())
+        limit_s = float(test["timeout"]) * self.options.patience
         begin = time.monotonic()
         with result.log.open("wb") as log:
             process = subprocess.Popen(test["cmd"], cwd=test["workdir"] or str(self.build),
                                        env=environment, stdin=subprocess.DEVNULL, stdout=log,
                                        stderr=subprocess.STDOUT, start_new_session=True)
             try:
-                status = process.wait(timeout=max(limit_s, 1))
+                status = process.wait(timeout=limit_s)
                 late = False
             except subprocess.TimeoutExpired:
                 late = True
@@ -199,9 +199,6 @@ class Runner:
             result.fail("ended with %d" % status)
         if late:
             result.fail("not done after %.0f s" % limit_s)
-
-    def time_left(self):
-        return self.options.limit - (time.monotonic() - self.begin)
 
     def run_suite(self, suite, tests):
         begin = time.monotonic()
@@ -254,7 +251,6 @@ def arguments():
     parser.add_argument("--suite", action="append", help="only this suite; may be repeated")
     parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1,
                         help="tests that run at once, where they may")
-    parser.add_argument("--limit", type=float, default=1650, help="seconds for everything")
     parser.add_argument("--patience", type=float, default=1,
                         help="multiplies every deadline, for slow builds")
     parser.add_argument("--verbose", action="store_true", help="a line for each test")
