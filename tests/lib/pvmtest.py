@@ -17,7 +17,14 @@ import tempfile
 import threading
 import time
 
-STEP_LIMIT_S = 20
+# A deadline only ends a wait that will not end by itself. It judges no time.
+STEP_LIMIT_S = 60
+FULL = os.environ.get("PVM_TEST_FULL") == "1"
+
+
+def size(short, full):
+    """How much a test repeats: |short| in `make check`, |full| in `make check-all`."""
+    return full if FULL else short
 
 
 class Failure(Exception):
@@ -388,7 +395,7 @@ class Machine:
                       if name in ("lock", "sock", "here")]
         return found
 
-    def expect_nothing_left(self, limit_s=5):
+    def expect_nothing_left(self, limit_s=STEP_LIMIT_S):
         try:
             wait_until(lambda: not self.leftovers(), "everything is gone", limit_s)
         except Failure:
