@@ -19,6 +19,7 @@ if [ -e "$dir/build.ninja" ]; then
     if [ -e "$dir/absent" ] && [ "$absent" = "$(cat "$dir/absent")" ]; then exit 0; fi
     set -- --reconfigure
 fi
+echo "configuring $dir"
 log=$dir/setup.log
 if ! meson setup "$dir" . "$@" >"$log" 2>&1; then
     tail -n 15 "$log" >&2
