@@ -32,4 +32,7 @@ else
 endif
 libraries += ['-L' + libdir, '-l:libgpvm3.so.3', '-l:libpvm3.so.3']
 python_core_deps = [python.dependency(), headers, declare_dependency(link_args: libraries)]
+if '@0@'.format(python.get_variable('Py_GIL_DISABLED', 0)) == '1' # it has no stable ABI
+  python_core_suffix = python.get_variable('EXT_SUFFIX').substring(1)
+endif
 subdir('pvm')

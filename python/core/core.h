@@ -10,8 +10,15 @@
 #define PYTHON_CORE_H
 
 #define PY_SSIZE_T_CLEAN
+#include <pyconfig.h>
+#ifndef Py_GIL_DISABLED /* a free-threaded Python has no stable ABI; the import turns its GIL on */
 #define Py_LIMITED_API 0x030b0000
+#endif
 #include <Python.h>
+
+/* Some later headers take no reference here, but None is mortal in Python 3.11. */
+#undef Py_RETURN_NONE
+#define Py_RETURN_NONE return Py_NewRef(Py_None)
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -9,6 +9,7 @@
 #include <math.h>
 #include <stddef.h>
 #include <structmember.h>
+#include <time.h>
 #include <unistd.h>
 
 #define SLICE_FIRST_S 0.05
