@@ -1,101 +1,130 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# Installs the missing dependencies of a make target, by apt as root or with sudo; other systems get
-# a list. It probes for programs and libraries, not packages, so any installation counts.
+# Installs the missing dependencies of a make target, by apt as root or with sudo, after saying what
+# and how much; other systems get a list. It probes for programs and libraries, not packages, so any
+# installation counts.
 #
-#   deps.sh build|check|bench|lint|fuzz|demo|python|dist  OFFLINE=1 only says what is missing
-#   deps.sh absent                                        prints the missing things of all targets
+#   deps.sh demo|build|check|ci|check-all              each has all of the one before it
+#   deps.sh format|lint|fuzz|bench|python|dist|debian
+#   deps.sh absent                                     prints the missing things of all targets
 #
-# Needed things that stay missing end it with 1. Things only some tests use are fetched where that
-# needs no password; without them those tests are skipped.
+# OFFLINE=1 only says what is missing. Needed things that stay missing end it with 1. Optional ones
+# are fetched where that needs no password; otherwise it says what is lost without them.
 set -eu
 
-target=${1:-build}
-
-# probe kind | probe | Debian package | targets that need it | targets that can use it
-# Kind: cmd = a program on PATH or in sbin, lib = a pkg-config module, hdr = a header the compiler
-# finds, file = a path that exists, py = a package of Debian's Python.
-# "service" in the last column but one: the package starts a daemon where an init system runs, so it
-# is only installed where there is none.
-things='
-cmd  meson        meson           build
-cmd  ninja        ninja-build     build
-cmd  cc           gcc             build
-hdr  stdio.h      libc6-dev       build
-cmd  pkg-config   pkg-config      build
-cmd  python3      python3         build
-lib  libuv        libuv1-dev      build
-lib  libcrypto    libssl-dev      build
-lib  libedit      libedit-dev     build
-lib  libfabric    libfabric-dev   build?
-lib  libmicrohttpd                libmicrohttpd-dev build? check? bench?
-cmd  chromium     chromium        check?
-cmd  chromedriver chromium-driver check?
-cmd  eslint       eslint          check? lint?
-cmd  tsc          node-typescript check? lint?
-cmd  setpriv      util-linux      check?
-cmd  ip           iproute2        check? dist
-cmd  mandoc       mandoc          check? lint?
-cmd  gfortran     gfortran        check?
-cmd  c++          g++             check?
-cmd  cmake        cmake           check?
-cmd  flake8       flake8          check? lint?
-cmd  mypy         mypy            check? lint?
-cmd  musl-gcc     musl-tools      check?
-cmd  ssh-keygen   openssh-client  check? dist
-cmd  sshd         openssh-server  check? dist? service
-cmd  qemu-s390x   qemu-user       check?
-cmd  s390x-linux-gnu-ld           binutils-s390x-linux-gnu check?
-cmd  valgrind     valgrind        check?
-cmd  gdb          gdb             check?
-cmd  parallel     parallel        check? bench?
-cmd  fish         fish            check?
-cmd  csh          tcsh            check?
-cmd  busybox      busybox-static  check? dist
-cmd  spin         spin            check?
-file /usr/bin/pvmd                pvm             check? bench?
-file /usr/include/pvm3.h          pvm-dev         check? bench?
-file /usr/share/doc/pvm-examples  pvm-examples    check?
-cmd  NPpvm        netpipe-pvm     check? bench?
-cmd  slsh         slsh            check?
-file /usr/share/slsh/local-packages/pvm.sl        slang-pvm       check?
-cmd  tablix2      tablix2         check?
-cmd  Xvfb         xvfb            check?
-cmd  mpirun.openmpi               openmpi-bin     bench?
-cmd  mpirun.mpich                 mpich           bench?
-cmd  NPopenmpi    netpipe-openmpi bench?
-cmd  NPmpich2     netpipe-mpich2  bench?
-cmd  mpicc.openmpi                libopenmpi-dev  bench?
-cmd  mpicc.mpich  libmpich-dev    bench?
-cmd  ucx_perftest ucx-utils       bench?
-cmd  fi_pingpong  libfabric-bin   bench?
-cmd  clang        clang           check? lint? fuzz
-cmd  clang-tidy   clang-tidy      lint?
-cmd  clang-format clang-format    format
-cmd  debootstrap  debootstrap     dist
-cmd  xz           xz-utils        dist
-cmd  shellcheck   shellcheck      check? lint?
-cmd  yamllint     yamllint        check? lint?
-lib  python3      python3-dev         check? bench? python
-cmd  patchelf     patchelf            check? python
-cmd  git          git                 check? python dist
-py   cloudpickle  python3-cloudpickle check? bench? python
-py   mesonpy      python3-mesonpy     check? python
-py   build        python3-build       check? python
-py   pip          python3-pip         check? python
-file /usr/share/doc/python3-venv  python3-venv        python
-py   numpy        python3-numpy       check? bench?
-py   joblib       python3-joblib      check? bench?
-py   pytest       python3-pytest      check?
-py   dask         python3-dask        check?
-py   nbclient     python3-nbclient    check?
-py   ipykernel    python3-ipykernel   check?
-py   distributed  python3-distributed bench?
-py   mpi4py       python3-mpi4py      bench?
-file /usr/lib/python3.11/test/test_abc.py         libpython3.11-testsuite check?
-'
-
 say() { printf '%s\n' "deps: $*" >&2; }
+
+# The groups of a target. With a ? even the needed things of a group are optional.
+target=${1:-build}
+case $target in
+demo) groups='demo' ;;
+build) groups='demo build' ;;
+check) groups='demo build check' ;;
+ci) groups='demo build check ci lint format' ;;
+check-all) groups='demo build check ci lint format all python? fuzz? debian?' ;;
+lint) groups='demo lint format?' ;;
+fuzz | python | dist) groups="demo $target" ;;
+bench) groups='demo build bench' ;;
+format | debian | absent) groups=$target ;;
+*)
+    say "there is no target $target; the top of $0 lists them"
+    exit 2
+    ;;
+esac
+
+# kind, probe, Debian package, groups that need it or (?) can use it | what is lost without it
+# Kind: cmd = a program on PATH or in sbin, lib = a pkg-config module, hdr = a header the compiler
+# finds, file = a path or pattern that exists, py = a package of Debian's Python.
+# "service" among the groups: the package starts a daemon where an init system runs, so it is only
+# installed where there is none. A line without a loss has that of the line above.
+things() {
+    python=$(readlink /usr/bin/python3) || python=python3
+    cat <<END
+cmd  meson          meson               demo
+cmd  ninja          ninja-build         demo
+cmd  cc             gcc                 demo
+hdr  stdio.h        libc6-dev           demo
+cmd  pkg-config     pkg-config          demo
+cmd  python3        python3             demo
+lib  libuv          libuv1-dev          demo
+lib  libcrypto      libssl-dev          demo
+lib  libedit        libedit-dev         demo
+lib  libfabric      libfabric-dev       build?      | the fabric, the fast network between nodes
+lib  libmicrohttpd  libmicrohttpd-dev   build?      | \`pvm web\`
+cmd  gfortran       gfortran            ci?         | the Fortran module and the tests of Fortran
+cmd  c++            g++                 ci?         | the tests of C++ and CMake
+cmd  cmake          cmake               ci?
+lib  python3        python3-dev         check? bench? python | the Python package and its tests
+py   cloudpickle    python3-cloudpickle check? bench? python
+py   numpy          python3-numpy       check? bench?
+py   pytest         python3-pytest      check?
+cmd  patchelf       patchelf            check? python        | some tests of Python
+py   joblib         python3-joblib      check? bench?
+py   dask           python3-dask        ci?
+py   nbclient       python3-nbclient    ci?
+py   ipykernel      python3-ipykernel   ci?
+file /usr/lib/$python/test/test_abc.py  lib$python-testsuite ci?
+cmd  git            git                 check? python dist debian | the tests of packages
+py   mesonpy        python3-mesonpy     python
+py   build          python3-build       python
+py   pip            python3-pip         python
+file /usr/lib/$python/ensurepip/__init__.py python3-venv python
+cmd  setpriv        util-linux          check?      | the tests with other users and networks
+cmd  ip             iproute2            check? dist
+cmd  ssh-keygen     openssh-client      check? dist | the tests of hosts behind ssh
+cmd  sshd           openssh-server      ci? dist? service
+cmd  busybox        busybox-static      check? dist
+cmd  csh            tcsh                check?      | the tests of other shells
+cmd  zsh            zsh                 ci?
+cmd  fish           fish                ci?
+cmd  systemd-tmpfiles systemd-standalone-tmpfiles ci? | the test with systemd-tmpfiles
+cmd  gdb            gdb                 ci?         | the tests with a debugger
+cmd  parallel       parallel            ci? bench?  | the comparison with GNU parallel
+cmd  spin           spin                check?      | the model of the log
+cmd  chromium       chromium            ci?         | the tests of the web page
+cmd  chromedriver   chromium-driver     ci?
+file /usr/bin/pvmd  pvm                 ci? bench?  | the comparison with PVM 3.4.6
+file /usr/include/pvm3.h         pvm-dev      ci? bench?
+file /usr/share/doc/pvm-examples pvm-examples ci?   | the runs of Debian's programs for PVM
+cmd  NPpvm          netpipe-pvm         ci? bench?
+cmd  slsh           slsh                ci?
+file /usr/share/slsh/local-packages/pvm.sl slang-pvm ci?
+cmd  tablix2        tablix2             ci?
+cmd  Xvfb           xvfb                ci?
+cmd  clang-format   clang-format        format      | the checks of these linters
+cmd  clang-tidy     clang-tidy          lint?
+cmd  shellcheck     shellcheck          lint?
+cmd  flake8         flake8              lint?
+cmd  mypy           mypy                lint?
+cmd  eslint         eslint              lint?
+cmd  tsc            node-typescript     lint?
+cmd  yamllint       yamllint            lint?
+cmd  mandoc         mandoc              lint?
+cmd  clang          clang               fuzz        | the builds with clang, and fuzzing
+file /usr/lib/llvm-*/lib/clang/*/lib/*/libclang_rt.asan*.a libclang-rt-dev fuzz?
+cmd  valgrind       valgrind            all?        | the tests that count instructions or leaks
+cmd  slurmctld      slurmctld           all? service | the tests with a real Slurm
+cmd  slurmd         slurmd              all? service
+cmd  srun           slurm-client        all? service
+cmd  munged         munge               all? service
+cmd  musl-gcc       musl-tools          all?        | the build with musl
+cmd  qemu-s390x     qemu-user           all?        | the tests of other processors
+cmd  s390x-linux-gnu-ld binutils-s390x-linux-gnu all?
+cmd  debootstrap    debootstrap         dist debian | the check on a bare Debian
+file /usr/share/keyrings/debian-archive-keyring.* debian-archive-keyring debian?
+cmd  xz             xz-utils            dist
+cmd  mpirun.openmpi openmpi-bin         bench?      | the columns of other systems in the benchmark
+cmd  mpirun.mpich   mpich               bench?
+cmd  NPopenmpi      netpipe-openmpi     bench?
+cmd  NPmpich2       netpipe-mpich2      bench?
+cmd  mpicc.openmpi  libopenmpi-dev      bench?
+cmd  mpicc.mpich    libmpich-dev        bench?
+cmd  ucx_perftest   ucx-utils           bench?
+cmd  fi_pingpong    libfabric-bin       bench?
+py   distributed    python3-distributed bench?
+py   mpi4py         python3-mpi4py      bench?
+END
+}
 
 is_there() { # kind, probe
     case $1 in
@@ -103,101 +132,128 @@ is_there() { # kind, probe
     lib) command -v pkg-config >/dev/null 2>&1 && pkg-config --exists "$2" ;;
     hdr) echo "#include <$2>" | cc -E - >/dev/null 2>&1 ;;
     py) [ -e "/usr/lib/python3/dist-packages/$2" ] ;;
-    file) [ -e "$2" ] ;;
+    file)
+        for path in $2; do [ -e "$path" ] && return; done
+        return 1
+        ;;
     esac
 }
 
-# Sets $needed and $wanted to the packages of the things that are missing.
+# Sets $need to needed, wanted or nothing.
+need_of() { # the groups of a thing
+    need=''
+    for group in $groups; do
+        case " $1 " in
+        *" $group "*) case $group in *\?) need=${need:-wanted} ;; *) need=needed ;; esac ;;
+        *" ${group%\?} "* | *" $group? "*) need=${need:-wanted} ;;
+        esac
+    done
+}
+
+# Sets $needed and $wanted to the packages of the things that are missing, and $losses to lines.
 look() {
-    needed='' wanted='' missing='' absent=''
-    old_ifs=$IFS
-    IFS='
-'
-    for line in $things; do
-        IFS=$old_ifs
-        # shellcheck disable=SC2086
-        set -- $line
-        kind=$1 probe=$2 package=$3
-        shift 3
+    needed='' wanted='' missing='' absent='' losses='' loss='' told=''
+    while read -r kind probe package uses; do
+        case $uses in *'| '*) loss=${uses#*| } uses=${uses%%|*} ;; esac
+        need_of "$uses"
+        [ -n "$need" ] || [ "$target" = absent ] || continue
         is_there "$kind" "$probe" && continue
         absent="$absent $probe"
-        service=no
-        for use; do [ "$use" = service ] && service=yes; done
-        for use; do
-            case $use in
-            build | "$target") needed="$needed $package" missing="$missing $probe" ;;
-            "$target?")
-                if [ $service = yes ] && [ -d /run/systemd/system ]; then
-                    say "$probe is missing; $package would start a service here, so it stays away"
-                else
-                    wanted="$wanted $package"
-                fi ;;
+        case $need in
+        needed) needed="$needed $package" missing="$missing $probe" ;;
+        wanted)
+            [ "$told" = "$loss" ] || losses="$losses${losses:+
+}deps: left out: $loss; install"
+            told=$loss losses="$losses $package"
+            case $uses in *service*)
+                if [ -d /run/systemd/system ]; then
+                    losses="$losses (it starts a service)"
+                    continue
+                fi
+                ;;
             esac
-        done
-    done
-    IFS=$old_ifs
+            wanted="$wanted $package"
+            ;;
+        esac
+    done <<END
+$(things)
+END
 }
 
-# How to become root: "" as root, sudo, or "no". Only needed things may ask for a password.
-root_by() {
+# Prints the words before apt-get, or fails. Only needed things may ask for a password.
+root_by() { # needed|wanted
+    unasked=DEBIAN_FRONTEND=noninteractive
     if [ "$(id -u)" = 0 ]; then
-        echo
+        echo "env $unasked"
     elif ! command -v sudo >/dev/null 2>&1; then
-        echo no
-    elif sudo -n true 2>/dev/null; then
-        echo sudo -n
+        return 1
+    elif sudo -n $unasked apt-get --version >/dev/null 2>&1; then
+        echo "sudo -n $unasked"
+    elif sudo -n apt-get --version >/dev/null 2>&1; then # a rule for apt-get, without SETENV
+        echo "sudo -n"
     elif [ "$1" = needed ] && [ -t 0 ]; then
-        echo sudo
+        echo "sudo $unasked"
     else
-        echo no
+        return 1
     fi
 }
 
-has_candidates() {
+# Fails if the lists are fresh already.
+update() {
+    [ -z "${updated:-}" ] || return 1
+    updated=yes
+    say "apt-get update"
+    $as apt-get -qq update </dev/null >&2 || true
+}
+
+# Sets $known to the packages that apt can add, and $unknown to those that it does not have.
+sort_out() {
+    known='' unknown=''
+    states=$(LC_ALL=C apt-cache policy "$@" 2>/dev/null | awk '
+        /^[^ ]/ { sub(/:.*/, ""); name = $0 }
+        $1 == "Installed:" && $2 != "(none)" { printf " installed:%s ", name }
+        $1 == "Candidate:" && $2 != "(none)" { printf " offered:%s ", name }')
     for package; do
-        apt-cache show "$package" >/dev/null 2>&1 || return 1
+        case $states in
+        *" installed:$package "*) ;;
+        *" offered:$package "*) known="$known $package" ;;
+        *) unknown="$unknown $package" ;;
+        esac
     done
 }
 
-apt() { # how to become root, then packages
-    as=$1
-    shift
-    # shellcheck disable=SC2086
-    if ! has_candidates "$@" && [ -z "${updated:-}" ]; then
-        say "apt-get update"
-        $as env DEBIAN_FRONTEND=noninteractive apt-get -qq update </dev/null >&2 || true
-        updated=yes
-    fi
-    known=''
-    for package; do
-        if apt-cache show "$package" >/dev/null 2>&1; then
-            known="$known $package"
-        else
-            say "no package $package in this system's archive"
-        fi
-    done
-    [ -n "$known" ] || return 1
-    say "apt-get install$known"
-    said=$(mktemp)
-    # shellcheck disable=SC2086
-    if $as env DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends \
-        install $known </dev/null >"$said" 2>&1; then
-        rm -f "$said"
-        return 0
-    fi
-    tail -n 20 "$said" >&2
-    rm -f "$said"
+apt_install() { # packages
+    set -- -y --no-install-recommends --no-remove install "$@"
+    say "installing$known"
+    LC_ALL=C apt-get --print-uris "$@" 2>/dev/null | awk '
+        / newly installed/ { count = $1 + $3 }
+        /^Need to get/ { sub(/\/.*| of .*/, ""); fetch = $4 " " $5 }
+        /^After this operation/ { disk = /freed/ ? "0 B" : $4 " " $5 }
+        END { if (count) printf "deps: with dependencies %d package%s, %s to fetch, %s on disk\n",
+                                count, (count > 1 ? "s" : ""), fetch, disk }' >&2
+    said=$($as apt-get -qq "$@" </dev/null 2>&1) && return
+    printf '%s\n' "$said" | tail -n 20 >&2
     return 1
 }
 
-bring() { # needed|wanted, packages: 0 when apt was run with success
+# The lists are fetched if apt has none, lacks a needed package, or fails with them. An optional
+# package that they lack is none of this release.
+# shellcheck disable=SC2086 # lists of packages
+bring() { # needed|wanted, packages
     what=$1
     shift
-    [ "${OFFLINE:-0}" = 1 ] && return 1
-    command -v apt-get >/dev/null 2>&1 || return 1
-    as=$(root_by "$what")
-    [ "$as" = no ] && return 1
-    apt "$as" "$@"
+    [ "${OFFLINE:-0}" != 1 ] && command -v apt-get >/dev/null 2>&1 && as=$(root_by "$what") ||
+        return 0
+    sort_out "$@"
+    if [ -n "$unknown" ]; then
+        if [ "$what" = needed ] || [ -z "$(apt-get indextargets 'Created-By: Packages')" ]; then
+            if update; then sort_out "$@"; fi
+        fi
+    fi
+    [ -z "$unknown" ] || say "this system's archive has no$unknown"
+    [ -n "$known" ] || return 0
+    apt_install $known || { update && apt_install $known; } || true
+    look
 }
 
 look
@@ -205,21 +261,14 @@ if [ "$target" = absent ]; then
     echo "$absent"
     exit 0
 fi
-if [ -n "$needed" ]; then
-    # shellcheck disable=SC2086
-    if bring needed $needed; then look; fi
-fi
+# shellcheck disable=SC2086
+[ -z "$needed" ] || bring needed $needed
 if [ -n "$needed" ]; then
     say "missing:$missing"
     say "install the packages that hold them; on Debian and Ubuntu:"
     say "  apt-get install$needed"
     exit 1
 fi
-if [ -n "$wanted" ]; then
-    # shellcheck disable=SC2086
-    if bring wanted $wanted; then look; fi
-    if [ -n "$wanted" ]; then
-        say "without these some tests are skipped or columns stay empty:$wanted"
-    fi
-fi
-exit 0
+# shellcheck disable=SC2086
+[ -z "$wanted" ] || bring wanted $wanted
+[ -z "$losses" ] || printf '%s\n' "$losses" >&2
