@@ -3,16 +3,25 @@
 """`make install`: checks the prefix, builds only the files that are installed, and installs them.
 
     PREFIX=DIR [DESTDIR=DIR] [JOBS=N] install.py BUILD [meson option...]
+
+Under sudo only the installation and ldconfig run as root, and the build folder stays the user's.
+The last lines name what was left out.
 """
 import json
 import os
 import pathlib
+import pwd
 import shlex
+import shutil
 import subprocess
 import sys
 from typing import Any
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent
+# option, its installed target, what that is, Debian package
+OPTIONAL = (("web", "pvmweb", "`pvm web`", "libmicrohttpd-dev"),
+            ("fabric", "pvm3fabric", "the fabric, the fast network between nodes", "libfabric-dev"),
+            ("fortran", "pvm3.mod", "`use pvm3` in Fortran", "gfortran"))
 
 
 def objection(destination: pathlib.Path) -> str:
@@ -31,21 +40,64 @@ def introspect(build: pathlib.Path, topic: str) -> Any:
     return json.loads((build / "meson-info" / f"intro-{topic}.json").read_text())
 
 
-def configure(build: pathlib.Path, prefix: str, options: list[str]) -> None:
-    subprocess.check_call([SOURCE / "tools" / "setup.sh", build, f"--prefix={prefix}", *options])
+def builder_of(build: pathlib.Path) -> dict[str, Any]:
+    """Arguments for subprocess: the user who called sudo, if that user can build in |build|."""
+    if os.geteuid() != 0 or os.environ.get("SUDO_UID", "0") == "0":
+        return {}
+    try:
+        user = pwd.getpwuid(int(os.environ["SUDO_UID"]))
+    except (KeyError, ValueError):
+        return {}
+    builder: dict[str, Any] = dict(
+        user=user.pw_uid, group=user.pw_gid,
+        extra_groups=os.getgrouplist(user.pw_name, user.pw_gid),
+        env=dict(os.environ, HOME=user.pw_dir, USER=user.pw_name, LOGNAME=user.pw_name))
+    existing = next(p for p in (build, *build.parents) if p.exists())
+    probe = ["sh", "-c", 'test -w "$0" && test -r "$1"', str(existing), str(SOURCE / "meson.build")]
+    return builder if subprocess.call(probe, **builder) == 0 else {}
+
+
+def hand_back(build: pathlib.Path, builder: dict[str, Any]) -> None:
+    """Gives the builder what root has made there, such as the log of `meson install`."""
+    if builder and (build / "meson-private").is_dir():
+        for _, folders, files, fd in os.fwalk(build):
+            for name in folders + files:
+                if os.lstat(name, dir_fd=fd).st_uid == 0:
+                    os.chown(name, builder["user"], builder["group"], dir_fd=fd,
+                             follow_symlinks=False)
+
+
+def configure(build: pathlib.Path, prefix: str, options: list[str],
+              builder: dict[str, Any]) -> None:
+    subprocess.check_call([SOURCE / "tools" / "setup.sh", build, f"--prefix={prefix}", *options],
+                          **builder)
     if any(o["name"] == "prefix" and o["value"] != prefix
            for o in introspect(build, "buildoptions")):
-        subprocess.check_call(["meson", "configure", build, f"-Dprefix={prefix}"])
+        subprocess.check_call(["meson", "configure", build, f"-Dprefix={prefix}"], **builder)
     # This updates the list of targets. Meson prints some pages, which matter only if it fails.
-    subprocess.check_output(["ninja", "-C", build, "build.ninja"], text=True)
+    subprocess.check_output(["ninja", "-C", build, "build.ninja"], text=True, **builder)
 
 
-def install(build: pathlib.Path) -> None:
+def install(build: pathlib.Path, builder: dict[str, Any]) -> None:
     targets = [os.path.relpath(target["filename"][0], build)
                for target in introspect(build, "targets") if target["installed"]]
-    jobs = ["-j" + os.environ["JOBS"]] if os.environ.get("JOBS") else []
-    subprocess.check_call(["ninja", "--quiet", *jobs, *targets], cwd=build)
+    subprocess.check_call([SOURCE / "tools" / "compile.py", build, *targets], **builder)
     subprocess.check_output(["meson", "install", "-C", build, "--no-rebuild", "--quiet"], text=True)
+
+
+def tell_loader() -> None:
+    """Linux finds a library in /usr/local/lib only by the cache of ldconfig."""
+    ldconfig = shutil.which("ldconfig", path=os.pathsep.join([*os.get_exec_path(), "/sbin"]))
+    if sys.platform == "linux" and os.geteuid() == 0 and ldconfig and subprocess.call([ldconfig]):
+        print("ldconfig failed; programs may need LD_LIBRARY_PATH")
+
+
+def name_left_out(build: pathlib.Path) -> None:
+    installed = {target["name"] for target in introspect(build, "targets") if target["installed"]}
+    options = {option["name"]: option["value"] for option in introspect(build, "buildoptions")}
+    for option, target, what, package in OPTIONAL:
+        if target not in installed and options[option] != "disabled":
+            print(f"left out: {what}; install {package} and run `make install` again")
 
 
 def main() -> None:
@@ -60,16 +112,23 @@ def main() -> None:
     if reason:
         sys.exit(f"make: {reason}; name another folder: make install PREFIX=$HOME/.local")
     print(f"building in {build}", flush=True)
+    builder = builder_of(build)
     try:
-        configure(build, prefix, sys.argv[2:])
-        install(build)
+        hand_back(build, builder)
+        configure(build, prefix, sys.argv[2:], builder)
+        install(build, builder)
     except subprocess.CalledProcessError as failure:
         sys.exit(f"{failure.output or ''}make: {failure.cmd[0]} failed; its reason is above")
+    except KeyboardInterrupt:
+        sys.exit(130)
+    finally:
+        hand_back(build, builder)
+    if not staging:
+        tell_loader()
     print(f"installed in {destination}")
-    if not (destination / "include" / "pvm3.mod").exists():
-        print("for `use pvm3` in Fortran, install gfortran and run `make install` again")
     if not staging and f"{prefix}/bin" not in os.get_exec_path():
         print(f"to use it: export PATH={shlex.quote(prefix + '/bin')}:$PATH")
+    name_left_out(build)
 
 
 if __name__ == "__main__":

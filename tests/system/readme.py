@@ -3,8 +3,10 @@
 """The commands of README.md work in their order and print what it shows.
 
 One shell runs them in a copy of the source, ~/pvm of a fresh home folder; under root it belongs to
-the user nobody. Only `make check` is left out, which runs this test. The copy is compiled without
-optimisation to save time, and then serves to check what `make install` builds and refuses.
+the user nobody. Only `make check` is left out. The copy is compiled without optimisation to save
+time, and then serves to check what `make install` builds.
+
+    readme.py --here    runs them in the source itself, with its folder build; for tools/debian.sh
 """
 import os
 import pathlib
@@ -62,6 +64,9 @@ class Shell:
             subprocess.run(["chown", "-hR", str(NOBODY), machine.tmp], check=True)
         machine.env = dict(HOME=machine.tmp, PVM_TMP=machine.tmp, TMPDIR=machine.tmp,
                            PATH=str(self.programs), OFFLINE="1", MESON_OPTIONS="--buildtype=plain")
+        self.start(machine)
+
+    def start(self, machine):
         self.bash = machine.popen(["bash", "-o", "pipefail"], cwd=self.source, bufsize=0,
                                   stdin=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.lines = pvmtest.Lines(self.bash)
@@ -77,18 +82,43 @@ class Shell:
         return lines[:-1]
 
 
-def follow_readme(tap, shell):
+class ShellHere(Shell):
+    """The same in the source itself, with all programs."""
+
+    def __init__(self, machine):
+        self.source = machine.build.source
+        machine.env = dict(HOME=machine.tmp, PVM_TMP=machine.tmp, TMPDIR=machine.tmp, OFFLINE="1",
+                           PATH=SYSTEM_PATH, PVM_ALLOW_ROOT="1", PYTHONDONTWRITEBYTECODE="1")
+        self.start(machine)
+
+
+def follow_readme(tap, shell, is_wanted=lambda command: True):
     steps = steps_of((shell.source / "README.md").read_text())
     tap.ok(steps[0][0] == "make demo" and steps[-1][0] == "pvm halt", "it leads from demo to halt")
-    for command, typed, shown in steps:
+    for command, typed, shown in (step for step in steps if is_wanted(step[0])):
         with tap.story(command.replace("#", "")):
             lines = shell.run(command, typed)
             printed = [general(line, socket.gethostname()) for line in lines]
             missing = [line for line in shown if general(line, "vm") not in printed]
             assert not missing, "%s is not in:\n%s" % (missing, "\n".join(lines))
-            assert not command.startswith("make install") or len(lines) <= 6, lines
+            said = [line for line in lines if not line.startswith("compiling: ")]
+            assert not command.startswith("make install") or len(said) <= 10, lines
         if tap.failed:
             return
+
+
+def follow_python(tap, shell):
+    name = "pip install ./python in a venv, and the example"
+    if shell.run("/usr/bin/python3 -c 'import mesonpy, cloudpickle, ensurepip' || true"):
+        tap.skip(name, "the packages of `tools/deps.sh python` are not installed")
+        return
+    with tap.story(name):
+        example = re.findall(r"(?ms)^```python\n(.*?)^```",
+                             (shell.source / "README.md").read_text())[0]
+        shell.run("/usr/bin/python3 -m venv --system-site-packages ~/env")
+        shell.run("~/env/bin/pip install --no-index --no-build-isolation ./python")
+        lines = shell.run("~/env/bin/python -", example.splitlines())
+        assert lines == [str([x * x for x in range(10)])], lines
 
 
 def check_building(tap, shell):
@@ -100,14 +130,6 @@ def check_building(tap, shell):
         again = [o for o in build.glob("src/libpvm/liblibpvm.a.p/*.o")
                  if o.stat().st_mtime_ns > demo_ns]
         assert 1 <= len(again) <= 2, again
-    shell.run("cd ~/pvm && ln -s pvm ~/link")
-    for words, reason in (("PREFIX=$HOME/pvm", "source folder"), ("PREFIX=.", "source folder"),
-                          ("PREFIX='~/link/'", "source folder"), ("PREFIX=", "is empty"),
-                          ("DESTDIR=$HOME PREFIX=/pvm", "source folder"),
-                          ("PREFIX=README.md/x", "not a folder")):
-        with tap.story("make install %s is refused" % words):
-            lines = shell.run("make install " + words, status=2)
-            assert reason in "".join(lines) and (shell.source / "include/pvm3.h").exists(), lines
     name = "a Fortran compiler that comes later gets its module, in a prefix with a blank"
     compiler = shutil.which("gfortran", path=SYSTEM_PATH)
     if not compiler:
@@ -123,7 +145,8 @@ def check_building(tap, shell):
 def main():
     pvmtest.end_on_signals()
     build = pvmtest.require_build()
-    wrap = AS_NOBODY if os.geteuid() == 0 else []
+    is_here = sys.argv[1:] == ["--here"]
+    wrap = AS_NOBODY if os.geteuid() == 0 and not is_here else []
     if build.is_sanitized():
         pvmtest.skip_all("it makes a build of its own, without sanitizers")
     for tool in ["bash", "make", "meson", "ninja", "python3"] + wrap[:1]:
@@ -133,10 +156,12 @@ def main():
         pvmtest.skip_all("root cannot become another user here")
     tap = pvmtest.Tap()
     with pvmtest.Machine(build, wrap=wrap) as machine:
-        shell = Shell(machine)
+        shell = ShellHere(machine) if is_here else Shell(machine)
         follow_readme(tap, shell)
         if not tap.failed:
-            check_building(tap, shell)
+            follow_python(tap, shell)
+            if not is_here:
+                check_building(tap, shell)
             with tap.story("nothing is left running"):
                 shell.bash.stdin.close()
                 machine.expect_nothing_left()

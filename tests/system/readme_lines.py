@@ -1,0 +1,35 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The commands of README.md other than make print what it shows, with an installation of the build
+folder in ~/.local. readme.py runs all of them, and compiles the tree for it."""
+import pathlib
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import pvmtest  # noqa: E402
+from install import option_of  # noqa: E402
+from readme import ShellHere, follow_readme  # noqa: E402
+
+
+def main():
+    pvmtest.end_on_signals()
+    build = pvmtest.require_build()
+    if build.is_sanitized():
+        pvmtest.skip_all("its programs are compiled without sanitizers")
+    tap = pvmtest.Tap()
+    with pvmtest.Machine(build) as machine:
+        staging = machine.tmp / "staging"
+        subprocess.run(["meson", "install", "-C", build.folder, "--no-rebuild", "--quiet",
+                        "--destdir", staging], stdout=subprocess.DEVNULL, check=True)
+        (staging / option_of(build, "prefix").lstrip("/")).rename(machine.tmp / ".local")
+        shell = ShellHere(machine)
+        follow_readme(tap, shell, lambda command: not command.startswith("make "))
+        with tap.story("nothing is left running"):
+            shell.bash.stdin.close()
+            machine.expect_nothing_left()
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())

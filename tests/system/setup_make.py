@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""What tools/compile.py and tools/install.py do and say, in a project of a few steps that needs no
+compiler. deps.sh and ldconfig are mocks; sudo is root with SUDO_UID."""
+import os
+import pathlib
+import pty
+import pwd
+import shutil
+import signal
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import pvmtest  # noqa: E402
+
+STEPS = r"""
+rule touch
+  command = touch $out
+rule fail
+  command = printf 'x.c:1: error: one\n  two\n'; false
+rule hang
+  command = echo $$$$ >pid; exec sleep 600
+build a: touch
+build b: touch a
+build c: touch b
+build bad: fail
+build long: hang
+default c
+"""
+PROJECT = """project('small')
+custom_target('pvm3.mod', output: 'pvm3.mod', command: ['touch', '@OUTPUT@'], install: true,
+              install_dir: 'include')
+"""
+OPTIONS = "".join(f"option('{name}', type: 'feature')\n" for name in ("web", "fabric", "fortran"))
+
+
+def write(path, text):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+    path.chmod(0o755)
+
+
+def compiling(tap, machine):
+    folder = machine.tmp / "steps"
+    write(folder / "build.ninja", STEPS)
+    command = [machine.build.source / "tools/compile.py", folder]
+    with tap.story("a log gets the first count and the last, and nothing if all is made"):
+        outcome = machine.run(command)
+        lines = outcome.out.splitlines()
+        assert outcome.status == 0 and lines[0] == "compiling: 1 of 3", outcome
+        assert lines[-1] == "compiling: 3 of 3", outcome
+        assert str(machine.run(command)) == "ended with 0\n"
+    with tap.story("a terminal gets one line that counts"):
+        (folder / "a").unlink()
+        (folder / "b").unlink()
+        (folder / "c").unlink()
+        screen, terminal = pty.openpty()
+        machine.popen(command, stdout=terminal, env=dict(machine.env, TERM="xterm"))
+        os.close(terminal)
+        with open(screen, "rb") as shown:
+            line = shown.readline()
+        counts = (b"compiling: %d of 3" % n for n in (1, 2, 3))
+        assert line == b"\r\x1b[K".join(counts) + b"\r\n", line
+    with tap.story("a compiler's message comes whole, with the status"):
+        outcome = machine.run(command + ["bad"])
+        assert outcome.status == 1 and "\nx.c:1: error: one\n  two\n" in outcome.out, outcome
+    with tap.story("JOBS goes to ninja"):
+        outcome = machine.run(command, env=dict(machine.env, JOBS="many"))
+        assert outcome.status == 1 and "invalid -j" in outcome.out, outcome
+    for name, kill, number in (("Ctrl-C", os.killpg, signal.SIGINT),
+                               ("SIGTERM", os.kill, signal.SIGTERM)):
+        with tap.story(f"{name} ends it and its steps"):
+            (folder / "pid").write_text("")
+            child = machine.popen(command + ["long"])
+            pvmtest.wait_until((folder / "pid").read_text, "the step runs")
+            kill(child.pid, number)
+            errors = child.communicate(timeout=pvmtest.STEP_LIMIT_S)[1]
+            assert child.returncode == -number and not errors, (child.returncode, errors)
+            machine.expect_nothing_left()
+
+
+def installing(tap, machine):
+    source, home = machine.tmp / "pvm", machine.tmp
+    for name in "tools/compile.py", "tools/install.py", "tools/setup.sh", "include/pvm3.h":
+        write(source / name, (machine.build.source / name).read_text())
+    write(source / "tools/deps.sh", "#!/bin/sh\n")
+    write(source / "meson.build", PROJECT)
+    write(source / "meson_options.txt", OPTIONS)
+    write(home / "bin/ldconfig", f"#!/bin/sh\necho called >>{home}/ldconfig\n")
+    (home / "link").symlink_to(source)
+
+    def install(build, *options, status=0, **variables):
+        outcome = machine.run([source / "tools/install.py", build, *options], 300, cwd=source,
+                              env={**machine.env, "PATH": f"{home}/bin:{os.environ['PATH']}",
+                                   "DESTDIR": "", "SUDO_UID": "0", **variables})
+        assert outcome.status == status, outcome
+        return outcome.out + outcome.err
+
+    for prefix, staging, reason in (
+            ("~/pvm", "", "source folder"), (".", "", "source folder"), ("", "", "is empty"),
+            ("~/link/", "", "source folder"), ("/pvm", "~", "source folder"),
+            ("meson.build/x", "", "not a folder")):
+        with tap.story(f"PREFIX={prefix} DESTDIR={staging} is refused"):
+            assert reason in install("build", status=1, PREFIX=prefix, DESTDIR=staging)
+            assert not (source / "build").exists()
+    with tap.story("it says that it configures and compiles, and last what was left out"):
+        said = install("staged", "-Dfabric=disabled", PREFIX="/opt/x", DESTDIR="~/staging")
+        assert "configuring" in said and "compiling" in said and said.count("left out") == 1, said
+        assert "left out: `pvm web`; install libmicrohttpd-dev" in said.splitlines()[-1], said
+        assert (home / "staging/opt/x/include/pvm3.mod").exists()
+        assert not (home / "ldconfig").exists(), "DESTDIR needs no ldconfig"
+    name = "sudo leaves no file of root in a new or an old build folder, and runs ldconfig"
+    if os.geteuid() != 0:
+        tap.skip(name, "needs root")
+        return
+    with tap.story(name):
+        user = pwd.getpwnam("nobody").pw_uid
+        home.chmod(0o755)
+        subprocess.run(["chown", "-R", str(user), source], check=True)
+        for count in 1, 2:
+            install("build", PREFIX=f"{home}/prefix", SUDO_UID=str(user),
+                    PATH=f"{home}/bin:/usr/local/bin:/usr/bin:/bin")
+            of_root = [path for path in source.rglob("*") if path.lstat().st_uid != user]
+            assert not of_root, of_root
+            assert (home / "prefix/include/pvm3.mod").stat().st_uid == 0
+            assert (home / "ldconfig").read_text() == "called\n" * count
+            os.chown(source / "build/.ninja_log", 0, 0)  # as after `sudo make uninstall`
+
+
+def main():
+    pvmtest.end_on_signals()
+    for tool in "meson", "ninja":
+        if not shutil.which(tool):
+            pvmtest.skip_all(f"{tool} is not installed")
+    tap = pvmtest.Tap()
+    with pvmtest.Machine(pvmtest.Build()) as machine:
+        compiling(tap, machine)
+        installing(tap, machine)
+    return tap.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
