@@ -6,11 +6,19 @@
 ...     list(ex.map(lambda x: x ** 2, range(5)))
 [0, 1, 4, 9, 16]
 """
+import sys
+import warnings
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+if "t" in sys.abiflags:  # free-threaded; or each worker would say it again
+    warnings.filterwarnings("ignore", r".*\(GIL\) has been enabled .* 'pvm\._core'", RuntimeWarning)
+
 try:
     from ._core import recv, recv_into, send, send_array
+
+    if not getattr(sys, "_is_gil_enabled", lambda: True)():
+        raise ImportError("pvm needs the GIL: leave out PYTHON_GIL=0 and -X gil=0", name="pvm")
 except ImportError as error:
     if "pvm3" in str(error) or "undefined symbol" in str(error):  # the latter: PVM 3.4's library
         raise ImportError("libpvm3.so.3 not found: install PVM, or the complete package by pip",

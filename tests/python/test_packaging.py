@@ -2,24 +2,35 @@
 """Builds the distributions, installs them in fresh environments, and runs the gallery there.
 
 Under root the gallery runs as nobody. The complete wheel bundles the programs of the build folder,
-unless --compile is given.
+unless --compile is given. Only `make check-all` builds packages (PVM_TEST_FULL=1).
 """
+import base64
+import hashlib
 import importlib.util
 import os
+import re
+import runpy
 import shutil
 import subprocess
 import sys
+import types
+import zipfile
 
 import cloudpickle
 import pytest
 
 import pvm
+import pvmtest
 from helpers import SOURCE, gallery_script
 
 NOBODY = "65534"
 MISSING = [*(name for name in ("mesonpy", "build", "pip") if not importlib.util.find_spec(name)),
            *(name for name in ("git", "patchelf", "setpriv") if not shutil.which(name))]
-pytestmark = pytest.mark.skipif(bool(MISSING), reason=f"{' '.join(MISSING)}: not installed")
+
+
+def builds_packages(test):
+    test.__test__ = pvmtest.FULL
+    return pytest.mark.skipif(bool(MISSING), reason=f"{' '.join(MISSING)}: not installed")(test)
 
 
 def run(*command, **more):
@@ -56,6 +67,38 @@ def run_gallery(box):
     return os.path.relpath(library.strip())
 
 
+def test_every_module_is_listed():
+    listed = re.findall(r"'([\w.]+)'", (SOURCE / "python/pvm/meson.build").read_text())
+    assert set(os.listdir(SOURCE / "python/pvm")) - set(listed) <= {"meson.build", "__pycache__"}
+
+
+@pytest.mark.parametrize("suffix, given, tag", [
+    ("abi3", "cp313-cp313", "cp311-abi3"), ("abi3", "cp311-abi3", "cp311-abi3"),
+    ("cpython-314t-x86_64-linux-gnu", "cp314-cp314t", "cp314-cp314t")])
+def test_tag_of_the_wheel(monkeypatch, suffix, given, tag):
+    def build_wheel(folder, *settings):
+        with zipfile.ZipFile(f"{folder}/pvm-1-{given}-linux_x86_64.whl", "w") as wheel:
+            wheel.writestr(f"pvm/_core.{suffix}.so", "")
+            about = f"Tag: {given}-linux_x86_64\n".encode()
+            wheel.writestr("pvm-1.dist-info/WHEEL", about)
+            wheel.writestr("pvm-1.dist-info/RECORD", record_of(about))
+        return os.path.basename(wheel.filename)
+
+    def record_of(about):
+        digest = base64.urlsafe_b64encode(hashlib.sha256(about).digest()).rstrip(b"=")
+        return b"pvm-1.dist-info/WHEEL,sha256=%s,%d\n" % (digest, len(about))
+
+    monkeypatch.setitem(sys.modules, "mesonpy", types.SimpleNamespace(build_wheel=build_wheel))
+    os.mkdir("dist")
+    name = runpy.run_path(str(SOURCE / "python/backend.py"))["build_wheel"]("dist")
+    assert [name] == os.listdir("dist") == [f"pvm-1-{tag}-linux_x86_64.whl"]
+    with zipfile.ZipFile("dist/" + name) as wheel:
+        about = wheel.read("pvm-1.dist-info/WHEEL")
+        assert about == f"Tag: {tag}-linux_x86_64\n".encode()
+        assert wheel.read("pvm-1.dist-info/RECORD") == record_of(about)
+
+
+@builds_packages
 def test_source_package_to_complete_wheel(box, checkout, pytestconfig):
     options = ["-Druntime=bundled"]
     if not pytestconfig.getoption("compile"):
@@ -63,7 +106,7 @@ def test_source_package_to_complete_wheel(box, checkout, pytestconfig):
     run(sys.executable, "-m", "build", "--no-isolation", "-o", "dist", checkout / "python",
         *("-Csetup-args=" + option for option in options))
     source, = box.tmp.glob(f"dist/pvm-{pvm.__version__}.tar.gz")
-    wheel, = box.tmp.glob("dist/pvm-*-abi3-*.whl")
+    wheel, = box.tmp.glob("dist/pvm-*-cp311-abi3-*.whl")
     shutil.unpack_archive(source)
     run("meson", "setup", "configured", f"pvm-{pvm.__version__}/runtime", "-Dtests=false",
         "-Dfortran=disabled")
@@ -80,6 +123,7 @@ def test_source_package_to_complete_wheel(box, checkout, pytestconfig):
     assert ["_runtime" in line for line in needs if "libuv" in line or "crypto" in line] == [1, 1]
 
 
+@builds_packages
 def test_git_url_with_an_installed_pvm(box, checkout):
     for folder, patterns in {
             "bin": ["src/pvmd/pvmd"], "lib/pkgconfig": ["packaging/pvm3.pc"],
