@@ -10,8 +10,10 @@
 # -b shows a folder of this machine inside. No mount and no process outlives the command.
 # Roots are kept in PVM_RELEASE_CACHE; `make` starts anew when the packages differ, else upgrades.
 # DEBIAN_MIRROR and DEBIAN_SECURITY_MIRROR replace the mirrors of this machine's apt.
+# DEBIAN_SUITE names another release than bookworm, for `make`.
 set -eu
-suite=bookworm
+suite=${DEBIAN_SUITE:-bookworm}
+base=base${DEBIAN_SUITE:+-$DEBIAN_SUITE}
 roots=${PVM_RELEASE_CACHE:-/var/cache/pvm-release}/roots
 PATH=$PATH:/usr/sbin:/sbin
 
@@ -28,29 +30,37 @@ mirror_of() { # suite
 }
 
 bootstrap() {
-    mirror=${DEBIAN_MIRROR:-$(mirror_of $suite)}
-    security=${DEBIAN_SECURITY_MIRROR:-$(mirror_of $suite-security)}
-    new=$roots/base.new
+    # shellcheck disable=SC1091 # a mirror has all releases, so that of this machine's will do
+    own=$(. /etc/os-release && echo "${VERSION_CODENAME:-$suite}")
+    if [ -z "${DEBIAN_SUITE:-}" ]; then
+        mirror=${DEBIAN_MIRROR:-$(mirror_of "$own")}
+        security=${DEBIAN_SECURITY_MIRROR:-$(mirror_of "$own-security")}
+    else # nothing is released from it: debootstrap's own mirror will do, without security updates
+        mirror=${DEBIAN_MIRROR:-$(mirror_of "$own" 2>/dev/null)} || mirror=
+        security=${DEBIAN_SECURITY_MIRROR:-$(mirror_of "$own-security" 2>/dev/null)} || security=
+    fi
+    new=$roots/$base.new
     rm -rf "$new"
-    unshare --mount debootstrap --variant=minbase --include=eatmydata $suite "$new" "$mirror"
-    echo "deb $security $suite-security main" >>"$new/etc/apt/sources.list"
+    unshare --mount --pid --kill-child debootstrap --variant=minbase --include=eatmydata \
+        "$suite" "$new" ${mirror:+"$mirror"}
+    [ -z "$security" ] || echo "deb $security $suite-security main" >>"$new/etc/apt/sources.list"
     echo 'APT::Install-Recommends "false"; Acquire::Languages "none";' \
         >"$new/etc/apt/apt.conf.d/small"
     printf '#!/bin/sh\nexit 101\n' >"$new/usr/sbin/policy-rc.d" # packages start no service
     chmod +x "$new/usr/sbin/policy-rc.d"
     printf '127.0.0.1 localhost\n127.0.1.1 fresh\n' >"$new/etc/hosts"
     rm -f "$new"/var/cache/apt/archives/*.deb
-    mv "$new" "$roots/base"
+    mv "$new" "$roots/$base"
 }
 
 make_root() { # name, packages
     name=$1
     shift
     mkdir -p "$roots"
-    (flock 9 && if ! [ -d "$roots/base" ]; then bootstrap; fi) 9>"$roots/lock"
+    (flock 9 && if ! [ -d "$roots/$base" ]; then bootstrap; fi) 9>"$roots/lock"
     if [ "$(cat "$roots/$name.packages" 2>/dev/null)" != "with $*" ]; then
         rm -rf "${roots:?}/$name" "$roots/$name.packages"
-        cp -a "$roots/base" "$roots/$name"
+        cp -a "$roots/$base" "$roots/$name"
     fi
     # shellcheck disable=SC2016 # for the shell inside
     "$0" fetch "$name" eatmydata sh -ec '
