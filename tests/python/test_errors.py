@@ -26,7 +26,7 @@ def test_no_library(box):
     if not shutil.which("patchelf"):
         pytest.skip("patchelf is not installed")
     shutil.copytree(os.path.dirname(pvm.__file__), "pvm")
-    box.run(["patchelf", "--remove-rpath", "pvm/_core.abi3.so"])
+    box.run(["patchelf", "--remove-rpath", "pvm/" + os.path.basename(pvm._core.__file__)])
     assert box.run([sys.executable, "-c", "import pvm"]).err.endswith(
         "ImportError: libpvm3.so.3 not found: install PVM, or the complete package by pip\n")
 
