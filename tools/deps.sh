@@ -59,7 +59,7 @@ py   cloudpickle    python3-cloudpickle check? bench? python
 py   numpy          python3-numpy       check? bench?
 py   pytest         python3-pytest      check?
 cmd  patchelf       patchelf            check? python        | some tests of Python
-py   joblib         python3-joblib      check? bench?
+py   joblib         python3-joblib      ci? bench?
 py   dask           python3-dask        ci?
 py   nbclient       python3-nbclient    ci?
 py   ipykernel      python3-ipykernel   ci?
@@ -73,8 +73,8 @@ cmd  setpriv        util-linux          check?      | the tests with other users
 cmd  ip             iproute2            check? dist
 cmd  ssh-keygen     openssh-client      check? dist | the tests of hosts behind ssh
 cmd  sshd           openssh-server      ci? dist? service
-cmd  busybox        busybox-static      check? dist
-cmd  csh            tcsh                check?      | the tests of other shells
+cmd  busybox        busybox-static      ci? dist
+cmd  csh            tcsh                ci?         | the tests of other shells
 cmd  zsh            zsh                 ci?
 cmd  fish           fish                ci?
 cmd  systemd-tmpfiles systemd-standalone-tmpfiles ci? | the test with systemd-tmpfiles
