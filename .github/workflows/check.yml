@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# Each job is a make target, which installs what it needs. The containers are Debian 12, which has
+# the original PVM; they are privileged because tests make network namespaces.
+---
+name: check
+
+"on":
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+env: # in a container the checkout belongs to another user
+  GIT_CONFIG_COUNT: 1
+  GIT_CONFIG_KEY_0: safe.directory
+  GIT_CONFIG_VALUE_0: "*"
+
+jobs:
+  check:
+    runs-on: ubuntu-latest
+    container:
+      image: buildpack-deps:bookworm
+      options: --init --privileged --shm-size=2g
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: make check-ci
+
+  sanitizers:
+    runs-on: ubuntu-latest
+    container:
+      image: buildpack-deps:bookworm
+      options: --init --privileged --shm-size=2g
+    steps:
+      - uses: actions/checkout@v4
+      - run: make check-sanitizers
+
+  debian13:
+    name: Debian 13
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: sudo make check-debian13
