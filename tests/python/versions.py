@@ -2,12 +2,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The Python package on the oldest, the newest and the free-threaded Python of conda-forge.
 
-    PVM_TEST_BUILD=build tests/python/versions.py [FILE[::TEST]...] [pytest's options]
+    PVM_TEST_BUILD=build tests/python/versions.py [FILE[::TEST]...]
 
 Each builds a wheel, with the programs of the build folder. The oldest and the newest then swap
 theirs, and all three run the tests of this folder. The environments stay in BUILD/pythons, and are
 made anew after a week. Prints TAP.
 """
+import concurrent.futures
 import os
 import pathlib
 import re
@@ -93,11 +94,19 @@ class Python:
                  builder.wheel)
         self.run("-c", NONE_IS_KEPT)
 
-    def pytest(self):
+    def pytest(self, selection):
         said = self.run("-m", "pytest", "-q", "-rs", "--tb=short", "-p", "no:cacheprovider",
-                        "--ignore=test_packaging.py", *sys.argv[1:])
-        for line in re.findall(r"(?m)^SKIPPED.*|^\d+ passed.*", said):
-            print("# " + line)
+                        selection)
+        return "".join(f"# {selection}: {line}\n"
+                       for line in re.findall(r"(?m)^SKIPPED.*|^\d+ passed.*", said))
+
+    def run_tests(self):
+        """Each file in a process of its own, as in run.py. They mostly wait."""
+        selections = sys.argv[1:] or [path.name for path in sorted(HERE.glob("test_*.py"))
+                                      if path.name != "test_packaging.py"]
+        with concurrent.futures.ThreadPoolExecutor(2) as threads:
+            for notes in threads.map(self.pytest, selections):
+                print(notes, end="", flush=True)
 
 
 def main():
@@ -122,7 +131,7 @@ def main():
         with tap.story(f"the {python.folder.name} Python passes the tests with the wheel of the "
                        f"{builder.folder.name}"):
             python.install(builder)
-            python.pytest()
+            python.run_tests()
     with tap.story("the free-threaded Python turns its GIL on in silence"):
         assert free.run("-c", "import sys; print(sys._is_gil_enabled()); import pvm; "
                               "print(sys._is_gil_enabled())") == "False\nTrue\n"

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What tools/deps.sh installs and says. Its PATH has mocks of apt, sudo and the probes' tools."""
+"""tools/deps.sh installs little and says so. Its PATH has mocks of apt, sudo and pkg-config."""
 import contextlib
 import pathlib
 import shutil

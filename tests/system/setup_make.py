@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What tools/compile.py and tools/install.py do and say, in a project of a few steps that needs no
+"""Runs tools/compile.py and tools/install.py in a project of a few steps that needs no
 compiler. deps.sh and ldconfig are mocks; sudo is root with SUDO_UID."""
 import os
 import pathlib
