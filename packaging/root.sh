@@ -30,12 +30,11 @@ mirror_of() { # suite
 }
 
 bootstrap() {
-    # shellcheck disable=SC1091 # a mirror has all releases, so that of this machine's will do
-    own=$(. /etc/os-release && echo "${VERSION_CODENAME:-$suite}")
     if [ -z "${DEBIAN_SUITE:-}" ]; then
-        mirror=${DEBIAN_MIRROR:-$(mirror_of "$own")}
-        security=${DEBIAN_SECURITY_MIRROR:-$(mirror_of "$own-security")}
+        mirror=${DEBIAN_MIRROR:-$(mirror_of "$suite")}
+        security=${DEBIAN_SECURITY_MIRROR:-$(mirror_of "$suite-security")}
     else # nothing is released from it: debootstrap's own mirror will do, without security updates
+        own=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release) # its mirror has all releases
         mirror=${DEBIAN_MIRROR:-$(mirror_of "$own" 2>/dev/null)} || mirror=
         security=${DEBIAN_SECURITY_MIRROR:-$(mirror_of "$own-security" 2>/dev/null)} || security=
     fi
