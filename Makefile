@@ -2,10 +2,13 @@
 # The entry point; the build itself is meson.build. `make help` lists the targets.
 #
 #   make demo                a virtual machine of four hosts draws a picture and survives a loss
-#   make check               builds and runs every test
+#   make check               builds, and tests every behaviour (TESTS='system/*' chooses)
+#   make check-quick         the tests that need under a minute
+#   make check-all           also long repetitions, sanitizers, other builds and systems
 #   make install PREFIX=DIR  installs (DESTDIR= is honoured)
 #
 # OFFLINE=1 installs no packages. BUILD=DIR builds elsewhere. MESON_OPTIONS=... goes to meson setup.
+# With STRICT=1 a check fails on a skip that tests/skips.txt does not list.
 
 PREFIX ?= /usr/local
 BUILD ?= build
@@ -16,33 +19,56 @@ JOBS ?=
 export PVM_ALLOW_ROOT = 1
 export PYTHONDONTWRITEBYTECODE = 1
 # What the user's own virtual machine is called is none of the tests' business.
-unexport PVM_VMID PVM_TMP PVMSOCK PVMEPID MAKEFLAGS MFLAGS
+unexport PVM_VMID PVM_TMP PVMSOCK PVMEPID MAKEFLAGS MFLAGS STRICT TESTS
 
-NINJA = ninja -C $(BUILD) $(if $(JOBS),-j$(JOBS)) --quiet
-
-.PHONY: build demo check check-quick bench install uninstall asan tsan generic musl clang fuzz night \
-        dist lint tidy format clean help
+.PHONY: build demo check check-quick check-all check-ci check-sanitizers check-debian13 bench \
+        install uninstall asan tsan generic musl clang fuzz night dist lint format clean help
 
 DEMO_TARGETS = src/pvmd/pvmd src/console/pvm examples/picture
 SETUP = tools/setup.sh $(BUILD) $(MESON_OPTIONS)
+COMPILE = JOBS=$(JOBS) tools/compile.py $(BUILD)
+CHECK = tools/check.py $(BUILD) $(if $(filter 1,$(STRICT)),--skips tests/skips.txt) \
+        $(foreach test,$(TESTS),'$(test)')
+VARIANT = JOBS=$(JOBS) tools/variant.sh $(BUILD)
+
+# Each target gets its packages before Meson looks for them, also under `make -j`.
+define build_tree
+@$(SETUP)
+@$(COMPILE)
+endef
 
 build: deps-build
-	@$(SETUP)
-	@$(NINJA)
+	$(build_tree)
 
 demo: deps-demo
 	@$(SETUP)
-	@$(NINJA) $(DEMO_TARGETS)
+	@$(COMPILE) $(DEMO_TARGETS)
 	@tools/demo.py $(BUILD)
 
-check: deps-check build
-	@tools/check.py $(BUILD)
+check: deps-check
+	$(build_tree)
+	@$(CHECK)
 
-# Seconds instead of minutes: what runs before each commit.
-check-quick: build
-	@tools/check.py $(BUILD) --suite lint --suite unit --suite sim
+check-quick: deps-check
+	$(build_tree)
+	@$(CHECK) --quick
 
-bench: deps-bench build
+check-all: deps-check-all
+	$(build_tree)
+	@$(CHECK) --all
+
+check-ci:
+	@.ci/run
+
+# Two parts of check-all, for a job of their own.
+check-sanitizers: deps-check
+	@$(VARIANT) asan
+	@$(VARIANT) tsan
+check-debian13:
+	@tools/debian.sh 13
+
+bench: deps-bench
+	$(build_tree)
 	@bench/run $(BUILD)
 
 install: export PREFIX := $(PREFIX)
@@ -52,33 +78,32 @@ install: deps-build
 uninstall:
 	@test -f $(BUILD)/meson-logs/install-log.txt || \
 	    { echo "make: $(BUILD) knows of no installation; uninstall where you installed" >&2; exit 1; }
-	@$(NINJA) uninstall
+	@ninja -C $(BUILD) --quiet uninstall
 
 # All packages, built and tested in fresh roots (docs/releasing.md).
 dist:
 	@tools/release.sh $(STEPS)
 
 # Other builds of the same tree, each with the tests that mean something there.
-asan: deps-build
-	@tools/variant.sh asan
-tsan: deps-build
-	@tools/variant.sh tsan
-generic: deps-build
-	@tools/variant.sh generic
-musl: deps-check
-	@tools/variant.sh musl
+asan: deps-check
+	@$(VARIANT) asan --suite system
+tsan generic: deps-check
+	@$(VARIANT) $@
+musl: deps-check-all
+	@$(VARIANT) musl
 clang: deps-fuzz
-	@tools/variant.sh clang
+	@$(VARIANT) clang
 fuzz: deps-fuzz
-	@tools/variant.sh fuzz $(SECONDS)
+	@$(VARIANT) fuzz $(SECONDS)
 
 # As long as there is time: more seeds, more fuzzing. HOURS=8 by default; resumes where it stopped.
-night: deps-fuzz build
+night: deps-fuzz
+	$(build_tree)
 	@tools/night.sh $(BUILD) $(HOURS)
 
-lint: deps-lint build
-	@tools/check.py $(BUILD) --suite lint
-	@tools/lint.sh $(BUILD)
+lint: deps-lint
+	$(build_tree)
+	@$(CHECK) --suite lint
 
 format: deps-format
 	@tools/format.sh
@@ -90,5 +115,6 @@ deps-%:
 	@tools/deps.sh $*
 
 help:
-	@sed -n '3,9s/^# *//p' Makefile
-	@echo "more: build check-quick bench dist uninstall asan tsan generic musl clang fuzz night lint format clean"
+	@sed -n '3,11s/^# *//p' Makefile
+	@echo "more: build check-ci check-sanitizers check-debian13 bench dist uninstall asan tsan generic"
+	@echo "      musl clang fuzz night lint format clean"

@@ -1,4 +1,4 @@
-# Suites: unit sim xport abi api lint debian system. tools/check.py runs them all and counts.
+# tools/check.py runs the tests; tools/runner/listing.py says what their arguments mean to it.
 tap_inc = include_directories('lib')
 test_env = environment({
   'PVM_TEST_SOURCE': meson.project_source_root(),
@@ -11,7 +11,8 @@ python = find_program('python3')
 names_in = [python, '-c', '''import pathlib, sys
 print(*sorted(p.stem for p in pathlib.Path(sys.argv[1]).glob("*" + sys.argv[2])))''']
 foreach suite : ['unit', 'scenario', 'nodes', 'abi', 'api', 'conformance', 'debian', 'lint',
-                 'xport', 'system', 'fuzz', 'model', 'kill', 'bench', 'random', 'python']
+                 'xport', 'system', 'fuzz', 'model', 'kill', 'bench', 'random', 'python',
+                 'builds']
   if fs.exists(suite / 'meson.build')
     subdir(suite)
   endif

@@ -10,6 +10,7 @@ import pathlib
 import re
 import sys
 
+import layers
 from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -21,21 +22,6 @@ ISO_C_PURE = {"assert.h", "ctype.h", "errno.h", "float.h", "inttypes.h", "limits
 STDIO_ALLOWED = {"src/base/str.c", "src/base/arena.c"}
 PROGRAM_HEADERS = {"stdio.h", "time.h", "signal.h", "unistd.h", "sys/resource.h",
                    "sys/types.h", "sys/wait.h"}
-
-
-def read_table(path):
-    allowed, pure = {}, set()
-    for line in path.read_text().splitlines():
-        line = line.split("#", 1)[0].strip()
-        if not line:
-            continue
-        name, users = line.split(":", 1)
-        name = name.strip()
-        if name.endswith("*"):
-            name = name[:-1]
-            pure.add(name)
-        allowed[name] = set(users.split()) | {name}
-    return allowed, pure
 
 
 def folder_of(layer):
@@ -81,7 +67,7 @@ def check_layer(layer, allowed, pure, public):
 
 
 def main():
-    allowed, pure = read_table(ROOT / "tools" / "layers.txt")
+    allowed, pure = layers.read()
     public = {p.name for p in (ROOT / "include").glob("*.h")}
     folders = {p.name for p in (ROOT / "src").iterdir() if p.is_dir()}
     points = Points()

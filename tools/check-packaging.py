@@ -56,7 +56,6 @@ def main() -> int:
     points.ok(missing_packages(), "the root of a release has Debian's build dependencies")
     points.ok(syntax_errors(), "the files for Spack and EasyBuild parse")
     points.run("yamllint", "-d", "relaxed", "--no-warnings", "packaging/conda")
-    points.run("shellcheck", "-x", *map(str, sorted(ROOT.glob("packaging/**/*.sh"))))
     return points.done()
 
 

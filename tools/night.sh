@@ -34,7 +34,7 @@ while [ "$(date +%s)" -lt "$end" ]; do
         seed=$((seed + 200))
         echo $seed >"$state/seed"
     fi
-    tools/variant.sh fuzz 120 >"$state/fuzz.log" 2>&1 || {
+    tools/variant.sh "$build" fuzz 120 >"$state/fuzz.log" 2>&1 || {
         failed=1
         tail -n 20 "$state/fuzz.log"
     }

@@ -9,7 +9,8 @@ from collections.abc import Iterable
 class Points:
     """Prints as it goes; main() ends with done()."""
 
-    def __init__(self) -> None:
+    def __init__(self, root: pathlib.Path = pathlib.Path(__file__).resolve().parent.parent) -> None:
+        self.root = root
         self.count = 0
         self.failed = 0
 
@@ -32,8 +33,8 @@ class Points:
         if not shutil.which(tool):
             self.skip(name, tool + " is not installed")
             return
-        run = subprocess.run([tool, *arguments], cwd=pathlib.Path(__file__).resolve().parent.parent,
-                             text=True, capture_output=True, check=False)
+        run = subprocess.run([tool, *arguments], cwd=self.root, text=True, capture_output=True,
+                             check=False)
         output = run.stdout + run.stderr or "it failed"
         self.ok(output.splitlines() if run.returncode else [], name)
 

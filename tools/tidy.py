@@ -4,18 +4,18 @@
 
 A rule is a function that takes a file and yields (line number, message). A rule that bans something
 names its replacement."""
-import os
 import pathlib
 import re
 import sys
 
+import layers
+import sources
 from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 LINE_COLUMNS_MAX = 100
 FILE_LINES_MAX = 800
-SKIPPED_FOLDERS = {".git", "dist", "expected", "corpus", "__pycache__", "golden"}
-PURE = ("src/base", "src/wire", "src/link", "src/log", "src/core", "src/client")
+PURE = tuple("src/%s/" % layer for layer in layers.pure_in_src())
 LICENCE = "SPDX-License-Identifier: BSD-3-Clause"
 
 BANNED = {
@@ -58,26 +58,6 @@ def without_comments(text):
         return re.sub(r"[^\n]", " ", found.group(0))
     return re.sub(r'//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'', blank, text,
                   flags=re.S)
-
-
-def files():
-    for folder, names, entries in os.walk(ROOT):
-        names[:] = [n for n in sorted(names)
-                    if n not in SKIPPED_FOLDERS and not n.startswith("build")]
-        for entry in sorted(entries):
-            path = pathlib.Path(folder) / entry
-            if path.suffix in (".c", ".h", ".def", ".py", ".sh", ".build") or is_script(path):
-                yield File(path)
-
-
-def is_script(path):
-    if path.suffix or path.name in ("Makefile", "rules", "LICENSE") or path.name.startswith("."):
-        return path.name == "run"
-    try:
-        with path.open("rb") as stream:
-            return stream.read(2) == b"#!"
-    except OSError:
-        return False
 
 
 def rule_line_length(file):
@@ -168,7 +148,7 @@ RULES = [
 
 
 def main():
-    tree = list(files())
+    tree = [File(path) for path, _ in sources.walk(ROOT)]
     points = Points()
     for name, rule in RULES:
         points.ok(("%s:%d: %s" % (f.name, line, words) for f in tree for line, words in rule(f)),

@@ -9,10 +9,19 @@
 #define TESTS_LIB_TAP_H
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static int tap_count;
 static int tap_failed;
+static const char *tap_story = "main";
+
+/* How much a test repeats: |brief| in `make check`, |full| in `make check-all`. */
+static inline int tap_size(int brief, int full)
+{
+    const char *is_full = getenv("PVM_TEST_FULL");
+    return is_full && strcmp(is_full, "1") == 0 ? full : brief;
+}
 
 static inline int tap_ok(int passed, const char *file, int line, const char *what)
 {
@@ -21,7 +30,7 @@ static inline int tap_ok(int passed, const char *file, int line, const char *wha
         tap_failed++;
     printf("%sok %d - %s\n", passed ? "" : "not ", tap_count, what);
     if (!passed)
-        printf("# failed at %s:%d\n", file, line);
+        printf("# failed at %s:%d, in %s\n", file, line, tap_story);
     fflush(stdout);
     return passed;
 }
@@ -49,7 +58,7 @@ static inline int tap_same_text(const char *got, const char *wanted, const char 
     tap_equal((long long)(got), (long long)(wanted), __FILE__, __LINE__, what)
 #define SAME_TEXT(got, wanted, what) tap_same_text(got, wanted, __FILE__, __LINE__, what)
 #define SKIP(what, why) (tap_count++, printf("ok %d - %s # SKIP %s\n", tap_count, what, why))
-#define TEST(function) (printf("# %s\n", #function), function())
+#define TEST(function) (printf("# %s\n", tap_story = #function), function())
 
 static inline int tap_done(void)
 {

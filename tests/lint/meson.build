@@ -5,7 +5,7 @@ foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
                         'protocol documented': 'check-protocol.py',
                         'released layouts': 'check-layouts.py',
                         'manual pages': 'check-man.py', 'documents': 'check-docs.py',
-                        'surface': 'check-surface.py', 'python': 'check-python.py',
+                        'surface': 'check-surface.py',
                         'rows of nodes': 'mpp-rows.py', 'packaging': 'check-packaging.py',
                         'version': 'check-version.py'}
   if fs.exists('../../tools' / script)
@@ -13,12 +13,20 @@ foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
          env: test_env, timeout: 120)
   endif
 endforeach
-test('check of words', python, args: files('words.py'), suite: 'lint', protocol: 'tap',
-     env: test_env)
+foreach part, seconds : {'C': 0, 'shell': 0, 'Python': 15, 'list': 0}
+  test('linters-' + part, python, suite: 'lint', protocol: 'tap', env: test_env, timeout: 900,
+       args: [files('../../tools/check-linters.py'), meson.project_build_root(), part],
+       priority: seconds)
+endforeach
+# The checks themselves find what they should.
+foreach name, seconds : {'check': 5, 'linters': 10, 'words': 0}
+  test('tool-' + name, python, args: files(name + '.py'), suite: 'lint', protocol: 'tap',
+       env: test_env, priority: seconds)
+endforeach
 
 pure_archives = []
-foreach layer : ['base', 'wire', 'link', 'log', 'detect', 'pool', 'core', 'client', 'direct',
-                 'fabric', 'deploy', 'jobs', 'trc']
+fs.read('../../tools/layers.txt') # so that a change of it configures again
+foreach layer : run_command(python, files('../../tools/layers.py'), check: true).stdout().split()
   if is_variable(layer + '_lib')
     pure_archives += get_variable(layer + '_lib')
   endif
@@ -29,6 +37,6 @@ if get_option('b_sanitize') == 'none' and not get_option('b_coverage') and not g
 endif
 
 # The last of all: the tests that tests/surface.md names have run.
-test('surface-ran', python, suite: 'surface', protocol: 'tap', env: test_env,
+test('surface-ran', python, suite: 'surface', protocol: 'tap', env: test_env, is_parallel: false,
      args: [files('../../tools/check-surface.py'), '--ran',
             meson.project_build_root() / 'check' / 'results.json'])

@@ -5,23 +5,25 @@ if is_variable('pvmsim')
     test('story_' + story, pvmsim, args: ['scenario', files(story + '.txt')], suite: 'sim',
          protocol: 'tap', timeout: 60)
   endforeach
-  # The mixes side by side, so that each has its own line in the report.
+  # The mixes side by side, so that each has its own line in the report: 20 seeds, and many more.
   foreach mix, count : {'calm': '100', 'wire': '100', 'crashes': '150', 'splits': '150',
                         'outages': '150', 'versions': '100'}
-    test('seeds_' + mix, pvmsim, args: ['seeds', '1', count, '--scenario', mix], suite: 'sim',
-         protocol: 'tap', timeout: 300)
+    test('seeds_' + mix, pvmsim, args: ['seeds', '1', '20', '--scenario', mix], suite: 'sim',
+         protocol: 'tap')
+    test('more_seeds_' + mix, pvmsim, args: ['seeds', '21', count, '--scenario', mix],
+         suite: ['sim', 'all'], protocol: 'tap', timeout: 900)
   endforeach
   test('seeds_repeat', pvmsim, args: ['seeds', '1001', '10', '--twice'], suite: 'sim',
        protocol: 'tap', timeout: 60)
-  test('seeds_hash', python, suite: 'sim', protocol: 'tap', timeout: 120,
-       args: [files('seeds_hash.py'), pvmsim])
+  test('same_runs', python, suite: 'sim', protocol: 'tap',
+       args: [files('same_runs.py'), pvmsim, pvmsim])
   test('reasons', python, suite: 'sim', protocol: 'tap', timeout: 60,
        args: [files('reasons.py'), pvmsim])
-  test('growth', python, suite: 'sim', protocol: 'tap', timeout: 120,
+  test('growth', python, suite: 'sim', protocol: 'tap', priority: 4,
        args: [files('growth.py'), pvmsim])
   # The checkers bite: the program broken on purpose is found out. Links against plain archives.
   if get_option('b_sanitize') == 'none' and not get_option('b_coverage') and not get_option('b_lto')
-    test('mutations', python, suite: 'sim', protocol: 'tap', timeout: 600,
+    test('mutations', python, suite: ['sim', 'all'], protocol: 'tap', timeout: 1800,
          args: [files('mutations.py'), meson.project_source_root(), meson.project_build_root()],
          depends: pvmsim)
   endif

@@ -61,7 +61,7 @@ def build_mutant(source, build, work, mutant):
     done = run(["cc", "-std=c11", "-O1", "-w", f"-I{work}", f"-I{source / 'src'}", f"-I{source}",
                 "-o", str(program), str(source / "sim/main.c"), str(source / "sim/seeds.c"),
                 *(others or [str(changed)]), "-Wl,--start-group", *archives, "-Wl,--end-group"],
-               120)
+               600)
     if done is None or done.returncode != 0:
         return None, (done.stderr.strip().split("\n")[0] if done else "the compiler does not end")
     return program, ""

@@ -1,11 +1,5 @@
 # Real daemons, each test with virtual machines of its own. The programs they run are ordinary ones.
 # Every *.py here is a test, but for those that end in _lib.py.
-system_limits_s = {'across': 300, 'attack': 300, 'chaos': 500, 'crash': 300, 'direct': 400,
-                   'farm': 240, 'groups': 400, 'here': 200, 'lease': 200, 'lent': 300,
-                   'local_route': 400, 'masterkill': 300, 'mixed': 900, 'native': 600,
-                   'injection': 300, 'injection_limits': 240, 'injection_links': 240,
-                   'nodes': 400, 'nodes_slurm': 600, 'ssh': 180, 'wordsize': 600}
-system_limits_s += {'manual': 400, 'readme': 900, 'run_faults': 400}
 system_programs = []
 if is_variable('pvm3_dep')
   system_programs += executable('relay', 'relay.c')
@@ -56,22 +50,24 @@ if is_variable('pvm3_dep')
                                 dependencies: [pvm3_dep, dependency('threads')],
                                 c_args: ['-D_GNU_SOURCE'])
 endif
-# These measure nothing, and one of them mostly waits: they run side by side. All others alone.
-side_by_side = ['cluster', 'daemon_life', 'nodes_lost',
-                'console_jobs', 'mistakes',
-                'mixed', 'start_reasons', 'token']
-side_by_side += ['install', 'manual', 'readme', 'wrong_numbers']
-side_by_side += ['bare_host', 'deploy']
-side_by_side += ['burst', 'fips', 'outage']
-side_by_side += ['run_faults', 'run_usage']
-side_by_side += ['web_page', 'web_server']
-side_by_side += ['mixed_versions']
-system_limits_s += {'web_page': 400, 'mixed_versions': 900}
+# The seconds of the slow ones.
+system_seconds = {'readme': 100, 'mixed': 200, 'mixed_versions': 60}
+system_tags = {
+  'all': ['mixed', 'mixed_versions', 'readme', 'wordsize'],
+  'sanitize': ['across', 'attach', 'badinput', 'cluster', 'console_pipe', 'crash', 'direct',
+               'groups', 'masterkill', 'nodes_lost', 'run_usage', 'services', 'tracing',
+               'web_server'],
+  'threads': ['spawn_many', 'threads'],
+}
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
 foreach name : found.stdout().split()
-  if not name.endswith('_lib')
-    test(name, python, args: files(name + '.py'), suite: 'system', protocol: 'tap',
-         env: test_env, timeout: system_limits_s.get(name, 150), is_parallel: name in side_by_side,
-         depends: system_programs)
+  if name.endswith('_lib')
+    continue
   endif
+  suites = ['system']
+  foreach tag, names : system_tags
+    suites += name in names ? [tag] : []
+  endforeach
+  test(name, python, args: files(name + '.py'), suite: suites, protocol: 'tap', env: test_env,
+       timeout: 1800, priority: system_seconds.get(name, 5), depends: system_programs)
 endforeach

@@ -1,0 +1,12 @@
+# The same tree in other builds and on other systems. Each is a check of its own that uses all
+# processors, so they run one after another, and only in `make check-all`.
+variant = [files('../../tools/variant.sh'), meson.project_build_root()]
+foreach name, command : {'address and undefined behaviour sanitizers': variant + ['asan'],
+                         'thread sanitizer': variant + ['tsan'],
+                         'clang': variant + ['clang'],
+                         'Debian 13': [files('../../tools/debian.sh'), '13']}
+  test(name, find_program('sh'), args: command, suite: ['builds', 'all'], is_parallel: false,
+       timeout: 10800)
+endforeach
+test('newer Pythons', python, args: files('../python/versions.py'), suite: ['builds', 'all'],
+     protocol: 'tap', env: test_env, is_parallel: false, timeout: 10800)

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The parts of tools/check.py.
+
+    listing   which tests a build has, and which of them a check runs
+    pool      when each test starts
+    process   one test from its start to the end of all its processes
+    result    the points of a test, and the file that stores them
+    skips     the skips that CI expects
+"""

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Reads the tests that Meson lists for a build folder.
+
+These arguments of test() in a meson.build mean something to the runner:
+
+    suite        The first word is the suite. Further words are tags. Only `make check-all` runs a
+                 test with the tag `all`; `sanitize` and `threads` offer it to the sanitizers.
+    priority     The seconds that a slow test takes. Slow tests start first, and `make check-quick`
+                 leaves them out.
+    timeout      The seconds after which the test is taken to hang, but at least DEADLINE_S_MIN.
+    is_parallel  With false the test runs alone, after all others.
+"""
+import json
+import pathlib
+from dataclasses import dataclass
+
+DEADLINE_S_MIN = 300
+QUICK_SUITES = {"lint", "unit", "sim"}
+
+
+@dataclass(frozen=True)
+class Test:
+    suite: str
+    name: str
+    tags: frozenset[str]
+    command: list[str]
+    environment: dict[str, str]
+    folder: pathlib.Path
+    is_tap: bool
+    usual_s: float
+    deadline_s: float
+    is_alone: bool
+
+    @property
+    def title(self) -> str:
+        return f"{self.suite}/{self.name}"
+
+    @property
+    def is_quick(self) -> bool:
+        return self.suite in QUICK_SUITES and not self.usual_s
+
+    @property
+    def program(self) -> str:
+        """The name of the file that is run."""
+        return next((pathlib.Path(word).name for word in self.command[:2]
+                     if word.endswith(".py") or "/tests/" in word), self.name)
+
+
+def read(build: pathlib.Path) -> list[Test]:
+    tests = []
+    for entry in json.loads((build / "meson-info" / "intro-tests.json").read_text()):
+        suite, *tags = (word.split(":")[-1] for word in entry["suite"])
+        tests.append(Test(
+            suite=suite, name=entry["name"], tags=frozenset(tags), command=entry["cmd"],
+            environment=entry["env"], folder=pathlib.Path(entry["workdir"] or build),
+            is_tap=entry["protocol"] == "tap", usual_s=entry["priority"],
+            deadline_s=max(entry["timeout"], DEADLINE_S_MIN), is_alone=not entry["is_parallel"]))
+    return tests

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The points of one test, and results.json, which stores them for each test that has run.
+
+The file maps a suite to its tests. tools/check-surface.py reads their points, and the next check
+their times."""
+import json
+import pathlib
+import re
+from dataclasses import dataclass, field
+from typing import Any
+
+from runner.listing import Test
+
+PLAN = re.compile(r"1\.\.(\d+)\s*(?:#\s*skip\S*\s*(.*))?", re.I)
+POINT = re.compile(r"(not )?ok\b\s*\d*\s*(?:- )?(.*?)(?:\s*#\s*(SKIP|TODO)\b\s*(.*))?", re.I)
+NO_REASON = "no reason given"
+STATUS_SKIPPED = 77
+
+
+@dataclass
+class Result:
+    test: Test
+    log: pathlib.Path
+    seconds: float = 0.0
+    passed: list[str] = field(default_factory=list)
+    failed: list[str] = field(default_factory=list)
+    skipped: list[tuple[str, str]] = field(default_factory=list)  # point, reason
+
+    def judge(self, status: int) -> None:
+        """Counts the points in the log. A test without TAP is one point."""
+        lines = self.log.read_text(errors="replace").splitlines()
+        if self.test.is_tap:
+            self._count_tap(lines)
+            if status not in (0, STATUS_SKIPPED) and not self.failed:
+                self.failed.append(f"all points good, yet it ended with {status}")
+        elif status == STATUS_SKIPPED:
+            self.skipped.append((self.test.name, lines[-1] if lines else NO_REASON))
+        elif status == 0:
+            self.passed.append(self.test.name)
+        else:
+            self.failed.append(f"ended with {status}")
+
+    def _count_tap(self, lines: list[str]) -> None:
+        points, plan = 0, None
+        for line in lines:
+            if planned := PLAN.fullmatch(line):
+                plan = int(planned[1])
+                if plan == 0:
+                    self.skipped.append((self.test.name, planned[2] or NO_REASON))
+            elif line.startswith("Bail out!"):
+                self.failed.append(line)
+            elif point := POINT.fullmatch(line):
+                points += 1
+                is_bad, name, directive, reason = point.groups()
+                if directive:
+                    self.skipped.append((name.strip(), reason.strip() or NO_REASON))
+                else:
+                    (self.failed if is_bad else self.passed).append(name.strip())
+        if plan is None:
+            self.failed.append("no TAP plan: it ended before its time")
+        elif plan != points:
+            self.failed.append(f"planned {plan} points, gave {points}")
+
+
+def store(path: pathlib.Path, results: list[Result]) -> None:
+    suites: dict[str, list[dict[str, Any]]] = {}
+    for result in results:
+        suites.setdefault(result.test.suite, []).append({
+            "name": result.test.name, "program": result.test.program,
+            "seconds": round(result.seconds, 2), "passed": result.passed, "failed": result.failed,
+            "skipped": result.skipped})
+    path.write_text(json.dumps(suites, indent=1))
+
+
+def stored_seconds(path: pathlib.Path) -> dict[str, float]:
+    """The time of each test in the last check, by its title."""
+    try:
+        return {f"{suite}/{test['name']}": test["seconds"]
+                for suite, tests in json.loads(path.read_text()).items() for test in tests}
+    except (OSError, ValueError, KeyError):
+        return {}
