@@ -2,18 +2,18 @@
 plain = get_option('b_sanitize') == 'none' and not get_option('b_coverage')
 if plain and not get_option('fuzz') and is_variable('pvm3_dep') and host_machine.system() == 'linux'
   test('bench-quick', python, args: files('quick.py'), suite: 'bench', protocol: 'tap',
-       env: test_env, timeout: 260, is_parallel: false)
+       env: test_env, timeout: 1800, priority: 10)
   growth_program = executable('growth', 'growth.c', '../unit/core/fake.c',
     '../unit/core/fake_effects.c', '../unit/core/fake_requests.c', c_args: '-DFAKE_ROOM=16',
     include_directories: [pub_inc, '../unit/core'], dependencies: core_dep)
-  test('growth', python, args: files('growth.py'), suite: 'bench', protocol: 'tap', env: test_env,
-       timeout: 120, depends: growth_program)
+  test('growth', python, args: files('growth.py'), suite: ['bench', 'all'], protocol: 'tap',
+       env: test_env, depends: growth_program)
   if have_share
-    test('many-peers', python, args: files('peers.py'), suite: 'bench', protocol: 'tap',
-         env: test_env, timeout: 150,
+    test('many-peers', python, args: files('peers.py'), suite: ['bench', 'all'], protocol: 'tap',
+         env: test_env,
          depends: executable('peers', 'peers.c', dependencies: pvm3_dep, c_args: os_args))
     test('system-call-counts', python, args: files('syscalls.py'), suite: 'bench', protocol: 'tap',
-         env: test_env, timeout: 240, is_parallel: false,
+         env: test_env, timeout: 1200, priority: 20,
          depends: executable('syscalls', 'syscalls.c', c_args: os_args,
                              dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')]))
   endif
@@ -27,6 +27,6 @@ if plain and not get_option('fuzz') and is_variable('pvm3_dep') and host_machine
     configure_file(input: 'icount.key.in', output: 'icount.key',
                    configuration: {'key': ' '.join(icount_key)})
     test('instruction-counts', python, args: files('icount.py'), suite: 'bench', protocol: 'tap',
-         env: test_env, timeout: 120, is_parallel: false, depends: icount_program)
+         env: test_env, depends: icount_program)
   endif
 endif

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """`bench/run --quick` runs every measure, and its JSON, table, plot and page are complete. No time
-is judged. Peers take part where they are installed."""
+is judged. Peers take part where they are installed. `make check` takes a sample of the measures."""
 import itertools
 import json
 import os
@@ -24,7 +24,8 @@ import profiles  # noqa: E402
 import pvmtest  # noqa: E402
 import report  # noqa: E402
 
-LIMIT_S = 240  # 20 s on two idle cores
+LIMIT_S = 1500
+SAMPLE = ("netpipe", "psend1", "copy1", "meet2", "true")
 NEEDS_NETPIPE = ("netpipe", "across")
 
 
@@ -53,7 +54,8 @@ def expected():
     has_fabric = (pvmtest.Build().lib / "libpvm3fabric.so").exists()
     has_cipher = (pvmtest.Build().lib / "libpvm3seal.so").exists()
     return [measure for measure in measures.MEASURES
-            if (measure.kind not in NEEDS_NETPIPE or has_netpipe) and
+            if (pvmtest.FULL or measure.key in SAMPLE) and
+            (measure.kind not in NEEDS_NETPIPE or has_netpipe) and
             (measure.kind is not network.play or (has_cipher and not network.absent())) and
             (measure.kind != "static" or has_static_libc()) and
             (measure.key != "nodes_native" or has_fabric)]
@@ -145,7 +147,8 @@ def expect_page(results, out):
     text = path.read_text()
     assert text.startswith(other) and text.endswith("\n<!-- bench: end -->\nlast\n"), text
     assert "stale" not in text and page.describe(results) in text, text
-    assert all("| " + goal.title in text for goal in measures.GOALS), text
+    assert all("| " + goal.title in text for goal in measures.GOALS
+               if pvmtest.FULL or (goal.key in SAMPLE and goal.key in results["samples"])), text
 
 
 def main():
@@ -155,7 +158,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="pvmbench-") as folder:
         out, text = pathlib.Path(folder), ""
         with tap.story("every measure runs"):
-            text = bench(build, out)
+            text = bench(build, out, *pvmtest.size(["--only", *SAMPLE], []))
         if text:
             results = json.loads((out / "bench.json").read_text())
             for name, check in (

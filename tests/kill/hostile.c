@@ -32,7 +32,7 @@ enum {
     HOSTILE_MAX = 2000, /* messages to the hostile peer */
     REPLIES_MAX = 4,    /* taken from one peer before the others have their turn */
     SLEEP_MS = 20,      /* a lost bit of the inbox costs so much */
-    LIMIT_S = 20,
+    LIMIT_S = 60,
     AREAS_SCRIBBLED = 4
 };
 
@@ -439,13 +439,19 @@ static const char *run(void)
     return WEXITSTATUS(status[VICTIM]) || WEXITSTATUS(status[HONEST]) ? "harm was done" : NULL;
 }
 
+static bool are_both_ends_seen(void)
+{
+    return shared->bad_pairs > 0 && shared->hostile_taken > 0;
+}
+
 int main(int argc, char **argv)
 {
-    const time_t end = time(NULL) + (argc > 1 ? atoi(argv[1]) : 8);
+    const time_t end = time(NULL) + (argc > 1 ? atoi(argv[1]) : tap_size(1, 8));
     const char *wrong = NULL;
     shared = mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     CHECK(shared != MAP_FAILED);
-    for (seed = argc > 2 ? (uint64_t)atoi(argv[2]) : 1; time(NULL) < end && !wrong; seed++)
+    seed = argc > 2 ? (uint64_t)atoi(argv[2]) : 1;
+    for (; (time(NULL) < end || !are_both_ends_seen()) && !wrong; seed++)
         wrong = run();
     if (wrong && strcmp(wrong, "no shared memory") == 0) {
         printf("1..0 # skip no shared memory here\n");
@@ -460,6 +466,6 @@ int main(int argc, char **argv)
     if (wrong)
         printf("# %s\n", wrong);
     OK(!wrong, "a hostile peer harms nobody");
-    OK(shared->bad_pairs > 0 && shared->hostile_taken > 0, "both ends of the pair were seen");
+    OK(are_both_ends_seen(), "both ends of the pair were seen");
     return tap_done();
 }

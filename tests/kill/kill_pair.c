@@ -28,7 +28,7 @@ enum {
     POINTS_MAX = 100,
     MESSAGES = 24,
     BURST = 12,
-    LIMIT_S = 20,
+    LIMIT_S = 60,
     LARGE_BYTES = 200000,
     COLLECTING_RUNS = 5,
     TRIES_MAX = 20

@@ -3,7 +3,8 @@
 """Explores tests/model/log.pml with spin: every state of a few small worlds, none of which may
 break a rule; then the same worlds with one rule taken out, of which each must.
 
-Says for each how many states there are. Without spin it is skipped.
+Says for each how many states there are. Without spin it is skipped. `make check` takes one world
+of each sort, `make check-all` all of them.
 """
 import concurrent.futures
 import os
@@ -61,10 +62,12 @@ def explore_in(folder, model, change, terms, length, more):
 
 def main():
     if not shutil.which("spin"):
-        print("1..0 # SKIP no spin here")
+        print("1..0 # SKIP spin is not installed")
         return 0
     cases = [(what, world, 0) for what, *world in WORLDS]
     cases += [("it is noticed who " + what, [*world, [rule]], 1) for what, *world, rule in BROKEN]
+    if os.environ.get("PVM_TEST_FULL") != "1":
+        cases = [case for case in cases if case[0].endswith(("become three", "twice in a term"))]
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(max_workers=os.cpu_count()) as pool:
         found = pool.map(explore, [world for _, world, _ in cases])

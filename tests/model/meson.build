@@ -4,11 +4,11 @@ model_lib = static_library('model', files('explore.c', 'machine.c', 'prove.c'),
 foreach name : ['barrier', 'pull', 'ring', 'trays', 'waiter']
   model = executable('model_' + name, files(name + '.c'), link_with: model_lib,
                      dependencies: base_dep)
-  test('model_' + name, model, suite: 'model', protocol: 'tap', timeout: 300)
+  test('model_' + name, model, suite: 'model', protocol: 'tap', timeout: 900)
 endforeach
 
 # Elections and changes of voters of the log, by spin, where there is one.
-test('model_log', python, suite: 'model', protocol: 'tap', timeout: 300,
+test('model_log', python, suite: 'model', protocol: 'tap', timeout: 1800,
      args: [files('log_model.py')])
 
 # The real code with marked points, for tests that interrupt it there.
@@ -20,7 +20,7 @@ if platform == 'linux'
                       link_with: shm_points_lib, dependencies: base_dep)
   test('orders_pair', orders, suite: 'model', protocol: 'tap', timeout: 300)
   if get_option('b_sanitize') == 'none' and not get_option('b_coverage')
-    test('orders_mutations', python, suite: 'model', protocol: 'tap', timeout: 300,
+    test('orders_mutations', python, suite: ['model', 'all'], protocol: 'tap', timeout: 900,
          args: [files('mutations.py'), meson.project_source_root()])
   endif
 endif

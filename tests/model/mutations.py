@@ -95,11 +95,11 @@ def try_one(source, mutation):
                      "-DSHM_POINTS", f"-I{source / 'src'}", f"-I{source / 'tests/lib'}",
                      f"-I{source / 'src/shm'}", "-o", str(program), str(work / name),
                      *map(str, shm + base), str(test / "orders.c"), str(test / "orders_pair.c")],
-                    60)
+                    600)
         if built.returncode != 0:
             return built.stderr.strip().split("\n")[0]
         try:
-            done = run([str(program), "-1"], 60)
+            done = run([str(program), "-1"], 120)
         except subprocess.TimeoutExpired:
             return ""  # it runs for ever: that is found too
         return "" if done.returncode != 0 else "not found"

@@ -440,7 +440,7 @@ static struct orders_story stories[] = {
 
 int main(int argc, char **argv)
 {
-    const int more = argc > 1 ? atoi(argv[1]) : 0;
+    const int more = argc > 1 ? atoi(argv[1]) : tap_size(-1, 0);
     for (size_t i = 0; i < ARRAY_LEN(stories); i++) {
         stories[i].changes_max += more;
         const struct orders_result result = orders_explore(&stories[i]);

@@ -5,12 +5,14 @@
 #include "tap.h"
 
 static const struct proof *proof;
+static bool is_brief;
 
 static const char *play(const struct scene *scene, FILE *story)
 {
     struct protocol protocol = proof->protocol;
     protocol.mortal = scene->mortal;
-    const struct finding finding = explore(&protocol, scene->memory, proof->states_max, story);
+    const uint32_t states_max = is_brief ? proof->brief_states_max : proof->states_max;
+    const struct finding finding = explore(&protocol, scene->memory, states_max, story);
     printf("# %s: %llu states, %llu transitions%s%s\n", scene->name,
            (unsigned long long)finding.states, (unsigned long long)finding.transitions,
            finding.wrong ? ": " : "", finding.wrong ? finding.wrong : "");
@@ -20,8 +22,11 @@ static const char *play(const struct scene *scene, FILE *story)
 static void protocol_holds(void)
 {
     struct scene scene;
-    for (size_t i = 0; proof->set(i, 0, &scene); i++)
-        OK(!play(&scene, stdout), scene.name);
+    for (size_t i = 0; proof->set(i, 0, &scene); i++) {
+        const char *wrong = play(&scene, stdout);
+        if (!is_brief || wrong != EXPLORE_NOT_BOUNDED)
+            OK(!wrong, scene.name);
+    }
 }
 
 static bool is_found(int mutation)
@@ -46,7 +51,9 @@ static void mutations_are_found(void)
 int prove(const struct proof *what)
 {
     proof = what;
+    is_brief = proof->brief_states_max && tap_size(true, false);
     TEST(protocol_holds);
-    TEST(mutations_are_found);
+    if (!is_brief)
+        TEST(mutations_are_found);
     return tap_done();
 }

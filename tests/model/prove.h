@@ -24,6 +24,9 @@ struct scene {
 struct proof {
     struct protocol protocol;
     uint32_t states_max;
+    /* For a large model: `make check` leaves the scenes with more states, and the mutations, to
+     * `make check-all`. */
+    uint32_t brief_states_max;
     /* From now on the programs are those of scene |number|, with |mutation| (0 = none). False: no
      * scene has that number. */
     bool (*set)(size_t number, int mutation, struct scene *scene);

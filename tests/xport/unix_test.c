@@ -65,7 +65,7 @@ static int frame_is(const struct frame *frame, uint32_t seed, size_t length)
 static int wait_for(struct xport *end, short events)
 {
     struct pollfd poller = {.fd = xport_descriptor(end), .events = events};
-    return poll(&poller, 1, 10000) == 1;
+    return poll(&poller, 1, 60000) == 1;
 }
 
 /* Sends |length| bytes from end 0 while end 1 counts right frames of |frame_length|, from |seed|

@@ -215,11 +215,12 @@ static void tell_with_failures(story_f story, uint64_t allocations, uint64_t str
     int wrong = 0;
     uint64_t whole;
     uint64_t steps;
+    const uint64_t sample = (uint64_t)tap_size(7, 1); /* each allocation gets other steps */
     run(story, 0, 0, 0, &wrong, &whole);
     EQUAL(wrong, 0, "the story, with memory");
     OK(whole > 60, "is a long one");
     for (uint64_t nth = 1; nth <= allocations; nth++) {
-        for (uint64_t step = 1; step <= whole; step += stride)
+        for (uint64_t step = 1 + nth % sample * stride; step <= whole; step += sample * stride)
             run(story, step, nth, 0, &wrong, &steps);
         EQUAL(wrong, 0, "with one allocation failing, in each step of it");
     }

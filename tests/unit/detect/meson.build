@@ -4,4 +4,4 @@ foreach name : ['detect', 'lease', 'verdict', 'watch']
 endforeach
 test('detect_crowd', executable('detect_crowd_test', 'crowd_test.c', 'crowd.c',
      include_directories: tap_inc, dependencies: detect_dep), suite: 'unit', protocol: 'tap',
-     timeout: 180)
+     priority: 5)

@@ -50,7 +50,7 @@ static inline void fake_write(struct fake_conn *conn, const struct frame *frame)
         done += sent;
         struct pollfd poller = {.fd = xport_descriptor(conn->xport), .events = POLLOUT};
         if (!sent)
-            poll(&poller, 1, 10000);
+            poll(&poller, 1, 60000);
     }
 }
 
@@ -80,7 +80,7 @@ static inline int fake_read(struct fake_conn *conn, struct frame *frame)
         if (result == XPORT_OK)
             return 1;
         struct pollfd poller = {.fd = xport_descriptor(conn->xport), .events = POLLIN};
-        if (result != XPORT_AGAIN || poll(&poller, 1, 20000) <= 0)
+        if (result != XPORT_AGAIN || poll(&poller, 1, 60000) <= 0)
             return 0;
     }
 }

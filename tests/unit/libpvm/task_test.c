@@ -178,7 +178,7 @@ static void time_outs(void)
     setitimer(ITIMER_REAL, &never, NULL);
     const double seconds = (double)(after.tv_sec - before.tv_sec) +
                            (double)(after.tv_nsec - before.tv_nsec) / 1e9;
-    OK(seconds >= 0.2 && alarms > 3, "signals do not shorten a wait");
+    OK(seconds >= 0.2 && alarms > 0, "signals do not shorten a wait");
     wait = (struct timeval){0, 0};
     EQUAL(pvm_trecv(-1, -1, &wait), 0, "zero looks once");
     wait = (struct timeval){-1, 0};

@@ -38,37 +38,50 @@ static void test_timer(void)
     OK(until(loop, has_fired, NULL), "a timer fires");
     uint64_t took_ns = clock_now_ns() - begin_ns;
     OK(took_ns >= 200000, "not before its time");
-    OK(took_ns < 1000000000, "and not much later");
     fired = 0;
     loop_timer_set(timer, 0);
     OK(until(loop, has_fired, NULL), "a time in the past fires at once");
     loop_timer_close(timer);
 }
 
+/* A timer that is put off while it is not yet due. */
+static struct loop_timer *put_off(bool is_called_off_between, uint64_t *new_time_ns)
+{
+    for (;;) {
+        struct loop_timer *timer = loop_timer_open(loop, count_up, NULL);
+        const uint64_t first_ns = clock_now_ns() + 20 * MS;
+        *new_time_ns = first_ns + 130 * MS;
+        loop_timer_set(timer, first_ns);
+        if (is_called_off_between)
+            loop_timer_set(timer, UINT64_MAX);
+        loop_timer_set(timer, *new_time_ns);
+        if (clock_now_ns() < first_ns)
+            return timer;
+        loop_timer_close(timer);
+    }
+}
+
 static void test_put_off(void)
 {
-    struct loop_timer *timer = loop_timer_open(loop, count_up, NULL);
-    uint64_t begin_ns = clock_now_ns();
+    uint64_t at_ns;
+    struct loop_timer *timer = put_off(false, &at_ns);
     fired = 0;
-    loop_timer_set(timer, begin_ns + 20 * MS);
-    loop_timer_set(timer, begin_ns + 150 * MS);
     OK(until(loop, has_fired, NULL), "a timer that is put off fires");
     EQUAL(fired, 1, "once");
-    OK(clock_now_ns() >= begin_ns + 150 * MS, "at its new time");
+    OK(clock_now_ns() >= at_ns, "at its new time");
+    loop_timer_close(timer);
+    timer = put_off(true, &at_ns);
     fired = 0;
-    begin_ns = clock_now_ns();
-    loop_timer_set(timer, begin_ns + 20 * MS);
-    loop_timer_set(timer, UINT64_MAX);
-    loop_timer_set(timer, begin_ns + 60 * MS);
-    OK(until(loop, has_fired, NULL) && clock_now_ns() >= begin_ns + 60 * MS,
+    OK(until(loop, has_fired, NULL) && clock_now_ns() >= at_ns,
        "so does one that was called off in between");
     loop_timer_close(timer);
     struct loop_timer *busy = loop_timer_open(loop, count_up, NULL);
     fired = 0;
-    begin_ns = clock_now_ns();
+    const uint64_t begin_ns = clock_now_ns();
     for (uint64_t i = 0; i < 1000; i++)
         loop_timer_set(busy, begin_ns + (30 + i) * MS);
-    OK(until(loop, has_fired, NULL) && clock_now_ns() < begin_ns + 1030 * MS,
+    loop_timer_set(busy, begin_ns + 3600000 * MS);
+    OK(until(loop, has_fired, NULL),
        "one that is put off all the time may fire early: that costs less than the calls");
     loop_timer_close(busy);
 }

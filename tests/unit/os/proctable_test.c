@@ -61,7 +61,7 @@ int main(void)
     pid_t pid = 0;
     EQUAL(spawn_process(&plan, &pid), 0, "a process with two marks");
     /* vfork(2) lets the parent go on a moment before exec() has put the environment in place. */
-    uint64_t limit_ns = clock_now_ns() + UINT64_C(5000000000);
+    uint64_t limit_ns = clock_now_ns() + UINT64_C(60000000000);
     while (find(mark, "PVMEPID=") == 0 && clock_now_ns() < limit_ns)
         usleep(1000);
     EQUAL(find(mark, "PVMEPID="), 1, "is found by a whole one and a prefix");

@@ -134,12 +134,17 @@ static void test_held(void)
     EQUAL(results[0].ends, 1, "of which nothing more is said");
 }
 
+static bool one_runs_on(void *context)
+{
+    return all_answered(context) && running == 1;
+}
+
 static void test_cancel(void)
 {
     begin(1);
-    add(1, "sleep 30; echo 'ddpro<1>'");
+    add(1, "sleep 600; echo 'ddpro<1>'");
     add(2, "echo 'ddpro<1>'");
-    OK(until(loop, all_ended, NULL) == false || running == 1, "one runs on");
+    OK(until(loop, one_runs_on, NULL), "one runs on");
     starters_cancel(starters, 1);
     OK(until(loop, all_ended, NULL), "cancelled, it ends");
     EQUAL(results[1].ends, 0, "without a word");

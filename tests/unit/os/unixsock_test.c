@@ -29,7 +29,7 @@ static int connect_in(const char *directory)
 
 static enum unixsock_result accept_one(int listener, int *fd, uint32_t *pid, uint32_t *uid)
 {
-    uint64_t limit_ns = clock_now_ns() + UINT64_C(5000000000);
+    uint64_t limit_ns = clock_now_ns() + UINT64_C(60000000000);
     enum unixsock_result result;
     while ((result = unixsock_accept(listener, fd, pid, uid)) == UNIXSOCK_NONE &&
            clock_now_ns() < limit_ns)

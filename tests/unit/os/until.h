@@ -41,7 +41,7 @@ static inline bool until(struct loop *loop, bool (*holds)(void *context), void *
     struct until until = {.loop = loop,
                           .holds = holds,
                           .context = context,
-                          .limit_ns = clock_now_ns() + UINT64_C(10000000000)};
+                          .limit_ns = clock_now_ns() + UINT64_C(60000000000)};
     struct loop_timer *timer = loop_timer_open(loop, until_timer, NULL);
     loop_timer_set(timer, until.limit_ns);
     loop_before_sleep(loop, until_check, &until);

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { WAIT_MS = 10000 };
+enum { WAIT_MS = 60000 };
 
 static int out[2];  /* stdout of what is started; we are the starter */
 static int told[2]; /* the daemon: 'b' = begins, 'e' = saw the end of who stood in front of it */

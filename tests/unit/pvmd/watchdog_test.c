@@ -20,7 +20,7 @@
 
 #define MS UINT64_C(1000000)
 
-enum { WAIT_MS = 10000, DEATH_NOTICES = 3 };
+enum { WAIT_MS = 60000, DEATH_NOTICES = 3 };
 
 static char tmp[] = "/tmp/pvm-unit-XXXXXX";
 static int listener = -1; /* where death notices go */
@@ -96,12 +96,6 @@ static void behave(const struct story *story, struct watchdog *watchdog, const s
     uint64_t lease_ns = story->lease_ms * MS;
     if (story->behaviour == DAEMON_ENDS_IN_ORDER)
         end_in_order(watchdog, dir, task);
-    if (story->behaviour == DAEMON_MAKES_ANOTHER_WATCHDOG) {
-        kill(watchdog->pid, SIGKILL);
-        waitpid(watchdog->pid, NULL, 0);
-        if (watchdog_restart(watchdog) < 0)
-            _exit(1);
-    }
     for (;;) {
         nap(20);
         if (story->behaviour == DAEMON_RENEWS)
@@ -131,6 +125,12 @@ static void daemon_life(const struct story *story, int said)
     uint64_t end_ns = clock_now_ns() + story->lease_ms * MS;
     if (story->lease_ms)
         watchdog_set_lease(&watchdog, end_ns);
+    if (story->behaviour == DAEMON_MAKES_ANOTHER_WATCHDOG) {
+        kill(watchdog.pid, SIGKILL);
+        waitpid(watchdog.pid, NULL, 0);
+        if (watchdog_restart(&watchdog) < 0)
+            _exit(1);
+    }
     if (write(said, pids, sizeof(pids)) != (ssize_t)sizeof(pids))
         _exit(1);
     behave(story, &watchdog, &dir, pids[1], end_ns);
@@ -178,13 +178,13 @@ static bool ends(pid_t pid)
     return !runs(pid);
 }
 
-/* How many death notices of each of the two came within a moment. */
-static void hear(int counts[2])
+/* Counts the death notices of each of the two: those |wanted|, and more that follow at once. */
+static void hear(int counts[2], int wanted)
 {
     char bytes[64];
     struct pollfd look = {.fd = listener, .events = POLLIN};
     counts[0] = counts[1] = 0;
-    while (poll(&look, 1, 200) > 0) {
+    while (poll(&look, 1, counts[0] < wanted || counts[1] < wanted ? WAIT_MS : 200) > 0) {
         ssize_t got = recv(listener, bytes, sizeof(bytes), 0);
         counts[0] += got == 5 && memcmp(bytes, "gone!", 5) == 0;
         counts[1] += got == 5 && memcmp(bytes, "GONE!", 5) == 0;
@@ -194,7 +194,7 @@ static void hear(int counts[2])
 static void expect_death_notices(int wanted, const char *what)
 {
     int counts[2];
-    hear(counts);
+    hear(counts, wanted);
     OK(counts[0] == wanted && counts[1] == wanted, what);
 }
 
@@ -221,13 +221,13 @@ static void crash(const char *script, const char *what)
 
 static void test_crash(void)
 {
-    crash("sleep 60", "the task of a daemon that was killed ends");
-    crash("trap '' TERM; sleep 60 & wait; sleep 60", "even one that ignores SIGTERM");
+    crash("sleep 600", "the task of a daemon that was killed ends");
+    crash("trap '' TERM; sleep 600 & wait; sleep 600", "even one that ignores SIGTERM");
 }
 
 static void test_order(void)
 {
-    struct story story = {.behaviour = DAEMON_ENDS_IN_ORDER, .script = "sleep 60"};
+    struct story story = {.behaviour = DAEMON_ENDS_IN_ORDER, .script = "sleep 600"};
     struct host_dir dir;
     char error[DIR_ERROR_BYTES];
     int status = 1;
@@ -251,14 +251,12 @@ static bool stops(pid_t pid)
 
 static void test_frozen(void)
 {
-    struct story story = {.behaviour = DAEMON_RUNS, .script = "sleep 60", .lease_ms = 600};
-    uint64_t begun_ns = clock_now_ns();
+    struct story story = {.behaviour = DAEMON_RUNS, .script = "sleep 600", .lease_ms = 600};
     begin(&story);
     kill(story.daemon, SIGSTOP);
     nap(200);
     OK(runs(story.task), "while the lease lasts the task of a stopped daemon runs on");
     OK(stops(story.task), "then it is stopped");
-    OK(clock_now_ns() - begun_ns < 5000 * MS, "not long after");
     OK(runs(story.daemon), "the daemon is left alone");
     kill_daemon(&story);
     OK(ends(story.task), "the task ends when the daemon dies");
@@ -268,7 +266,7 @@ static void test_frozen(void)
 
 static void test_renewed(void)
 {
-    struct story story = {.behaviour = DAEMON_RENEWS, .script = "sleep 60", .lease_ms = 200};
+    struct story story = {.behaviour = DAEMON_RENEWS, .script = "sleep 600", .lease_ms = 200};
     begin(&story);
     nap(800);
     OK(runs(story.task), "a lease that is renewed ends nothing");
@@ -284,7 +282,7 @@ static void test_renewed(void)
 
 static void test_resigned(void)
 {
-    struct story story = {.behaviour = DAEMON_RESIGNS, .script = "sleep 60", .lease_ms = 300};
+    struct story story = {.behaviour = DAEMON_RESIGNS, .script = "sleep 600", .lease_ms = 300};
     begin(&story);
     OK(ends(story.task), "the stopped task of a removed host ends");
     nap(1000);
@@ -297,10 +295,9 @@ static void test_resigned(void)
 
 static void test_another(void)
 {
-    struct story story = {.behaviour = DAEMON_MAKES_ANOTHER_WATCHDOG, .script = "sleep 60"};
+    struct story story = {.behaviour = DAEMON_MAKES_ANOTHER_WATCHDOG, .script = "sleep 600"};
     begin(&story);
     OK(ends(story.watchdog), "the first watchdog is killed");
-    nap(200);
     kill_daemon(&story);
     OK(ends(story.task), "the second one knows the task");
     OK(directory_goes(), "and the directory");

@@ -362,7 +362,7 @@ static void full_doorbell(void)
     const int theirs = dup(fds[2]);
     OK(share_peer_open(&peer, fds, true) == 0, "a doorbell that would block");
     OK(write(theirs, &all, sizeof(all)) == sizeof(all), "is filled");
-    alarm(10);
+    alarm(60);
     share_doorbell(peer.doorbell);
     alarm(0);
     OK(1, "and does not block who rings it");

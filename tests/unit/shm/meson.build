@@ -2,5 +2,5 @@ foreach name : ['barrier', 'corrupt', 'extended', 'heap', 'inbox', 'lend', 'memo
                 'stress', 'trays']
   test('shm_' + name, executable('shm_' + name + '_test', name + '_test.c',
        include_directories: tap_inc, dependencies: [shm_dep, dependency('threads')]),
-       suite: 'unit', protocol: 'tap', timeout: 120)
+       suite: ['unit'] + (name in ['stress', 'trays'] ? ['threads'] : []), protocol: 'tap')
 endforeach
