@@ -84,7 +84,8 @@ trap 'stop 143' TERM
 
 # Runs a command so that a signal is handled at once. The namespace ends all that it has started.
 stoppable() {
-    unshare --pid --kill-child --mount-proc "$@" &
+    # shellcheck disable=SC2016 # unshare itself would complain of a child that was killed
+    unshare --pid --kill-child --mount-proc sh -c 'exec "$@" 2>&3 3>&-' sh "$@" 3>&2 2>/dev/null &
     child=$!
     status=0
     wait $child || status=$?
