@@ -31,8 +31,7 @@ static void run(void)
     CODE(pvm_catchout(first));
     const int tid = conf_spawn("child");
     conf_wait_gone(tid);
-    const double limit_s = conf_now_s() + 0.3;
-    while (conf_now_s() < limit_s)
+    while (ftell(first) == 0)
         (void)conf_take_within(-1, 77, 0.05);
     CODE(pvm_catchout(second));
     conf_spawn("child");

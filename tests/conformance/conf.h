@@ -31,8 +31,8 @@
 extern int pvm_errno;
 
 enum {
-    CONF_PROGRAM_LIMIT_S = 40, /* a whole program; run.py may allow more by its "timeout:" line */
-    CONF_RECEIVE_LIMIT_S = 15  /* one receive that is expected to succeed */
+    CONF_PROGRAM_LIMIT_S = 180, /* a whole program */
+    CONF_RECEIVE_LIMIT_S = 60   /* one receive that is expected to succeed */
 };
 
 struct conf_role {

@@ -55,12 +55,33 @@ static CONF_UNUSED int group_call(const char *what, char *name, int number)
     return 0;
 }
 
+/* A link at this path holds the pid of a worker that has begun its last order. */
+static CONF_UNUSED const char *group_mark(int tid)
+{
+    static char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/conf-begun-%x", getenv("PVM_TMP"), (unsigned)tid);
+    return path;
+}
+
+static CONF_UNUSED int group_sleeps(int tid)
+{
+    char pid[32] = "", path[64], state = 0;
+    if (readlink(group_mark(tid), pid, sizeof pid - 1) < 0)
+        return 0;
+    snprintf(path, sizeof path, "/proc/%s/stat", pid);
+    FILE *file = fopen(path, "r");
+    if (!file || fscanf(file, "%*[^)]) %c", &state) != 1)
+        conf_fail("a worker is gone");
+    fclose(file);
+    return state == 'S';
+}
+
 /* Role of a worker, until it is told "exit" or ended. */
 static CONF_UNUSED void group_worker(void)
 {
     pvm_setopt(PvmAutoErr, 0);
     for (;;) {
-        char what[32], name[512];
+        char what[32], name[512], pid[32];
         int number;
         pvm_recv(pvm_parent(), GROUP_TELL);
         pvm_upkstr(what);
@@ -68,6 +89,9 @@ static CONF_UNUSED void group_worker(void)
         pvm_upkint(&number, 1, 1);
         if (strcmp(what, "exit") == 0)
             return;
+        snprintf(pid, sizeof pid, "%d", (int)getpid());
+        if (symlink(pid, group_mark(pvm_mytid())) < 0 && errno != EEXIST)
+            conf_fail("no mark");
         const int status = group_call(what, name, number);
         conf_send_int(pvm_parent(), GROUP_HEAR, status);
     }
@@ -84,6 +108,7 @@ static CONF_UNUSED void group_tell(int worker, const char *what, const char *nam
     pvm_pkstr((char *)what);
     pvm_pkstr((char *)name);
     pvm_pkint(&number, 1, 1);
+    unlink(group_mark(group_workers[worker]));
     pvm_send(group_workers[worker], GROUP_TELL);
     pvm_freebuf(pvm_setsbuf(old));
 }
@@ -102,9 +127,12 @@ static CONF_UNUSED void group_do(int worker, const char *what, const char *name,
     group_hear(worker, said);
 }
 
-/* The worker is in its call, as far as can be known: it was told, and it says nothing. */
+/* The worker sleeps in its call, its daemon has run since, and it says nothing. */
 static CONF_UNUSED void group_waits(int worker)
 {
+    while (!group_sleeps(group_workers[worker]))
+        conf_pause_ms(2);
+    pvm_pstat(group_workers[worker]);
     printf("worker %d waits: %s\n", worker,
            conf_take_within(group_workers[worker], GROUP_HEAR, 0.1) == 0 ? "yes" : "no");
 }

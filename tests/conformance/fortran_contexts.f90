@@ -19,7 +19,7 @@ program contexts
   call pvmftrecv(-1, 4, 0, 100000, bufid)
   print *, 'in the base context', bufid
   call pvmfsetcontext(mine, old)
-  call pvmftrecv(-1, 4, 15, 0, bufid)
+  call pvmftrecv(-1, 4, 60, 0, bufid)
   print *, 'in its own', bufid > 0
   call pvmfexit(info)
 end program

@@ -35,7 +35,7 @@ program handlers
   call pvmfinitsend(PVMDEFAULT, bufid)
   call pvmfpack(INTEGER4, 21, 1, 1, info)
   call pvmfsend(me, 7, info)
-  call pvmftrecv(me, 8, 15, 0, bufid)
+  call pvmftrecv(me, 8, 60, 0, bufid)
   call pvmfunpack(INTEGER4, answer, 1, 1, info)
   print *, 'answer', answer, seen
   call pvmfdelmhf(mhid, info)

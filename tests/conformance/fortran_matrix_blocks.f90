@@ -32,7 +32,7 @@ program matrix_blocks
   end do
   whole = 0
   do i = 1, started
-    call pvmftrecv(-1, 2, 15, 0, bufid)
+    call pvmftrecv(-1, 2, 60, 0, bufid)
     call pvmfunpack(INTEGER4, first, 1, 1, info)
     call pvmfunpack(REAL8, whole(1, first), size * band, 1, info)
   end do

@@ -15,12 +15,12 @@
       call pvmfnotify(PVMTASKEXIT, 9, 2, tids, info)
       print *, 'notify', info
       call pvmfkill(tids(1), info)
-      call pvmftrecv(-1, 9, 15, 0, bufid)
+      call pvmftrecv(-1, 9, 60, 0, bufid)
       call pvmfunpack(INTEGER4, tid, 1, 1, info)
       call pvmfbufinfo(bufid, n, tag, from, info)
       print *, 'first', tid .eq. tids(1), n, tag
       call pvmfsendsig(tids(2), 15, info)
-      call pvmftrecv(-1, 9, 15, 0, bufid)
+      call pvmftrecv(-1, 9, 60, 0, bufid)
       call pvmfunpack(INTEGER4, tid, 1, 1, info)
       print *, 'second', tid .eq. tids(2)
       call pvmfpstat(tids(1), info)

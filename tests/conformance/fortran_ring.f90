@@ -35,7 +35,7 @@ program ring
     call pvmfinitsend(PVMRAW, bufid)
     call pvmfpack(INTEGER4, token, 1, 1, info)
     call pvmfsend(tids(1), 2, info)
-    call pvmftrecv(tids(members), 2, 15, 0, bufid)
+    call pvmftrecv(tids(members), 2, 60, 0, bufid)
     call pvmfunpack(INTEGER4, token, 1, 1, info)
   end do
   print *, 'token', token

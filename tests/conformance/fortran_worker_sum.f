@@ -31,7 +31,7 @@
 10    continue
       total = 0
       do 20 i = 1, numt
-        call pvmftrecv(-1, 2, 15, 0, bufid)
+        call pvmftrecv(-1, 2, 60, 0, bufid)
         if (bufid .le. 0) print *, 'CANNOT GO ON: no answer'
         call pvmfunpack(REAL8, part, 1, 1, info)
         total = total + part

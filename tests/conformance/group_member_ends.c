@@ -9,7 +9,7 @@
 /* The original's server hears of an end somewhat later. */
 static void wait_size(char *name, int size)
 {
-    const double limit_s = conf_now_s() + 10;
+    const double limit_s = conf_now_s() + CONF_RECEIVE_LIMIT_S;
     while (pvm_gsize(name) != size && conf_now_s() < limit_s)
         conf_pause_ms(2);
     printf("%s has %d: %s\n", name, size, pvm_gsize(name) == size ? "yes" : "no");

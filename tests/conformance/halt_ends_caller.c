@@ -15,7 +15,7 @@ static void run(void)
     if (pid == 0) {
         pvm_mytid();
         pvm_halt();
-        conf_pause_ms(3000);
+        conf_pause_ms(1000 * CONF_RECEIVE_LIMIT_S);
         _exit(7);
     }
     waitpid(pid, &status, 0);

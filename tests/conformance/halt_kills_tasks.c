@@ -39,7 +39,7 @@ static void run(void)
     conf_take(tid, 1);
     CODE(pvm_halt());
     const double limit_s = conf_now_s() + CONF_RECEIVE_LIMIT_S;
-    while (access(mark, F_OK) != 0 && conf_now_s() < limit_s)
+    while ((access(mark, F_OK) != 0 || !terminated) && conf_now_s() < limit_s)
         conf_pause_ms(2);
     YES(access(mark, F_OK) == 0);
     YES(terminated);

@@ -65,10 +65,14 @@ static void run(void)
     NUM(count);
     conf_send_int(me, 5, 1);
     CODE(pvm_trecv(-1, 5, &soon));
+    while (count < 5 && pvm_trecv(-1, 5, &soon) == 0)
+        continue;
     NUM(count);
     value = 3;
     CODE(pvm_psend(me, 5, &value, 1, PVM_INT));
     CODE(pvm_trecv(-1, -1, &soon));
+    while (count < 6 && pvm_trecv(-1, -1, &soon) == 0)
+        continue;
     NUM(count);
     conf_send_int(me, 5, 1);
     wait_for_count(7, 0);

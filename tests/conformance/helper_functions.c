@@ -23,12 +23,13 @@ static void name_of(int tag)
 
 static void run(void)
 {
-    struct timeval before, after, now;
+    struct timeval before, after, now, later;
     gettimeofday(&now, NULL);
     pvmgetclock(&before);
+    gettimeofday(&later, NULL);
     pvmsleep(1);
     pvmgetclock(&after);
-    YES(labs(before.tv_sec - now.tv_sec) <= 1);
+    YES(now.tv_sec <= before.tv_sec && before.tv_sec <= later.tv_sec);
     YES(after.tv_sec - before.tv_sec >= 1);
     CODE(pvmputenv("CONF_HELPER=a value"));
     puts(getenv("CONF_HELPER"));

@@ -5,16 +5,22 @@
  */
 #include "conf.h"
 
+static long long us(struct timeval time)
+{
+    return (time.tv_sec * 1000000LL) + time.tv_usec;
+}
+
 static void run(void)
 {
-    struct timeval clock_then = {-1, -1}, delta = {-1, -1}, now;
+    struct timeval clock_then = {-1, -1}, delta = {-1, -1}, before, now;
     const int host = pvm_tidtohost(pvm_mytid());
+    gettimeofday(&before, NULL);
     CODE(pvm_hostsync(host, &clock_then, &delta));
     gettimeofday(&now, NULL);
-    YES(labs(now.tv_sec - clock_then.tv_sec) <= 1);
+    YES(us(before) <= us(clock_then) && us(clock_then) <= us(now));
     YES(delta.tv_usec >= 0 && delta.tv_usec < 1000000);
     YES(clock_then.tv_usec >= 0 && clock_then.tv_usec < 1000000);
-    YES(labs((delta.tv_sec * 1000000) + delta.tv_usec) < 100000);
+    YES(llabs(us(delta)) <= us(now) - us(before));
     CODE(pvm_hostsync(host, NULL, NULL));
     CODE(pvm_hostsync(host, &clock_then, NULL));
     CODE(pvm_hostsync(host, NULL, &delta));

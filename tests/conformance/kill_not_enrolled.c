@@ -7,7 +7,7 @@
 
 static void silent(void)
 {
-    const double limit_s = conf_now_s() + CONF_RECEIVE_LIMIT_S;
+    const double limit_s = conf_now_s() + CONF_PROGRAM_LIMIT_S;
     while (conf_now_s() < limit_s)
         conf_pause_ms(50);
 }

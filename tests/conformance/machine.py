@@ -14,9 +14,8 @@ import subprocess
 import tempfile
 import time
 
-START_LIMIT_S = 20
-END_LIMIT_S = 10
-LEFT_BEHIND_LIMIT_S = 10
+STEP_LIMIT_S = 60  # ends a wait that will not end by itself
+PRECOMPILE_FROM = 12  # programs
 
 
 def end_orderly_on_signals():
@@ -60,16 +59,27 @@ class Side:
         beside = [self.lib.parent / name for name in ("libgpvm", "libfpvm")]
         return [str(path) for path in [self.lib] + beside if path.exists()]
 
+    def compiler(self, include_here):
+        """Without optimisation: compiling costs more than running."""
+        return [os.environ.get("CC", "cc"), "-std=gnu11", "-pipe", "-Wall", "-Wextra",
+                "-I", str(include_here), "-I", str(self.include)]
+
+    def precompile(self, include_here):
+        """Options with which conf.h is read once for all programs."""
+        header = self.bin / "first.h"
+        header.write_text('#include "conf.h"\n')
+        subprocess.run([*self.compiler(include_here), "-x", "c-header", header, "-o",
+                        "%s.gch" % header], check=True)
+        return ["-include", str(header)]
+
     def command(self, source, target, include_here):
         """How a program is compiled, as its user would do it."""
         libraries = ["-L" + path for path in self.libs()] + ["-Wl,-rpath," + ":".join(self.libs())]
         libraries += ["-Wl,--as-needed", "-lgpvm3", "-lpvm3"]
         if source.suffix == ".c":
-            return [os.environ.get("CC", "cc"), "-std=gnu11", "-O1", "-g", "-Wall", "-Wextra",
-                    "-I", str(include_here), "-I", str(self.include), str(source), "-o",
-                    str(target), *libraries]
+            return [*self.compiler(include_here), str(source), "-o", str(target), *libraries]
         # Old programs give pvmfpack data of many types, which the compiler takes for a slip.
-        words = ["gfortran", "-O1", "-g", "-std=legacy", "-w", str(source), "-o", str(target),
+        words = ["gfortran", "-std=legacy", "-w", str(source), "-o", str(target),
                  "-J", str(target.parent)]
         if source.suffix == ".f90":
             words += ["-I", str(self.module), str(self.module / "pvm3_module.o")]
@@ -82,8 +92,8 @@ class Side:
         self.bin.mkdir(parents=True, exist_ok=True)
         newest = max([self.lib.joinpath("libpvm3.so.3").stat().st_mtime,
                       (self.include / "pvm3.h").stat().st_mtime,
-                      (include_here / "conf.h").stat().st_mtime])
-        waiting = []
+                      *(path.stat().st_mtime for path in include_here.glob("conf*.h"))])
+        waiting, first = [], []
         if self.group_server and not (self.bin / "pvmgs").exists():
             (self.bin / "pvmgs").symlink_to(self.group_server)
         for source in sources:
@@ -91,6 +101,9 @@ class Side:
             if target.exists() and target.stat().st_mtime > max(newest, source.stat().st_mtime):
                 continue
             waiting.append(self.command(source, target, include_here))
+            if source.suffix == ".c" and len(sources) >= PRECOMPILE_FROM:
+                first = first or self.precompile(include_here)
+                waiting[-1] += first
         running = []
         while waiting or running:
             while waiting and len(running) < (os.cpu_count() or 1):
@@ -155,7 +168,8 @@ class Outcome:
 
 def environment_of(pid):
     try:
-        return pathlib.Path("/proc/%d/environ" % pid).read_bytes()
+        with open("/proc/%d/environ" % pid, "rb", buffering=0) as file:
+            return file.read()
     except OSError:
         return b""
 
@@ -189,6 +203,7 @@ class Machine:
         self.baseline = set()
 
     def __enter__(self):
+        self.older = set(os.listdir("/proc"))  # these processes cannot be the machine's
         self.tmp = pathlib.Path(tempfile.mkdtemp(prefix="pvmc-", dir="/tmp"))
         self.env = self.side.environment(self.tmp, self.tmp.name[-6:])
         self.env.update(self.more_environment)
@@ -205,7 +220,9 @@ class Machine:
     def processes(self):
         """Pids whose environment names this machine's directory."""
         mark = b"PVM_TMP=" + str(self.tmp).encode() + b"\0"
-        pids = [int(name) for name in os.listdir("/proc") if name.isdigit()]
+        names = set(os.listdir("/proc"))
+        self.older &= names
+        pids = [int(name) for name in names - self.older if name.isdigit()]
         return [pid for pid in pids if mark in environment_of(pid) and is_running(pid)]
 
     def start(self):
@@ -216,7 +233,7 @@ class Machine:
                                        stdout=subprocess.PIPE, stderr=self.log,
                                        start_new_session=True)
         self.log.close()
-        ready, _, _ = select.select([self.daemon.stdout], [], [], START_LIMIT_S)
+        ready, _, _ = select.select([self.daemon.stdout], [], [], STEP_LIMIT_S)
         line = os.read(self.daemon.stdout.fileno(), 4096) if ready else b""
         if not line.strip():
             raise SystemExit("%s: the daemon does not start: %s" %
@@ -225,7 +242,7 @@ class Machine:
             raise SystemExit("%s: the daemon does not answer: %s" %
                              (self.side.name, self.daemon_errors()))
         if self.hosts > 1:
-            added = self.call(["conf_hosts", str(self.hosts - 1)], 60)
+            added = self.call(["conf_hosts", str(self.hosts - 1)], STEP_LIMIT_S)
             if added.status != 0:
                 raise SystemExit("%s: cannot add hosts: %s%s" %
                                  (self.side.name, added.stdout, added.stderr))
@@ -256,12 +273,12 @@ class Machine:
                        time.monotonic() - begin)
 
     def ping(self):
-        return self.call(["conf_ping"], 10).status == 0
+        return self.call(["conf_ping"], STEP_LIMIT_S).status == 0
 
     def prove_library(self):
         """Lines saying which library a task and its child run; ends the program if another."""
         self.ready()
-        outcome = self.call(["conf_ping", "maps"], 20)
+        outcome = self.call(["conf_ping", "maps"], STEP_LIMIT_S)
         paths = [line.split(" runs ", 1)[1] for line in outcome.stdout.splitlines()
                  if " runs " in line]
         real = [str(pathlib.Path(path).resolve().parent) for path in paths]
@@ -276,7 +293,7 @@ class Machine:
 
     def start_groups(self):
         """The original starts a server when groups are first used, and it stays."""
-        started = self.call(["conf_groups"], 20)
+        started = self.call(["conf_groups"], STEP_LIMIT_S)
         if started.status != 0:
             raise SystemExit("%s: no groups: %s" % (self.side.name, started.stderr))
         self.has_groups = True
@@ -307,7 +324,7 @@ class Machine:
 
     def wait_for_end(self, allowed):
         """Processes beyond the allowed ones that do not end by themselves; they are ended."""
-        limit = time.monotonic() + LEFT_BEHIND_LIMIT_S
+        limit = time.monotonic() + STEP_LIMIT_S
         while True:
             rest = [pid for pid in self.processes()
                     if pid not in allowed and not (allowed and holds_nodes(pid))]
@@ -338,8 +355,8 @@ class Machine:
         if self.daemon is None:
             return []
         trouble = []
-        self.call(["conf_halt"], 10)
-        limit = time.monotonic() + END_LIMIT_S
+        self.call(["conf_halt"], STEP_LIMIT_S)
+        limit = time.monotonic() + STEP_LIMIT_S
         while (self.daemon.poll() is None or self.processes()) and time.monotonic() < limit:
             time.sleep(0.01)
         if self.daemon.poll() is None:

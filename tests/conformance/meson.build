@@ -1,17 +1,24 @@
 # The same programs on Debian's PVM 3.4.6 (or its recorded outputs) and on ours must print the same.
-# The first run builds them for all.
+# Each test builds its programs in a folder of its own.
 conformance = find_program('run.py')
-conformance_args = ['--tree', meson.project_build_root(),
-                    '--build', meson.current_build_dir() / 'programs']
-test('conformance', conformance, suite: 'conformance', protocol: 'tap', timeout: 600,
-     is_parallel: false, env: test_env, args: conformance_args)
-# Spawned tasks are then mostly on other hosts: every message crosses a link.
-test('conformance-3-hosts', conformance, suite: 'conformance', protocol: 'tap', timeout: 600,
-     is_parallel: false, env: test_env, args: conformance_args + ['--recorded', '--hosts', '3'])
-# And here they are on compute nodes of a multiprocessor: on this machine, and where a scheduler
-# loads them.
-foreach kind : ['local', 'far']
-  test('conformance-nodes-' + kind, conformance, suite: 'conformance', protocol: 'tap',
-       timeout: 600, is_parallel: false, env: test_env,
-       args: conformance_args + ['--recorded', '--nodes', kind])
+conformance_args = ['--tree', meson.project_build_root(), '--build']
+conformance_folder = meson.current_build_dir() / 'programs'
+foreach part : ['1', '2', '3', '4']
+  test('conformance-' + part, conformance, suite: 'conformance', protocol: 'tap', priority: 30,
+       timeout: 600, env: test_env,
+       args: conformance_args + [conformance_folder / part, '--part', part, '4'])
+endforeach
+# With three hosts, spawned tasks are mostly on other hosts: every message crosses a link. Then they
+# are on compute nodes of a multiprocessor: on this machine, and where a scheduler loads them.
+sample = 0
+foreach name, where : {'3-hosts': ['--hosts', '3'], 'nodes-local': ['--nodes', 'local'],
+                       'nodes-far': ['--nodes', 'far']}
+  sample += 1
+  test('conformance-' + name + '-sample', conformance, suite: 'conformance', protocol: 'tap',
+       timeout: 300, env: test_env,
+       args: conformance_args + [conformance_folder / name + '-sample', '--recorded', where,
+                                 '--sample', '--part', sample.to_string(), '12'])
+  test('conformance-' + name, conformance, suite: ['conformance', 'all'], protocol: 'tap',
+       priority: 70, timeout: 1200, env: test_env,
+       args: conformance_args + [conformance_folder / name, '--recorded', where])
 endforeach

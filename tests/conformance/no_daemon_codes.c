@@ -7,12 +7,24 @@
  */
 #include "conf.h"
 
+#include <sys/resource.h>
+
+enum { CALLS = 24 };
+
+/* A call that waited for a daemon to appear would sleep at least once. */
+static long sleeps(void)
+{
+    struct rusage usage;
+    getrusage(RUSAGE_SELF, &usage);
+    return usage.ru_nvcsw;
+}
+
 static void run(void)
 {
     struct timeval none = {0, 0};
     int *list;
     struct pvmtaskinfo *tasks;
-    const double begin_s = conf_now_s();
+    const long before = sleeps();
     CODE(pvm_mytid());
     NUM(pvm_errno);
     CODE(pvm_parent());
@@ -38,7 +50,7 @@ static void run(void)
     CODE(pvm_precv(-1, -1, &none, 1, PVM_BYTE, NULL, NULL, NULL));
     CODE(pvm_catchout(stdout));
     CODE(pvm_exit());
-    YES(conf_now_s() - begin_s < 3);
+    YES(sleeps() - before < CALLS);
 }
 
 CONF_MAIN(run)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * covers: API-47
- * timeout: 90
  * unshared: a sender to another host waits for credit (decision 12)
  * A task that makes no PVM call for a while is sent 300 MB; the sender gets done without it.
  */

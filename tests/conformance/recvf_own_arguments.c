@@ -40,7 +40,7 @@ static void run(void)
     conf_spawn("late");
     conf_recvf(by_tag);
     for (int i = 0; i < ROUNDS / 3; i++) {
-        struct timeval limit = {20, 0};
+        struct timeval limit = {CONF_RECEIVE_LIMIT_S, 0};
         MID(pvm_recv(tids[i], -2));
         MID(pvm_trecv(tids[i], -2, &limit));
         CODE(pvm_precv(tids[i], -2, &limit, 0, PVM_BYTE, NULL, NULL, NULL));

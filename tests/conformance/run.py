@@ -24,7 +24,7 @@ import machine  # noqa: E402
 import mppbed  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
-PROGRAM_LIMIT_S = 45
+PROGRAM_LIMIT_S = 200  # behind the program's own limit in conf.h
 
 
 class Program:
@@ -35,7 +35,8 @@ class Program:
         self.name = source.stem
         text = source.read_text()
         head = text.split("*/", 1)[0] if source.suffix == ".c" else text
-        self.limit_s = int(self._field(head, "timeout", str(PROGRAM_LIMIT_S)))
+        self.limit_s = PROGRAM_LIMIT_S
+        self.spawns = bool(re.search(r"spawn|(group|box)_start|group_meet", text))
         self.needs = self._field(head, "needs", "vm")
         self.stderr = self._field(head, "stderr", "compared")
         self.one_host = self._field(head, "hosts", "")  # why only on one
@@ -141,17 +142,25 @@ def arguments():
                         help="how many hosts our side has; one is what the original has")
     parser.add_argument("--nodes", choices=["local", "far"],
                         help="our host is a multiprocessor: spawned tasks are on its nodes")
+    parser.add_argument("--part", type=int, nargs=2, default=[1, 1], metavar=("K", "N"),
+                        help="run the Kth of N parts of the programs")
+    parser.add_argument("--sample", action="store_true",
+                        help="only programs that spawn, and that can run on such hosts or nodes")
     parser.add_argument("--build", help="keep builds in this directory")
     parser.add_argument("--verbose", action="store_true", help="print each program's time")
     parser.add_argument("only", nargs="*", help="names or patterns of programs to run")
     return parser.parse_args()
 
 
-def chosen(folder, patterns, languages):
+def chosen(folder, options, languages):
     programs = [Program(path) for path in sorted(folder.iterdir()) if path.suffix in languages]
-    if patterns:
-        programs = [p for p in programs if any(fnmatch.fnmatch(p.name, x) for x in patterns)]
-    return programs
+    if options.only:
+        programs = [p for p in programs if any(fnmatch.fnmatch(p.name, x) for x in options.only)]
+    if options.sample:
+        programs = [p for p in programs if p.spawns and
+                    not (p.one_host or p.no_nodes or p.not_far or p.unshared)]
+    part, parts = options.part
+    return programs[part - 1::parts]
 
 
 def fortran_missing(options):
@@ -200,8 +209,8 @@ def main():
         tap.skip("programs in Fortran", fortran_missing(options))
     else:
         languages |= {".f", ".f90"}
-    programs = chosen(HERE, options.only, languages)
-    differing = [] if options.with_itself else chosen(HERE / "ours", options.only, languages)
+    programs = chosen(HERE, options, languages)
+    differing = [] if options.with_itself else chosen(HERE / "ours", options, languages)
     scratch = tempfile.TemporaryDirectory(prefix="pvm-conformance-")
     build = pathlib.Path(options.build or scratch.name)
     begin = time.monotonic()

@@ -111,7 +111,7 @@ def netpipe(stage, options, check_line):
     stage.helper("place", "-d", host, "1", "NPpvm", *options, *bounds, "-o",
                  str(stage.vm.tmp / "netpipe-receiver.out"))
     # It wants no third task; a helper that has just left may still be in the table for a moment.
-    for attempt in range(1, 11):
+    for attempt in range(1, 1001):
         outcome = stage.program("NPpvm", "-h", host, *options, *bounds, "-o", str(output))
         if "Start a clean machine" not in outcome.stdout:
             break

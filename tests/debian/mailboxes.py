@@ -2,7 +2,7 @@
 """Stories of Debian's examples for mailboxes, contexts and message handlers; see stage.py."""
 import contextlib
 
-from stage import Running, expect
+from stage import STORY_LIMIT_S, Running, expect
 
 
 def mailboxes(stage):
@@ -26,7 +26,7 @@ def service_in_mailbox(stage):
         stage.tell("task_end", "counter", "0")
         said += server.expect(r"(?s).*handled 3 service requests\.\n")[0]
         stage.note("task0 counter m", said)
-        server.process.wait(10)
+        server.process.wait(STORY_LIMIT_S)
     stage.tell("task1", "counter", "0", "d")
     stage.expect_programs({"task0": 1, "task1": 3, "rme": 1, "task_end": 1})
 
@@ -66,7 +66,7 @@ def handlers(stage):
                ("string_catcher3: ", "gone"))
         server.expect(r"NO HIT.*local <gone>")
         choose(("Selection: ", SERVER_ENDS))
-        expect((server.process.wait(10), client.process.wait(10)), (0, 0), "ends")
+        expect([one.process.wait(STORY_LIMIT_S) for one in (server, client)], [0, 0], "ends")
     stage.expect_programs({"mhf_server": 1, "mhf_tickle": 1})
 
 

@@ -1,7 +1,17 @@
-# Debian's own PVM programs, unmodified, on our library and daemon.
-test('debian-programs', find_program('run.py'), suite: 'debian', protocol: 'tap', timeout: 600,
-     is_parallel: false, env: test_env, args: ['--tree', meson.project_build_root()])
-# And with their tasks on compute nodes (docs/mpp.md).
-test('debian-programs-on-nodes', find_program('run.py'), suite: 'debian', protocol: 'tap',
-     timeout: 600, is_parallel: false, env: test_env,
-     args: ['--tree', meson.project_build_root(), '--hosts', '1', '--nodes', 'local'])
+# Debian's own PVM programs, unmodified, on our library and daemon: on one host, on four, and with
+# their tasks on compute nodes (docs/mpp.md).
+debian = find_program('run.py')
+on_four = ['--tree', meson.project_build_root(), '--hosts', '4']
+on_one = ['--tree', meson.project_build_root(), '--hosts', '1']
+on_nodes = on_one + ['--nodes', 'local']
+long_stories = ['joining', 'bandwidth']
+test('debian-programs', debian, suite: 'debian', protocol: 'tap', priority: 15, timeout: 600,
+     env: test_env, args: on_one)
+test('debian-programs-4-hosts', debian, suite: 'debian', protocol: 'tap', priority: 10,
+     timeout: 600, env: test_env, args: on_four + ['--without', long_stories])
+test('debian-programs-4-hosts-long', debian, suite: ['debian', 'all'], protocol: 'tap',
+     priority: 25, timeout: 600, env: test_env, args: on_four + long_stories)
+test('debian-programs-on-nodes-sample', debian, suite: 'debian', protocol: 'tap', timeout: 300,
+     env: test_env, args: on_nodes + ['master_slave', 'meetings', 'fortran'])
+test('debian-programs-on-nodes', debian, suite: ['debian', 'all'], protocol: 'tap', priority: 15,
+     timeout: 600, env: test_env, args: on_nodes)

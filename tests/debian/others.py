@@ -10,11 +10,10 @@ import subprocess
 import time
 import xml.etree.ElementTree
 
-from stage import HERE, Running, Wrong, expect
+from stage import HERE, STORY_LIMIT_S, Running, Wrong, expect
 
 WORKERS = 4
 SCREEN_SIDE = 400
-DRAWING_LIMIT_S = 10
 
 
 def fortran(stage):
@@ -65,7 +64,7 @@ def window(stage):
     with screen(stage.vm.tmp) as (display, picture):
         stage.vm.env["DISPLAY"] = display
         with Running(stage, "xep"):
-            end = time.monotonic() + DRAWING_LIMIT_S
+            end = time.monotonic() + STORY_LIMIT_S
             while drawing(picture) not in recorded.read_text() and time.monotonic() < end:
                 time.sleep(0.05)
             stage.note("xep", drawing(picture))

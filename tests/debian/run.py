@@ -154,8 +154,12 @@ def main():
             return 0
         helpers = sorted((HERE / "helpers").glob("*.c"))
         shared = sorted((CONFORMANCE / "helpers").glob("*.c"))
-        side.build([h for h in helpers if h.stem not in PRELOADED] + shared, CONFORMANCE)
-        build_preloaded(side)
+        if any(not cannot_run(side, programs) for _, programs in STORIES):
+            side.build([h for h in helpers if h.stem not in PRELOADED] + shared, CONFORMANCE)
+            build_preloaded(side)
+        else:
+            print("1..0 # SKIP pvm-examples is not installed")
+            return 0
         if untold() is None:
             tap.skip("every example has a story", "pvm-examples is not installed")
         else:

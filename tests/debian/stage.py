@@ -20,7 +20,7 @@ import machine  # noqa: E402, F401  (for run.py)
 import mppbed  # noqa: E402, F401  (for run.py)
 
 DEBIAN = pathlib.Path("/usr/bin")
-STORY_LIMIT_S = 60
+STORY_LIMIT_S = 300
 NUMBERS = re.compile(r"\b(?:t|0x|t?id: )(?P<tid>[0-9a-f]{5,8})(?![0-9a-f])|"
                      r"\b(?P<context>(?:context:?|ctx =) +)(?P<number>\d{6,})\b")
 

@@ -33,7 +33,7 @@ def console(stage):
 def manager(stage):
     """srm.pvm takes the requests of all tasks; on ours its end leaves none of them waiting."""
     with Running(stage, "srm.pvm") as srm:
-        while stage.vm.call(["has_class", "###_PVM_RM_###"], 10).status != 0:
+        while stage.vm.call(["has_class", "###_PVM_RM_###"], STORY_LIMIT_S).status != 0:
             if srm.process.poll() is not None:
                 raise Wrong("srm.pvm ended")
         expect(len(stage.helper("list_hosts").splitlines()), stage.hosts, "hosts by the manager")

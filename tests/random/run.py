@@ -22,6 +22,7 @@ import pvmtest  # noqa: E402
 
 RECORDED = HERE / "answers.txt"
 BATCH = 500  # programs on one virtual machine, and in the record
+FINDERS = 22, 26, 38, 85, 228, 376  # recorded seeds that found something
 REPORTS_MAX = 3  # of a batch
 
 
@@ -31,12 +32,17 @@ class Player:
     def __init__(self, side, limit_s):
         self.side, self.limit_s = side, limit_s
         self.stage, self.running = None, contextlib.ExitStack()
+
+    def build(self):
+        side = self.side
         side.build([CONFORMANCE / "helpers" / f"conf_{name}.c" for name in ("ping", "groups")],
                    CONFORMANCE)
         compiler, *words = side.command(HERE / "stage.c", side.bin / "stage", HERE)
         subprocess.run([compiler, HERE / "actor.c", *words], check=True)
 
     def start(self):
+        if not (self.side.bin / "stage").exists():
+            self.build()
         vm = self.running.enter_context(machine.Machine(self.side))
         vm.prove_library()
         vm.start_groups()
@@ -115,9 +121,9 @@ def digest(seed, player):
 
 
 def check_recorded(tap, ours, original):
-    with tap.story(f"{BATCH} random programs answer as recorded from the original"):
+    with tap.story("random programs answer as recorded from the original"):
         recorded = RECORDED.read_text().split()
-        for seed in range(BATCH):
+        for seed in sorted({*range(pvmtest.size(150, BATCH)), *FINDERS}):
             if digest(seed, ours) != recorded[seed]:
                 lines = compare(seed, (ours, original)) if original else []
                 raise pvmtest.Failure("\n".join([f"seed {seed} differs (--show {seed})", *lines]))
@@ -152,7 +158,8 @@ def arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--tree", default=os.environ.get("PVM_TEST_BUILD", "build"),
                         help="our build folder")
-    parser.add_argument("--limit", type=int, default=20, help="seconds until a program hangs")
+    parser.add_argument("--limit", type=int, default=pvmtest.STEP_LIMIT_S,
+                        help="seconds until a program hangs")
     parser.add_argument("--journal", type=pathlib.Path, default=os.devnull,
                         help="a file by which --seeds resumes")
     mode = parser.add_mutually_exclusive_group()

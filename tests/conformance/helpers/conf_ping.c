@@ -47,7 +47,7 @@ static void run(void)
         const int tid = conf_spawn("child");
         printf("spawned task runs %s\n", conf_take_text(tid, 1));
     }
-    const double limit_s = conf_now_s() + 3;
+    const double limit_s = conf_now_s() + CONF_RECEIVE_LIMIT_S;
     while (others() > 0 && conf_now_s() < limit_s)
         conf_pause_ms(5);
     if (others() != 0)

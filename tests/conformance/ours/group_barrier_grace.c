@@ -9,7 +9,7 @@
 
 static void run(void)
 {
-    setenv("PVM_GRACE", "20", 1);
+    setenv("PVM_GRACE", "600", 1);
     pvm_export("PVM_GRACE");
     group_meet(3, "patient");
     group_tell(0, "barrier", "patient", 4);

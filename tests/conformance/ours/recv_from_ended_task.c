@@ -14,7 +14,7 @@ static void child(void)
 
 static void run(void)
 {
-    struct timeval limit = {10, 0};
+    struct timeval limit = {CONF_RECEIVE_LIMIT_S, 0};
     int value = 0;
     const int tid = conf_spawn("child");
     conf_wait_gone(tid);

@@ -24,7 +24,7 @@ static void run(void)
     const int length = snprintf(text, sizeof text,
                                 "#!/bin/sh\n%s child\nsleep 0.2\n"
                                 "echo from the shell\n"
-                                "(while kill -0 $$ 2>/dev/null; do sleep 0.02; done\n"
+                                "(while [ -e $0 ]; do sleep 0.02; done\n"
                                 "echo from what is left) &\nexit 0\n",
                                 own);
     if (write(file, text, (size_t)length) != length)
