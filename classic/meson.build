@@ -9,7 +9,10 @@ if get_option('classic')
   root = get_option('prefix') / 'lib/pvm3'
   install_data('aimk', install_dir: root / 'lib', install_mode: 'rwxr-xr-x')
   install_symlink('aimk', install_dir: get_option('bindir'), pointing_to: '../lib/pvm3/lib/aimk')
-  configure_file(input: 'arch.def.in', output: arch + '.def', configuration: {'PVM_ARCH': arch},
+  # From version 14 on gcc refuses old C, such as calls of functions that are not declared.
+  old_c = cc.get_id() == 'gcc' and cc.version().version_compare('>=14') ? ' -fpermissive' : ''
+  configure_file(input: 'arch.def.in', output: arch + '.def',
+                 configuration: {'PVM_ARCH': arch, 'OLD_C': old_c},
                  install_dir: root / 'conf')
   programs += executable('pvmgs', 'pvmgs.c', include_directories: src_inc, kwargs: program_options)
   foreach name : ['pvm', 'pvmd', 'pvmgetarch', 'pvmgs']
