@@ -16,10 +16,11 @@ import time
 
 import pvmtest
 
-DEAD_AFTER_S = 5
+DEAD_AFTER_S = 8
 SETTINGS = {"PVM_DEAD_AFTER": str(DEAD_AFTER_S)}
-# A stop or a cut of this long costs a host its place; shorter than HARMLESS_S must not.
-HARMLESS_S = 3.0
+# A stop or a cut of LONG_S costs a host its place. One of HARMLESS_S must not, even if a busy
+# computer makes it twice as long.
+HARMLESS_S, LONG_S = 3.0, DEAD_AFTER_S + 2
 
 
 class Net:
@@ -38,7 +39,7 @@ class Net:
 
     def close(self):
         self.process.stdin.close()
-        self.process.wait(10)
+        self.process.wait(60)
         self.process.stdout.close()
 
     @staticmethod

@@ -30,7 +30,7 @@ class Relay:
 
     def __exit__(self, *unused):
         self.process.stdin.close()
-        self.process.wait(10)
+        self.process.wait(60)
         self.process.stdout.close()
 
     def tell(self, line):

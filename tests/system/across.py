@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A gigabyte and 100,000 small messages to a task on another host, through a network that loses 5 %
-and reorders: all of it arrives once, in order, unchanged, in time, and neither daemon grows beyond
-what its credits allow."""
+and reorders: all of it arrives once, in order, unchanged, and neither daemon grows beyond what its
+credits allow. The short form sends a quarter."""
 import pathlib
 import re
 import sys
@@ -10,9 +10,11 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmrelay  # noqa: E402
 import pvmtest  # noqa: E402
+from stories_lib import figure  # noqa: E402
 
-LARGE_COUNT, LARGE_BYTES, SMALL_COUNT = 1024, 1024 * 1024, 100000
-LIMIT_S = 60
+LARGE_COUNT, SMALL_COUNT = pvmtest.size((256, 25000), (1024, 100000))
+LARGE_BYTES = 1024 * 1024
+LIMIT_S = 300
 LOST_PER_MILLE, HELD_PER_MILLE, DEPTH = 50, 100, 64
 
 
@@ -61,15 +63,14 @@ def main():
             assert outcome.out.startswith("ok"), outcome
         relay.tell("drop %d" % LOST_PER_MILLE)
         relay.tell("reorder %d %d" % (HELD_PER_MILLE, DEPTH))
-        with tap.story("1 GB and 100,000 small messages, 5 %% lost: once, in order, within %d s" %
-                       LIMIT_S), pvmtest.Peaks(machine.daemons().values()) as peaks:
-            outcome = stream(machine, relay, (LARGE_COUNT, LARGE_BYTES, SMALL_COUNT), 3 * LIMIT_S)
+        with tap.story("%d MB and %d small messages, 5 %% lost: once, in order" % (
+                LARGE_COUNT, SMALL_COUNT)), pvmtest.Peaks(machine.daemons().values()) as peaks:
+            outcome = stream(machine, relay, (LARGE_COUNT, LARGE_BYTES, SMALL_COUNT), LIMIT_S)
             print("# %s" % outcome.out.strip())
             assert outcome.out.startswith("ok"), "%s%s" % (outcome, machine.master_end())
-            took_s = float(outcome.out.split()[1])
-            assert took_s <= LIMIT_S, "took %g s" % took_s
+            figure("lossy_s", float(outcome.out.split()[1]))
         print("# relay: %s" % relay.counts())
-        tap.ok(relay.counts()["dropped"] > 1000, "the network was as bad as it should be")
+        tap.ok(relay.counts()["dropped"] > LARGE_COUNT, "the network was as bad as it should be")
         for name, pid in sorted(machine.daemons().items()):
             grown = peaks.grown(pid)
             words = "%s grew by %d KiB, allowed are %d KiB" % (

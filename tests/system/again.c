@@ -17,7 +17,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-enum { COUNT_MAX = 64, TAG_HERE = 1, LIMIT_S = 20 };
+enum { COUNT_MAX = 64, TAG_HERE = 1, LIMIT_S = 60 };
 
 static double now_s(void)
 {

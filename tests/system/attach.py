@@ -82,7 +82,7 @@ class Task:
         self.segment = None
         self.peers = {}
         self.socket = socket.socket(socket.AF_UNIX)
-        self.socket.settimeout(20)
+        self.socket.settimeout(60)
         self.socket.connect(machine.socket)
         self.buffer, self.came = b"", []
         self.control(TM_ENROL, struct.pack(">IIIQ", VERSION, Task.signature, os.getpid(), 0) +
@@ -252,7 +252,7 @@ def right(tap, machine):
                 assert os.fstat(one.peers[two.tid][0]).st_ino == os.fstat(
                     two.segment.segment).st_ino, "another memory than it showed"
                 two.control(TM_WAKE, struct.pack(">I", one.tid))
-                assert select.select([one.segment.doorbell], [], [], 20)[0], "no wake-up"
+                assert select.select([one.segment.doorbell], [], [], 60)[0], "no wake-up"
             assert struct.unpack(">I", one.expect(TM_GONE))[0] == two.tid
 
 

@@ -32,6 +32,7 @@ HOSTS = 3
 STREAM = (8, 1 << 20, 2000)
 GROWTH_MAX_BYTES = 32 << 20
 NOBODY = 65534
+WATCH_S = pvmtest.size(1, 2)  # for something that must not happen
 
 
 class Target:
@@ -49,7 +50,7 @@ class Target:
             if len(self.before) != HOSTS:
                 raise pvmtest.Failure("%d hosts came" % len(self.before))
             self.job = injection.Job(machine, 2)
-            self.job.wait_until_steady(HOSTS, 0, 30)
+            self.job.wait_until_steady(HOSTS, 0, 60)
             self.pids = dict(machine.daemons())
             self.memory = {pid: pvmtest.own_bytes(pid) for pid in self.pids.values()}
         except Exception:
@@ -62,7 +63,7 @@ class Target:
 
     def expect_unmoved(self):
         """Same hosts, same daemons, the job goes on, no memory was taken."""
-        self.job.wait_until_steady(HOSTS, self.job.status()[0], 30)
+        self.job.wait_until_steady(HOSTS, self.job.status()[0], 60)
         after = injection.table(self.machine)
         if after != self.before or self.machine.daemons() != self.pids:
             raise pvmtest.Failure("hosts %s, then %s" % (self.before, after))
@@ -75,7 +76,7 @@ class Target:
         self.expect_unmoved()
         self.job.stop()
         self.machine.console("halt")
-        self.machine.expect_nothing_left(15)
+        self.machine.expect_nothing_left()
 
 
 # ---- the network ----
@@ -84,7 +85,7 @@ def network(tap, build, chance):
     folder = tempfile.mkdtemp(prefix="pvmt-net-")
     try:
         with attack_lib.Middle(build, folder) as middle, Target(build, middle) as target:
-            pvmtest.wait_until(lambda: len(middle.packets()) > 1000, "there is traffic", 30)
+            pvmtest.wait_until(lambda: len(middle.packets()) > 1000, "there is traffic")
             for name, attack in (
                     ("replayed packets, soon and late", replay),
                     ("packets changed in a bit, cut, made longer, renumbered", spoil),
@@ -106,7 +107,7 @@ def replay(middle, chance):
     for packet in early + early[::-1]:
         middle.send(*packet)
         pause(chance)
-    time.sleep(1.5)
+    time.sleep(1.5)  # so that they are late
     for packet in chance.sample(early, len(early) // 2):
         middle.send(*packet)
         pause(chance)
@@ -178,7 +179,7 @@ def death_notices(middle, target):
     with middle.lock:
         middle.kept.clear()
     pvmtest.end_pid(target.pids[victim])
-    pvmtest.wait_until(lambda: len(injection.table(machine)) == HOSTS - 1, "it is out", 20, 0.1)
+    pvmtest.wait_until(lambda: len(injection.table(machine)) == HOSTS - 1, "it is out", 60, 0.1)
     last_words = [packet[2] for packet in middle.packets(sender=face)] + \
         [data for _, data in middle.strangers]
     if not middle.strangers:
@@ -300,7 +301,9 @@ def joins(tap, build, chance):
         for name, a_number, an_epoch in cases:
             with tap.story("a daemon that nobody asked for, %s, does not get in" % name):
                 process = stranger(machine, a_number, an_epoch)
-                time.sleep(2)
+                pvmtest.wait_until(lambda: process.poll() is not None or list(
+                    machine.tmp.glob("pvm-*/stranger/*/sock")), "the stranger runs")
+                time.sleep(WATCH_S)
                 process.kill()
                 process.wait()
                 target.expect_unmoved()
@@ -333,11 +336,12 @@ def by_hand(build):
             raise pvmtest.Failure("the new daemon does not answer: %s" % outcome)
         machine.master.stdin.write(outcome.out.encode())
         machine.master.stdin.flush()
-        pvmtest.wait_until(lambda: "byhand" in machine.host_names(), "the host joins", 20, 0.2)
+        pvmtest.wait_until(lambda: "byhand" in machine.host_names(), "the host joins", 60, 0.2)
         # And once more, when it has been used.
-        machine.popen(["sh", "-c", command.replace("byhand", "late")],
-                      env=dict(machine.env, PVM_TMP=str(private(machine, "late"))))
-        time.sleep(2)
+        late = machine.popen(["sh", "-c", command.replace("byhand", "late")],
+                             env=dict(machine.env, PVM_TMP=str(private(machine, "late"))))
+        pvmtest.wait_until(lambda: b"ddpro<" in late.stdout.readline(), "the late daemon runs")
+        time.sleep(WATCH_S)
         if sorted(machine.host_names()) != ["byhand", "h0"]:
             raise pvmtest.Failure("the hosts are %s" % machine.host_names())
         machine.console("halt")
@@ -367,8 +371,7 @@ class FalseHost:
         machine.master.stdin.flush()
         os.set_blocking(self.process.stdout.fileno(), False)
         self.text = ""
-        pvmtest.wait_until(lambda: "byhand" in machine.host_names(), "the false host is in", 20,
-                           0.1)
+        pvmtest.wait_until(lambda: '"byhand": added' in machine.log(), "the false host is in")
 
     def said(self, word, limit_s):
         """Did it say |word| within that time?"""
@@ -391,12 +394,12 @@ def coming_back(tap, build, _chance):
         tap.skip("who asks to come back", "attack_host is not built")
         return
     with tap.story("a host that failed may ask to come back (what follows tests the refusal)"), \
-            pvmtest.Machine(build) as machine:
+            pvmtest.Machine(build, injection.SETTINGS) as machine:
         host = FalseHost(build, machine)
-        pvmtest.wait_until(lambda: machine.host_names() == ["h0"], "the other host goes", 20,
+        pvmtest.wait_until(lambda: machine.host_names() == ["h0"], "the other host goes", 60,
                            0.2)
         host.ask()
-        if not host.said("rejoined 0", 10):
+        if not host.said("rejoined 0", pvmtest.STEP_LIMIT_S):
             raise pvmtest.Failure("it was not answered: " + host.text)
         machine.console("halt")
         machine.wait_for_master()
@@ -407,7 +410,7 @@ def coming_back(tap, build, _chance):
         if "1 successful" not in outcome.out:
             raise pvmtest.Failure(str(outcome))
         host.ask()
-        if host.said("rejoined", 5) or machine.host_names() != ["h0"]:
+        if host.said("rejoined", pvmtest.size(2, 5)) or machine.host_names() != ["h0"]:
             raise pvmtest.Failure("it was answered: " + host.text)
         machine.console("halt")
         machine.wait_for_master()
@@ -426,7 +429,7 @@ class Liar:
 
     def __init__(self, path, formats):
         self.socket = socket.socket(socket.AF_UNIX)
-        self.socket.settimeout(10)
+        self.socket.settimeout(60)
         self.socket.connect(path)
         name = b"liar"
         version = int(re.search(r"PROTOCOL_TASK_VERSION = (\d+)", formats.header).group(1))
@@ -453,7 +456,7 @@ class Liar:
             body += self.socket.recv(length - len(body))
         return body
 
-    def is_closed(self, limit_s=10):
+    def is_closed(self, limit_s=pvmtest.STEP_LIMIT_S):
         """The daemon closed it, whatever else it said before."""
         end = time.monotonic() + limit_s
         while time.monotonic() < end:
@@ -490,7 +493,7 @@ def is_order(label, body):
 
 def hostile_bodies(formats, chance):
     for label, name, number in formats.messages:
-        for _ in range(12):
+        for _ in range(pvmtest.size(4, 12)):
             body = formats.hostile(name, number, chance)
             if not is_order(label, body):
                 yield label, body
@@ -512,7 +515,7 @@ def liars(tap, build, chance):
             print("# %d messages of %d types" % (count, len(formats.messages)))
             target.expect_unmoved()
         with tap.story("also many in one connection"):
-            for _ in range(30):
+            for _ in range(pvmtest.size(10, 30)):
                 bodies = [body for _, body in chance.sample(list(hostile_bodies(formats, chance)),
                                                             40)]
                 lie(path, formats, lambda tid, b=bodies: [attack_lib.frame(1, 0, tid, 0, 0, x)
@@ -576,7 +579,7 @@ def silent(path, formats):
     try:
         for _ in range(300):
             one = socket.socket(socket.AF_UNIX)
-            one.settimeout(5)
+            one.settimeout(60)
             one.connect(path)
             one.send(b"\0\0\0")
             held.append(one)
@@ -674,10 +677,10 @@ def taken_names(build):
             name = open_folder(machine)
             subprocess.run(as_nobody("import os,sys; p=sys.argv[1]; " + code, machine.tmp / name),
                            cwd="/", check=True)
-            outcome = machine.run([build.pvmd, "-nh0"], 10)
+            outcome = machine.run([build.pvmd, "-nh0"])
             if outcome.status == 0 or name not in outcome.err:
                 raise pvmtest.Failure("%s: pvmd %s" % (code, outcome))
-            outcome = machine.run([build.examples / "hosts"], 10)
+            outcome = machine.run([build.examples / "hosts"])
             if outcome.status == 0:
                 raise pvmtest.Failure("%s: a task trusted it: %s" % (code, outcome))
 
@@ -686,14 +689,14 @@ def race(build):
     starts, refusals = 0, 0
     with pvmtest.Machine(build) as machine:
         name = open_folder(machine)
-        attacker = subprocess.Popen(as_nobody(SWAPPER, machine.tmp, name, 60), cwd="/",
+        attacker = subprocess.Popen(as_nobody(SWAPPER, machine.tmp, name, 600), cwd="/",
                                     stdout=subprocess.PIPE, text=True)
         try:
             if attacker.stdout.readline().strip() != "ready":
                 raise pvmtest.Failure("the attacker does not start")
-            for _ in range(40):
+            for _ in range(pvmtest.size(12, 40)):
                 try:
-                    machine.start(limit_s=5)
+                    machine.start()
                 except pvmtest.Failure:
                     refusals += 1
                     machine.master.kill()
@@ -703,7 +706,7 @@ def race(build):
                 status = (machine.tmp / name).lstat()
                 if status.st_uid != os.getuid() or status.st_mode & 0o077:
                     raise pvmtest.Failure("the directory is another's: %s" % (status,))
-                machine.run([build.examples / "hosts"], 10)
+                machine.run([build.examples / "hosts"])
                 machine.halt()
                 shutil.rmtree(machine.tmp / name, ignore_errors=True)
             (machine.tmp / "enough").touch()

@@ -47,7 +47,7 @@ class Middle(threading.Thread):
 
     def __exit__(self, *unused):
         self.ended = True
-        self.join(5)
+        self.join()
         for sock, _, _, connection in self.faces:
             sock.close()
             connection.close()

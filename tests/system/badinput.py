@@ -51,7 +51,7 @@ def bad_starts(tap, build):
             child = machine.popen([build.pvmd, "-nlong"])
             first = child.stdout.readline()
             child.terminate()
-            _, err = child.communicate(timeout=10)
+            _, err = child.communicate(timeout=60)
             # Either it copes, and says where it listens, or it says why not.
             assert first.strip() or b"long" in err, err
         machine.env["PVM_TMP"] = str(machine.tmp)
@@ -86,9 +86,10 @@ def stale_directory(tap, build):
 
 # ---- hosts ----
 
+# The resolver refuses a name with an empty label at once, without asking the network.
 HOSTFILE = """# a comment
 * ep=/bin
-good-name ip=no-such-host.invalid
+good-name ip=no-such..host
 bad zz=1
 """
 
@@ -99,8 +100,8 @@ def bad_hostfile(tap, build):
         path.write_text(HOSTFILE)
         machine.start(str(path))
         with tap.story("each bad line of a hostfile is named in the log, the machine runs"):
-            pvmtest.wait_until(lambda: "no-such-host.invalid" in machine.log(),
-                               "the log names the unknown host", 30)
+            pvmtest.wait_until(lambda: "no-such..host" in machine.log(),
+                               "the log names the unknown host")
             assert "zz=" in machine.log(), machine.log()
             assert machine.host_names() == [machine.name]
 
@@ -118,7 +119,7 @@ def bad_hosts(tap, build):
         failing_shell(machine, "a banner\nsomebody@10.9.8.7: Permission denied (publickey).")
         machine.start()
         with tap.story("an unknown host is called unknown"):
-            outcome = machine.console("add no-such-host.invalid", 60)
+            outcome = machine.console("add no-such..host", 60)
             assert "0 successful" in outcome.out, outcome
             assert "No such host" in outcome.out, outcome
         with tap.story("when ssh fails its last words are shown"):
@@ -158,7 +159,7 @@ def bad_tasks(tap, build):
         machine.start()
         with tap.story("a library of another version is told so in words"):
             with socket.socket(socket.AF_UNIX) as connection:
-                connection.settimeout(10)
+                connection.settimeout(60)
                 connection.connect(machine.socket)
                 connection.sendall(enrol_frame(1))
                 body = receive_frame(connection.makefile("rb"))
@@ -167,7 +168,7 @@ def bad_tasks(tap, build):
                 assert "version" in body[10:10 + length].decode(), body
         with tap.story("what is no frame only ends its own connection"):
             with socket.socket(socket.AF_UNIX) as connection:
-                connection.settimeout(10)
+                connection.settimeout(60)
                 connection.connect(machine.socket)
                 connection.sendall(b"\xff" * 100)
                 assert connection.recv(1) == b"", "it was not closed"

@@ -30,7 +30,7 @@ def main():
                 pair.do("100000 300")
                 pvmtest.wait_until(lambda: pvmtest.own_bytes(pid) > before + 30 * MIB, "it grows")
             pair.do("take")
-            pvmtest.wait_until(lambda: pvmtest.own_bytes(pid) < before + 6 * MIB, "it shrinks", 5)
+            pvmtest.wait_until(lambda: pvmtest.own_bytes(pid) < before + 6 * MIB, "it shrinks")
     return tap.done()
 
 

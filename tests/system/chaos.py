@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""kill -9 of tasks, daemons and consoles, 200 times at random: the others go on, and at the end
-nothing is left. The seed is printed; give it as argument to repeat the order of the kills."""
+"""kill -9 of tasks, daemons and consoles, at random: the others go on, and at the end nothing is
+left. The seed is printed; give it as argument to repeat the order of the kills."""
 import pathlib
 import random
 import sys
@@ -10,11 +10,8 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
 
-KILLS = 200
-DAEMON_KILLS = 14
-CONSOLE_KILLS = 20
+KILLS, DAEMON_KILLS, CONSOLE_KILLS = pvmtest.size((50, 4, 5), (200, 14, 20))
 HOSTS = 4
-RECOVERY_LIMIT_S = 40
 
 
 class Job:
@@ -42,19 +39,19 @@ class Job:
                                       self.process.stdout.read().decode(errors="replace"))
             rounds, in_table, workers, _ = self.status()
             return rounds >= begin + 2 and in_table == hosts and workers == 2 * hosts
-        pvmtest.wait_until(steady, "the job is whole again, it says %s" % (self.status(),),
-                           RECOVERY_LIMIT_S)
+        pvmtest.wait_until(steady, "the job is whole again, it says %s" % (self.status(),))
 
 
 def kill_task(machine, job, chance):
-    victims = [pid for pid in machine.tasks("chaos") if pid != job.process.pid]
+    victims = pvmtest.wait_until(lambda: set(machine.tasks("chaos")) - {job.process.pid},
+                                 "a worker runs")
     pvmtest.end_pid(chance.choice(sorted(victims)))
 
 
 def kill_daemon(machine, _job, chance):
     others = sorted(pid for name, pid in machine.daemons().items() if name != machine.name)
     pvmtest.end_pid(chance.choice(others))
-    pvmtest.wait_until(lambda: len(machine.host_names()) == HOSTS - 1, "the host is out", 40, 0.2)
+    pvmtest.wait_until(lambda: len(machine.host_names()) == HOSTS - 1, "the host is out", 60, 0.2)
     outcome = machine.add("local")
     if "1 successful" not in outcome.out:
         raise pvmtest.Failure("no new host: %s" % outcome)

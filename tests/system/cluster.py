@@ -54,12 +54,12 @@ def two_jobs(site):
     assert printed(site, 2, WHERE, env=first) == ["c1", "c2"]
     assert printed(site, 2, WHERE, env=second) == ["c3", "c3"]
     site.cancel("11")
-    wait_until(lambda: pvm(site, "conf", env=first).status, "the first machine ends", 40, 0.5)
+    wait_until(lambda: pvm(site, "conf", env=first).status, "the first machine ends", 60, 0.5)
     assert printed(site, 1, WHERE, env=second) == ["c3"]
     # Libraries that know no jobs look where a program outside of the job does.
-    assert re.search(r"Time left: 59 min \d+ s in Slurm job 12", pvm(site, "status").out)
+    assert re.search(r"Time left: 5\d min \d+ s in Slurm job 12", pvm(site, "status").out)
     site.cancel("12")
-    site.expect_nothing_left(30)
+    site.expect_nothing_left()
 
 
 @story
@@ -163,7 +163,7 @@ def waits(site):
     """a spawn waits in the queue, and shows its place and expected start"""
     console = queued(site, "--slurm", 2)
     site.cancel(OTHERS)
-    assert "2 successful" in console.communicate(timeout=30)[0]
+    assert "2 successful" in console.communicate(timeout=60)[0]
     assert '"time_left"' in pvm(site, "status", "--json").out
 
 
@@ -185,7 +185,7 @@ def busy(site):
     site.occupy("c3", "c4")
     leader = lead(site, "--slurm", "4")
     leader.end(site.work(2))
-    assert leader.ask("spawn", 4, limit_s=40).split()[0] == "4", site.log()
+    assert leader.ask("spawn", 4).split()[0] == "4", site.log()
     site.work(1)
     assert len(site.trace("salloc")) == 2
     site.finish()
@@ -243,14 +243,14 @@ def bound(site):
 @story
 def much_output(site):
     """no output is lost while the daemon is stopped for longer than a node may be silent"""
-    site.env["PVM_DEAD_AFTER"] = "2"
+    site.env["PVM_DEAD_AFTER"] = "5"
     site.start("--slurm", "1")
     script = "touch up; until [ -e go ]; do sleep 0.1; done; seq -f %0999g 20000"
     console = site.popen([site.build.pvm, "spawn", "--follow", "/bin/sh", "-c", script])
     wait_until((site.tmp / "up").exists, "the task runs")
     site.master.send_signal(signal.SIGSTOP)
     (site.tmp / "go").touch()
-    time.sleep(4)
+    time.sleep(7)
     site.master.send_signal(signal.SIGCONT)
     numbers = re.findall(rb"\] 0+(\d+)\n", console.communicate(timeout=60)[0])
     assert list(map(int, numbers)) == list(range(1, 20001)) and console.returncode == 0

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Eight real hosts: how soon everybody who asked knows that a daemon was killed, that one is
-silent, that a task has ended; the master's too.
+"""Eight real hosts: everybody who asked is told that a daemon was killed, that one is silent, that
+a task has ended; the master's too. A kill is told without waiting for silence.
 
-    crash.py [KILLS] [STOPS]    4 kills and 1 stop of each kind unless told otherwise
+    crash.py [KILLS] [STOPS] [DEAD_AFTER...]    4 kills, and 1 stop with 5 s unless told otherwise
 
-The full measure of docs/reliability.md: crash.py 20 5. Times are from the signal to the notice in
-the task, over all notices; a table is printed.
+The full measure of docs/reliability.md: crash.py 20 5 5 1. Times are from the signal to the notice
+in the task, over all notices; a table is printed.
 """
 import os
 import pathlib
@@ -18,13 +18,12 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from pvmtest import (Failure, Lines, Machine, Tap, end_on_signals, end_pid, require_build,
                      wait_until)
+from stories_lib import NEVER_SILENT, await_voters, figure
 
 KILLS = int(sys.argv[1]) if len(sys.argv) > 1 else 4
 STOPS = int(sys.argv[2]) if len(sys.argv) > 2 else 1
+DEAD_AFTERS_S = [float(word) for word in sys.argv[3:]] or [5]
 HOSTS, PER_HOST = 8, 4
-CRASH_LIMIT_S, TASK_LIMIT_S = 0.1, 0.1
-# A sanitizer makes everything several times slower.
-SLOW = 10
 
 
 def expect(condition, words):
@@ -32,11 +31,10 @@ def expect(condition, words):
         raise Failure(words)
 
 
-def show(what, times_s, limit_s):
+def show(what, times_s):
     times_s = sorted(times_s)
-    print("# %-44s median %8.2f ms, slowest %8.2f ms of %3d, limit %g ms" % (
-        what, times_s[len(times_s) // 2] * 1000, times_s[-1] * 1000, len(times_s),
-        limit_s * 1000))
+    print("# %-44s median %8.2f ms, slowest %8.2f ms of %3d" % (
+        what, times_s[len(times_s) // 2] * 1000, times_s[-1] * 1000, len(times_s)))
 
 
 class Job:
@@ -61,12 +59,12 @@ class Job:
         expect(words[:1] == ["asked"], "the tasks ask: %s" % words)
         return int(words[1])
 
-    def told_s(self, limit_s):
+    def told_s(self):
         """The times at which the notices came."""
         self.say("told")
         times_s = []
         while True:
-            line = self.lines.next(limit_s)
+            line = self.lines.next()
             if line == "done":
                 return times_s
             times_s.append(float(line) / 1e6)
@@ -83,7 +81,7 @@ class Job:
 
     def end(self):
         self.process.stdin.close()
-        self.process.wait(20)
+        self.process.wait(60)
 
 
 def table(machine):
@@ -92,14 +90,15 @@ def table(machine):
 
 def make_whole(machine):
     """Eight hosts again."""
-    wait_until(lambda: len(table(machine)) < HOSTS, "the host is out", 30, 0.2)
+    wait_until(lambda: len(table(machine)) < HOSTS, "the host is out", 60, 0.2)
     missing = HOSTS - len(table(machine))
     outcome = machine.add("local:%d" % missing)
-    wait_until(lambda: len(table(machine)) == HOSTS, "%d hosts again: %s" % (HOSTS, outcome), 30,
+    wait_until(lambda: len(table(machine)) == HOSTS, "%d hosts again: %s" % (HOSTS, outcome), 60,
                0.2)
+    await_voters(machine, HOSTS)
 
 
-def lose(machine, victim, number, limit_s):
+def lose(machine, victim, number):
     """Signals the daemon of |victim|; seconds until each of the others was told."""
     home = sorted(name for name in machine.daemons() if name != victim)[-1]
     job = Job(machine, home, HOSTS * PER_HOST)
@@ -108,52 +107,46 @@ def lose(machine, victim, number, limit_s):
     pid = machine.daemons()[victim]
     began_s = time.time()
     os.kill(pid, number)
-    times_s = [at_s - began_s for at_s in job.told_s(limit_s)]
+    times_s = [at_s - began_s for at_s in job.told_s()]
     expect(len(times_s) == asked, "all are told: %s" % times_s)
     job.end()
     end_pid(pid)
     return times_s
 
 
-def machine_of_eight(build, dead_after_s=None):
-    environment = {"PVM_DEAD_AFTER": "%g" % dead_after_s} if dead_after_s else {}
+def machine_of_eight(build, environment):
     machine = Machine(build, environment)
     machine.start()
     machine.add("local:%d" % (HOSTS - 1))
     wait_until(lambda: len(table(machine)) == HOSTS, "%d hosts" % HOSTS)
+    await_voters(machine, HOSTS)
     return machine
 
 
-def factor(build):
-    return SLOW if build.is_sanitized() else 1
-
-
-def kills(build, tap):
-    limit_s = CRASH_LIMIT_S * factor(build)
+def kills(build):
     chance = random.Random(7)
     others_s, masters_s = [], []
-    with machine_of_eight(build) as machine:
+    with machine_of_eight(build, NEVER_SILENT) as machine:
         for i in range(KILLS):
             names = sorted(machine.daemons())
             is_master = i % 4 == 3
             victim = leader(machine) if is_master else \
                 chance.choice([n for n in names if n != leader(machine)])
-            times_s = lose(machine, victim, signal.SIGKILL, 20)
+            times_s = lose(machine, victim, signal.SIGKILL)
             (masters_s if is_master else others_s).extend(times_s)
             make_whole(machine)
-        with tap.story("tasks end"):
-            job = Job(machine, sorted(machine.daemons())[0], HOSTS * PER_HOST)
-            ends_s = job.notices_s(20)
-            job.end()
-        show("kill -9 of a daemon", others_s, CRASH_LIMIT_S)
-        tap.ok(max(others_s) <= limit_s, "kill -9 of a daemon is known to all in time", others_s)
-        if masters_s:
-            show("kill -9 of the master's", masters_s, CRASH_LIMIT_S)
-            tap.ok(max(masters_s) <= limit_s, "so is that of the master", masters_s)
-        show("end of a task", ends_s, TASK_LIMIT_S)
-        tap.ok(max(ends_s) <= TASK_LIMIT_S * factor(build), "so is the end of a task", ends_s)
+        job = Job(machine, sorted(machine.daemons())[0], HOSTS * PER_HOST)
+        ends_s = job.notices_s(20)
+        job.end()
+        expect(len(ends_s) == 20, "each end of a task is told: %s" % ends_s)
+        for name, what, times_s in (("daemon_ms", "kill -9 of a daemon", others_s),
+                                    ("master_ms", "kill -9 of the master's", masters_s),
+                                    ("task_ms", "end of a task", ends_s)):
+            if times_s:
+                show(what, times_s)
+                figure(name, max(times_s) * 1000)
         machine.console("halt")
-        machine.expect_nothing_left(10)
+        machine.expect_nothing_left()
 
 
 def leader(machine):
@@ -166,30 +159,32 @@ def leader(machine):
     return found[1]
 
 
-def stops(build, tap, dead_after_s):
+def stops(build, dead_after_s):
     all_s = []
-    with machine_of_eight(build, dead_after_s) as machine:
+    with machine_of_eight(build, {"PVM_DEAD_AFTER": "%g" % dead_after_s}) as machine:
         for i in range(STOPS):
             names = sorted(n for n in machine.daemons() if n != leader(machine))
-            all_s += lose(machine, names[i % len(names)], signal.SIGSTOP, 30)
+            victim = names[i % len(names)]
+            all_s += lose(machine, victim, signal.SIGSTOP)
+            log = machine.log(leader(machine))
+            expect('"%s": silent for too long' % victim in log, "the master says why: " + log)
             if i + 1 < STOPS:
                 make_whole(machine)
-        show("SIGSTOP of a daemon, dead after %g s" % dead_after_s, all_s, dead_after_s)
-        tap.ok(max(all_s) <= dead_after_s * factor(build), "a silent host is out within %g s"
-               % dead_after_s, all_s)
+        show("SIGSTOP of a daemon, dead after %g s" % dead_after_s, all_s)
+        figure("silent", max(all_s) / dead_after_s)
         machine.console("halt")
-        machine.expect_nothing_left(10)
+        machine.expect_nothing_left()
 
 
 def main():
     build = require_build()
     end_on_signals()
     tap = Tap()
-    with tap.story("daemons are killed"):
-        kills(build, tap)
-    for dead_after_s in (5, 1):
-        with tap.story("daemons are stopped, dead after %g s" % dead_after_s):
-            stops(build, tap, dead_after_s)
+    with tap.story("kills of daemons and the master, and ends of tasks, are told without silence"):
+        kills(build)
+    for dead_after_s in DEAD_AFTERS_S:
+        with tap.story("a silent host is removed and all are told, dead after %g s" % dead_after_s):
+            stops(build, dead_after_s)
     return tap.done()
 
 

@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A daemon leaves nothing behind, however it ends (promise 7)."""
+"""A daemon leaves nothing behind, however it ends (promise 7). With --halt only halt is tried."""
 import os
 import pathlib
 import signal
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from pvmtest import Failure, Machine, Tap, end_on_signals, is_alive, require_build, wait_until
+from stories_lib import NEVER_SILENT, figure
 
 
 def expect(condition, words):
@@ -35,23 +37,23 @@ def pids_in(path):
 
 
 def by_signal(build, number):
-    with Machine(build) as machine:
+    with Machine(build, NEVER_SILENT) as machine:
         machine.start()
         os.kill(machine.master.pid, number)
         machine.wait_for_master()
-        machine.expect_nothing_left(2)
+        machine.expect_nothing_left()
         expect(not list(machine.tmp.glob("pvm-*")), "no directory is left")
 
 
 def ignored_signals(build):
-    with Machine(build) as machine:
+    with Machine(build, NEVER_SILENT) as machine:
         machine.start()
         os.kill(machine.master.pid, signal.SIGHUP)
         os.kill(machine.master.pid, signal.SIGPIPE)
         outcome = machine.console("conf")
         expect("h0" in outcome.out, "it serves on: %s" % outcome)
         machine.halt()
-        machine.expect_nothing_left(2)
+        machine.expect_nothing_left()
         expect(not list(machine.tmp.glob("pvm-*")), "no directory is left after halt")
 
 
@@ -68,16 +70,19 @@ while :; do sleep 1; done
 
 def killed_with_tasks(build, end, extra=""):
     """Tasks with children and grandchildren, one of them in a session of its own."""
-    with Machine(build) as machine:
+    with Machine(build, NEVER_SILENT) as machine:
         pids = machine.tmp / "pids"
         script(machine, "tree", TASK % {"pids": pids, "extra": extra})
         machine.start()
         spawn(machine, "tree", 2)
         wait_until(lambda: len(pids_in(pids)) == 6, "two tasks with two processes below each")
+        began = time.monotonic()
         end(machine)
         machine.wait_for_master()
-        wait_until(lambda: not any(is_alive(p) for p in pids_in(pids)), "every process ends", 6)
-        machine.expect_nothing_left(4)
+        wait_until(lambda: not any(is_alive(p) for p in pids_in(pids)), "every process ends")
+        if end is halt:
+            figure("halt_s", time.monotonic() - began)
+        machine.expect_nothing_left()
         expect(not list(machine.tmp.glob("pvm-*")), "no directory is left")
 
 
@@ -95,7 +100,7 @@ def halt(machine):
 
 def killed_new_host(build):
     """kill -9 of a local host: its own watchdog cleans up, the master goes on."""
-    with Machine(build) as machine:
+    with Machine(build, NEVER_SILENT) as machine:
         pids = machine.tmp / "pids"
         script(machine, "tree", TASK % {"pids": pids, "extra": ""})
         machine.start()
@@ -105,25 +110,25 @@ def killed_new_host(build):
         machine.console("spawn -%s tree" % others[0])
         wait_until(lambda: len(pids_in(pids)) == 3, "a task there")
         os.kill(machine.daemons()[others[0]], signal.SIGKILL)
-        wait_until(lambda: not any(is_alive(p) for p in pids_in(pids)), "its processes end", 6)
-        wait_until(lambda: not machine.host_folder(others[0]).exists(), "its directory goes", 6)
-        wait_until(lambda: machine.host_names() == ["h0"], "the master drops the host", 15, 0.5)
+        wait_until(lambda: not any(is_alive(p) for p in pids_in(pids)), "its processes end")
+        wait_until(lambda: not machine.host_folder(others[0]).exists(), "its directory goes")
+        wait_until(lambda: machine.host_names() == ["h0"], "the master drops the host", 60, 0.5)
         machine.halt()
         machine.expect_nothing_left()
 
 
 def watchdog_killed(build):
-    with Machine(build) as machine:
+    with Machine(build, NEVER_SILENT) as machine:
         machine.start()
         for pid in machine.watchdogs():
             os.kill(pid, signal.SIGKILL)
         machine.halt()
-        machine.expect_nothing_left(2)
+        machine.expect_nothing_left()
 
 
 def same_name_again(build):
     """Deleted and added in one breath: the newcomer waits until the old one is put away."""
-    with Machine(build) as machine:
+    with Machine(build, NEVER_SILENT) as machine:
         machine.start()
         for _ in range(5):
             outcome = machine.console("add local:3\ndelete h0-1 h0-2 h0-3\nadd local:3\nconf\n"
@@ -135,7 +140,7 @@ def same_name_again(build):
 
 def deletes_own_host(build):
     """No answer: one whom a user started sees the connection end, a child ends with its host."""
-    with Machine(build) as machine:
+    with Machine(build, NEVER_SILENT) as machine:
         machine.start()
         machine.add("local:2")
         one, other = [name for name in machine.host_names() if name != "h0"]
@@ -143,12 +148,12 @@ def deletes_own_host(build):
         machine.env["PVMSOCK"] = str(machine.host_folder(one) / "sock")
         user = machine.popen([build.helpers / "own_host", said[0]])
         del machine.env["PVMSOCK"]
-        expect(user.wait(10) == 0, "a user's program goes on")
+        expect(user.wait(60) == 0, "a user's program goes on")
         expect(said[0].read_text() == "signal 15 status -14 result 99\n",
                "it is told that the daemon is gone: %s" % said[0].read_text())
         machine.console("spawn -%s own_host %s" % (other, said[1]))
-        wait_until(lambda: machine.host_names() == ["h0"], "both hosts go", 10, 0.2)
-        wait_until(lambda: not machine.host_folder(other).exists(), "with all of theirs", 6)
+        wait_until(lambda: machine.host_names() == ["h0"], "both hosts go", 60, 0.2)
+        wait_until(lambda: not machine.host_folder(other).exists(), "with all of theirs")
         expect(said[1].read_text() == "", "the child had no answer: %s" % said[1].read_text())
         machine.halt()
         machine.expect_nothing_left()
@@ -176,6 +181,8 @@ def main():
              lambda: same_name_again(build)),
             ("a task deletes its own host", lambda: deletes_own_host(build)),
             ("without its watchdog a daemon still ends in order", lambda: watchdog_killed(build))):
+        if "--halt" in sys.argv and name != "so does halt":
+            continue
         with tap.story(name):
             story()
     return tap.done()

@@ -18,9 +18,10 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from mppbed import Leader, Multiprocessor  # noqa: E402
 from pvmtest import (Lines, Machine, Tap, end_on_signals, is_alive, require_build,  # noqa: E402
-                     wait_until)
+                     size, wait_until)
+from stories_lib import NEVER_SILENT  # noqa: E402
 
-RESTARTS = int(os.environ.get("PVM_TEST_RESTARTS", "15"))
+RESTARTS = int(os.environ.get("PVM_TEST_RESTARTS", size(4, 15)))
 
 
 def pvm(machine, *words):
@@ -36,13 +37,20 @@ def sleeper(machine):
 
 # ---- terminals ----
 
+def take_terminal():
+    """As after a login. `nohup` and `&` hand these signals down as ignored."""
+    for number in (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT):
+        signal.signal(number, signal.SIG_DFL)
+    fcntl.ioctl(0, termios.TIOCSCTTY, 0)
+
+
 @contextlib.contextmanager
 def in_terminal(machine, script):
     """Yields a shell that has printed its first line, and the keyboard of its terminal."""
     outer, inner = os.openpty()
     with open(outer, "wb", buffering=0) as keyboard:
         shell = machine.popen(["sh", "-c", script, "sh", machine.build.pvm, machine.build.pvmd],
-                              stdin=inner, preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
+                              stdin=inner, preexec_fn=take_terminal)
         os.close(inner)
         Lines(shell).next()
         yield shell, keyboard
@@ -59,7 +67,7 @@ def outlives_starter(build):
                 assert os.getsid(task) == machine.daemons()["h0"], "the daemon leads the session"
                 wait_until(lambda: machine.tasks("cat"), "the script waits")
                 end(shell, keyboard)
-                shell.wait(20)
+                shell.wait(60)
                 assert "sleep" in pvm(machine, "ps", "-a").out and is_alive(task), script
 
 
@@ -67,12 +75,12 @@ def in_foreground(build):
     with Machine(build) as machine, in_terminal(machine, '"$2"; :') as (shell, keyboard):
         task = sleeper(machine)
         keyboard.close()
-        shell.wait(20)
+        shell.wait(60)
         assert "sleep" in pvm(machine, "ps", "-a").out and is_alive(task), "after the hang-up"
     with Machine(build) as machine, in_terminal(machine, '"$2"; :') as (shell, keyboard):
         sleeper(machine)
         keyboard.write(b"\x03")
-        machine.expect_nothing_left(20)
+        machine.expect_nothing_left()
 
 
 # ---- names ----
@@ -112,7 +120,7 @@ def removed_by_hand(build):
         for pid in machine.daemons().values():
             os.kill(pid, signal.SIGKILL)
         leader.process.kill()
-        machine.expect_nothing_left(20)
+        machine.expect_nothing_left()
 
 
 def no_second_machine(build):
@@ -122,7 +130,7 @@ def no_second_machine(build):
             shutil.rmtree(machine.host_folder("h0").parent.parent)
             console = machine.popen([build.pvm, "-nh0", "add", "local"])
             wait_until(lambda: len(machine.tasks("pvmd")) > 2, "the console starts a daemon")
-        assert console.wait(20) == 0, console.stderr.read()
+        assert console.wait(60) == 0, console.stderr.read()
         assert int((machine.host_folder("h0") / "lock").read_text()) == machine.master.pid
 
 
@@ -180,21 +188,21 @@ def start_during_halt(build):
         leader = Leader(machine)
         leader.ask("self")
         machine.popen([build.pvm, "halt"])
-        leader.process.wait(20)
+        leader.process.wait(60)
         machine.start()
-        assert not machine.tasks("sleep") and old.wait(20) == 0
+        assert not machine.tasks("sleep") and old.wait(60) == 0
         assert machine.host_names() == ["h0"]
 
 
 def gave_up(build):
-    with Machine(build) as machine:
+    with Machine(build, NEVER_SILENT) as machine:
         machine.start().add("local:2")
         wait_until(lambda: pvm(machine, "status").out.count("voter") == 2, "all hosts vote")
         others = [pid for pid in machine.daemons().values() if pid != machine.master.pid]
         for number in (signal.SIGSTOP, signal.SIGKILL):
             for pid in others:
                 os.kill(pid, number)
-        machine.expect_nothing_left(20)
+        machine.expect_nothing_left()
         why = "the virtual machine is over"
         told = machine.run([build.pvm, "conf"])
         assert told.status == 1 and why in told.err and "pvm log" in told.err, told

@@ -13,9 +13,10 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import Failure, Machine, Tap, end_on_signals, read_proc, require_build, wait_until
+from pvmtest import (Failure, Machine, Tap, end_on_signals, read_proc, require_build, size,
+                     wait_until)
 
-LITTLE_MEMORY_KIB = 120 * 1024
+LITTLE_MEMORY_KIB, SPAWNS_OF_500 = size((20 * 1024, 2), (120 * 1024, 8))
 IDLE_WATCH_S, WAKEUPS_PER_S_MAX = 3, 5
 
 
@@ -89,10 +90,11 @@ def idle(build):
         wait_until(lambda: not machine.tasks("pvm"), "the console is gone")
         # Two counts with nothing but time between; the first second is what just ended.
         time.sleep(1)
+        began = time.monotonic()
         before = {pid: switches(pid) for pid in daemons.values()}
         time.sleep(IDLE_WATCH_S)
         for name, pid in daemons.items():
-            rate = (switches(pid) - before[pid]) / IDLE_WATCH_S
+            rate = (switches(pid) - before[pid]) / (time.monotonic() - began)
             expect(rate <= WAKEUPS_PER_S_MAX, "%s wakes up %.1f times a s" % (name, rate))
         machine.halt()
         machine.expect_nothing_left()
@@ -112,19 +114,19 @@ def start_or_words(machine, what):
     """Starts a daemon that may fail, but in order; ends it with kill -9. True = it started."""
     with open(machine.tmp / "tight.err", "wb") as errors:
         daemon = machine.popen([machine.build.pvmd, "-nh0"], stderr=errors)
-    ready, _, _ = select.select([daemon.stdout], [], [], 20)
+    ready, _, _ = select.select([daemon.stdout], [], [], 60)
     expect(ready, "%s: it starts or ends" % what)
     line = os.read(daemon.stdout.fileno(), 4096).decode().strip()
     if line:  # without a watchdog, of which it warns, nothing cleans up after kill -9
         is_alone = b"no watchdog" in (machine.tmp / "tight.err").read_bytes()
         os.kill(daemon.pid, signal.SIGTERM if is_alone else signal.SIGKILL)
-    status = daemon.wait(10)
+    status = daemon.wait(60)
     words = (machine.tmp / "tight.err").read_text(errors="replace").strip()
     if not line:
         expect(status > 0, "%s: no crash: status %d, %s" % (what, status, words))
         expect(words, "%s: it says why" % what)
     wait_until(lambda: not machine.leftovers() and not files_left(machine, words),
-               "%s: nothing is left (%s)" % (what, words), 10)
+               "%s: nothing is left (%s)" % (what, words))
     daemon.stdout.close()
     machine.children.remove(daemon)
     return bool(line)
@@ -164,15 +166,16 @@ def busy_in_little_memory(build):
         machine.wrap = ["sh", "-c", "ulimit -v %d; exec \"$@\"" % LITTLE_MEMORY_KIB, "sh"]
         machine.start()
         machine.wrap = []
-        for _ in range(8):
+        for _ in range(SPAWNS_OF_500):
             outcome = machine.console("spawn -500 sleeper", 60)
             found = re.search(r"(\d+) successful", outcome.out)
             if not found or int(found.group(1)) < 500:
                 break
+        print("# %d tasks run in %d KiB" % (len(machine.tasks("sleep")), LITTLE_MEMORY_KIB))
         expect(machine.master.poll() is None, "the daemon lives: %s" % machine.master_end())
         expect("h0" in machine.host_names(), "it answers")
         machine.halt()
-        machine.expect_nothing_left(20)
+        machine.expect_nothing_left()
 
 
 def by_hand(build):
@@ -195,7 +198,7 @@ def by_hand(build):
         expect("ddpro<" in outcome.out, "the new daemon answers: %s" % outcome)
         machine.master.stdin.write(outcome.out.encode())
         machine.master.stdin.flush()
-        wait_until(lambda: "byhand" in machine.host_names(), "the host joins", 20, 0.3)
+        wait_until(lambda: "byhand" in machine.host_names(), "the host joins", 60, 0.3)
         machine.halt()
         machine.expect_nothing_left()
 
@@ -208,7 +211,7 @@ def main():
                         ("the soft limit of descriptors is the tasks'", soft_limit),
                         ("PVM_MAX_TASKS is a limit", few_tasks),
                         ("few descriptors: it starts or says why not",
-                         lambda build: tight(build, "n", list(range(3, 40)) + [64])),
+                         lambda build: tight(build, "n", list(range(3, size(20, 40))) + [64])),
                         ("an idle daemon sleeps", idle),
                         ("a host is started by hand", by_hand)):
         with tap.story(name):
@@ -217,7 +220,7 @@ def main():
         tap.skip("little memory: it starts or says why not", "a sanitizer takes terabytes")
     else:
         with tap.story("little memory: it starts or says why not"):
-            tight(build, "v", list(range(2048, 40000, 1024)) + [100000, 200000])
+            tight(build, "v", list(range(2048, size(16000, 40000), 1024)) + [100000, 200000])
         with tap.story("a daemon that can have no more memory serves on"):
             busy_in_little_memory(build)
     root = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]

@@ -135,7 +135,7 @@ def full_disk(build):
         machine.wait_for_master()
         errors = machine.master_errors()
         expect(errors.count("cannot write the log") == 1, "stderr is told once: " + errors)
-        wait_until(lambda: not machine.processes(), "nothing of it is left", 5)
+        wait_until(lambda: not machine.processes(), "nothing of it is left")
 
 
 def own_cgroup(build, root):

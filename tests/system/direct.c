@@ -31,7 +31,7 @@ enum {
     TAG_EXIT,
     TAG_ROUTE,
     LARGE_BYTES = 3 * 1000 * 1000,
-    WAIT_S = 30
+    WAIT_S = 60
 };
 
 static const char *problem = "ok";
@@ -50,6 +50,13 @@ static double now_s(void)
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
     return (double)now.tv_sec + (double)now.tv_nsec * 1e-9;
+}
+
+/* As size() in pvmtest.py. */
+static int repeats(int usual, int full)
+{
+    const char *is_full = getenv("PVM_TEST_FULL");
+    return is_full && strcmp(is_full, "1") == 0 ? full : usual;
 }
 
 #pragma weak nodes_counts /* only the library of tests/nodes has it */
@@ -269,11 +276,19 @@ static void take_back(int tid)
     pvm_send(tid, TAG_LEAVE);
 }
 
-static void burn(double seconds)
+/* The sleeper makes no call of PVM until this file is there. */
+static const char *alarm_file(void)
 {
-    const double end = now_s() + seconds;
-    while (now_s() < end)
-        usleep(1000);
+    static char path[4096];
+    snprintf(path, sizeof(path), "%s/awake", getenv("PVM_TMP"));
+    return path;
+}
+
+static void wake_sleeper(void)
+{
+    FILE *file = fopen(alarm_file(), "w");
+    if (!file || fclose(file) != 0)
+        wrong("the sleeper cannot be woken", 0);
 }
 
 static int other(void)
@@ -299,8 +314,8 @@ static int other(void)
         }
         report_back(parent);
     } else if (strcmp(what, "sleeper") == 0) {
-        const char *seconds = getenv("SLEEP_S");
-        burn(seconds ? atof(seconds) : 1);
+        while (access(alarm_file(), F_OK) != 0)
+            usleep(10000);
         for (long i = 0; i < count; i++)
             take_number(parent, i, LARGE_BYTES);
         report_back(parent);
@@ -325,8 +340,13 @@ static int other(void)
         fill(parent, count);
         report_back(parent);
     } else if (strcmp(what, "huge") == 0) {
-        for (long i = 0; i < count; i++)
+        for (long i = 0; count > 0; i++) {
             take_huge(parent, i);
+            pvm_initsend(PvmDataDefault);
+            pvm_send(parent, TAG_ORDER);
+            pvm_recv(parent, TAG_ORDER);
+            pvm_upkint(&count, 1, 1);
+        }
         report_back(parent);
     } else { /* "leave", "end", "die": sends all it has, and is gone */
         for (long i = 0; i < count; i++)
@@ -398,6 +418,7 @@ static void one_way(const char *host)
     for (long i = 0; more > 0; i += COUNT) {
         for (long k = 0; k < COUNT; k++)
             send_number(tid, i + k, 10000);
+        pvm_probe(tid, TAG_LEAVE); /* sends alone need not read what opens the way */
         more = has_way() || now_s() > end ? 0 : COUNT;
         pvm_initsend(PvmDataDefault);
         pvm_pkint(&more, 1, 1);
@@ -410,12 +431,12 @@ static void one_way(const char *host)
  * whatever happens to the connection, each message is what it was. */
 static void lands(const char *host)
 {
-    enum { COUNT = 300 };
+    const int count = repeats(60, 300);
     pvm_setopt(PvmRoute, PvmRouteDirect);
-    const int tid = start(host, "lander", COUNT, PvmRouteDirect);
-    for (long i = 0; i < COUNT; i++) {
+    const int tid = start(host, "lander", count, PvmRouteDirect);
+    for (long i = 0; i < count; i++) {
         if (i % 3 == 0)
-            send_large(tid, i + COUNT, TAG_ORDER);
+            send_large(tid, i + count, TAG_ORDER);
         send_large(tid, i, TAG_DATA);
         pvm_recv(tid, TAG_BACK);
     }
@@ -432,6 +453,7 @@ static void sleeper(const char *host)
     for (long i = 0; i < COUNT; i++)
         send_number(tid, i, LARGE_BYTES);
     printf("ms %d\n", (int)((now_s() - begin) * 1000));
+    wake_sleeper();
     take_back(tid);
 }
 
@@ -486,6 +508,7 @@ static void strangers(const char *host)
     }
     for (long i = 0; i < COUNT; i++)
         send_number(tid, i, LARGE_BYTES);
+    wake_sleeper();
     take_back(tid);
     printf("port %d\n", listening_port());
     for (int i = 0; i < CALLS; i++)
@@ -497,12 +520,13 @@ static void strangers(const char *host)
 static void gone(const char *host, int way_count)
 {
     static const char *const ways[] = {"leave", "end", "die"};
-    enum { ROUNDS = 5, COUNT = 60 };
+    enum { COUNT = 60 };
+    const int rounds = repeats(2, 5);
     pvm_setopt(PvmRoute, PvmRouteDirect);
     pvm_addmhf(pvm_mytid(), TAG_ROUTE, pvm_getcontext(), count_route);
     pvm_notify(PvmRouteAdd, TAG_ROUTE, -1, NULL);
     const double end = nodes_counts ? 0 : now_s() + WAIT_S;
-    for (int round = 0; round < ROUNDS * way_count || (!routes_added && now_s() < end); round++) {
+    for (int round = 0; round < rounds * way_count || (!routes_added && now_s() < end); round++) {
         const int tid = start(host, ways[round % way_count], COUNT, PvmRouteDirect);
         int ended = tid;
         pvm_notify(PvmTaskExit, TAG_EXIT, 1, &ended);
@@ -610,13 +634,23 @@ static void full(const char *host)
     take_back(tid);
 }
 
+/* The daemon carries those for a receiver that is busy, so they go on until enough went past it. */
 static void huge(const char *host)
 {
-    enum { COUNT = 40 };
+    const int least = repeats(2, 40), least_sends = repeats(128, 1000);
+    const double end = now_s() + 2 * WAIT_S;
+    struct nodes_counts counts;
     pvm_setopt(PvmRoute, PvmRouteDirect);
-    const int tid = start(host, "huge", COUNT, PvmAllowDirect);
-    for (long i = 0; i < COUNT; i++)
-        send_huge(tid, i);
+    const int tid = start(host, "huge", 1, PvmAllowDirect);
+    for (int sent = 0, more = 1; more;) {
+        send_huge(tid, sent++);
+        pvm_recv(tid, TAG_ORDER);
+        nodes_counts(&counts);
+        more = sent < least || (counts.sends < least_sends && now_s() < end);
+        pvm_initsend(PvmDataDefault);
+        pvm_pkint(&more, 1, 1);
+        pvm_send(tid, TAG_ORDER);
+    }
     take_back(tid);
 }
 
@@ -646,8 +680,8 @@ static void frozen(const char *host)
 /* Killed in the middle: what comes of it comes in order, then the notice. */
 static void killed(const char *host)
 {
-    enum { ROUNDS = 10, COUNT = 300 };
-    for (int round = 0; round < ROUNDS; round++) {
+    enum { COUNT = 300 };
+    for (int round = 0; round < repeats(3, 10); round++) {
         int tid = start(host, "die", COUNT, PvmAllowDirect), came = 0, mid;
         struct timeval limit = {WAIT_S, 0};
         pvm_notify(PvmTaskExit, TAG_EXIT, 1, &tid);

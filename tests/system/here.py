@@ -5,12 +5,14 @@ computer, even while another is dying."""
 import os
 import pathlib
 import signal
+import socket
 import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from pvmtest import (Failure, Machine, Tap, end_on_signals, end_pid, is_alive, parent_of,
                      require_build, wait_until, words_of)
+from stories_lib import NEVER_SILENT, await_voters
 
 RACES = 12
 
@@ -27,27 +29,28 @@ def here_of(machine):
         return ""
 
 
-def machine_of(build, count):
-    machine = Machine(build, {"PVM_DEAD_AFTER": "5"})
+def machine_of(build, count, environment=None):
+    machine = Machine(build, environment)
     machine.start()
     machine.add("local:%d" % (count - 1))
     wait_until(lambda: len(machine.host_names()) == count, "%d hosts" % count)
+    await_voters(machine, count)
     return machine
 
 
 def end(machine):
     machine.console("halt")
-    machine.expect_nothing_left(10)
+    machine.expect_nothing_left()
 
 
 def survivor(build):
     """kill -9 of the master's daemon."""
-    with machine_of(build, 3) as machine:
+    with machine_of(build, 3, NEVER_SILENT) as machine:
         others = {name: pid for name, pid in machine.daemons().items() if name != "h0"}
         os.kill(machine.master.pid, signal.SIGKILL)
-        wait_until(lambda: here_of(machine) in others, "`here` names one that lives", 2)
+        wait_until(lambda: here_of(machine) in others, "`here` names one that lives")
         wait_until(lambda: sorted(machine.host_names()) == sorted(others),
-                   "the console sees the others", 15, 0.2)
+                   "the console sees the others", 60, 0.2)
         expect(sorted(machine.daemons().values()) == sorted(others.values()),
                "and has not started another daemon: %s" % machine.daemons())
         outcome = machine.add("local")
@@ -57,16 +60,16 @@ def survivor(build):
 
 def without_watchdog(build):
     """The daemon and its watchdog at once: nobody of them gives anything on."""
-    with machine_of(build, 3) as machine:
+    with machine_of(build, 3, {"PVM_DEAD_AFTER": "5"}) as machine:
         others = {name: pid for name, pid in machine.daemons().items() if name != "h0"}
         watchdogs = [p for p in machine.watchdogs() if parent_of(p) == machine.master.pid]
         for pid in watchdogs + [machine.master.pid]:
             os.kill(pid, signal.SIGKILL)
         wait_until(lambda: sorted(machine.host_names()) == sorted(others),
-                   "the console sees the others", 15, 0.2)
-        wait_until(lambda: here_of(machine) in others, "`here` names one that lives", 15)
+                   "the console sees the others", 60, 0.2)
+        wait_until(lambda: here_of(machine) in others, "`here` names one that lives")
         machine.console("halt")
-        wait_until(lambda: not machine.processes(), "all processes end", 10)
+        wait_until(lambda: not machine.processes(), "all processes end")
 
 
 def at_that_moment(build):
@@ -79,13 +82,13 @@ def at_that_moment(build):
             expect(victim in daemons, "`here` names a daemon: %r of %s" % (victim, daemons))
             os.kill(daemons.pop(victim), signal.SIGKILL)
             time.sleep(0.0004 * i)
-            outcome = machine.console("version\nconf", 30)
+            outcome = machine.console("version\nconf")
             expect("DTID" in outcome.out, "a console connects: %s" % outcome)
             # A killed or refused daemon may take a moment to exit; a separate machine stays.
             wait_until(lambda: all(name in daemons for name in machine.daemons()),
-                       "no other machine was begun", 5)
+                       "no other machine was begun")
             wait_until(lambda: sorted(machine.host_names()) == sorted(daemons), "the rest goes on",
-                       15, 0.1)
+                       60, 0.1)
         end(machine)
 
 
@@ -98,8 +101,8 @@ def second_master(build):
         expect(outcome.out.strip() in [str(machine.host_folder(name) / "sock")
                                        for name in ("h0-1", "h0-2")],
                "and says where the living one is: %s" % outcome)
-        wait_until(lambda: not machine.host_folder("other").exists(), "it leaves nothing", 5)
-        wait_until(lambda: len(machine.host_names()) == 2, "two hosts stay", 15, 0.2)
+        wait_until(lambda: not machine.host_folder("other").exists(), "it leaves nothing")
+        wait_until(lambda: len(machine.host_names()) == 2, "two hosts stay", 60, 0.2)
         end(machine)
 
 
@@ -108,18 +111,19 @@ def leaving(build):
     with machine_of(build, 3) as machine:
         expect(here_of(machine) == "h0", "`here` names the first")
         machine.console("delete h0")
-        wait_until(lambda: here_of(machine) in ("h0-1", "h0-2"), "`here` goes on", 10)
-        wait_until(lambda: sorted(machine.host_names()) == ["h0-1", "h0-2"], "two hosts stay", 10,
+        wait_until(lambda: here_of(machine) in ("h0-1", "h0-2"), "`here` goes on")
+        wait_until(lambda: sorted(machine.host_names()) == ["h0-1", "h0-2"], "two hosts stay", 60,
                    0.2)
         end(machine)
 
 
 def half_started(build, stop):
     """A new host whose master is not there: it ends with whoever started it."""
-    with Machine(build) as machine:
+    with Machine(build, NEVER_SILENT) as machine, socket.socket(type=socket.SOCK_DGRAM) as wall:
+        wall.bind(("127.0.0.1", 0))
         key = "11" * 32
         command = [build.pvmd, "-s", "-w", "-nhx", "-v", machine.vmid, "-j", "2:7",
-                   "-m", "9:%s:[::ffff:127.0.0.1]:9" % key]
+                   "-m", "9:%s:[::ffff:127.0.0.1]:%d" % (key, wall.getsockname()[1])]
         front = machine.popen(command)
         line = front.stdout.readline().decode()
         expect("ddpro<" in line, "it answers: %r" % line)
@@ -129,9 +133,9 @@ def half_started(build, stop):
         expect(any(words_of(p)[1:2] == ["-s"] and is_alive(p) for p in machine.processes()),
                "the daemon waits")
         stop(front)
-        machine.expect_nothing_left(2)
+        machine.expect_nothing_left()
         expect(not list(machine.tmp.glob("pvm-*")), "its name is free")
-        front.wait(5)
+        front.wait(60)
 
 
 def close_output(front):

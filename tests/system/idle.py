@@ -16,13 +16,14 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from pvmtest import (Failure, Machine, Tap, end_on_signals, read_proc, require_build, wait_until,
                      words_of)
+from stories_lib import await_sleep
 
 HOSTS = int(os.environ.get("PVM_TEST_IDLE_HOSTS", "3"))
 TASKS = int(os.environ.get("PVM_TEST_IDLE_TASKS", "20"))
 WATCH_S = float(os.environ.get("PVM_TEST_IDLE_S", "5"))
-DAEMON_WAKES_PER_S_MAX, WATCHDOG_WAKES_PER_S_MAX, CORE_SHARE_MAX = 5, 0.3, 0.01
+DAEMON_WAKES_PER_S_MAX, WATCHDOG_WAKES_PER_S_MAX = 5, 0.3
 TASK_BYTES_MAX = 1 << 20
-START_LIMIT_S, QUIET_LIMIT_S = 60, 30
+START_LIMIT_S, QUIET_LIMIT_S = 60, 60
 
 
 def expect(condition, words):
@@ -94,7 +95,7 @@ class Bed:
 
     def end(self):
         self.program.stdin.close()
-        self.program.wait(20)
+        self.program.wait(60)
 
 
 def count_wakes(bed, tap):
@@ -117,9 +118,8 @@ def count_wakes(bed, tap):
     busiest = max(counts[name] for name in bed.daemons)
     tap.ok(busiest <= DAEMON_WAKES_PER_S_MAX * passed_s,
            "a daemon wakes at most %d times a second" % DAEMON_WAKES_PER_S_MAX, counts)
-    # A tick is 10 ms: one or two are nothing but the grain of the clock.
-    tap.ok(share <= CORE_SHARE_MAX or share * passed_s <= 0.03,
-           "all together take less than a hundredth of a core", share)
+    with tap.story("all of them sleep"):
+        await_sleep(everybody)
 
 
 def measure_memory(machine, bed, build, tap):

@@ -38,7 +38,7 @@ enum {
     TAG_END, TAG_HOST_END, TAG_HOST_NEW
 };
 enum { HOSTS_MAX = 64, PEERS_MAX = 4096, ROSTER_MAX = 256, BYTES_MAX = 30000, NAME_BYTES = 64 };
-enum { TICK_US = 20000, ROUND_US = 50000, REST_S = 30, WRITE_EVERY = 8, READ_EVERY = 16 };
+enum { TICK_US = 20000, ROUND_US = 50000, REST_S = 60, WRITE_EVERY = 8, READ_EVERY = 16 };
 
 struct peer {
     int tid;
@@ -555,7 +555,7 @@ static void check_entries(void)
         if (peer->written > 0 && kept < peer->written && kept != PvmNotImpl)
             wrong("mailbox of t%x has %d, it had written %d", (unsigned)peer->tid, kept,
                   peer->written);
-        double limit_s = now_s() + 5;
+        double limit_s = now_s() + REST_S;
         int own = peer->notices ? mailbox_get("own", peer->tid) : PvmNotFound;
         while (own >= 0 && now_s() < limit_s)
             own = mailbox_get("own", peer->tid);

@@ -2,8 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Real daemons under fault injection: killed, stopped, frozen, cut off, losing packets, by a seed,
 while a job (injection.c) looks from inside whether every promise holds. After each fault the
-machine must be whole again within a bound, and no host may be gone but those that the fault may
-cost.
+machine must become whole again, and no host may be gone but those that the fault may cost.
 
     injection.py [--seed N] [--seconds S] [--hosts N] [--faults KIND,KIND...] [--count N]
 
@@ -19,26 +18,28 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import injection  # noqa: E402
 import pvmtest  # noqa: E402
+from stories_lib import figure  # noqa: E402
 
 PER_HOST = 2
-RECOVERY_LIMIT_S = 30
+RECOVERY_LIMIT_S = 120
 BEFORE_FAULT_S = 1.0
+LONG_S = injection.LONG_S
 KINDS = {
     # kind: (weight, needs the relay, how it is drawn)
     "kill": (4, False, lambda n: n.kill()),
     "kill2": (1, False, lambda n: n.kill(2)),
     "killhost": (1, False, lambda n: n.kill_host()),
     "stop": (3, False, lambda n: n.stop(n.chance.choice((1, 3)))),
-    "stoplong": (1, False, lambda n: n.stop(n.chance.choice((5, 8)))),
+    "stoplong": (1, False, lambda n: n.stop(n.chance.choice((injection.DEAD_AFTER_S, LONG_S)))),
     "stop30": (0, False, lambda n: n.stop(30)),
     "freeze": (2, False, lambda n: n.freeze(n.chance.choice((1, 3)))),
-    "freezelong": (1, False, lambda n: n.freeze(n.chance.choice((5, 8)))),
+    "freezelong": (1, False, lambda n: n.freeze(n.chance.choice((injection.DEAD_AFTER_S, LONG_S)))),
     "cut": (2, True, lambda n: n.cut(n.chance.choice((1, 3)))),
-    "cutlong": (1, True, lambda n: n.cut(7)),
+    "cutlong": (1, True, lambda n: n.cut(LONG_S)),
     "oneway": (1, True, lambda n: n.cut_one_way(n.chance.choice((1, 3)))),
-    "onewaylong": (1, True, lambda n: n.cut_one_way(7)),
-    "pair": (2, True, lambda n: n.cut_pair(n.chance.choice((1, 3, 7)))),
-    "split": (1, True, lambda n: n.split(n.chance.choice((1, 3, 7)))),
+    "onewaylong": (1, True, lambda n: n.cut_one_way(LONG_S)),
+    "pair": (2, True, lambda n: n.cut_pair(n.chance.choice((1, 3, LONG_S)))),
+    "split": (1, True, lambda n: n.split(n.chance.choice((1, 3, LONG_S)))),
     "lossy": (3, True, lambda n: n.lossy(n.chance.choice((2, 4)))),
 }
 
@@ -111,7 +112,8 @@ class Run:
 
     def all_faults(self):
         end = time.monotonic() + self.options.seconds
-        while self.number < self.options.count if self.options.count else time.monotonic() < end:
+        while self.number < self.options.count if self.options.count else \
+                not self.number or time.monotonic() < end:
             self.one_fault()
 
     def end(self):
@@ -121,6 +123,7 @@ class Run:
               "at most %.1f s" % (self.number, rounds, messages, ended,
                                   sorted(self.recoveries)[len(self.recoveries) // 2],
                                   max(self.recoveries)))
+        figure("whole_s", max(self.recoveries))
         print("# the job says: " + self.job.file.read_text().strip())
         if self.net:
             print("# network: %s" % self.net.counts())
@@ -149,7 +152,7 @@ def run(tap, build, options):
                     raise
             with tap.story("%d hosts: nothing is left after halt" % options.hosts):
                 machine.console("halt")
-                machine.expect_nothing_left(15)
+                machine.expect_nothing_left()
     finally:
         if net:
             net.close()
@@ -159,8 +162,9 @@ def run(tap, build, options):
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--seed", type=int)
-    parser.add_argument("--seconds", type=float, default=40)
-    parser.add_argument("--hosts", type=int, help="5, then 8 unless told otherwise")
+    parser.add_argument("--seconds", type=float, default=pvmtest.size(8, 60))
+    parser.add_argument("--hosts", type=int, default=pvmtest.size(5, None),
+                        help="5, and in the full form then 8, unless told otherwise")
     parser.add_argument("--count", type=int, help="so many faults, however long it takes")
     parser.add_argument("--faults", default="", help="only these: " + " ".join(KINDS))
     parser.add_argument("--home", help="the host that is never harmed (the second)")

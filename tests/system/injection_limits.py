@@ -21,7 +21,7 @@ import pvmtest  # noqa: E402
 
 INSIDE = "PVM_TEST_FULL_DISK"
 HOSTS = 3
-STEADY_LIMIT_S = 30
+STEADY_LIMIT_S = 60
 CONNECTIONS_MAX = 1500
 
 
@@ -69,7 +69,7 @@ class Work:
     def end(self):
         self.job.stop()
         self.machine.console("halt")
-        self.machine.expect_nothing_left(15)
+        self.machine.expect_nothing_left()
 
 
 def expect(condition, words):
@@ -130,7 +130,7 @@ def full_disk(tap):
             continue
         run = subprocess.run(words + [sys.executable, str(pathlib.Path(__file__).resolve())],
                              env=dict(os.environ, **{INSIDE: "1"}), stdout=subprocess.PIPE,
-                             stderr=subprocess.STDOUT, text=True, timeout=140, check=False)
+                             stderr=subprocess.STDOUT, text=True, timeout=400, check=False)
         tap.ok(run.returncode == 0, name, run.stdout[-3000:])
         return
     tap.skip(name, "the kernel allows no mounts of our own here")
@@ -160,7 +160,7 @@ def few_descriptors(build):
         finally:
             for one in held:
                 one.close()
-        pvmtest.wait_until(lambda: len(machine.host_names()) == HOSTS, "consoles come in again", 20,
+        pvmtest.wait_until(lambda: len(machine.host_names()) == HOSTS, "consoles come in again", 60,
                            0.3)
         outcome = machine.run([build.helpers / "across", "h0-1", 4, 1 << 20, 500], 60)
         expect(outcome.out.startswith("ok"), outcome)
@@ -196,7 +196,7 @@ def has_ended(work):
                "cannot go on: no memory" in machine.log(name), "%s: %s" % (name, machine.log(name)))
         print("# %s ended: no memory" % name)
     if names:
-        pvmtest.wait_until(lambda: len(machine.host_names()) == HOSTS - len(names), "it is out", 20,
+        pvmtest.wait_until(lambda: len(machine.host_names()) == HOSTS - len(names), "it is out", 60,
                            0.2)
         work.job.wait_until_steady(HOSTS - len(names), work.job.status()[0], STEADY_LIMIT_S)
     else:

@@ -21,7 +21,7 @@ import pvmtest  # noqa: E402
 
 HOME = "h1"
 NOWHERE = "02:00:00:00:00:99"
-RECOVERY_LIMIT_S = 45
+RECOVERY_LIMIT_S = 120
 
 
 class Cables:
@@ -52,7 +52,7 @@ class Cables:
 
     def draw(self):
         """(words, hosts that may lose their place, how it begins, seconds)"""
-        seconds = self.chance.choice((1, 3, 3, 7))
+        seconds = self.chance.choice((1, 3, 3, injection.LONG_S))
         others = [h for h in namespaces.HOSTS if h != HOME]
         one, other = self.chance.sample(others, 2)
         everybody = [h for h in namespaces.HOSTS if h != one]
@@ -75,7 +75,7 @@ class Cables:
 def inject_faults(machine, network, options, chance):
     job = injection.Job(machine, 2)
     hosts = len(namespaces.HOSTS)
-    job.wait_until_steady(hosts, 0, 30)
+    job.wait_until_steady(hosts, 0, 60)
     cables, number = Cables(network, chance), 0
     end = time.monotonic() + options.seconds
     while number < options.count if options.count else time.monotonic() < end:
@@ -124,7 +124,7 @@ def inside(options):
                                          machine.vmid / HOME / "sock")
             inject_faults(machine, network, options, chance)
             machine.console("halt")
-            machine.expect_nothing_left(15)
+            machine.expect_nothing_left()
     finally:
         network.__exit__()
     return tap.done()
@@ -134,7 +134,7 @@ def main():
     pvmtest.end_on_signals()
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--seed", type=int)
-    parser.add_argument("--seconds", type=float, default=25)
+    parser.add_argument("--seconds", type=float, default=pvmtest.size(8, 30))
     parser.add_argument("--count", type=int)
     options = parser.parse_args()
     if os.environ.get(namespaces.INSIDE):

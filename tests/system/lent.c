@@ -5,7 +5,7 @@
  *
  *   lent sleeper HOST MARK END  300 MB for a sleeper; others and the daemon are served meanwhile
  *   lent dying HOW HOST N BYTES the sender ends (return, exit, pvm_exit, kill) right after sending
- *   lent killed HOST            the receiver is killed with 300 MB on their way, three times
+ *   lent killed HOST ROUNDS     the receiver is killed with 300 MB on their way
  *   lent lost HOST              its host goes; the test ends it after "sent"
  *   lent sizes HOST             messages of all sizes both ways, to one who sleeps for a while
  *   lent many HOST              one message for many, some of them asleep
@@ -130,9 +130,10 @@ static int is_wrong(int number, int bytes)
     return wrong;
 }
 
+/* Without a limit: whatever the script sees before it makes the file, it sees during the sleep. */
 static void wait_for_file(const char *path)
 {
-    for (int i = 0; access(path, F_OK) != 0 && i < 100 * LIMIT_S; i++)
+    while (access(path, F_OK) != 0)
         usleep(10000);
 }
 
@@ -307,7 +308,7 @@ static void story_dying(char **arguments)
 
 static void story_killed(char **arguments)
 {
-    for (int round = 0; round < 3; round++) {
+    for (int round = 0; round < atoi(arguments[1]); round++) {
         int to = start("sleeper", arguments[0], "/nowhere", NULL);
         take(to, TAG_READY);
         pvm_notify(PvmTaskExit, TAG_GONE, 1, &to);

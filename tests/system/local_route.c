@@ -22,7 +22,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { TAG_DATA = 1, TAG_DONE, TAG_GO, TAG_END, MIB = 1024 * 1024, WAIT_S = 20 };
+enum { TAG_DATA = 1, TAG_DONE, TAG_GO, TAG_END, MIB = 1024 * 1024, WAIT_S = 60 };
 
 static char bytes[4 * MIB];
 static const char *story;
@@ -216,13 +216,20 @@ static void select_and_take(int fd, int tid)
     expect("a message", 0, 1);
 }
 
+static sigset_t all_sent; /* the peer's signal: a ring may come after its message was taken */
+
+static void await_all_sent(void)
+{
+    expect("all is sent", sigtimedwait(&all_sent, NULL, &(struct timespec){WAIT_S, 0}), SIGUSR1);
+}
+
 static void fds_round(int fd, int tid)
 {
     expect("nothing waits", is_readable(fd, 0), 0);
     send_int(tid, TAG_GO, 3);
     for (int i = 0; i < 3; i++)
         select_and_take(fd, tid);
-    nap_ms(20); /* a ring may come after its message was taken */
+    await_all_sent();
     pvm_nrecv(-1, -1);
     expect("all is taken", is_readable(fd, 0), 0);
     send_int(tid, TAG_GO, 2);
@@ -233,7 +240,7 @@ static void fds_round(int fd, int tid)
     expect("another is asked for", pvm_nrecv(tid, TAG_END), 0);
     expect("waits yet", is_readable(fd, 0), 1);
     take(tid, TAG_DATA);
-    nap_ms(20);
+    await_all_sent();
     pvm_nrecv(-1, -1);
     expect("none waits", is_readable(fd, 0), 0);
 }
@@ -241,7 +248,11 @@ static void fds_round(int fd, int tid)
 static void fds(void)
 {
     int tid, *all = NULL;
+    sigemptyset(&all_sent);
+    sigaddset(&all_sent, SIGUSR1);
+    sigprocmask(SIG_BLOCK, &all_sent, NULL);
     spawn(1, &tid);
+    send_int(tid, TAG_GO, (int)getpid());
     expect("one descriptor", pvm_getfds(&all), 1);
     fds_round(all[0], tid);
     send_int(tid, TAG_GO, 0);
@@ -270,6 +281,7 @@ static void fds(void)
 
 static void fds_peer(int parent)
 {
+    const int pid = take_int(parent, TAG_GO);
     for (int count; (count = take_int(parent, TAG_GO)) >= 0;) {
         if (count == 0)
             answer_warm_up(parent);
@@ -277,6 +289,8 @@ static void fds_peer(int parent)
             nap_ms(i);
             send_int(parent, TAG_DATA, i);
         }
+        if (count > 1 && pid > 0)
+            kill(pid, SIGUSR1);
     }
 }
 
@@ -569,11 +583,13 @@ static void one_way(void)
     int tid;
     spawn(1, &tid);
     take_int(tid, TAG_GO);
-    for (int i = 0; i < ONE_WAY; i++) {
+    const time_t end = time(NULL) + WAIT_S;
+    for (int i = 0; i < ONE_WAY || (segments_mapped() == 0 && time(NULL) < end); i++) {
         send_int(tid, TAG_DATA, i);
         if (i % 50 == 0)
             nap_ms(10);
     }
+    send_int(tid, TAG_DATA, -1);
     printf("mapped %d\n", segments_mapped());
     expect("the end", take_int(tid, TAG_DONE), 0);
 }
@@ -581,8 +597,10 @@ static void one_way(void)
 static void one_way_peer(int parent)
 {
     send_int(parent, TAG_GO, 0);
-    for (int i = 0; i < ONE_WAY; i++)
-        expect("in order", take_int(parent, TAG_DATA), i);
+    int count = 0;
+    for (int number; (number = take_int(parent, TAG_DATA)) >= 0 && !failures; count++)
+        expect("in order", number, count);
+    expect("all came", count >= ONE_WAY, 1);
     send_int(parent, TAG_DONE, failures);
 }
 

@@ -8,7 +8,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
 
-LIMIT_S = 60
+LIMIT_S = 120
 # case, words, environment, and for "name number" lines what the number must at least and at most be
 SHARED, APART = (1, 9), (0, 0)
 STORIES = (

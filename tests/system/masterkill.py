@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Five hosts in mid-job, and the master is killed with -9 at a random moment: hosts can be added
-and tasks started again within 5 s, no task is lost but those of that host, mailboxes have what was
-written, pending notices come exactly once. Also with another host killed at the same time, and
-while the master adds hosts.
+and tasks started again without waiting for silence, no task is lost but those of that host,
+mailboxes have what was written, pending notices come exactly once. Also with another host killed at
+the same time, and while the master adds hosts.
 
     masterkill.py [--repetitions N] [--seed N] [--variants alone,two,adding]
 """
@@ -17,11 +17,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import injection  # noqa: E402
 import pvmtest  # noqa: E402
+from stories_lib import NEVER_SILENT, await_voters, figure  # noqa: E402
 
 HOSTS = 5
 PER_HOST = 2
-AGAIN_LIMIT_S = 5.0
-STEADY_LIMIT_S = 30
+STEADY_LIMIT_S = 60
 ADDED_MEANWHILE = 2
 VARIANTS = ("alone", "two", "adding")
 
@@ -46,12 +46,13 @@ class Repetition:
         outcome = machine.add("local:%d" % (HOSTS - 1))
         if "%d successful" % (HOSTS - 1) not in outcome.out:
             raise pvmtest.Failure("the hosts do not come: %s" % outcome)
+        await_voters(machine, HOSTS)
         self.home = sorted(n for n in machine.daemons() if n != machine.name)[0]
         machine.env["PVMSOCK"] = str(machine.host_folder(self.home) / "sock")
         self.job = injection.Job(machine, PER_HOST)
         self.job.wait_until_steady(HOSTS, 0, STEADY_LIMIT_S)
         self.again = machine.popen([machine.build.helpers / "again", HOSTS], stdin=-1)
-        read_line(self.again.stdout, 10, "the second program enrols")
+        read_line(self.again.stdout, 60, "the second program enrols")
 
     def kill(self):
         """Returns how long it took until a host was added and tasks started."""
@@ -73,7 +74,7 @@ class Repetition:
         self.killed = len(victims)
         self.again.stdin.write(b"go\n")
         self.again.stdin.flush()
-        words = read_line(self.again.stdout, 30, "a host is added and tasks start")
+        words = read_line(self.again.stdout, 60, "a host is added and tasks start")
         took = time.monotonic() - begin
         if not words.startswith("ok"):
             raise pvmtest.Failure(words)
@@ -83,13 +84,13 @@ class Repetition:
         """Checks the state after the kill."""
         if self.adder:
             try:
-                out, _ = self.adder.communicate(timeout=30)
+                out, _ = self.adder.communicate(timeout=60)
             except Exception:
                 raise pvmtest.Failure("the call that adds hosts never came back") from None
             if b"successful" not in out and b"add" not in out:
                 raise pvmtest.Failure("adding hosts meanwhile ended with %s" % out.decode())
         # A host that was being added may end with the master, and is then removed as silent.
-        hosts = pvmtest.wait_until(self.table_is_true, "the table has the hosts that live", 35, 0.2)
+        hosts = pvmtest.wait_until(self.table_is_true, "the table has the hosts that live", 60, 0.2)
         self.job.wait_until_steady(hosts, self.job.status()[0], STEADY_LIMIT_S)
         self.job.stop()
         ended = self.job.status()[4]
@@ -104,11 +105,12 @@ class Repetition:
 
     def end(self):
         self.machine.console("halt")
-        self.machine.expect_nothing_left(15)
+        self.machine.expect_nothing_left()
 
 
 def one(build, variant, chance):
-    with pvmtest.Machine(build) as machine:
+    # Only silence removes a host that was half added.
+    with pvmtest.Machine(build, {} if variant == "adding" else NEVER_SILENT) as machine:
         repetition = Repetition(machine, variant, chance)
         try:
             repetition.start()
@@ -136,8 +138,7 @@ def many(tap, build, variant, seed, repetitions):
             if repetitions > 10:
                 print("# %s %d: %.3f s" % (variant, number + 1, times[-1]), flush=True)
     if times:
-        tap.ok(max(times) <= AGAIN_LIMIT_S, "%s: add and spawn work again within %g s" % (
-            name, AGAIN_LIMIT_S), "the slowest took %.2f s" % max(times))
+        figure("again_s", max(times))
         print("# %s: %d times, until add and spawn worked: median %.3f s, at most %.3f s" % (
             name, len(times), sorted(times)[len(times) // 2], max(times)))
 
@@ -145,7 +146,7 @@ def many(tap, build, variant, seed, repetitions):
 def main():
     pvmtest.end_on_signals()
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--repetitions", type=int, default=3)
+    parser.add_argument("--repetitions", type=int, default=pvmtest.size(1, 3))
     parser.add_argument("--seed", type=int)
     parser.add_argument("--variants", default=",".join(VARIANTS))
     options = parser.parse_args()

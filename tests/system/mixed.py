@@ -148,7 +148,7 @@ def run_machine(tap, build, kinds):
             hosts = lose_master(tap, machine, hosts)
         with tap.story("nothing is left"):
             machine.say("halt", list(hosts.values())[-1])
-            machine.expect_nothing_left(20)
+            machine.expect_nothing_left()
 
 
 def main():

@@ -195,7 +195,7 @@ def master_killed(sides, own, other):
 
 def rejoin(sides, own, other):
     """a silent host of the other release runs no task after its removal, and rejoins"""
-    with Machine(sides, own, PVM_DEAD_AFTER="3",
+    with Machine(sides, own, PVM_DEAD_AFTER="8",
                  PVM_MASTER_PROTOCOL=str(sides.release.protocol)) as machine:
         hosts = own + "0", own + "1", other + "1"
         machine.begin(*hosts[1:])

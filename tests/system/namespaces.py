@@ -19,8 +19,6 @@ import pvmtest  # noqa: E402
 HOSTS = ["h%d" % i for i in range(int(os.environ.get("PVM_TEST_NAMESPACE_COUNT", 3)))]
 INSIDE = "PVM_TEST_NAMESPACE"
 REACH = "PVM_TEST_NAMESPACE_HOSTS"  # "h0=PID h1=PID ..."
-LOSS_LIMIT_S = 15
-RETURN_LIMIT_S = 30
 
 
 def remote_shell():
@@ -93,9 +91,9 @@ def add_line(host):
     return 'add "%s ip=%s"' % (host, address_of(host))
 
 
-def expect_hosts(machine, hosts, limit_s=20):
+def expect_hosts(machine, hosts):
     pvmtest.wait_until(lambda: sorted(machine.host_names()) == sorted(hosts),
-                       "the hosts are %s" % hosts, limit_s, 0.2)
+                       "the hosts are %s" % hosts, step_s=0.2)
 
 
 def stories(tap, machine, network):
@@ -117,10 +115,10 @@ def stories(tap, machine, network):
         assert run.stdout.startswith("ok"), run.stdout
     with tap.story("a pulled cable removes the host"):
         network.cable("h2", "down")
-        expect_hosts(machine, HOSTS[:2], LOSS_LIMIT_S)
+        expect_hosts(machine, HOSTS[:2])
     with tap.story("with the cable plugged it comes back by itself"):
         network.cable("h2", "up")
-        expect_hosts(machine, HOSTS, RETURN_LIMIT_S)
+        expect_hosts(machine, HOSTS)
     with tap.story("nothing is left after halt"):
         machine.halt()
         machine.expect_nothing_left()

@@ -4,7 +4,7 @@
  *   native routines    every routine that sends or receives, while the daemon (DAEMON) is stopped
  *   native between     what a task has of 40 messages that came while it computed
  *   native step        long messages for one who computes, then for one who waits
- *   native lands       where pvm_precv() waits for long messages
+ *   native lands       where pvm_precv() waits for long messages, LANDINGS of them
  *   native gone        the same when their sender ends
  *   native stops       the same while their sender is stopped
  *   native burst       short messages whose sender makes no further call
@@ -16,11 +16,13 @@
 
 #include <pvm3.h>
 
+#include <fcntl.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
@@ -33,7 +35,7 @@ enum {
     TAG_DATA,
     TAG_BACK,
     TAG_NEVER,
-    WAIT_S = 30,
+    WAIT_S = 60,
     LONG_BYTES = 3 * 1024 * 1024 + 512 * 1024 /* three and a half of the largest fragments */
 };
 
@@ -353,21 +355,50 @@ static void compute(double ms)
         usleep(1000);
 }
 
-enum { MESSAGES = 40, COMPUTE_MS = 500, PATIENCE_MS = 3000 };
+/* Returns the pid of the other of two tasks. Its SIGUSR1 then ends await_signal(). */
+static pid_t exchange_pids(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGUSR1);
+    sigprocmask(SIG_BLOCK, &set, NULL);
+    say(tids[!self], TAG_BACK, getpid());
+    return hear(tids[!self], TAG_BACK);
+}
+
+static void await_signal(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGUSR1);
+    need(sigtimedwait(&set, NULL, &(struct timespec){WAIT_S, 0}) > 0, "no signal came", 0);
+}
+
+static int has_thread(void)
+{
+    return getenv("PVM_FABRIC_THREAD") != NULL;
+}
+
+enum { MESSAGES = 40, WATCH_MS = 300 /* for something that must not happen */ };
 
 static void between(void)
 {
+    const pid_t other = exchange_pids();
     if (self == 0) {
         hear(tids[1], TAG_GO);
+        await_signal(); /* the other has left its call */
         for (int i = 0; i < MESSAGES; i++)
             say(tids[1], TAG_DATA, i);
+        kill(other, SIGUSR1);
         printf("between %d\n", hear(tids[1], TAG_BACK));
         printf("look %d\n", unpacked());
         return;
     }
     const long before = counts().taken;
     say(tids[0], TAG_GO, 1);
-    const double end_ms = now_ms() + PATIENCE_MS;
+    kill(other, SIGUSR1);
+    await_signal();
+    const double end_ms = now_ms() + (has_thread() ? WAIT_S * 1000 : WATCH_MS);
     while (counts().taken < before + MESSAGES && now_ms() < end_ms)
         compute(1);
     int alone = (int)(counts().taken - before);
@@ -384,15 +415,19 @@ static void between(void)
 /* ---- in step ---- */
 
 /* On a machine that is busy the other may not get a processor in time, and the daemon carries one
- * of them: so there are some. */
-enum { ROUNDS = 3 };
+ * of them: so the rounds go on until one went whole by the network, where one should. */
+enum { ROUNDS = 3, WHOLE_DATAGRAMS = 5 };
 
-static void send_long(const char *name)
+static void send_long(const char *name, pid_t computing)
 {
+    const double end_ms = now_ms() + (!computing || has_thread() ? WAIT_S * 1000 : 0);
     long most = 0, natively = 0;
     double ms = 0;
-    for (int round = 0; round < ROUNDS; round++) {
-        hear(tids[1], TAG_GO);
+    int round = 0;
+    for (; round < ROUNDS || ((!natively || most < WHOLE_DATAGRAMS) && now_ms() < end_ms);
+         round++) {
+        say(tids[1], TAG_GO, 1);
+        await_signal();
         const long before = counts().sends;
         const double begin_ms = now_ms();
         pvm_initsend(PvmDataRaw);
@@ -401,18 +436,23 @@ static void send_long(const char *name)
         const long sends = counts().sends - before;
         ms += now_ms() - begin_ms;
         most = sends > most ? sends : most;
+        if (computing)
+            kill(computing, SIGUSR1);
         natively += hear(tids[1], TAG_BACK);
     }
+    say(tids[1], TAG_GO, 0);
     printf("%s natively %ld\n%s datagrams %ld\n%s ms %d\n", name, natively, name, most, name,
-           (int)(ms / ROUNDS));
+           (int)(ms / round));
 }
 
-static void take_long(double pause_ms)
+/* To compute is to make no call until the send has returned. */
+static void take_long(pid_t sender, int computes)
 {
-    for (int round = 0; round < ROUNDS; round++) {
+    while (hear(tids[0], TAG_GO)) {
         const long before = counts().taken;
-        say(tids[0], TAG_GO, 1);
-        compute(pause_ms);
+        kill(sender, SIGUSR1);
+        if (computes)
+            await_signal();
         hear(tids[0], TAG_DATA);
         say(tids[0], TAG_BACK, (int)(counts().taken - before));
     }
@@ -420,18 +460,17 @@ static void take_long(double pause_ms)
 
 static void step(void)
 {
+    const pid_t other = exchange_pids();
     if (self == 0) {
-        send_long("computes");
-        send_long("waits");
+        send_long("computes", other);
+        send_long("waits", 0);
     } else {
-        take_long(COMPUTE_MS);
-        take_long(0);
+        take_long(other, 1);
+        take_long(other, 0);
     }
 }
 
 /* ---- in the program's memory ---- */
-
-enum { LANDINGS = 60 };
 
 static char byte_of(long number, long i)
 {
@@ -485,19 +524,19 @@ static void wait_in_vain(void)
  * not change its contents. */
 static void lands(void)
 {
-    const long before = counts().placed;
-    for (long i = 0; i < LANDINGS; i++) {
+    const long before = counts().placed, landings = atol(getenv("LANDINGS"));
+    for (long i = 0; i < landings; i++) {
         const int is_crossed = i % 3 == 1;
         if (self != 0) {
             hear(tids[0], TAG_GO);
             if (is_crossed)
-                send_numbered(i + LANDINGS, TAG_BACK);
+                send_numbered(i + landings, TAG_BACK);
             send_numbered(i, TAG_DATA);
         } else {
             say(tids[1], TAG_GO, 1);
             take_numbered(i, TAG_DATA);
             if (is_crossed)
-                take_numbered(i + LANDINGS, TAG_BACK);
+                take_numbered(i + landings, TAG_BACK);
         }
     }
     if (self == 0) {
@@ -540,14 +579,30 @@ static void lands_no_more(void)
 
 /* ---- beside one who is stopped ---- */
 
-enum { STOPS = 8, STOP_MS = 700, MESSAGES_EACH = 10 };
+enum { STOPS = 8, TICK_MS = 100, SLEEPY_TICKS = 3, MESSAGES_EACH = 10 };
 
-static volatile pid_t stopped;
+static volatile sig_atomic_t stopped, sleepy_ticks;
+static int stopped_stat; /* its file in /proc */
 
-static void go_on(int number)
+static int is_stopped(void)
 {
+    char text[100] = "";
+    return pread(stopped_stat, text, sizeof(text) - 1, 0) > 0 && strstr(text, ") T ") != NULL;
+}
+
+/* The other goes on once this task has slept in some ticks in a row. To spin is to hang. */
+static void tick(int number)
+{
+    static long sleeps;
+    struct rusage usage;
     (void)number;
-    kill(stopped, SIGCONT);
+    getrusage(RUSAGE_SELF, &usage);
+    if (sleepy_ticks == SLEEPY_TICKS)
+        return;
+    sleepy_ticks = usage.ru_nvcsw > sleeps && is_stopped() ? sleepy_ticks + 1 : 0;
+    sleeps = usage.ru_nvcsw;
+    if (sleepy_ticks == SLEEPY_TICKS)
+        kill(stopped, SIGCONT);
 }
 
 static void stop(int number)
@@ -559,12 +614,13 @@ static void stop(int number)
 /* The other is stopped somewhere in a long message: who waits for the rest sleeps. */
 static void stops(void)
 {
-    double most = 0;
-    signal(SIGALRM, self == 0 ? go_on : stop);
-    if (self == 0)
-        stopped = (pid_t)hear(tids[1], TAG_BACK);
-    else
-        say(tids[0], TAG_BACK, getpid());
+    const struct timeval each = {0, TICK_MS * 1000};
+    char path[40];
+    int slept = 0;
+    signal(SIGALRM, self == 0 ? tick : stop);
+    stopped = exchange_pids();
+    snprintf(path, sizeof(path), "/proc/%d/stat", (int)stopped);
+    stopped_stat = open(path, O_RDONLY);
     for (int i = 0; i < STOPS; i++) {
         if (self != 0) {
             hear(tids[0], TAG_GO);
@@ -575,42 +631,26 @@ static void stops(void)
             continue;
         }
         say(tids[1], TAG_GO, 1);
-        setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {0, STOP_MS * 1000}}, NULL);
-        const double begin_ms = now_ms();
-        const clock_t began = clock();
+        sleepy_ticks = 0;
+        setitimer(ITIMER_REAL, &(struct itimerval){each, each}, NULL);
         for (int k = 0; k < MESSAGES_EACH; k++)
             pvm_precv(tids[1], TAG_DATA, body, LONG_BYTES, PVM_BYTE, NULL, NULL, NULL);
-        const double ms = now_ms() - begin_ms;
-        const double busy = (double)(clock() - began) * 1e5 / CLOCKS_PER_SEC / ms;
-        if (ms > STOP_MS / 2 && busy > most)
-            most = busy;
-        while (now_ms() < begin_ms + STOP_MS)
+        slept += sleepy_ticks == SLEEPY_TICKS;
+        while (sleepy_ticks < SLEEPY_TICKS)
             usleep(1000);
+        setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL);
         say(tids[1], TAG_GO, 1);
     }
     if (self == 0)
-        printf("busy %d\n", (int)most);
-}
-
-static void await_signal(void)
-{
-    sigset_t set;
-    sigemptyset(&set);
-    sigaddset(&set, SIGUSR1);
-    need(sigtimedwait(&set, NULL, &(struct timespec){WAIT_S, 0}) > 0, "no signal came", 0);
+        printf("slept %d\n", slept);
 }
 
 /* The messages overfill the network's buffers, because their receiver makes no call meanwhile. */
 static void burst(void)
 {
     enum { COUNT = 400, BYTES = 60000 };
-    sigset_t set;
     int taken = 0;
-    sigemptyset(&set);
-    sigaddset(&set, SIGUSR1);
-    sigprocmask(SIG_BLOCK, &set, NULL);
-    say(tids[!self], TAG_BACK, getpid());
-    const pid_t other = hear(tids[!self], TAG_BACK);
+    const pid_t other = exchange_pids();
     for (int i = 0; self != 0 && i < COUNT; i++)
         pvm_psend(tids[0], TAG_DATA, body, BYTES, PVM_BYTE);
     if (self != 0)
@@ -618,7 +658,7 @@ static void burst(void)
     await_signal();
     if (self != 0)
         return;
-    while (taken < COUNT && pvm_trecv(tids[1], TAG_DATA, &(struct timeval){10, 0}) > 0)
+    while (taken < COUNT && pvm_trecv(tids[1], TAG_DATA, &(struct timeval){WAIT_S, 0}) > 0)
         taken++;
     kill(other, SIGUSR1);
     printf("missing %d\n", COUNT - taken);

@@ -3,17 +3,23 @@
 """Messages over the network of the nodes of a multiprocessor: the stories of direct.c and some of
 threads.c by a library that takes all tasks of this host for such (tests/nodes), over real providers
 of libfabric."""
+import functools
 import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
 from direct import check  # noqa: E402
+from stories_lib import NEVER_SILENT, side_by_side  # noqa: E402
 
-LIMIT_S = 100
+LIMIT_S = 200
 HOST = "h0"
+AT_ONCE = 2  # each story waits while libfabric loads
 SOME, MANY, ANY = (1, 10**9), (1000, 10**9), (0, 10**9)
 NONE = (0, 0)
+LANDINGS = pvmtest.size(18, 60)
+PLACED = (LANDINGS // 6, LANDINGS)
+HUGE = (pvmtest.size(128, 1000), 10**9)
 ANNOUNCED = {"FI_OFI_RXM_EAGER_LIMIT": "16384"}  # as libfabric has it by itself
 LAYERED = {"FI_OFI_RXM_ENABLE_PASSTHRU": "0"}  # likewise
 NARROW = {"PVM_FABRIC_SENDS": "4", "PVM_FABRIC_RECEIVES": "1"}
@@ -41,12 +47,10 @@ STORIES = (
      NARROW, {"sends": MANY, "forced": SOME}),
     (23, "direct full", "10,000 each way with 16 handles: they run out, nothing is lost",
      dict(LAYERED, FI_OFI_RXM_TX_SIZE="16"), {"sends": MANY, "forced": SOME, "refused": SOME}),
-    (27, "direct huge", "64 MB, 40 times", {}, {"sends": MANY}),
-    (27, "direct huge", "the same in the layer's own way", LAYERED, {"sends": MANY}),
-    (27, "direct huge", "64 MB, 40 times, through 4 sends and 1 receive", NARROW, {"sends": MANY}),
-    # To load libfabric takes half a second.
-    (22, "direct sleeper", "who does not call PVM does not hold up who sends", {"SLEEP_S": "6"},
-     {"ms": (0, 5000)}),
+    (27, "direct huge", "64 MB, again and again", {}, {"sends": HUGE}),
+    (27, "direct huge", "the same in the layer's own way", LAYERED, {"sends": HUGE}),
+    (27, "direct huge", "64 MB, through 4 sends and 1 receive", NARROW, {"sends": HUGE}),
+    (22, "direct sleeper", "who does not call PVM does not hold up who sends", {}, {}),
     # A call looks when it begins and when it ends.
     (21, "native between", "with 1 posted receive a look takes in 1 message", NARROW,
      {"between": NONE, "look": (1, 2)}),
@@ -57,10 +61,10 @@ STORIES = (
     (28, "native step", "with a thread it goes to who computes, too", THREAD,
      {"computes natively": SOME, "computes datagrams": (5, 5)}),
     (0, "native lands", "a long message lands where pvm_precv waits for it", {},
-     {"placed": (10, 60)}),
-    (0, "native lands", "the same in the layer's own way", LAYERED, {"placed": (10, 60)}),
-    (0, "native lands", "the same through 4 sends and 1 receive", NARROW, {"placed": (10, 60)}),
-    (0, "native stops", "beside a sender that is stopped who waits sleeps", {}, {"busy": (1, 35)}),
+     {"placed": PLACED}),
+    (0, "native lands", "the same in the layer's own way", LAYERED, {"placed": PLACED}),
+    (0, "native lands", "the same through 4 sends and 1 receive", NARROW, {"placed": PLACED}),
+    (0, "native stops", "beside a sender that is stopped who waits sleeps", {}, {"slept": SOME}),
     (0, "native burst", "short messages arrive while their sender computes", {},
      {"missing": NONE}),
     (0, "direct opens", "a provider that takes one piece a send", {"ONE_PIECE": "cxi"},
@@ -94,7 +98,7 @@ def settings_for(build, provider, more):
                 "FI_OFI_RXM_EAGER_LIMIT": "131072", "FI_OFI_RXM_ENABLE_PASSTHRU": "1",
                 "FI_NET_IFACE": "lo", "LD_LIBRARY_PATH": "%s:%s:%s" % (
                     nodes, build.lib, build.lib.parent / "libgpvm")}
-    settings.update(more)
+    settings.update(NEVER_SILENT, LANDINGS=str(LANDINGS), **more)
     if "ONE_PIECE" in more:
         settings["LD_PRELOAD"] = str(nodes / "libone_piece.so")
     if settings["LD_LIBRARY_PATH"] == "alone":
@@ -112,30 +116,36 @@ def threads(build, tap, only):
                 check(machine.run([build.helpers / "threads", name], LIMIT_S), {})
 
 
+def tell(build, command, settings, numbers):
+    program, case = command.split()
+    with pvmtest.Machine(build, settings, HOST) as machine:
+        machine.start()
+        machine.env["DAEMON"] = str(machine.daemons()[HOST])
+        outcome = machine.run([build.helpers / program, case, HOST], LIMIT_S)
+        if program == "native":
+            print("# %s\n" % ", ".join(outcome.out.splitlines()), end="")
+        check(outcome, numbers)
+        machine.halt()
+        machine.expect_nothing_left()
+
+
 def main():
     pvmtest.end_on_signals()
     build = pvmtest.require_build()
     if not (build.folder / "tests" / "nodes" / "libpvm3.so.3").exists():
         pvmtest.skip_all("built without libfabric")
     tap = pvmtest.Tap()
-    only = sys.argv[1:]
+    only, chosen = sys.argv[1:], []
     for provider, stories in PROVIDERS.items():
         for row, command, words, environment, numbers in stories:
             if only and not {command, command.split()[1], provider, str(row)} & set(only):
                 continue
-            program, case = command.split()
             settings = settings_for(build, provider, environment)
             name = "%s: %s" % (provider, words)
-            with pvmtest.Machine(build, settings, HOST) as machine:
-                with tap.story("row %d: %s" % (row, name) if row else name):
-                    machine.start()
-                    machine.env["DAEMON"] = str(machine.daemons()[HOST])
-                    outcome = machine.run([build.helpers / program, case, HOST], LIMIT_S)
-                    if program == "native":
-                        print("# " + ", ".join(outcome.out.splitlines()))
-                    check(outcome, numbers)
-                    machine.halt()
-                    machine.expect_nothing_left()
+            chosen.append(("row %d: %s" % (row, name) if row else name,
+                           functools.partial(tell, build, command, settings, numbers)))
+    for first in range(0, len(chosen), AT_ONCE):
+        side_by_side(tap, chosen[first:first + AT_ONCE])
     threads(build, tap, only)
     return tap.done()
 

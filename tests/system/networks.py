@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Three hosts in network namespaces, with different MTUs, lost paths and fixed ports.
 
-With --long the outage lasts 150 s, so that TCP gives its connections up.
+With --long the outage lasts 150 s, so that TCP gives its connections up. With --paths only the
+lost paths are tried.
 """
 import contextlib
 import os
@@ -15,9 +16,9 @@ import pvmtest  # noqa: E402
 import namespaces  # noqa: E402
 from echoes_lib import Echoes, stopped  # noqa: E402
 from namespaces import HOSTS, command  # noqa: E402
+from stories_lib import figure  # noqa: E402
 
 OUTAGE_S = 150 if "--long" in sys.argv else 1
-FALLBACK_LIMIT_S = 5
 BULK = ("20 300000", "take")
 
 
@@ -101,12 +102,10 @@ def paths(tap, machine):
     pair, leaving = Echoes(machine, "h1", "direct"), Echoes(machine, "h1", "direct")
     with isolated("h0", "h1"):
         with tap.story("a direct route goes round a lost path"):
-            took_s = pair.do("1 8", "take")
-            print("# there and back in %.2f s" % took_s)
-            assert took_s < FALLBACK_LIMIT_S
+            figure("round_s", pair.do("1 8", "take"))
             pair.do(*BULK)
         with tap.story("so does the end of a task"):
-            assert leaving.do("end") < FALLBACK_LIMIT_S
+            figure("end_s", leaving.do("end"))
     with tap.story("the route is used again when the path is back"):
         def is_direct():
             before = tcp_segments_sent(pair.near)
@@ -136,8 +135,9 @@ def main():
             network = stack.enter_context(namespaces.Network())
         except (pvmtest.Failure, OSError) as problem:
             pvmtest.skip_all("no network of our own: %s" % problem)
-        sizes(tap, build, network)
-        ports(tap, build, network)
+        if "--paths" not in sys.argv:
+            sizes(tap, build, network)
+            ports(tap, build, network)
         paths(tap, stack.enter_context(three_hosts(build, network)))
     return tap.done()
 

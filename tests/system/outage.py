@@ -8,6 +8,7 @@ The story `crowded` runs only when it is named: 64 hosts beside 40 busy processe
 """
 import argparse
 import contextlib
+import functools
 import os
 import pathlib
 import shutil
@@ -22,6 +23,7 @@ import pvmtest  # noqa: E402
 from echoes_lib import stopped  # noqa: E402
 from lease import network  # noqa: E402
 from pvmtest import is_alive, is_stopped, wait_until  # noqa: E402
+from stories_lib import await_voters, figure, side_by_side  # noqa: E402
 
 
 @contextlib.contextmanager
@@ -30,6 +32,7 @@ def machine_of(build, hosts, **environment):
         machine.start("-a%g" % OPTIONS.dead_after)
         machine.add("local:%d" % (hosts - 1))
         assert len(machine.host_names()) == hosts, machine.log()
+        await_voters(machine, hosts)
         yield machine
 
 
@@ -39,7 +42,7 @@ def nothing_lost(machine):
     table = injection.table(machine)
     job = injection.Job(machine, 1)
     job.wait_until_steady(len(table), 0, 60)
-    patient = machine.popen([machine.build.helpers / "patient", int(OPTIONS.dead_after) + 1,
+    patient = machine.popen([machine.build.helpers / "patient", int(OPTIONS.dead_after * 1.5) + 1,
                              "h0-1"])
     pvmtest.Lines(patient).next()
     yield
@@ -50,7 +53,7 @@ def nothing_lost(machine):
     assert injection.table(machine) == table, machine.log()
     job.stop()
     (machine.tmp / "done").touch()
-    assert patient.wait(20) == 0, "a receive timed out"
+    assert patient.wait(60) == 0, "a receive timed out"
 
 
 def without_majority(machine):
@@ -115,8 +118,9 @@ def far_nodes(build):
 
 def left_alone(build):
     """a host without a majority can be looked at and halted"""
-    with machine_of(build, 3) as machine, without_majority(machine):
+    with machine_of(build, 3) as machine, contextlib.ExitStack() as stack:
         machine.console("spawn -h0 /bin/sleep 600")
+        stack.enter_context(without_majority(machine))
         wait_until(lambda: "no majority" in machine.log(), "it stands still", 60)
         for command, shown in (("conf", "3 hosts"), ("status", "waits"), ("log", "no majority")):
             outcome = machine.run([build.pvm, command])
@@ -142,6 +146,7 @@ def busy(build):
     with machine_of(build, 2) as machine:
         table = injection.table(machine)
         outcome = machine.console("spawn -%d /bin/sleep 600" % OPTIONS.tasks, 120)
+        figure("lost", len(table.items() - injection.table(machine).items()))
         assert "%d successful" % OPTIONS.tasks in outcome.out, str(outcome)[:500]
         assert injection.table(machine) == table, machine.log()
 
@@ -164,6 +169,7 @@ def main():
     tap = pvmtest.Tap()
     lacking = {unplugged: injection.Net.reason_not(build),
                debugged: not shutil.which("gdb") and "gdb is not installed"}
+    chosen = []
     for story in (paused, unplugged, family, debugged, far_nodes, left_alone, gives_up, busy,
                   crowded):
         if story.__name__ not in OPTIONS.story if OPTIONS.story else story is crowded:
@@ -171,16 +177,18 @@ def main():
         if lacking.get(story):
             tap.skip(story.__doc__, lacking[story])
             continue
-        with tap.story(story.__doc__):
-            story(build)
+        chosen.append(story)
+    for group in ([story for story in chosen if story not in (busy, crowded)],
+                  *([story] for story in chosen if story in (busy, crowded))):
+        side_by_side(tap, [(story.__doc__, functools.partial(story, build)) for story in group])
     return tap.done()
 
 
 if __name__ == "__main__":
     PARSER = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     PARSER.add_argument("story", nargs="*")
-    PARSER.add_argument("--dead-after", type=float, default=2)
-    PARSER.add_argument("--seconds", type=float, default=4.5, help="of an outage")
+    PARSER.add_argument("--dead-after", type=float, default=5)
+    PARSER.add_argument("--seconds", type=float, default=11, help="of an outage")
     PARSER.add_argument("--tasks", type=int, default=1000, help="of the large spawn")
     PARSER.add_argument("--busy", type=int, default=40, help="processes of `crowded`")
     OPTIONS = PARSER.parse_args()

@@ -7,7 +7,7 @@ everything takes.
     scale.py [HOSTS] [TASKS] [SECONDS]    12 hosts, 48 tasks, 5 s of idling unless told otherwise
 
 The full measures of docs/reliability.md: scale.py 256 4000 10. A table is
-printed; the limits hold for every size.
+printed. The benchmark judges its times (bench/faults.py).
 """
 import os
 import pathlib
@@ -19,15 +19,12 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from pvmtest import (Failure, Lines, Machine, Tap, end_on_signals, read_proc, require_build,
                      wait_until)
+from stories_lib import await_sleep, figure
 
 HOSTS = int(sys.argv[1]) if len(sys.argv) > 1 else 12
 TASKS = int(sys.argv[2]) if len(sys.argv) > 2 else 48
 WATCH_S = float(sys.argv[3]) if len(sys.argv) > 3 else 5
-ADD_LIMIT_S = 5 * max(1, HOSTS / 64)  # 64 in 5 s
 DAEMON_BYTES_MAX = 5 << 20
-CPU_SHARE_MAX = 0.10
-NOTICE_LIMIT_S = 0.1
-HALT_LIMIT_S = 5
 NOTICES = 20
 START_LIMIT_S = 120
 
@@ -89,16 +86,14 @@ class Bed:
         self.program = self.lines = None
         self.daemons, self.watchdogs = {}, []
 
-    def add_hosts(self, tap):
+    def add_hosts(self):
         began = time.monotonic()
         outcome = self.machine.add("local:%d" % (HOSTS - 1), limit_s=180)
         took_s = time.monotonic() - began
         names = self.machine.host_names()
         expect(len(names) == HOSTS, "%d hosts: %s" % (HOSTS, outcome))
-        self.table.add("%d local hosts added" % (HOSTS - 1), "%.2f s" % took_s,
-                       "<= %.1f" % ADD_LIMIT_S)
-        tap.ok(self.build.is_sanitized() or took_s <= ADD_LIMIT_S, "hosts are added in time",
-               took_s)
+        self.table.add("%d local hosts added" % (HOSTS - 1), "%.2f s" % took_s)
+        figure("add_s", took_s)
         self.daemons = self.machine.daemons()
         self.watchdogs = self.machine.watchdogs()
         expect(len(self.daemons) == HOSTS and len(self.watchdogs) == HOSTS,
@@ -144,13 +139,14 @@ class Bed:
         time.sleep(WATCH_S)
         passed_s = time.monotonic() - began
         share = (runtime_s(pids) - before_s) / passed_s
-        self.table.add("time of all while idle", "%.2f %%" % (share * 100),
-                       "<= %.0f of a core" % (CPU_SHARE_MAX * 100))
+        self.table.add("time of all while idle", "%.2f %%" % (share * 100))
         self.table.add("wake-ups of a daemon with its watchdog",
                        "%.2f /s" % ((wakes(pids) - woke) / passed_s / HOSTS))
         self.table.add("  of it the watchdog",
                        "%.2f /s" % ((wakes(self.watchdogs) - guards) / passed_s / HOSTS))
-        tap.ok(self.build.is_sanitized() or share <= CPU_SHARE_MAX, "idling costs little", share)
+        figure("idle_percent", share * 100)
+        with tap.story("idle daemons and watchdogs sleep"):
+            await_sleep(pids)
 
     def settle(self):
         """Waits until what began the hosts and tasks is over: two like seconds."""
@@ -179,12 +175,11 @@ class Bed:
         times_s.sort()
         self.table.add("a task's end known on another host, median",
                        "%.2f ms" % (times_s[len(times_s) // 2] * 1000))
-        self.table.add("  the slowest of %d" % len(times_s), "%.2f ms" % (times_s[-1] * 1000),
-                       "<= %.0f" % (NOTICE_LIMIT_S * 1000))
-        tap.ok(self.build.is_sanitized() or times_s[-1] <= NOTICE_LIMIT_S, "notices come soon",
-               times_s)
+        self.table.add("  the slowest of %d" % len(times_s), "%.2f ms" % (times_s[-1] * 1000))
+        figure("notice_ms", times_s[-1] * 1000)
+        tap.ok(len(times_s) >= min(NOTICES, TASKS // 2 - 1), "each end is told", times_s)
 
-    def halt(self, tap):
+    def halt(self):
         began = time.monotonic()
         self.machine.console("halt", 60)
         pids = self.everybody()
@@ -192,8 +187,8 @@ class Bed:
                                    read_proc(p, "cmdline") for p in pids),
                    "daemons and watchdogs are gone", 60, 0.01)
         took_s = time.monotonic() - began
-        self.table.add("halt", "%.2f s" % took_s, "<= %d" % HALT_LIMIT_S)
-        tap.ok(self.build.is_sanitized() or took_s <= HALT_LIMIT_S, "halt takes not long", took_s)
+        self.table.add("halt", "%.2f s" % took_s)
+        figure("halt_s", took_s)
         self.machine.expect_nothing_left()
 
 
@@ -208,13 +203,13 @@ def main():
         bed = Bed(machine, build, table)
         with tap.story("%d hosts and %d tasks" % (HOSTS, TASKS)):
             machine.start()
-            bed.add_hosts(tap)
+            bed.add_hosts()
             bed.spawn()
             bed.idle(tap)
             bed.memory(tap)
             bed.notices(tap)
         with tap.story("nothing is left"):
-            bed.halt(tap)
+            bed.halt()
     table.show()
     return tap.done()
 

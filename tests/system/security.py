@@ -97,7 +97,7 @@ def strangers_join(machine, build):
              if w.startswith("-m"))
     stranger = machine.popen([build.pvmd, "-s", "-f", "-nstranger", "-v", "stranger", "-j",
                               "9:%016x" % random.getrandbits(64), "-m", m])
-    pvmtest.wait_until(lambda: "stranger" in machine.daemons(), "the stranger runs", 10)
+    pvmtest.wait_until(lambda: "stranger" in machine.daemons(), "the stranger runs")
     return stranger
 
 

@@ -15,7 +15,7 @@ from pvmtest import (Failure, Machine, Tap, end_on_signals, end_pid, require_bui
 # The hoster's command for each host. It hangs if a file `slow` lies beside it.
 HOSTER = """#!/bin/sh
 cd "${0%/*}"
-[ -e slow ] && touch begun && exec sleep 60
+[ -e slow ] && touch begun && exec sleep 600
 echo "$HOST $OPTIONS" >> hosted
 exec env -u PVMEPID -u PVMSOCK sh -c "$COMMAND" # as from afar: a daemon is no task
 """
@@ -88,7 +88,7 @@ def stop_in_request(machine, service, command, begun=None):
     wait_until(begun or (lambda: enrolled(machine) > before), "%s is asked" % service)
     expect(asking.poll() is None, "and waited for")
     end_pid(pids[0])
-    out, err = asking.communicate(timeout=30)
+    out, err = asking.communicate(timeout=60)
     return out.decode() + err.decode()
 
 
@@ -136,7 +136,7 @@ def stories(tap, machine):
         tasker = [p for p in machine.tasks("tasker")
                   if b"/h0/sock" in pathlib.Path("/proc/%d/environ" % p).read_bytes()]
         expect(len(tasker) == 1, [words_of(p) for p in machine.tasks("tasker")])
-        out = machine.console("spawn -h0 /bin/sleep 60").out
+        out = machine.console("spawn -h0 /bin/sleep 600").out
         tid = re.search(r"^(t[0-9a-f]+)$", out, re.M).group(1)
         wait_until(lambda: len(machine.tasks("sleep")) > 0, "it runs")
         end_pid(tasker[0])
@@ -145,7 +145,7 @@ def stories(tap, machine):
         expect("hello, world" in outcome.out, "the daemon starts tasks itself: %s" % outcome)
     with tap.story("after halt nothing is left, the orphans of the tasker neither"):
         machine.halt()
-        machine.expect_nothing_left(10)
+        machine.expect_nothing_left()
 
 
 def main():

@@ -5,7 +5,7 @@ of them are killed at random and others leave: nothing is lost or doubled betwee
 job, soak.c, looks at every byte and number), and the memory of daemons and of tasks that live
 throughout stays flat.
 
-    soak.py [--minutes M] [--seed N] [--socket]    20 seconds unless told otherwise
+    soak.py [--minutes M] [--seed N] [--socket]    3 seconds, in the full form 20
 """
 import argparse
 import pathlib
@@ -19,7 +19,8 @@ import pvmtest  # noqa: E402
 
 HOSTS = 4
 PER_HOST = 4
-WARM_UP = 0.4          # of the time: until then memory may grow
+WARM_UP = 0.4          # of the run: until then memory may grow
+MESSAGES_MIN = 5000    # a run on a slow computer lasts until it has so many
 GROWTH_MAX = 1.35      # the last part against the one after the warm-up
 SLACK_BYTES = 24 << 20  # allows for data in flight
 REST_BYTES = 24 << 20   # more than a daemon had before may stay when its tasks have ended
@@ -112,7 +113,7 @@ def expect_rest(machine, before):
             if segments > 1 or memory_bytes(pid) > before[name] + REST_BYTES:
                 yield "%s: %d segments, %.1f MB" % (name, segments, memory_bytes(pid) / 1e6)
     try:
-        pvmtest.wait_until(lambda: not list(busy()), "the daemons rest", 20, 0.2)
+        pvmtest.wait_until(lambda: not list(busy()), "the daemons rest", 60, 0.2)
     except pvmtest.Failure:
         raise pvmtest.Failure("; ".join(busy())) from None
 
@@ -122,11 +123,12 @@ def soak(machine, job, seconds, chance, memory):
     begin = time.monotonic()
     elders = {}
     kills, next_sample, next_line = 0, 0.0, 60.0
-    while time.monotonic() < begin + seconds:
-        passed = time.monotonic() - begin
+    passed = 0.0
+    while passed < seconds:
+        passed = min(time.monotonic() - begin, seconds * job.status()[0] / MESSAGES_MIN)
         job.expect_running()
         if passed >= next_sample:
-            next_sample = passed + max(0.5, seconds / 200)
+            next_sample = passed + max(0.25, seconds / 200)
             if len(elders) < HOSTS:
                 elders = {"elder %d" % i: pid for i, pid in enumerate(sorted(job.tasks("elder")))}
             for name, pid in list(elders.items()) + list(machine.daemons().items()):
@@ -147,7 +149,7 @@ def soak(machine, job, seconds, chance, memory):
 
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--minutes", type=float, default=1 / 3)
+    parser.add_argument("--minutes", type=float, default=pvmtest.size(3, 20) / 60)
     parser.add_argument("--seed", type=int, default=int(time.time()))
     parser.add_argument("--socket", action="store_true", help="without shared memory")
     return parser.parse_args()

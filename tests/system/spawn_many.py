@@ -20,7 +20,7 @@ from pvmtest import (Failure, Machine, Tap, end_on_signals, parent_of, read_proc
 COUNT = max(3000, int(os.environ.get("PVM_TEST_SPAWNS", "3000")))
 CHECKPOINTS, BATCH = 4, 100
 GROWTH_BYTES_MAX = 256 * 1024
-BATCH_LIMIT_S = 20
+BATCH_LIMIT_S = 60
 
 
 def expect(condition, words):
@@ -70,7 +70,7 @@ def run(machine, build):
         looks.append(Look(machine))
         program.stdin.write(b"\n")
         program.stdin.flush()
-    expect(program.wait(10) == 0, "the spawner ends well")
+    expect(program.wait(60) == 0, "the spawner ends well")
     return looks
 
 

@@ -25,7 +25,7 @@ exec /bin/sh -c "$1"
 """
 # The resolver refuses a name with an empty label without asking the network.
 SSH_CONFIG = "Host an..alias\n HostName 127.0.0.1\nHost far..away\n ProxyCommand false\n"
-OLD_PVMD = "touch \"$HOME/old-started\"; echo 7f000001:9999; exec sleep 60\n"
+OLD_PVMD = "touch \"$HOME/old-started\"; echo 7f000001:9999; exec sleep 600\n"
 BAD_LINES = [("no..such", "check the spelling"),
              ("local speed=3", "write sp=3"),
              ("$old@a ip=127.0.0.1", "the pvmd of PVM 3.4"),
@@ -48,7 +48,7 @@ def pvm(machine, *words, **settings):
 
 def halt(machine):
     pvm(machine, "halt")
-    machine.expect_nothing_left(20)
+    machine.expect_nothing_left()
 
 
 def first_hostfile(tap, machine, port):
@@ -60,7 +60,7 @@ def first_hostfile(tap, machine, port):
     pvm(machine, "-nd", PVM_TMP=str(machine.tmp / "elsewhere"))
     console = machine.popen([machine.build.pvm, "-nh0", "hosts"])
     with open(machine.tmp / "gate", "r+b", buffering=0), tap.story("slow hosts hold nobody back"):
-        pvmtest.wait_until(lambda: "4 hosts" in pvm(machine, "conf").out, "four hosts", 40, 0.3)
+        pvmtest.wait_until(lambda: "4 hosts" in pvm(machine, "conf").out, "four hosts", 60, 0.3)
         pvmtest.wait_until(lambda: len(machine.tasks("cat")) == 5, "the slow ones are tried")
         assert "-l me -p 222 " in (machine.tmp / "calls").read_text()
     told = console.communicate(timeout=60)[1].decode().splitlines()

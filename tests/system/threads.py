@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs the cases of threads.c under a daemon, each with a time limit."""
 import pathlib
+import re
 import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
+from stories_lib import figure  # noqa: E402
 
 STORIES = (
     ("first", "many first calls at once enrol one task"),
@@ -26,7 +28,7 @@ STORIES = (
     ("cancel", "a cancelled thread takes nothing with it"),
     ("ends", "what a thread leaves active is freed at its end"),
 )
-STORY_LIMIT_S = 60
+STORY_LIMIT_S = 120
 # For a build with the thread sanitizer: pvm_exit() in a handler allocates, and may where it
 # interrupted nothing but a wait.
 ENVIRONMENT = {"TSAN_OPTIONS": "report_signal_unsafe=0"}
@@ -59,6 +61,8 @@ def main():
                     print("# skipped: " + outcome.out[5:].strip())
                     continue
                 assert outcome.status == 0 and outcome.out.strip().endswith("ok"), outcome
+                if name == "times":
+                    figure("late_ms", max(map(float, re.findall(r"late (\S+)", outcome.out))))
     return tap.done()
 
 

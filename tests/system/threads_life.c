@@ -279,12 +279,27 @@ static void *waiting_thread(void *argument)
     return argument;
 }
 
+static atomic_int awaits_receive, is_receiving;
+
+static int first_thread_sleeps(void)
+{
+    char state = 0;
+    FILE *file = fopen("/proc/self/stat", "r");
+    const int is_read = file && fscanf(file, "%*d (%*[^)]) %c", &state) == 1;
+    if (file)
+        fclose(file);
+    return !is_read || state == 'S';
+}
+
+/* A signal before the receive would leave it to a new task, which waits for ever. */
 static void *killing_thread(void *argument)
 {
     sigset_t all;
     sigfillset(&all);
     pthread_sigmask(SIG_BLOCK, &all, NULL);
     nap_ms(30);
+    while (awaits_receive && !(is_receiving && first_thread_sleeps()))
+        nap_ms(1);
     kill(getpid(), SIGTERM);
     return argument;
 }
@@ -293,7 +308,8 @@ static void *killing_thread(void *argument)
 static void signals_once(int how)
 {
     pthread_t waiting[2], killing;
-    terminated = 0;
+    terminated = is_receiving = 0;
+    awaits_receive = how != 2;
     self = pvm_mytid();
     if (how == 1) {
         start(waiting, 2, waiting_thread);
@@ -307,6 +323,7 @@ static void signals_once(int how)
                 pvm_nrecv(tid, TAG_ALL);
         }
     } else {
+        is_receiving = 1;
         expect("recv", pvm_recv(-1, TAG_NEVER), PvmSysErr);
     }
     join(&killing, 1);

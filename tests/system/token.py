@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A join token admits one host, once, before it expires."""
+import functools
 import pathlib
 import stat
 import subprocess
@@ -9,18 +10,19 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
+from stories_lib import side_by_side  # noqa: E402
 
-REFUSED_WITHIN_S = 20  # TOKEN_ANSWER_S is 10
+SHORT_LIFE_S = 8
 
 
 class Machine(pvmtest.Machine):
-    """A master whose hostfile knows one host for each story."""
+    """A master whose hostfile knows the hosts of all stories."""
 
     def begin(self):
         hostfile = self.tmp / "hosts"
         hostfile.write_text("".join("& %s so=tk%s\n" % (name, life) for name, life in (
-            ("good", ""), ("late", ":2"), ("bad", ":20"), ("race", ":40"), ("stdin", ""),
-            ("cancelled", ""))))
+            ("good", ""), ("late", ":%d" % SHORT_LIFE_S), ("bad", ""), ("race", ":40"),
+            ("stdin", ""), ("cancelled", ""))))
         self.start(str(hostfile))
 
     def files(self):
@@ -41,8 +43,8 @@ class Machine(pvmtest.Machine):
         out, err = console.communicate(timeout=limit_s)
         return (out + err).decode()
 
-    def join(self, token, limit_s=REFUSED_WITHIN_S):
-        return self.run([self.build.pvmd, "-J", str(token)], limit_s)
+    def join(self, token):
+        return self.run([self.build.pvmd, "-J", str(token)])
 
     def copy(self, token, text=None):
         copy = self.tmp / "copy"
@@ -84,7 +86,7 @@ def joins_once(machine):
 def by_stdin(machine):
     console, token = machine.ask("stdin")
     text = token.read_text()
-    outcome = machine.run([machine.build.pvmd, "-J", "-"], 20, text=text)
+    outcome = machine.run([machine.build.pvmd, "-J", "-"], text=text)
     expect(outcome.status == 0, "refused: %s" % outcome)
     words = machine.answer(console)
     expect("1 successful" in words, words)
@@ -96,7 +98,7 @@ def expires(machine):
     words = machine.answer(console)
     expect("Can't start" in words or "0 successful" in words, words)
     expect(not machine.files(), "the token is still there")
-    time.sleep(max(0, 3.1 - (time.time() - copy.stat().st_mtime)))
+    time.sleep(max(0, SHORT_LIFE_S + 1.1 - (time.time() - copy.stat().st_mtime)))
     refused(machine.join(copy), "expired", "ago")
 
 
@@ -125,7 +127,7 @@ def damaged(machine):
     refused(machine.join(copy), "others may read")
     refused(machine.run([machine.build.pvmd, "-J", str(token), "-nx"]), "-J")
     for what, joiner in zip(changed, joiners):
-        err = joiner.communicate(timeout=REFUSED_WITHIN_S)[1].decode()
+        err = joiner.communicate(timeout=pvmtest.STEP_LIMIT_S)[1].decode()
         if what == "key":
             expect(joiner.returncode == 1 and "did not answer" in err, "%s: %s" % (what, err))
     expect(machine.host_names().count("bad") == 0, "it came")
@@ -146,7 +148,7 @@ def race(machine):
     for joiner in joiners:
         joiner.stdin.close()
         joiner.stdin = None
-    errors = [joiner.communicate(timeout=REFUSED_WITHIN_S)[1].decode() for joiner in joiners]
+    errors = [joiner.communicate(timeout=pvmtest.STEP_LIMIT_S)[1].decode() for joiner in joiners]
     print("# the race: %s %s" % ([j.returncode for j in joiners], errors))
     expect(sum(j.returncode == 0 for j in joiners) <= 1, "both were told that they are in")
     for joiner, words in zip(joiners, errors):
@@ -169,17 +171,18 @@ def main():
     pvmtest.end_on_signals()
     build = pvmtest.require_build()
     tap = pvmtest.Tap()
-    with Machine(build) as machine:
-        machine.begin()
-        for name, story in (
-                ("a token makes one host, once, and is in nobody's arguments", joins_once),
-                ("it may come by standard input", by_stdin),
-                ("after its time it opens nothing", expires),
-                ("a damaged one is refused in words, and costs the true one nothing", damaged),
-                ("two daemons with one token are never both in", race),
-                ("it goes with its master", cancelled)):
-            with tap.story(name):
-                story(machine)
+
+    def tell(story):
+        with Machine(build) as machine:
+            machine.begin()
+            story(machine)
+    side_by_side(tap, [(name, functools.partial(tell, story)) for name, story in (
+        ("a token makes one host, once, and is in nobody's arguments", joins_once),
+        ("it may come by standard input", by_stdin),
+        ("after its time it opens nothing", expires),
+        ("a damaged one is refused in words, and costs the true one nothing", damaged),
+        ("two daemons with one token are never both in", race),
+        ("it goes with its master", cancelled))])
     return tap.done()
 
 

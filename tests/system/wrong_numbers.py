@@ -22,7 +22,7 @@ def run_seed(build, seed):
     with pvmtest.Machine(build) as machine:
         machine.start().add("local")
         program = build.helpers / "wrong_numbers"
-        outcome = machine.run(["timeout", "-s", "KILL", 30, program, seed, CALLS], 40)
+        outcome = machine.run(["timeout", "-s", "KILL", 120, program, seed, CALLS], 130)
         errors = re.sub(r"(?m)^libpvm.*\n", "", outcome.err)
         assert outcome.status == 0 and outcome.out.endswith("done\n"), \
             "status %d\n%s\n%s" % (outcome.status, outcome.out[-400:], errors[:2000])
@@ -37,7 +37,7 @@ def run_seed(build, seed):
 def main():
     pvmtest.end_on_signals()
     build = pvmtest.require_build()
-    first, last = map(int, sys.argv[1:] or (1, 12))
+    first, last = map(int, sys.argv[1:] or (1, pvmtest.size(3, 12)))
     tap = pvmtest.Tap()
     untried = (public_calls(build.include / "pvm3.h") | public_calls(build.include / "pvmtev.h")) \
         - public_calls(pathlib.Path(__file__).with_suffix(".c"))
