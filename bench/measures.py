@@ -6,6 +6,7 @@ A metric is the name in a line "name value" that a bench program prints, or a me
 import dataclasses
 from typing import Any, Iterator, Optional, Sequence
 
+from faults import FAULTS
 from goals import (EVERYONE, FLOOR, KIB, MIB, MPIS, OPEN_MPI, ORIGINAL, OURS, PVMS, Base, Goal,
                    Measure, Topic, size_name)
 from network import NETWORK
@@ -20,6 +21,10 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "usual_hosts": (6, 1), "ucx": (5000000, 2000), "meet_ms": (1500, 20), "fi_trips": (300, 2),
     "jobs": (2000, 4), "flood": (10000, 8), "forget": (100, 4), "net_ms": (200, 2),
     "thrice": ((1, 2, 3), (1,)), "replays": (3, 0),
+    "full": (1, 0), "kills": (8, 4), "dead_afters": ("5 1", "4"), "dead_after": (5, 3),
+    "short_lease": (2, 20), "variants": ("alone,two,adding", "alone"), "nap_ms": (3000, 10),
+    "faults": ("--seconds 40", "--count 1 --faults kill"), "many_tasks": (256, 48),
+    "watch_s": (5, 0.1),
     # Runs of NetPIPE: smallest size, largest size, repeats.
     "netpipe": (((1, 3072, 2000), (4096, 196608, 100)) * 3 + ((256 * KIB, 8 * MIB, 8),),
                 ((4096, 4096, 2),)),
@@ -303,6 +308,7 @@ FLOORS = Topic("floors", "Floors", [
         ("udp", "UDP on loopback, 8 B one way", "udp 8"))
 ], ())
 
-TOPICS = (NETPIPE, MESSAGES, WAITING, NETWORK, COLLECTIVES, SPAWN, GROWTH, LOOPBACK, OLD, FLOORS)
+TOPICS = (NETPIPE, MESSAGES, WAITING, NETWORK, COLLECTIVES, SPAWN, GROWTH, FAULTS, LOOPBACK, OLD,
+          FLOORS)
 MEASURES = [measure for topic in TOPICS for measure in topic.measures]
 GOALS = [goal for topic in TOPICS for goal in topic.goals]

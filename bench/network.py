@@ -14,6 +14,7 @@ import subprocess
 from typing import Any, Iterator, Optional
 
 from contestants import HERE, Failed, Lacking, need, run, values
+from faults import ROUNDS, play_script
 from goals import FLOOR, MIB, OPEN_MPI, OURS, Base, Goal, Measure, Scale, Topic
 import pvmtest  # type: ignore  # contestants has put it on the path
 
@@ -117,6 +118,8 @@ def play(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
     route, hosts = measure.command(scale)
     if absent():
         raise Lacking(absent())
+    if route.endswith(".py"):
+        return play_script(player, measure, scale)
     launch = {OURS: by_pvm, FLOOR: by_tcp}.get(player.name, by_mpi)
     more = {"daemons": {"BENCH_DAEMONS": "1"}, "direct": {"BENCH_DIRECT": "1"}}.get(route, {})
     if route == "cipher":
@@ -145,6 +148,11 @@ NETWORK = Topic("network", "Between hosts: network namespaces, MTU 1500", (
     Measure("net_cipher", "two hosts, bare TCP and the cipher", play, "cipher 2", PAIR, (OURS,)),
     Measure("net_mcast", "1 MiB to 8 hosts, with answers", play, "default {others}",
             {"mcast": "µs"}, (OURS, *OPEN_MPI, FLOOR)),
+    Measure("net_lost", "a direct route loses its path", play, "networks.py --paths",
+            {"round_s": "there and back, s", "end_s": "notice of an end, s"}, (OURS,),
+            rounds=ROUNDS),
+    Measure("net_sleeper", "300 direct sends to a task that sleeps", play, "direct.py sleeper",
+            {"sleeper_ms": "ms"}, (OURS,), rounds=ROUNDS),
 ), (
     Goal("stream through the daemons", "net_daemons", "stream", 500, (), "MB/s", True),
     Goal("direct stream; plain TCP", "net_direct", "stream", 0.8, (FLOOR,), "MB/s", True),
@@ -154,4 +162,8 @@ NETWORK = Topic("network", "Between hosts: network namespaces, MTU 1500", (
     Goal("direct, 8 B; TCP with the same cipher", "net_direct", "small", None,
          Base("net_cipher", "floor")),
     Goal("multicast of 1 MiB to 8 hosts", "net_mcast", "mcast", 1.5, OPEN_MPI),
+    Goal("a direct route goes round a lost path", "net_lost", "round_s", 5, unit="s"),
+    Goal("so does the end of a task", "net_lost", "end_s", 5, unit="s"),
+    Goal("300 direct sends to a task that sleeps (loopback)", "net_sleeper", "sleeper_ms", 900,
+         unit="ms"),
 ))
