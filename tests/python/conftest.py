@@ -17,7 +17,7 @@ LIMIT_S = int(os.environ.get("PVM_TEST_LIMIT_S", 300))
 
 
 def pytest_addoption(parser):
-    parser.addoption("--seeds", type=int, default=2, help="for each kind of kill")
+    parser.addoption("--seeds", type=int, default=pvmtest.size(2, 5), help="for each kind of kill")
     parser.addoption("--compile", action="store_true", help="compile PVM for each wheel")
 
 
@@ -41,7 +41,7 @@ def box(pytestconfig):
             if box.master:
                 with contextlib.suppress(pvm.NoDaemon):
                     pvm.halt()
-            box.expect_nothing_left(20)
+            box.expect_nothing_left()
         finally:
             with contextlib.suppress(pvm.Error):
                 pvm.lib.exit()

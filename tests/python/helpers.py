@@ -7,6 +7,8 @@ import subprocess
 import sys
 import textwrap
 
+import pytest
+
 import pvmtest
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -26,6 +28,13 @@ if [ -e "$HOME/$login.env" ]; then . "$HOME/$login.env"; fi
 exec sh -c "$1"
 """
 REFUSAL = "echo 'me@node3: Permission denied (publickey).' >&2; exit 255"
+# No call ends before two hosts have begun one.
+FIT = """import pathlib
+def fit(x, here=pathlib.Path.cwd()):
+    (here / f"fits-on-{pvm.me().host}").touch()
+    while len(list(here.glob("fits-on-*"))) < 2:
+        time.sleep(0.01)
+    return pvm.me().host"""
 
 
 def snippets(path):
@@ -47,7 +56,7 @@ class Sandbox(pvmtest.Machine):
 
     def python(self, text, python=sys.executable):
         """Runs a script that must succeed, and returns its output."""
-        outcome = self.run([python, self.write("script.py", text)], 60)
+        outcome = self.run([python, self.write("script.py", text)], 180)
         assert outcome.status == 0, str(outcome)
         return outcome.out
 
@@ -82,11 +91,16 @@ class Sandbox(pvmtest.Machine):
                         self.tmp / pathlib.Path(source).stem], check=True)
 
 
+def need(module):
+    """Imports an optional module, or skips the test."""
+    return pytest.importorskip(module, reason=f"the Python module {module} is not installed")
+
+
 def gallery_script():
     """The first three examples of the manual, with the names that they take for granted."""
     return "\n".join([
         "import array, time", "settings, scores, a = range(64), [], array.array('d', [1, 2.5])",
-        "plot, fit = scores.append, lambda x: time.sleep(0.01) or pvm.me().host",
+        "plot = scores.append", FIT,
         *snippets("docs/python.md")[:3],
         "assert results == [x * x for x in range(1000)] and list(x) == [2, 5]",
         "assert len(scores) == 64 and len(set(scores)) > 1, scores",

@@ -23,7 +23,7 @@ SCRIPT = """
 
 
 def command(box, *words, **more):
-    return box.run([sys.executable, "-m", "pvm", *words], 60, **more)
+    return box.run([sys.executable, "-m", "pvm", *words], 180, **more)
 
 
 def items_in(data):

@@ -3,10 +3,8 @@
 import doctest
 import importlib
 
-import pytest
-
 import pvm
-from helpers import SOURCE, gallery_script, snippets
+from helpers import SOURCE, gallery_script, need, snippets
 
 MANUAL = snippets("docs/python.md")
 
@@ -24,7 +22,7 @@ def test_group(box):
 
 
 def test_joblib(box):
-    pytest.importorskip("joblib")
+    need("joblib")
     assert box.python("""X, y = [1, 2], 3
 class search:  # calls joblib as scikit-learn does
     def fit(X, y):

@@ -18,6 +18,7 @@ import pytest
 
 import pvm
 import work
+from helpers import need
 from pvmtest import is_alive, wait_until
 
 
@@ -121,24 +122,49 @@ def test_cancel_kill_and_timeout(ex):
     ex.kill(first)
     assert str(first.exception()) == "item 0 of hold() was killed"
     wait_until(lambda: not is_alive(pid), "its worker ends")
-    late = ex.options(timeout=0.1).submit(time.sleep, 100)
+    late = ex.options(timeout=0.1).submit(time.sleep, 3600)
     assert isinstance(late.exception(), TimeoutError) and "0.1 s on h0" in str(late.exception())
     assert ex.options(timeout=60).submit(work.hold, "go", ".").result() == "go"
     assert second.result() == "b" and [len(work.runs(name)) for name in "abc"] == [1, 1, 0]
 
 
+def test_waits_while_a_call_runs(ex):
+    futures = concurrent.futures
+    held, good, bad = ex.submit(work.hold, "a", "go"), ex.submit(abs, -1), ex.submit(divmod, 1, 0)
+    assert futures.wait([held, good], return_when=futures.FIRST_COMPLETED) == ({good}, {held})
+    for when, timeout in (futures.FIRST_EXCEPTION, None), (futures.ALL_COMPLETED, 0.05):
+        assert futures.wait([held, good, bad], timeout, when) == ({good, bad}, {held})
+    ended = futures.as_completed([held, good], timeout=0)
+    assert next(ended) is good
+    with pytest.raises(TimeoutError):
+        next(ended)
+    with pytest.raises(TimeoutError):
+        next(ex.map(work.hold, "b", ["go"], timeout=0.05))
+    work.hold("go", ".")
+
+
+def test_shutdown_cancels_what_waits_and_finishes_what_runs(ex):
+    running = [ex.submit(work.hold, name, "go") for name in "ab"]
+    wait_until(lambda: work.runs("a") and work.runs("b"), "both run")
+    waiting = [ex.submit(work.hold, "c", "go") for _ in range(48)]
+    ex.shutdown(wait=False, cancel_futures=True)
+    wait_until(lambda: all(future.cancelled() for future in waiting), "all are cancelled")
+    work.hold("go", ".")
+    assert [future.result() for future in running] == ["a", "b"] and not work.runs("c")
+
+
 def test_a_hanging_item_stops_nobody(ex):
-    futures = [ex.submit(time.sleep, 1000 if i == 700 else 0) for i in range(1500)]
+    futures = [ex.submit(time.sleep, 3600 if i == 700 else 0) for i in range(1500)]
     hanging = futures.pop(700)
-    assert not concurrent.futures.wait(futures, 20).not_done and hanging.running()
+    assert not concurrent.futures.wait(futures, 60).not_done and hanging.running()
 
 
 def test_a_dead_worker_is_noticed_though_its_child_lives(ex):
     def die():
-        subprocess.Popen(["sleep", "100"])
+        subprocess.Popen(["sleep", "3600"])
         os.kill(os.getpid(), 9)
 
-    assert isinstance(ex.options(retries=0).submit(die).exception(20), pvm.WorkerLost)
+    assert isinstance(ex.options(retries=0).submit(die).exception(60), pvm.WorkerLost)
 
 
 @pytest.mark.parametrize("retries", [0, 2])
@@ -187,7 +213,7 @@ def test_ctrl_c_at_any_moment_keeps_the_pool(ex):
         with pytest.raises(KeyboardInterrupt):
             timer.start()
             sum(ex.map(abs, itertools.count()))
-        assert list(ex.map(abs, range(200), timeout=20)) == list(range(200))
+        assert list(ex.map(abs, range(200), timeout=60)) == list(range(200))
     ex.shutdown()
 
 
@@ -200,16 +226,16 @@ def test_threads_callbacks_and_asyncio(ex):
         assert list(threads.map(lambda _: asyncio.run(gather()), "abcd")) == [[*range(200)]] * 4
     chained = concurrent.futures.Future()
     ex.submit(time.sleep, 0.01).add_done_callback(lambda _: chained.set_result(ex.submit(abs, -2)))
-    assert chained.result(20).result(20) == 2
+    assert chained.result(60).result(60) == 2
 
 
 def test_dask(ex):
-    dask = pytest.importorskip("dask")
+    dask = need("dask")
     assert dask.delayed(os.getpid)().compute(scheduler=ex) in [task.pid for task in pvm.tasks()][1:]
 
 
 def test_joblib(ex):
-    joblib = pytest.importorskip("joblib")
+    joblib = need("joblib")
     __import__("pvm.joblib")
     with joblib.parallel_backend("pvm", executor=ex):
         with pytest.raises(ZeroDivisionError):

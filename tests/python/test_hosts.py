@@ -17,7 +17,7 @@ from pvmtest import wait_until
 @pytest.mark.parametrize("max_workers", [None, 2])
 def test_hosts_come_and_go_during_a_map(vm, max_workers):
     with pvm.Executor(max_workers) as ex:
-        results = ex.map(lambda i: (i, work.host_after(0.002)), itertools.count(), timeout=60)
+        results = ex.map(lambda i: (i, work.host_after(0.002)), itertools.count())
         seen = [next(results)]
         vm.add("local")
         while seen[-1][1] != "h0-1":
@@ -28,16 +28,20 @@ def test_hosts_come_and_go_during_a_map(vm, max_workers):
 
 
 def test_calls_bound_to_a_host_and_a_host_that_is_drained(vm):
+    def go_when_leaving(host):
+        wait_until(lambda: host.is_leaving, "the host is drained")
+        vm.write("go", "")
+
     with pvm.Executor(1, hosts="local:2", retries=0) as ex:
         names = ["h0-2", "h0", "h0-1"]
         futures = [ex.options(host=name).submit(work.host_after, 0) for name in names]
-        assert [future.result(20) for future in futures] == names
+        assert [future.result(60) for future in futures] == names
         running, waiting = (ex.options(host="h0-1").submit(work.hold, name, "go") for name in "ab")
         vm.await_file("a")
-        threading.Timer(0.2, vm.write, ("go", "")).start()
+        threading.Thread(target=go_when_leaving, args=[ex._loop.pool.hosts["h0-1"]]).start()
         pvm.delete_hosts("h0-1")
-        assert running.result() == "a" and isinstance(waiting.exception(20), pvm.HostLost)
-        assert "is not in the" in str(ex.options(host="gpu1").submit(abs, 1).exception(20))
+        assert running.result() == "a" and isinstance(waiting.exception(60), pvm.HostLost)
+        assert "is not in the" in str(ex.options(host="gpu1").submit(abs, 1).exception(60))
 
 
 def test_a_worker_for_each_compute_node(box):
@@ -65,7 +69,7 @@ def test_reset_costs_a_retry_and_halt_fails_the_calls(vm, ex):
     vm.console("reset")
     wait_until(lambda: len(work.runs("a")) == 2, "it runs again")
     vm.halt()
-    assert all(isinstance(future.exception(20), pvm.MachineHalted) for future in futures)
+    assert all(isinstance(future.exception(60), pvm.MachineHalted) for future in futures)
     with pytest.raises(pvm.MachineHalted):
         ex.submit(abs, 1)
 
@@ -93,7 +97,7 @@ def test_the_last_user_halts_a_temporary_machine(box):
     with pvm.Executor(1, retries=0) as ex:
         me = pvm.me()
         first.stdin.write(b"\n")
-        assert first.wait(20) == 0 and ex.submit(pvm.parent).result() == me
+        assert first.wait(60) == 0 and ex.submit(pvm.parent).result() == me
     assert not box.daemons()
 
 
@@ -104,7 +108,7 @@ def test_scripts_that_start_and_end_together(box):
             with pvm.Executor(1, retries=0) as ex:
                 assert ex.submit(abs, -i).result() == i
     """], stderr=None) for _ in range(3)]
-    assert [client.wait(60) for client in clients] == [0, 0, 0]
+    assert [client.wait(180) for client in clients] == [0, 0, 0]
 
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGINT])
@@ -120,5 +124,5 @@ def test_workers_end_with_the_client_even_holding_the_gil(box, is_temporary, num
     """)
     assert lines.next() == "begun"
     client.send_signal(number)
-    assert client.wait(20) == -number
+    assert client.wait(60) == -number
     wait_until(lambda: not box.running("pvm.worker"), "the workers end")

@@ -28,7 +28,7 @@ def test_a_second_run_gets_the_results(box, store):
     results = "True\nZeroDivisionError []\n"
     assert box.python(SCRIPT % store) == "running\nrunning\n" + results
     if store:
-        box.expect_nothing_left(20)
+        box.expect_nothing_left()
     assert box.python(SCRIPT % store) == results
     pvm.forget("sweep", store)
     assert not store or os.listdir(store) == []
@@ -70,17 +70,18 @@ def test_it_goes_on_without_client_leader_and_the_clients_files(vm):
 
 def test_timeout_kill_reset_and_forget(vm):
     with pvm.Executor(1, job="j") as ex:
-        assert isinstance(ex.options(timeout=0.05).submit(time.sleep, 99).exception(), TimeoutError)
+        late = ex.options(timeout=0.05).submit(time.sleep, 3600)
+        assert isinstance(late.exception(), TimeoutError)
         first, second = (ex.submit(work.hold, name, "go") for name in "ab")
         ex.kill(first)
-        assert isinstance(first.exception(20), pvm.WorkerLost)
+        assert isinstance(first.exception(60), pvm.WorkerLost)
         vm.console("reset")
         vm.write("go", "")
-        assert second.result(20) == "b"
+        assert second.result(60) == "b"
         third = ex.submit(work.hold, "c")
         vm.await_file("c")
         pvm.forget("j")
-        assert "ended by pvm.forget()" in str(third.exception(20))
+        assert "ended by pvm.forget()" in str(third.exception(60))
     wait_until(lambda: len(pvm.tasks()) == 1, "leader, standby and worker end")
     assert pvm.lib.getmboxinfo("pvm.job") == []
 

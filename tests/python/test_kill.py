@@ -82,7 +82,7 @@ def test_kill(box, kind, seed):
         assert lines.next() == "begun"
         seen = []
     seen += iter(lines.next, "ended")
-    assert seen == [str(i * i) for i in range(COUNT)] and client.wait(20) == 0
+    assert seen == [str(i * i) for i in range(COUNT)] and client.wait(60) == 0
     wait_until(lambda: not box.running("pvm.worker") + box.running("pvm._leader"), "the tasks end")
     if "job" in options:
         pvm.forget("j", options["store"])

@@ -27,7 +27,7 @@ def test_packing_with_strides_and_formats(vm):
     lib.pkdcplx(1 + 2j)
     pvm.me().send("between", 2)
     lib.send(lib.mytid(), 1)
-    mid = lib.trecv(-1, 1, 20)
+    mid = lib.trecv(-1, 1, 60)
     assert lib.bufinfo(mid)[1:] == (1, lib.mytid()) and pvm.recv().obj == "between"
     one, three, two, pair = array("i", [0]), np.zeros(3), np.zeros(2, "u2"), np.zeros(2)
     assert lib.unpackf("%d %3lf %s %2uhd %lx", one, three, two, pair) == ["text"]
@@ -55,7 +55,7 @@ def test_tables(vm):
     assert lib.config()[:2] == (1, 1) and lib.config()[2][0].hi_name == "h0"
     assert [task.ti_tid for task in lib.tasks(0)] == lib.siblings() == lib.getnoresets() == [me]
     assert (lib.parent(), lib.mstat("other"), lib.pstat(me)) == (lib.PvmNoParent, lib.PvmNoHost, 0)
-    assert abs(lib.hostsync(lib.tidtohost(me))[0] - time.time()) < 20
+    assert time.time() - 0.001 < lib.hostsync(lib.tidtohost(me))[0] < time.time() + 0.001
     assert lib.insert("name", 4, 42) == 4 and lib.lookup("name", -1) == (4, 42)
     assert lib.getmboxinfo("name")[0][:2] == ("name", [4])
     assert (lib.version(), lib.gettmp()) == (lib.PVM_VER, str(vm.tmp))

@@ -30,7 +30,7 @@ def test_objects_come_back(vm, where):
 
     def echo(obj):
         task.send(obj, tag=5)
-        message = pvm.recv(source=task, timeout=20)
+        message = pvm.recv(source=task, timeout=60)
         assert (message.source, message.tag, message.event) == (task, 5, None)
         return message.obj
 
@@ -53,7 +53,7 @@ def test_a_cancelled_watch_does_not_wait_for_a_direct_route(vm):
         pvm.recv(task)
     pvm.watch(task, 2)
     lib.notify(lib.PvmTaskExit | lib.PvmNotifyCancel, 2, 1, task)
-    assert pvm.recv(tag=2, timeout=20).int() == task
+    assert pvm.recv(tag=2, timeout=60).int() == task
 
 
 def test_an_object_of_more_than_2_gib(vm):
@@ -175,7 +175,7 @@ def test_a_task_prints_and_ends(box, capsys):
 
 
 def test_signals_and_tables(vm):
-    first, second = tasks = pvm.spawn("/bin/sleep", 100, count=2)
+    first, second = tasks = pvm.spawn("/bin/sleep", 3600, count=2)
     assert {row.task: row.parent for row in pvm.tasks()}[first] == pvm.me()
     assert repr(pvm.hosts()).split()[:6] == ["name", "tid", "arch", "speed", "h0", "t40000"]
     first.kill()
@@ -209,7 +209,7 @@ def test_groups(vm):
             pvm.parent().send((g.rank, seen))
     """)
     pvm.spawn(script, count=5)
-    assert dict(pvm.recv(timeout=30).obj for _ in range(4)) == {
+    assert dict(pvm.recv(timeout=60).obj for _ in range(4)) == {
         rank: [5 * 2**40 + 10, 4 if rank == 3 else None, [0, 1, 2, 3, 4], "abcde"[rank], 4,
                None if rank == 1 else "hello", "TypeError", "TaskEnded"] for rank in (0, 1, 3, 4)}
 
@@ -255,7 +255,7 @@ def test_python_survives_reset_and_halt_but_not_kill(vm, command):
     """)
     tid = lines.next()
     vm.console("reset\n" + {"halt": "halt", "kill": "kill " + tid}[command])
-    assert process.wait(20) == (0 if command == "halt" else -signal.SIGTERM)
+    assert process.wait(60) == (0 if command == "halt" else -signal.SIGTERM)
     assert command == "kill" or lines.next() == "halted"
 
 

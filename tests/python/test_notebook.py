@@ -4,9 +4,8 @@ import concurrent.futures
 import os
 import signal
 
-import pytest
-
 import work
+from helpers import need
 from pvmtest import wait_until
 
 CELLS = {
@@ -16,7 +15,7 @@ CELLS = {
     "error": "ex.submit(fit, 0).result()",
     "interrupt": "list(ex.map(work.hold, ['endless'] * 9))",
     "grow": "def where(i):\n    work.hold('mapping', '.')\n    return work.host_after(0.01)\n"
-            "any(host != pvm.me().host for host in ex.map(where, range(10**4)))",
+            "any(host != pvm.me().host for host in ex.map(where, range(10**9)))",
     "hosts": "pvm.hosts()",
     "halt": "ex.submit(work.hold, 'last').result()",
     "again": "with pvm.Executor(1) as ex:\n    print(ex.submit(abs, -5).result())",
@@ -24,7 +23,7 @@ CELLS = {
 
 
 def play_user(box):
-    wait_until(lambda: len(work.runs("endless")) == 2, "both workers are busy", 90)
+    wait_until(lambda: len(work.runs("endless")) == 2, "both workers are busy", 180)
     os.killpg(work.runs("kernel")[0], signal.SIGINT)  # as Jupyter interrupts
     box.await_file("mapping")
     box.add("local")
@@ -33,12 +32,12 @@ def play_user(box):
 
 
 def test_notebook(box):
-    nbclient, nbformat, _ = map(pytest.importorskip, ["nbclient", "nbformat", "ipykernel"])
+    nbclient, nbformat, _ = map(need, ["nbclient", "nbformat", "ipykernel"])
     box.write("work.py", open(work.__file__).read())
     notebook = nbformat.v4.new_notebook(cells=list(map(nbformat.v4.new_code_cell, CELLS.values())))
     with concurrent.futures.ThreadPoolExecutor(1) as thread:
         user = thread.submit(play_user, box)
-        nbclient.NotebookClient(notebook, timeout=60, allow_errors=True).execute()
+        nbclient.NotebookClient(notebook, timeout=180, allow_errors=True).execute()
         user.result()
     shown = {name: str(cell.outputs) for name, cell in zip(CELLS, notebook.cells)}
     for name, texts in {

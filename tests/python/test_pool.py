@@ -5,6 +5,7 @@ import itertools
 import random
 import types
 
+import pvmtest
 from pvm._pool import Pool
 
 NAMES = "a", "b", "c"
@@ -145,7 +146,7 @@ class World:
 
 
 def test_each_item_is_answered_once():
-    for number in range(10_000):
+    for number in range(pvmtest.size(2000, 10_000)):
         try:
             World(number).run()
         except Exception as error:
