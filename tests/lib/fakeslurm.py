@@ -55,7 +55,7 @@ class Cluster(Multiprocessor):
         assert not self.master_end(), self.master_end()
         self.halt()
         assert self.master.returncode == 0, self.master_end()
-        self.expect_nothing_left(20)
+        self.expect_nothing_left()
         assert not self.jobs(), "a job is left"
 
 

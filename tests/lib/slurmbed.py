@@ -39,7 +39,7 @@ SlurmdLogFile={folder}/slurmd-%h.log
 SlurmdTimeout={timeout_s}
 KillWait=2
 MinJobAge=60
-MessageTimeout={timeout_s}
+MessageTimeout=30
 {nodes}
 PartitionName=all Nodes={names} Default=YES MaxTime=60 State=UP
 PartitionName=fast Nodes={names} MaxTime=60 State=UP
@@ -100,7 +100,7 @@ class Cluster(sshbed.Bed):
     def enter(self, host):
         return super().enter(host) + ["SLURM_CONF=%s/slurm.conf" % self.folder]
 
-    def run(self, host, *words, limit_s=30):
+    def run(self, host, *words, limit_s=pvmtest.STEP_LIMIT_S):
         """Returns the output of the command on that host."""
         done = subprocess.run(self.enter(host) + list(words), stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,

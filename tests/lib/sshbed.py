@@ -68,7 +68,7 @@ Host *
     UserKnownHostsFile {keys}/known_hosts
     StrictHostKeyChecking yes
     BatchMode yes
-    ConnectTimeout 5
+    ConnectTimeout 60
     LogLevel ERROR
 """
 

@@ -78,7 +78,7 @@ class Web(pvmtest.Machine):
         return json.loads(text)
 
     def until(self, condition, what, query=""):
-        return pvmtest.wait_until(lambda: condition(self.json("/now?" + query)), what, 30, 0.2)
+        return pvmtest.wait_until(lambda: condition(self.json("/now?" + query)), what, step_s=0.2)
 
     def pvm(self, *words):
         outcome = self.run([self.build.pvm, *words], 300)
@@ -141,7 +141,7 @@ class Browser(pvmtest.Machine):
     def see(self, selector, pattern):
         try:
             return pvmtest.wait_until(lambda: re.search(pattern, self.text(selector), re.S),
-                                      f"{pattern} in {selector}", 30, 0.2)
+                                      f"{pattern} in {selector}", step_s=0.2)
         except pvmtest.Failure as failure:
             raise pvmtest.Failure(f"{failure}: {self.text('body')[:900]!r}") from None
 

@@ -36,7 +36,7 @@ class BareHost:
                     echo root:x:0:0::/root:/bin/sh | cat - /etc/passwd >/run/passwd
                     mount --bind /run/passwd /etc/passwd""")
         bed.start_server("south", "-p", "2222", "-o", "ChrootDirectory=" + ROOT)
-        pvmtest.wait_until(lambda: bed.answers("ssh://" + SOUTH), "sshd answers", 20, 0.05)
+        pvmtest.wait_until(lambda: bed.answers("ssh://" + SOUTH), "sshd answers", step_s=0.05)
 
     def run(self, script):
         sshbed.command(*self.bed.enter("south"), "sh", "-ec", "cd %s; %s" % (ROOT, script))
@@ -81,12 +81,12 @@ def stories(tap, machine, host):
 
     def leave():
         expect(pvm("delete", "south"), "1 successful")
-        pvmtest.wait_until(lambda: not host.bed.processes("south"), "south is empty", 20)
+        pvmtest.wait_until(lambda: not host.bed.processes("south"), "south is empty")
 
     with tap.story("a host with nothing but busybox joins and runs a program"):
         join("first start, with the copy", 1)
         expect(pvm("spawn", "-south", "--follow", "/bin/uname", "-sn"), "Linux south")
-        pvmtest.wait_until(lambda: not machine.tasks("ssh"), "no ssh is left", 20)
+        pvmtest.wait_until(lambda: not machine.tasks("ssh"), "no ssh is left")
         leave()
     with tap.story("a second start copies nothing"):
         join("second start", 1)

@@ -35,7 +35,7 @@ def stories(tap, machine, root):
         assert (programs / "master").exists() and (project / arch).is_dir()
     machine.env["PVM_ROOT"] = str(root)
     with tap.story("the daemon of PVM_ROOT starts, and a program in C runs with its workers"):
-        outcome = machine.run([root / "lib" / "pvm"], 30, text="conf\nquit\n")
+        outcome = machine.run([root / "lib" / "pvm"], text="conf\nquit\n")
         assert "1 host" in outcome.out and arch in outcome.out, outcome
         outcome = machine.run([programs / "master"])
         assert outcome.out == "3 workers, sum 30, done\n", outcome
@@ -69,7 +69,7 @@ def stories(tap, machine, root):
         assert outcome.status == 1 and "conf/VAX.def: set PVM_ROOT" in outcome.err, outcome
         del machine.env["PVM_ARCH"]
     with tap.story("nothing is left after halt"):
-        machine.run([root / "lib" / "pvm"], 30, text="halt\n")
+        machine.run([root / "lib" / "pvm"], text="halt\n")
         machine.expect_nothing_left()
 
 

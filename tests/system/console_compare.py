@@ -110,7 +110,7 @@ def explanations_stay_apart():
 def main():
     explanations_stay_apart()
     if not os.access(ORIGINAL, os.X_OK):
-        skip('comparison with PVM 3.4.6', 'it is not installed')
+        skip('comparison with PVM 3.4.6', 'the original PVM is not installed')
         done()
     theirs, their_end, their_status = talk(Machine(ORIGINAL))
     ours, our_end, our_status = talk(Machine(CONSOLE))

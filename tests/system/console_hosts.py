@@ -48,7 +48,7 @@ def spawn_on_them(session, added):
     ok(len({int(task, 16) >> 18 for task in tasks}) == 4, 'a task on each host prints', text)
     name = sorted(added.values())[-1]
     tid = next(tid for tid, host in added.items() if host == name)
-    text = session.command(f'spawn -{name} /bin/sleep 100')
+    text = session.command(f'spawn -{name} /bin/sleep 3600')
     task = re.search(r'^t([0-9a-f]+)$', text, re.M)
     ok(task and int(task[1], 16) >> 18 == int(tid, 16) >> 18, 'a host is chosen by its name', text)
     text = session.command('ps -a')
@@ -80,7 +80,7 @@ def wait_until_gone(machine, name):
 
 
 def delete(session, machine, name, task):
-    session.send(f'spawn -{name} -> /bin/sleep 100\n')
+    session.send(f'spawn -{name} -> /bin/sleep 3600\n')
     session.expect(r'^t[0-9a-f]+$')
     session.expect('pvm> ')
     text = session.command(f'delete {name} nosuch')

@@ -10,7 +10,7 @@ import signal
 from console_lib import CONSOLE, Machine, Session, done, ok
 
 TRACER = pathlib.Path(CONSOLE).parent.parent / 'tracer'
-PARENT = ('/bin/sh', '-c', 'echo daemon $PPID; exec sleep 100')
+PARENT = ('/bin/sh', '-c', 'echo daemon $PPID; exec sleep 3600')
 
 
 def add_host(machine):

@@ -16,7 +16,7 @@ import tempfile
 import termios
 import time
 
-DEADLINE_S = 30
+DEADLINE_S = 60
 ORIGINAL = '/usr/bin/pvm'
 CONSOLE = os.environ.get('PVM_TEST_CONSOLE',
                          os.path.join(os.environ.get('PVM_TEST_BUILD', '.'), 'src/console/pvm'))

@@ -120,9 +120,8 @@ def stack(machine, tid):
 
 def wait(machine):
     short = spawn(machine, '/bin/sleep', '0.3')
-    began = time.monotonic()
     code, out, _ = machine.run('wait', short)
-    ok(code == 0 and out == '' and time.monotonic() - began < DEADLINE_S, 'wait: for a task', out)
+    ok(code == 0 and out == '' and machine.run('pstat', short)[0] == 1, 'wait: for a task', out)
     ok(machine.run('wait', short)[0] == 0, 'wait: it has ended already')
     code, out, _ = machine.run('wait', '-1')
     ok(code == 1 and out == 'wait: not all have ended within 1 s\n', 'wait: so long at most', out)
@@ -194,7 +193,7 @@ done'''
 def completion_zsh(machine, hosts):
     """The completions for zsh, with stubs for its functions."""
     if not shutil.which('zsh'):
-        skip('completion of zsh', 'there is no zsh')
+        skip('completion of zsh', 'zsh is not installed')
         return
     out = subprocess.run(['zsh', '-f', '-c', ZSH, 'zsh', CONSOLE, hosts[1][:-1],
                           SOURCE / 'src/console/_pvm'], env=machine.environment,
@@ -207,7 +206,7 @@ def completion_zsh(machine, hosts):
 
 def completion(machine, hosts):
     if not shutil.which('bash'):
-        skip('completion of bash', 'there is no bash')
+        skip('completion of bash', 'bash is not installed')
         return
     script = f'''. {SOURCE}/src/console/pvm.bash
         for words in "st" "delete {hosts[1][:-1]}" "getopt PvmTraceO" "spawn /nosuch"; do
@@ -236,6 +235,7 @@ def main():
     status(machine, hosts)
     log(machine, hosts)
     stack(machine, spinning)
+    machine.run('kill', spinning)
     completion(machine, hosts)
     completion_zsh(machine, hosts)
     wait(machine)

@@ -83,7 +83,7 @@ def commands(machine):
                   ('conf', 'x'), ('reset', 'nosuch'), ('trace', 'nosuch')):
         status, out, err = machine.run(*words)
         ok(status == 1, f'{" ".join(words)!r} fails with status 1', (status, out, err))
-    machine.run('spawn', '-3', '/bin/sleep', '100')
+    machine.run('spawn', '-3', '/bin/sleep', '3600')
     machine.run('put', 'left', '1', '5')
     _, out, _ = machine.run('names', 'left')
     ok(out == '<left>:\n\tindex=0 owner=0x0/0 flags=0x1\n\n', 'what is persistent is left', out)
@@ -94,7 +94,7 @@ def commands(machine):
     ok(status == 0 and '/bin/sleep' not in machine.run('ps')[1], 'reset ends tasks',
        (status, out, err))
     ok(machine.run('names', 'left')[1] == '', 'and removes what was left')
-    machine.run('spawn', '/bin/sleep', '100')
+    machine.run('spawn', '/bin/sleep', '3600')
     _, out, _ = machine.run('ps')
     tid = re.search(r' ([0-9a-f]+) +2/f /bin/sleep', out)
     ok(tid, 'ps shows a task', out)
@@ -108,7 +108,7 @@ def commands(machine):
 
 def interrupted_wait(machine):
     """`pvm spawn '->'` that waits for output ends by SIGINT like any program."""
-    session = Session(machine, 'spawn', '->', '/bin/sh', '-c', 'echo begun; exec sleep 100')
+    session = Session(machine, 'spawn', '->', '/bin/sh', '-c', 'echo begun; exec sleep 3600')
     session.expect(r'begun\n')
     os.kill(session.pid, signal.SIGINT)
     ok(session.wait() == -signal.SIGINT, 'an interrupt ends the wait for a job', session.status)

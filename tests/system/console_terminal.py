@@ -56,7 +56,7 @@ def completion(session):
     session.send('mstat ' + name[:1] + TAB + '\r')
     ok(session.expect(rf'^ *{name}  ok$'), 'TAB completes a host', session.text)
     session.expect('pvm> ')
-    session.send('spawn /bin/sleep 60\r')
+    session.send('spawn /bin/sleep 3600\r')
     tid = session.expect(r't[0-9a-f]+$').split('t')[-1]
     session.expect('pvm> ')
     session.send('pstat ' + TAB + '\r')

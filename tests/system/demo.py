@@ -3,6 +3,7 @@
 """`make demo` does what it says: four hosts, one killed, a whole picture, nothing left."""
 import os
 import pathlib
+import shlex
 import struct
 import subprocess
 import sys
@@ -31,14 +32,26 @@ def rows_of(path):
     return size[0], size[1], zlib.decompress(packed)
 
 
+def with_fewer_rays(build, folder):
+    """A build folder whose picture costs a ninth of the time."""
+    program = folder / "examples" / "picture"
+    program.parent.mkdir(parents=True)
+    (folder / "src").symlink_to(build.folder / "src")
+    program.write_text('#!/bin/sh\nexec %s -q 16 "$@"\n' %
+                       shlex.quote(str(build.examples / "picture")))
+    program.chmod(0o755)
+    return folder
+
+
 def main():
     pvmtest.end_on_signals()
     build = pvmtest.require_build()
     tap = pvmtest.Tap()
     with tempfile.TemporaryDirectory(prefix="pvmt-demo-") as folder:
         picture = pathlib.Path(folder) / "picture.png"
+        tree = build.folder if pvmtest.FULL else with_fewer_rays(build, pathlib.Path(folder))
         run = subprocess.run([sys.executable, str(build.source / "tools" / "demo.py"),
-                              str(build.folder)], env=dict(os.environ, PICTURE=str(picture)),
+                              str(tree)], env=dict(os.environ, PICTURE=str(picture)),
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         print("".join("# " + line + "\n" for line in run.stdout.splitlines()), end="")
         tap.ok(run.returncode == 0, "the demo ends well and finds nothing left")

@@ -60,7 +60,7 @@ class Host:
 
     def leave(self):
         expect(self.machine.console("delete " + self.name), "1 successful")
-        pvmtest.wait_until(lambda: self.name not in self.machine.daemons(), "its daemon ends", 20)
+        pvmtest.wait_until(lambda: self.name not in self.machine.daemons(), "its daemon ends")
 
     def bundle(self):
         folder, = self.cache.iterdir()
@@ -127,7 +127,7 @@ def kinds_of_hosts(tap, machine):
         what = "a login shell %s with a banner, and a home with blanks and quotes" % name
         shell = shutil.which(name)
         if not shell:
-            tap.skip(what, "not installed")
+            tap.skip(what, name + " is not installed")
             continue
         with tap.story(what):
             host = Host(machine, name, "shell=%s; HOME=\"$HOME/it's *\"; mkdir -p \"$HOME\"\n"
@@ -268,7 +268,7 @@ def main():
             slow_line(tap, machine)
         with tap.story("halt leaves nothing"):
             machine.halt()
-            machine.expect_nothing_left(20)
+            machine.expect_nothing_left()
     with pvmtest.Machine(pvmtest.require_build(), {"PVM_COPY": "0"}) as machine:
         start(machine)
         forbidden(tap, machine)

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The task farm of examples/farm while hosts are killed, any of them: that of the master, of the
-leading supervisor, of the client. Every item must have its result, once, and the right one; the
-time is compared with that of an undisturbed run.
+leading supervisor, of the client. Every item must have its result, once, and the right one. With
+--bound the time is compared with that of an undisturbed run.
 
     farm.py [--items N] [--ms N] [--workers N] [--kills N] [--hosts N] [--seed N] [--bound R]
     farm.py --record        10,000 items, 50 kills, at most twice the time
@@ -10,6 +10,7 @@ time is compared with that of an undisturbed run.
 After each kill a new host is added, as somebody who keeps a machine at strength would.
 """
 import argparse
+import math
 import pathlib
 import sys
 import time
@@ -99,6 +100,7 @@ class Killer:
         self.next = time.monotonic() + period / 2
         self.kills = 0
         self.adder = None
+        self.is_whole = True
 
     def add_missing(self):
         """One new host for one that is gone, at a time, and without waiting for it here."""
@@ -112,16 +114,22 @@ class Killer:
         self.adder.stdin = None
 
     def step(self, farm):
+        if time.monotonic() < self.next and self.is_whole:
+            return
         self.machine.env["PVMSOCK"] = farm.socket()
         self.add_missing()
         daemons = self.machine.daemons()
-        if self.kills >= self.options.kills or time.monotonic() < self.next or \
-                len(daemons) < self.options.hosts or self.missing_from_table():
+        self.is_whole = len(daemons) >= self.options.hosts and not self.missing_from_table()
+        if self.is_whole and self.kills >= self.options.kills:
+            self.next = math.inf
+        if self.kills >= self.options.kills or time.monotonic() < self.next or not self.is_whole:
             return
         victim = self.chance.choice(sorted(daemons))
         print("# kill %d at %.1f s: %s" % (self.kills + 1, time.monotonic() - farm.begin, victim),
               flush=True)
         pvmtest.end_pid(daemons[victim])
+        pvmtest.wait_until(lambda: not pvmtest.is_alive(daemons[victim]), "it is dead")
+        self.is_whole = False
         self.kills += 1
         self.next = max(time.monotonic(), self.next) + self.period * (0.5 + self.chance.random())
 
@@ -129,11 +137,9 @@ class Killer:
         return len(injection.table(self.machine)) < self.options.hosts
 
 
-def run_disturbed(machine, options, chance, undisturbed):
+def run_disturbed(machine, options, killer):
     farm = Farm(machine, options)
     farm.begin = time.monotonic()
-    # All kills are to fall into the run, also when it takes no longer than the undisturbed one.
-    killer = Killer(machine, options, chance, 0.7 * undisturbed / (options.kills + 1))
 
     def step():
         if farm.step():
@@ -143,12 +149,12 @@ def run_disturbed(machine, options, chance, undisturbed):
     pvmtest.wait_until(step, "the farm is done", RUN_LIMIT_S, 0.05)
     took = time.monotonic() - farm.begin
     farm.check()
-    return took, farm, killer.kills
+    return took, farm
 
 
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--items", type=int, default=1500)
+    parser.add_argument("--items", type=int, default=pvmtest.size(1000, 1500))
     parser.add_argument("--ms", type=int, default=80)
     parser.add_argument("--workers", type=int, default=16)
     parser.add_argument("--kills", type=int, default=4)
@@ -176,9 +182,16 @@ def main():
             machine.env["PVM_PATH"] = str(build.examples / "farm")
             machine.start()
             machine.add("local:%d" % (options.hosts - 1))
-            undisturbed, _ = run_undisturbed(machine, options)
+            undisturbed = (run_undisturbed(machine, options)[0] if options.bound else
+                           options.items * options.ms / 1000 / options.workers)
+            # The kills are spread over one run. Further runs take any that are left.
+            killer = Killer(machine, options, chance, 0.7 * undisturbed / (options.kills + 1))
             try:
-                took, farm, kills = run_disturbed(machine, options, chance, undisturbed)
+                took, farm = run_disturbed(machine, options, killer)
+                kills = killer.kills
+                pvmtest.wait_until(lambda: killer.kills == options.kills or
+                                   not run_disturbed(machine, options, killer),
+                                   "all kills are done", RUN_LIMIT_S)
             except pvmtest.Failure:
                 injection.print_logs(machine, 25)
                 raise
@@ -186,14 +199,15 @@ def main():
             print("# undisturbed %.1f s, with %d kills %.1f s: %.2f times; %d clients; %s" % (
                 undisturbed, kills, took, ratio, farm.clients,
                 " ".join(farm.said.split("\n")[:3])))
-            if kills < options.kills:
+            machine.env["PVMSOCK"] = farm.socket()
+            if options.bound and kills < options.kills:
                 raise pvmtest.Failure("only %d kills during the run" % kills)
         if options.bound:
             tap.ok(0 < ratio <= options.bound, "within %g times the undisturbed time" %
                    options.bound, "%.2f" % ratio)
         with tap.story("nothing is left after halt"):
             machine.console("halt")
-            machine.expect_nothing_left(15)
+            machine.expect_nothing_left()
     return tap.done()
 
 

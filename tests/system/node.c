@@ -13,6 +13,8 @@
  *     flood TID TID N     each sends the other N messages before it receives any; in order?
  *     post TID... TO N SIZE PAUSE  each sends TO N messages while that one sleeps PAUSE ms:
  *                         how long sending took and the first receive, us; were all whole?
+ *                         TO sleeps on while $PVM_TMP/hold exists; when they are done, a sender
+ *                         removes $PVM_TMP/sending and TO removes $PVM_TMP/taking
  *     watch TID, ended    asks for a notice; waits for one
  *     leave TID, kill TID, self, conf
  */
@@ -163,6 +165,13 @@ static void flood(int from)
     answer_int(from, in_order);
 }
 
+static const char *file_of_test(const char *name)
+{
+    static char path[4096];
+    snprintf(path, sizeof path, "%s/%s", variable("PVM_TMP"), name);
+    return path;
+}
+
 /* All bytes are the sender's mark, so that a mixture is seen. */
 static void send_many(int from)
 {
@@ -178,6 +187,7 @@ static void send_many(int from)
     }
     const int took_us = (int)(now_us() - start_us);
     free(bytes);
+    unlink(file_of_test("sending"));
     answer_int(from, took_us);
 }
 
@@ -195,6 +205,8 @@ static void take_many(int from)
     pvm_upkint(what, 3, 1);
     char *bytes = malloc((size_t)what[2]);
     usleep((useconds_t)what[0] * 1000);
+    while (access(file_of_test("hold"), F_OK) == 0)
+        usleep(5000);
     for (int i = 0; i < what[1]; i++) {
         int sender;
         const double start_us = now_us();
@@ -205,6 +217,7 @@ static void take_many(int from)
         good = good && is_whole(bytes, what[2], sender);
     }
     free(bytes);
+    unlink(file_of_test("taking"));
     answer_int(from, good ? first_us : -1);
 }
 

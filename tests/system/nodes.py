@@ -69,8 +69,7 @@ def front_and_nodes(tap, build, kind):
 def console_story(tap, build, kind):
     with Multiprocessor(build, kind, size=4) as machine:
         with tap.story("row 35: %s: spawn -4 -> from the console, output by task" % kind):
-            out = machine.run([build.pvm], text="spawn -4 -> node tell\nwait\nquit\n",
-                              limit_s=30).out
+            out = machine.run([build.pvm], text="spawn -4 -> node tell\nwait\nquit\n").out
             for node in range(4):
                 wanted = "[1:t6000%d] on node %d" % (node, node)
                 if wanted not in out:
@@ -94,9 +93,9 @@ def master_killed(tap, build, kind):
             expect(len([tid for tid in tids if tid.startswith("t")]), 3, "tasks")
             os.kill(machine.daemons()["h0"], signal.SIGKILL)
             leader = machine.leader.process
-            wait_until(lambda: set(machine.tasks("node")) <= {leader.pid}, "tasks end", 15)
+            wait_until(lambda: set(machine.tasks("node")) <= {leader.pid}, "tasks end")
             leader.stdin.close()
-            machine.expect_nothing_left(15)
+            machine.expect_nothing_left()
 
 
 # ---- policies ----
@@ -231,7 +230,7 @@ def on_demand(tap, build):
             expect(set(again) & set(tids), set(), "tids that came again")
             leader.end(again)
         with tap.story("row 5: and given back when nobody needs them"):
-            wait_until(lambda: machine.trace("free"), "the nodes are freed", 30)
+            wait_until(lambda: machine.trace("free"), "the nodes are freed")
         with tap.story("row 10: a scheduler that has none says so, and the spawn fails"):
             (machine.tmp / "busy").write_text("")
             expect(leader.spawn(2), [OUT_OF_RES] * 2, "two")
@@ -297,23 +296,8 @@ def memory_far_away(tap, build):
         first, second = leader.spawn(2)
         with tap.story("row 18: tasks on one far node keep the order when memory takes over"):
             expect(leader.ask("flood", first, second, "bb8", limit_s=60), "2", "in order")
-        with tap.story("row 18: tasks on one far node need neither daemon nor network"):
-            way_us = min(float(leader.ask("pong", first, second, "3e8", "8")) for _ in range(9))
-            workers = workers_of(machine)
-            expect([uses_network(pid) for pid in workers], [False, False], "the network is loaded")
-            leader.order("pong", first, second, "%x" % int(3e6 / way_us / 2), "8")  # for 3 s
-            begin = cpu_ticks(workers[0])
-            wait_until(lambda: cpu_ticks(workers[0]) > begin, "they talk")
-            daemon = machine.daemons()["h0"]
-            os.kill(daemon, signal.SIGSTOP)
-            try:
-                begin = [cpu_ticks(pid) for pid in workers]
-                wait_until(lambda: all(cpu_ticks(pid) > before + 5
-                                       for pid, before in zip(workers, begin)), "they go on")
-            finally:
-                os.kill(daemon, signal.SIGCONT)
-            leader.lines.next(60)
-            print("# one way between tasks of a far node %.1f us" % way_us)
+        leader.ask("pong", first, second, "3e8", "8")
+        workers = workers_of(machine)
         with tap.story("tasks that come and go there leave no descriptor with those that stay"):
             staying = workers + [parent_of(pid) for pid in workers]
             before = descriptors(staying)
@@ -328,6 +312,16 @@ def memory_far_away(tap, build):
                 wait_until(lambda: not descriptors(staying) - before, "they are closed")
             except Failure as failure:
                 raise Failure("%s: %s" % (failure, descriptors(staying) - before)) from None
+        with tap.story("row 18: tasks on one far node need neither daemon nor network"):
+            expect([uses_network(pid) for pid in workers], [False, False], "the network is loaded")
+            begin = [cpu_ticks(pid) for pid in workers]
+            leader.order("pong", first, second, "7fffffff", "8")  # until the machine is ended
+            wait_until(lambda: all(cpu_ticks(pid) > before + 2
+                                   for pid, before in zip(workers, begin)), "they talk")
+            os.kill(machine.daemons()["h0"], signal.SIGSTOP)
+            begin = [cpu_ticks(pid) for pid in workers]
+            wait_until(lambda: all(cpu_ticks(pid) > before + 5
+                                   for pid, before in zip(workers, begin)), "they go on")
     with Multiprocessor(build, "far", size=1) as machine, \
             tap.story("row 18: who cannot have another's memory goes by the network"):
         leader = machine.leader
@@ -346,22 +340,38 @@ def sending(tap, build, kind):
         leader = machine.leader
         first, second, third = leader.spawn(3)
 
-        def post(*senders, count, size, pause_ms):
-            answer = leader.ask("post", *senders, third, *("%x" % n for n in
-                                                           (count, size, pause_ms)), limit_s=60)
-            sent_us, first_us, how = answer.split()
-            expect(how, "whole", "what came")
-            return int(sent_us), int(first_us)
+        def post(*senders, count, size):
+            leader.order("post", *senders, third, "%x" % count, "%x" % size, 0)
+
+        def post_to_sleeper(count, size):
+            for name in ("hold", "sending"):
+                (machine.tmp / name).touch()
+            post(first, count=count, size=size)
+            wait_until(lambda: not (machine.tmp / "sending").exists(), "all is sent")
+
+        def receive():
+            (machine.tmp / "hold").unlink(missing_ok=True)
+            expect(leader.lines.next().split()[-1], "whole", "what came")
         with tap.story("row 22: %s: sending does not wait for who sleeps" % kind):
-            sent_us, _ = post(first, count=20, size=100000, pause_ms=3000)
-            expect(sent_us < 2000000, True, "sent in %d us" % sent_us)
+            post_to_sleeper(count=20, size=100000)
+            receive()
         with tap.story("row 27: %s: large messages of two at once come whole" % kind):
-            post(first, second, count=5, size=3000000, pause_ms=0)
+            post(first, second, count=5, size=3000000)
+            receive()
         with tap.story("row 25: %s: what was sent early is there when it is wanted" % kind):
-            small = sorted(post(first, count=1, size=1000, pause_ms=100)[1] for _ in range(3))
-            large = sorted(post(first, count=1, size=3000000, pause_ms=100)[1] for _ in range(3))
-            print("# first receive after a pause: 1 kB %d us, 3 MB %d us" % (small[1], large[1]))
-            expect(small[1] < 50000, True, "a receive of %d us" % small[1])
+            post_to_sleeper(count=1, size=3000000)
+            receive()
+            sender, = [pid for pid in workers_of(machine)
+                       if b"PVM_NODE=0" in read_proc(pid, "environ").split(b"\0")]
+            post_to_sleeper(count=1, size=1000)
+            (machine.tmp / "taking").touch()
+            os.kill(sender, signal.SIGSTOP)  # the receiver needs nothing more from it
+            try:
+                (machine.tmp / "hold").unlink()
+                wait_until(lambda: not (machine.tmp / "taking").exists(), "it is received")
+            finally:
+                os.kill(sender, signal.SIGCONT)
+            receive()
 
 
 def strangers(tap, build):

@@ -14,7 +14,7 @@ import sys
 sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
 from fakeslurm import Cluster, run_at_once  # noqa: E402
 from mppbed import OUT_OF_RES, Multiprocessor  # noqa: E402
-from pvmtest import Failure, Tap, end_on_signals, require_build, wait_until  # noqa: E402
+from pvmtest import Failure, Tap, end_on_signals, require_build, size, wait_until  # noqa: E402
 
 UNTIL_GO = "until [ -e go ]; do sleep 0.1; done"
 # Two sruns can reach this at once. Only one acts, and the daemon cannot stop it half way.
@@ -30,7 +30,7 @@ def take_back(machine):
         machine.cancel(*machine.jobs())  # a replacement for lost nodes may be granted only now
         return "no compute nodes" in machine.run([machine.build.pvm, "nodes"]).out
     try:
-        wait_until(has_let_go, "the daemon lets go of the nodes", 40)
+        wait_until(has_let_go, "the daemon lets go of the nodes")
     except Failure as failure:
         raise Failure("%s; jobs %s\n%s" % (failure, machine.jobs(), machine.log())) from None
 
@@ -89,7 +89,7 @@ def ends_in_prolog(machine, number):
     wait_until(lambda: "waiting for its nodes" in machine.log(), "the job is granted")
     machine.master.send_signal(number)
     machine.leader.process.kill()
-    machine.expect_nothing_left(20)
+    machine.expect_nothing_left()
     assert not machine.jobs()
 
 
@@ -118,7 +118,7 @@ def batch_refused(machine):
 
 def own_check(machine):
     machine.leader.end(machine.leader.spawn(2))
-    wait_until(lambda: ": lost" in machine.log() or machine.master_end(), "the check fails", 40)
+    wait_until(lambda: ": lost" in machine.log() or machine.master_end(), "the check fails")
     assert not machine.trace("free") and machine.host_names() == ["h0"], machine.master_end()
 
 
@@ -126,13 +126,15 @@ def stories(build):
     """(name, machine, function, further arguments)."""
     yield ("PVM_CHECK fails while no task is on the nodes",
            Multiprocessor(build, "far", size=2, policy="default", check="false"), own_check)
-    for policy in ("nodes", "cube", "default", "partition"):
+    for turn, policy in enumerate(("nodes", "cube", "default", "partition")):
+        # The short form takes every second moment with each policy, in turn.
         for when, loss, steps in (
                 ("by a failing prolog", lost_early, {"prolog": "rm hooks/*; exit 1"}),
                 ("before they are named", lost_early, {"prolog": END_ONCE}),
                 ("when they are named", lost_early, {"named": END_ONCE}),
                 ("while tasks are loaded", lost_early, {"load": END_ONCE}),
-                ("under tasks", lost_with_tasks, {}), ("after tasks", lost_without_tasks, {})):
+                ("under tasks", lost_with_tasks, {}), ("after tasks", lost_without_tasks, {})
+        )[size(turn % 2, 0)::size(2, 1)]:
             yield ("%s: nodes are lost %s" % (policy, when), cluster(build, policy, **steps),
                    goes_on, loss)
         for busy in (0, 3) if policy != "cube" else ():

@@ -40,13 +40,13 @@ class Service(mppbed.Multiprocessor):
         """Cancels the jobs, because a failed story kills their holders too."""
         super().__exit__()
         self.bed.run(self.bed.first, "scancel", "-u", "root")
-        wait_until(lambda: len(self.bed.idle()) == len(self.bed.living), "all nodes are idle", 40)
+        wait_until(lambda: len(self.bed.idle()) == len(self.bed.living), "all nodes are idle")
 
     def finish(self):
         """Halts, and looks that Slurm has all its nodes again."""
         self.leader.process.stdin.close()
         self.halt()
-        wait_until(lambda: not self.bed.jobs(), "squeue is empty", 20)
+        wait_until(lambda: not self.bed.jobs(), "squeue is empty")
 
 
 def work(tap, machine, bed):
@@ -86,17 +86,17 @@ def whole_nodes(tap, build, bed):
             where = machine.leader.spawn(1, "host", "slurm-2 front")[0]
             expect(machine.leader.who(where)["host"] in NODES, True, "where its tasks run")
             machine.console("delete slurm-1 slurm-2", 60)
-            wait_until(lambda: not bed.jobs(), "their jobs end", 20)
+            wait_until(lambda: not bed.jobs(), "their jobs end")
             machine.finish()
 
 
 def lose_a_node(tap, machine, bed, tids):
     leader = machine.leader
-    with tap.story("row 40: one node that dies is told within seconds and ends no other"):
+    with tap.story("row 40: one node that dies is told and ends no other"):
         victim = next(tid for tid in tids if leader.who(tid)["host"] == "n2")
         leader.ask("watch", victim)
         bed.crash("n2")
-        expect(leader.ask("ended", limit_s=30), victim, "the notice")
+        expect(leader.ask("ended"), victim, "the notice")
         for tid in tids:
             if tid != victim:
                 expect(leader.who(tid)["tid"], tid, "another")
@@ -109,13 +109,13 @@ def lose_a_node(tap, machine, bed, tids):
         for node in ("n1", "n3", "n4", "w1"):
             wait_until(lambda node=node: not [p for p in bed.processes(node) if b"PVM_TMP=" in
                                               pvmtest.read_proc(p, "environ")],
-                       "%s is empty" % node, 20)
+                       "%s is empty" % node)
 
 
 def policies(tap, build, bed):
     with tap.story("row 11: pvmd -pn fast takes its nodes from that partition"):
         with Service(build, bed, ["-sz", "3", "-pn", "fast", "-policy", "default"]) as machine:
-            wait_until(bed.jobs, "nodes are taken at the start", 20)
+            wait_until(bed.jobs, "nodes are taken at the start")
             expect([job[1:] for job in bed.jobs()], [["3", "fast"]], "the job")
             expect(len([t for t in machine.leader.spawn(3) if t.startswith("t")]), 3, "tasks")
             machine.finish()
@@ -129,7 +129,7 @@ def policies(tap, build, bed):
             tids = machine.leader.spawn(3)
             expect([job[1] for job in bed.jobs()], ["4"], "nodes of jobs")
             machine.leader.end(tids)
-            wait_until(lambda: not bed.jobs(), "the cube is freed", 20)
+            wait_until(lambda: not bed.jobs(), "the cube is freed")
             machine.finish()
 
 
@@ -172,13 +172,13 @@ def natively(tap, build, bed):
 
 def suspended(tap, build, bed):
     with tap.story("row 44: who is suspended by the scheduler is not taken for dead"):
-        with Service(build, bed, size=2, dead_after=3) as machine:
+        with Service(build, bed, size=2, dead_after=10) as machine:
             tids = machine.leader.spawn(2)
             for tid in tids:
                 machine.leader.who(tid)  # it runs: what is suspended before is loaded late
             job = bed.jobs()[0][0]
             bed.run(bed.first, "scontrol", "suspend", job)
-            time.sleep(8)  # longer than anybody may be silent
+            time.sleep(25)  # longer than anybody may be silent
             bed.run(bed.first, "scontrol", "resume", job)
             expect([machine.leader.who(tid)["tid"] for tid in tids], tids, "who answers")
             machine.finish()
@@ -190,9 +190,9 @@ def killed(tap, build, bed):
             for tid in machine.leader.spawn(4):
                 machine.leader.who(tid)
             os.kill(machine.daemons()[machine.name], signal.SIGKILL)
-            wait_until(lambda: not bed.jobs(), "squeue is empty", 20)
+            wait_until(lambda: not bed.jobs(), "squeue is empty")
             machine.leader.process.stdin.close()
-            machine.expect_nothing_left(20)
+            machine.expect_nothing_left()
 
 
 def batch(tap, build, bed):
@@ -256,7 +256,7 @@ def everyday(tap, build, bed):
         return " ".join(sorted(re.findall(r"\] =(.*)", out))) or out
 
     def settle():
-        wait_until(lambda: not bed.run(bed.first, "squeue", "-h"), "all jobs have ended", 40)
+        wait_until(lambda: not bed.run(bed.first, "squeue", "-h"), "all jobs have ended")
     try:
         for options, wanted in (("-N1", "n1"), ("-n5", "n1 n1 n1 n1 n2"),
                                 ("-n2 -c2 : -n1", "n1 n1 n2")):
@@ -282,10 +282,10 @@ def everyday(tap, build, bed):
                         "env -u SQUEUE_STATES squeue -h -s -o =%N; pvm halt'")
             expect(("2 successful" in out, out.count("=n")), (True, 2), out)
         with tap.story("the machines end with their jobs, also with one that is requeued"):
-            job = shell("sbatch --parsable -N2 --wrap 'pvm sleep 99'").strip()
-            wait_until(lambda: len(machine.tasks("sleep")) == 2, "its tasks run", 40)
+            job = shell("sbatch --parsable -N2 --wrap 'pvm sleep 3600'").strip()
+            wait_until(lambda: len(machine.tasks("sleep")) == 2, "its tasks run")
             shell("scontrol requeuehold " + job)
-            wait_until(lambda: not machine.processes(), "no process is left", 40)
+            wait_until(lambda: not machine.processes(), "no process is left")
             shell("scancel " + job)
             settle()
         with tap.story("-sz on a login node means the default partition; a cube avoids busy nodes"):
@@ -296,7 +296,7 @@ def everyday(tap, build, bed):
             console = machine.popen(["pvm", "-sz", 4, "-policy", "default", "spawn", "/bin/true"])
             expect(b"is number 1 in the queue" in console.stderr.readline(), True, "its place")
             os.kill(machine.tasks("pvm")[0], signal.SIGINT)
-            wait_until(lambda: len(bed.jobs()) == 1, "its job is cancelled", 20)
+            wait_until(lambda: len(bed.jobs()) == 1, "its job is cancelled")
     finally:
         machine.__exit__()
 

@@ -16,7 +16,7 @@ from run_lib import Skip, pvmtest, tell
 import slurmbed
 import sshbed
 
-JOBS, KILLS = 10000, 50
+JOBS, KILLS = pvmtest.size((3000, 15), (10000, 50))
 # Children in the job's process group, in another group, in another session, without environment.
 FAMILY = """[ -e a.on ] && exec echo again
 echo lost; sleep 600 & env -i PVM_TMP=$PVM_TMP timeout 600 sleep 600 & setsid sleep 600 &
@@ -66,7 +66,7 @@ def ends(desk):
     run.send_signal(signal.SIGSTOP)
     os.kill(gateway_of(desk, run)[0], signal.SIGKILL)
     run.kill()
-    desk.expect_nothing_left(15)
+    desk.expect_nothing_left()
     desk.sh("""pvm run --timeout 0.2 ::: "trap '' TERM; sleep 600; :" """, "", 1, "of --timeout")
     desk.expect_nothing_left()
 
@@ -171,7 +171,7 @@ class Sweep:
 
 
 def fifty_kills(desk):
-    """10,000 jobs under 50 kills: each result once and in order, by checksum"""
+    """200 jobs for each of many kills: each result once and in order, by checksum"""
     chance = random.Random(os.environ.get("PVM_TEST_SEED", "1"))
     kinds = ["run", "job", "worker", "daemon", "master"] * (KILLS // 5)
     chance.shuffle(kinds)
@@ -224,7 +224,7 @@ def ssh_hosts(desk):
     others = ["south", "east"]
     with sshbed.Bed(["north"] + others, [desk.build.folder], "") as bed:
         for host in others:
-            pvmtest.wait_until(lambda: bed.answers(host), "sshd answers", 20, 0.2)
+            pvmtest.wait_until(lambda: bed.answers(host), "sshd answers", step_s=0.2)
         desk.wrap = bed.enter("north") + ["PVM_TMP=/tmp", "TMPDIR=/tmp"]
         desk.sh("""cd; echo south,east >hosts; pvm hosts; echo a-z A-Z >rule; mkdir in
             for n in 0 1 2 3; do yes ab$n | head -c ${n}000000 >"in/$n x.txt"; done

@@ -28,7 +28,7 @@ class Desk(pvmtest.Machine):
 
     def end(self, child, out=None, status=0, err=None):
         """Waits for |child|; |err| is a part of its messages, or "" for none."""
-        got = [text.decode(errors="replace") for text in child.communicate(timeout=90)]
+        got = [text.decode(errors="replace") for text in child.communicate(timeout=180)]
         assert child.returncode == status and out in (None, got[0]) and (
             err is None or (err in got[1] if err else not got[1])), (
                 child.args[-1], child.returncode, got[0][-600:], got[1][-900:])

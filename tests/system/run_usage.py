@@ -32,8 +32,8 @@ COMMON = [
     (">n; RUN --retries 3 sh -c ::: 'echo x >>n; echo a; false'; wc -l <n", "a\n3\n", 0),
     ("rm -rf r; RUN --results r echo ::: a/b; cat 'r/1/a\\_b/'{seq,stdout,stderr}", "1a/b\n", 0),
     ("rm -rf r; RUN --results r/{} echo ::: a; ls r", "a\na.err\na.seq\n", 0),
-    ("RUN --joblog l --timeout 0.1 sleep ::: 60; cut -f 1,5- l",
-     "Seq\tSend\tReceive\tExitval\tSignal\tCommand\n1\t0\t0\t-1\t15\tsleep 60\n", 0),
+    ("RUN --joblog l --timeout 0.1 sleep ::: 600; cut -f 1,5- l",
+     "Seq\tSend\tReceive\tExitval\tSignal\tCommand\n1\t0\t0\t-1\t15\tsleep 600\n", 0),
     ("RUN --joblog l echo ::: a; pvm run --log l --resume echo ::: a b 2>&1;"
      "RUN --joblog l --resume echo ::: a b c", "a\nb\nc\n", 0),
     ("RUN echo </dev/null", "", 0),

@@ -12,9 +12,9 @@ import sshbed  # noqa: E402
 HOSTS = ["north", "south", "east"]
 
 
-def expect_hosts(machine, hosts, limit_s=20):
+def expect_hosts(machine, hosts):
     pvmtest.wait_until(lambda: sorted(machine.host_names()) == sorted(hosts),
-                       "the hosts are %s" % hosts, limit_s, 0.2)
+                       "the hosts are %s" % hosts, step_s=0.2)
 
 
 def stories(tap, machine, bed):
@@ -25,29 +25,29 @@ def stories(tap, machine, bed):
     if tap.failed:
         return
     with tap.story("ssh is gone once the daemon runs"):
-        pvmtest.wait_until(lambda: not machine.tasks("ssh"), "no ssh is left", 10)
+        pvmtest.wait_until(lambda: not machine.tasks("ssh"), "no ssh is left")
     with tap.story("a program finds all of them"):
-        outcome = machine.run([machine.build.examples / "hosts"], 30)
+        outcome = machine.run([machine.build.examples / "hosts"])
         assert outcome.status == 0 and "3 hosts" in outcome.out, outcome
     with tap.story("messages go to a task there"):
         outcome = machine.run([machine.build.helpers / "across", "east", 16, 1 << 20, 1000], 60)
         assert outcome.out.startswith("ok"), outcome
     with tap.story("a host that is deleted leaves nothing"):
-        outcome = machine.console("delete east", 30)
+        outcome = machine.console("delete east")
         assert "1 successful" in outcome.out, outcome
-        pvmtest.wait_until(lambda: not bed.processes("east"), "east is empty", 10)
+        pvmtest.wait_until(lambda: not bed.processes("east"), "east is empty")
         expect_hosts(machine, HOSTS[:2])
     with tap.story("a name from ssh's configuration is added, with a login and a port"):
         outcome = machine.console("add root@sunrise:22\ndelete sunrise", 90)
         assert outcome.out.count("1 successful") == 2, outcome
-        pvmtest.wait_until(lambda: not bed.processes("east"), "east is empty", 10)
+        pvmtest.wait_until(lambda: not bed.processes("east"), "east is empty")
     with tap.story("a host without an sshd is said to be so, with ssh's last words"):
         bed.stop_server("east")
         outcome = machine.console("add east", 60)
         assert "0 successful" in outcome.out and "refused" in outcome.out, outcome
     with tap.story("after halt nothing is left anywhere"):
         machine.halt()
-        pvmtest.wait_until(lambda: not bed.processes("south"), "south is empty", 10)
+        pvmtest.wait_until(lambda: not bed.processes("south"), "south is empty")
         machine.expect_nothing_left()
 
 
@@ -66,7 +66,7 @@ def main():
             with tap.story("three hosts with sshd are up"):
                 for host in HOSTS[1:]:
                     pvmtest.wait_until(lambda host=host: bed.answers(host),
-                                       "sshd on %s answers" % host, 20, 0.2)
+                                       "sshd on %s answers" % host, step_s=0.2)
                 machine.start()
             if not tap.failed:
                 stories(tap, machine, bed)

@@ -9,10 +9,11 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import Failure, Machine, Tap, end_on_signals, require_build
+from pvmtest import FULL, Failure, Machine, Tap, end_on_signals, require_build
 
+SANITIZED = "the library is sanitized"
 ROUNDS = 5
-LIMIT_S = 100
+LIMIT_S = 300
 
 
 def check(done, words=""):
@@ -45,21 +46,21 @@ def main():
         with tap.story("the daemon starts"):
             machine.start()
         foreign = build.is_sanitized()
-        if not shutil.which("valgrind") or foreign:
-            tap.skip("valgrind", "not installed, or the library is sanitized")
-        else:
+        if FULL and (foreign or not shutil.which("valgrind")):
+            tap.skip("valgrind", SANITIZED if foreign else "valgrind is not installed")
+        elif FULL:
             with tap.story("valgrind: no error, nothing lost"):
                 check(machine.run(["valgrind", "--error-exitcode=9", "--leak-check=full",
                                    "--errors-for-leak-kinds=definite"] + plain, LIMIT_S),
                       "ERROR SUMMARY: 0 errors")
         twin = None if foreign else sanitized(build, machine.tmp)
         if not twin:
-            tap.skip("address sanitizer", "the compiler has none, or the library has it itself")
+            tap.skip("address sanitizer", SANITIZED if foreign else "libasan is not installed")
         else:
             with tap.story("address sanitizer in the program"):
                 check(machine.run([twin, twin, ROUNDS], LIMIT_S))
         if not shutil.which("gdb") or foreign:
-            tap.skip("gdb", "not installed, or the library is sanitized")
+            tap.skip("gdb", SANITIZED if foreign else "gdb is not installed")
         else:
             with tap.story("gdb runs it"):
                 check(machine.run(["gdb", "-nx", "-batch", "-ex", "run", "--args"] + plain,

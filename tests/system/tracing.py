@@ -10,8 +10,8 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import (Failure, Lines, Machine, Tap, end_on_signals, end_pid, require_build,
-                     wait_until)
+from pvmtest import (STEP_LIMIT_S, Failure, Lines, Machine, Tap, end_on_signals, end_pid,
+                     require_build, wait_until)
 
 
 def expect(condition, words):
@@ -66,7 +66,7 @@ def ends(machine):
     child = machine.popen([machine.build.pvm, "trace", "--out", "cut.json", "--", "traced"])
     wait_until(lambda: machine.tasks("traced"), "the program runs")
     child.send_signal(signal.SIGINT)
-    expect(child.wait(20) == 128 + signal.SIGTERM, "an interrupt ends the program")
+    expect(child.wait(STEP_LIMIT_S) == 128 + signal.SIGTERM, "an interrupt ends the program")
     json.loads((machine.tmp / "cut.json").read_text())
     expect(not machine.tasks("traced"), "and the timeline is whole")
 
@@ -93,8 +93,8 @@ def tracer(machine):
     expect(', -1, -1, [2] { "-" } }' in path.read_text(), "it was started by hand")
     say("mask + getsbuf - probe", "getrbuf")
     wait_until(lambda: told("getsbuf") > 3, "another event is told by a task that runs")
-    count = told("probe")
-    wait_until(lambda: told("getsbuf") > 9, "and more")
+    count, so_far = told("probe"), told("getsbuf")
+    wait_until(lambda: told("getsbuf") > so_far + 6, "and more")
     expect(told("probe") <= count + 1, "one that was taken away is not")
     say("buffer x", "not a number")
     say("mask + nonsense", "no event")
@@ -104,7 +104,7 @@ def tracer(machine):
     outcome = machine.run([machine.build.examples / "hello"])
     expect(outcome.status == 0, outcome)
     wait_until(lambda: path.read_text().count('"timing(0)" {') >= 2, "times are told at the end")
-    out, err = child.communicate(b"quit\n", timeout=20)
+    out, err = child.communicate(b"quit\n", timeout=STEP_LIMIT_S)
     expect(child.returncode == 0 and not err, err)
     ordered = machine.run([machine.build.folder / "src/tracer/trcsort", path])
     events = re.findall(r'^"[^"]+" { (\d+), (\d+)', ordered.out, re.M)

@@ -45,7 +45,7 @@ def states(web, page):
                 if state not in text]
     for how in ("anybody", "abort", "spin"):
         web.spawn("waits", how)
-    web.pvm("sig", "STOP", *web.spawn("/bin/sleep", 600))
+    web.pvm("sig", "STOP", *web.spawn("/bin/sleep", 3600))
     web.spawn(web.load, "ring", 1, 0)
     page.open(web)
     page.click("Tasks")
@@ -149,7 +149,7 @@ def views(web, page):
     assert {"s", "f"} <= {event["ph"] for event in json.loads(saved.read_text())["traceEvents"]}
     page.click("Traffic")
     page.click("h0 to " + web.host_names()[1])
-    page.see("#traffic", "Senders from h0.*web_load.*kB/s")
+    page.see("#traffic", r"Senders from h0.*web_load.*[1-9]\S*\sk?B/s")
     page.click("Log")
     page.see("#log-output", r"t\w+,t\w+")
     page.press("/zzz")
@@ -217,6 +217,7 @@ def main():
         for story in stories:
             with tap.story(story.__doc__), webbed.Web(build) as web:
                 web.env["PVM_VMID"] = web.vmid = "default"
+                web.env["PVM_DEAD_AFTER"] = "600"  # a stopped host stays silent until it is killed
                 web.start().serve()
                 story(web, page)
                 errors = page.script_errors()

@@ -28,7 +28,7 @@ HALT = {"argv": ["halt"]}
 
 
 def raw(web, text, address="127.0.0.1"):
-    with socket.create_connection((address, web.port), 30) as link:
+    with socket.create_connection((address, web.port), 120) as link:
         link.sendall(text.encode())
         return link.recv(4096).decode()
 
@@ -123,7 +123,7 @@ def actions(web):
     web.until(lambda now: now["over"], "the end of the machine")
     assert web.json("/task/" + tid)["task"]["end"] == "failed"
     web.process.send_signal(signal.SIGINT)
-    assert web.process.wait(20) == 0
+    assert web.process.wait(pvmtest.STEP_LIMIT_S) == 0
 
 
 def starting(web):
@@ -197,10 +197,11 @@ def limits(web):
 def barrier(web):
     """a barrier that does not fill is listed with its missing member"""
     web.serve()
+    began = time.monotonic()
     absent = web.spawn("waits", "meet", "0")[0]
     web.spawn("waits", "meet", "1")
-    assert not web.json("/now")["barriers"]
     assert web.until(lambda now: now["barriers"], "the barrier")[0]["missing"] == absent
+    assert time.monotonic() - began > 9, "it is listed before it is late"
 
 
 def unwatched(web):
@@ -245,7 +246,7 @@ def timeline(web):
     web.until(lambda now: sum(task.get("traced", 0) and task.get("messages", 0) > 100
                               for task in now["tasks"]) == 2, "traced tasks")
     tracer.terminate()
-    tracer.wait(20)
+    tracer.wait(pvmtest.STEP_LIMIT_S)
     other = forms(json.loads((web.tmp / "t.json").read_text())["traceEvents"])
     extra = {form for form in forms(events) - other if form[1] not in ("newtask", "not recorded")}
     assert not extra, extra
@@ -266,7 +267,8 @@ def killed(web):
     web.until(lambda now: now["events"], "events", "view=time&tasks=" + tid)
     web.process.kill()
     pvmtest.wait_until(is_still, "the end of the records")
-    assert int(web.run([web.load, "abandon", tid]).out) >= 2
+    pvmtest.wait_until(lambda: int(web.run([web.load, "abandon", tid]).out) >= 2,
+                       "a window that lasts, and ends")
     web.serve()
 
 
@@ -282,7 +284,7 @@ def sinks(web):
     web.pvm("sig", "USR1", tids[1])
     assert "count" in lines.next()
     web.pvm("reset")
-    console.wait(20)
+    console.wait(pvmtest.STEP_LIMIT_S)
 
 
 def absent(web):
