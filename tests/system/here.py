@@ -63,6 +63,7 @@ def without_watchdog(build):
     with machine_of(build, 3, {"PVM_DEAD_AFTER": "5"}) as machine:
         others = {name: pid for name, pid in machine.daemons().items() if name != "h0"}
         watchdogs = [p for p in machine.watchdogs() if parent_of(p) == machine.master.pid]
+        os.kill(machine.master.pid, signal.SIGSTOP)  # or it may start another watchdog
         for pid in watchdogs + [machine.master.pid]:
             os.kill(pid, signal.SIGKILL)
         wait_until(lambda: sorted(machine.host_names()) == sorted(others),
