@@ -135,7 +135,8 @@ def wait_until(condition, what, limit_s=STEP_LIMIT_S, step_s=0.02):
 
 def read_proc(pid, name):
     try:
-        return pathlib.Path("/proc/%d/%s" % (pid, name)).read_bytes()
+        with open("/proc/%d/%s" % (pid, name), "rb", buffering=0) as file:
+            return file.read()
     except OSError:
         return b""
 
@@ -271,10 +272,10 @@ class Machine:
     def processes(self):
         """Living pids with a PVM_TMP at or below this machine's directory, ours left out."""
         mark = b"PVM_TMP=" + str(self.tmp).encode()
+        marked = re.compile(rb"(?:^|\0)%s[/\0]" % re.escape(mark)).search
         pids = [int(name) for name in os.listdir("/proc") if name.isdigit()]
-        return [pid for pid in pids if pid != os.getpid() and is_alive(pid) and
-                any(word == mark or word.startswith(mark + b"/")
-                    for word in read_proc(pid, "environ").split(b"\0"))]
+        return [pid for pid in pids if pid != os.getpid() and
+                mark in (text := read_proc(pid, "environ")) and marked(text) and is_alive(pid)]
 
     def end_all(self):
         """SIGKILL to everything of this machine, until nothing is left."""

@@ -51,9 +51,12 @@ if is_variable('pvm3_dep')
                                 c_args: ['-D_GNU_SOURCE'])
 endif
 # The seconds of the slow ones.
-system_seconds = {'readme': 100, 'mixed': 200, 'mixed_versions': 60}
+system_seconds = {'attack': 35, 'direct': 20, 'injection_links': 15, 'lease': 15, 'lent': 15,
+                  'manual': 20, 'mixed': 200, 'mixed_versions': 60, 'native': 40, 'networks': 15,
+                  'nodes': 25, 'outage': 20, 'readme': 100, 'run_faults': 25, 'scale': 15,
+                  'token': 15, 'web_page': 30}
 system_tags = {
-  'all': ['mixed', 'mixed_versions', 'readme', 'wordsize'],
+  'all': ['mixed', 'mixed_versions', 'nodes_slurm', 'readme', 'wordsize'],
   'sanitize': ['across', 'attach', 'badinput', 'cluster', 'console_pipe', 'crash', 'direct',
                'groups', 'masterkill', 'nodes_lost', 'run_usage', 'services', 'tracing',
                'web_server'],
