@@ -273,4 +273,4 @@ def slurm(desk):
 
 if __name__ == "__main__":
     sys.exit(tell([losses, ends, slow_start, new_host, full_disk, killed_while_printing,
-                   fifty_kills, ssh_hosts, slurm]))
+                   fifty_kills, ssh_hosts] + pvmtest.size([], [slurm])))
