@@ -4,7 +4,8 @@
 prints TAP: every item has one row, says whether we are the same, and names tests that exist.
 
 With --ran RESULTS, which tools/check.py writes, also that those tests ran and passed: one that was
-skipped for a reason, and one whose suite was not asked for, count as skipped.
+skipped for a reason, one whose suite was not asked for, and one that is left to `make check-all`,
+count as skipped.
 
 How tests are named there:
 
@@ -22,6 +23,7 @@ import re
 import sys
 
 from points import Points
+from runner import listing
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 TESTS = ROOT / "tests"
@@ -137,6 +139,9 @@ def ran(table, tests, path):
     """One point for each item: its tests ran in the last check."""
     results = json.loads(path.read_text()) if path.exists() else {}
     outcomes = {name: test.outcome(results) for name, test in tests.items()}
+    for test in listing.read(path.parent.parent):
+        if "all" in test.tags and outcomes.get(test.program) == "not run":
+            outcomes[test.program] = "only `make check-all` runs it"
     points = Points()
     for item, what, _, names in table:
         missed = {name: outcomes[name] for name in names if outcomes[name] != "passed"}

@@ -193,8 +193,19 @@ static int call_back(PyObject *const *function, const char *format, ...)
 
 static PyObject *matcher;
 
+static bool is_reserved(int context)
+{
+    return context >= RESERVED_CONTEXT_FIRST && context <= RESERVED_CONTEXT_LAST;
+}
+
+/* The package's own receives and messages, such as the output of tasks, follow the usual rule. */
 static int match(int mid, int tid, int tag)
 {
+    struct pvmminfo info;
+    const int context = pvm_getcontext();
+    if (pvm_getminfo(mid, &info) == PvmOk && (is_reserved(context) || is_reserved(info.ctx)))
+        return info.ctx == context && (tid == -1 || tid == info.src) &&
+               (tag == -1 || tag == info.tag);
     return call_back(&matcher, "iii", mid, tid, tag);
 }
 

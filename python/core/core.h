@@ -29,6 +29,8 @@
 #include <pvm3.h>
 
 enum {
+    RESERVED_CONTEXT_FIRST = 0x3fff0, /* the package uses these; see also _session.py */
+    RESERVED_CONTEXT_LAST = 0x3fff5,
     LARGE_BYTES = 64 * 1024,
     IN_BAND_BYTES = 512 /* a longer buffer is a part of its own, beside the pickle */
 };

@@ -72,6 +72,16 @@ def test_handlers_and_matchers(vm):
     assert [lib.delmhf(handler) for handler in handlers] == [0, 0]
 
 
+def test_a_matcher_is_not_asked_about_the_output_of_tasks(vm):
+    assert "tag 4" in vm.python("""
+        import pvm
+        pvm.spawn("/bin/echo", "said")
+        pvm.me().send(None, 4)
+        pvm.lib.recvf(lambda mid, tid, tag: 1)
+        print("tag", pvm.recv().tag)
+    """)
+
+
 def test_collective_calls_and_catchout(vm):
     assert "[1] [3] [1, 2] [7]" in vm.python("""
         import sys, pvm

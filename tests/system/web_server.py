@@ -145,8 +145,10 @@ def starting(web):
 
 def over_ssh(web):
     """the printed ssh command leads to the page"""
-    if not sshbed.sshd_path() or (os.geteuid() == 0 and not os.path.isdir("/run/sshd")):
-        return "needs sshd, and as root its folder /run/sshd"
+    if not sshbed.sshd_path():
+        return "sshd is not installed"
+    if os.geteuid() == 0:
+        os.makedirs("/run/sshd", 0o755, exist_ok=True)  # as its service does
     port, local, key = free_port(), free_port(), web.tmp / "key"
     web.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key])
     server = web.popen([sshbed.sshd_path(), "-De", "-f/dev/null", "-h", key, "-oPidFile=none",
