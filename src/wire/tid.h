@@ -36,6 +36,12 @@ static inline bool tid_is_daemon(uint32_t tid)
     return (tid & ~TID_HOST) == TID_DAEMON;
 }
 
+/* As pvm_config() and pvm_tidtohost() give it. */
+static inline bool tid_is_host(uint32_t tid)
+{
+    return tid && !(tid & ~TID_HOST);
+}
+
 /* On a compute node. */
 static inline bool tid_is_node(uint32_t tid)
 {

@@ -101,10 +101,10 @@ void route_frame(struct node *node, const struct frame *frame)
 }
 
 /* Messages to ended tasks and removed hosts are dropped (API-47). So are those to an invalid tid,
- * which older libraries and PvmResvTids let through. */
+ * which older libraries and PvmResvTids let through. The tid of a host stands for its daemon. */
 static bool send_data(struct node *node, struct conn *conn, const struct frame *frame)
 {
-    bool is_daemon = frame->destination & TID_DAEMON;
+    bool is_daemon = (frame->destination & TID_DAEMON) || tid_is_host(frame->destination);
     if (!is_daemon && !tid_is_task(frame->destination)) {
         node->counters.frames_dropped++;
         return true;

@@ -174,14 +174,14 @@ static struct process read_process(struct fake_task *tasker)
     return process;
 }
 
-static void say_ended(struct fake *fake, struct fake_task *tasker, uint32_t tid)
+static void say_ended(struct fake *fake, struct fake_task *tasker, uint32_t daemon, uint32_t tid)
 {
     struct wr wr;
     wr_init(&wr);
     pack_int(&wr, (int32_t)tid);
     for (int i = 0; i < 5; i++)
         pack_int(&wr, 0);
-    fake_service_msg(fake, tasker, TID_DAEMON, SM_TASKX, 0, &wr, 10);
+    fake_service_msg(fake, tasker, daemon, SM_TASKX, 0, &wr, 10);
 }
 
 static bool lives(struct fake *fake, struct fake_task *task, uint32_t tid)
@@ -206,9 +206,13 @@ static void test_tasker(void)
     EQUAL(spawned.tm_spawned.tids.items[0], (int32_t)first.tid, "the spawner has its tid");
     struct fake_task *worker = fake_task(fake, 0, 77, first.cookie);
     EQUAL(worker->tid, first.tid, "its process is that task");
-    say_ended(fake, tasker, next.tid);
+    say_ended(fake, tasker, TID_DAEMON, next.tid);
     OK(!lives(fake, a, next.tid), "one ends when the tasker says so");
     OK(lives(fake, a, first.tid), "the other lives");
+    fake_spawn(fake, a, 0, "", 1);
+    const uint32_t third = read_process(tasker).tid;
+    say_ended(fake, tasker, third & TID_HOST, third);
+    OK(third && !lives(fake, a, third), "the tasker may also report to the tid of its host");
     fake->start_status = STATUS_NO_FILE;
     spawned = fake_spawn(fake, a, 0, "", 1);
     EQUAL(spawned.tm_spawned.tids.items[0], STATUS_NO_FILE, "what is not there is not started");
