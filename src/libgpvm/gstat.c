@@ -40,8 +40,6 @@ static void show(const struct pvmi_group *group)
 /* On standard error, since scripts read the list. */
 static void tell_missing(const struct pvmi_group *groups, int count, char *const *names)
 {
-    if (count == 0 && !*names)
-        fputs("pvm_gstat: the virtual machine has no groups\n", stderr);
     for (; *names; names++) {
         int i = 0;
         while (i < count && strcmp(groups[i].name, *names) != 0)
@@ -69,6 +67,8 @@ int main(int argc, char **argv)
         if (is_wanted(groups[i].name, argv + 1))
             show(&groups[i]);
     }
+    if (count == 0)
+        puts("no groups exist");
     tell_missing(groups, count, argv + 1);
     pvm_exit();
     return 0;

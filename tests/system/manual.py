@@ -187,9 +187,10 @@ def check_answers(tap, stage, programs):
             assert said.startswith(name) and version in said and "3.4.6" in said, said
     with tap.story("pvm_gstat and pvmgroups say that they found nothing"):
         stage.start()
-        for command in (["pvm_gstat"], ["pvm_gstat", "crew"], ["pvmgroups"]):
+        assert stage.succeeds("pvm_gstat").out == "no groups exist\n"
+        for command, out in (["pvm_gstat", "crew"], "no groups exist\n"), (["pvmgroups"], ""):
             outcome = stage.succeeds(*command)
-            assert not outcome.out and "no group" in outcome.err, outcome
+            assert outcome.out == out and "no group" in outcome.err, outcome
     with tap.story("they tell of a group that exists"):
         stage.popen([stage.build.helpers / "waits", "meet", "0"])
         pvmtest.wait_until(lambda: "size: 1" in stage.succeeds("pvm_gstat").out, "a member")
