@@ -264,18 +264,6 @@ static int try_program(char **argv)
                    launch.is_late ? "did not get ready in time" : "exited without a message");
 }
 
-/* The library tries no other daemon, because the user named this one. */
-static int start_named(char **argv, const char *named)
-{
-    str_copy(argv[0], PATH_MAX, named);
-    const int status = is_program(argv[0]) ? try_program(argv) : PvmNoFile;
-    if (status != PvmNoFile && status != PvmBadVersion)
-        return status;
-    return explain(PvmCantStart, "PVM_DPATH=%s is %s; type `unset PVM_DPATH`, and remove its line "
-                                 "from your shell's start-up file, such as ~/.bashrc",
-                   named, status == PvmNoFile ? "no program here" : "not the pvmd of this PVM");
-}
-
 /* The daemon that was installed with this library comes first: PVM_ROOT, and the folder of an
  * interpreter such as /usr/bin/python3, often hold the one of PVM 3.4. */
 static int start_found(char **argv)
@@ -293,6 +281,21 @@ static int start_found(char **argv)
         return status;
     return explain(PvmCantStart, "the pvmd of this PVM is neither beside the library or the "
                                  "program, nor in PVM_ROOT or PATH; add its folder to PATH");
+}
+
+/* PVM 3.4 reads PVM_DPATH only for other hosts, so an old setting must not prevent a start here. */
+static int start_named(char **argv, const char *named)
+{
+    str_copy(argv[0], PATH_MAX, named);
+    const int status = is_program(argv[0]) ? try_program(argv) : PvmNoFile;
+    if (status != PvmNoFile && status != PvmBadVersion)
+        return status;
+    explain(0,
+            "PVM_DPATH=%s is %s, so it counts only for other hosts; if it is old, type "
+            "`unset PVM_DPATH`, and remove its line from your shell's start-up file, such as "
+            "~/.bashrc",
+            named, status == PvmNoFile ? "no program here" : "not the pvmd of this PVM");
+    return start_found(argv);
 }
 
 static int start_program(int argc, char **argv)

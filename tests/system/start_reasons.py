@@ -102,14 +102,18 @@ def no_start(tap, machine, old):
             (["-Q"], {}, "-Q: unknown option"),
             ([], {"PVM_TMP": str(machine.tmp / "no/folder")}, "no/folder"),
             ([], {"PVM_VMID": "my vm"}, "PVM_VMID=my vm"),
-            ([], {"PVM_DPATH": "/no/pvmd"}, "PVM_DPATH=/no/pvmd is no program"),
-            ([], {"PVM_DPATH": old}, "is not the pvmd of this PVM; type `unset PVM_DPATH`"),
             ([], {"PVM_DPATH": unresponsive}, "unresponsive exited without a message")]:
         with tap.story("no daemon starts, and the console says: " + reason):
             outcome = pvm(machine, *words, **settings)
             assert outcome.status != 0 and "Console: Can't start pvmd\n" in outcome.err, outcome
             assert reason in outcome.err, outcome
             machine.expect_nothing_left()
+    for named, reason in ("/no/pvmd", "no program here"), (old, "not the pvmd of this PVM"):
+        with tap.story("a PVM_DPATH that is %s is named, and the machine starts" % reason):
+            outcome = pvm(machine, PVM_DPATH=named)
+            assert outcome.status == 0 and reason in outcome.err, outcome
+            assert "`unset PVM_DPATH`" in outcome.err and machine.daemons(), outcome
+            halt(machine)
     (machine.tmp / "old-started").unlink()
 
 
