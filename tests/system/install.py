@@ -84,9 +84,10 @@ def stories(tap, machine, root):
     with tap.story("no two names differ only in case"):
         names = [str(path).lower() for path in root.rglob("*")]
         assert len(set(names)) == len(names), [name for name in names if names.count(name) > 1]
-    with tap.story("modules are apart from the public libraries"):
+    with tap.story("modules have their folder, and a link where programs of 0.1.0 look"):
         for module in build.lib.glob("libpvm3?*.so"):
-            assert list(libraries.rglob(module.name)) == [libraries / "pvm3" / module.name]
+            assert (libraries / module.name).resolve(True) == (
+                libraries.resolve() / "pvm3" / module.name)
     with tap.story("the installed console starts the installed daemon"):
         machine.env.pop("LD_LIBRARY_PATH")
         machine.env.pop("PVM_DPATH")
