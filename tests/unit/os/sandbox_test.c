@@ -18,6 +18,28 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+enum { INHERITED_FD = 200 };
+
+static bool add_filter(struct sock_filter *code, unsigned short length)
+{
+    const struct sock_fprog program = {length, code};
+    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+           prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+static bool kill_at_close_of(unsigned fd)
+{
+    const unsigned low_half = __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? 4 : 0;
+    struct sock_filter code[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_close, 0, 3),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args) + low_half),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, fd, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
+    return add_filter(code, ARRAY_LEN(code));
+}
+
 static bool refuse(unsigned call, unsigned error)
 {
     struct sock_filter code[] = {
@@ -25,9 +47,7 @@ static bool refuse(unsigned call, unsigned error)
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | error),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
-    const struct sock_fprog program = {ARRAY_LEN(code), code};
-    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-           prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+    return add_filter(code, ARRAY_LEN(code));
 }
 
 /* The program runs, and the descriptor that we read its output from is still open. */
@@ -61,6 +81,19 @@ static bool can_spawn_many(void)
     return ended == ARRAY_LEN(jobs);
 }
 
+static bool closes_only_open_descriptors(void)
+{
+    static char shell[] = "/bin/sh", option[] = "-c", script[] = "! test -e /dev/fd/200";
+    char *argv[] = {shell, option, script, NULL};
+    const struct spawn_plan plan = {shell, argv, argv + 3, .stdin_fd = -1, .stdout_fd = -1,
+                                    .stderr_fd = -1};
+    int status;
+    pid_t pid;
+    return dup2(STDERR_FILENO, INHERITED_FD) == INHERITED_FD &&
+           kill_at_close_of(INHERITED_FD + 1) && spawn_process(&plan, &pid) == 0 &&
+           waitpid(pid, &status, 0) == pid && status == 0;
+}
+
 static void test_refusals(void)
 {
     OK(can_spawn(), "without a filter");
@@ -73,6 +106,7 @@ static void test_refusals(void)
         return;
     }
     OK(can_spawn_many() && can_spawn(), "without unshare too");
+    OK(closes_only_open_descriptors(), "a child closes the open descriptors, not every number");
     OK(wait(NULL) < 0, "the refused children were reaped");
 }
 
