@@ -2,8 +2,11 @@
 /* Runs calls that block side by side, on the calling thread and a few helper threads.
  *
  * The helpers begin with the first call that can use them, and inherit its signal mask and its
- * processors. They never end, because Linux sends a child its PR_SET_PDEATHSIG when the thread that
- * started it ends. Between calls they sleep. Only one thread may call this. */
+ * scheduling. On Linux renice, taskset, chrt and ionice change one thread only, so the caller works
+ * alone while its scheduling differs from theirs.
+ *
+ * They never end, because Linux sends a child its PR_SET_PDEATHSIG when the thread that started
+ * it ends. Between calls they sleep. Only one thread may call this. */
 #ifndef OS_PARALLEL_H
 #define OS_PARALLEL_H
 

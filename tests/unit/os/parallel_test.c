@@ -82,10 +82,29 @@ static void test_overlap(void)
     EQUAL(meeting.met, PARALLEL_LANES, "calls that wait for each other all end");
 }
 
+enum { NICEST = 19 };
+
+static void count_others(void *context, size_t index, unsigned lane)
+{
+    atomic_int *others = context;
+    (void)index, (void)lane;
+    usleep(1000);
+    *others += getpriority(PRIO_PROCESS, 0) != NICEST;
+}
+
+static void test_renice(void)
+{
+    atomic_int others = 0;
+    setpriority(PRIO_PROCESS, 0, NICEST);
+    parallel_for(CALLS, count_others, &others);
+    EQUAL(others, 0, "every call has the nice value that the caller got after the helpers began");
+}
+
 int main(void)
 {
     TEST(test_without_threads);
     TEST(test_each_once);
     TEST(test_overlap);
+    TEST(test_renice);
     return tap_done();
 }
