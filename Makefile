@@ -7,13 +7,17 @@
 #   make check-all           also long repetitions, sanitizers, other builds and systems
 #   make install PREFIX=DIR  installs (DESTDIR= is honoured)
 #
-# OFFLINE=1 installs no packages. BUILD=DIR builds elsewhere. MESON_OPTIONS=... goes to meson setup.
+# OFFLINE=1 installs no packages. BUILD=DIR builds elsewhere, JOBS=N with N compilers at a time.
+# MESON_OPTIONS=... goes to meson setup.
 # With STRICT=1 a check fails on a skip that tests/skips.txt does not list.
 
 PREFIX ?= /usr/local
 BUILD ?= build
 MESON_OPTIONS ?=
 JOBS ?=
+ifneq ($(words $(BUILD)),1)
+$(error BUILD must name one folder, without a blank)
+endif
 
 # Root in a container may try everything: our own runs are isolated by their own PVM_TMP.
 export PVM_ALLOW_ROOT = 1
@@ -76,9 +80,7 @@ install: deps-build
 	@tools/install.py $(BUILD) $(MESON_OPTIONS)
 
 uninstall:
-	@test -f $(BUILD)/meson-logs/install-log.txt || \
-	    { echo "make: $(BUILD) knows of no installation; uninstall where you installed" >&2; exit 1; }
-	@ninja -C $(BUILD) --quiet uninstall
+	@tools/uninstall.py $(BUILD)
 
 # All packages, built and tested in fresh roots (docs/releasing.md).
 dist:
@@ -108,13 +110,15 @@ lint: deps-lint
 format: deps-format
 	@tools/format.sh
 
+# Only what a build or a check has made.
 clean:
-	rm -rf $(BUILD) build-*
+	rm -rf $(patsubst %/meson-private,%,$(wildcard $(BUILD)/meson-private build-*/meson-private)) \
+	    $(wildcard build-release build-debian1[23])
 
 deps-%:
 	@tools/deps.sh $*
 
 help:
-	@sed -n '3,11s/^# *//p' Makefile
+	@sed -n '3,12s/^# *//p' Makefile
 	@echo "more: build check-ci check-sanitizers check-debian13 bench dist uninstall asan tsan generic"
 	@echo "      musl clang fuzz night lint format clean"

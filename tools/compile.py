@@ -25,6 +25,7 @@ class Progress:
         self.is_line_open = False
         self.due_s = 0.0
         self.unshown = b""
+        self.done = self.total = 0
 
     def write(self, text: bytes) -> None:
         sys.stdout.buffer.write((ERASE if self.is_line_open else b"") + text)
@@ -32,6 +33,7 @@ class Progress:
         self.is_line_open = False
 
     def count(self, done: int, total: int) -> None:
+        self.done, self.total = done, total
         line = b"compiling: %d of %d" % (done, total)
         if self.is_terminal:
             self.write(line)
@@ -44,6 +46,8 @@ class Progress:
 
     def end(self, is_complete: bool) -> None:
         """After a failure the compiler's message stays the last thing on the screen."""
+        if is_complete and self.done < self.total:  # ninja found that the rest need not run
+            self.count(self.done, self.done)
         if self.is_line_open:
             self.is_line_open = False
             self.write(b"\n")

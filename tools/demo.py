@@ -23,7 +23,7 @@ def say(words):
 def show_console(machine, commands):
     outcome = machine.console(commands, 60)
     print("\n".join(line for line in outcome.out.splitlines()
-                    if line.strip() and line != "pvmd already running."), flush=True)
+                    if line.strip() and not line.startswith("pvmd ")), flush=True)
     if outcome.err.strip():
         print(outcome.err.strip(), file=sys.stderr)
 
@@ -70,8 +70,9 @@ def demo(build, picture):
         say("They draw a picture. On the way kill -9 ends the daemon of %s" % victim_of(machine)[0])
         if draw(machine, picture) != 0:
             raise pvmtest.Failure("the job failed")
-        say("The machine without the lost host, then its end")
+        say("The machine without the lost host")
         show_console(machine, "conf\nquit")
+        say("halt ends it")
         machine.halt()
         machine.expect_nothing_left()
     say("Nothing is left of it: no process, no socket, no file but %s" % picture)

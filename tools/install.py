@@ -92,6 +92,18 @@ def tell_loader() -> None:
         print("ldconfig failed; programs may need LD_LIBRARY_PATH")
 
 
+def tell_use(prefix: str) -> None:
+    if f"{prefix}/bin" not in os.get_exec_path():
+        print(f"to use it: export PATH={shlex.quote(prefix + '/bin')}:$PATH")
+    folder = prefix + "/lib/pkgconfig"
+    if " " in prefix:
+        print("the prefix has a blank, at which aimk and $(pkg-config ...) split it; to compile, "
+              "quote -I and -L yourself")
+    elif prefix not in ("/usr", "/usr/local") and os.path.isdir(folder):
+        print(f"to compile: export PKG_CONFIG_PATH={shlex.quote(folder)}; "
+              "cc program.c $(pkg-config --cflags --libs pvm3)")
+
+
 def name_left_out(build: pathlib.Path) -> None:
     installed = {target["name"] for target in introspect(build, "targets") if target["installed"]}
     options = {option["name"]: option["value"] for option in introspect(build, "buildoptions")}
@@ -126,8 +138,8 @@ def main() -> None:
     if not staging:
         tell_loader()
     print(f"installed in {destination}")
-    if not staging and f"{prefix}/bin" not in os.get_exec_path():
-        print(f"to use it: export PATH={shlex.quote(prefix + '/bin')}:$PATH")
+    if not staging:
+        tell_use(prefix)
     name_left_out(build)
 
 

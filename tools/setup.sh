@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
 # Runs `meson setup` and explains its failures. An existing folder keeps its options; it is
-# configured again when a compiler or a library has come or gone.
+# configured again for new ones, and when a compiler or a library has come or gone.
 #
 #   setup.sh DIR [meson option...]
 set -eu
@@ -15,9 +15,13 @@ if ! mkdir -p "$dir" 2>/dev/null || ! [ -w "$dir" ]; then
     exit 1
 fi
 absent=$(tools/deps.sh absent)
+options=$* options_before=$(cat "$dir/options" 2>/dev/null || true)
 if [ -e "$dir/build.ninja" ]; then
-    if [ -e "$dir/absent" ] && [ "$absent" = "$(cat "$dir/absent")" ]; then exit 0; fi
-    set -- --reconfigure
+    if [ -e "$dir/absent" ] && [ "$absent" = "$(cat "$dir/absent")" ] &&
+        [ "${options:-$options_before}" = "$options_before" ]; then
+        exit 0
+    fi
+    set -- --reconfigure "$@"
 fi
 echo "configuring $dir"
 log=$dir/setup.log
@@ -27,3 +31,4 @@ if ! meson setup "$dir" . "$@" >"$log" 2>&1; then
     exit 1
 fi
 echo "$absent" >"$dir/absent"
+echo "$options" >"$dir/options"

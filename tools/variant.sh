@@ -17,6 +17,7 @@ build=$plain/$kind
 [ $# -lt 2 ] || shift 2
 
 setup() {
+    tools/setup.sh "$plain"
     tools/setup.sh "$build" "$@"
     tools/compile.py "$build"
 }
@@ -46,7 +47,6 @@ musl)
 clang)
     command -v clang >/dev/null || { echo "clang is not installed"; exit 77; }
     CC=clang setup -Dwerror=true
-    tools/setup.sh "$plain"
     tools/compile.py "$plain" sim/pvmsim
     PVM_TEST_FULL=1 tests/scenario/same_runs.py "$plain/sim/pvmsim" "$build/sim/pvmsim" ;;
 fuzz)

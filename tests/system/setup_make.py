@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs tools/compile.py and tools/install.py in a project of a few steps that needs no
-compiler. deps.sh and ldconfig are mocks; sudo is root with SUDO_UID."""
+"""Runs tools/compile.py, install.py, uninstall.py and `make clean` in a project of a few steps that
+needs no compiler. deps.sh and ldconfig are mocks; sudo is root with SUDO_UID."""
 import os
 import pathlib
 import pty
@@ -26,9 +26,15 @@ build b: touch a
 build c: touch b
 build bad: fail
 build long: hang
+rule look
+  command = true
+  restat = 1
+build old: look c
+build new: touch old
 default c
 """
 PROJECT = """project('small')
+install_data('include/pvm3.h', install_dir: 'include')
 custom_target('pvm3.mod', output: 'pvm3.mod', command: ['touch', '@OUTPUT@'], install: true,
               install_dir: 'include')
 """
@@ -62,6 +68,13 @@ def compiling(tap, machine):
             line = shown.readline()
         counts = (b"compiling: %d of 3" % n for n in (1, 2, 3))
         assert line == b"\r\x1b[K".join(counts) + b"\r\n", line
+    with tap.story("the count ends even where ninja drops steps"):
+        for name in "old", "new":
+            (folder / name).touch()
+            os.utime(folder / name, (1, 1))
+        machine.run(command + ["new"])
+        (folder / "c").unlink()
+        assert machine.run(command + ["new"]).out.endswith("compiling: 2 of 2\n")
     with tap.story("a compiler's message comes whole, with the status"):
         outcome = machine.run(command + ["bad"])
         assert outcome.status == 1 and "\nx.c:1: error: one\n  two\n" in outcome.out, outcome
@@ -80,9 +93,38 @@ def compiling(tap, machine):
             machine.expect_nothing_left()
 
 
+def removing(tap, machine, source):
+    """The last installation from the build folder `staged` is in ~/x/x."""
+    def make(*words):
+        return machine.run(["make", "BUILD=staged", *words], cwd=source)
+
+    header = machine.tmp / "x/x/include/pvm3.h"
+    with tap.story("uninstall removes nothing where another installation is named"):
+        for words in ["PREFIX=/opt/x", "DESTDIR=~/staging"], ["DESTDIR=~/staging"], ["PREFIX=/x"]:
+            outcome = make("uninstall", *words)
+            assert outcome.status and "nothing was removed" in outcome.err, outcome
+        assert header.exists()
+    with tap.story("uninstall fails if a file stays, and then finishes"):
+        header.parent.rename(machine.tmp / "x/aside")
+        header.parent.symlink_to("include")  # a loop, which even root cannot follow
+        outcome = make("uninstall")
+        assert outcome.status and "files stay" in outcome.err, outcome
+        header.parent.unlink(missing_ok=True)
+        os.renames(machine.tmp / "x/aside", header.parent)
+        assert make("uninstall", "PREFIX=/x", "DESTDIR=~/x").status == 0 and not header.exists()
+        assert "knows of no installation" in make("uninstall").err
+    with tap.story("clean removes only build folders"):
+        write(source / "build-notes/mine", "")
+        assert make("clean", "BUILD=include").status == 0
+        assert "without a blank" in make("clean", "BUILD=staged tools").err
+        assert make("clean").status == 0 and not (source / "staged").exists()
+        assert all((source / name).exists() for name in ("build-notes", "include", "tools"))
+
+
 def installing(tap, machine):
     source, home = machine.tmp / "pvm", machine.tmp
-    for name in "tools/compile.py", "tools/install.py", "tools/setup.sh", "include/pvm3.h":
+    for name in "tools/compile.py", "tools/install.py", "tools/setup.sh", "include/pvm3.h", \
+                "tools/uninstall.py", "Makefile":
         write(source / name, (machine.build.source / name).read_text())
     write(source / "tools/deps.sh", "#!/bin/sh\n")
     write(source / "meson.build", PROJECT)
@@ -110,6 +152,10 @@ def installing(tap, machine):
         assert "left out: `pvm web`; install libmicrohttpd-dev" in said.splitlines()[-1], said
         assert (home / "staging/opt/x/include/pvm3.mod").exists()
         assert not (home / "ldconfig").exists(), "DESTDIR needs no ldconfig"
+    with tap.story("a build folder takes new options, and refuses wrong ones"):
+        assert "left out" not in install("staged", "-Dweb=disabled", PREFIX="/x", DESTDIR="~/x")
+        assert "nonsense" in install("staged", "-Dnonsense=1", status=1, PREFIX="/x", DESTDIR="~/x")
+    removing(tap, machine, source)
     name = "sudo leaves no file of root in a new or an old build folder, and runs ldconfig"
     if os.geteuid() != 0:
         tap.skip(name, "needs root")
@@ -125,7 +171,7 @@ def installing(tap, machine):
             assert not of_root, of_root
             assert (home / "prefix/include/pvm3.mod").stat().st_uid == 0
             assert (home / "ldconfig").read_text() == "called\n" * count
-            os.chown(source / "build/.ninja_log", 0, 0)  # as after `sudo make uninstall`
+            os.chown(source / "build/.ninja_log", 0, 0)  # as after `sudo make`
 
 
 def main():
