@@ -6,6 +6,8 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* ---- SIGTERM of a daemon that halts ---- */
@@ -13,16 +15,32 @@
 static struct {
     pid_t daemon;
     char socket[4096];
+    struct stat socket_status;
     int enrolment;
     _Atomic int halted_enrolment;
     struct sigaction previous;
+    _Atomic bool is_enrolling; /* the daemon's pid is not known yet, so the signal is held */
+    _Atomic bool is_held;
+    _Atomic pid_t held_from;
 } halt;
 
-/* A daemon removes its socket before it ends its tasks. That tells a halt from pvm_kill(). */
+/* A daemon removes its socket before it ends its tasks. That tells a halt from pvm_kill(). The next
+ * daemon may have made its own by now. */
+static bool is_socket_gone(void)
+{
+    struct stat now;
+    return stat(halt.socket, &now) < 0 || now.st_ino != halt.socket_status.st_ino ||
+           now.st_mtim.tv_sec != halt.socket_status.st_mtim.tv_sec ||
+           now.st_mtim.tv_nsec != halt.socket_status.st_mtim.tv_nsec;
+}
+
 static void on_terminate(int number, siginfo_t *info, void *context)
 {
     const int saved_errno = errno;
-    if (info->si_pid == halt.daemon && access(halt.socket, F_OK) < 0) {
+    if (halt.is_enrolling) {
+        halt.held_from = info->si_pid;
+        halt.is_held = true;
+    } else if (info->si_pid == halt.daemon && is_socket_gone()) {
         halt.halted_enrolment = halt.enrolment;
     } else if (halt.previous.sa_flags & SA_SIGINFO) {
         halt.previous.sa_sigaction(number, info, context);
@@ -35,9 +53,37 @@ static void on_terminate(int number, siginfo_t *info, void *context)
     errno = saved_errno;
 }
 
-static PyObject *core_survive_halt(PyObject *module, PyObject *args)
+static void catch_terminate(void)
 {
     struct sigaction action = {.sa_sigaction = on_terminate, .sa_flags = SA_SIGINFO}, previous;
+    sigemptyset(&action.sa_mask);
+    sigaction(SIGTERM, &action, &previous);
+    if (previous.sa_sigaction != on_terminate)
+        halt.previous = previous;
+}
+
+static PyObject *core_hold_terminate(PyObject *module, PyObject *unused)
+{
+    halt.is_enrolling = true;
+    catch_terminate();
+    Py_RETURN_NONE;
+}
+
+/* A signal that was held is a halt if it came from the daemon, or if the daemon went away. */
+static PyObject *core_release_terminate(PyObject *module, PyObject *daemon_went)
+{
+    halt.is_enrolling = false;
+    if (!atomic_exchange(&halt.is_held, false))
+        Py_RETURN_NONE;
+    if (halt.daemon && halt.held_from == halt.daemon)
+        halt.halted_enrolment = halt.enrolment;
+    else if (!PyObject_IsTrue(daemon_went))
+        raise(SIGTERM);
+    Py_RETURN_NONE;
+}
+
+static PyObject *core_survive_halt(PyObject *module, PyObject *args)
+{
     const char *socket;
     int daemon;
     if (!PyArg_ParseTuple(args, "iy", &daemon, &socket))
@@ -45,10 +91,8 @@ static PyObject *core_survive_halt(PyObject *module, PyObject *args)
     halt.daemon = daemon;
     halt.enrolment = current_enrolment();
     snprintf(halt.socket, sizeof(halt.socket), "%s", socket);
-    sigemptyset(&action.sa_mask);
-    sigaction(SIGTERM, &action, &previous);
-    if (previous.sa_sigaction != on_terminate)
-        halt.previous = previous;
+    stat(halt.socket, &halt.socket_status);
+    catch_terminate();
     Py_RETURN_NONE;
 }
 
@@ -156,6 +200,8 @@ static PyObject *core_exit_on_message(PyObject *module, PyObject *args)
 int process_init(PyObject *module)
 {
     static PyMethodDef methods[] = {{"survive_halt", core_survive_halt, METH_VARARGS, NULL},
+                                    {"hold_terminate", core_hold_terminate, METH_NOARGS, NULL},
+                                    {"release_terminate", core_release_terminate, METH_O, NULL},
                                     {"halted_enrolment", core_halted_enrolment, METH_NOARGS, NULL},
                                     {"uninterrupted", core_uninterrupted, METH_VARARGS, NULL},
                                     {"toggle_busy", core_toggle_busy, METH_NOARGS, NULL},

@@ -88,6 +88,22 @@ def release_socket() -> None:
         os.unsetenv("PVMSOCK")
 
 
+@contextmanager
+def _halt_survived() -> Iterator[None]:
+    """Covers an enrolment until survive_halt() knows the daemon, which may halt just then."""
+    before, daemon_went = state.enrolment, False
+    if "PVMEPID" not in os.environ:
+        _core.hold_terminate()
+    try:
+        yield
+    except errors.Error as error:
+        daemon_went = error.code == lib.PvmSysErr and state.enrolment != before
+        raise
+    finally:
+        _core.release_terminate(daemon_went)
+
+
+@_halt_survived()
 def _enrol() -> None:
     tid = _core.enrol(threading.main_thread().ident)
     state.enrolment, state.host = _core.enrolment(), lib.tidtohost(tid)

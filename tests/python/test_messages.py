@@ -4,6 +4,7 @@ import os
 import random
 import shutil
 import signal
+import subprocess
 import struct
 import threading
 
@@ -257,6 +258,37 @@ def test_python_survives_reset_and_halt_but_not_kill(vm, command):
     vm.console("reset\n" + {"halt": "halt", "kill": "kill " + tid}[command])
     assert process.wait(60) == (0 if command == "halt" else -signal.SIGTERM)
     assert command == "kill" or lines.next() == "halted"
+
+
+@pytest.mark.parametrize("command", ["halt", "term"])
+def test_a_halt_spares_a_script_that_just_enrols_but_other_signals_do_not(vm, command):
+    process, lines = vm.background("""
+        import os, pvm
+        def wait(*arguments, inquire=pvm._session.inquire):
+            print("enrolled")
+            os.read(0, 1)
+            return inquire(*arguments)
+        pvm._session.inquire = wait
+        try:
+            pvm.me()
+        except pvm.Error:
+            pass
+    """, stdin=subprocess.PIPE)
+    lines.next()
+    vm.halt() if command == "halt" else process.terminate()
+    process.stdin.close()
+    assert process.wait(60) == (0 if command == "halt" else -signal.SIGTERM)
+
+
+def test_a_halt_spares_a_script_although_the_next_daemon_is_there_already(vm):
+    process, lines = vm.background("import pvm; print(pvm.me()); input()", stdin=subprocess.PIPE)
+    lines.next()
+    process.send_signal(signal.SIGSTOP)
+    vm.halt()
+    vm.start()
+    process.send_signal(signal.SIGCONT)
+    process.communicate(b"\n", 60)
+    assert process.returncode == 0
 
 
 def test_start_outlives_the_script_and_counts_local_hosts(box):
