@@ -230,16 +230,27 @@ static bool is_unfit(const struct fi_info *info)
     return false;
 }
 
+/* In libfabric 1.18 net became tcp. When ofi_rxm passes through to that one, a message that comes
+ * before its receive is posted crashes the task (seen in 2.1). */
+static bool crashes(const char *provider)
+{
+    const char *passes = getenv("FI_OFI_RXM_ENABLE_PASSTHRU");
+    return fi_version() >= FI_VERSION(1, 18) && strcmp(provider, "tcp;ofi_rxm") == 0 && passes &&
+           strcmp(passes, "0") != 0;
+}
+
 /* fi_getinfo() lists the best provider first. */
 static struct fi_info *choose(const char *provider)
 {
+    if (provider && crashes(provider))
+        provider = "tcp"; /* it needs no layer there */
     struct fi_info *hints = hints_create(provider), *all = NULL;
     if (!hints)
         return NULL;
     const int status = fi_getinfo(FI_VERSION(1, 9), NULL, NULL, 0, hints, &all);
     fi_freeinfo(hints);
     struct fi_info *info = status == 0 ? all : NULL;
-    while (info && !provider && is_unfit(info))
+    while (info && (crashes(info->fabric_attr->prov_name) || (!provider && is_unfit(info))))
         info = info->next;
     struct fi_info *chosen = info ? fi_dupinfo(info) : NULL;
     if (all)

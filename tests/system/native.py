@@ -5,6 +5,7 @@ threads.c by a library that takes all tasks of this host for such (tests/nodes),
 of libfabric."""
 import functools
 import pathlib
+import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
@@ -83,7 +84,8 @@ THREADS = (
     ("signals", "a signal handler leaves, whatever its thread was doing"),
     ("forks", "children are tasks of their own"),
 )
-# Of libfabric 1.17 "net" now and then never ends a long datagram.
+# Of libfabric 1.17 "net" now and then never ends a long datagram. From 1.18 on it is "tcp", which
+# then runs the stories that pass through the layer.
 PROVIDERS = {"tcp;ofi_rxm": STORIES,
              "net": [story for story in STORIES
                      if story[1] in ("direct forbidden", "direct full") and
@@ -136,6 +138,8 @@ def main():
         pvmtest.skip_all("built without libfabric")
     tap = pvmtest.Tap()
     only, chosen = sys.argv[1:], []
+    if subprocess.call(["pkg-config", "--atleast-version=1.18", "libfabric"]) == 0:
+        del PROVIDERS["net"]
     for provider, stories in PROVIDERS.items():
         for row, command, words, environment, numbers in stories:
             if only and not {command, command.split()[1], provider, str(row)} & set(only):
