@@ -60,6 +60,11 @@ bool limits_can_take_task(void)
     return limits_can_spare(SPARE_BYTES);
 }
 
+bool limits_can_take_connection(void)
+{
+    return limits_can_spare(SPARE_BYTES / 2);
+}
+
 void limits_short_slices(void)
 {
 #if defined(PLATFORM_LINUX) && defined(SYS_sched_setattr)

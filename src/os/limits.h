@@ -18,9 +18,11 @@ void limits_trim_heap(void);
 /* Whether 384 KiB would remain after |size_bytes| more. Work that can be refused asks first: a
  * daemon must end if it has no memory for a message between hosts, and libuv aborts. */
 bool limits_can_spare(size_t size_bytes);
-/* Whether twice as much remains: new processes and connections are refused before the tasks that
- * run lack anything. */
+/* Whether twice as much remains: new processes are refused before the tasks that run lack
+ * anything. */
 bool limits_can_take_task(void);
+/* Connections are refused later than processes, so that a console can still end those. */
+bool limits_can_take_connection(void);
 /* Requests short time slices, which the kernel schedules sooner: other hosts' leases depend on this
  * daemon's latency. Children do not inherit the setting. It has no effect before Linux 6.12, or
  * under a policy set with chrt(1). */

@@ -54,7 +54,7 @@ static void on_watch(void *context, int events)
 struct stream *stream_create(struct loop *loop, int fd, const struct stream_handler *handler)
 {
     CHECK(handler->header_bytes <= STREAM_HEADER_BYTES_MAX);
-    struct stream *stream = limits_can_take_task() ? mem_calloc(1, sizeof(*stream)) : NULL;
+    struct stream *stream = limits_can_take_connection() ? mem_calloc(1, sizeof(*stream)) : NULL;
     if (!stream)
         return NULL;
     stream->chunk = buf_create(STREAM_SMALL_CHUNK_BYTES);
