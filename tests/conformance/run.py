@@ -206,7 +206,9 @@ def main():
     options.module = pathlib.Path(options.tree or "", "src", "libfpvm").resolve()
     languages = {".c"}
     if fortran_missing(options):
-        tap.skip("programs in Fortran", fortran_missing(options))
+        for program in (chosen(HERE, options, {".f", ".f90"}) +
+                        chosen(HERE / "ours", options, {".f", ".f90"})):
+            tap.skip(program.name, fortran_missing(options))
     else:
         languages |= {".f", ".f90"}
     programs = chosen(HERE, options, languages)
