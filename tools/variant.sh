@@ -34,7 +34,8 @@ asan)
         --patience 5 "$@" ;;
 tsan)
     setup -Db_sanitize=thread -Db_lundef=false -Doptimization=1
-    export TSAN_OPTIONS=report_signal_unsafe=0 # PVM programs call pvm_exit() in signal handlers
+    # A daemon's report must end it, to be seen. Programs call pvm_exit() in signal handlers.
+    export TSAN_OPTIONS=halt_on_error=1:report_signal_unsafe=0
     tools/check.py "$build" --suite threads --patience 5 "$@" ;;
 generic)
     setup -Dplatform=generic

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/str.h"
 
-#include <stdbool.h>
+#include <stdatomic.h>
 #include <time.h>
 #ifdef PLATFORM_LINUX
 #include <sys/timerfd.h>
@@ -40,13 +40,10 @@ static clockid_t clock_choose(void)
 
 int clock_id(void)
 {
-    static clockid_t chosen;
-    static bool is_chosen;
-    if (!is_chosen) {
-        chosen = clock_choose();
-        is_chosen = true;
-    }
-    return (int)chosen;
+    static atomic_int chosen = -1; /* threads that come at once all choose the same */
+    if (chosen < 0)
+        chosen = (int)clock_choose();
+    return chosen;
 }
 
 uint64_t clock_now_ns(void)

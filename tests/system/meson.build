@@ -60,7 +60,7 @@ system_tags = {
   'sanitize': ['across', 'attach', 'badinput', 'cluster', 'console_pipe', 'crash', 'direct',
                'groups', 'masterkill', 'nodes_lost', 'run_usage', 'services', 'tracing',
                'web_server'],
-  'threads': ['spawn_many', 'threads'],
+  'threads': ['cluster', 'groups', 'threads', 'web_server'],
 }
 found = run_command(names_in, meson.current_source_dir(), '.py', check: true)
 foreach name : found.stdout().split()
