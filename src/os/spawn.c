@@ -363,6 +363,8 @@ static bool is_refusal(int failure)
 /* Returns as spawn_process(), but the negative errno value for a refusal. */
 static int start_by_clone(struct launch *launch, pid_t *pid)
 {
+    if (!CAN_CLONE) /* the thread sanitizer's vfork() does not wait for the exec */
+        return start_by_fork(launch, pid);
     const pid_t child = start_in_our_memory(launch);
     if (child < 0)
         return is_refusal(errno) ? -errno : errno;
