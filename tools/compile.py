@@ -61,17 +61,21 @@ def run(command: list[str]) -> int:
     environment = dict(os.environ, NINJA_STATUS=STATUS)
     if progress.is_terminal:
         environment["CLICOLOR_FORCE"] = "1"
-    ninja = subprocess.Popen(command, env=environment, stdout=subprocess.PIPE,
-                             stderr=subprocess.STDOUT)
+    ninja: subprocess.Popen[bytes] | None = None
     signals: list[int] = []
 
     def pass_on(number: int, _frame: object) -> None:
         signals.append(number)
-        ninja.send_signal(number)
+        if ninja:
+            ninja.send_signal(number)
 
     for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
         if signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, pass_on)
+    ninja = subprocess.Popen(command, env=environment, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT)
+    if signals:  # it came during the start
+        ninja.send_signal(signals[0])
     assert ninja.stdout
     with ninja:
         for line in ninja.stdout:
