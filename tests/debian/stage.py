@@ -115,12 +115,13 @@ class Stage:
 class Running:
     """A program that goes on while the story does; what it says is read meanwhile."""
 
-    def __init__(self, stage, name, *arguments):
+    def __init__(self, stage, name, *arguments, **variables):
         # They think nobody waits for what they say.
         command = ["stdbuf", "-o0", str(DEBIAN / name), *arguments]
-        self.process = subprocess.Popen(command, env=stage.vm.env, cwd=stage.vm.tmp,
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                        stderr=subprocess.STDOUT, start_new_session=True)
+        self.process = subprocess.Popen(command, env={**stage.vm.env, **variables},
+                                        cwd=stage.vm.tmp, stdin=subprocess.PIPE,
+                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                        start_new_session=True)
         self.name = name
         self.text = ""
 
