@@ -3,6 +3,7 @@
 #include "core.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -19,7 +20,7 @@ static struct {
     int enrolment;
     _Atomic int halted_enrolment;
     struct sigaction previous;
-    _Atomic bool is_enrolling; /* the daemon's pid is not known yet, so the signal is held */
+    _Atomic bool is_enrolling; /* the daemon's pid is not known yet, so its signal is held */
     _Atomic bool is_held;
     _Atomic pid_t held_from;
 } halt;
@@ -34,10 +35,28 @@ static bool is_socket_gone(void)
            now.st_mtim.tv_nsec != halt.socket_status.st_mtim.tv_nsec;
 }
 
+/* False only if |pid| is known to be another program. */
+static bool may_be_daemon(pid_t pid)
+{
+    char path[32] = "/proc/", name[4];
+    size_t end = strlen(path);
+    for (pid_t rest = pid; rest > 0; rest /= 10)
+        end++;
+    memcpy(path + end, "/comm", sizeof("/comm"));
+    for (pid_t rest = pid; rest > 0; rest /= 10) /* snprintf() is not safe in a handler */
+        path[--end] = (char)('0' + rest % 10);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return pid > 0;
+    const ssize_t length = read(fd, name, sizeof(name));
+    close(fd);
+    return length <= 0 || (length == sizeof(name) && memcmp(name, "pvmd", sizeof(name)) == 0);
+}
+
 static void on_terminate(int number, siginfo_t *info, void *context)
 {
     const int saved_errno = errno;
-    if (halt.is_enrolling) {
+    if (halt.is_enrolling && may_be_daemon(info->si_pid)) {
         halt.held_from = info->si_pid;
         halt.is_held = true;
     } else if (info->si_pid == halt.daemon && is_socket_gone()) {

@@ -275,8 +275,11 @@ def test_a_halt_spares_a_script_that_just_enrols_but_other_signals_do_not(vm, co
             pass
     """, stdin=subprocess.PIPE)
     lines.next()
-    vm.halt() if command == "halt" else process.terminate()
-    process.stdin.close()
+    if command == "halt":
+        vm.halt()
+        process.stdin.close()
+    else:
+        process.terminate()  # it must end although its enrolment does not
     assert process.wait(60) == (0 if command == "halt" else -signal.SIGTERM)
 
 
