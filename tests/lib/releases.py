@@ -13,7 +13,8 @@ RELEASES = {release.commit: release for release in (Release("7c5368b", "0.1.0", 
                                                     Release("b334562", "4.0.0", 5),
                                                     Release("ad275017", "4.0.0", 5),
                                                     Release("94cf1c89", "4.0.0", 6),
-                                                    Release("22b44357", "4.0.0", 7))}
+                                                    Release("22b44357", "4.0.0", 7),
+                                                    Release("7f6cdc14", "4.0.0", 9))}
 TARGETS = ["src/pvmd/pvmd", "src/console/pvm", "src/tracer/tracer", "examples/farm/farm",
            "src/libpvm/libpvm3.a", "src/libpvm/libpvm3seal.so", "src/libgpvm/libgpvm3.a",
            "src/libgpvm/libgpvm3.so.3.4.6"]

@@ -24,7 +24,7 @@ import releases  # noqa: E402
 MIB = 1 << 20
 NO_MEM = -10
 LIMIT_S = 90
-PROMISED = ("7c5368b", "ad275017", "94cf1c89", "22b44357")
+PROMISED = ("7c5368b", "ad275017", "94cf1c89", "22b44357", "7f6cdc14")
 # As with ssh, the daemon is no child of its master.
 RSH = '#!/bin/sh\nshift\nsh -c "$*"\nexit $?\n'
 
