@@ -35,6 +35,7 @@ struct job {
     struct job *probed;      /* the other way */
     unsigned tries;
     uint64_t due_ns;         /* of the next try */
+    uint64_t logins;         /* starters->logins when it was last dropped */
     bool has_output;
     bool done;               /* answered, failed or cancelled: no further result */
     bool is_counted;         /* in |waited_count| */
@@ -49,6 +50,7 @@ struct starters {
     struct list pending;
     struct list running;
     size_t waited_count; /* running jobs that occupy a slot */
+    uint64_t logins;     /* that have succeeded, probes included */
     struct loop_timer *kick; /* begins jobs from the loop, never from inside a caller */
 };
 
@@ -132,6 +134,7 @@ static void job_line(void *context, enum command_stream stream, const char *line
         log_line(starters->log, LOG_LEVEL_INFO, "stderr@%s: %s", job->host, line);
         return;
     }
+    starters->logins += !job->has_output;
     job->has_output = true;
     const struct starter_handler *handler = &starters->handler;
     if (!job->done && handler->progress && handler->progress(handler->context, job->ticket, line)) {
@@ -160,10 +163,18 @@ static void job_fail(struct job *job, const char *how)
     starters->handler.failed(starters->handler.context, job->ticket, words);
 }
 
+/* While other logins succeed, it may be our own that fill the server. */
+static bool job_may_repeat(const struct job *job)
+{
+    return starter_is_drop(job->last_error) && !job->has_output && !job->done &&
+           (job->tries < STARTER_TRIES || job->logins != job->starters->logins);
+}
+
 /* The pause is random, or the logins that were dropped together would come together again. */
 static void job_repeat(struct job *job)
 {
-    const uint64_t pause_ns = FIRST_PAUSE_NS << (job->tries - 1);
+    const uint64_t pause_ns = FIRST_PAUSE_NS << MIN_OF(job->tries - 1, STARTER_TRIES - 2u);
+    job->logins = job->starters->logins;
     job->due_ns = clock_now_ns() + pause_ns + rand_u64() % (pause_ns / 2);
     job->last_error[0] = '\0';
     job_close_input(job);
@@ -185,11 +196,11 @@ static void job_ended(void *context, int wait_status, bool timed_out)
     else if (wait_status == 0)
         str_copy(how, sizeof(how), "ended without the answer of a new pvmd");
     starters->handler.process(starters->handler.context, command_pid(job->command), false);
+    starters->logins += job->ticket == PROBE_TICKET && wait_status == 0;
     if (job->probed && wait_status == 0)
         job_close_input(job->probed);
     job->command = NULL; /* it frees itself after this */
-    if (starter_is_drop(job->last_error) && !job->has_output && !job->done && !timed_out &&
-        job->tries < STARTER_TRIES) {
+    if (!timed_out && job_may_repeat(job)) {
         job_repeat(job);
         return;
     }
@@ -249,6 +260,22 @@ static struct job *first_due(struct starters *starters, uint64_t now_ns)
     return NULL;
 }
 
+/* When begin_pending() must run again, or UINT64_MAX. */
+static uint64_t next_look_ns(struct starters *starters, uint64_t now_ns)
+{
+    const uint64_t usual_ns = now_ns + STARTER_SLOW_NS / 4;
+    uint64_t next_ns = UINT64_MAX;
+    LIST_EACH(pos, following, &starters->running) {
+        if (LIST_ENTRY(pos, struct job, link)->input >= 0)
+            next_ns = usual_ns;
+    }
+    LIST_EACH(pos, following, &starters->pending) {
+        const uint64_t due_ns = LIST_ENTRY(pos, struct job, link)->due_ns;
+        next_ns = MIN_OF(next_ns, now_ns < due_ns && due_ns < usual_ns ? due_ns : usual_ns);
+    }
+    return next_ns;
+}
+
 static void begin_pending(void *context)
 {
     struct starters *starters = context;
@@ -265,11 +292,9 @@ static void begin_pending(void *context)
     for (struct job *job; starters->waited_count < STARTERS_AT_ONCE_MAX &&
                           (job = first_due(starters, now_ns));)
         job_begin(job);
-    bool must_look = !list_is_empty(&starters->pending);
-    LIST_EACH(pos, following, &starters->running)
-        must_look |= LIST_ENTRY(pos, struct job, link)->input >= 0;
-    if (must_look)
-        loop_timer_set(starters->kick, now_ns + STARTER_SLOW_NS / 4);
+    const uint64_t next_ns = next_look_ns(starters, now_ns);
+    if (next_ns != UINT64_MAX)
+        loop_timer_set(starters->kick, next_ns);
 }
 
 /* ---- the queue ---- */

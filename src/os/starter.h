@@ -3,7 +3,8 @@
  * within STARTER_LIMIT_NS. Each ticket ends once, with the daemon's answer line or an error message
  * (DMN-6). Callbacks come from the event loop.
  *
- * A login that the server drops before it has begun is repeated, STARTER_TRIES times in all.
+ * A login that the server drops before it has begun is tried STARTER_TRIES times, and then as long
+ * as another one has succeeded since its last try.
  *
  * A command may keep running after its answer, as pvmd -w does until it has joined. It then has no
  * time limit and occupies no slot. We keep its stdout open, which shows it that we are alive. */

@@ -13,6 +13,21 @@ table ip landlord {
     chain back { type nat hook postrouting priority 100; ct status dnat masquerade; }
 }
 """
+# The first host drops seven logins, the second answers during the seventh, and the third drops all.
+DROPPING = """#!/bin/sh
+drop() { echo "kex_exchange_identification: Connection closed by remote host" >&2; exit 255; }
+await() { until [ -e "$MARKS/$1" ]; do sleep 0.1; done; }
+case $1 in
+*.2)
+    try=$(echo >>"$MARKS/tries"; wc -l <"$MARKS/tries")
+    [ "$try" != 7 ] || { touch "$MARKS/seventh"; await answered; }
+    [ "$try" = 8 ] || drop ;;
+*.3) await seventh; echo welcome ;;
+*) drop ;;
+esac
+shift
+sh -c "$*"
+"""
 
 
 def udp_comes_and_goes(tap):
@@ -150,6 +165,24 @@ def busy_jump_host(tap):
             assert "stderr@" in site.log(), "no login was dropped"
 
 
+def drops_among_successes(tap):
+    with pvmtest.Machine(pvmtest.require_build()) as machine:
+        with tap.story("a dropped login gets more than seven tries while another one succeeds"):
+            rsh = machine.tmp / "rsh"
+            rsh.write_text(DROPPING)
+            rsh.chmod(0o755)
+            machine.env.update(PVM_RSH=str(rsh), PVM_CARRY="0", MARKS=str(machine.tmp))
+            (machine.tmp / "hosts").write_text("".join("&$n%d ip=127.0.0.%d\n" % (number, number)
+                                                       for number in (2, 3, 4)))
+            machine.start(str(machine.tmp / "hosts"))
+            console = machine.popen([machine.build.pvm, "add", "n2", "n3", "n4"])
+            pvmtest.wait_until(lambda: "welcome" in machine.log(), "n3 answers", 60, 0.1)
+            (machine.tmp / "answered").touch()
+            console.communicate(timeout=90)
+            assert sorted(machine.host_names()[1:]) == ["n2", "n3"], machine.log()
+            assert re.search('"n4": not added.*drops logins', machine.log()), machine.log()
+
+
 def ways_of_run(tap):
     with wallbed.site(HOSTS + ["east"]) as site:
         run = [site.machine.build.pvm, "run", "--no-local", "-S"]
@@ -185,4 +218,5 @@ def two_relays(tap):
 
 if __name__ == "__main__":
     sys.exit(main([udp_comes_and_goes, roaming, slow_line, only_bridge, forwarded_ports,
-                   another_login_node, busy_jump_host, ways_of_run, two_relays]))
+                   another_login_node, busy_jump_host, drops_among_successes, ways_of_run,
+                   two_relays]))
