@@ -40,8 +40,8 @@ struct circle {
     int count; /* of them */
     struct line line;
     int position; /* of this task */
-    /* The last plan, since a solver repeats its call. Without it, planning takes 8 % of the
-     * processor time in `bench/profiles.py build sum@host`. */
+    /* The last plan, since a solver repeats its call. Without it, a step of
+     * `bench/run build --only sum@host` takes 1.14 times as long. */
     struct plan_task planned; /* without a line if there is none */
     struct plan plan;
 };
