@@ -16,6 +16,7 @@ struct place {
     int version; /* of the members */
     bool is_member;
     bool has_sites; /* several (collective/line.h) */
+    bool has_room;  /* each member is known to have a processor */
     int size;       /* PvmNoInst if the instances have a gap */
     int plain_root; /* the tid of a root for which this view needs no roll call, or 0 */
     int tree_root;  /* the tid for which the rest is valid, or 0 */

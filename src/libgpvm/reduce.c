@@ -324,6 +324,8 @@ FLATTEN int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), vo
     const bool has_sites = status == 0 && meeting.place->has_sites;
     if (has_sites && !meeting.group.is_frozen)
         status = reduce_by_plan(&meeting, &call);
+    else if (status == 0 && !has_sites && !meeting.place->has_room)
+        meeting.place->has_room = !pvmi_group_expect(meeting.group.count);
     if (status == 0 && meeting.place->plain_root != meeting.root)
         status = meeting_prepare(&meeting, &roll, group, PVMI_TAKING_ROOT, tag);
     if (status == 0) {

@@ -154,8 +154,9 @@ int pvmi_group_check(const char *name);
 /* Call it before a part goes to |root| in an open group, at least once. */
 int pvmi_group_will_give(const char *name, int root);
 /* Reports that |tasks| members on this computer are about to wait for each other. If they are more
- * than its processors, they yield and do not spin: `bench/run build --only sum@host`. */
-void pvmi_group_expect(int tasks);
+ * than its processors, they yield and do not spin, and it returns true:
+ * `bench/run build --only sum@host,oldsum@host`. */
+int pvmi_group_expect(int tasks);
 /* Records that the program is about to learn of the end of |tid|. */
 void pvmi_group_tell(int tid);
 /* Adds the reason |text| for the error |status| that the caller is about to report. */

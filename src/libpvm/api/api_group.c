@@ -536,7 +536,7 @@ int pvmi_group_check(const char *name)
     return result_quiet(status < 0 ? status : roll.status);
 }
 
-void pvmi_group_expect(int tasks)
+int pvmi_group_expect(int tasks)
 {
     static int known;
     static unsigned crowd; /* for so many tasks */
@@ -544,9 +544,11 @@ void pvmi_group_expect(int tasks)
     if (tasks != known)
         crowd = wait_tasks_per_processor((unsigned)tasks);
     known = tasks;
-    if (crowd > 1)
+    const bool is_crowd = crowd > 1;
+    if (is_crowd)
         wait_expect_crowd(crowd);
     lock_leave();
+    return is_crowd;
 }
 
 void pvmi_group_tell(int tid)
