@@ -6,8 +6,8 @@
  *
  * Enrols, prints "ready", waits for a line on standard input, then adds a host with one call of
  * pvm_addhosts() and starts COUNT tasks with one of pvm_spawn(), without trying twice, and prints
- * "ok ADD-SECONDS SPAWN-SECONDS" or what failed. Only PvmAlready, which PVM says while somebody
- * else adds hosts, is asked again.
+ * "ok ADD-SECONDS SPAWN-SECONDS LOST" or what failed. LOST tasks got PvmHostFail, and were started
+ * by a second call. PvmAlready, which PVM says while somebody else adds hosts, is asked again.
  */
 #include <pvm3.h>
 
@@ -34,10 +34,16 @@ static int child(void)
     return 0;
 }
 
+/* Returns how many tasks needed the second call, or -1. */
 static int start_all(int count)
 {
-    int tids[COUNT_MAX];
+    int tids[COUNT_MAX], lost = 0;
     int started = pvm_spawn("again", NULL, PvmTaskDefault, NULL, count, tids);
+    for (int i = started; i > 0 && i < count; i++)
+        lost += tids[i] == PvmHostFail;
+    if (lost > 0 && started + lost == count)
+        started += pvm_spawn("again", NULL, PvmTaskDefault, NULL, lost, tids + started) == lost
+                       ? lost : 0;
     if (started < count) {
         printf("%d of %d tasks started, code %d\n", started, count,
                started < 0 ? started : tids[started]);
@@ -46,7 +52,7 @@ static int start_all(int count)
     for (int i = 0; i < count; i++)
         if (pvm_recv(tids[i], TAG_HERE) < 0)
             return -1;
-    return 0;
+    return lost;
 }
 
 int main(int argc, char **argv)
@@ -73,9 +79,10 @@ int main(int argc, char **argv)
         return 1;
     }
     double middle = now_s();
-    if (start_all(count) < 0)
+    int lost = start_all(count);
+    if (lost < 0)
         return 1;
-    printf("ok %.3f %.3f\n", middle - begin, now_s() - middle);
+    printf("ok %.3f %.3f %d\n", middle - begin, now_s() - middle, lost);
     pvm_exit();
     return 0;
 }

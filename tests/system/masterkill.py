@@ -78,6 +78,7 @@ class Repetition:
         took = time.monotonic() - begin
         if not words.startswith("ok"):
             raise pvmtest.Failure(words)
+        self.lost = int(words.split()[-1])
         return took
 
     def look(self):
@@ -91,6 +92,11 @@ class Repetition:
                 raise pvmtest.Failure("adding hosts meanwhile ended with %s" % out.decode())
         # A host that was being added may end with the master, and is then removed as silent.
         hosts = pvmtest.wait_until(self.table_is_true, "the table has the hosts that live", 60, 0.2)
+        # Until then it may be given a task, which no other host may lose.
+        half_added = self.machine.log(self.home).count('": failed') - self.killed
+        if self.lost > half_added:
+            raise pvmtest.Failure("%d tasks got PvmHostFail, and %d hosts ended half added" %
+                                  (self.lost, half_added))
         self.job.wait_until_steady(hosts, self.job.status()[0], STEADY_LIMIT_S)
         self.job.stop()
         ended = self.job.status()[4]
