@@ -24,6 +24,9 @@ import pvmtest  # noqa: E402
 
 ROUND = 1000  # seeds; a quarter of them share a script
 LIMIT_S = 600
+# Without the GIL, loky sometimes fails with these words in a map whose calls and results share a
+# class of the script. It is then asked once more. Our side runs only once.
+LOKY_RACE = "Could not pickle the task to send it to the workers"
 
 
 def _write(folder, tagged, column):
@@ -70,6 +73,9 @@ class Bench:
         self._compile(programs.script(tagged))
         expected = self._results(tagged, programs.reference_of(seed))
         got = self._results(tagged, "pvm", *["node1"] * (programs.hosts_of(seed) - 1))
+        if any(LOKY_RACE in str(expected[tag]) and expected[tag] != got.get(tag)
+               for tag in expected):
+            expected = self._results(tagged, programs.reference_of(seed))
         return [None if tag in got and got[tag] == expected.get(tag) else
                 (expected.get(tag), got.get(tag)) for tag in tagged]
 
