@@ -187,6 +187,25 @@ enum verdict health_take(struct health *health, const struct attempt *attempt, u
     return verdict;
 }
 
+void health_retry(struct health *health, uint64_t job, void (*taken)(void *context, uint64_t job),
+                  void *context)
+{
+    for (size_t w = 0; w < health->workers.count; w++) {
+        struct standing *worker = standing_at(health, w);
+        const size_t before = worker->aside_count;
+        worker->aside_count = 0;
+        for (size_t i = 0; i < before; i++) {
+            const uint64_t id = worker->aside[i];
+            if (job != PVMJOBS_ALL && id != job)
+                worker->aside[worker->aside_count++] = id;
+            else if (pvmjobs_repeat(health->queue, id, 0))
+                taken(context, id);
+        }
+        if (before > 0 && worker->aside_count == 0)
+            close_case(health, worker);
+    }
+}
+
 /* ---- the review ---- */
 
 static bool can_testify(const struct health *health, const struct standing *worker, bool is_idle)

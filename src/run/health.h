@@ -51,6 +51,10 @@ void health_add(struct health *health, uint64_t id, const char *host, uint32_t s
 void health_remove(struct health *health, uint64_t id);
 /* Takes the place of pvmjobs_result(). */
 enum verdict health_take(struct health *health, const struct attempt *attempt, uint64_t now_us);
+/* Queues a job again that is set aside, or with PVMJOBS_ALL each, and calls |taken| for it. Its
+ * result says nothing about a host, since the user may have mended its input. */
+void health_retry(struct health *health, uint64_t job, void (*taken)(void *context, uint64_t job),
+                  void *context);
 /* Call it before pvmjobs_next(), with the input read. Returns when it is due at the latest. */
 uint64_t health_review(struct health *health, uint64_t now_us);
 

@@ -157,15 +157,24 @@ static void summarise(void *context, struct pvmjobs_summary *summary)
 
 /* ---- orders ---- */
 
+static void take_retried(void *context, uint64_t id)
+{
+    struct publication *publication = context;
+    struct job *job = pvmjobs_find(publication->dispatch->queue, id)->job.data;
+    display_retry(publication->dispatch->output->display, job);
+    take_aside(publication, job, false);
+}
+
 static const char *retry(struct publication *publication, uint64_t id)
 {
     struct dispatch *dispatch = publication->dispatch;
-    const size_t before = publication->kept_count;
+    const size_t before = publication->kept_count, aside_before = publication->aside_count;
     bool is_held = false;
     if (options_have_blocks(options_of(publication)))
         return "it does not keep the blocks of failed jobs; use --log and --resume-failed";
     if (!publication->publisher->config.can_retry)
         return "the jobs of -n and --nonall run once; start the run again";
+    health_retry(&dispatch->health, id, take_retried, publication);
     publication->kept_count = 0;
     for (size_t i = 0; i < before; i++) {
         const struct binding job = publication->kept[i];
@@ -179,14 +188,15 @@ static const char *retry(struct publication *publication, uint64_t id)
         tally_retried(&publication->publisher->tally, job.number);
         dispatch_retry(dispatch, job);
     }
-    if (publication->kept_count < before)
+    if (publication->kept_count < before || publication->aside_count < aside_before)
         return NULL;
     if (is_held)
         return "with -k a failure counts when the jobs before it have ended; try again then";
-    if (publication->aside_count > 0)
-        return "its failures are set aside until it knows whether a host is to blame; try again "
-               "when a job has succeeded";
-    if (publication->publisher->tally.failed > before)
+    const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, id);
+    if (id == PVMJOBS_ALL ? aside_before > 0
+                          : status && ((const struct job *)status->job.data)->is_noted)
+        return "that is queued again already, to see whether a host is to blame";
+    if (publication->publisher->tally.failed > before + aside_before)
         return "it has kept the inputs of its first failures only; use --log and --resume-failed";
     return id == PVMJOBS_ALL ? "no job has failed"
                              : say(publication, "job %" PRIu64 " has not failed", id);

@@ -94,6 +94,26 @@ def orders(desk):
     desk.sh("pvm run --log log --resume-failed ./work ::: bad1 bad2 held1 held2 last", "")
 
 
+def set_aside(desk):
+    """a failure can be retried while it waits for a trial that no host can give"""
+    desk.script("work", WORK)
+    desk.start().add("local")
+    run = desk.begin("pvm run --name sweep -j1 ./work", stdin=subprocess.PIPE)
+    run.stdin.write(b"held1\n")
+    run.stdin.flush()
+    desk.wait_for("held1.on")
+    run.stdin.write(b"bad2\nbad3\nbad4\nbad5\n")
+    run.stdin.flush()
+    seen(desk, "sweep", failed=4)
+    desk.sh("pvm runs sweep retry 1", "", 1, "job 1 has not failed")
+    desk.sh("pvm runs sweep retry 3", "sweep: job 3 runs again\n")
+    seen(desk, "sweep", failed=4, running=1)
+    desk.sh("touch mended; pvm runs sweep retry", "sweep: 4 of 4 failed jobs queued again\n")
+    seen(desk, "sweep", done=4, failed=0)
+    desk.go()
+    assert {"bad2", "bad3", "bad4", "bad5"} <= set(desk.end(run).split())
+
+
 def cancelled(desk):
     """a cancelled run ends its jobs and says why; --pipe says why it cannot retry"""
     run = desk.begin("pvm run --pipe ./hold a <<<x")
@@ -202,4 +222,5 @@ def archive(desk):
 
 
 if __name__ == "__main__":
-    sys.exit(tell([shows, orders, cancelled, open_input, stopped, ends, farm, archive]))
+    sys.exit(tell([shows, orders, set_aside, cancelled, open_input, stopped, ends, farm,
+                   archive]))
