@@ -76,15 +76,21 @@ void fds_drop(struct fds *fds)
     mem_free(fds);
 }
 
+ssize_t fds_send_next(int socket, struct msghdr *message, const struct fds *fds, bool *has_gap)
+{
+    if (fds && fds->count && !*has_gap) {
+        const ssize_t sent =
+            passing_send(socket, message->msg_iov, message->msg_iovlen, fds->items, fds->count);
+        if (sent >= 0 || errno != ETOOMANYREFS)
+            return sent;
+        *has_gap = true;
+    }
+    return passing_send(socket, message->msg_iov, message->msg_iovlen, NULL, 0);
+}
+
 ssize_t fds_send(int socket, struct msghdr *message, const struct fds *fds)
 {
-    const size_t count = fds ? fds->count : 0;
-    const ssize_t sent = passing_send(socket, message->msg_iov, message->msg_iovlen,
-                                      fds ? fds->items : NULL, count);
-    /* Too many descriptors are in flight to tasks that do not read. Send without them. */
-    if (sent < 0 && errno == ETOOMANYREFS && count)
-        return passing_send(socket, message->msg_iov, message->msg_iovlen, NULL, 0);
-    return sent;
+    return fds_send_next(socket, message, fds, &(bool){false});
 }
 
 ssize_t fds_receive(int socket, void *bytes, size_t length, int items[FDS_MAX], size_t *count)

@@ -6,6 +6,7 @@
 #define OS_FDS_H
 
 #include <stdbool.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>
@@ -35,8 +36,12 @@ struct fds *fds_hold(struct fds *fds);
 void fds_drop(struct fds *fds);
 void fds_close(const int *items, size_t count);
 
-/* Like sendmsg(2), attaching |fds| (may be NULL) to the first byte. */
+/* Like sendmsg(2), attaching |fds| (may be NULL) to the first byte. If the user has too many
+ * descriptors in flight, the bytes go without them. */
 ssize_t fds_send(int socket, struct msghdr *message, const struct fds *fds);
+/* The same for a stream of frames. Such a loss sets |has_gap|, and no further descriptors go: one
+ * read may bring both frames, and the reader would take them for those of the first. */
+ssize_t fds_send_next(int socket, struct msghdr *message, const struct fds *fds, bool *has_gap);
 /* Like read(2). Appends received descriptors to the *count in |items|; closes any beyond
  * FDS_MAX. */
 ssize_t fds_receive(int socket, void *bytes, size_t length, int items[FDS_MAX], size_t *count);

@@ -126,7 +126,8 @@ static void drop_first(struct outqueue *queue, struct report *report)
     fds_drop(item->fds);
     if (queue->count == 0 && queue->capacity > CAPACITY_KEPT_MAX) {
         mem_free(queue->items);
-        *queue = (struct outqueue){.written_total = queue->written_total};
+        *queue = (struct outqueue){.written_total = queue->written_total,
+                                   .has_fds_gap = queue->has_fds_gap};
     }
     report_item(report, &gone);
 }
@@ -206,7 +207,8 @@ enum outqueue_result outqueue_write(struct outqueue *queue, int fd, size_t bytes
         struct iovec parts[2 * ITEMS_PER_WRITE];
         struct msghdr message = {.msg_iov = parts};
         message.msg_iovlen = gather(queue, parts);
-        ssize_t sent = fds_send(fd, &message, queue->written ? NULL : item_at(queue, 0)->fds);
+        const struct fds *fds = queue->written ? NULL : item_at(queue, 0)->fds;
+        ssize_t sent = fds_send_next(fd, &message, fds, &queue->has_fds_gap);
         if (sent >= 0) {
             total += (size_t)sent;
             queue->written_total += (uint64_t)sent;

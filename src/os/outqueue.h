@@ -27,6 +27,7 @@ struct outqueue {
     size_t written;   /* bytes of the first item already written */
     uint64_t bytes;   /* queued and not written */
     uint64_t written_total;
+    bool has_fds_gap; /* fds_send_next() */
 };
 
 enum outqueue_result { OUTQUEUE_OK, OUTQUEUE_BLOCKED, OUTQUEUE_BROKEN };

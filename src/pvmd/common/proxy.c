@@ -28,6 +28,7 @@ struct lane {
     size_t start, end;
     struct fds *fds;
     bool has_ended;
+    bool has_fds_gap; /* fds_send_next() */
 };
 
 /* A task's connection and ours to the daemon: lane i leads from ends[i] to the other. */
@@ -65,7 +66,7 @@ static int pass_on(struct lane *lane, int to)
 {
     struct iovec piece = {lane->bytes + lane->start, lane->end - lane->start};
     struct msghdr message = {.msg_iov = &piece, .msg_iovlen = 1};
-    const ssize_t sent = fds_send(to, &message, lane->fds);
+    const ssize_t sent = fds_send_next(to, &message, lane->fds, &lane->has_fds_gap);
     if (sent < 0)
         return would_block(sent) ? 0 : -1;
     lane->start += (size_t)sent;

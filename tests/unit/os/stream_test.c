@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 
 /* Test frames: 4 bytes big-endian length of all, then bytes. */
@@ -503,6 +504,37 @@ static void test_descriptors_go(void)
     close(ends[1]);
     owner_close(&owner);
 }
+
+/* Linux refuses descriptors while an ordinary user has more in flight than may be open. */
+static void test_descriptors_refused(void)
+{
+    enum { NOBODY = 65534 };
+    struct owner owner;
+    struct rlimit limit;
+    int parked[2], got[FDS_MAX];
+    size_t count = 0;
+    uint8_t bytes[64];
+    owner_open(&owner);
+    OK(socketpair(AF_UNIX, SOCK_STREAM, 0, parked) == 0 && getrlimit(RLIMIT_NOFILE, &limit) == 0,
+       "a socket that nobody reads");
+    send_with(parked[0], "x", 1, (int[]){1, 1, 1}, 3);
+    struct fds *fds = fds_create((int[]){dup(1)}, 1);
+    struct slice body = slice_copy("frame", 5);
+    const bool was_root = geteuid() == 0 && seteuid(NOBODY) == 0;
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){2, limit.rlim_max});
+    stream_send_fds(owner.stream, NULL, 0, body, fds, (struct stream_mark){0});
+    stream_turn(owner.stream);
+    OK(setrlimit(RLIMIT_NOFILE, &limit) == 0 && (!was_root || seteuid(0) == 0), "room again");
+    stream_send_fds(owner.stream, NULL, 0, body, fds, (struct stream_mark){0});
+    stream_turn(owner.stream);
+    const ssize_t length = fds_receive(owner.peer, bytes, sizeof(bytes), got, &count);
+    OK(count ? length == 5 : length == 10, "no frame gets the descriptors of the next");
+    fds_close(got, count);
+    fds_close(parked, 2);
+    fds_drop(fds);
+    slice_drop(&body);
+    owner_close(&owner);
+}
 #endif
 
 static void test_no_memory(void)
@@ -551,6 +583,7 @@ int main(void)
     TEST(test_descriptors_come);
     TEST(test_unexpected_descriptors);
     TEST(test_descriptors_go);
+    TEST(test_descriptors_refused);
 #endif
     TEST(test_no_memory);
     loop_destroy(loop);
