@@ -49,6 +49,7 @@ enum { MCASTS_DONE = 256 }; /* finished multicasts remembered to detect duplicat
 #define NODE_SECOND UINT64_C(1000000000)
 #define STALL_NS (NODE_SECOND / 2)           /* a step this late: the daemon was not running */
 #define HALT_TASKS_NS NODE_SECOND            /* between SIGTERM and SIGKILL */
+#define HALT_SWEEP_NS (10 * NODE_SECOND)     /* for the descendants of tasks to be gone */
 #define HALT_HOSTS_NS (2 * NODE_SECOND)      /* for the other hosts to halt */
 #define ADD_ANSWER_NS (2 * NODE_SECOND)      /* for all hosts to apply the new table */
 #define ADD_ITEM_NS (90 * NODE_SECOND)       /* from the start of a host to its DM_READY */

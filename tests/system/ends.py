@@ -14,6 +14,7 @@ import sys
 # In place of this folder, whose token.py hides the standard module.
 sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
 from fakeslurm import run_at_once  # noqa: E402
+from injection import print_logs  # noqa: E402
 from mppbed import Multiprocessor  # noqa: E402
 from pvmtest import (Lines, Machine, Tap, end_on_signals, is_alive, is_stopped,  # noqa: E402
                      require_build, wait_until)
@@ -156,7 +157,11 @@ def stories(build):
 
 def run(machine, function, *arguments):
     with machine:
-        function(machine, *arguments)
+        try:
+            function(machine, *arguments)
+        except Exception:
+            print_logs(machine, 20)
+            raise
 
 
 def main():

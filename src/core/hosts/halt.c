@@ -182,6 +182,7 @@ static bool may_say_goodbye(struct node *node)
         halt_swept(node, NULL);
     } else if (halting->sweep == SWEEP_DUE && !sweep_would_miss(node)) {
         halting->sweep = SWEEP_RUNS;
+        halting->sweep_end_ns = node->now_ns + HALT_SWEEP_NS;
         node_effect(node, EFFECT_SWEEP);
     }
     return halting->sweep == SWEEP_DONE;
@@ -211,6 +212,12 @@ bool halt_is_put_off(const struct node *node)
     return node->halting.is_job_ending && node->children.count > 0;
 }
 
+/* A busy host sweeps slowly, and without its goodbye the others would wait for longer still. */
+static uint64_t deadline_ns(const struct halting *halting)
+{
+    return halting->sweep == SWEEP_RUNS ? halting->sweep_end_ns : halting->until_ns;
+}
+
 void halt_check(struct node *node)
 {
     struct halting *halting = &node->halting;
@@ -218,13 +225,13 @@ void halt_check(struct node *node)
         halt_begin(node, HALT_LEAVES, halting->job_signal, "received a signal");
     if (node->state != NODE_HALTING || !tasks_are_done(node))
         return;
-    if (others_are_done(node) || node->now_ns >= halting->until_ns) {
+    if (others_are_done(node) || node->now_ns >= deadline_ns(halting)) {
         node_stop(node, halting->status);
         return;
     }
     /* The deadline is for the sweep and the hosts now. */
     halting->tasks_are_killed = true;
-    set_timer(node, halting->until_ns);
+    set_timer(node, deadline_ns(halting));
 }
 
 static void await_order(struct node *node)

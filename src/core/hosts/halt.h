@@ -40,6 +40,7 @@ struct halting {
     uint64_t until_ns;      /* end of the wait for processes and other hosts */
     bool tasks_are_killed;  /* SIGKILL was sent */
     enum halt_sweep sweep;
+    uint64_t sweep_end_ns;  /* end of the wait for SWEEP_RUNS */
     bool is_deleted;        /* it leaves on the master's order */
     bool is_asked;          /* a halt was asked for, and this host awaits the order */
     bool is_job_ending;     /* EVENT_JOB_ENDING has come, */

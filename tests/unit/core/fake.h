@@ -158,6 +158,7 @@ struct fake {
     uint64_t token;            /* of the last host that is to come by one */
     bool hosts_are_silent;     /* new daemons never run */
     bool holds_starts;         /* children neither start nor fail for now */
+    bool holds_sweeps;         /* EVENT_SWEPT does not come by itself */
     bool ignores_signals;      /* processes do not end by SIGTERM */
     uint64_t fail_step;        /* this step's allocation number fail_nth fails */
     uint64_t fail_nth;

@@ -373,7 +373,8 @@ static void perform_one(struct fake *fake, int index, const struct effect *effec
         perform_signal(fake, index, effect);
         break;
     case EFFECT_SWEEP:
-        fake_push(fake, index, EVENT_SWEPT);
+        if (!fake->holds_sweeps)
+            fake_push(fake, index, EVENT_SWEPT);
         break;
     case EFFECT_LOOK:
         perform_look(fake, index, effect);

@@ -158,6 +158,35 @@ static void test_signals(void)
     fake_destroy(fake);
 }
 
+/* Host 1 has run a task, has got a signal and is looking for the task's descendants. */
+static struct fake *start_sweep(void)
+{
+    struct fake *fake = fake_create("");
+    fake_spawn(fake, fake_machine(fake, 3), 0, "", 3);
+    fake->holds_sweeps = true;
+    fake_event(fake, 1, &(struct event){.kind = EVENT_STOP, .signal = 15});
+    fake_advance(fake, 8 * second);
+    return fake;
+}
+
+static void test_slow_sweep(void)
+{
+    struct fake *fake = start_sweep();
+    OK(!fake->nodes[1].is_stopped, "a daemon waits for a slow sweep");
+    EQUAL(node_host_count(fake->nodes[0].node), 3, "and stays a host meanwhile");
+    fake_event(fake, 1, &(struct event){.kind = EVENT_SWEPT});
+    fake_advance(fake, second);
+    OK(fake->nodes[1].is_stopped, "then it stops");
+    EQUAL(node_host_count(fake->nodes[0].node), 2, "and is removed for its goodbye");
+    fake_destroy(fake);
+
+    fake = start_sweep();
+    fake_advance(fake, 4 * second);
+    OK(fake->nodes[1].is_stopped, "it does not wait for ever");
+    EQUAL(node_host_count(fake->nodes[0].node), 3, "and then says no goodbye");
+    fake_destroy(fake);
+}
+
 int main(void)
 {
     TEST(test_from_another_host);
@@ -169,6 +198,7 @@ int main(void)
     TEST(test_asked_twice);
     TEST(test_while_hosts_are_added);
     TEST(test_signals);
+    TEST(test_slow_sweep);
     TEST(test_job_ending);
     EQUAL(buf_live_count(), 0, "no buffer is left");
     return tap_done();
