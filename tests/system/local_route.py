@@ -36,6 +36,7 @@ STORIES = (
      {"PVM_SHM_LIMIT": "16m"}, {}),
     ("ends", "what was sent outlives its sender, and comes before the notice", {}, {}),
     ("few", "more peers than descriptors: the daemon wakes them", {}, {"mapped": (16, 17)}),
+    ("no_descriptors", "a peer that could not be mapped gets no messages of others", {}, {}),
     ("signals", "a signal handler leaves at any moment", {}, {}),
 )
 
@@ -61,7 +62,8 @@ def main():
         with pvmtest.Machine(build, environment, is_calm=True) as machine:
             with tap.story("%s: %s" % (name, words)):
                 machine.start()
-                check(machine.run([build.helpers / "local_route", name], LIMIT_S), numbers)
+                program = name if name == "no_descriptors" else "local_route"
+                check(machine.run([build.helpers / program, name], LIMIT_S), numbers)
                 machine.halt()
                 machine.expect_nothing_left()
     return tap.done()

@@ -29,7 +29,7 @@ if is_variable('pvm3_dep')
                   'direct_calls', 'direct_often', 'mixed', 'injection', 'own_host', 'patient',
                   'scale', 'short_tasks', 'soak', 'spawn_many', 'traced',
                   'backlog', 'wordsize', 'echoes', 'ends', 'mailbox_size', 'run_copy',
-                  'run_old_worker', 'rounds']
+                  'run_old_worker', 'rounds', 'no_descriptors']
     system_programs += executable(name, name + '.c', dependencies: pvm3_dep,
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach

@@ -66,7 +66,8 @@ static int attach(struct pair *pair, struct xport *xport)
 static void take_wants(void)
 {
     for (size_t i = 0; i < pairs.want_count; i++) {
-        if (pair_of_tid(pairs.wants[i]) || pairs_open_segment() < 0)
+        if (pair_of_tid(pairs.wants[i]) || pair_is_abandoned(pairs.wants[i]) ||
+            pairs_open_segment() < 0)
             continue;
         struct pair *pair = pair_create(pairs.wants[i], pair_send);
         if (!pair)
@@ -92,7 +93,7 @@ static bool serve_due(struct xport *xport)
             if (!task_conn.is_leaving)
                 note("t%x wrote invalid data to shared memory: sending through the daemon",
                      (unsigned)pair->tid);
-            pair_close(pair);
+            pair_abandon(pair);
             continue;
         }
         if (pair->must_attach)
@@ -178,11 +179,8 @@ static void peer_came(const struct wire_tm_peer *peer, int *fds)
         fds_close(fds);
         return;
     }
-    if (join(pair, peer, fds) < 0) {
-        if (!pair->is_bad && is_ours)
-            pair_close(pair);
+    if (join(pair, peer, fds) < 0)
         return;
-    }
     pair->must_attach |= is_ours;
     if (pair->must_attach)
         pair_set_due(pair);
@@ -215,14 +213,19 @@ static void peer_answer(const struct wire_tm_peer *peer, struct xport *xport)
     const bool is_declined = is_far && !(pair && pair->is_joined);
     if (is_declined)
         decline(peer->tid);
-    if (pair && !pair->has_route && (is_declined || !is_offer || !has_fds))
+    if (!pair || pair->has_route)
+        return;
+    if (is_declined || !is_offer)
         pair_close(pair);
+    else if (!pair->is_joined)
+        pair_abandon(pair);
 }
 
 /* Receives the peer's last messages, then closes the pair. */
 static int peer_gone(int tid)
 {
     struct pair *pair = pair_of_tid(tid);
+    pairs_free_abandoned(tid);
     if (!pair)
         return 0;
     int taken = pair->is_joined && !pair->is_bad ? 1 : 0;

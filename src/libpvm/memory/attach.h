@@ -10,8 +10,8 @@
 /* Handles a control message from the daemon. Returns 1 if it concerned shared memory, 0 if not, or
  * PvmNoMem: pass it again later. */
 int pairs_control(const struct message *message, struct xport *xport);
-/* As conn_write(). Once the outbox is empty it also sends TM_ATTACH and TM_WAKE, and closes failed
- * pairs. */
+/* As conn_write(). Once the outbox is empty it also sends TM_ATTACH and TM_WAKE, and abandons
+ * failed pairs. */
 int pairs_flush(void);
 
 #pragma GCC visibility pop

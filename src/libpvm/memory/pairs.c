@@ -8,6 +8,7 @@
 #include "libpvm/memory/fd_broker.h"
 #include "libpvm/wait/budget.h"
 #include "libpvm/wait/wait.h"
+#include "shm/pull.h"
 #include "system/machine.h"
 
 #include <errno.h>
@@ -110,7 +111,7 @@ static void pair_free(struct pair *pair)
     mem_free(pair);
 }
 
-void pair_close(struct pair *pair)
+static void pair_remove(struct pair *pair)
 {
     if (pair->has_route && pairs.index)
         client_set_route(routes.client, pair->tid, NULL); /* cannot fail */
@@ -130,12 +131,53 @@ void pair_close(struct pair *pair)
     } else {
         pairs.asked--;
     }
+}
+
+static void pair_retire(struct pair *pair)
+{
     if (!pairs.watchers) {
         pair_free(pair);
         return;
     }
     pair->retired = pairs.retired;
     pairs.retired = pair;
+}
+
+void pair_close(struct pair *pair)
+{
+    pair_remove(pair);
+    pair_retire(pair);
+}
+
+void pair_abandon(struct pair *pair)
+{
+    pair_remove(pair);
+    shm_pull_close(pair->shm);
+    if (pair->peer.doorbell >= 0)
+        close(pair->peer.doorbell);
+    pair->peer.doorbell = -1;
+    pair->retired = pairs.abandoned;
+    pairs.abandoned = pair;
+}
+
+bool pair_is_abandoned(int tid)
+{
+    const struct pair *pair = pairs.abandoned;
+    while (pair && pair->tid != tid)
+        pair = pair->retired;
+    return pair;
+}
+
+void pairs_free_abandoned(int tid)
+{
+    for (struct pair **at = &pairs.abandoned, *pair; (pair = *at);) {
+        if (tid != -1 && pair->tid != tid) {
+            at = &pair->retired;
+            continue;
+        }
+        *at = pair->retired;
+        pair_retire(pair);
+    }
 }
 
 int pair_use(struct pair *pair)
@@ -179,6 +221,7 @@ static void pairs_leave(void)
         return;
     while (pairs.by_tid.count)
         pair_close(pairs.by_tid.entries[pairs.by_tid.count - 1].value);
+    pairs_free_abandoned(-1);
     if (pairs.own.heap)
         share_own_close(&pairs.own);
     map_fini(&pairs.by_tid);

@@ -55,7 +55,7 @@ struct pair {
     struct peer_pull *pull;           /* single_copy.c; NULL until the first */
     struct list due_link;
     struct list unsettled_link;
-    struct pair *retired; /* next in pairs.retired */
+    struct pair *retired; /* next in pairs.retired or pairs.abandoned */
 };
 
 /* The next send is taken to be like the last one (shm_pair_claim_blocks()). */
@@ -98,6 +98,7 @@ struct pairs {
     unsigned watchers;    /* spins in progress: pairs_watch_begin() */
     bool must_leave;      /* close everything after the last spin */
     struct pair *retired; /* closed pairs, freed after the last spin */
+    struct pair *abandoned; /* pair_abandon() */
 };
 extern struct pairs pairs;
 
@@ -124,6 +125,12 @@ struct pair *pair_create(int tid, client_send_f send);
 int pair_enter(struct pair *pair, uint32_t index);
 /* Removes |pair| from the table and frees it, after any spin in progress. */
 void pair_close(struct pair *pair);
+/* Removes |pair| from the table while its peer may have joined. The peer reads its rings at the
+ * latest when this task ends, so no other pair may get that memory until pairs_free_abandoned(). */
+void pair_abandon(struct pair *pair);
+bool pair_is_abandoned(int tid);
+/* Call when |tid| has gone; -1 = all. */
+void pairs_free_abandoned(int tid);
 /* Makes |pair| the client's route to the peer. Returns 0, or -1 without memory. */
 int pair_use(struct pair *pair);
 /* Has the next flush visit |pair|. */
@@ -136,7 +143,7 @@ static inline void pair_unsettle(struct pair *pair)
     pair->is_unsettled = true;
     list_push_back(&pairs.unsettled, &pair->unsettled_link);
 }
-/* Marks a protocol violation. The next flush closes the pair. */
+/* Marks a protocol violation. The next flush abandons the pair. */
 void pair_fail(struct pair *pair);
 /* Rings the peer's doorbell after publishing. */
 void pair_ring(struct pair *pair);
