@@ -102,11 +102,12 @@ static const char slurm_allocate[] =
     "--mem=0 --cpu-bind=none --export=ALL --no-kill --kill-on-bad-exit=0 --wait=0 --mpi=none "     \
     "-J pvm -Q $gpus"
 
-/* The leash is standard input. Its watcher outlives the signals of the job. */
+/* The leash is standard input. Its watcher outlives the signals of the job, and keeps the number of
+ * srun, which leads its process group, from being reused. */
 static const char slurm_agents[] =
     "exec 3<&0 < /dev/null\n"
     "if [ $6 != 1 ]; then\n"
-    "  (trap '' TERM USR1 USR2; read -r line; kill -CONT 0) <&3 > /dev/null 2>&1 &\n"
+    "  (trap '' TERM USR1 USR2; read -r line; kill -CONT $$) <&3 > /dev/null 2>&1 &\n"
     "fi\n"
     "exec 3<&-\n" FIND_GPUS "exec " SRUN " \"$4\" -node";
 
