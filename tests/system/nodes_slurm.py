@@ -216,8 +216,9 @@ def time_limit(tap, build, bed):
     with tap.story("the tasks of a cancelled batch job get SIGTERM, and their time"):
         machine = Service(build, bed)
         del machine.env["PVM_POOL"]
+        # Slurm may signal the child first, whose end must not end the task.
         task = ("trap 'trap \"\" TERM; sleep 6; touch saved.$PVM_NODE; exit' TERM; "
-                "touch up.$PVM_NODE; sleep 99 & wait")
+                "touch up.$PVM_NODE; while :; do sleep 0.1; done")
         script = "cd $PVM_TMP; pvmd -f & until pvm conf; do sleep 0.2; done; pvm sh -c \"$TASK\""
         machine.env.update(PATH="%s:%s:%s" % (build.pvm.parent, build.pvmd.parent,
                                               os.environ["PATH"]), TASK=task)
