@@ -96,7 +96,11 @@ class Tap:
         try:
             yield
         except (Failure, AssertionError, OSError, subprocess.SubprocessError) as problem:
-            self.ok(False, name, "%s: %s" % (type(problem).__name__, problem))
+            last = problem.__traceback__
+            while last.tb_next:
+                last = last.tb_next
+            place = "at %s:%d" % (last.tb_frame.f_code.co_filename, last.tb_lineno)
+            self.ok(False, name, "%s: %s" % (type(problem).__name__, str(problem) or place))
         else:
             self.ok(True, name)
 

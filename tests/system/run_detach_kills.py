@@ -11,6 +11,8 @@ import random
 import re
 import sys
 import time
+from collections import Counter
+from itertools import zip_longest
 
 from detach_lib import ROLES, expect_no_process, lines, places, prepare, with_role
 from run_lib import Desk, pvmtest
@@ -63,6 +65,12 @@ def fill_up(desk):
     pvmtest.wait_until(is_full, "the hosts are replaced", 120, 0.05)
 
 
+def expect_each_once(where, found, expected):
+    found, expected = Counter(found), Counter(expected)
+    assert found == expected, "%s lacks %s, and has %s too often" % (
+        where, list(expected - found), list(found - expected))
+
+
 def story(desk, seed):
     draw = random.Random(seed)
     kinds = [KINDS[i % len(KINDS)] for i in range(KILLS)]
@@ -89,10 +97,10 @@ def story(desk, seed):
     set_limit(desk, JOBS)
     desk.sh("pvm runs s wait")
     output = desk.sh("pvm runs s fetch", err="%d of %d jobs have ended, 0 failed" % (JOBS, JOBS))
-    printed, expected = output.splitlines(), list(range(1, JOBS + 1))
-    assert sorted(zip(printed[::2], printed[1::2])) == sorted(
-        ("begin %d" % job, "end %d" % job) for job in expected) and len(printed) == 2 * JOBS
-    assert sorted(int(line.split()[0]) for line in lines(desk, "log")[1:]) == expected
+    printed, jobs = output.splitlines(), range(1, JOBS + 1)
+    expect_each_once("the output", zip_longest(printed[::2], printed[1::2]),
+                     [("begin %d" % job, "end %d" % job) for job in jobs])
+    expect_each_once("the log", [int(line.split()[0]) for line in lines(desk, "log")[1:]], jobs)
     desk.sh("pvm halt")
     expect_no_process(desk)
 
