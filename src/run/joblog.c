@@ -190,7 +190,9 @@ int joblog_announce_output(struct joblog *log, size_t length)
 
 static int append(struct joblog *log, const char *line, size_t length)
 {
-    return write_all(log->fd, line, length) < 0 ? fail_to_write(log->error, log->path) : 0;
+    if (rewrite_add(&log->rewrite, log->fd, line, length) < 0)
+        return fail_to_write(log->error, log->path);
+    return 0;
 }
 
 static bool is_file(int fd)
@@ -216,7 +218,8 @@ static int prepare_file(struct joblog *log, bool appends)
     const off_t whole_bytes = load(log, log->reader || appends);
     if (log->error->length > 0 || lock(log) < 0) /* closing any descriptor gave up the lock */
         return -1;
-    if (ftruncate(log->fd, whole_bytes) < 0)
+    log->rewrite.is_comparing = log->rewrites;
+    if (!log->rewrites && ftruncate(log->fd, whole_bytes) < 0)
         return fail_to_write(log->error, log->path);
     str_format(log->pending_path, sizeof(log->pending_path), "%s.pending", log->path);
     if (log->output_fd && !is_file(log->output_fd))

@@ -11,6 +11,7 @@
 #define RUN_JOBLOG_H
 
 #include "run/job.h"
+#include "run/rewrite.h"
 
 struct joblog_line {
     uint64_t number, sent_bytes, output_bytes;
@@ -29,8 +30,10 @@ struct joblog {
     joblog_reader_f reader; /* gets the lines of earlier runs; NULL = the run does not resume */
     void *context;
     int output_fd; /* that is guarded; 0 = none */
+    bool rewrites; /* the file is not emptied first */
 
     int fd;
+    struct rewrite rewrite;
     struct strbuf last_line; /* that lacked its end, and is cut off */
     char pending_path[PATH_BYTES];
     int pending_fd; /* 0 = not open */

@@ -75,6 +75,7 @@ if have_os
     'results.c',
     'resume.c',
     'returned.c',
+    'rewrite.c',
     'roster.c',
     'scratch.c',
     'script.c',

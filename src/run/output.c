@@ -98,8 +98,10 @@ int output_open(struct output *output)
                                        .log = &output->log,
                                        .spools = &output->spools,
                                        .error = output->error};
+    output->sheet.rewrites = output->rewrites;
     sheet_open(&output->sheet, &output->printer);
-    output->log = (struct joblog){.path = options->log, .error = output->error};
+    output->log = (struct joblog){
+        .path = options->log, .error = output->error, .rewrites = output->rewrites};
     output->printer.tags_after_cr = output->display->is_terminal[STREAM_OUT] && options->is_live;
     if (!options->is_live || output->sheet.printer)
         output->log.output_fd = output->sheet.printer ? output->sheet.fd : STDOUT_FILENO;
@@ -112,6 +114,14 @@ int output_open(struct output *output)
     if (output->error->length == 0 && resume_open(&output->resume) == 0)
         sheet_begin(&output->sheet, resume_goes_on(&output->resume));
     return output->error->length > 0 ? -1 : 0;
+}
+
+void output_cut_rest(struct output *output)
+{
+    if (rewrite_cut(&output->log.rewrite, output->log.fd) < 0)
+        fail_to_write(output->error, output->log.path);
+    if (rewrite_cut(&output->sheet.rewrite, output->sheet.fd) < 0)
+        fail_to_write(output->error, output->sheet.path);
 }
 
 void output_close(struct output *output)

@@ -15,6 +15,7 @@ struct output {
     struct display *display;
     struct strbuf *error;
     struct custody *custody; /* if it is set, all goes to the journal, and nothing is opened */
+    bool rewrites;           /* log and table may have these jobs already: run/rewrite.h */
     struct joblog log;
     struct spool_file spools;
     struct printer printer;
@@ -24,6 +25,8 @@ struct output {
 
 /* The first three members are set. 0 or -1. */
 int output_open(struct output *output);
+/* After a rewrite has caught up: cuts off what log and table have beyond it. */
+void output_cut_rest(struct output *output);
 void output_close(struct output *output);
 /* True if the results follow each other, so that -k matters. */
 bool output_has_order(const struct output *output);

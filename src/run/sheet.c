@@ -49,10 +49,11 @@ void sheet_open(struct sheet *sheet, struct printer *printer)
                   path);
     if (options->is_dry || printer->error->length > 0)
         return;
+    const int mode = sheet->rewrites ? O_RDWR : O_WRONLY;
     if (is_printed)
         sheet->fd = STDOUT_FILENO;
     else if (make_parents(path) < 0 ||
-             (sheet->fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)) < 0)
+             (sheet->fd = open(path, mode | O_CREAT | O_APPEND | O_CLOEXEC, 0666)) < 0)
         fail_to_write(printer->error, path);
 }
 
@@ -69,6 +70,8 @@ void sheet_begin(struct sheet *sheet, bool goes_on)
                   "%s lacks the rows of the jobs in %s; put the table back, or remove the log to "
                   "run all jobs",
                   sheet->path, sheet->printer->log->path);
+    else if (sheet->rewrites)
+        sheet->rewrite.is_comparing = true;
     else if (!goes_on && ftruncate(sheet->fd, 0) < 0)
         fail_to_write(sheet->printer->error, sheet->path);
 }
@@ -81,13 +84,15 @@ void sheet_close(struct sheet *sheet)
 
 static int write_piece(void *context, const char *bytes, size_t length)
 {
-    const struct sheet *sheet = context;
+    struct sheet *sheet = context;
     struct printer *printer = sheet->printer;
     if (sheet->fd == STDOUT_FILENO)
         return printer_write(printer, STREAM_OUT, bytes, length);
     if (printer->error->length > 0 || joblog_announce_output(printer->log, length) < 0)
         return -1;
-    return write_all(sheet->fd, bytes, length) < 0 ? fail_to_write(printer->error, sheet->path) : 0;
+    if (rewrite_add(&sheet->rewrite, sheet->fd, bytes, length) < 0)
+        return fail_to_write(printer->error, sheet->path);
+    return 0;
 }
 
 /* ---- rows ---- */

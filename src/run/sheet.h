@@ -7,6 +7,7 @@
 #define RUN_SHEET_H
 
 #include "run/printer.h"
+#include "run/rewrite.h"
 
 struct sheet {
     struct printer *printer; /* NULL = the run writes no table */
@@ -14,6 +15,8 @@ struct sheet {
     char separator; /* 0 = a row is an object of JSON */
     int fd;         /* 0 = not open */
     bool has_rows;
+    bool rewrites; /* set by the caller: the file is not emptied first */
+    struct rewrite rewrite;
 };
 
 /* Opens the table, if --results names one: by the ending .csv, .tsv or .json, where there is no

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """pvm run --detach and its verbs, on hosts of this computer."""
+import os
 import resource
 import shutil
 import sys
@@ -43,6 +44,23 @@ def printed(desk):
     desk.sh("pvm runs s remove", status=255, err="not fetched")
     desk.sh("pvm runs s fetch", "2\n1\n0\n", err="1 failed")
     expect_no_process(desk)
+
+
+def fetched_again(desk):
+    """log and table are not touched by a later fetch, so they can be read; changes are undone"""
+    desk.sh(DETACH + "--log log --results out.csv seq ::: 1 30000 2 && pvm runs s wait")
+    expect_no_process(desk)
+    files = {path: path.read_bytes() for path in (desk.tmp / "log", desk.tmp / "out.csv")}
+    for path in files:
+        os.utime(path, (0, 0))
+    desk.sh("pvm runs s wait && pvm runs s follow && pvm runs s fetch && pvm runs s fetch --all")
+    assert [path.stat().st_mtime for path in files] == [0, 0], "they were written"
+    for change in (lambda text: text + b"more\n", lambda text: text[:-5],
+                   lambda text: text[:-9] + b"?" + text[-8:], lambda text: b""):
+        for path, text in files.items():
+            path.write_bytes(change(text))
+        desk.sh("pvm runs s fetch")
+        assert {path: path.read_bytes() for path in files} == files
 
 
 def follows(desk):
@@ -280,6 +298,6 @@ def refusals(desk):
     assert not journals(desk)
 
 
-sys.exit(tell(stories(one_host, printed, follows, watches_attached, jobs_go_on, resources,
-                      much_output, orders, again, halts, reboot, other_version, full_disk, files,
-                      mended, warnings, refusals)))
+sys.exit(tell(stories(one_host, printed, fetched_again, follows, watches_attached, jobs_go_on,
+                      resources, much_output, orders, again, halts, reboot, other_version,
+                      full_disk, files, mended, warnings, refusals)))

@@ -219,9 +219,13 @@ static int store_files(struct access *access, struct cursor *cursor, bool wants_
                                   .stored_count = cursor->count,
                                   .say = keep_warning,
                                   .context = path};
-    if (render(&replay, &rendition, cursor) == 0 && stays)
+    if (render(&replay, &rendition, cursor) == 0 && stays) {
+        output_cut_rest(&rendition.output);
         deliver(&replay, &rendition, cursor);
+    }
     rendition_flush(&rendition);
+    if (access->error->length == 0)
+        output_cut_rest(&rendition.output);
     rendition_close(&rendition);
     replay_fini(&replay);
     return access->error->length > 0 ? -1 : 0;

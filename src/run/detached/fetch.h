@@ -5,8 +5,9 @@
  *
  * For each folder that gets results, a cursor in the run's folder says how many are there, so a
  * later fetch brings only the rest. The job log and a table are written whole each time, which
- * gives each result one line whatever has ended an earlier fetch. Warnings about the files
- * are kept beside the cursor, because the user does not see the courier.
+ * gives each result one line whatever has ended an earlier fetch. The lines that are right stay in
+ * place, because another command may have told the user that they are there. Warnings about the
+ * files are kept beside the cursor, because the user does not see the courier.
  */
 #ifndef RUN_FETCH_H
 #define RUN_FETCH_H

@@ -170,7 +170,7 @@ int rendition_open(struct rendition *rendition)
     options->keep_order &= rendition->kind != RENDITION_LIVE || options->is_json;
     options->is_live = rendition->kind == RENDITION_LIVE;
     if (rendition->kind == RENDITION_FILES) {
-        options->is_quiet = true;
+        options->is_quiet = output->rewrites = true;
         options->is_json = options->prints_commands = false;
         umask(rendition->spec.plan.umask & 0777);
     } else {
