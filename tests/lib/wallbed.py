@@ -54,6 +54,10 @@ class Site:
             raise pvmtest.Failure("%s on %s: %s" % (words[0], host, run.stdout.strip()))
         return run.stdout
 
+    def temporary_files(self, host, pattern):
+        """Not those of a build that is mounted below /tmp, where other tests are at work."""
+        return self.run(host, "find", "/tmp", self.machine.tmp, "-xdev", "-path", pattern)
+
     # ---- the network ----
 
     def wall(self, host, sources=(), passes_ssh=True):

@@ -43,7 +43,7 @@ class Check:
 def expect_clean(site):
     site.expect_empty(*site.bed.hosts)
     for host in site.bed.hosts:
-        assert not site.run(host, "find", "/tmp", site.machine.tmp, "-path", "*/pvm-0/check-*")
+        assert not site.temporary_files(host, "*/pvm-0/check-*")
 
 
 def write(site, name, text):

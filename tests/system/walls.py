@@ -64,7 +64,7 @@ def only_ssh(tap):
         with tap.story("halt leaves no process and no file"):
             machine.halt()
             site.expect_empty(*hosts)
-            assert not site.run("north", "find", "/tmp", "-name", "carry-*")
+            assert not site.temporary_files("north", "*/carry-*")
 
 
 def killed_master(tap):
