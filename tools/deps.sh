@@ -103,6 +103,7 @@ cmd  slsh           slsh                ci?
 file /usr/share/slsh/local-packages/pvm.sl slang-pvm ci?
 cmd  tablix2        tablix2             ci?
 cmd  Xvfb           xvfb                ci?
+file /usr/share/fonts/X11/misc/6x13.pcf.gz xfonts-base ci?
 cmd  clang-format   clang-format        format      | the checks of these linters
 cmd  clang-tidy     clang-tidy          lint?
 cmd  shellcheck     shellcheck          lint?

@@ -14,6 +14,7 @@ from stage import HERE, STORY_LIMIT_S, Running, Wrong, expect
 
 WORKERS = 4
 SCREEN_SIDE = 400
+FONT = "/usr/share/fonts/X11/misc/6x13.pcf.gz"  # with another the picture lies elsewhere
 
 
 def fortran(stage):
@@ -107,7 +108,7 @@ def timetable(stage):
 STORIES = [
     (fortran, ["fmaster1", "fslave1", "fspmd"]),
     (tile, ["mtile"]),
-    (window, ["xep", "mtile", "Xvfb"]),
+    (window, ["xep", "mtile", "Xvfb", FONT]),
     (script, ["slsh", "/usr/share/slsh/local-packages/pvm.sl"]),
     (timetable, ["tablix2", "tablix2_kernel"]),
 ]

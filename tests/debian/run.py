@@ -25,6 +25,7 @@ import tools
 from stage import CONFORMANCE, DEBIAN, HERE, Stage, Wrong, expect, machine, mppbed
 
 STORIES = examples.STORIES + tools.STORIES + groups.STORIES + mailboxes.STORIES + others.STORIES
+PACKAGES = {others.FONT: "xfonts-base", "Xvfb": "xvfb"}
 
 
 class Tap:
@@ -50,7 +51,7 @@ def cannot_run(side, programs):
     for name in programs:
         path = DEBIAN / name
         if not path.exists():
-            return "%s is not installed" % name
+            return "%s is not installed" % PACKAGES.get(name, name)
         linked = subprocess.run(["ldd", str(path)], stdout=subprocess.PIPE,
                                 stderr=subprocess.DEVNULL, text=True,
                                 env=dict(os.environ, LD_LIBRARY_PATH=":".join(side.libs()))).stdout
