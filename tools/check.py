@@ -6,6 +6,7 @@ The last line is `N passed, N failed, N skipped`, counted in TAP points. Logs an
 in BUILD/check. runner/__init__.py names the parts."""
 import argparse
 import collections
+import contextlib
 import fnmatch
 import os
 import pathlib
@@ -73,10 +74,11 @@ def points(results: list[Result]) -> tuple[int, int, int]:
 def tell_summary(results: list[Result], logs: pathlib.Path, seconds: float) -> None:
     for suite in sorted({r.test.suite for r in results}):
         own = [r for r in results if r.test.suite == suite]
-        print("%-12s %4d tests %6d passed %4d failed %4d skipped" % (suite, len(own), *points(own)))
-    print("the slowest tests:")
-    for slow in sorted(results, key=lambda r: -r.seconds)[:SLOWEST]:
-        print(f"{slow.seconds:7.1f} s  {slow.test.title}")
+        print("%-12s %4d tests %6d passed %4d failed %4d skipped %6.0f CPU s" %
+              (suite, len(own), *points(own), sum(r.cpu_seconds for r in own)))
+    print("the dearest tests:")
+    for dear in sorted(results, key=lambda r: -r.cpu_seconds)[:SLOWEST]:
+        print(f"{dear.cpu_seconds:7.1f} CPU s  {dear.test.title}")
     skipped = collections.Counter((r.test.title, why) for r in results for _, why in r.skipped)
     for (title, reason), count in sorted(skipped.items()):
         print(f"skipped: {title}: {reason}" + (f" ({count} points)" if count > 1 else ""))
@@ -90,6 +92,13 @@ def tell_summary(results: list[Result], logs: pathlib.Path, seconds: float) -> N
     print("%d passed, %d failed, %d skipped" % points(results))
 
 
+def interrupt(number: int, _frame: object) -> None:
+    for other in process.STOPS:
+        signal.signal(other, signal.SIG_IGN)
+    os.write(sys.stdout.fileno(), b"interrupted\n")
+    sys.exit(128 + number)
+
+
 class Check:
     def __init__(self, options: argparse.Namespace) -> None:
         self.options = options
@@ -101,11 +110,6 @@ class Check:
             self.logs, dict(os.environ, PVM_TEST_FULL=str(int(options.all))), options.patience)
         self.results: list[Result] = []
         self.told = time.monotonic()
-
-    def interrupt(self, number: int, _frame: object) -> None:
-        self.starter.end_all()
-        os.write(sys.stdout.fileno(), b"interrupted\n")
-        os._exit(128 + number)
 
     def take(self, done: Result, count: int) -> None:
         if self.expected_skips is not None:
@@ -125,12 +129,12 @@ class Check:
         seconds = result.stored_seconds(self.stored)
         together = sorted((t for t in tests if not t.is_alone),
                           key=lambda t: -seconds.get(t.title, t.usual_s))
-        for done in pool.run(together, self.starter.run, self.options.jobs, pool.Load().has_room):
-            self.take(done, len(tests))
-        for test in (t for t in tests if t.is_alone):
-            result.store(self.stored, self.results)  # it may want to read them
-            self.take(self.starter.run(test), len(tests))
-        result.store(self.stored, self.results)
+        for batch in together, *([test] for test in tests if test.is_alone):
+            with contextlib.closing(pool.run(batch, self.starter.run, self.options.jobs,
+                                             pool.Load().has_room)) as outcomes:
+                for done in outcomes:
+                    self.take(done, len(tests))
+            result.store(self.stored, self.results)  # the next test may want to read them
 
 
 def main() -> int:
@@ -139,10 +143,9 @@ def main() -> int:
     if not tests:
         sys.exit(f"check: {options.build} has no such test; some run only with --all")
     check = Check(options)
-    for number in signal.SIGHUP, signal.SIGINT, signal.SIGTERM:
+    for number in process.STOPS:
         if signal.getsignal(number) != signal.SIG_IGN:
-            signal.signal(number, check.interrupt)
-    process.restore_signals()
+            signal.signal(number, interrupt)
     begin = time.monotonic()
     check.run(tests)
     tell_summary(check.results, check.logs, time.monotonic() - begin)

@@ -2,12 +2,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs tools/check.py on build folders whose tests are lines of shell."""
 import json
+import multiprocessing
 import pathlib
 import signal
 import subprocess
 import sys
 import tempfile
-import threading
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(SOURCE / "tests" / "lib"), str(SOURCE / "tools")]
@@ -95,20 +95,26 @@ def the_longest_starts_first_and_a_lone_test_last(build):
 
 
 def waiting_tests_share_idle_processors_but_not_busy_ones(_build):
-    meeting = threading.Barrier(1 + pool.EXTRA_MAX, timeout=pvmtest.STEP_LIMIT_S)
+    meeting = multiprocessing.Barrier(1 + pool.EXTRA_MAX, timeout=pvmtest.STEP_LIMIT_S)
     assert len(list(pool.run(range(meeting.parties), lambda _: meeting.wait(), 1, lambda: True)))
-    looks, started = threading.Semaphore(0), []
+    looks, started = multiprocessing.Semaphore(0), multiprocessing.Value("i")
 
     def work(job):
-        started.append(job)
+        started.value += 1
         for _ in range(3 if job == 0 else 0):
             looks.acquire()
-        return len(started)
+        return started.value
     assert list(pool.run(range(2), work, 1, lambda: bool(looks.release()))) == [1, 2]
 
 
+def the_cpu_seconds_of_a_test_include_its_orphans(build):
+    burn = "import time\nwhile time.process_time() < 0.3: pass"
+    check(build, [listed("daemon", f"(setsid {sys.executable} -c '{burn}' &); {GOOD}")])
+    assert stored(build)[0]["cpu_seconds"] >= 0.3, stored(build)
+
+
 def a_hang_and_a_process_that_is_left_fail_and_are_ended(build):
-    left = listed("left", "setsid sleep 3600 & echo $! >left; " + GOOD, timeout=1e6)
+    left = listed("left", "env -i setsid sleep 3600 & echo $! >left; " + GOOD, timeout=1e6)
     hang = listed("hang", "exec sleep 3600")
     lines = "\n".join(check(build, [left, hang], "--patience", 0.002, status=1))
     assert "not ok: not done after" in lines and "not ok: left process" in lines, lines
@@ -137,6 +143,7 @@ def main():
                   each_kind_of_check_runs_its_tests_at_its_size,
                   the_longest_starts_first_and_a_lone_test_last,
                   waiting_tests_share_idle_processors_but_not_busy_ones,
+                  the_cpu_seconds_of_a_test_include_its_orphans,
                   a_hang_and_a_process_that_is_left_fail_and_are_ended,
                   tests_get_the_signals_that_the_check_ignores, an_interrupt_ends_the_tests):
         with tempfile.TemporaryDirectory() as build, tap.story(story.__name__.replace("_", " ")):

@@ -3,7 +3,7 @@
 
     listing   which tests a build has, and which of them a check runs
     pool      when each test starts
-    process   one test from its start to the end of all its processes
+    process   one test from its start to the end of all its processes, and their CPU seconds
     environ   the environment of another process
     result    the points of a test, and the file that stores them
     skips     the skips that CI expects

@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""One pool for all tests.
+"""One pool for all tests. Each job runs in a process of its own.
 
 As many tests as there are processors always run. Many tests mostly wait, so while the processors
 are idle further ones start, one for each look at the load. No test has to say whether it waits."""
-import concurrent.futures
+import contextlib
+import multiprocessing
+import multiprocessing.connection
 import os
 import pathlib
 import time
-from collections.abc import Callable, Iterable, Iterator
-from typing import TypeVar
+from collections.abc import Callable, Generator, Iterable
+from typing import Any, TypeVar
 
 EXTRA_MAX = 6  # tests beyond the number of processors
 IDLE_SHARE_MIN = 0.2
@@ -49,16 +51,34 @@ class Load:
         return self.ticks[0] - before[0] >= IDLE_SHARE_MIN * (self.ticks[1] - before[1])
 
 
+def start(work: Callable[[Job], Outcome], job: Job) -> Any:
+    """Returns the pipe on which the outcome comes."""
+    context = multiprocessing.get_context("fork")
+    reader, writer = context.Pipe(duplex=False)
+    with writer:
+        context.Process(target=lambda: writer.send(work(job))).start()
+    return reader
+
+
 def run(jobs: Iterable[Job], work: Callable[[Job], Outcome], width: int,
-        has_room: Callable[[], bool]) -> Iterator[Outcome]:
-    """Starts |jobs| in their order, |width| at a time or more, and yields each outcome."""
+        has_room: Callable[[], bool]) -> Generator[Outcome, None, None]:
+    """Starts |jobs| in their order, |width| at a time or more, and yields each outcome. If it is
+    closed early, the jobs that run get SIGTERM, and it waits for them."""
     waiting = list(jobs)[::-1]
-    running: set[concurrent.futures.Future[Outcome]] = set()
-    with concurrent.futures.ThreadPoolExecutor(width + EXTRA_MAX) as threads:
+    running: list[Any] = []
+    try:
         while waiting or running:
             wanted = max(width, min(len(running) + has_room(), width + EXTRA_MAX))
             while waiting and len(running) < wanted:
-                running.add(threads.submit(work, waiting.pop()))
-            done, running = concurrent.futures.wait(running, LOOK_S,
-                                                    concurrent.futures.FIRST_COMPLETED)
-            yield from (future.result() for future in done)
+                running.append(start(work, waiting.pop()))
+            done: list[Any] = multiprocessing.connection.wait(running, LOOK_S)
+            for pipe in done:
+                running.remove(pipe)
+                with pipe:
+                    yield pipe.recv()
+    finally:
+        for process in multiprocessing.active_children() if running else []:
+            process.terminate()
+        for pipe in running:
+            with pipe, contextlib.suppress(EOFError):
+                pipe.recv_bytes()

@@ -1,23 +1,27 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs one test, and ends every process that it started.
+"""Runs one test, counts its CPU seconds, and ends every process that it started.
 
-A test has its own session and a mark in its environment, which its descendants inherit. Marked
-processes are killed at the deadline and after the test; a test that leaves one fails."""
+The caller is a process that serves this test alone. It adopts the test's orphans, so daemons stay
+its descendants, and the kernel adds up their time. Descendants are killed at the deadline and after
+the test; a test that leaves one fails. Systems other than Linux let the orphans go."""
+import collections
 import contextlib
+import ctypes
 import os
 import pathlib
 import re
+import resource
 import signal
 import subprocess
+import sys
 import time
-import uuid
 
-from runner.environ import environment
 from runner.listing import Test
 from runner.result import Result
 
-MARK = "PVM_TEST_MARK"
 ENDING_S = 20.0  # for processes that were told to end
+PR_SET_CHILD_SUBREAPER = 36
+STOPS = signal.SIGHUP, signal.SIGINT, signal.SIGTERM
 
 
 def read_proc(pid: int, name: str) -> bytes:
@@ -27,79 +31,106 @@ def read_proc(pid: int, name: str) -> bytes:
         return b""
 
 
-def marked(mark: str) -> list[int]:
-    """The pids whose environment starts an entry with |mark|."""
-    wanted = f"{MARK}={mark}".encode()
-    names = os.listdir("/proc") if os.path.isdir("/proc") else []
-    return [int(name) for name in names if name.isdigit() and wanted in environment(int(name))]
+def descendants() -> list[int]:
+    children = collections.defaultdict(list)
+    for name in os.listdir("/proc") if os.path.isdir("/proc") else []:
+        if name.isdigit() and (stat := read_proc(int(name), "stat")):
+            children[int(stat.rpartition(b")")[2].split()[1])].append(int(name))
+    found = [os.getpid()]
+    for pid in found:
+        found += children[pid]
+    return found[1:]
 
 
-def signal_marked(mark: str, number: int) -> bool:
-    pids = marked(mark)
-    for pid in pids:
-        with contextlib.suppress(OSError):
-            os.kill(pid, number)
-    return bool(pids)
+class Family:
+    """A test's first process and all that descend from it."""
+
+    def __init__(self, first: subprocess.Popen[bytes]) -> None:
+        self.first = first
+
+    def _reap(self) -> bool:
+        """Collects the dead, and returns whether any process is left."""
+        try:
+            while (ended := os.waitpid(-1, os.WNOHANG))[0]:
+                if ended[0] == self.first.pid:
+                    self.first.returncode = os.waitstatus_to_exitcode(ended[1])
+        except ChildProcessError:
+            return False
+        return True
+
+    def wait(self, limit_s: float, for_all: bool) -> bool:
+        """Whether the first process, or all, ended in time. A signal to stop ends only the wait
+        for the first, so that the others can clean up."""
+        signal.setitimer(signal.ITIMER_REAL, limit_s)
+        events = [signal.SIGCHLD, signal.SIGALRM, *(() if for_all else STOPS)]
+        while self._reap() and (for_all or self.first.returncode is None):
+            if signal.sigwait(events) != signal.SIGCHLD:
+                return False
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        if signal.SIGALRM in signal.sigpending():
+            signal.sigwait([signal.SIGALRM])
+        return True
+
+    def signal_all(self, number: int) -> None:
+        for pid in descendants() or [self.first.pid] * (self.first.returncode is None):
+            with contextlib.suppress(OSError):
+                os.kill(pid, number)
+
+    def kill(self) -> list[str]:
+        """Describes the processes that it had to kill."""
+        commands = {pid: read_proc(pid, "cmdline").replace(b"\0", b" ") for pid in descendants()}
+        while self._reap():
+            self.signal_all(signal.SIGKILL)
+            self.wait(0.05, for_all=True)
+        return [f"left process {pid}: {words[:100].decode(errors='replace')}"
+                for pid, words in commands.items()]
 
 
-def end_marked(mark: str, patience_s: float) -> list[str]:
-    """Waits |patience_s| for marked processes, then kills and describes those left."""
-    limit = time.monotonic() + patience_s
-    while (left := marked(mark)) and time.monotonic() < limit:
-        time.sleep(0.05)
-    commands = {pid: read_proc(pid, "cmdline").replace(b"\0", b" ")[:100] for pid in left}
-    while left and signal_marked(mark, signal.SIGKILL):
-        time.sleep(0.05)
-    return [f"left process {pid}: {words.decode(errors='replace')}"
-            for pid, words in commands.items()]
-
-
-def restore_signals() -> None:
-    """Makes tests start with every signal at its default, however the check was started.
-
-    A child inherits an ignored signal, but not a handler. So a handler that does nothing replaces
-    what `nohup` and `&` ignore."""
+def default_signals() -> None:
+    """A child would inherit the mask, and the signals that `nohup` and `&` ignore."""
+    for number in signal.SIGQUIT, *STOPS:
+        signal.signal(number, signal.SIG_DFL)
     signal.pthread_sigmask(signal.SIG_SETMASK, [])
-    for number in signal.SIGHUP, signal.SIGINT, signal.SIGQUIT, signal.SIGTERM:
-        if signal.getsignal(number) == signal.SIG_IGN:
-            signal.signal(number, lambda *_: None)
+
+
+def adopt_orphans() -> None:
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD, signal.SIGALRM, *STOPS])
+    signal.signal(signal.SIGCHLD, lambda *_: None)  # the BSDs drop a signal that has no handler
+    if sys.platform == "linux":
+        ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1))
 
 
 class Starter:
-    """Runs tests, each in the thread that calls. Their output goes to files in |logs|."""
+    """Runs tests. Their output goes to files in |logs|."""
 
     def __init__(self, logs: pathlib.Path, environment: dict[str, str], patience: float) -> None:
         self.logs = logs
         self.environment = environment
         self.patience = patience
-        self.mark = uuid.uuid4().hex  # the marks of all its tests begin with this
 
     def run(self, test: Test) -> Result:
         result = Result(test, self.logs / (re.sub(r"[^\w.-]", "-", test.title) + ".log"))
-        mark = self.mark + uuid.uuid4().hex
-        deadline_s = test.deadline_s * self.patience
+        adopt_orphans()
         begin = time.monotonic()
         try:
             with result.log.open("wb") as log:
-                process = subprocess.Popen(
+                first = subprocess.Popen(
                     test.command, cwd=test.folder, stdin=subprocess.DEVNULL, stdout=log,
-                    stderr=subprocess.STDOUT, start_new_session=True,
-                    env={**self.environment, **test.environment, MARK: mark})
-            result.judge(process.wait(deadline_s))
+                    stderr=subprocess.STDOUT, start_new_session=True, preexec_fn=default_signals,
+                    env={**self.environment, **test.environment})
+            self._watch(Family(first), result)
         except OSError as error:
             result.failed.append(f"it does not start: {error}")
-        except subprocess.TimeoutExpired:
-            result.failed.append(f"not done after {deadline_s:.0f} s")
-            process.terminate()
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                process.wait(ENDING_S)
-            process.kill()
-            result.judge(process.wait())
         result.seconds = time.monotonic() - begin
-        result.failed += end_marked(mark, ENDING_S * self.patience)
+        used = map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+        result.cpu_seconds = sum(part.ru_utime + part.ru_stime for part in used)
         return result
 
-    def end_all(self) -> None:
-        """Ends the tests that run, and lets them clean up first."""
-        signal_marked(self.mark, signal.SIGTERM)
-        end_marked(self.mark, ENDING_S)
+    def _watch(self, family: Family, result: Result) -> None:
+        deadline_s = result.test.deadline_s * self.patience
+        if not family.wait(deadline_s, for_all=False):
+            result.failed.append(f"not done after {deadline_s:.0f} s")
+            family.signal_all(signal.SIGTERM)
+        left = [] if family.wait(ENDING_S * self.patience, for_all=True) else family.kill()
+        result.judge(family.first.wait())
+        result.failed += left

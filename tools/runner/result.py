@@ -22,6 +22,7 @@ class Result:
     test: Test
     log: pathlib.Path
     seconds: float = 0.0
+    cpu_seconds: float = 0.0  # with all its descendants
     passed: list[str] = field(default_factory=list)
     failed: list[str] = field(default_factory=list)
     skipped: list[tuple[str, str]] = field(default_factory=list)  # point, reason
@@ -67,8 +68,8 @@ def store(path: pathlib.Path, results: list[Result]) -> None:
     for result in results:
         suites.setdefault(result.test.suite, []).append({
             "name": result.test.name, "program": result.test.program,
-            "seconds": round(result.seconds, 2), "passed": result.passed, "failed": result.failed,
-            "skipped": result.skipped})
+            "seconds": round(result.seconds, 2), "cpu_seconds": round(result.cpu_seconds, 2),
+            "passed": result.passed, "failed": result.failed, "skipped": result.skipped})
     path.write_text(json.dumps(suites, indent=1))
 
 
