@@ -107,7 +107,8 @@ class Check:
         self.stored = self.logs / "results.json"
         self.expected_skips = skips.read(options.skips) if options.skips else None
         self.starter = process.Starter(
-            self.logs, dict(os.environ, PVM_TEST_FULL=str(int(options.all))), options.patience)
+            options.build.resolve(), self.logs,
+            dict(os.environ, PVM_TEST_FULL=str(int(options.all))), options.patience)
         self.results: list[Result] = []
         self.told = time.monotonic()
 

@@ -15,8 +15,8 @@ import sys
 import tempfile
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
-from runner import environ  # noqa: E402
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
+import processes  # noqa: E402
 
 STEP_LIMIT_S = 60  # ends a wait that will not end by itself
 PRECOMPILE_FROM = 12  # programs
@@ -219,7 +219,7 @@ class Machine:
         names = set(os.listdir("/proc"))
         self.older &= names
         pids = [int(name) for name in names - self.older if name.isdigit()]
-        return [pid for pid in pids if mark in environ.environment(pid) and is_running(pid)]
+        return [pid for pid in pids if mark in processes.environment(pid) and is_running(pid)]
 
     def start(self):
         self.starts += 1

@@ -3,6 +3,7 @@
 
 A complaint is every line that is not known to be ordinary. So a new line of a run without faults
 must be added here."""
+import contextlib
 import os
 import re
 
@@ -31,6 +32,31 @@ LINE = re.compile(r"\[[^]]*\] \S+ \S+ (.*)")
 
 def complaints(lines):
     return [line for line in lines if not ORDINARY.match(LINE.sub(r"\1", line))]
+
+
+class Log:
+    """One log, from the moment that it exists. A new log at the same path continues the text."""
+
+    def __init__(self, path):
+        self.path = path
+        self.file = None
+        self.text = ""
+
+    def read(self):
+        """All text so far."""
+        with contextlib.suppress(FileNotFoundError, NotADirectoryError):
+            self.file = self.file or open(self.path, errors="replace")
+        if self.file:
+            is_removed = not os.fstat(self.file.fileno()).st_nlink
+            self.text += self.file.read()
+            if is_removed:
+                self.close()
+        return self.text
+
+    def close(self):
+        if self.file:
+            self.file.close()
+        self.file = None
 
 
 class Logs:

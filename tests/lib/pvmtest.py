@@ -2,8 +2,8 @@
 """Private virtual machines for system tests and the demo.
 
 A Machine has its own PVM_TMP, which also identifies its processes in /proc; no others are ever
-signalled. Every wait has a condition and a deadline. Tap prints points, and Build locates the files
-of a build folder."""
+signalled. Tap prints points, and Build locates the files of a build folder. Tests also take the
+names of processes.py and waiting.py from here."""
 import contextlib
 import glob
 import os
@@ -15,17 +15,21 @@ import signal
 import subprocess
 import sys
 import tempfile
-import threading
 import time
+import urllib.parse
 
 import logs
+from processes import (Peaks, await_end, children_of, descendants_of, end_pid,  # noqa: F401
+                       is_alive, is_stopped, open_files, own_bytes, parent_of, pids, program_of,
+                       read_proc, words_of)
+from waiting import STEP_LIMIT_S, Failure, eventually, wait_until  # noqa: F401
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
-from runner.environ import environment  # noqa: E402
-
-# A deadline only ends a wait that will not end by itself. It judges no time.
-STEP_LIMIT_S = 60
 FULL = os.environ.get("PVM_TEST_FULL") == "1"
+# The user who runs the product. A test with the tag `root` puts AS_USER before each command that is
+# not meant for root; Machine does so itself.
+UID = os.geteuid() or int(os.environ.get("PVM_TEST_UID", 0))
+AS_USER = [] if UID == os.geteuid() else ["setpriv", f"--reuid={UID}", f"--regid={UID}",
+                                          "--clear-groups"]
 
 
 def size(short, full):
@@ -33,8 +37,10 @@ def size(short, full):
     return full if FULL else short
 
 
-class Failure(Exception):
-    """A step of a test did not come to its end; the words are for people."""
+def give(*paths):
+    """Makes UID the owner of what root has made for it, with all below."""
+    if AS_USER:
+        subprocess.run(["chown", "-hR", f"{UID}:{UID}", *paths], check=True)
 
 
 class Build:
@@ -132,95 +138,6 @@ def end_on_signals():
     signal.signal(signal.SIGINT, leave)
 
 
-def wait_until(condition, what, limit_s=STEP_LIMIT_S, step_s=0.02):
-    """Returns the first true value of condition(); Failure with |what| after |limit_s|."""
-    limit = time.monotonic() + limit_s
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > limit:
-            raise Failure("not within %g s: %s" % (limit_s, what))
-        time.sleep(step_s)
-
-
-def read_proc(pid, name):
-    if name == "environ":
-        return environment(pid)
-    try:
-        with open("/proc/%d/%s" % (pid, name), "rb", buffering=0) as file:
-            return file.read()
-    except OSError:
-        return b""
-
-
-def open_files(pid):
-    """(name, os.stat_result) of what the process has open. It may close any of them meanwhile."""
-    found = []
-    for link in glob.glob("/proc/%d/fd/*" % pid):
-        with contextlib.suppress(OSError):
-            found.append((os.readlink(link), os.stat(link)))
-    return found
-
-
-def is_alive(pid):
-    """False for the dead and for those that only wait to be collected."""
-    text = read_proc(pid, "stat").decode(errors="replace")
-    return bool(text) and text.rsplit(")", 1)[1].split()[0] not in "ZX"
-
-
-def is_stopped(pid):
-    return b"\nState:\tT" in read_proc(pid, "status")
-
-
-def parent_of(pid):
-    text = read_proc(pid, "stat").decode(errors="replace")
-    return int(text.rsplit(")", 1)[1].split()[1]) if text else 0
-
-
-def words_of(pid):
-    return [w.decode(errors="replace") for w in read_proc(pid, "cmdline").split(b"\0") if w]
-
-
-def own_bytes(pid):
-    """Memory of the process itself, or 0: what it sees of the memory of tasks does not count."""
-    found = re.search(rb"RssAnon:\s*(\d+) kB", read_proc(pid, "status"))
-    return int(found.group(1)) * 1024 if found else 0
-
-
-class Peaks:
-    """The most own memory that processes were seen to have; `with Peaks(pids) as peaks:`."""
-
-    def __init__(self, pids):
-        self.first = {pid: own_bytes(pid) for pid in pids}
-        self.most = dict(self.first)
-        self.ended = threading.Event()
-        self.thread = threading.Thread(target=self._watch)
-
-    def _watch(self):
-        while not self.ended.wait(0.02):
-            for pid in self.most:
-                self.most[pid] = max(self.most[pid], own_bytes(pid))
-
-    def __enter__(self):
-        self.thread.start()
-        return self
-
-    def __exit__(self, *unused):
-        self.ended.set()
-        self.thread.join()
-
-    def grown(self, pid):
-        return self.most[pid] - self.first[pid]
-
-
-def end_pid(pid, number=signal.SIGKILL):
-    try:
-        os.kill(pid, number)
-    except ProcessLookupError:
-        pass
-
-
 class Lines:
     """Lines of a program's stdout, each waited for with a limit."""
 
@@ -262,7 +179,10 @@ class Machine:
         self.build = build
         self.name = name
         self.wrap = list(wrap)
+        self.as_user = AS_USER  # stands between |wrap| and each command
+        self.older = pids()  # these processes cannot be the machine's
         self.tmp = pathlib.Path(tempfile.mkdtemp(prefix=prefix))
+        give(self.tmp)
         self.vmid = "t"
         self.master = None
         self.socket = ""
@@ -303,54 +223,53 @@ class Machine:
 
     # ---- processes ----
 
+    def owns(self, pid):
+        """Whether it lives, and has a PVM_TMP at or below this machine's directory."""
+        mark = b"\0PVM_TMP=" + os.fsencode(self.tmp)
+        entries = b"\0" + read_proc(pid, "environ")
+        return (mark + b"\0" in entries or mark + b"/" in entries) and is_alive(pid)
+
     def processes(self):
-        """Living pids with a PVM_TMP at or below this machine's directory, ours left out."""
-        mark = b"PVM_TMP=" + str(self.tmp).encode()
-        marked = re.compile(rb"(?:^|\0)%s[/\0]" % re.escape(mark)).search
-        pids = [int(name) for name in os.listdir("/proc") if name.isdigit()]
-        return [pid for pid in pids if pid != os.getpid() and
-                mark in (text := read_proc(pid, "environ")) and marked(text) and is_alive(pid)]
+        """All that it owns, orphans too. This is the one scan of all processes."""
+        now = pids()
+        self.older = self.older & now
+        return [pid for pid in sorted(now - self.older) if self.owns(pid)]
 
     def end_all(self):
         """SIGKILL to everything of this machine, until nothing is left."""
         limit = time.monotonic() + STEP_LIMIT_S
         while time.monotonic() < limit:
-            pids = self.processes()
-            if not pids:
+            left = self.processes()
+            if not left:
                 return
-            for pid in pids:
+            for pid in left:
                 end_pid(pid)
             time.sleep(0.02)
 
     def daemons(self):
-        """{host name: pid} of the daemons, watchdogs left out."""
+        """{host name: pid} of the living daemons that hold a lock below this machine's folder."""
         found = {}
-        # Each is read once, its words last: it may end, or exec a task, at any moment.
-        rows = {pid: (parent_of(pid), words_of(pid)) for pid in self.processes()}
-        for pid, (parent, words) in rows.items():
-            if not words or pathlib.Path(words[0]).name != "pvmd":
-                continue
-            names = [w[2:] for w in words[1:] if w.startswith("-n") and len(w) > 2]
-            name = names[0] if names else self.name
-            # A watchdog is a child of its daemon with the same words.
-            if parent in rows and rows[parent][1] == words:
-                continue
-            found[name] = pid
-            # So is a new daemon, until the process that has started it ends.
-            with contextlib.suppress(OSError, ValueError, KeyError):
-                owner = int((self.host_folder(name) / "lock").read_text())
-                found[name] = owner if rows[owner][1] == words else pid
+        for depth in range(3):
+            for lock in glob.glob(glob.escape(str(self.tmp)) + "/*" * depth + "/pvm-*/*/*/lock"):
+                host = pathlib.Path(lock).parent
+                with contextlib.suppress(OSError, ValueError):  # it begins or ends just now
+                    pid = int((host / "lock").read_text())
+                    if not host.is_symlink() and self.owns(pid):
+                        found[urllib.parse.unquote(host.name)] = pid
         return found
 
     def watchdogs(self):
-        daemons = set(self.daemons().values())
-        return [p for p in self.processes() if parent_of(p) in daemons and
-                pathlib.Path((words_of(p) or [""])[0]).name == "pvmd"]
+        return [pid for daemon in self.daemons().values() for pid in children_of(daemon)
+                if program_of(pid) == "pvmd"]
+
+    def spawned(self, program):
+        """Pids of the daemons' descendants that run |program|."""
+        found = {pid for daemon in self.daemons().values() for pid in descendants_of(daemon)}
+        return [pid for pid in sorted(found) if program_of(pid) == program]
 
     def tasks(self, program):
-        """Pids of the processes of this machine that run |program|."""
-        found = [(pid, words_of(pid)) for pid in self.processes()]
-        return [pid for pid, words in found if words and pathlib.Path(words[0]).name == program]
+        """Pids of all its processes that run |program|, also those without a daemon."""
+        return [pid for pid in self.processes() if program_of(pid) == program]
 
     # ---- steps ----
 
@@ -362,7 +281,7 @@ class Machine:
                        stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                        start_new_session=self.makes_sessions)
         options.update(more)
-        child = subprocess.Popen(self.wrap + [str(c) for c in command], **options)
+        child = subprocess.Popen([*self.wrap, *self.as_user, *map(str, command)], **options)
         self.children.append(child)
         return child
 
@@ -408,6 +327,15 @@ class Machine:
         except (FileNotFoundError, NotADirectoryError):
             return ""
 
+    def await_log(self, words, host=None):
+        """Follows a host's log until it has |words|, also if the daemon then removes it."""
+        log = logs.Log(self.host_folder(host or self.name) / "log")
+        with contextlib.closing(log):
+            try:
+                wait_until(lambda: words in log.read(), "the log has " + words)
+            except Failure as failure:
+                raise Failure("%s\n%s" % (failure, log.read()[-2000:])) from None
+
     def expect_no_complaint(self):
         """For a run without faults: the daemons have logged only what is ordinary."""
         found = logs.complaints(self.logs.follow())
@@ -415,7 +343,7 @@ class Machine:
             raise Failure("complaints, %d in all:\n%s" % (len(found), "\n".join(found[:10])))
 
     def host_folder(self, host):
-        return self.tmp / ("pvm-%d" % os.getuid()) / self.vmid / host
+        return self.tmp / ("pvm-%d" % UID) / self.vmid / host
 
     def console(self, commands, limit_s=STEP_LIMIT_S):
         """Feeds lines to a console and returns its Outcome."""

@@ -1,4 +1,5 @@
 # Checks of style and layering. The symbol check needs a build without instrumentation.
+lint = ['lint', 'caller']
 foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
                         'web page': 'check-page.py', 'portable': 'check-portable.py',
                         'rooms': 'check-rooms.py', 'words': 'check-words.py',
@@ -9,19 +10,19 @@ foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
                         'rows of nodes': 'mpp-rows.py', 'packaging': 'check-packaging.py',
                         'version': 'check-version.py', 'settings': 'check-settings.py'}
   if fs.exists('../../tools' / script)
-    test(name, python, args: files('../../tools' / script), suite: 'lint', protocol: 'tap',
+    test(name, python, args: files('../../tools' / script), suite: lint, protocol: 'tap',
          env: test_env, timeout: 120)
   endif
 endforeach
 foreach part, seconds : {'C': 240, 'shell': 0, 'Python': 15, 'list': 0}
-  test('linters-' + part, python, suite: 'lint', protocol: 'tap', env: test_env, timeout: 2700,
+  test('linters-' + part, python, suite: lint, protocol: 'tap', env: test_env, timeout: 2700,
        args: [files('../../tools/check-linters.py'), meson.project_build_root(), part],
        priority: seconds)
 endforeach
 # The checks themselves find what they should.
 foreach name, seconds : {'check': 5, 'linters': 10, 'portable': 0, 'rooms': 0, 'settings': 0,
                          'words': 0, 'pages': 0}
-  test('tool-' + name, python, args: files(name + '.py'), suite: 'lint', protocol: 'tap',
+  test('tool-' + name, python, args: files(name + '.py'), suite: lint, protocol: 'tap',
        env: test_env, priority: seconds)
 endforeach
 
@@ -33,11 +34,12 @@ foreach layer : run_command(python, files('../../tools/layers.py'), check: true)
   endif
 endforeach
 if get_option('b_sanitize') == 'none' and not get_option('b_coverage') and not get_option('b_lto')
-  test('pure', files('../../tools/check-pure.sh'), suite: 'lint', protocol: 'tap', env: test_env,
+  test('pure', files('../../tools/check-pure.sh'), suite: lint, protocol: 'tap', env: test_env,
        args: [find_program('nm').full_path()] + pure_archives)
 endif
 
 # The last of all: the tests that tests/surface.md names have run.
-test('surface-ran', python, suite: 'surface', protocol: 'tap', env: test_env, is_parallel: false,
+test('surface-ran', python, suite: ['surface', 'caller'], protocol: 'tap', env: test_env,
+     is_parallel: false,
      args: [files('../../tools/check-surface.py'), '--ran',
             meson.project_build_root() / 'check' / 'results.json'])

@@ -4,7 +4,7 @@
     listing   which tests a build has, and which of them a check runs
     pool      when each test starts
     process   one test from its start to the end of all its processes, and their CPU seconds
-    environ   the environment of another process
+    account   the ordinary user who runs a test that root has started
     result    the points of a test, and the file that stores them
     skips     the skips that CI expects
 """

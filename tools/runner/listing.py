@@ -3,8 +3,15 @@
 
 These arguments of test() in a meson.build mean something to the runner:
 
-    suite        The first word is the suite. Further words are tags. Only `make check-all` runs a
-                 test with the tag `all`; `sanitize` and `threads` offer it to the sanitizers.
+    suite        The first word is the suite. Further words are tags:
+                   all        Only `make check-all` runs the test.
+                   sanitize, threads   The builds with sanitizers run it too.
+                   root       If root has started the check, the test stays root, to make namespaces
+                              or faults. It starts the product as the user PVM_TEST_UID.
+                   caller     The test runs no daemon or task itself, and keeps the account and the
+                              limits of whoever has started the check.
+                 Every other test runs as an ordinary user with 1,024 descriptors (account.py). It
+                 can write in the folder PVM_TEST_CACHE, which stays, but not in the build folder.
     priority     The seconds that a slow test takes. Slow tests start first, and `make check-quick`
                  leaves them out.
     timeout      The seconds after which the test is taken to hang, but at least DEADLINE_S_MIN.

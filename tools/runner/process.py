@@ -16,9 +16,11 @@ import subprocess
 import sys
 import time
 
+from runner import account
 from runner.listing import Test
 from runner.result import Result
 
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
 ENDING_S = 20.0  # for processes that were told to end
 PR_SET_CHILD_SUBREAPER = 36
 STOPS = signal.SIGHUP, signal.SIGINT, signal.SIGTERM
@@ -101,9 +103,11 @@ def adopt_orphans() -> None:
 
 
 class Starter:
-    """Runs tests. Their output goes to files in |logs|."""
+    """Runs the tests of |build|. Their output goes to files in |logs|."""
 
-    def __init__(self, logs: pathlib.Path, environment: dict[str, str], patience: float) -> None:
+    def __init__(self, build: pathlib.Path, logs: pathlib.Path, environment: dict[str, str],
+                 patience: float) -> None:
+        self.trees = [SOURCE, build, pathlib.Path(sys.base_prefix).resolve()]
         self.logs = logs
         self.environment = environment
         self.patience = patience
@@ -113,18 +117,36 @@ class Starter:
         adopt_orphans()
         begin = time.monotonic()
         try:
-            with result.log.open("wb") as log:
-                first = subprocess.Popen(
-                    test.command, cwd=test.folder, stdin=subprocess.DEVNULL, stdout=log,
-                    stderr=subprocess.STDOUT, start_new_session=True, preexec_fn=default_signals,
-                    env={**self.environment, **test.environment})
-            self._watch(Family(first), result)
-        except OSError as error:
+            if "caller" in test.tags:
+                self._run_as(None, result)
+            else:
+                account.take_usual_limits()
+                with account.ordinary(self.trees) as user:
+                    result.lacked_account = not user and os.geteuid() == 0
+                    self._run_as(user, result)
+        except (OSError, subprocess.SubprocessError) as error:
+            result.log.touch()
             result.failed.append(f"it does not start: {error}")
         result.seconds = time.monotonic() - begin
         used = map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
         result.cpu_seconds = sum(part.ru_utime + part.ru_stime for part in used)
         return result
+
+    def _run_as(self, user: account.Account | None, result: Result) -> None:
+        test, cache = result.test, self.logs / "cache" / result.log.stem
+        environment = user.environment(self.environment) if user else self.environment
+
+        def prepare() -> None:
+            default_signals()
+            if user and "root" not in test.tags:
+                user.become()
+
+        cache.mkdir(parents=True, exist_ok=True)
+        with result.log.open("wb") as log, account.lent([result.log, cache], user):
+            self._watch(Family(subprocess.Popen(
+                test.command, cwd=test.folder, stdin=subprocess.DEVNULL, stdout=log,
+                stderr=subprocess.STDOUT, start_new_session=True, preexec_fn=prepare,
+                env={**environment, **test.environment, "PVM_TEST_CACHE": str(cache)})), result)
 
     def _watch(self, family: Family, result: Result) -> None:
         deadline_s = result.test.deadline_s * self.patience

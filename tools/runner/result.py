@@ -23,6 +23,7 @@ class Result:
     log: pathlib.Path
     seconds: float = 0.0
     cpu_seconds: float = 0.0  # with all its descendants
+    lacked_account: bool = False  # it ran as root, although it is meant for a user
     passed: list[str] = field(default_factory=list)
     failed: list[str] = field(default_factory=list)
     skipped: list[tuple[str, str]] = field(default_factory=list)  # point, reason

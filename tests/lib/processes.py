@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Looks at processes by their pid. Any of them may end during the look, which is no error. Tests
+read /proc through these functions; pvmtest.Machine finds the pids."""
+import contextlib
+import glob
+import os
+import pathlib
+import re
+import select
+import signal
+import threading
+import time
+
+from waiting import STEP_LIMIT_S, Failure
+
+EXEC_LOOKS = 200
+
+
+def pids():
+    """All processes of this computer; none without /proc."""
+    names = os.listdir("/proc") if os.path.isdir("/proc") else []
+    return {int(name) for name in names if name.isdigit()}
+
+
+def environment(pid):
+    """Empty for a zombie. Inside an exec it reads as empty too, so that is waited for."""
+    for _ in range(EXEC_LOOKS):
+        try:
+            if entries := pathlib.Path(f"/proc/{pid}/environ").read_bytes():
+                return entries
+            fields = pathlib.Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()
+        except OSError:
+            break
+        size, code, start, end = fields[20], fields[23], fields[47], fields[48]
+        if size == b"0" or (code != b"0" and start == end):  # an exec notes the code last
+            break
+        time.sleep(0.01)
+    return b""
+
+
+def read_proc(pid, name):
+    if name == "environ":
+        return environment(pid)
+    try:
+        with open("/proc/%d/%s" % (pid, name), "rb", buffering=0) as file:
+            return file.read()
+    except OSError:
+        return b""
+
+
+def open_files(pid):
+    """(name, os.stat_result) of what the process has open. It may close any of them meanwhile."""
+    found = []
+    for link in glob.glob("/proc/%d/fd/*" % pid):
+        with contextlib.suppress(OSError):
+            found.append((os.readlink(link), os.stat(link)))
+    return found
+
+
+def is_alive(pid):
+    """False for the dead and for those that only wait to be collected."""
+    text = read_proc(pid, "stat").decode(errors="replace")
+    return bool(text) and text.rsplit(")", 1)[1].split()[0] not in "ZX"
+
+
+def is_stopped(pid):
+    return b"\nState:\tT" in read_proc(pid, "status")
+
+
+def parent_of(pid):
+    text = read_proc(pid, "stat").decode(errors="replace")
+    return int(text.rsplit(")", 1)[1].split()[1]) if text else 0
+
+
+def words_of(pid):
+    return [w.decode(errors="replace") for w in read_proc(pid, "cmdline").split(b"\0") if w]
+
+
+def program_of(pid):
+    return os.path.basename((words_of(pid) or [""])[0])
+
+
+def children_of(pid):
+    tasks = glob.glob("/proc/%d/task/*" % pid)
+    return [int(word) for task in tasks
+            for word in read_proc(pid, "task/%s/children" % os.path.basename(task)).split()]
+
+
+def descendants_of(pid):
+    return [found for child in children_of(pid) for found in [child, *descendants_of(child)]]
+
+
+def own_bytes(pid):
+    """Memory of the process itself, or 0: what it sees of the memory of tasks does not count."""
+    found = re.search(rb"RssAnon:\s*(\d+) kB", read_proc(pid, "status"))
+    return int(found.group(1)) * 1024 if found else 0
+
+
+class Peaks:
+    """The most own memory that processes were seen to have; `with Peaks(pids) as peaks:`."""
+
+    def __init__(self, pids):
+        self.first = {pid: own_bytes(pid) for pid in pids}
+        self.most = dict(self.first)
+        self.ended = threading.Event()
+        self.thread = threading.Thread(target=self._watch)
+
+    def _watch(self):
+        while not self.ended.wait(0.02):
+            for pid in self.most:
+                self.most[pid] = max(self.most[pid], own_bytes(pid))
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *unused):
+        self.ended.set()
+        self.thread.join()
+
+    def grown(self, pid):
+        return self.most[pid] - self.first[pid]
+
+
+def end_pid(pid, number=signal.SIGKILL):
+    try:
+        os.kill(pid, number)
+    except ProcessLookupError:
+        pass
+
+
+def await_end(*pids, limit_s=STEP_LIMIT_S):
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError), contextlib.ExitStack() as stack:
+            handle = os.pidfd_open(pid)
+            stack.callback(os.close, handle)
+            ended = select.poll()
+            ended.register(handle)
+            if not ended.poll(limit_s * 1000):
+                raise Failure("not within %g s: the end of %d, %s" % (limit_s, pid, words_of(pid)))
