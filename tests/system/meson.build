@@ -11,7 +11,7 @@ if is_variable('pvm3_dep')
                                     gnu_symbol_visibility: 'default')
   system_programs += shared_library('cutter', 'cutter.c', c_args: standin_args,
                                     dependencies: [cc.find_library('dl', required: false),
-                                                   dependency('threads')],
+                                                   dependency('threads'), o0],
                                     gnu_symbol_visibility: 'default')
   system_programs += shared_library('withhold', 'withhold.c', c_args: standin_args,
                                     dependencies: cc.find_library('dl', required: false),
@@ -23,20 +23,20 @@ if is_variable('pvm3_dep')
   if have_pvmd
     system_programs += executable('attack_host', 'attack_host.c', c_args: ['-D_GNU_SOURCE'],
                                   include_directories: src_inc,
-                                  dependencies: [link_dep, wire_dep, base_dep, crypto_dep])
+                                  dependencies: [link_dep, wire_dep, base_dep, crypto_dep, o0])
   endif
   foreach name : ['across', 'again', 'chaos', 'big', 'direct', 'idle', 'lent', 'local_route',
                   'direct_calls', 'direct_often', 'mixed', 'injection', 'own_host', 'patient',
                   'scale', 'short_tasks', 'soak', 'spawn_many', 'traced',
                   'backlog', 'wordsize', 'echoes', 'ends', 'mailbox_size', 'run_copy',
                   'run_old_worker', 'rounds', 'no_descriptors']
-    system_programs += executable(name, name + '.c', dependencies: pvm3_dep,
+    system_programs += executable(name, name + '.c', dependencies: [pvm3_dep, o0],
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
   foreach name : ['groups', 'mistakes', 'mixed_groups', 'native', 'node', 'releases', 'waits',
                   'workload', 'launched']
     system_programs += executable(name, name + '.c',
-                                  dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')],
+                                  dependencies: [gpvm3_dep, pvm3_dep, dependency('threads'), o0],
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
   # A static program starts faster. It loads no module, and the linker would warn of dlopen.
@@ -48,27 +48,28 @@ if is_variable('pvm3_dep')
                                   dependencies: dependency('threads'))
   endif
   system_programs += executable('wrong_numbers', 'wrong_numbers.c', c_args: '-D_DEFAULT_SOURCE',
-                                dependencies: [gpvm3_dep, pvm3_dep, base_dep])
+                                dependencies: [gpvm3_dep, pvm3_dep, base_dep, o0])
   system_programs += executable('collectives', 'collectives.c', c_args: '-D_DEFAULT_SOURCE',
-                                dependencies: [gpvm3_dep, pvm3_dep, base_dep])
+                                dependencies: [gpvm3_dep, pvm3_dep, base_dep, o0])
   system_programs += executable('single_copy', 'single_copy.c', c_args: '-D_GNU_SOURCE',
-                                dependencies: [gpvm3_dep, pvm3_dep])
-  system_programs += executable('viewing', 'viewing.c', c_args: os_args, dependencies: console_dep)
+                                dependencies: [gpvm3_dep, pvm3_dep, o0])
+  system_programs += executable('viewing', 'viewing.c', c_args: os_args,
+    dependencies: [console_dep, o0])
   if microhttpd.found()
     system_programs += executable('web_load', 'web_load.c', c_args: os_args,
-                                  dependencies: [pvm3_dep, base_dep])
+                                  dependencies: [pvm3_dep, base_dep, o0])
     system_programs += executable('web_token', 'web_token.c', '../../src/web/access.c',
-                                  c_args: os_args, dependencies: [os_dep, base_dep])
+                                  c_args: os_args, dependencies: [os_dep, base_dep, o0])
   endif
   foreach name : ['large_group', 'misuse', 'reduce', 'roll']
     system_programs += executable(name, name + '.c',
-                                  dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')],
+                                  dependencies: [gpvm3_dep, pvm3_dep, dependency('threads'), o0],
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
   system_programs += executable('views', 'views.c', include_directories: src_inc, c_args: os_args,
-                                dependencies: [gpvm3_dep, pvm3_dep])
+                                dependencies: [gpvm3_dep, pvm3_dep, o0])
   system_programs += executable('threads', 'threads.c', 'threads_life.c',
-                                dependencies: [pvm3_dep, dependency('threads')],
+                                dependencies: [pvm3_dep, dependency('threads'), o0],
                                 c_args: ['-D_GNU_SOURCE'])
 endif
 # The seconds of the slow ones.

@@ -8,6 +8,6 @@ foreach name, extra : {'line': [], 'alias': ['line.c'], 'spawnopts': ['line.c'],
   endforeach
   test('console/' + name,
        executable('console_' + name + '_test', sources, c_args: os_args,
-                  include_directories: [tap_inc, src_inc, pub_inc], dependencies: base_dep),
+                  include_directories: [tap_inc, src_inc, pub_inc], dependencies: [base_dep, o0]),
        suite: 'unit', protocol: 'tap')
 endforeach

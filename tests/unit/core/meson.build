@@ -1,6 +1,6 @@
 # A tiny shell (fake.c) drives node_step(); one program for each subject.
 core_fake = static_library('core_fake', 'drawn.c', 'fake.c', 'fake_effects.c', 'fake_requests.c',
-                           dependencies: core_dep, include_directories: src_inc)
+                           dependencies: [core_dep, o0], include_directories: src_inc)
 foreach name : ['answer', 'hostfile', 'host', 'place', 'task', 'sender', 'enrol', 'spawn', 'route',
                 'backlog', 'retire',
                 'mcast', 'flow', 'notify', 'output', 'info', 'add', 'delete', 'member', 'halt',
@@ -10,7 +10,7 @@ foreach name : ['answer', 'hostfile', 'host', 'place', 'task', 'sender', 'enrol'
                 'laptop', 'addresses']
   if fs.exists(name + '_test.c')
     test('core_' + name, executable('core_' + name + '_test', name + '_test.c',
-         include_directories: tap_inc, link_with: core_fake, dependencies: core_dep),
+         include_directories: tap_inc, link_with: core_fake, dependencies: [core_dep, o0]),
          suite: 'unit', protocol: 'tap', timeout: 120)
   endif
 endforeach

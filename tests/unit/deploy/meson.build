@@ -1,4 +1,5 @@
 foreach name : ['bundle', 'dialog', 'portable']
   test('deploy_' + name, executable('deploy_' + name + '_test', name + '_test.c',
-       include_directories: tap_inc, dependencies: deploy_dep), suite: 'unit', protocol: 'tap')
+       include_directories: tap_inc, dependencies: [deploy_dep, o0]), suite: 'unit',
+       protocol: 'tap')
 endforeach

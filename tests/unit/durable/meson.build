@@ -1,2 +1,2 @@
 test('durable_rules', executable('durable_rules_test', 'rules_test.c', include_directories: tap_inc,
-     dependencies: [durable_dep, base_dep]), suite: 'unit', protocol: 'tap')
+     dependencies: [durable_dep, base_dep, o0]), suite: 'unit', protocol: 'tap')

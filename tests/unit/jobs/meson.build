@@ -1,5 +1,5 @@
 test('jobs_queue', executable('jobs_queue_test', 'queue_test.c', include_directories: tap_inc,
-     dependencies: [jobs_dep, base_dep]), suite: 'unit', protocol: 'tap')
+     dependencies: [jobs_dep, base_dep, o0]), suite: 'unit', protocol: 'tap')
 test('jobs_publisher', executable('jobs_publisher_test', 'publisher_test.c',
-     include_directories: tap_inc, dependencies: [jobs_dep, base_dep]), suite: 'unit',
+     include_directories: tap_inc, dependencies: [jobs_dep, base_dep, o0]), suite: 'unit',
      protocol: 'tap')

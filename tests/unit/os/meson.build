@@ -2,14 +2,14 @@ if have_os
   foreach name : ['child', 'clock', 'dir', 'expand', 'limits', 'logfile', 'loop', 'netif',
                   'starter', 'stream', 'udp', 'unixsock']
     test_program = executable('os_' + name + '_test', name + '_test.c',
-      include_directories: tap_inc, dependencies: os_dep,
+      include_directories: tap_inc, dependencies: [os_dep, o0],
       c_args: os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE']))
     test('os_' + name, test_program, suite: 'unit', protocol: 'tap')
   endforeach
   if platform == 'linux'
     foreach name, args : {'sandbox': [], 'old_headers': ['-DOLD_HEADERS']}
       test_program = executable('os_' + name + '_test', 'sandbox_test.c',
-        include_directories: tap_inc, dependencies: os_dep, c_args: os_args + args)
+        include_directories: tap_inc, dependencies: [os_dep, o0], c_args: os_args + args)
       test('os_' + name, test_program, suite: 'unit', protocol: 'tap')
     endforeach
   endif

@@ -1,5 +1,5 @@
 foreach name : ['account', 'capacity', 'terms']
   test_program = executable('resources_' + name + '_test', name + '_test.c',
-                            dependencies: resources_dep, include_directories: tap_inc)
+                            dependencies: [resources_dep, o0], include_directories: tap_inc)
   test('resources_' + name, test_program, suite: 'unit', protocol: 'tap')
 endforeach

@@ -1,5 +1,5 @@
 run_units = ['cutter', 'group', 'health', 'ledger', 'median', 'roster', 'script', 'termseq']
 foreach name : is_variable('run_dep') ? run_units : []
   test('run_' + name, executable('run_' + name + '_test', name + '_test.c',
-       include_directories: tap_inc, dependencies: run_dep), suite: 'unit', protocol: 'tap')
+       include_directories: tap_inc, dependencies: [run_dep, o0]), suite: 'unit', protocol: 'tap')
 endforeach

@@ -1,6 +1,7 @@
 if have_os and is_on_linux
   foreach name : ['proctable'] + (platform == 'linux' ? ['gpus', 'logout', 'machine'] : [])
-    test_program = executable('system_' + name + '_test', name + '_test.c', dependencies: os_dep,
+    test_program = executable('system_' + name + '_test', name + '_test.c',
+      dependencies: [os_dep, o0],
       include_directories: [tap_inc, '../os'], c_args: os_args + ['-D_DEFAULT_SOURCE'])
     test('system_' + name, test_program, suite: 'unit', protocol: 'tap')
   endforeach
@@ -10,12 +11,14 @@ posix_args = ['-D_XOPEN_SOURCE=700', '-D_DEFAULT_SOURCE']
 posix_lib = static_library('system_posix', posix_sources, include_directories: src_inc,
                            c_args: '-D_GNU_SOURCE')
 posix_dep = declare_dependency(link_with: posix_lib, compile_args: '-DIS_POSIX',
-                               dependencies: [base_dep, dependency('threads'), dependency('dl')])
+                               dependencies: [base_dep, dependency('threads'),
+                                              dependency('dl'), o0])
 foreach name, dep : {'posix': posix_dep} + (platform == 'linux' ? {'linux': system_dep} : {})
-  test_program = executable('system_' + name + '_test', 'contract_test.c', dependencies: dep,
+  test_program = executable('system_' + name + '_test', 'contract_test.c', dependencies: [dep, o0],
                             include_directories: tap_inc, c_args: posix_args)
   test('system_' + name, test_program, suite: 'unit', protocol: 'tap')
 endforeach
 
-test('system_capture', executable('system_capture_test', 'capture_test.c', dependencies: system_dep,
+test('system_capture', executable('system_capture_test', 'capture_test.c',
+       dependencies: [system_dep, o0],
      include_directories: tap_inc, c_args: os_args), suite: 'unit', protocol: 'tap')
