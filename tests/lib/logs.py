@@ -35,17 +35,18 @@ def complaints(lines):
 
 
 class Log:
-    """One log, from the moment that it exists. A new log at the same path continues the text."""
+    """One log, from the moment that it exists. |find| gives its path in a list, if there is one. A
+    new log in the place of a removed one continues the text."""
 
-    def __init__(self, path):
-        self.path = path
+    def __init__(self, find):
+        self.find = find
         self.file = None
         self.text = ""
 
     def read(self):
         """All text so far."""
-        with contextlib.suppress(FileNotFoundError, NotADirectoryError):
-            self.file = self.file or open(self.path, errors="replace")
+        with contextlib.suppress(IndexError, FileNotFoundError, NotADirectoryError):
+            self.file = self.file or open(self.find()[0], errors="replace")
         if self.file:
             is_removed = not os.fstat(self.file.fileno()).st_nlink
             self.text += self.file.read()

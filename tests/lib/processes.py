@@ -11,15 +11,21 @@ import signal
 import threading
 import time
 
-from waiting import STEP_LIMIT_S, Failure
+from waiting import STEP_LIMIT_S, Failure, wait_until
 
 EXEC_LOOKS = 200
+HAS_CHILDREN_FILES = os.path.exists("/proc/thread-self/children")
+
+
+def census():
+    """(pid, a number that tells it from a later holder of that pid) of all processes of this
+    computer; none without /proc."""
+    entries = os.scandir("/proc") if os.path.isdir("/proc") else []
+    return {(int(entry.name), entry.inode()) for entry in entries if entry.name.isdigit()}
 
 
 def pids():
-    """All processes of this computer; none without /proc."""
-    names = os.listdir("/proc") if os.path.isdir("/proc") else []
-    return {int(name) for name in names if name.isdigit()}
+    return {pid for pid, _ in census()}
 
 
 def environment(pid):
@@ -80,10 +86,19 @@ def program_of(pid):
     return os.path.basename((words_of(pid) or [""])[0])
 
 
+def threads_of(pid):
+    try:
+        return [int(name) for name in os.listdir("/proc/%d/task" % pid)]
+    except OSError:
+        return []
+
+
 def children_of(pid):
-    tasks = glob.glob("/proc/%d/task/*" % pid)
-    return [int(word) for task in tasks
-            for word in read_proc(pid, "task/%s/children" % os.path.basename(task)).split()]
+    """One may be missed while another ends."""
+    if not HAS_CHILDREN_FILES:
+        return [other for other in sorted(pids()) if parent_of(other) == pid]
+    return [int(word) for thread in threads_of(pid)
+            for word in read_proc(pid, "task/%d/children" % thread).split()]
 
 
 def descendants_of(pid):
@@ -130,11 +145,18 @@ def end_pid(pid, number=signal.SIGKILL):
 
 
 def await_end(*pids, limit_s=STEP_LIMIT_S):
+    """Waits until each is dead or only waits to be collected."""
     for pid in pids:
-        with contextlib.suppress(ProcessLookupError), contextlib.ExitStack() as stack:
+        what = "the end of %d, %s" % (pid, words_of(pid))
+        try:
             handle = os.pidfd_open(pid)
-            stack.callback(os.close, handle)
+        except (AttributeError, OSError):  # it has gone, or this system has no such call
+            wait_until(lambda: not is_alive(pid), what, limit_s)
+            continue
+        try:
             ended = select.poll()
-            ended.register(handle)
+            ended.register(handle, select.POLLIN)
             if not ended.poll(limit_s * 1000):
-                raise Failure("not within %g s: the end of %d, %s" % (limit_s, pid, words_of(pid)))
+                raise Failure("not within %g s: %s" % (limit_s, what))
+        finally:
+            os.close(handle)

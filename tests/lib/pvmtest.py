@@ -16,14 +16,14 @@ import subprocess
 import sys
 import tempfile
 import time
-import urllib.parse
 
 import logs
-from processes import (Peaks, await_end, children_of, descendants_of, end_pid,  # noqa: F401
+from processes import (Peaks, await_end, census, children_of, descendants_of, end_pid,  # noqa: F401
                        is_alive, is_stopped, open_files, own_bytes, parent_of, pids, program_of,
-                       read_proc, words_of)
+                       read_proc, threads_of, words_of)
 from waiting import STEP_LIMIT_S, Failure, eventually, wait_until  # noqa: F401
 
+FOLDER_DEPTH_MAX = 2  # of a host's own PVM_TMP, below that of its Machine
 FULL = os.environ.get("PVM_TEST_FULL") == "1"
 # The user who runs the product. A test with the tag `root` puts AS_USER before each command that is
 # not meant for root; Machine does so itself.
@@ -180,7 +180,8 @@ class Machine:
         self.name = name
         self.wrap = list(wrap)
         self.as_user = AS_USER  # stands between |wrap| and each command
-        self.older = pids()  # these processes cannot be the machine's
+        self.older = census()  # these processes cannot be the machine's
+        self.daemon_pids = []  # as daemons() saw them last
         self.tmp = pathlib.Path(tempfile.mkdtemp(prefix=prefix))
         give(self.tmp)
         self.vmid = "t"
@@ -231,9 +232,7 @@ class Machine:
 
     def processes(self):
         """All that it owns, orphans too. This is the one scan of all processes."""
-        now = pids()
-        self.older = self.older & now
-        return [pid for pid in sorted(now - self.older) if self.owns(pid)]
+        return [pid for pid, _ in sorted(census() - self.older) if self.owns(pid)]
 
     def end_all(self):
         """SIGKILL to everything of this machine, until nothing is left."""
@@ -246,25 +245,47 @@ class Machine:
                 end_pid(pid)
             time.sleep(0.02)
 
+    def host_files(self, name, host="*"):
+        """The paths of that file of its hosts, also of those with a PVM_TMP further down."""
+        patterns = (glob.escape(str(self.tmp)) + "/*" * depth + f"/pvm-*/*/{host}/{name}"
+                    for depth in range(FOLDER_DEPTH_MAX + 1))
+        return [path for pattern in patterns for path in glob.glob(pattern)
+                if not os.path.islink(os.path.dirname(path))]
+
     def daemons(self):
-        """{host name: pid} of the living daemons that hold a lock below this machine's folder."""
+        """{host name: pid} of its living daemons; one without -n has the machine's name. A daemon
+        counts from the moment that its pid is in its lock, until its process ends. If there is none
+        such, any pvmd counts, even a watchdog: an empty answer means that all have ended."""
+        locking = []
+        for lock in self.host_files("lock"):
+            with contextlib.suppress(OSError, ValueError):  # it begins or ends just now
+                locking.append(int(pathlib.Path(lock).read_text()))
+        known = [pid for pid in self.daemon_pids if pid not in locking] + locking
+        self.daemon_pids = [pid for pid in known if self.owns(pid)]
+        return self.named_daemons(self.daemon_pids) or self.named_daemons(self.processes()[::-1])
+
+    def named_daemons(self, candidates):
+        """{host name: pid} of those that run pvmd. Of two with one name the later is taken."""
         found = {}
-        for depth in range(3):
-            for lock in glob.glob(glob.escape(str(self.tmp)) + "/*" * depth + "/pvm-*/*/*/lock"):
-                host = pathlib.Path(lock).parent
-                with contextlib.suppress(OSError, ValueError):  # it begins or ends just now
-                    pid = int((host / "lock").read_text())
-                    if not host.is_symlink() and self.owns(pid):
-                        found[urllib.parse.unquote(host.name)] = pid
+        for pid in candidates:
+            program, *options = words_of(pid) or [""]
+            names = [word[2:] for word in options if word.startswith("-n") and word[2:]]
+            if os.path.basename(program) == "pvmd":
+                found[names[0] if names else self.name] = pid
         return found
 
-    def watchdogs(self):
-        return [pid for daemon in self.daemons().values() for pid in children_of(daemon)
-                if program_of(pid) == "pvmd"]
+    def watchdogs(self, host=None):
+        """Pids of the watchdogs of all living daemons, or of that of |host|."""
+        daemons = self.daemons()
+        return [pid for name, daemon in daemons.items() if host in (None, name)
+                for pid in children_of(daemon)
+                if program_of(pid) == "pvmd" and pid not in daemons.values()]
 
-    def spawned(self, program):
-        """Pids of the daemons' descendants that run |program|."""
-        found = {pid for daemon in self.daemons().values() for pid in descendants_of(daemon)}
+    def spawned(self, program, host=None):
+        """Pids of the processes that run |program| below all living daemons, or below that of
+        |host|. It finds no orphan, so it cannot show that nothing is left."""
+        found = {pid for name, daemon in self.daemons().items() if host in (None, name)
+                 for pid in descendants_of(daemon)}
         return [pid for pid in sorted(found) if program_of(pid) == program]
 
     def tasks(self, program):
@@ -329,7 +350,7 @@ class Machine:
 
     def await_log(self, words, host=None):
         """Follows a host's log until it has |words|, also if the daemon then removes it."""
-        log = logs.Log(self.host_folder(host or self.name) / "log")
+        log = logs.Log(lambda: self.host_files("log", glob.escape(host or self.name)))
         with contextlib.closing(log):
             try:
                 wait_until(lambda: words in log.read(), "the log has " + words)
