@@ -83,8 +83,8 @@ def batch_seconds(build: Any, name: str) -> dict[str, float]:
         raise SystemExit(f"batch: {reason}")
     tempfile.tempdir = "/var/tmp"  # each node has a /tmp of its own
     with pvmtest.Machine(build, {"PVM_DEAD_AFTER": str(TIMEOUT_S)}) as machine, \
-            slurmbed.Cluster("s0", ["n1", "n2", "n3", "n4"], [],
-                             [build.source, build.folder, machine.tmp], "", TIMEOUT_S) as bed:
+            slurmbed.Cluster("s0", ["n1", "n2", "n3", "n4"], [], shared=[machine.tmp],
+                             timeout_s=TIMEOUT_S) as bed:
         machine.wrap = bed.enter(bed.first) + ["env", "-C", str(machine.tmp)]
         machine.env["PATH"] = f"{build.pvm.parent}:{os.environ['PATH']}"
         machine.env["OMPI_MCA_mpi_yield_when_idle"] = "1"  # the nodes share their cores
@@ -122,8 +122,7 @@ def stream_rates(build: Any, megabytes: int) -> list[float]:
         raise SystemExit(f"streams: {slurmbed.reason_not()}")
     tempfile.tempdir = "/var/tmp"
     with pvmtest.Machine(build) as machine, \
-            slurmbed.Cluster("s0", ["n1", "n2"], [], [build.source, build.folder, machine.tmp],
-                             "") as bed:
+            slurmbed.Cluster("s0", ["n1", "n2"], [], shared=[machine.tmp]) as bed:
         machine.wrap = bed.enter(bed.first) + ["env", "-C", str(machine.tmp)]
         with open(machine.tmp / "data", "wb") as data:
             for _ in range(megabytes):

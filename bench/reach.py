@@ -85,7 +85,9 @@ class Bench:
         if not case.may_carry:
             environment["PVM_CARRY"] = "0"
         with contextlib.ExitStack() as stack:
-            site = stack.enter_context(wallbed.site([HOME, NORTH], environment))
+            # No figure is to include a copy of the daemon, and the programs are in the build.
+            site = stack.enter_context(wallbed.site([HOME, NORTH], environment,
+                                                    shares_product=True))
             if case.trip_ms:
                 stack.enter_context(self.line(site, case.trip_ms))
             if case.is_walled:
@@ -265,6 +267,7 @@ def prepared(folder: pathlib.Path, seconds: float, mbit: int = LINE_MBIT,
     if reason := build.missing() or absent():
         raise SystemExit(f"reach.py: {reason}")
     with tempfile.TemporaryDirectory(prefix="reach-", dir=build.folder) as programs:
+        os.chmod(programs, 0o755)
         bench = Bench(pathlib.Path(programs), seconds, mbit, queue)
         bench.compile(build)
         yield bench

@@ -2,11 +2,10 @@
 """A cluster under Slurm on one machine: hosts of sshbed.py, the first with the controller, the next
 with a node daemon each; hosts after those are workstations that reach the first one alone.
 
-Everything Slurm writes is in the bed's folder or in the hosts' own /run, and ends with them.
+Everything Slurm writes is in the bed's etc or in the hosts' own /run, and ends with them.
 """
 import os
 import shutil
-import subprocess
 
 import pvmtest
 import sshbed
@@ -57,10 +56,11 @@ def reason_not():
 
 
 class Cluster(sshbed.Bed):
-    """|nodes| compute nodes; |stations| hosts outside."""
+    """|nodes| compute nodes; |stations| hosts outside. As on a real cluster all hosts see the
+    product, and the folders |shared|."""
 
-    def __init__(self, first, nodes, stations, visible, search_path, timeout_s=10):
-        super().__init__([first] + nodes + stations, visible, search_path)
+    def __init__(self, first, nodes, stations, *, shared, timeout_s=10):
+        super().__init__([first] + nodes + stations, shared=shared, shares_product=True)
         self.first, self.nodes, self.stations = first, nodes, stations
         self.timeout_s = timeout_s
         self.living = list(nodes)
@@ -75,14 +75,14 @@ class Cluster(sshbed.Bed):
         return self
 
     def begin(self):
-        (self.folder / "munge.key").write_bytes(os.urandom(1024))
-        (self.folder / "munge.key").chmod(0o400)
-        (self.folder / "cgroup.conf").write_text("CgroupAutomount=no\n")
+        (self.etc / "munge.key").write_bytes(os.urandom(1024))
+        (self.etc / "munge.key").chmod(0o400)
+        (self.etc / "cgroup.conf").write_text("CgroupAutomount=no\n")
         for number in "01":
-            (self.folder / ("gpu" + number)).symlink_to("/dev/null")
-        (self.folder / "gres.conf").write_text("Name=gpu File=%s/gpu[0-1]\n" % self.folder)
-        (self.folder / "slurm.conf").write_text(CONFIG.format(
-            first=self.first, address=self.address(self.first), folder=self.folder,
+            (self.etc / ("gpu" + number)).symlink_to("/dev/null")
+        (self.etc / "gres.conf").write_text("Name=gpu File=%s/gpu[0-1]\n" % sshbed.ETC)
+        (self.etc / "slurm.conf").write_text(CONFIG.format(
+            first=self.first, address=self.address(self.first), folder=sshbed.ETC,
             names=",".join(self.nodes), timeout_s=self.timeout_s,
             nodes="\n".join(NODE.format(node, self.address(node)) for node in self.nodes)))
         for station in self.stations:
@@ -91,23 +91,14 @@ class Cluster(sshbed.Bed):
         for host in [self.first] + self.nodes:
             self.run(host, "mkdir", "-p", "/run/munge", "/run/slurm/ctld", "/run/slurm/d")
             self.run(host, "munged", "--force", "--num-threads=2",
-                     "--key-file=%s/munge.key" % self.folder, "--seed-file=/run/munge/seed",
+                     "--key-file=%s/munge.key" % sshbed.ETC, "--seed-file=/run/munge/seed",
                      "--log-file=/run/munge/log", "--pid-file=/run/munge/pid")
             self.run(host, "slurmctld" if host == self.first else "slurmd")
         pvmtest.wait_until(lambda: len(self.idle()) == len(self.nodes), "Slurm's nodes are idle",
                            60, 0.3)
 
     def enter(self, host):
-        return super().enter(host) + ["SLURM_CONF=%s/slurm.conf" % self.folder]
-
-    def run(self, host, *words, limit_s=pvmtest.STEP_LIMIT_S):
-        """Returns the output of the command on that host."""
-        done = subprocess.run(self.enter(host) + list(words), stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              timeout=limit_s, check=False, cwd="/")
-        if done.returncode:
-            raise pvmtest.Failure("%s on %s: %s" % (" ".join(words), host, done.stdout.strip()))
-        return done.stdout
+        return super().enter(host) + ["SLURM_CONF=%s/slurm.conf" % sshbed.ETC]
 
     def idle(self):
         try:

@@ -9,10 +9,8 @@ user's; the master runs there. All rules and addresses exist only in the hosts' 
 """
 import contextlib
 import os
-import pathlib
 import shutil
 import signal
-import subprocess
 
 import pvmtest
 import sshbed
@@ -45,18 +43,12 @@ class Site:
         self.machine = machine
         self.bed = bed
         self.home = bed.hosts[0]
-
-    def run(self, host, *words, text=""):
-        """Runs a command on |host|, which must succeed. Returns its output."""
-        run = subprocess.run(self.bed.enter(host) + [str(word) for word in words], input=text,
-                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        if run.returncode != 0:
-            raise pvmtest.Failure("%s on %s: %s" % (words[0], host, run.stdout.strip()))
-        return run.stdout
+        self.run = bed.run  # as root
 
     def temporary_files(self, host, pattern):
         """Not those of a build that is mounted below /tmp, where other tests are at work."""
-        return self.run(host, "find", "/tmp", self.machine.tmp, "-xdev", "-path", pattern)
+        return self.run(host, "find", "/tmp", *[self.machine.tmp] * (host == self.home), "-xdev",
+                        "-path", pattern)
 
     # ---- the network ----
 
@@ -79,13 +71,14 @@ class Site:
 
     def configure(self, text, host=None):
         """Puts |text| first in the configuration of ssh."""
-        path = self.bed.folder / ("root-" + (host or self.home)) / ".ssh" / "config"
+        path = self.bed.home(host or self.home) / ".ssh" / "config"
         path.write_text(text + "\n" + path.read_text())
 
     def allow_logins(self, allows):
         """Withdraws the user's key from all hosts, or gives it back."""
-        names = [self.bed.folder / "user.pub", self.bed.folder / "withdrawn"]
-        os.rename(*(names[::-1] if allows else names))
+        for host in self.bed.hosts:
+            names = [self.bed.home(host) / ".ssh" / name for name in ("authorized_keys", "aside")]
+            os.rename(*(names[::-1] if allows else names))
 
     @contextlib.contextmanager
     def asleep(self, host):
@@ -113,20 +106,17 @@ class Site:
                            "the hosts are %s" % hosts, 90, 0.2)
 
     def log(self, host=None):
-        if host in (None, self.home):
-            return self.machine.log()
-        return self.run(host, "sh", "-c", "cat /tmp/pvm-*/*/%s/log || :" % host)
+        return self.machine.log() if host in (None, self.home) else self.bed.log(host)
 
     def expect_log(self, words, host=None):
         try:
-            pvmtest.wait_until(lambda: words in self.log(host), "the log has " + words, 90, 0.2)
+            pvmtest.wait_until(lambda: words in self.log(host), "the log has " + words, 90)
         except pvmtest.Failure as failure:
             raise pvmtest.Failure("%s\n%s" % (failure, self.log(host))) from None
 
     def pids(self, host, program):
         """The processes of |host| that run |program|, as they are numbered here."""
-        return [pid for pid in self.bed.processes(host)
-                if pathlib.Path((pvmtest.words_of(pid) or [""])[0]).name == program]
+        return [pid for pid in self.bed.processes(host) if pvmtest.program_of(pid) == program]
 
     def daemon(self, host):
         """The pid of its daemon, which is the parent of the watchdog."""
@@ -140,24 +130,14 @@ class Site:
             "the watchdog of %s has begun" % host)
 
     def expect_empty(self, *hosts):
-        def left():
-            return [" ".join(pvmtest.words_of(pid))[:80]
-                    for host in hosts for pid in self.bed.processes(host)]
-        try:
-            pvmtest.wait_until(lambda: not left(), "no process is left", step_s=0.1)
-        except pvmtest.Failure:
-            raise pvmtest.Failure("left behind: %s" % left()) from None
+        self.bed.await_empty(*hosts)
 
 
 @contextlib.contextmanager
-def site(hosts, environment=None):
-    """Gives a Site whose sshd answer. Its master is not started yet."""
+def site(hosts, environment=None, *, shared=(), shares_product=not pvmtest.FULL):
+    """Gives a Site whose master is not started yet. Each story has one, so a copy of the daemon for
+    each host would cost `make check` too much."""
     build = pvmtest.require_build()
     with pvmtest.Machine(build, environment, name=hosts[0]) as machine:
-        visible = [build.source, build.folder, machine.tmp]
-        with sshbed.Bed(hosts, visible, machine.env["PVM_PATH"]) as bed:
-            machine.wrap = bed.enter(hosts[0])
-            for host in hosts[1:]:
-                pvmtest.wait_until(lambda host=host: bed.answers(host),
-                                   "sshd on %s answers" % host, step_s=0.1)
+        with sshbed.Bed(hosts, machine, shared=shared, shares_product=shares_product) as bed:
             yield Site(machine, bed)

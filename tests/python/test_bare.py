@@ -85,13 +85,10 @@ def test_two_hosts_with_only_sshd_and_python(box):
     if reason := sshbed.reason_not():
         pytest.skip(reason)
     make_venv(box)
-    with sshbed.Bed(["north", "south", "east"], [box.tmp, box.build.folder], "/bin") as bed:
+    with sshbed.Bed(["north", "south", "east"], box) as bed:
         for host in "south", "east":
-            for folder in box.tmp, *HIDDEN, box.build.folder:
-                sshbed.command(*bed.enter(host), "mount", "-t", "tmpfs", "none", str(folder))
-            sshbed.command(*bed.enter(host), "sh", "-c",
-                           "! old=$(command -v pvmd) || mount --bind /dev/null $old")
-        box.wrap = bed.enter("north")
+            for folder in HIDDEN:
+                bed.run(host, "sh", "-c", 'test ! -d "$0" || mount -t tmpfs none "$0"', folder)
         told = box.run([sys.executable, "-m", "pvm", "check", "south"]).out
         assert "ok     south: pvmd will be copied" in told and "cloudpickle will be sent" in told
         assert "FAILED south has no numpy, this has numpy" in told and "ship=True" in told
@@ -107,8 +104,8 @@ def test_two_hosts_with_only_sshd_and_python(box):
                     for host in "south", "east":
                         call = ex.options(host=host).submit(where, data)
                         file, size, maps, prefix = call.result()
-                        assert file.startswith("/root/.cache/pvm/python/") and size == 8 << 20
-                        assert "/libcrypto.so" in maps and ship == prefix.startswith("/root/.cache")
+                        assert file.startswith("/home/ada/.cache/pvm/python/") and size == 8 << 20
+                        assert "/libcrypto.so" in maps and ship == prefix.startswith("/home/ada/")
         """)
 
 

@@ -21,6 +21,8 @@ from deploy_lib import expect, files_below, install  # noqa: E402
 
 ROOT = "/run/bare"
 SOUTH = "south:2222"
+HOME = sshbed.HOME
+IN_TMP = "/tmp/pvm-%d" % pvmtest.UID
 
 
 class BareHost:
@@ -28,18 +30,22 @@ class BareHost:
 
     def __init__(self, bed):
         self.bed = bed
-        self.root = pathlib.Path("/proc/%d/root%s" % (bed.first_pid("south"), ROOT))
+        self.root = bed.path("south", ROOT)
+        self.home = bed.path("south", ROOT + HOME)
         self.add_program(shutil.which("busybox"))
-        self.run("""mkdir dev proc root; mkdir -m 1777 tmp; touch dev/null
-                    mount --bind /dev/null dev/null; mount -t proc proc proc
+        self.run("""mkdir -p dev proc .$HOME; chown $USER .$HOME; mkdir -m 1777 tmp
+                    touch dev/null; mount --bind /dev/null dev/null; mount -t proc proc proc
                     chroot . /bin/busybox --install -s /bin
-                    echo root:x:0:0::/root:/bin/sh | cat - /etc/passwd >/run/passwd
+                    sed 1s/bash/sh/ /etc/passwd >/run/passwd
                     mount --bind /run/passwd /etc/passwd""")
         bed.start_server("south", "-p", "2222", "-o", "ChrootDirectory=" + ROOT)
-        pvmtest.wait_until(lambda: bed.answers("ssh://" + SOUTH), "sshd answers", step_s=0.05)
 
     def run(self, script):
-        sshbed.command(*self.bed.enter("south"), "sh", "-ec", "cd %s; %s" % (ROOT, script))
+        """As root, in ROOT."""
+        self.bed.run("south", "sh", "-ec", "cd %s; %s" % (ROOT, script))
+
+    def new_home(self, options=""):
+        self.run("mount -t tmpfs -o uid=%d,mode=755,%s tmpfs .$HOME" % (pvmtest.UID, options))
 
     def put(self, source, path):
         target = self.root / path.lstrip("/")
@@ -81,7 +87,7 @@ def stories(tap, machine, host):
 
     def leave():
         expect(pvm("delete", "south"), "1 successful")
-        pvmtest.wait_until(lambda: not host.bed.processes("south"), "south is empty")
+        host.bed.await_empty("south")
 
     with tap.story("a host with nothing but busybox joins and runs a program"):
         join("first start, with the copy", 1)
@@ -96,19 +102,20 @@ def stories(tap, machine, host):
         expect(pvm("spawn", "-south", "--follow", "/bin/hosts"), "2 hosts")
         leave()
     with tap.story("a full disk: the message names host, folder and size, and no file stays"):
-        host.run("mount -t tmpfs -o size=200k tmpfs root")
-        expect(pvm("add", SOUTH), "south:/root/.cache/pvm/", "No space left on device; it needs")
-        assert not files_below(host.root / "root")
+        host.new_home("size=200k")
+        expect(pvm("add", SOUTH), "south:%s/.cache/pvm/" % HOME,
+               "No space left on device; it needs")
+        assert not files_below(host.home)
     with tap.story("a home without execution and another user's folder in /tmp are refused"):
-        host.run("mount -o remount,noexec root; mkdir -p tmp/pvm-0; chown 1 tmp/pvm-0")
-        expect(pvm("add", SOUTH), "/root/.cache/pvm: programs may not run there",
-               "XDG_RUNTIME_DIR", "/tmp/pvm-0/agent: /tmp/pvm-0 is not yours")
+        host.run("mount -o remount,noexec .$HOME; mkdir -p .{0}; chown 1 .{0}".format(IN_TMP))
+        expect(pvm("add", SOUTH), HOME + "/.cache/pvm: programs may not run there",
+               "XDG_RUNTIME_DIR", "{0}/agent: {0} is not yours".format(IN_TMP))
     with tap.story("pvm run -H brings daemon and worker there, into /tmp"):
-        host.run("rm -r tmp/pvm-0")
+        host.run("rm -r ." + IN_TMP)
         (machine.tmp / "file").write_text(SOUTH + "\n")
         expect(pvm("run", "-H", machine.tmp / "file", "--no-local", "uname", ":::", "-sn"),
                "Linux south")
-        assert list(host.root.glob("tmp/pvm-0/agent/*/pvm-run"))
+        assert list(host.root.glob(IN_TMP[1:] + "/agent/*/pvm-run"))
 
 
 def main():
@@ -120,18 +127,16 @@ def main():
         (sys.exit if archive else pvmtest.skip_all)(reason)
     build = pvmtest.Build() if archive else pvmtest.require_build()
     tap = pvmtest.Tap()
-    with pvmtest.Machine(build, {"PVM_DPATH": ""}, name="north") as machine:
+    with pvmtest.Machine(build, name="north") as machine:
         if archive:
             unpack(archive, machine)
         else:
             install(build, machine.tmp / "installed")
-        visible = [machine.tmp] + ([] if archive else [build.folder])
-        with sshbed.Bed(["north", "south"], visible, "/bin") as bed:
+        with sshbed.Bed(["north", "south"], machine) as bed:
             host = BareHost(bed)
             if not archive:
                 host.add_system_libraries(build.pvmd)
                 host.add_system_libraries(build.folder / "src" / "run" / "pvm-run")
-            machine.wrap = bed.enter("north")
             stories(tap, machine.start(), host)
     return tap.done()
 

@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import sys
 
@@ -15,18 +16,23 @@ from walls_lib import main, pvmtest, wallbed
 STEPS = ["name", "login", "daemon", "udp", "ssh", "direct", "clock", "folder"]
 GOOD = "ok ok ok ok - ok ok ok"
 LIMIT_S = 150
+DOCS = pvmtest.Build().source / "docs"
+HOME = wallbed.sshbed.HOME
 
 
-def command(site, *words, folder=None):
-    """Entering a host leaves the working directory."""
-    return ["env", "-C", folder or site.machine.build.source / "docs", site.machine.build.pvm,
-            *words]
+def command(site, *words, folder=DOCS):
+    return ["env", "-C", folder, site.machine.build.pvm, *words]
+
+
+def hosts_with_docs(hosts, **sharing):
+    """The last step of a check is `ok` only in a shared folder."""
+    return wallbed.site(hosts, shared=[DOCS], **sharing)
 
 
 class Check:
     """One run of it."""
 
-    def __init__(self, site, *words, folder=None, **variables):
+    def __init__(self, site, *words, folder=DOCS, **variables):
         self.outcome = site.machine.run(command(site, "check", *words, folder=folder), LIMIT_S,
                                         env=dict(site.machine.env, **variables))
         self.status = self.outcome.status
@@ -43,7 +49,7 @@ class Check:
 def expect_clean(site):
     site.expect_empty(*site.bed.hosts)
     for host in site.bed.hosts:
-        assert not site.temporary_files(host, "*/pvm-0/check-*")
+        assert not site.temporary_files(host, "*/pvm-%d/check-*" % pvmtest.UID)
 
 
 def write(site, name, text):
@@ -55,7 +61,8 @@ def write(site, name, text):
 
 def every_line(tap):
     hosts = ["home", "north", "south", "inner", "late", "shut", "denied", "bare", "old"]
-    with wallbed.site(hosts) as site:
+    # The lines name the installed daemon, and two hosts run changed copies of it.
+    with hosts_with_docs(hosts, shares_product=True) as site:
         build = site.machine.build
         with tap.story("a good host passes all steps, and nothing stays when the command ends"):
             check = Check(site, "north")
@@ -71,16 +78,16 @@ def every_line(tap):
         site.bed.stop_server("shut")
         skewed = write(site, "skewed", '#!/bin/sh\nLD_PRELOAD=%s exec %s "$@"\n'
                        % (build.helpers / "libskew.so", build.pvmd))
-        write(site, "pvm-run", "#!/bin/sh\nexit 255\n")
-        site.run("home", "cp", build.pvmd, site.machine.tmp)
+        site.bed.copy(skewed, write(site, "pvm-run", "#!/bin/sh\nexit 255\n"),
+                      shutil.copy(build.pvmd, site.machine.tmp))
         check = Check(site, "north", "south", "inner", "via=south", "late", "dx=%s" % skewed,
                       "shut", "denied lo=nobody", "bare", "dx=/none/pvmd", "nowhere.invalid",
                       "north", "odd", "sp=fast", "old", "dx=%s/pvmd" % site.machine.tmp,
-                      "ep=%s" % site.machine.tmp, folder="/root")
+                      "ep=%s" % site.machine.tmp, folder=HOME)
         with tap.story("where only ssh passes, it carries the traffic"):
             check.expect("south", "ok ok ok note ok note ok note", ssh="carries",
                          udp=r"port \d+ of %s.*PVM_PORTS" % site.bed.address("south"),
-                         direct="no TCP connection.*PVM_PORTS", folder="/root is there, with")
+                         direct="no TCP connection.*PVM_PORTS", folder=HOME + " is there, with")
         with tap.story("a host behind a gateway needs no address here"):
             assert ("inner", "name", "-") in [row[:3] for row in check.rows], check.outcome
             assert ("inner", "clock", "ok") in [row[:3] for row in check.rows], check.outcome
@@ -97,7 +104,7 @@ def every_line(tap):
             assert check.status == 1 and "5 of 11 hosts" in check.outcome.out, check.outcome
             expect_clean(site)
         with tap.story("a hostfile, JSON, and a folder that is not there"):
-            site.run("home", "mkdir", "/tmp/only-here")
+            site.bed.sh("home", "mkdir /tmp/only-here")
             hostfile = write(site, "hosts", "home\nnorth\n&shut\nlocal\n")
             check = Check(site, hostfile, "--json", folder="/tmp/only-here")
             check.rows = [tuple(row.values()) for row in json.loads(check.outcome.out)["steps"]]
@@ -116,7 +123,7 @@ def every_line(tap):
 
 
 def no_path(tap):
-    with wallbed.site(["home", "north"]) as site:
+    with hosts_with_docs(["home", "north"]) as site:
         site.wall("north")
         cases = [({"PVM_CARRY": "0"}, "PVM_CARRY forbids"), ({"PVM_RSH": "ssh -n"}, "no -n")]
         for setting, said in cases[:pvmtest.size(1, 2)]:
@@ -129,7 +136,7 @@ def no_path(tap):
 
 
 def running_machine(tap):
-    with wallbed.site(["home", "north", "south"]) as site:
+    with hosts_with_docs(["home", "north", "south"]) as site:
         machine = site.machine
         with tap.story("a running machine is left as it is, also by its own console"):
             machine.start()
@@ -146,6 +153,7 @@ def running_machine(tap):
         with tap.story("a host of another machine fails as it does for add, which names check"):
             other = machine.tmp / "other"
             other.mkdir()
+            pvmtest.give(other)
             check = Check(site, "north", PVM_TMP=str(other))
             check.expect("north", "ok ok FAILED", daemon="another virtual machine")
             variables = dict(machine.env, PVM_TMP=str(other))
@@ -155,7 +163,7 @@ def running_machine(tap):
 
 
 def endings(tap):
-    with wallbed.site(["home", "north", "silent"]) as site:
+    with hosts_with_docs(["home", "north", "silent"]) as site:
         site.wall("silent", passes_ssh=False)
         with tap.story("at the time limit a silent host fails at its step"):
             check = Check(site, "-3", "silent")
@@ -177,7 +185,7 @@ def endings(tap):
 
 
 def usual_hostfile(tap):
-    with wallbed.site(["home", "north"]) as site:
+    with hosts_with_docs(["home", "north"]) as site:
         lines = "\ufeff# lab\r\n * ip=%s\r\nalias\r\n" % site.bed.address("north")
         with tap.story("PVMHOSTFILE gives a named host its options, and starts no other"):
             path = write(site, "usual", lines + "other ip=nowhere.invalid\n")
@@ -197,7 +205,7 @@ def usual_hostfile(tap):
 
 
 def manual(tap):
-    with wallbed.site(["laptop", "north", "south", "login", "gpu1", "gpu7"]) as site:
+    with hosts_with_docs(["laptop", "north", "south", "login", "gpu1", "gpu7"]) as site:
         machine = site.machine
         page = (machine.build.source / "docs/hosts.md").read_text()
         site.wall("south")
@@ -209,7 +217,7 @@ def manual(tap):
                 site.configure(block)
             for line, shown in re.findall(r"(?m)^\$ (.*)\n((?:[^$].*\n)*)", block):
                 with tap.story("docs/hosts.md: " + line.split("#")[0].strip()):
-                    folder = shlex.quote(str(machine.build.source / "docs"))
+                    folder = shlex.quote(str(DOCS))
                     outcome = machine.run(["sh", "-c", "cd %s; %s" % (folder, line)], LIMIT_S)
                     printed = [row.split()[:3] for row in outcome.out.splitlines()]
                     assert outcome.status == 0, outcome

@@ -34,14 +34,12 @@ Host tmux
     LocalForward 22 localhost:22
     ExitOnForwardFailure yes
     PermitLocalCommand yes
-    LocalCommand touch {keys}/local-command
+    LocalCommand touch ~/local-command
     ForwardAgent yes
 Host * !locked !hidden
-    IdentityFile {keys}/user
+    IdentityFile ~/.ssh/key
 Host locked
     HostName south
-Host *
-    UserKnownHostsFile {keys}/known_hosts
 """
 
 
@@ -70,7 +68,7 @@ def use_and_delete(machine, bed, name, place):
     outcome = pvm(machine, "spawn", "--host=" + name, "--follow", shutil.which("hostname"))
     assert "] %s\n" % place in outcome.out, outcome
     assert pvm(machine, "delete", name).status == 0
-    pvmtest.wait_until(lambda: not bed.processes(place), place + " is empty")
+    bed.await_empty(place)
 
 
 def joins(machine, bed, place, name, *options, **settings):
@@ -84,8 +82,11 @@ def join_by_token(machine, bed, name):
     console = machine.popen([machine.build.pvm, "add", name, "so=tk"])
     pattern = re.compile(r'"%s": can be started .* token in (\S+)' % name)
     pvmtest.wait_until(lambda: pattern.search(machine.log()), "the token is written")
-    words = ["env", "-u", "PVM_TMP", "PVM_ALLOW_ROOT=1", str(machine.build.pvmd), "-J",
-             pattern.search(machine.log()).group(1)]
+    token = pathlib.Path(pattern.search(machine.log()).group(1))
+    shutil.copy(token, bed.home("south") / "token")
+    pvmtest.give(bed.home("south") / "token")
+    bed.copy(machine.build.pvmd)  # a host that is not started by ssh gets none from the master
+    words = ["PVM_ALLOW_ROOT=1", *pvmtest.AS_USER, machine.build.pvmd, "-J", "token"]
     return console, subprocess.run(bed.enter("south") + words, stdin=subprocess.DEVNULL,
                                    capture_output=True, text=True, timeout=120, check=False)
 
@@ -125,12 +126,12 @@ def no_udp(tap, machine, bed):
 
 
 def gateway(tap, machine, bed):
-    with open(bed.folder / "root-east/.ssh/config", "a") as config:
+    with open(bed.home("east") / ".ssh/config", "a") as config:
         config.write("Host hidden\n    HostName south\n")
     with tap.story("via= runs ssh on a gateway, which gets no daemon"):
         with wall(bed, "north"), wall(bed, "south", "ip saddr %s accept; udp dport 1-65535 accept"
                                       % bed.address("east")):
-            outcome = pvm(machine, "add", "hidden", "via=root@east")
+            outcome = pvm(machine, "add", "hidden", "via=%s@east" % sshbed.USER)
             assert outcome.status == 0, outcome
             assert not any("pvmd" in word for pid in bed.processes("east")
                            for word in pvmtest.words_of(pid)[:1])
@@ -146,12 +147,12 @@ def logins(tap, machine, bed):
         outcome = pvm(machine, "add", "locked")
         assert outcome.status == 1 and "ssh-agent" in outcome.out + outcome.err, outcome
         pvmtest.Lines(machine.popen(["ssh-agent", "-D", "-a", socket])).next()  # it listens
-        added = machine.run(["env", "SSH_AUTH_SOCK=%s" % socket, "ssh-add", bed.folder / "user"])
+        added = machine.run(["env", "SSH_AUTH_SOCK=%s" % socket, "ssh-add", ".ssh/key"])
         assert added.status == 0, added
         joins(machine, bed, "south", "locked", SSH_AUTH_SOCK=str(socket))
     with tap.story("what the configuration has for interactive logins is set aside"):
         outcome = pvm(machine, "add", "tmux", "wd=/var", SSH_AUTH_SOCK=str(socket))
-        assert outcome.status == 0 and not (bed.folder / "local-command").exists(), outcome
+        assert outcome.status == 0 and not (bed.home("north") / "local-command").exists(), outcome
         shown = pvm(machine, "spawn", "--host=tmux", "--follow", "/bin/sh", "-c",
                     "echo in $(pwd) agent=$SSH_AUTH_SOCK.")
         assert "in /var agent=.\n" in shown.out, shown
@@ -168,16 +169,12 @@ def main():
     settings = {"PVM_CARRY": "0", "PVM_DEAD_AFTER": "600"}
     with pvmtest.Machine(build, settings, name="north") as machine:
         machine.env.pop("SSH_AUTH_SOCK", None)
-        visible = [build.source, build.folder, machine.tmp]
-        with sshbed.Bed(HOSTS, visible, machine.env["PVM_PATH"]) as bed:
-            for host in HOSTS[1:]:
-                pvmtest.wait_until(lambda host=host: bed.answers(host), "sshd answers", step_s=0.2)
-            (bed.folder / "root-north/.ssh/config").write_text(
-                CONFIG.format(keys=bed.folder, public=PUBLIC))
+        # The copy of the daemon is not what is tried here, and costs more than all the rest.
+        with sshbed.Bed(HOSTS, machine, shares_product=not pvmtest.FULL) as bed:
+            (bed.home("north") / ".ssh/config").write_text(CONFIG.format(public=PUBLIC))
             crowd(bed, "north")
             crowd(bed, "south")
             bed.in_network("north", "ip", "route", "add", "default", "via", bed.address("east"))
-            machine.wrap = bed.enter("north")
             machine.start()
             for stories in [addresses, gateway, logins] + pvmtest.size([], [no_udp]):
                 stories(tap, machine, bed)

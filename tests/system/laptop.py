@@ -20,11 +20,11 @@ LIMIT_S = 120
 JOBS = 12
 WALL = """table ip home { chain input { type filter hook input priority 0;
     iifname lo accept; ct state established accept; drop; }; }"""
-JOB = "touch began-$(hostname); until test -e go-on; do sleep 0.1; done; echo {}"
+JOB = "touch began; until test -e go-on; do sleep 0.1; done; echo {}"
 POOL = """
 import os, pathlib, sys, time, pvm
 def job(number):
-    pathlib.Path("began-" + os.uname().nodename).touch()
+    pathlib.Path("began").touch()
     while not os.path.exists("go-on"):
         time.sleep(0.1)
     return number
@@ -36,14 +36,11 @@ with pvm.Executor(len(sys.argv) - 1, hosts=sys.argv[2:]) as pool:
 @contextlib.contextmanager
 def laptop(build, **settings):
     with pvmtest.Machine(build, dict(settings, PVM_DEAD_AFTER="3"), name="laptop") as machine:
-        python = {sys.prefix, sys.base_prefix} - {"/usr"}  # it may lie in /root
-        visible = [build.source, build.folder, machine.tmp, *python]
-        with sshbed.Bed(HOSTS, visible, machine.env["PVM_PATH"]) as bed:
+        # Each story has hosts of its own, so copies would cost `make check` too much.
+        with sshbed.Bed(HOSTS, machine, shares_product=not pvmtest.FULL) as bed:
             for host in HOSTS[1:]:
-                pvmtest.wait_until(lambda host=host: bed.answers(host), "sshd answers", step_s=0.2)
-                (bed.folder / ("root-%s/.ssh/config" % host)).unlink()
+                (bed.home(host) / ".ssh/key").unlink()
             bed.in_network("laptop", "nft", WALL)
-            machine.wrap = bed.enter("laptop") + ["env", "-C", str(machine.tmp)]
             yield machine, bed
 
 
@@ -61,19 +58,17 @@ def lid_closed(machine, bed):
             pvmtest.end_pid(pid, signal.SIGCONT)  # nsenter stops with its child
 
 
-def log_of(bed, host):
-    folder = pathlib.Path("/proc/%d/root/tmp/pvm-0/t" % bed.first_pid(host))
-    return "".join(path.read_text() for path in folder.glob(host + "/log"))
-
-
 def await_log(bed, host, words):
-    pvmtest.wait_until(lambda: words in log_of(bed, host), "%s logs %s" % (host, words), LIMIT_S,
-                       0.1)
+    pvmtest.wait_until(lambda: words in bed.log(host), "%s logs %s" % (host, words), LIMIT_S)
 
 
-def await_no_processes(bed):
-    pvmtest.wait_until(lambda: not any(map(bed.processes, HOSTS)), "all hosts are empty", LIMIT_S,
-                       0.1)
+def have_begun(bed, hosts):
+    return all((bed.home(host) / "began").exists() for host in hosts)
+
+
+def let_go(bed):
+    for host in HOSTS:
+        (bed.home(host) / "go-on").touch()
 
 
 def mobile(tap, build):
@@ -97,29 +92,29 @@ def mobile(tap, build):
         with tap.story("it adds a host with its own key, although the server was master"):
             outcome = machine.add("east")
             assert "1 successful" in outcome.out, outcome
-            assert "the founder has hosts to add" in log_of(bed, "south")
+            assert "the founder has hosts to add" in bed.log("south")
         with tap.story("a halt leaves nothing"):
             machine.halt()
-            await_no_processes(bed)
+            bed.await_empty(*HOSTS)
 
 
 def survives(build, command, servers, words, **settings):
     """Runs |command|, and closes the lid until the first of the |servers| logs |words|."""
     with laptop(build, **settings) as (machine, bed):
         client = machine.popen(command)
-        pvmtest.wait_until(lambda: client.poll() is not None or all(
-            (machine.tmp / ("began-" + host)).exists() for host in servers), "jobs run", LIMIT_S)
+        pvmtest.wait_until(lambda: client.poll() is not None or have_begun(bed, servers),
+                           "jobs run", LIMIT_S)
         with lid_closed(machine, bed):
-            (machine.tmp / "go-on").touch()
+            let_go(bed)
             if client.poll() is None:
                 await_log(bed, servers[0], words)
         try:
             out, err = client.communicate(timeout=LIMIT_S)
         except subprocess.TimeoutExpired:
-            raise pvmtest.Failure("it hangs:\n" + machine.log() + log_of(bed, "south")) from None
+            raise pvmtest.Failure("it hangs:\n" + machine.log() + bed.log("south")) from None
         assert client.returncode == 0, err.decode()
         assert out.decode().split() == [str(number + 1) for number in range(JOBS)], (out, err)
-        await_no_processes(bed)
+        bed.await_empty(*HOSTS)
 
 
 def outlasts(build, command, walls, is_over):
@@ -128,18 +123,17 @@ def outlasts(build, command, walls, is_over):
     with laptop(build, PYTHONPATH=str(build.folder / "python")) as (machine, bed):
         for host in HOSTS[1:] if walls else ():
             bed.in_network(host, "nft", WALL.replace("ct state established", "tcp dport 22"))
-        errors = machine.tmp / "errors"
+        errors = bed.home("laptop") / "errors"
         client = machine.popen(["sh", "-c", 'exec "$@" 2>errors', "sh", *command])
-        pvmtest.wait_until(lambda: all((machine.tmp / ("began-" + host)).exists()
-                                       for host in HOSTS[1:]), "jobs run", LIMIT_S)
+        pvmtest.wait_until(lambda: have_begun(bed, HOSTS[1:]), "jobs run", LIMIT_S)
         bed.in_network("switch", "ip", "link", "set", "v-laptop", "nomaster")
         pvmtest.wait_until(lambda: is_over(errors.read_text(), bed), "the outage tells", LIMIT_S)
         bed.in_network("switch", "ip", "link", "set", "v-laptop", "master", "br0")
-        (machine.tmp / "go-on").touch()
+        let_go(bed)
         out = client.communicate(timeout=LIMIT_S)[0].decode()
         assert client.returncode == 0, errors.read_text()
         assert out.split() == [str(number + 1) for number in range(JOBS)], errors.read_text()
-        await_no_processes(bed)
+        bed.await_empty(*HOSTS)
         return errors.read_text()
 
 
@@ -159,7 +153,7 @@ def outages(tap, build, has_pool):
     if has_pool and pvmtest.FULL:
         with tap.story("Python's pool waits for its hosts, and leaves nothing"):
             outlasts(build, [sys.executable, "-c", POOL, JOBS, *HOSTS[1:]],
-                     True, lambda _, bed: "stand still" in log_of(bed, "south"))
+                     True, lambda _, bed: "stand still" in bed.log("south"))
 
 
 def clients(tap, build):

@@ -52,8 +52,8 @@ def ssh_hosts(site, bed):
                             site.build.helpers / "launched", "master", mode, "/bin/sh", "-c",
                             "echo $DISPLAY"])
         assert outcome.out.split() == shown, outcome
-    outcome = site.run(["sh", "-c", "mkdir /run/here; cd /run/here; $0 -np 2 pwd", site.build.pvm])
-    assert outcome.err.count("no directory /run/here") == 1, outcome
+    outcome = site.run(["sh", "-c", "mkdir /tmp/here; cd /tmp/here; $0 -np 2 pwd", site.build.pvm])
+    assert outcome.err.count("no directory /tmp/here") == 1, outcome
 
 
 def allocation(site, bed):
@@ -114,7 +114,7 @@ def run(build, bed, function):
         try:
             function(site, bed)
         finally:
-            bed.run(bed.first, "scancel", "-u", "root")
+            bed.run(bed.first, "scancel", "-u", slurmbed.sshbed.USER)
             site.run([build.pvm, "halt"])
 
 
@@ -124,9 +124,9 @@ def main():
     if slurmbed.reason_not():
         skip_all(slurmbed.reason_not())
     with tempfile.TemporaryDirectory(prefix="pvml-") as folder:
+        slurmbed.pvmtest.give(folder)
         tempfile.tempdir = folder  # seen on all hosts
-        with slurmbed.Cluster("s0", ["n1", "n2"], ["w1"], [build.source, build.folder, folder],
-                              str(build.helpers)) as bed:
+        with slurmbed.Cluster("s0", ["n1", "n2"], ["w1"], shared=[folder]) as bed:
             for function in (one_computer, ssh_hosts, allocation, job_ends):
                 if sys.argv[1:] and function.__name__ not in sys.argv:
                     continue

@@ -39,7 +39,7 @@ class Service(mppbed.Multiprocessor):
     def __exit__(self, *unused):
         """Cancels the jobs, because a failed story kills their holders too."""
         super().__exit__()
-        self.bed.run(self.bed.first, "scancel", "-u", "root")
+        self.bed.run(self.bed.first, "scancel", "-u", slurmbed.sshbed.USER)
         wait_until(lambda: len(self.bed.idle()) == len(self.bed.living), "all nodes are idle")
 
     def finish(self):
@@ -264,10 +264,10 @@ def in_a_job(tap, build, bed):
     with tap.story("row 12: salloc -N3 pvmd has the nodes of its job, which ends with it"):
         machine = Service(build, bed)
         del machine.env["PVM_POOL"]
-        machine.wrap += ["salloc", "-Q", "-N3", "--exclusive"]
+        machine.as_user = pvmtest.AS_USER + ["salloc", "-Q", "-N3", "--exclusive"]
         try:
             machine.start()
-            machine.wrap = bed.enter(bed.first)
+            machine.as_user = pvmtest.AS_USER
             machine.leader = mppbed.Leader(machine)
             tids = machine.leader.spawn(3)
             hosts = {machine.leader.who(tid)["host"] for tid in tids}
@@ -369,11 +369,10 @@ def main():
     tap = pvmtest.Tap()
     only = sys.argv[1:]
     with tempfile.TemporaryDirectory(prefix="pvmn-slurm-") as folder:
+        pvmtest.give(folder)
         tempfile.tempdir = folder  # seen on all nodes
-        path = ":".join(str(p) for p in (build.helpers, build.examples))
         nodes = ["n%d" % i for i in range(1, 17)] if only == ["sixteen"] else NODES
-        with slurmbed.Cluster("s0", nodes, ["w1"], [build.source, build.folder, folder],
-                              path) as bed:
+        with slurmbed.Cluster("s0", nodes, ["w1"], shared=[folder]) as bed:
             for story in (natively, whole_nodes, policies, suspended, killed, batch, strangers,
                           in_a_job, time_limit, one_step,
                           everyday) if nodes == NODES else (sixteen,):

@@ -13,7 +13,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
 import sshbed  # noqa: E402
-from bare_host import SOUTH, BareHost  # noqa: E402
+from bare_host import HOME, SOUTH, BareHost  # noqa: E402
 from deploy_lib import expect, files_below  # noqa: E402
 
 
@@ -48,8 +48,8 @@ class Case:
     """A virtual machine whose master runs on north, with an empty home on south."""
 
     def __init__(self, machine, host, daemon):
-        self.machine, self.host, self.home = machine, host, host.root / "root"
-        host.run("mount -t tmpfs tmpfs root")
+        self.machine, self.host, self.home = machine, host, host.home
+        host.new_home()
         self.usual, machine.build.pvmd = machine.build.pvmd, daemon
 
     def __enter__(self):
@@ -59,8 +59,8 @@ class Case:
     def __exit__(self, *unused):
         self.machine.build.pvmd = self.usual
         self.machine.halt()
-        pvmtest.wait_until(lambda: not self.host.bed.processes("south"), "south is empty")
-        self.host.run("umount -l root")
+        self.host.bed.await_empty("south")
+        self.host.run("umount -l .$HOME")
 
     def pvm(self, *words):
         return self.machine.run([self.machine.build.pvm, *words], 90)
@@ -74,7 +74,7 @@ class Case:
 
     def leave(self):
         expect(self.pvm("delete", "south"), "1 successful")
-        pvmtest.wait_until(lambda: not self.host.bed.processes("south"), "south is empty")
+        self.host.bed.await_empty("south")
 
     def works(self):
         """The worker, a spawned program with libpvm3.so, and the module of direct routes."""
@@ -87,11 +87,12 @@ def later_starts(tap, case):
     with tap.story("tasks see no library of ours under a name that other programs ask for"):
         bundle = case.join(1)
         expect(case.pvm("spawn", "-south", "--follow", "/bin/sh", "-c", "echo =$LD_LIBRARY_PATH="),
-               "=/root/.cache/pvm/%s/lib=" % bundle.name)
+               "=%s/.cache/pvm/%s/lib=" % (HOME, bundle.name))
         names = files_below(bundle / "lib")
         assert all("pvm" in name for name in names) and "pvmcrypto-pvm.so.3" in names, names
     with tap.story("the copy runs by its path alone"):
-        case.host.run("env -i $(which chroot) . /root/.cache/pvm/%s/pvmd --version" % bundle.name)
+        case.host.run("env -i $(which chroot) --userspec=%d:%d . $HOME/.cache/pvm/%s/pvmd --version"
+                      % (pvmtest.UID, pvmtest.UID, bundle.name))
     with tap.story("pvm PROGRAM runs a program with libpvm3.so there"):
         outcome = case.pvm("-np", "2", case.machine.build.examples / "hosts")
         assert outcome.status == 0 and outcome.out.count("2 hosts") == 2, outcome
@@ -107,12 +108,12 @@ def later_starts(tap, case):
     with tap.story("a home that has room for the bundle, but not for its parts, is explained"):
         size = (bundle / "pvmd").stat().st_size
         case.leave()
-        case.host.run("rm -r root/.cache; mount -o remount,size=%d root" % (size * 3 // 2))
+        case.host.run("rm -r .$HOME/.cache; mount -o remount,size=%d .$HOME" % (size * 3 // 2))
         outcome = case.pvm("add", SOUTH)
         expect(outcome, "No space left on device; it needs")
         assert not files_below(case.home)
         needed = int(re.search(r"needs (\d+) MB", outcome.out + outcome.err)[1]) * 10**6
-        case.host.run("mount -o remount,size=%d root" % needed)
+        case.host.run("mount -o remount,size=%d .$HOME" % needed)
         case.join(3)
 
 
@@ -141,13 +142,12 @@ def main():
     if build.is_sanitized():
         pvmtest.skip_all("this build has no daemon to copy")
     tap = pvmtest.Tap()
-    with pvmtest.Machine(build, {"PVM_DPATH": ""}, name="north") as machine:
-        with sshbed.Bed(["north", "south"], [machine.tmp, build.folder], "/bin") as bed:
+    with pvmtest.Machine(build, name="north") as machine:
+        with sshbed.Bed(["north", "south"], machine) as bed:
             host = BareHost(bed)
             host.add_program(build.helpers / "direct")
             host.put(build.examples / "hosts", str(build.examples / "hosts"))
             assert subprocess.getoutput("find %s/ -xdev -name 'libcrypto*'" % host.root) == ""
-            machine.wrap = bed.enter("north")
             for install in pvmtest.size([from_source, like_conda],
                                         [from_build, from_source, from_wheel, like_conda]):
                 daemon = install(build, machine.tmp / install.__name__)

@@ -15,41 +15,50 @@ import wallbed  # noqa: E402
 HOSTS = ["laptop", "north", "south"]
 LIMIT_S = 120
 JOB = """#!/bin/sh
-echo "$1" >>{0}/starts; until [ -e {0}/go ]; do sleep 0.05; done; echo "$1"; echo "$1" >"$1.txt"
+echo "$1" >>~/starts; until [ -e ~/go ]; do sleep 0.05; done; echo "$1"; echo "$1" >"$1.txt"
 """
 
 
 class User:
     def __init__(self, site):
-        self.site, self.shared = site, site.machine.tmp
-        self.home = site.bed.folder / "root-laptop"
+        self.site, self.bed = site, site.bed
+        self.home = site.bed.home("laptop")
         self.path = "%s:%s" % (site.machine.build.pvm.parent, os.environ["PATH"])
         (self.home / "work").mkdir()
-        (self.home / "work/job").write_text(JOB.format(self.shared))
+        (self.home / "work/job").write_text(JOB)
         (self.home / "work/job").chmod(0o755)
+        pvmtest.give(self.home / "work")
         for host in HOSTS[1:]:
             site.wall(host, ["laptop"])
-            (site.bed.folder / ("root-%s/.ssh/config" % host)).unlink()
+            (site.bed.home(host) / ".ssh/key").unlink()
 
     def sh(self, line, status=0):
         outcome = self.site.machine.run(
-            ["env", "-C", "/root/work", "PATH=" + self.path, "bash", "-c", line], LIMIT_S)
+            ["env", "-C", "work", "PATH=" + self.path, "bash", "-c", line], LIMIT_S)
         assert outcome.status == status, outcome
         return outcome.out + outcome.err
 
     def on(self, host, line):
-        env = self.site.machine.env
-        return self.site.run(host, "env", "PATH=" + self.path, "PVM_VMID=" + env["PVM_VMID"],
-                             "LD_LIBRARY_PATH=" + env["LD_LIBRARY_PATH"], "PVM_ALLOW_ROOT=1",
-                             "PVM_DPATH=" + env["PVM_DPATH"], "bash", "-c", line)
+        """Only for this does a server get a console."""
+        build = self.site.machine.build
+        self.bed.copy(build.pvm, build.pvm.parent / "../run/pvm-run", build.lib / "libpvm3.so.3")
+        return self.bed.sh(host, "PATH=%s PVM_VMID=%s LD_LIBRARY_PATH=%s PVM_ALLOW_ROOT=1 %s"
+                           % (self.path, self.site.machine.vmid, build.lib, line))
+
+    def files(self, name):
+        return [self.bed.home(host) / name for host in HOSTS]
+
+    def touch(self, name):
+        for path in self.files(name):
+            path.touch()
 
     def starts(self):
-        path = self.shared / "starts"
-        return sorted(path.read_text().split()) if path.exists() else []
+        return sorted(word for path in self.files("starts") if path.exists()
+                      for word in path.read_text().split())
 
     def begin(self, name, hosts, inputs):
-        for file in "go", "starts":
-            (self.shared / file).unlink(missing_ok=True)
+        for path in self.files("go") + self.files("starts"):
+            path.unlink(missing_ok=True)
         said = self.sh("pvm run --detach --name %s -S %s --no-local -j1 --copy --results %s ./job "
                        "::: %s" % (name, ",".join(hosts), name, inputs))
         pvmtest.wait_until(lambda: len(self.starts()) == len(hosts), "the jobs run", LIMIT_S)
@@ -70,7 +79,7 @@ def closed(user):
     said = user.begin("lid", HOSTS[1:2], "a b")
     assert "controller is on north" in said and "two hosts have no majority" in said, said
     with user.site.asleep("laptop"):
-        (user.shared / "go").touch()
+        user.touch("go")
         pvmtest.wait_until(lambda: user.starts() == ["a", "b"], "the next job starts", LIMIT_S)
         user.site.expect_log('"laptop": failed', "north")
         assert "kept on north" in user.on("north", "pvm runs lid wait")
@@ -86,19 +95,19 @@ def rebooted(user):
     user.site.expect_log('"laptop": failed', "north")
     assert "boot" in user.sh("pvm runs") and "running: 0 of 2" in user.sh("pvm runs boot")
     user.sh("pvm runs boot add e")
-    (user.shared / "go").touch()
+    user.touch("go")
     user.sh("pvm runs boot wait")
     user.expect_results("boot", "c d e")
     assert user.starts() == ["c", "d", "e"]
     user.site.expect_empty(*HOSTS)
     user.sh("pvm runs boot remove")
-    assert not list(user.site.bed.folder.glob("root-*/.local/state/pvm/runs/boot.*"))
+    assert not list(user.site.bed.folder.glob("home-*/.local/state/pvm/runs/boot.*"))
 
 
 def told(user):
     user.sh("echo old >j.txt")
     user.begin("told", HOSTS[1:], "j k")
-    (user.shared / "go").touch()
+    user.touch("go")
     for verb in "wait", "fetch", "follow", "":
         assert "stored as j.txt.job1" in user.sh("pvm runs told " + verb), verb
     user.site.expect_empty(*HOSTS)
@@ -108,19 +117,19 @@ def told(user):
 
 
 def half_written(user):
-    user.sh("printf '#!/bin/sh\\necho begin >$1.res; until [ -e %s/end ]; do sleep 0.05; done; "
-            "echo end >>$1.res' >half; chmod +x half" % user.shared)
+    user.sh("printf '#!/bin/sh\\necho begin >$1.res; until [ -e ~/end ]; do sleep 0.05; done; "
+            "echo end >>$1.res' >half; chmod +x half")
     user.sh("pvm run --detach --name half -S :,north,south -j1 --copy ./half ::: 1 2 3")
     pvmtest.wait_until(lambda: list(user.home.glob("work/*.res")), "a job writes here", LIMIT_S)
     user.crash("laptop")
-    (user.shared / "end").touch()
+    user.touch("end")
     assert ".res.earlier1" in user.sh("pvm runs half wait")
     assert [path.read_text() for path in user.home.glob("work/*.res")] == ["begin\nend\n"] * 3
     user.site.expect_empty(*HOSTS)
 
 
 def only_here(user):
-    (user.shared / "go").unlink(missing_ok=True)
+    (user.home / "go").unlink(missing_ok=True)
     assert "only laptop can run" in user.sh("pvm run --detach --name here -S :,north ./job ::: l")
     user.sh("pvm runs here remove --force")
     user.site.expect_empty(*HOSTS)
@@ -136,7 +145,7 @@ def bridged(user):
     pvmtest.wait_until(lambda: all("waits" in user.on(host, "pvm status || :")
                                    for host in HOSTS[1:]), "the servers wait", LIMIT_S, 0.2)
     assert "cut off from most hosts" in user.sh("pvm runs bridge resume", 255)
-    (user.shared / "go").touch()
+    user.touch("go")
     user.sh("pvm runs bridge resume --force && pvm runs bridge wait")
     user.expect_results("bridge", "h i")
     user.site.expect_empty(*HOSTS)
@@ -147,7 +156,7 @@ def all_rebooted(user):
     for host in HOSTS:
         user.crash(host)
     user.site.bed.stop_server("south")
-    (user.shared / "go").touch()
+    user.touch("go")
     assert "may still run on south" in user.sh("pvm runs dark resume", 255)
     user.sh("pvm runs dark resume --force && pvm runs dark wait")
     user.expect_results("dark", "f g")

@@ -202,55 +202,55 @@ def fifty_kills(desk):
 
 def lose_this_computer(desk, bed):
     """All of north dies unannounced, and resumes while south's daemon still waits for it."""
-    line = ("cd; pvm run -S south --no-local -j1 --log l --resume ::: 'echo a' "
-            "'[ -e {0} ] || (: >{0}; sleep 600); echo b' >>o").format(bed.folder / "on")
+    line = ("pvm run -S south --no-local -j1 --log l --resume ::: 'echo a' "
+            "'[ -e on ] || (: >on; sleep 600); echo b' >>o")
     run = desk.popen(["bash", "-c", line])
-    desk.wait_for(bed.folder / "on")
-    pvmtest.wait_until(lambda: desk.sh("cat ~/o"), "the first result is stored")
+    desk.wait_for(bed.home("south") / "on")
+    pvmtest.wait_until(lambda: (bed.home("north") / "o").read_text(), "the first result is stored")
     for number in (signal.SIGSTOP, signal.SIGKILL):
         for pid in bed.processes("north"):
             pvmtest.end_pid(pid, number)
     # nsenter has stopped with its child, and must go on to collect it.
     pvmtest.wait_until(lambda: run.send_signal(signal.SIGCONT) or run.poll(), "nsenter ends")
-    pvmtest.wait_until(lambda: not bed.processes("north"), "north is empty")
+    bed.await_empty("north")
     desk.sh(line + " && cat o", "a\nb\n")
     desk.sh("cd; echo south >one; pvm run -H one --no-local ::: hostname", "south\n")
-    pvmtest.wait_until(lambda: not bed.processes("north"), "north is empty again")
+    bed.await_empty("north")
 
 
 def ssh_hosts(desk):
     """hosts by ssh with disks of their own: files travel, and the own daemon may be lost"""
     if sshbed.reason_not():
         raise Skip(sshbed.reason_not())
-    others = ["south", "east"]
-    with sshbed.Bed(["north"] + others, [desk.build.folder], "") as bed:
-        for host in others:
-            pvmtest.wait_until(lambda: bed.answers(host), "sshd answers", step_s=0.2)
-        desk.wrap = bed.enter("north") + ["PVM_TMP=/tmp", "TMPDIR=/tmp"]
+    # run_remote.py copies the daemon in `make check` too. Here each of three machines would.
+    with sshbed.Bed(["north", "south", "east"], desk, shares_product=not pvmtest.FULL) as bed:
         desk.sh("""cd; echo south,east >hosts; pvm hosts; echo a-z A-Z >rule; mkdir in
             for n in 0 1 2 3; do yes ab$n | head -c ${n}000000 >"in/$n x.txt"; done
             echo 'tr `cat rule` <"$1" >"$2"' >shout; chmod +x shout""")
         desk.sh("cd; pvm run ./shout ::: rule ::: r; cat r", "A-Z A-Z\n")
         desk.sh("cd; pvm run --no-local ./shout ::: 1", "", 255,
                 "south gets no jobs: there is no program ./shout; install it there, or send it")
-        desk.sh("cd ~/in; pvm run --no-local echo ::: 1", "", 255, "there is no folder /root/in")
+        desk.sh("cd ~/in; pvm run --no-local echo ::: 1", "", 255,
+                "there is no folder %s/in" % sshbed.HOME)
         desk.sh("A=1 B=2 pvm run --no-local --no-env --env A sh -c ::: 'echo $A$B'", "1\n")
         desk.sh("cd; pvm run --no-local --copy --basefile rule --transfer --return out/{/} "
                 "./shout {} out/{/} ::: in/* no", "", 1, "cannot send no: No such file")
         desk.sh("cd; cat in/* | tr a-z A-Z | cmp - <(cat out/*) && ls out | wc -l; pvm halt", "4\n")
-        job = ": >{0}/{{}}; until [ -e {0}/go ]; do sleep .02; done; echo {{}}".format(bed.folder)
+        job = ": >~/busy; until [ -e ~/go ]; do sleep .02; done; echo {}"
         run = desk.popen(["bash", "-c", "cd; pvm run -H hosts -kj1 --basefile rule --shell '%s' "
                           "::: a b c" % job])
-        desk.wait_for(*(bed.folder / name for name in "abc"))
+        marks = [bed.home(host) / "busy" for host in bed.hosts]
+        desk.wait_for(*marks)
         daemons = [p for p in bed.processes("north") if pvmtest.words_of(p)[1:] == ["hosts"]]
-        for name in "abc":
-            (bed.folder / name).unlink()
+        for mark in marks:
+            mark.unlink()
         os.kill(next(p for p in daemons if pvmtest.parent_of(p) not in daemons), signal.SIGKILL)
-        desk.wait_for(*(bed.folder / name for name in "abc"))
-        (bed.folder / "go").touch()
+        desk.wait_for(*marks)
+        for host in bed.hosts:
+            (bed.home(host) / "go").touch()
         desk.end(run, "a\nb\nc\n", err="connecting again")
-        pvmtest.wait_until(lambda: not any(map(bed.processes, bed.hosts)), "all hosts are empty")
-        desk.sh("ssh south 'ls /tmp /root' | grep 'pvm-run\\|rule\\|out'", "", 1)
+        bed.await_empty(*bed.hosts)
+        desk.sh("ssh south 'ls /tmp ~' | grep 'pvm-run\\|rule\\|out'", "", 1)
         lose_this_computer(desk, bed)
 
 
@@ -258,7 +258,7 @@ def slurm(desk):
     """--slurm runs jobs and copies on the nodes, survives scancel, and gives the nodes back"""
     if slurmbed.reason_not():
         raise Skip(slurmbed.reason_not())
-    with slurmbed.Cluster("s0", ["n1", "n2"], [], [desk.build.folder, desk.tmp], "") as bed:
+    with slurmbed.Cluster("s0", ["n1", "n2"], [], shared=[desk.tmp]) as bed:
         desk.wrap = bed.enter("s0") + ["env", "-C", str(desk.tmp)]
         run = desk.begin("pvm run --slurm 2 -k -j1 --shell './hold `hostname` >&2; echo' ::: a b")
         desk.wait_for("n1.on", "n2.on")

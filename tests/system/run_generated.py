@@ -117,6 +117,7 @@ class Place:
         for name, text in {**line.files, **files}.items():
             (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
             (self.folder / name).write_bytes(os.fsencode(text))
+        pvmtest.give(self.folder)
         status, out, err = self.call(words, os.fsencode(stdin))
         return status, text_of(out), text_of(err)
 
@@ -156,9 +157,9 @@ class Judge:
         self.gnu = GnuPlace(desk)
         self.here = self.there = Place(desk, desk.tmp / "case", ["pvm", "run"])
         if bed:
-            self.there = Place(desk, bed.folder / "root-north/case", on_north(bed) + [
-                "env", "-C", "/root/case", "pvm", "run", "--no-local"])
-            (bed.folder / "root-south/case").mkdir()
+            self.there = Place(bed.machine, bed.home("north") / "case",
+                               ["env", "-C", "case", "pvm", "run", "--no-local"])
+            bed.sh("south", "mkdir case")
 
     def results(self, line):
         theirs, _ = self.gnu.run(line)
@@ -203,10 +204,6 @@ class Judge:
         return [ascii(text)[1:-1][:700] if not text.isprintable() else text[:700] for text in told]
 
 
-def on_north(bed):
-    return bed.enter("north") + ["PVM_TMP=/tmp", "TMPDIR=/tmp"]
-
-
 def compare(tap, judge, seeds):
     counts, examples = collections.Counter(), {}
     for seed in seeds:
@@ -245,9 +242,12 @@ def main():
         if reason := sshbed.reason_not():
             tap.skip("lines on a second host", reason)
         else:
-            bed = stack.enter_context(sshbed.Bed(["north", "south"], [build.folder, desk.tmp], ""))
-            pvmtest.wait_until(lambda: bed.answers("south"), "sshd answers", step_s=0.2)
-            outcome = desk.run(on_north(bed) + ["pvm", "add", "south"])
+            north = stack.enter_context(Desk(build))
+            north.env.update(VARIABLES, PATH=desk.env["PATH"])
+            # Both hosts need the lines' tools.
+            bed = stack.enter_context(sshbed.Bed(["north", "south"], north,
+                                                 shared=[desk.tmp / "bin"]))
+            outcome = north.run(["pvm", "add", "south"])
             assert outcome.status == 0, outcome
         compare(tap, Judge(desk, bed), range(first, first + count))
     return tap.done()

@@ -3,6 +3,7 @@
 """`pvm run` on hosts by ssh with disks of their own: files, variables, and hosts that go."""
 import signal
 import sys
+import tempfile
 
 from run_lib import Desk, pvmtest
 import sshbed
@@ -35,8 +36,8 @@ LINES = [
     (": >s; RUN --copy true s ::: 1", "", 0, "add --basefile s"),
     ("mkdir r; ln -s r l; cd l; ssh south mkdir -p $PWD; RUN pwd ::: -P | grep -c /l$",
      "1\n", 0, ""),
-    ("pvm run -k --tag --nonall -S root@south 'echo $PARALLEL_SSHLOGIN `hostname`'",
-     "root@south\troot@south south\n", 0, ""),
+    ("pvm run -k --tag --nonall -S ada@south 'echo $PARALLEL_SSHLOGIN `hostname`'",
+     "ada@south\tada@south south\n", 0, ""),
     # Sent files under other names, and edits that keep size and time.
     ("""mkdir d; for f in a b d/c e g; do echo $f >$f; done
         RUN --tf a --tf b --tf d --bf e --bf g 'mkdir s; mv a s; ln b b2; mv d d2; mv e e2; :' ::: 1
@@ -80,11 +81,11 @@ LINES = [
 ]
 
 
-def files_and_variables(desk, bed, tap):
+def files_and_variables(desk, shared, tap):
     desk.sh("ssh south 'echo export B=host >.pvmprofile'; pvm add south")
     for number, (line, *expected) in enumerate(LINES):
         with tap.story(line.replace(EDIT, "").splitlines()[0]):
-            line = line.replace("SHARED", str(bed.folder))
+            line = line.replace("SHARED", shared)
             desk.sh("mkdir -p ~/w/{0}; cd ~/w/{0}; ".format(number) +
                     line.replace("RUN", "pvm run -k --no-local"), *expected)
     desk.sh("pvm halt")
@@ -92,29 +93,30 @@ def files_and_variables(desk, bed, tap):
 
 def two_runs(desk, bed):
     """a run waits for a host that another is adding"""
-    pvmtest.wait_until(lambda: not any(map(bed.processes, HOSTS)), "all hosts are empty")
-    slow = bed.folder / "slow"
+    bed.await_empty(*HOSTS)
+    slow = desk.tmp / "slow"
     slow.write_text('#!/bin/sh\n: >{0}.on; until [ -e {0}.go ]; do sleep 0.02; done\n'
                     'exec ssh "$@"'.format(slow))
     slow.chmod(0o755)
     line = "cd; PVM_RSH=%s pvm run --no-local -S south echo ::: " % slow
     first = desk.popen(["bash", "-c", line + "a"])
-    desk.wait_for(bed.folder / "slow.on")
+    desk.wait_for(desk.tmp / "slow.on")
     second = desk.popen(["bash", "-c", line + "b"])
     pvmtest.wait_until(lambda: desk.sh("pvm ps -a").count("pvm run") == 2, "both have joined")
-    (bed.folder / "slow.go").touch()
+    (desk.tmp / "slow.go").touch()
     desk.end(first, "a\n")
     desk.end(second, "b\n", err="")
 
 
 def begin_jobs(desk, bed, hosts, dead_after_s):
     """A run with a job on each of the hosts, which waits for the file `go`."""
-    pvmtest.wait_until(lambda: not any(map(bed.processes, HOSTS)), "all hosts are empty")
-    desk.sh("rm -f %s/{go,*.on}" % bed.folder)
-    job = ": >{0}/`hostname`.on; until [ -e {0}/go ]; do sleep .05; done; echo".format(bed.folder)
+    bed.await_empty(*HOSTS)
+    for host in hosts:
+        bed.sh(host, "rm -f go on")
+    job = ": >~/on; until [ -e ~/go ]; do sleep .05; done; echo"
     run = desk.popen(["bash", "-c", "cd; PVM_DEAD_AFTER=%d pvm run -k --no-local -S %s '%s' ::: a b"
                       % (dead_after_s, ",".join("1/" + host for host in hosts), job)])
-    desk.wait_for(*(bed.folder / (host + ".on") for host in hosts))
+    desk.wait_for(*(bed.home(host) / "on" for host in hosts))
     return run
 
 
@@ -127,13 +129,13 @@ def signal_all(bed, hosts, *numbers):
 def reboot(desk, bed):
     """the only host is waited for and taken again after it shuts down, but not after a deletion"""
     run = begin_jobs(desk, bed, ["south"], 20)
-    (bed.folder / "south.on").unlink()
+    (bed.home("south") / "on").unlink()
     signal_all(bed, ["south"], signal.SIGTERM)
     said = b""
     while b"south is back" not in said:
         said = run.stderr.readline()
         assert said, "the run has ended"
-    desk.wait_for(bed.folder / "south.on")
+    desk.wait_for(bed.home("south") / "on")
     desk.sh("pvm delete south")
     desk.end(run, "", 255, "no host can run the jobs")
 
@@ -142,7 +144,8 @@ def power_failure(desk, bed):
     """when most hosts die without a word, the run takes them into a new virtual machine"""
     run = begin_jobs(desk, bed, ["south", "east"], 2)
     signal_all(bed, ["south", "east"], signal.SIGSTOP, signal.SIGKILL)
-    (bed.folder / "go").touch()
+    for host in HOSTS:
+        (bed.home(host) / "go").touch()
     desk.end(run, "a\nb\n")
 
 
@@ -151,11 +154,11 @@ def main():
     if sshbed.reason_not():
         pvmtest.skip_all(sshbed.reason_not())
     build, tap = pvmtest.require_build(), pvmtest.Tap()
-    with Desk(build) as desk, sshbed.Bed(HOSTS, [build.folder], "") as bed:
-        for host in HOSTS[1:]:
-            pvmtest.wait_until(lambda: bed.answers(host), "sshd answers", step_s=0.2)
-        desk.wrap = bed.enter("north") + ["PVM_TMP=/tmp", "TMPDIR=/tmp"]
-        files_and_variables(desk, bed, tap)
+    # One line shows that a file in a shared folder is not sent back.
+    with (Desk(build) as desk, tempfile.TemporaryDirectory(prefix="pvmt-") as shared,
+          sshbed.Bed(HOSTS, desk, shared=[shared]) as bed):
+        pvmtest.give(shared)
+        files_and_variables(desk, shared, tap)
         for story in two_runs, reboot, power_failure:
             with tap.story(story.__doc__):
                 story(desk, bed)

@@ -13,8 +13,7 @@ HOSTS = ["north", "south", "east"]
 
 
 def expect_hosts(machine, hosts):
-    pvmtest.wait_until(lambda: sorted(machine.host_names()) == sorted(hosts),
-                       "the hosts are %s" % hosts, step_s=0.2)
+    pvmtest.eventually(lambda: sorted(machine.host_names()), sorted(hosts), "the hosts", step_s=0.2)
 
 
 def stories(tap, machine, bed):
@@ -30,24 +29,25 @@ def stories(tap, machine, bed):
         outcome = machine.run([machine.build.examples / "hosts"])
         assert outcome.status == 0 and "3 hosts" in outcome.out, outcome
     with tap.story("messages go to a task there"):
+        bed.copy(machine.build.helpers / "across")
         outcome = machine.run([machine.build.helpers / "across", "east", 16, 1 << 20, 1000], 60)
         assert outcome.out.startswith("ok"), outcome
     with tap.story("a host that is deleted leaves nothing"):
         outcome = machine.console("delete east")
         assert "1 successful" in outcome.out, outcome
-        pvmtest.wait_until(lambda: not bed.processes("east"), "east is empty")
+        bed.await_empty("east")
         expect_hosts(machine, HOSTS[:2])
     with tap.story("a name from ssh's configuration is added, with a login and a port"):
-        outcome = machine.console("add root@sunrise:22\ndelete sunrise", 90)
+        outcome = machine.console("add %s@sunrise:22\ndelete sunrise" % sshbed.USER, 90)
         assert outcome.out.count("1 successful") == 2, outcome
-        pvmtest.wait_until(lambda: not bed.processes("east"), "east is empty")
+        bed.await_empty("east")
     with tap.story("a host without an sshd is said to be so, with ssh's last words"):
         bed.stop_server("east")
         outcome = machine.console("add east", 60)
         assert "0 successful" in outcome.out and "refused" in outcome.out, outcome
     with tap.story("after halt nothing is left anywhere"):
         machine.halt()
-        pvmtest.wait_until(lambda: not bed.processes("south"), "south is empty")
+        bed.await_empty("south")
         machine.expect_nothing_left()
 
 
@@ -58,18 +58,8 @@ def main():
     if reason:
         pvmtest.skip_all(reason)
     tap = pvmtest.Tap()
-    with pvmtest.Machine(build, name="north") as machine:
-        path = machine.env["PVM_PATH"]
-        visible = [build.source, build.folder, machine.tmp]
-        with sshbed.Bed(HOSTS, visible, path) as bed:
-            machine.wrap = bed.enter("north")
-            with tap.story("three hosts with sshd are up"):
-                for host in HOSTS[1:]:
-                    pvmtest.wait_until(lambda host=host: bed.answers(host),
-                                       "sshd on %s answers" % host, step_s=0.2)
-                machine.start()
-            if not tap.failed:
-                stories(tap, machine, bed)
+    with pvmtest.Machine(build, name="north") as machine, sshbed.Bed(HOSTS, machine) as bed:
+        stories(tap, machine.start(), bed)
     return tap.done()
 
 

@@ -3,13 +3,11 @@
 """Hosts that only ssh reaches, with real sshd and firewalls. walls_long.py has the slow stories.
 
 Where no host may be removed for its silence, PVM_DEAD_AFTER is an hour."""
-import os
 import pathlib
 import re
 import signal
 import sys
 
-from deploy_lib import install
 from walls_lib import CARRIED, Rounds, expect_no_ssh, expect_path, kill_ssh, main, paths
 from walls_lib import pvmtest, wallbed
 
@@ -25,7 +23,7 @@ def only_ssh(tap):
                 site.wall(host)
             site.wall("east", ["home"], passes_ssh=False)
             site.configure("Host east\n    ProxyJump south")
-            del machine.env["PVM_DPATH"]
+            machine.env.pop("PVM_DPATH", None)
             machine.start()
             site.add("north", "south", "east")
         if tap.failed:
@@ -33,6 +31,7 @@ def only_ssh(tap):
         with tap.story("all their tasks exchange messages, small and large"):
             rounds = Rounds(site, hosts)
             rounds.expect_more()
+            site.bed.copy(machine.build.helpers / "across")
             outcome = machine.run([machine.build.helpers / "across", "east", 8, 1 << 20, 1000], 90)
             assert outcome.out.startswith("ok"), outcome
         with tap.story("status and log say so"):
@@ -76,25 +75,19 @@ def killed_master(tap):
             Rounds(site, site.bed.hosts, 100000).expect_more()
             daemon, ssh = site.daemon("home"), site.pids("home", "ssh")[0]
             watchdog, = set(site.pids("home", "pvmd")) - {daemon}
-            descriptors = len(os.listdir("/proc/%d/fd" % ssh))
+            descriptors = len(pvmtest.open_files(ssh))
             pvmtest.end_pid(watchdog, signal.SIGSTOP)
             pvmtest.end_pid(daemon)
-            pvmtest.wait_until(lambda: len(os.listdir("/proc/%d/fd" % ssh)) < descriptors,
+            pvmtest.wait_until(lambda: len(pvmtest.open_files(ssh)) < descriptors,
                                "ssh closes the output that has lost its reader")
             pvmtest.end_pid(watchdog, signal.SIGCONT)
             site.expect_empty("home", "north")
 
 
 def copied_daemon(tap):
-    with wallbed.site(["home", "north"], HOUR) as site:
+    with wallbed.site(["home", "north"], HOUR, shares_product=False) as site:
         with tap.story("a host that got a copy of the daemon gets its carrier by a new login"):
             machine = site.machine
-            install(machine.build, site.bed.folder / "root-home" / "only-here")
-            machine.build.pvmd = pathlib.Path("/root/only-here/bin/pvmd")
-            del machine.env["PVM_DPATH"]
-            site.run("north", "sh", "-c",  # hides an installed PVM from that host alone
-                     'for p in /usr/bin/pvmd /usr/local/bin/pvmd; do '
-                     'test ! -e $p || mount --bind /dev/null $p; done')
             site.wall("north")
             machine.start()
             site.add("north")
@@ -109,7 +102,7 @@ def second_factor(tap):
         with tap.story("one login by hand is enough"):
             site.configure("Host north\n    ControlMaster auto\n    ControlPath /tmp/login\n"
                            "    ControlPersist yes")
-            assert site.bed.answers("north")
+            site.bed.sh("home", "ssh north true >/dev/null 2>&1")
             site.allow_logins(False)
             site.wall("north")
             site.machine.start()
@@ -119,7 +112,7 @@ def second_factor(tap):
         if tap.failed:
             return
         with tap.story("when it has expired, status and log say so"):
-            site.run("home", "ssh", "-O", "exit", "north")
+            site.bed.sh("home", "ssh -O exit north")
             expect_path(site, "north", r"ssh, lost .* ago: .*Permission denied.*")
             site.expect_log("`pvm add north` tries again")
         with tap.story("pvm add tries again, and the tasks go on"):
@@ -134,7 +127,7 @@ def stalled_master(tap):
         with tap.story("a login passes by a ControlMaster that has stalled"):
             site.configure("Host north\n    ControlMaster auto\n    ControlPath /tmp/login\n"
                            "    ControlPersist yes")
-            assert site.bed.answers("north")
+            site.bed.sh("home", "ssh north true >/dev/null 2>&1")
             master, = [pid for pid in site.bed.processes("home")
                        if "[mux]" in " ".join(pvmtest.words_of(pid))]
             site.wall("north")
@@ -146,17 +139,17 @@ def stalled_master(tap):
 
 
 def other_machine(tap):
-    with wallbed.site(["home", "north"], HOUR) as site:
+    # The other virtual machine needs a daemon there.
+    with wallbed.site(["home", "north"], HOUR, shares_product=True) as site:
         with tap.story("add names the daemon of another virtual machine, and the remedy works"):
             site.machine.start()
-            site.run("north", "env", "PVM_ALLOW_ROOT=1", "PVM_VMID=" + site.machine.env["PVM_VMID"],
-                     "setsid", "-f", "sh", "-c", 'exec "$0" >/dev/null 2>&1',
-                     site.machine.build.pvmd)
+            site.bed.sh("north", "PVM_ALLOW_ROOT=1 PVM_VMID=%s setsid -f %s >/dev/null 2>&1"
+                        % (site.machine.vmid, site.machine.build.pvmd))
             site.expect_log("process", "north")
             outcome = site.machine.add("north")
             remedy = re.search(r"`(kill \d+)` on that host", outcome.err + outcome.out)
             assert remedy, outcome
-            site.run("north", "sh", "-c", remedy[1])
+            site.bed.sh("north", remedy[1])
             site.expect_empty("north")
             site.add("north")
 

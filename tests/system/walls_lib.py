@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The shared parts of walls.py and walls_long.py."""
+import itertools
 import pathlib
 import re
 import sys
-import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
@@ -14,18 +14,22 @@ CARRIED = "no UDP passes, so its traffic goes through ssh"
 
 class Rounds:
     """The tasks of rounds.c."""
+    numbers = itertools.count()
 
     def __init__(self, site, hosts, size=8):
         self.site = site
-        self.folder = pathlib.Path(tempfile.mkdtemp(dir=site.machine.tmp))
-        self.count = len(hosts)
+        folder = "rounds-%d" % next(self.numbers)
+        self.marks = [site.bed.home(host) / folder / str(index) for index, host in enumerate(hosts)]
+        for mark in self.marks:
+            mark.parent.mkdir()
+        pvmtest.give(*(mark.parent for mark in self.marks))
         program = site.machine.build.helpers / "rounds"
-        outcome = site.machine.run([program, self.folder, size, *hosts])
+        site.bed.copy(program)
+        outcome = site.machine.run([program, "%s/%s" % (wallbed.sshbed.HOME, folder), size, *hosts])
         assert outcome.status == 0, "%s\n%s" % (outcome, site.log())
 
     def done(self):
-        paths = [self.folder / str(index) for index in range(self.count)]
-        return min(path.stat().st_size if path.exists() else 0 for path in paths)
+        return min(path.stat().st_size if path.exists() else 0 for path in self.marks)
 
     def expect_more(self, rounds=3):
         wanted = self.done() + rounds

@@ -80,6 +80,7 @@ def slow_line(tap):
             machine.start()
             site.add("north")
             across = machine.build.helpers / "across"
+            site.bed.copy(across)
             assert machine.run([across, "north", 16, 1 << 20, 1]).out.startswith("ok")
             Rounds(site, HOSTS[:2]).expect_more(40)
             site.limit("home", 1000)
@@ -143,7 +144,7 @@ def another_login_node(tap):
             site.add("north")
             rounds = Rounds(site, HOSTS[:2])
             rounds.expect_more()
-            config = site.bed.folder / "root-home" / ".ssh" / "config"
+            config = site.bed.home("home") / ".ssh" / "config"
             usual = config.read_text()
             site.configure("Host north\n    HostName south")
             pvmtest.end_pid(site.pids("home", "ssh")[0])
@@ -154,11 +155,11 @@ def another_login_node(tap):
 
 def busy_jump_host(tap):
     behind = ["n%d" % number for number in range(8)]
-    with wallbed.site(["home", "gate"] + behind) as site:
+    # A copy of the daemon for each of them would take long, and space out their logins.
+    with wallbed.site(["home", "gate"] + behind, shares_product=True) as site:
         with tap.story("logins that a busy jump host drops are repeated"):
             site.bed.stop_server("gate")
             site.bed.start_server("gate", "-oMaxStartups=1")
-            pvmtest.wait_until(lambda: site.bed.answers("gate"), "sshd answers again")
             site.configure("Host n?\n    ProxyJump gate")
             site.machine.start()
             site.add(*behind)
