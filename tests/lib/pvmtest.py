@@ -26,8 +26,9 @@ from waiting import STEP_LIMIT_S, Failure, eventually, wait_until  # noqa: F401
 FOLDER_DEPTH_MAX = 2  # of a host's own PVM_TMP, below that of its Machine
 FULL = os.environ.get("PVM_TEST_FULL") == "1"
 # The user who runs the product. A test with the tag `root` puts AS_USER before each command that is
-# not meant for root; Machine does so itself.
-UID = os.geteuid() or int(os.environ.get("PVM_TEST_UID", 0))
+# not meant for root; Machine does so itself. In `unshare --map-root-user` uid 0 is that user.
+IS_MAPPED_USER = read_proc(os.getpid(), "uid_map").split()[2:] == [b"1"]
+UID = os.geteuid() or (0 if IS_MAPPED_USER else int(os.environ.get("PVM_TEST_UID", 0)))
 AS_USER = [] if UID == os.geteuid() else ["setpriv", f"--reuid={UID}", f"--regid={UID}",
                                           "--clear-groups"]
 
