@@ -4,20 +4,17 @@
 nothing set but PVM_ROOT, and runs: in C of that time, in Fortran and in C++."""
 import pathlib
 import shutil
-import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import installing  # noqa: E402
 import pvmtest  # noqa: E402
 
 
 def installed(machine):
     """Installs below the machine's folder; the PVM_ROOT there, or None when it was left out."""
     target = machine.tmp / "root"
-    run = subprocess.run(["meson", "install", "-C", str(machine.build.folder), "--no-rebuild",
-                          "--quiet", "--destdir", str(target)], stdout=subprocess.PIPE,
-                         stderr=subprocess.STDOUT, text=True)
-    assert run.returncode == 0, run.stdout
+    installing.install(machine.build, target)
     return next(target.glob("**/lib/pvm3"), None)
 
 

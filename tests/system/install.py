@@ -11,6 +11,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import installing  # noqa: E402
 import pvmtest  # noqa: E402
 
 FILES = ["bin/pvm", "bin/pvmd", "include/pvm3.h", "include/fpvm3.h", "include/pvm3.f90",
@@ -22,9 +23,8 @@ LIBRARIES = ["lib%s.%s" % (name, kind) for name in ("pvm3", "gpvm3", "fpvm3")
 
 
 def option_of(build, name):
-    run = subprocess.run(["meson", "introspect", "--buildoptions", str(build.folder)], check=True,
-                         stdout=subprocess.PIPE, text=True)
-    return next(o["value"] for o in json.loads(run.stdout) if o["name"] == name)
+    options = json.loads((build.folder / "meson-info/intro-buildoptions.json").read_text())
+    return next(o["value"] for o in options if o["name"] == name)
 
 
 def compiled(libraries, source, target, static=False):
@@ -141,10 +141,7 @@ def main():
     with pvmtest.Machine(build) as machine:
         target = machine.tmp / "root"
         with tap.story("it installs into a folder"):
-            run = subprocess.run(["meson", "install", "-C", str(build.folder), "--no-rebuild",
-                                  "--quiet", "--destdir", str(target)], stdout=subprocess.PIPE,
-                                 stderr=subprocess.STDOUT, text=True)
-            assert run.returncode == 0, run.stdout
+            installing.install(build, target)
         if not tap.failed:
             stories(tap, machine, pathlib.Path(str(target) + option_of(build, "prefix")))
     return tap.done()

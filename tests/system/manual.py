@@ -16,6 +16,7 @@ import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import installing
 import manual_lib
 import pvmtest
 
@@ -280,9 +281,7 @@ def main():
     tap = pvmtest.Tap()
     check_source(tap)
     with tempfile.TemporaryDirectory(prefix="pvmt-") as root:
-        subprocess.run(["meson", "install", "-C", build.folder, "--no-rebuild", "--quiet",
-                        "--destdir", root], check=True, stdout=subprocess.DEVNULL)
-        programs = next(pathlib.Path(root).glob("**/bin/pvmd")).parent
+        programs = installing.install(build, root) / "bin"
         with Stage(build, programs) as stage:
             check_answers(tap, stage, programs)
         run_forms(tap, build, programs, " ".join(sys.argv[1:]))

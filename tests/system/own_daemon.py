@@ -11,6 +11,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import installing  # noqa: E402
 import pvmtest  # noqa: E402
 import sshbed  # noqa: E402
 from bare_host import HOME, SOUTH, BareHost  # noqa: E402
@@ -22,9 +23,7 @@ def from_build(build, prefix):
 
 
 def from_source(build, prefix):
-    sshbed.command("meson", "install", "-C", str(build.folder), "--no-rebuild", "--quiet",
-                   "--destdir", str(prefix))
-    return next(prefix.rglob("bin/pvmd"))
+    return installing.install(build, prefix) / "bin" / "pvmd"
 
 
 def from_wheel(build, prefix):
