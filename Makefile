@@ -108,7 +108,7 @@ night: deps-fuzz
 lint: deps-lint
 	@$(SETUP)
 	@$(COMPILE)
-	@$(CHECK) --suite lint
+	@$(CHECK) --suite lint --all
 
 format: deps-format
 	@$(RUN) tools/format.sh

@@ -6,21 +6,26 @@
     shell    shellcheck
     Python   flake8, also for listed files; mypy --strict outside tests/
     list     the list itself names only files that exist, and has only shrunk
+
+clang-format, clang-tidy and flake8 read only what has changed since they last passed it in this
+build folder. clang-tidy's analyzer also spares each file that is, with its headers, as it was in the
+commit of tools/last-release.txt; with PVM_TEST_FULL=1 it spares none.
 """
 import argparse
 import os
 import pathlib
-import re
+import shutil
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import sources
+from clang_tidy import ClangTidy
 from points import Points
+from stamps import Stamps, blob_id
 
 LIST = "tools/unlinted.txt"
-# Programs that Meson does not compile have no command of their own in the build folder.
-INCLUDED_FOLDERS = "include", "src", "tests/lib"
+RELEASE = "tools/last-release.txt"
 OTHER_SYSTEMS = "src/system/darwin/", "src/system/bsd/"  # cross.py gives these to clang-tidy
 
 
@@ -53,20 +58,49 @@ class Tree:
             return ""
 
 
+def run_on_changed(points: Points, tree: Tree, command: list[str], files: list[str]) -> None:
+    """For a linter that reads nothing but each file and its own settings, in .NAME."""
+    tool = command[0]
+    if not shutil.which(tool):
+        points.run(*command)
+        return
+    stamps = Stamps(tree.build / "stamps" / f"{tool}.json")
+    version = subprocess.run([tool, "--version"], text=True, capture_output=True, check=True).stdout
+    settings = " ".join([version, *command, blob_id(str(tree.root / f".{tool}"))])
+    stale = [name for name in files if not stamps.holds(name, settings)]
+    for name in stale:
+        stamps.add(name, settings, [str(tree.root / name)])
+    if points.run(*command, *stale) if stale else points.ok([], tool + " finds no fault"):
+        stamps.save()
+
+
+def as_released(tree: Tree) -> Callable[[list[str]], bool]:
+    """Tells whether the last release had the bytes of all these files, and analysed them. A file
+    may have moved since. Files of the system and of the build folder do not count."""
+    commit = (tree.root / RELEASE).read_text().strip()
+    rows = (line.split(None, 3) for line in tree.git("ls-tree", "-r", commit).splitlines())
+    blobs = {name: blob for _, _, blob, name in rows}
+    if os.environ.get("PVM_TEST_FULL") == "1" or \
+            blobs.get(".clang-tidy") != blob_id(str(tree.root / ".clang-tidy")):
+        return lambda _: False
+    still_listed = set(tree.listed.values())
+    unread = {name for name, origin in entries(tree.git("show", f"{commit}:./{LIST}")).items()
+              if origin not in still_listed}
+    passed = {blob for name, blob in blobs.items() if name not in unread}
+    return lambda paths: all(
+        blob_id(path) in passed for path in paths
+        if path.startswith(f"{tree.root}/") and not path.startswith(f"{tree.build}/"))
+
+
 def lint_c(points: Points, tree: Tree) -> None:
     files = tree.unlisted("C")
-    if not files:
-        points.ok([], "every C file is listed")
+    run_on_changed(points, tree, ["clang-format", "--dry-run", "--Werror"], files)
+    if not shutil.which("clang-tidy"):
+        points.run("clang-tidy")
         return
-    points.run("clang-format", "--dry-run", "--Werror", *files)
-    own_headers = "|".join(re.escape(os.path.basename(name)) for name in files)
-    flags = ["-Wno-unknown-warning-option", "-Wno-ignored-optimization-argument",
-             *(f"-I{tree.root / folder}" for folder in INCLUDED_FOLDERS)]
-    options = ["--quiet", f"-p={tree.build}", f"--header-filter=/({own_headers})$",
-               *(f"--extra-arg={flag}" for flag in flags)]
-    bench = ["--extra-arg=-D_GNU_SOURCE"]  # as bench/contestants.py compiles them
-    points.run_each("clang-tidy", ([*options, *(bench if name.startswith("bench/") else []), name]
-                                   for name in files if not name.startswith(OTHER_SYSTEMS)))
+    here = [name for name in files if not name.startswith(OTHER_SYSTEMS)]
+    points.ok(ClangTidy(tree.root, tree.build, files).findings(here, as_released(tree)),
+              "clang-tidy finds no fault")
 
 
 def lint_shell(points: Points, tree: Tree) -> None:
@@ -74,7 +108,8 @@ def lint_shell(points: Points, tree: Tree) -> None:
 
 
 def lint_python(points: Points, tree: Tree) -> None:
-    points.run("flake8", *(name for name in tree.files("Python") if not name.endswith(".pyi")))
+    run_on_changed(points, tree, ["flake8"],
+                   [name for name in tree.files("Python") if not name.endswith(".pyi")])
     points.run("mypy", "--strict", "--follow-imports=silent", "--scripts-are-modules",
                f"--cache-dir={tree.build / 'mypy'}",
                *(name for name in tree.unlisted("Python") if not name.startswith("tests/")))

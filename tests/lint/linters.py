@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Plants a fault of each kind in a small tree, and demands that tools/check-linters.py finds it in
-a new file and leaves a listed one alone."""
+a new file and leaves a listed one alone, and that no stamp hides one."""
+import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -14,6 +16,9 @@ import pvmtest  # noqa: E402
 
 CLEAN_C = "int twice(int number)\n{\n    return 2 * number;\n}\n"
 REDUNDANT_C = CLEAN_C.replace("2 * number", "number == number")
+# Only the analyzer finds the division by zero, and only in a source that includes the header.
+DIVIDES = '#include "parts.h"\n\nint share(int number)\n{\n    return number / parts();\n}\n'
+PARTS = "static inline int parts(void)\n{\n    return %d;\n}\n"
 UNTYPED = "def twice(number):\n    return 2 * number\n"
 # Part, the linter that objects, file, its text.
 FAULTS = [
@@ -31,10 +36,13 @@ class Tree:
         for name in ".clang-format", ".clang-tidy", ".flake8":
             shutil.copy(SOURCE / name, self.root)
         self.write("build/compile_flags.txt", "-xc\n")
+        if "PVM_TEST_CACHE" in os.environ:  # mypy takes seconds to read Python's own library
+            (self.root / "build/mypy").symlink_to(os.environ["PVM_TEST_CACHE"])
         self.write("src/clean.c", CLEAN_C)
         self.write("tools/clean.sh", "#!/bin/sh\ntrue\n")
         self.write("tools/clean.py", "")
         self.write("tests/untyped.py", UNTYPED)
+        self.write("tools/last-release.txt", "release\n")
         self.list()
 
     def write(self, name, text):
@@ -45,19 +53,24 @@ class Tree:
         self.write("tools/unlinted.txt", "\n".join(["# the list", *lines, ""]))
 
     def commit(self):
-        for words in ["init"], ["add", "."], ["commit", "-m", "step"]:
+        for words in ["init"], ["add", "."], ["commit", "-m", "step"], ["tag", "-f", "release"]:
             subprocess.run(["git", "-c", "user.name=t", "-c", "user.email=t", "-c",
                             "commit.gpgsign=false", *words], cwd=self.root, check=True,
                            capture_output=True)
 
-    def objections(self, part):
+    def objections(self, part, full="0"):
+        """Sets |read| to the numbers of files that the two passes of clang-tidy have read."""
         done = subprocess.run([sys.executable, SOURCE / "tools/check-linters.py", "--root",
                                self.root, self.root / "build", part], capture_output=True,
-                              text=True, check=False)
+                              text=True, check=False, env=dict(os.environ, PVM_TEST_FULL=full))
         found = [line.split(" - ")[1] for line in done.stdout.splitlines()
                  if line.startswith("not ok")]
         assert not done.stderr and done.returncode == bool(found), done
+        self.read = [int(count) for count in re.findall(r"reads (\d+) files", done.stdout)]
         return found
+
+    def forget_stamps(self):
+        shutil.rmtree(self.root / "build/stamps", ignore_errors=True)
 
 
 def check_faults(tap, tree):
@@ -73,6 +86,42 @@ def check_faults(tap, tree):
             assert tree.objections(part) == []
         tree.list()
         (tree.root / name).unlink()
+
+
+def check_stamps(tap, tree):
+    if missing := [tool for tool in ("git", "clang-tidy", "flake8") if not shutil.which(tool)]:
+        tap.skip("the stamps", missing[0] + " is not installed")
+        return
+    finding = ["clang-tidy finds no fault"]
+    tree.write("src/share.c", DIVIDES)
+    tree.write("src/parts.h", PARTS % 2)
+    with tap.story("a file that has passed is read again only when it or its header changes"):
+        assert tree.objections("C") == [] and tree.read == [3, 3]
+        assert tree.objections("C") == [] and tree.read == [0, 0]
+        tree.commit()
+        tree.write("src/parts.h", PARTS % 0)
+        assert tree.objections("C") == finding and tree.read == [2, 2]
+        assert tree.objections("C") == finding and tree.read == [0, 1]
+    with tap.story("without stamps the analyzer reads what differs from the release"):
+        tree.forget_stamps()
+        assert tree.objections("C") == finding and tree.read == [3, 2]
+        tree.write("src/parts.h", PARTS % 2)
+        tree.write("src/share.c", DIVIDES.replace("parts()", "(parts() - 2)"))
+        tree.forget_stamps()
+        assert tree.objections("C") == finding and tree.read == [3, 1]
+    with tap.story("the full check analyses what is released, too"):
+        tree.list("src/clean.c")
+        tree.commit()
+        assert tree.objections("C") == [] and tree.read == [0, 0]
+        assert tree.objections("C", full="1") == finding
+    with tap.story("a file that leaves the list is analysed, and new settings void all stamps"):
+        tree.list()
+        assert tree.objections("C") == [] and tree.read == [0, 1]
+        tree.write(".clang-tidy", (SOURCE / ".clang-tidy").read_text() + "# more\n")
+        assert tree.objections("C") == finding and tree.read == [3, 3]
+    with tap.story("flake8 gives no stamp to a file with a finding"):
+        tree.write("tests/unused.py", "import os\n")
+        assert tree.objections("Python") == tree.objections("Python") == ["flake8 finds no fault"]
 
 
 def check_list(tap, tree):
@@ -102,6 +151,8 @@ def main():
         tree = Tree(folder)
         check_faults(tap, tree)
         check_list(tap, tree)
+    with tempfile.TemporaryDirectory() as folder:
+        check_stamps(tap, Tree(folder))
     return tap.done()
 
 
