@@ -94,9 +94,10 @@ class Side:
     def build(self, sources, include_here):
         """Compiles each source to a program of the same name; keeps those that are newer."""
         self.bin.mkdir(parents=True, exist_ok=True)
-        newest = max([self.lib.joinpath("libpvm3.so.3").stat().st_mtime,
-                      (self.include / "pvm3.h").stat().st_mtime,
-                      *(path.stat().st_mtime for path in include_here.glob("conf*.h"))])
+        # The libraries are shared, so a new one needs no new programs.
+        inputs = [self.include / "pvm3.h", self.include / "fpvm3.h", *include_here.glob("conf*.h"),
+                  *(self.module.glob("pvm3_module.o") if self.module else [])]
+        newest = max(path.stat().st_mtime for path in inputs)
         waiting, first = [], []
         if self.group_server and not (self.bin / "pvmgs").exists():
             (self.bin / "pvmgs").symlink_to(self.group_server)

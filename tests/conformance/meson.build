@@ -1,12 +1,9 @@
 # The same programs on Debian's PVM 3.4.6 (or its recorded outputs) and on ours must print the same.
-# Each test builds its programs in a folder of its own.
 conformance = find_program('run.py')
-conformance_args = ['--tree', meson.project_build_root(), '--build']
-conformance_folder = meson.current_build_dir() / 'programs'
+conformance_args = ['--tree', meson.project_build_root()]
 foreach part : ['1', '2', '3', '4']
   test('conformance-' + part, conformance, suite: 'conformance', protocol: 'tap', priority: 30,
-       timeout: 600, env: test_env,
-       args: conformance_args + [conformance_folder / part, '--part', part, '4'])
+       timeout: 600, env: test_env, args: conformance_args + ['--part', part, '4'])
 endforeach
 # With three hosts, spawned tasks are mostly on other hosts: every message crosses a link. Then they
 # are on compute nodes of a multiprocessor: on this machine, and where a scheduler loads them.
@@ -16,9 +13,7 @@ foreach name, where : {'3-hosts': ['--hosts', '3'], 'nodes-local': ['--nodes', '
   sample += 1
   test('conformance-' + name + '-sample', conformance, suite: 'conformance', protocol: 'tap',
        timeout: 300, env: test_env,
-       args: conformance_args + [conformance_folder / name + '-sample', '--recorded', where,
-                                 '--sample', '--part', sample.to_string(), '12'])
+       args: conformance_args + [where, '--sample', '--part', sample.to_string(), '12'])
   test('conformance-' + name, conformance, suite: ['conformance', 'all'], protocol: 'tap',
-       priority: 70, timeout: 1200, env: test_env,
-       args: conformance_args + [conformance_folder / name, '--recorded', where])
+       priority: 70, timeout: 1200, env: test_env, args: conformance_args + where)
 endforeach

@@ -4,7 +4,8 @@
 
 Each side gets its own build of every program and one private daemon, which is replaced when a
 program breaks it. The programs in ours/ state our answer in a .expect file, where we differ from
-the original on purpose; they run on our side only. Output is TAP. Next: README.md beside this file.
+the original on purpose; they run on our side only. The original's side is recorded, and runs only
+with --original or PVM_TEST_FULL=1. Output is TAP. Next: README.md beside this file.
 """
 import argparse
 import difflib
@@ -21,6 +22,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import machine  # noqa: E402
 import mppbed  # noqa: E402
+import pvmtest  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
 PROGRAM_LIMIT_S = 200  # behind the program's own limit in conf.h
@@ -135,8 +137,8 @@ def arguments():
                         help="run the original against itself instead of ours")
     parser.add_argument("--record", action="store_true",
                         help="store what the original prints in expected/")
-    parser.add_argument("--recorded", action="store_true",
-                        help="compare with the recorded text although the original is present")
+    parser.add_argument("--original", action="store_true",
+                        help="run the original too; it must print what is recorded")
     parser.add_argument("--hosts", type=int, default=1,
                         help="how many hosts our side has; one is what the original has")
     parser.add_argument("--nodes", choices=["local", "far"],
@@ -145,7 +147,8 @@ def arguments():
                         help="run the Kth of N parts of the programs")
     parser.add_argument("--sample", action="store_true",
                         help="only programs that spawn, and that can run on such hosts or nodes")
-    parser.add_argument("--build", help="keep builds in this directory")
+    parser.add_argument("--build", default=os.environ.get("PVM_TEST_CACHE"),
+                        help="keep builds in this directory")
     parser.add_argument("--verbose", action="store_true", help="print each program's time")
     parser.add_argument("only", nargs="*", help="names or patterns of programs to run")
     return parser.parse_args()
@@ -183,13 +186,15 @@ def our_side(options, build):
 
 
 def original_stories(programs, build, options, report):
-    """The original's output: live if it is installed, otherwise as recorded."""
-    side = None if options.recorded else machine.original("original", build)
+    """The original's output: live if that is asked for and it is installed, else as recorded."""
+    is_plain = options.hosts == 1 and not options.nodes
+    is_asked = options.original or options.record or options.with_itself or (
+        pvmtest.FULL and is_plain)
+    side = machine.original("original", build) if is_asked else None
     if side:
         side.verbose, side.module = options.verbose, options.module
         return run_side(side, programs, report) + ("original",)
-    report("# recorded outputs used, as asked" if options.recorded else
-           "# original absent, recorded outputs used")
+    report("# original absent, recorded outputs used" if is_asked else "# recorded outputs used")
     stories = {p.name: p.recorded.read_text() for p in programs if p.recorded.exists()}
     return stories, [], "recorded"
 

@@ -11,6 +11,8 @@ test('debian-programs-4-hosts', debian, suite: 'debian', protocol: 'tap', priori
      timeout: 600, env: test_env, args: on_four + ['--without', long_stories])
 test('debian-programs-4-hosts-long', debian, suite: ['debian', 'all'], protocol: 'tap',
      priority: 25, timeout: 600, env: test_env, args: on_four + long_stories)
+test('debian-programs-on-the-original', debian, suite: ['debian', 'all'], protocol: 'tap',
+     priority: 25, timeout: 600, env: test_env, args: '--original')
 test('debian-programs-on-nodes-sample', debian, suite: 'debian', protocol: 'tap', timeout: 300,
      env: test_env, args: on_nodes + ['master_slave', 'meetings', 'fortran'])
 test('debian-programs-on-nodes', debian, suite: ['debian', 'all'], protocol: 'tap', priority: 15,

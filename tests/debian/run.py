@@ -140,7 +140,8 @@ def main():
     machine.end_orderly_on_signals()
     options = arguments()
     tap = Tap()
-    build = tempfile.mkdtemp(prefix="pvm-debian-")
+    scratch = tempfile.mkdtemp(prefix="pvm-debian-")
+    build = os.environ.get("PVM_TEST_CACHE", scratch)
     begin = time.monotonic()
     try:
         if options.original:
@@ -168,7 +169,7 @@ def main():
         for count in hosts:
             tell_stories(side, count, tap, options)
     finally:
-        shutil.rmtree(build, ignore_errors=True)
+        shutil.rmtree(scratch, ignore_errors=True)
     print("1..%d" % tap.count)
     print("# suite debian: %.1f s, %d failed" % (time.monotonic() - begin, tap.failed))
     return 1 if tap.failed else 0

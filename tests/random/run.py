@@ -127,6 +127,10 @@ def check_recorded(tap, ours, original):
             if digest(seed, ours) != recorded[seed]:
                 lines = compare(seed, (ours, original)) if original else []
                 raise pvmtest.Failure("\n".join([f"seed {seed} differs (--show {seed})", *lines]))
+    if pvmtest.FULL and original:
+        with tap.story("the original still answers as recorded"):
+            stale = [seed for seed in range(BATCH) if digest(seed, original) != recorded[seed]]
+            assert not stale, f"not for the seeds {stale}; --record renews the answers"
     with tap.story("a failing program is cut down to the scenes that matter"):
         assert shrink(list(range(40)), lambda rest: {3, 4, 31} <= set(rest)) == [3, 4, 31]
 
