@@ -9,6 +9,7 @@
 #   check   make check, and its last lines
 #   readme  the other lines of README.md, with `pip install ./python` but without PyPI
 #   build   make build; only if named
+#   ci      .ci/run, as root, and its last lines; only if named
 #
 # It needs root, and ends with 77 and the reason where it cannot try. The bare root and the fetched
 # packages stay in PVM_RELEASE_CACHE (packaging/root.sh); each run works in a copy, and leaves no
@@ -29,16 +30,19 @@ inside() { # steps
     chown -R user: /home/user
     failed=0 first_kib=$(installed_kib)
     for step; do
+        who=user home=/home/user path=/usr/local/bin:/usr/bin:/bin
         case $step in
         readme) line='tools/deps.sh python && tests/system/readme.py --here' ;;
+        ci) line=.ci/run who=root home=/root path=$path:/usr/sbin:/sbin ;;
         *) line="make $step" ;;
         esac
+        chown -R "$who:" /home/user/pvm
         start_s=$(date +%s) start_kib=$(installed_kib) verdict=ok
-        setpriv --reuid=user --regid=user --init-groups env -C /home/user/pvm HOME=/home/user \
-            USER=user LOGNAME=user PATH=/usr/local/bin:/usr/bin:/bin sh -c "$line" \
+        setpriv --reuid=$who --regid=$who --init-groups env -C /home/user/pvm HOME=$home \
+            USER=$who LOGNAME=$who PATH=$path sh -c "$line" \
             </dev/null >"/logs/$step.log" 2>&1 || verdict='not ok' failed=1
-        if [ "$step" = check ] || [ "$verdict" != ok ]; then
-            tail -n 25 "/logs/$step.log" | sed 's/^/# /'
+        if [ "$step" = check ] || [ "$step" = ci ] || [ "$verdict" != ok ]; then
+            tail -n 40 "/logs/$step.log" | sed 's/^/# /'
         fi
         echo "$verdict - $step: $(($(date +%s) - start_s)) s," \
             "$((($(installed_kib) - start_kib) * 1024 / 1000000)) MB installed"
@@ -57,10 +61,10 @@ release=${1:-13}
 [ $# != 0 ] || set -- demo check readme
 case $release in 12) suite=bookworm ;; 13) suite=trixie ;; *) suite= ;; esac
 for step; do
-    case $step in demo | build | check | readme) ;; *) suite= ;; esac
+    case $step in demo | build | check | readme | ci) ;; *) suite= ;; esac
 done
 if [ -z "$suite" ]; then
-    sed -n '3,15s/^# \?//p' "$0" >&2
+    sed -n '3,16s/^# \?//p' "$0" >&2
     exit 2
 fi
 

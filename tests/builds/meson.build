@@ -1,17 +1,14 @@
 # The same tree in other builds and on other systems. Each is a check of its own that uses all
-# processors, so they run one after another, and only in `make check-all`.
-builds = ['builds', 'all', 'caller']
-variant = [files('../../tools/variant.sh'), meson.project_build_root()]
-foreach name, command : {'address and undefined behaviour sanitizers': variant + ['asan'],
-                         'thread sanitizer': variant + ['tsan'],
-                         'clang': variant + ['clang'],
-                         'POSIX alone': variant + ['generic'],
-                         'Debian 13': [files('../../tools/debian.sh'), '13']}
-  test(name, find_program('sh'), args: command, suite: builds, is_parallel: false,
-       timeout: 10800)
+# processors, so they run one after another. Each is a part of `make check-all`, under this name.
+variant = find_program('../../tools/variant.sh')
+bare_debian = find_program('../../tools/debian.sh')
+part = {'suite': ['builds', 'all', 'caller'], 'is_parallel': false, 'timeout': 10800}
+foreach name : ['asan', 'tsan', 'clang', 'generic']
+  test(name, variant, args: [meson.project_build_root(), name], kwargs: part)
 endforeach
-test('macOS and the BSDs', python, suite: builds, protocol: 'tap', env: test_env,
-     args: [files('../../tools/cross.py'), meson.project_build_root()], is_parallel: false,
-     timeout: 10800)
-test('newer Pythons', python, args: files('../python/versions.py'), suite: builds,
-     protocol: 'tap', env: test_env, is_parallel: false, timeout: 10800)
+test('debian12', bare_debian, args: ['12', 'ci'], kwargs: part)
+test('debian13', bare_debian, args: '13', kwargs: part)
+test('cross', python, args: [files('../../tools/cross.py'), meson.project_build_root()],
+     protocol: 'tap', env: test_env, kwargs: part)
+test('pythons', python, args: files('../python/versions.py'), protocol: 'tap', env: test_env,
+     kwargs: part)
