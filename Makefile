@@ -4,7 +4,9 @@
 #   make demo                a virtual machine of four hosts draws a picture and survives a loss
 #   make check               builds, and tests every behaviour (TESTS='system/*' chooses)
 #   make check-quick         the tests that need under a minute
+#   make check-changed       the tests that uncommitted changes can affect (SINCE=COMMIT for more)
 #   make check-all           also long repetitions, sanitizers, other builds and systems
+#                            (PARTS='tests asan' chooses, RESUME=1 goes on where it stopped)
 #   make install PREFIX=DIR  installs (DESTDIR= is honoured)
 #
 # OFFLINE=1 installs no packages. BUILD=DIR builds elsewhere, JOBS=N with N compilers at a time.
@@ -20,13 +22,14 @@ GUARD = case '$(BUILD)' in ''|*' '*) \
 # Root in a container may try everything: our own runs are isolated by their own PVM_TMP.
 # What the user's own virtual machine is called is none of the tests' business.
 RUN = $(GUARD); set -f; export PVM_ALLOW_ROOT=1 PYTHONDONTWRITEBYTECODE=1; \
-      unset PVM_VMID PVM_TMP PVMSOCK PVMEPID MAKEFLAGS MFLAGS STRICT TESTS; exec
+      unset PVM_VMID PVM_TMP PVMSOCK PVMEPID MAKEFLAGS MFLAGS STRICT TESTS SINCE PARTS \
+            RESUME; exec
 
 DEPS = deps-build deps-demo deps-check deps-check-all deps-bench deps-fuzz deps-lint deps-format \
        deps-cross
-.PHONY: build demo check check-quick check-all check-ci check-sanitizers check-debian13 bench \
-        install uninstall asan tsan generic musl clang fuzz cross night dist lint format clean \
-        help $(DEPS)
+.PHONY: build demo check check-quick check-changed check-all check-ci check-sanitizers \
+        check-debian13 bench install uninstall asan tsan generic musl clang fuzz cross night dist \
+        lint format clean help $(DEPS)
 
 DEMO_TARGETS = src/pvmd/pvmd src/console/pvm examples/picture
 SETUP = $(RUN) tools/setup.sh $(BUILD) $(MESON_OPTIONS)
@@ -55,10 +58,16 @@ check-quick: deps-check
 	@$(COMPILE)
 	@$(CHECK) --quick
 
+check-changed: deps-check
+	@$(SETUP)
+	@$(COMPILE)
+	@$(CHECK) --changed "$$(echo '$(SINCE)' | grep . || echo HEAD)"
+
 check-all: deps-check-all
 	@$(SETUP)
 	@$(COMPILE)
-	@$(CHECK) --all
+	@$(CHECK) --all $$([ '$(RESUME)' != 1 ] || echo --resume) \
+	    $$(for part in $(PARTS); do echo --part=$$part; done)
 
 check-ci:
 	@$(RUN) .ci/run
@@ -122,6 +131,6 @@ $(DEPS):
 	@$(RUN) tools/deps.sh $(@:deps-%=%)
 
 help:
-	@sed -n '3,12s/^# *//p' Makefile
+	@sed -n '3,14s/^# *//p' Makefile
 	@echo "more: build check-ci check-sanitizers check-debian13 bench dist uninstall asan tsan generic"
 	@echo "      musl clang fuzz cross night lint format clean"

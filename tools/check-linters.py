@@ -8,8 +8,8 @@
     list     the list itself names only files that exist, and has only shrunk
 
 clang-format, clang-tidy and flake8 read only what has changed since they last passed it in this
-build folder. clang-tidy's analyzer also spares each file that is, with its headers, as it was in the
-commit of tools/last-release.txt; with PVM_TEST_FULL=1 it spares none.
+build folder. clang-tidy's analyzer also spares each file that is, with its headers, as it was in
+the commit of tools/last-release.txt; with PVM_TEST_FULL=1 it spares none.
 """
 import argparse
 import os

@@ -3,6 +3,7 @@
 """Runs tools/check.py on build folders whose tests are lines of shell."""
 import json
 import multiprocessing
+import os
 import pathlib
 import signal
 import subprocess
@@ -12,13 +13,13 @@ import tempfile
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(SOURCE / "tests" / "lib"), str(SOURCE / "tools")]
 import pvmtest  # noqa: E402
-from runner import pool  # noqa: E402
+from runner import changes, listing, pool  # noqa: E402
 
 GOOD = "echo ok 1 - good; echo 1..1"
 SKIP = "echo 'ok 1 - far # SKIP no moon here'; echo 1..1"
 
 
-def listed(name, script, suite=("unit",), **more):
+def listed(name, script, suite=("unit", "caller"), **more):
     return dict(dict(name=name, cmd=["sh", "-c", script], suite=["pvm:" + s for s in suite], env={},
                      workdir=None, protocol="tap", priority=0, timeout=30, is_parallel=True),
                 **more)
@@ -68,7 +69,7 @@ def only_listed_skips_pass(build):
 def each_kind_of_check_runs_its_tests_at_its_size(build):
     script = "echo ok 1 - $PVM_TEST_FULL; echo 1..1"
     tests = [listed("quick", script), listed("slow", script, priority=20),
-             listed("long", script, suite=["unit", "all"])]
+             listed("long", script, suite=["unit", "all", "caller"])]
     for options, names, size in (["--quick"], {"quick"}, "0"), ([], {"quick", "slow"}, "0"), \
                                 (["--all"], {"quick", "slow", "long"}, "1"), \
                                 (["unit/s*"], {"slow"}, "0"):
@@ -113,6 +114,97 @@ def the_cpu_seconds_of_a_test_include_its_orphans(build):
     assert stored(build)[0]["cpu_seconds"] >= 0.3, stored(build)
 
 
+def a_test_runs_as_an_ordinary_user_even_below_a_closed_folder(closed):
+    build = closed / "build"
+    build.mkdir()
+    build.chmod(0o755)
+    script = ("echo ok 1 - $(id -u) $(ulimit -Sn) $(ulimit -Hn) $(umask) ${PVM_TEST_UID-} $(grep "
+              "CapPrm /proc/self/status); echo kept >>$PVM_TEST_CACHE/notes && echo 1..1")
+    tests = [listed(name, script, suite=["unit", *tags])
+             for name, tags in (("user", []), ("root", ["root"]), ("caller", ["caller"]))]
+    lines = check(build, tests, "--repeat", 2, wrap=["sh", "-c", 'umask 2; exec "$@"', "sh"])
+    seen = {test["name"]: test["passed"][0].split() for test in stored(build)}
+    assert seen["user"][1:4] == seen["root"][1:4] == ["1024", "1024", "0022"], seen
+    assert seen["caller"][3] == "0002" and seen["caller"][0] == seen["root"][0], seen
+    notes = build / "check/cache/unit-user/notes"
+    assert notes.read_text() == "kept\n" * 2 and notes.stat().st_uid == os.geteuid()
+    if os.geteuid() == 0 and subprocess.call(["unshare", "-m", "true"]) != 0:
+        assert "2 tests ran as root" in "\n".join(lines), lines
+    else:
+        assert int(seen["user"][0]) != 0 and int(seen["user"][-1], 16) == 0, seen
+        assert os.geteuid() != 0 or int(seen["root"][4]) != 0, seen
+
+
+def a_repeated_check_stops_at_its_first_failure(build):
+    script = "echo >>runs; [ $(wc -l <runs) != 3 ] && " + GOOD
+    check(build, [listed("third", script)], "--repeat", 5, status=1)
+    assert (build / "runs").read_text() == "\n" * 3
+    before = set(pvmtest.children_of(os.getpid()))
+    with pool.busy(2):
+        assert len(set(pvmtest.children_of(os.getpid())) - before) == 2
+    assert set(pvmtest.children_of(os.getpid())) <= before
+
+
+def the_whole_check_tells_its_budget(build):
+    for options, has_budget in ([], True), (["unit/*"], False), (["--all"], False):
+        lines = check(build, [listed("one", GOOD)], *options)
+        total, = (line for line in lines if "CPU s in all" in line)
+        assert ("the budget is" in total) == has_budget, total
+
+
+def the_full_check_runs_in_parts_and_resumes(build):
+    tests = [listed(name, f"echo {name} >>ran; [ ! -e {name}-fails ] && {GOOD}",
+                    suite=[suite, "all", "caller"], is_parallel=False)
+             for name, suite in (("small", "unit"), ("asan", "builds"), ("tsan", "builds"))]
+
+    def ran(*options, status=0):
+        (build / "ran").write_text("")
+        last = check(build, tests, "--all", *options, status=status)[-1]
+        return (build / "ran").read_text().split(), last.split()[0]
+
+    assert ran("--part=tests", "--part=tsan") == (["small", "tsan"], "2")
+    (build / "tsan-fails").touch()
+    assert ran("--part=tsan", status=1) == (["tsan"], "0")
+    (build / "tsan-fails").unlink()
+    has_git = (SOURCE / ".git").exists()
+    assert ran("--resume") == (["small"] * (not has_git) + ["asan", "tsan"], "3")
+    journal = build / "check/all.jsonl"
+    journal.write_text(journal.read_text().replace('asan", "', 'asan", "other source') + '["ha')
+    assert ran("--resume")[0] == (["asan"] if has_git else ["small", "asan", "tsan"])
+    check(build, tests, "--all", "--part=moon", status=1)
+
+
+def a_change_chooses_by_ninja_and_by_the_table(source):
+    build = source / "build"
+    (source / "tests").mkdir()
+    (source / changes.TABLE).write_text("# a: b\nsrc/run/* d*: system/a\n  system/b\nsrc/*:\n")
+    build.mkdir()
+    (build / "build.ninja").write_text(
+        "rule cc\n command = echo $out: ../src/deep.h >$out.d; touch $out\n deps = gcc\n"
+        " depfile = $out.d\nrule ld\n command = touch $out\nbuild a.o: cc ../src/a$ b.c\n"
+        "build one: ld a.o || two\nbuild two: ld ../src/two.c\n")
+    (source / "src").mkdir()
+    for name in "a b.c", "deep.h", "two.c":
+        (source / "src" / name).touch()
+    subprocess.run(["ninja", "-C", build], check=True, stdout=subprocess.DEVNULL)
+    command(build, [listed("one", "", cmd=[str(build / "one")]), listed("two", "", cmd=["two"]),
+                    *(listed(name, "", suite=["system"]) for name in "abc"),
+                    listed("style", "", suite=["lint"])])
+    for name, chosen in ("src/deep.h", "one"), ("src/a b.c", "one"), ("src/two.c", "two"), \
+                        ("src/run/new.c", "a b"), ("unknown", "one two a b c"):
+        tests = changes.choose(listing.read(build), [name], source, build)
+        assert [test.name for test in tests] == [*chosen.split(), "style"], (name, tests)
+
+
+def each_row_of_the_table_of_changes_fits_files_and_tests(_build):
+    titles = [test.title for test in listing.read(pvmtest.Build().folder)]
+    suites = {title.split("/")[0] for title in titles}
+    for paths, tests in changes.read_table(SOURCE / changes.TABLE):
+        assert not [path for path in paths if not any(SOURCE.glob(path))], paths
+        assert not [pattern for pattern in tests if pattern.split("/")[0] in suites and
+                    not any(changes.matches(title, [pattern]) for title in titles)], tests
+
+
 def a_hang_and_a_process_that_is_left_fail_and_are_ended(build):
     left = listed("left", "env -i setsid sleep 3600 & echo $! >left; " + GOOD, timeout=1e6)
     hang = listed("hang", "exec sleep 3600")
@@ -144,6 +236,11 @@ def main():
                   the_longest_starts_first_and_a_lone_test_last,
                   waiting_tests_share_idle_processors_but_not_busy_ones,
                   the_cpu_seconds_of_a_test_include_its_orphans,
+                  a_test_runs_as_an_ordinary_user_even_below_a_closed_folder,
+                  a_repeated_check_stops_at_its_first_failure, the_whole_check_tells_its_budget,
+                  the_full_check_runs_in_parts_and_resumes,
+                  a_change_chooses_by_ninja_and_by_the_table,
+                  each_row_of_the_table_of_changes_fits_files_and_tests,
                   a_hang_and_a_process_that_is_left_fail_and_are_ended,
                   tests_get_the_signals_that_the_check_ignores, an_interrupt_ends_the_tests):
         with tempfile.TemporaryDirectory() as build, tap.story(story.__name__.replace("_", " ")):

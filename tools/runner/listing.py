@@ -43,6 +43,11 @@ class Test:
         return f"{self.suite}/{self.name}"
 
     @property
+    def part(self) -> str:
+        """Its part of `make check-all`."""
+        return self.name if self.suite == "builds" else "tests"
+
+    @property
     def is_quick(self) -> bool:
         return self.suite in QUICK_SUITES and not self.usual_s
 

@@ -8,8 +8,10 @@ import multiprocessing
 import multiprocessing.connection
 import os
 import pathlib
+import subprocess
+import sys
 import time
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Generator, Iterable, Iterator
 from typing import Any, TypeVar
 
 EXTRA_MAX = 6  # tests beyond the number of processors
@@ -49,6 +51,20 @@ class Load:
             return False
         before, self.ticks, self.looked = self.ticks, self._ticks(), time.monotonic()
         return self.ticks[0] - before[0] >= IDLE_SHARE_MIN * (self.ticks[1] - before[1])
+
+
+@contextlib.contextmanager
+def busy(count: int) -> Iterator[None]:
+    """Keeps |count| processes spinning. They end by themselves if the caller is killed."""
+    loop = f"import os\nwhile os.getppid() == {os.getpid()}: sum(range(100000))"
+    spinners = [subprocess.Popen([sys.executable, "-c", loop], start_new_session=True)
+                for _ in range(count)]
+    try:
+        yield
+    finally:
+        for spinner in spinners:
+            spinner.kill()
+            spinner.wait()
 
 
 def start(work: Callable[[Job], Outcome], job: Job) -> Any:

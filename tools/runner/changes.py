@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Chooses the tests that a change can affect, for `make check-changed`.
+
+A test is chosen if its command names a changed file, or a file that ninja makes from one. That
+finds unit tests, models, fuzzers and the simulator. Tests that start the whole product are chosen
+by tests/changes.txt, and a path that has no row there chooses all."""
+import collections
+import fnmatch
+import os
+import pathlib
+import re
+import subprocess
+
+from runner.listing import Test
+
+TABLE = "tests/changes.txt"
+EDGE = re.compile(r"^build (.*?[^$]): \S+(.*?)(?: \|\| .*)?$", re.M)  # without order-only inputs
+
+
+def output(folder: pathlib.Path, *command: str) -> str:
+    return subprocess.run(command, cwd=folder, text=True, stdout=subprocess.PIPE, check=True).stdout
+
+
+def changed_files(source: pathlib.Path, since: str) -> list[str]:
+    """What differs from the commit |since|, committed or not. A moved file has both its names."""
+    git = "git", "-c", f"safe.directory={source}"
+    names = (output(source, *git, "diff", "-z", "--name-only", "--no-renames", since, "--") +
+             output(source, *git, "ls-files", "-z", "--others", "--exclude-standard"))
+    return names.split("\0")[:-1]
+
+
+def products(build: pathlib.Path) -> dict[str, list[str]]:
+    """For each file, those that ninja makes directly from it. All paths are absolute."""
+    def absolute(words: str) -> list[str]:
+        return [os.path.normpath(os.path.join(build, re.sub(r"\$(.)", r"\1", word)))
+                for word in re.findall(r"(?:\$.|[^ |])+", words)]
+
+    made = collections.defaultdict(list)
+    for outputs, inputs in EDGE.findall((build / "build.ninja").read_text()):
+        targets = absolute(outputs)
+        for path in absolute(inputs):
+            made[path] += targets
+    for block in output(build, "ninja", "-t", "deps").strip().split("\n\n"):
+        head, *headers = block.split("\n")
+        target = os.path.join(build, head.rpartition(": #deps")[0])
+        for header in headers:
+            made[os.path.normpath(os.path.join(build, header.strip()))].append(target)
+    return made
+
+
+def affected(build: pathlib.Path, paths: list[str]) -> set[str]:
+    made, found, waiting = products(build), set(paths), list(paths)
+    while waiting:
+        new = set(made.get(waiting.pop(), [])) - found
+        found |= new
+        waiting += new
+    return found
+
+
+def read_table(path: pathlib.Path) -> list[tuple[list[str], list[str]]]:
+    """The patterns of paths and of tests in each row."""
+    text = re.sub(r"\n +", " ", re.sub(r"(?m)^#.*", "", path.read_text()))
+    rows = (line.partition(":") for line in text.splitlines() if line)
+    return [(paths.split(), tests.split()) for paths, _, tests in rows]
+
+
+def matches(name: str, patterns: list[str]) -> bool:
+    return any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)
+
+
+def choose(tests: list[Test], names: list[str], source: pathlib.Path,
+           build: pathlib.Path) -> list[Test]:
+    """Those of |tests| that the files |names| of |source| can affect."""
+    table, patterns = read_table(source / TABLE), ["lint/*"]
+    for name in names:
+        row = next((its for paths, its in table if matches(name, paths)), None)
+        if row is None:
+            print(f"{TABLE} has no row for {name}, so all tests run")
+            return tests
+        patterns += row
+    files = affected(build, [str(source / name) for name in names])
+    return [test for test in tests if matches(test.title, patterns) or
+            any(os.path.normpath(test.folder / word) in files for word in test.command)]
