@@ -16,9 +16,10 @@ plain=${1:-} kind=${2:-}
 build=$plain/$kind
 [ $# -lt 2 ] || shift 2
 
+# Reports need no more than the numbers of lines, which saves a fifth of the compiler's time.
 setup() {
     tools/setup.sh "$plain"
-    tools/setup.sh "$build" "$@"
+    tools/setup.sh "$build" -Ddebug=false -Dc_args=-g1 "$@"
     tools/compile.py "$build"
 }
 
