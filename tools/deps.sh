@@ -128,9 +128,9 @@ cmd  s390x-linux-gnu-ld binutils-s390x-linux-gnu all?
 cmd  debootstrap    debootstrap         dist debian | the check on a bare Debian
 file /usr/share/keyrings/debian-archive-keyring.* debian-archive-keyring debian?
 cmd  xz             xz-utils            dist
-cmd  mpirun.openmpi openmpi-bin         bench?      | the columns of other systems in the benchmark
-cmd  mpirun.mpich   mpich               bench?
-cmd  NPopenmpi      netpipe-openmpi     bench?
+cmd  mpirun.openmpi openmpi-bin         ci? bench?  | the test and the benchmarks with MPI
+cmd  mpirun.mpich   mpich               ci? bench?
+cmd  NPopenmpi      netpipe-openmpi     bench?      | the columns of other systems in the benchmark
 cmd  NPmpich2       netpipe-mpich2      bench?
 cmd  mpicc.openmpi  libopenmpi-dev      bench?
 cmd  mpicc.mpich    libmpich-dev        bench?
