@@ -2,13 +2,26 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs eslint and tsc over the page of `pvm web`, and prints TAP."""
 import os
+import pathlib
+import shutil
 import sys
 
 from points import Points
+from stamps import Stamps
+
+PAGE = "src/web/page"
 
 # Only Debian's own node searches Debian's modules by itself.
 os.environ.setdefault("NODE_PATH", "/usr/share/nodejs")
 points = Points()
-points.run("eslint", "--format=unix", "src/web/page")
-points.run("tsc", "-p", "src/web/page")
+stamps = Stamps(pathlib.Path(os.environ.get("PVM_TEST_BUILD", "build"), "stamps", "page.json"))
+files = sorted(map(str, (points.root / PAGE).iterdir()))
+for tool, *options in ("eslint", "--format=unix"), ("tsc", "-p"):
+    program = shutil.which(tool)
+    settings = " ".join([str(program and os.stat(program).st_mtime), *options, *files])
+    if stamps.holds(tool, settings):
+        points.ok([], tool + " finds no fault")
+    elif points.run(tool, *options, PAGE):
+        stamps.add(tool, settings, files)
+stamps.save()
 sys.exit(points.done())

@@ -43,5 +43,5 @@ class Stamps:
         self.passed[name] = digest(settings, inputs), inputs
 
     def save(self) -> None:
-        self.path.parent.mkdir(exist_ok=True)
+        self.path.parent.mkdir(parents=True, exist_ok=True)
         self.path.write_text(json.dumps(self.passed))
