@@ -4,7 +4,8 @@ if have_os
     test_program = executable('os_' + name + '_test', name + '_test.c',
       include_directories: tap_inc, dependencies: [os_dep, o0],
       c_args: os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE']))
-    test('os_' + name, test_program, suite: 'unit', protocol: 'tap')
+    test('os_' + name, test_program, protocol: 'tap',
+         suite: name in ['dir', 'unixsock'] ? ['unit', 'root'] : 'unit') # they meet another user
   endforeach
   if platform == 'linux'
     foreach name, args : {'sandbox': [], 'old_headers': ['-DOLD_HEADERS']}
