@@ -2,7 +2,7 @@
 # -Dfuzz=true (clang) each is also a libFuzzer program for tools/variant.sh.
 fuzz_console = files('../../src/console/alias.c', '../../src/console/job.c',
                      '../../src/console/line.c', '../../src/console/spawnopts.c')
-fuzz_inc = [src_inc, pub_inc, include_directories('../unit/core')]
+fuzz_inc = [src_inc, pub_inc, tap_inc, include_directories('../unit/core')]
 harnesses = { # dependency, more sources, libraries, rounds of made-up inputs
   'account': [resources_dep, [], [], '5000'],
   'answer': [core_dep, [], [], '100000'],

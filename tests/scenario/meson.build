@@ -16,9 +16,9 @@ if is_variable('pvmsim')
   test('seeds_detached', pvmsim, args: ['detached', '1', '300'], suite: 'sim', protocol: 'tap')
   test('more_seeds_detached', pvmsim, args: ['detached', '301', '9700'], suite: ['sim', 'all'],
        protocol: 'tap', timeout: 900)
-  test('seeds_barriers', pvmsim, args: ['barriers', '1', '500'], suite: 'sim', protocol: 'tap',
+  test('seeds_barriers', pvmsim, args: ['barriers', '1', '200'], suite: 'sim', protocol: 'tap',
        timeout: 120)
-  test('more_seeds_barriers', pvmsim, args: ['barriers', '501', '10000'], suite: ['sim', 'all'],
+  test('more_seeds_barriers', pvmsim, args: ['barriers', '201', '10300'], suite: ['sim', 'all'],
        protocol: 'tap', timeout: 900)
   test('rounds', python, suite: 'sim', protocol: 'tap', timeout: 900,
        args: [files('rounds.py'), pvmsim])

@@ -243,8 +243,8 @@ static void storms(void)
     storm(4, 2, 1200 * SECOND);
     storm(5, 3, 1200 * SECOND);
     storm(8, 4, 1200 * SECOND);
-    storm(40, 5, 600 * SECOND);
-    storm(100, 6, 120 * SECOND);
+    storm(40, 5, (uint64_t)tap_size(120, 600) * SECOND);
+    storm(100, 6, (uint64_t)tap_size(30, 120) * SECOND);
 }
 
 /* ---- safety: long freezes, splits, one-way cuts, kills; new hosts come, so voters change ---- */

@@ -11,7 +11,7 @@
 
 #include "link/link.h"
 
-enum { NODES = 4, STEPS = 60, SEEDS = 150 };
+enum { NODES = 4, STEPS = 60 };
 
 static struct net net;
 static bool broken[NODES][NODES];
@@ -182,7 +182,7 @@ static bool all_rest(void)
 int main(int argc, char **argv)
 {
     uint64_t first = argc > 1 ? strtoull(argv[1], NULL, 10) : 1;
-    uint64_t count = argc > 2 ? strtoull(argv[2], NULL, 10) : SEEDS;
+    uint64_t count = argc > 2 ? strtoull(argv[2], NULL, 10) : (uint64_t)tap_size(40, 150);
     unsigned bad = 0, worst = 0;
     for (uint64_t seed = first; seed < first + count; seed++) {
         start(seed);

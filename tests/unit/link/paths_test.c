@@ -49,7 +49,7 @@ static void one_side_moves(void)
 {
     uint64_t worst_ns = 0;
     bool all = true, up = true;
-    for (uint64_t seed = 0; seed < 40; seed++) {
+    for (uint64_t seed = 0; seed < (uint64_t)tap_size(12, 40); seed++) {
         start(2, 100 + seed);
         net.loss_ppm = seed % 4 == 3 ? 20000 : 0;
         both_write(FRAMES);
@@ -72,7 +72,7 @@ static void both_move_at_once(void)
 {
     bool all = true;
     uint64_t worst_ns = 0;
-    for (uint64_t seed = 0; seed < 20; seed++) {
+    for (uint64_t seed = 0; seed < (uint64_t)tap_size(6, 20); seed++) {
         start(3, 200 + seed);
         both_write(FRAMES);
         net_run(&net, (1 + seed % 10) * MS);
@@ -147,7 +147,7 @@ static bool move_and_be_followed(unsigned index, struct mesh_address address)
 static void everything_at_once(void)
 {
     bool all = true;
-    for (uint64_t seed = 0; seed < 20; seed++) {
+    for (uint64_t seed = 0; seed < (uint64_t)tap_size(6, 20); seed++) {
         start(2, 500 + seed);
         net.loss_ppm = 30000;
         both_write(FRAMES);
