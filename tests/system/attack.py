@@ -31,7 +31,7 @@ import pvmtest  # noqa: E402
 HOSTS = 3
 STREAM = (8, 1 << 20, 2000)
 GROWTH_MAX_BYTES = 32 << 20
-NOBODY = 65534
+STRANGER = 65533  # not nobody, who may be the user of the test
 WATCH_S = pvmtest.size(1, 2)  # for something that must not happen
 
 
@@ -262,14 +262,8 @@ def flood(tap, build, chance):
 
 
 def udp_ports(pids):
-    inodes = set()
-    for pid in pids:
-        for entry in pathlib.Path("/proc/%d/fd" % pid).iterdir():
-            try:
-                found = re.match(r"socket:\[(\d+)\]", os.readlink(entry))
-            except OSError:
-                continue
-            inodes.update(found.groups() if found else ())
+    inodes = {inode for pid in pids for name, _ in pvmtest.open_files(pid)
+              for inode in re.findall(r"socket:\[(\d+)\]", name)}
     lines = [line.split() for kind in ("udp", "udp6") for line in
              pathlib.Path("/proc/net/" + kind).read_text().splitlines()[1:]]
     return sorted({int(words[1].rsplit(":", 1)[1], 16) for words in lines if inodes & set(words)})
@@ -373,7 +367,7 @@ class FalseHost:
         machine.master.stdin.flush()
         os.set_blocking(self.process.stdout.fileno(), False)
         self.text = ""
-        pvmtest.wait_until(lambda: '"byhand": added' in machine.log(), "the false host is in")
+        machine.await_log('"byhand": added')
 
     def said(self, word, limit_s):
         """Did it say |word| within that time?"""
@@ -636,10 +630,10 @@ print("caught %d" % caught, flush=True)
 """
 
 
-def as_nobody(code, *arguments):
+def as_stranger(code, *arguments):
     interpreter = shutil.which("python3", path="/usr/bin:/bin:/usr/local/bin") or sys.executable
-    return ["setpriv", "--reuid=%d" % NOBODY, "--regid=%d" % NOBODY, "--clear-groups", interpreter,
-            "-c", code] + [str(a) for a in arguments]
+    return ["setpriv", "--reuid=%d" % STRANGER, "--regid=%d" % STRANGER, "--clear-groups",
+            interpreter, "-c", code] + [str(a) for a in arguments]
 
 
 def other_user(tap, build, chance):
@@ -649,7 +643,7 @@ def other_user(tap, build, chance):
     reason = None
     if os.geteuid() != 0 or not shutil.which("setpriv"):
         reason = "needs root to become another user"
-    elif subprocess.run(as_nobody("print(1)"), cwd="/", stdout=subprocess.DEVNULL,
+    elif subprocess.run(as_stranger("print(1)"), cwd="/", stdout=subprocess.DEVNULL,
                         stderr=subprocess.DEVNULL, check=False).returncode != 0:
         reason = "no python for another user here"
     if reason:
@@ -667,7 +661,7 @@ def other_user(tap, build, chance):
 def open_folder(machine):
     """PVM_TMP as /tmp is: everybody may write, nobody removes what is another's."""
     machine.tmp.chmod(0o1777)
-    return "pvm-%d" % os.getuid()
+    return "pvm-%d" % pvmtest.UID
 
 
 def taken_names(build):
@@ -676,7 +670,7 @@ def taken_names(build):
                  "open(p, 'w')", "os.mkfifo(p)"):
         with pvmtest.Machine(build) as machine:
             name = open_folder(machine)
-            subprocess.run(as_nobody("import os,sys; p=sys.argv[1]; " + code, machine.tmp / name),
+            subprocess.run(as_stranger("import os,sys; p=sys.argv[1]; " + code, machine.tmp / name),
                            cwd="/", check=True)
             outcome = machine.run([build.pvmd, "-nh0"])
             if outcome.status == 0 or name not in outcome.err:
@@ -690,7 +684,7 @@ def race(build):
     starts, refusals = 0, 0
     with pvmtest.Machine(build) as machine:
         name = open_folder(machine)
-        attacker = subprocess.Popen(as_nobody(SWAPPER, machine.tmp, name, 600), cwd="/",
+        attacker = subprocess.Popen(as_stranger(SWAPPER, machine.tmp, name, 600), cwd="/",
                                     stdout=subprocess.PIPE, text=True)
         try:
             if attacker.stdout.readline().strip() != "ready":
@@ -705,7 +699,7 @@ def race(build):
                     continue
                 starts += 1
                 status = (machine.tmp / name).lstat()
-                if status.st_uid != os.getuid() or status.st_mode & 0o077:
+                if status.st_uid != pvmtest.UID or status.st_mode & 0o077:
                     raise pvmtest.Failure("the directory is another's: %s" % (status,))
                 machine.run([build.examples / "hosts"])
                 machine.halt()
@@ -732,7 +726,7 @@ def open_modes(build):
         code = ("import socket,sys\ns=socket.socket(socket.AF_UNIX); s.settimeout(60)\n"
                 "s.connect(sys.argv[1])\ntry:\n s.sendall(b'x')\n d=s.recv(100)\n"
                 "except ConnectionError:\n d=b''\nsys.exit(0 if not d else 'it answers')")
-        run = subprocess.run(as_nobody(code, path), cwd="/", stdout=subprocess.PIPE,
+        run = subprocess.run(as_stranger(code, path), cwd="/", stdout=subprocess.PIPE,
                              stderr=subprocess.STDOUT, text=True, check=False)
         if run.returncode != 0:
             raise pvmtest.Failure(run.stdout)
@@ -742,8 +736,8 @@ def open_modes(build):
             raise pvmtest.Failure("the daemon did not go on")
 
 
-STORIES = {"network": network, "flood": flood, "joins": joins, "coming_back": coming_back,
-           "liars": liars, "other_user": other_user}
+STORIES = {"other_user": other_user, "network": network, "flood": flood, "joins": joins,
+           "coming_back": coming_back, "liars": liars}
 
 
 def main():
@@ -756,7 +750,9 @@ def main():
     tap = pvmtest.Tap()
     seed, chance = injection.seeded(options.seed)
     print("# seed %d" % seed)
-    for name in options.stories:
+    for name in sorted(options.stories, key=list(STORIES).index):
+        if name != "other_user":
+            pvmtest.become_user()
         if name == "network" and injection.Net.reason_not(build):
             tap.skip("attacks from the middle of the network", injection.Net.reason_not(build))
             continue

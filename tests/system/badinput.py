@@ -54,13 +54,6 @@ def bad_starts(tap, build):
             _, err = child.communicate(timeout=60)
             # Either it copes, and says where it listens, or it says why not.
             assert first.strip() or b"long" in err, err
-        machine.env["PVM_TMP"] = str(machine.tmp)
-        if os.geteuid() == 0:
-            with tap.story("root is refused unless it insists"):
-                del machine.env["PVM_ALLOW_ROOT"]
-                expect(machine.run([build.pvmd]), False, "PVM_ALLOW_ROOT")
-        else:
-            tap.skip("root is refused unless it insists", "not root")
 
 
 def second_daemon(tap, build):
@@ -100,8 +93,7 @@ def bad_hostfile(tap, build):
         path.write_text(HOSTFILE)
         machine.start(str(path))
         with tap.story("each bad line of a hostfile is named in the log, the machine runs"):
-            pvmtest.wait_until(lambda: "no-such..host" in machine.log(),
-                               "the log names the unknown host")
+            machine.await_log("no-such..host")
             assert "zz=" in machine.log(), machine.log()
             assert machine.host_names() == [machine.name]
 
@@ -231,10 +223,11 @@ def main():
         return inside_full_disk()
     build = pvmtest.require_build()
     tap = pvmtest.Tap()
+    full_disk(tap)
+    pvmtest.become_user()
     for part in (bad_starts, second_daemon, stale_directory, bad_hostfile, bad_hosts, bad_tasks):
         with tap.story(part.__name__.replace("_", " ") + ": the machine for it"):
             part(tap, build)
-    full_disk(tap)
     return tap.done()
 
 

@@ -52,13 +52,6 @@ def start_failure():
     status, out, err = machine.run(text='conf\n')
     ok(status == 1 and "Console: Can't start pvmd" in err, 'a daemon that cannot start is an error',
        (status, out, err))
-    if os.geteuid() == 0:
-        machine = Machine(CONSOLE)
-        del machine.environment['PVM_ALLOW_ROOT']
-        status, out, err = machine.run(text='conf\n')
-        ok(status == 1 and 'PVM_ALLOW_ROOT' in err and out == '', 'root is refused by default',
-           (status, out, err))
-        machine.environment['PVM_ALLOW_ROOT'] = '1'
 
 
 def commands(machine):

@@ -13,8 +13,8 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import (Failure, Machine, Tap, end_on_signals, read_proc, require_build, size,
-                     wait_until)
+from pvmtest import (Failure, Machine, Tap, become_user, end_on_signals, read_proc, require_build,
+                     size, wait_until)
 
 LITTLE_MEMORY_KIB, SPAWNS_OF_500 = size(([], 2), ([120 * 1024], 8))
 LITTLE_MEMORY_KIB += range(20 * 1024, 12 * 1024, -1200)
@@ -46,7 +46,7 @@ def few_descriptors(build):
         expect(found and 0 < int(found.group(1)) < 60, "some start, some do not: %s" % outcome)
         expect("resources" in outcome.out.lower(), "they are out of resources: %s" % outcome)
         started = int(found.group(1))
-        wait_until(lambda: len(machine.tasks("sleep")) == started, "those that started run")
+        wait_until(lambda: len(machine.spawned("sleep")) == started, "those that started run")
         machine.halt()
         machine.expect_nothing_left()
 
@@ -154,7 +154,7 @@ def few_names(build):
         small.mkdir()
         machine.env["PVM_TMP"] = str(small)
         for count in range(1, 12):
-            script = ("mount -t tmpfs -o nr_inodes=%d,mode=700 small \"$PVM_TMP\" || exit 77; "
+            script = ("mount -t tmpfs -o nr_inodes=%d small \"$PVM_TMP\" || exit 77; "
                       "exec \"$@\"" % count)
             machine.wrap = ["unshare"] + root + ["--mount", "sh", "-c", script, "sh"]
             started.append(start_or_words(machine, "room for %d names" % count))
@@ -173,13 +173,13 @@ def busy_in_little_memory(build, kib):
         unread = machine.popen([build.pvm], stdin=subprocess.PIPE)
         unread.stdin.write(b"spawn -300 -> sleeper\n")
         unread.stdin.flush()
-        wait_until(lambda: machine.tasks("sleep") or machine.master.poll() is not None, "a task")
+        wait_until(lambda: machine.spawned("sleep") or machine.master.poll() is not None, "a task")
         for _ in range(SPAWNS_OF_500):
             outcome = machine.console("spawn -500 sleeper", 60)
             found = re.search(r"(\d+) successful", outcome.out)
             if not found or int(found.group(1)) < 500:
                 break
-        running = len(machine.tasks("sleep"))
+        running = len(machine.spawned("sleep"))
         print("# %d tasks run in %d KiB" % (running, kib))
         expect(machine.master.poll() is None, "the daemon lives: %s" % machine.master_end())
         expect("h0" in machine.host_names(), "it answers")
@@ -220,6 +220,14 @@ def main():
     build = require_build()
     end_on_signals()
     tap = Tap()
+    root = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
+    if shutil.which("unshare") and subprocess.run(["unshare"] + root + ["--mount", "true"],
+                                                  stderr=subprocess.DEVNULL).returncode == 0:
+        with tap.story("no room for names: it starts or says why not"):
+            few_names(build)
+    else:
+        tap.skip("no room for names: it starts or says why not", "no mounts of our own here")
+    become_user()
     for name, story in (("without descriptors a spawn is refused", few_descriptors),
                         ("the soft limit of descriptors is the tasks'", soft_limit),
                         ("PVM_MAX_TASKS is a limit", few_tasks),
@@ -238,13 +246,6 @@ def main():
             for kib in LITTLE_MEMORY_KIB:  # down to where the first spawn fills it
                 if busy_in_little_memory(build, kib) < 280:
                     break
-    root = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
-    if shutil.which("unshare") and subprocess.run(["unshare"] + root + ["--mount", "true"],
-                                                  stderr=subprocess.DEVNULL).returncode == 0:
-        with tap.story("no room for names: it starts or says why not"):
-            few_names(build)
-    else:
-        tap.skip("no room for names: it starts or says why not", "no mounts of our own here")
     return tap.done()
 
 

@@ -11,9 +11,10 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import Failure, Machine, Tap, end_on_signals, is_stopped, require_build, wait_until
+from pvmtest import (Failure, Machine, Tap, become_user, end_on_signals, is_stopped, require_build,
+                     wait_until)
 
-NOBODY = 65534
+STRANGER = 65533  # not nobody, who may be the user of the test
 
 
 def mode_of(path):
@@ -74,8 +75,12 @@ def root_is_refused(build):
     with Machine(build) as machine:
         environment = dict(machine.env)
         del environment["PVM_ALLOW_ROOT"]
-        wrap = [] if os.geteuid() == 0 else ["unshare", "--user", "--map-root-user"]
-        outcome = machine.run(wrap + [build.pvmd, "-nh0"], env=environment)
+        machine.wrap = [] if os.geteuid() == 0 else ["unshare", "--user", "--map-root-user"]
+        machine.as_user = []
+        outcome = machine.run([build.pvm], text="conf\n", env=environment)
+        expect(outcome.status == 1 and "PVM_ALLOW_ROOT" in outcome.err and not outcome.out,
+               "the console refuses: %s" % outcome)
+        outcome = machine.run([build.pvmd, "-nh0"], env=environment)
         expect(outcome.status == 1, "root is refused with 1: %s" % outcome)
         expect("root" in outcome.err and "PVM_ALLOW_ROOT" in outcome.err, "and words: %s" % outcome)
         expect(not list(machine.tmp.iterdir()), "before anything was made")
@@ -129,7 +134,7 @@ def full_disk(build):
     with Machine(build) as machine:
         small = machine.tmp / "small"
         small.mkdir()
-        script = ("mount -t tmpfs -o size=64k,mode=700 small \"$PVM_TMP\" || exit 77; "
+        script = ("mount -t tmpfs -o size=64k small \"$PVM_TMP\" || exit 77; "
                   "dd if=/dev/zero of=\"$PVM_TMP/fill\" bs=4k count=100 2>/dev/null; exec \"$@\"")
         machine.env["PVM_TMP"] = str(small)
         root = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
@@ -148,8 +153,7 @@ def own_cgroup(build, root):
               "echo 314572800 > job/memory.max && echo 0::/job/step > own && "
               'mount --bind own /proc/$$/cgroup && exec "$@"')
     with Machine(build, wrap=["unshare", *root, "--mount", "sh", "-c", script, "sh"]) as machine:
-        log = pathlib.Path(machine.start().socket).with_name("log")
-        wait_until(lambda: " 300 MiB of memory" in log.read_text(), "the log names the limit")
+        machine.start().await_log(" 300 MiB of memory")
 
 
 def strangers(build):
@@ -159,8 +163,8 @@ def strangers(build):
         code = ("import socket, sys\n"
                 "try:\n    socket.socket(socket.AF_UNIX).connect(sys.argv[1])\n"
                 "except OSError as e:\n    print(type(e).__name__)\n")
-        command = ["setpriv", "--reuid", str(NOBODY), "--clear-groups", "/usr/bin/python3", "-c",
-                   code, machine.socket]
+        command = ["/usr/bin/python3", "-c", code, machine.socket]
+        machine.as_user = ["setpriv", "--reuid", str(STRANGER), "--clear-groups"]
         outcome = machine.run(command)
         expect(outcome.out.strip() == "PermissionError", "closed by the directory: %s" % outcome)
         # With the directories open only the check of who connects stands between.
@@ -169,7 +173,7 @@ def strangers(build):
             os.chmod(path, 0o755)
         os.chmod(folder / "sock", 0o666)
         machine.run(command)
-        wait_until(lambda: "user %d" % NOBODY in machine.log() and "refused" in machine.log(),
+        wait_until(lambda: "user %d" % STRANGER in machine.log() and "refused" in machine.log(),
                    "the log says whom it refused")
 
 
@@ -182,14 +186,6 @@ def main():
     build = require_build()
     end_on_signals()
     tap = Tap()
-    for name, story in (("the files a daemon makes are private", files_it_makes),
-                        ("a second daemon for the same host is refused", second_one_is_refused),
-                        ("what a dead daemon left is removed", survives_a_dead_predecessor),
-                        ("bad arguments and settings end with 1 and words", bad_arguments),
-                        ("it starts without any variable", without_any_variable),
-                        ("a long PVM_TMP works", long_paths)):
-        with tap.story(name):
-            story(build)
     if os.geteuid() == 0 or unshare_works("--user", "--map-root-user"):
         with tap.story("root is refused"):
             root_is_refused(build)
@@ -211,6 +207,15 @@ def main():
             strangers(build)
     else:
         tap.skip("another user cannot connect", "needs root to become another user")
+    become_user()
+    for name, story in (("the files a daemon makes are private", files_it_makes),
+                        ("a second daemon for the same host is refused", second_one_is_refused),
+                        ("what a dead daemon left is removed", survives_a_dead_predecessor),
+                        ("bad arguments and settings end with 1 and words", bad_arguments),
+                        ("it starts without any variable", without_any_variable),
+                        ("a long PVM_TMP works", long_paths)):
+        with tap.story(name):
+            story(build)
     return tap.done()
 
 

@@ -139,8 +139,8 @@ def ways_in(tap, machine):
     ports = pvmtest.wait_until(lambda: len(found := udp_ports(pids)) >= count and found,
                                "the UDP sockets of all daemons are listed")
     tap.ok(len(ports) == count, "each daemon has one UDP socket", ports)
-    open_to_others = [str(path) for path in [machine.tmp / ("pvm-%d" % os.getuid())] +
-                      list((machine.tmp / ("pvm-%d" % os.getuid())).rglob("*"))
+    open_to_others = [str(path) for path in [machine.tmp / ("pvm-%d" % pvmtest.UID)] +
+                      list((machine.tmp / ("pvm-%d" % pvmtest.UID)).rglob("*"))
                       if not path.is_symlink() and path.is_dir() and
                       stat.S_IMODE(path.stat().st_mode) & 0o077]
     tap.ok(not open_to_others, "every directory is the user's alone", open_to_others)
@@ -173,7 +173,7 @@ def other_user(tap, machine):
     machine.tmp.chmod(0o755)  # as /tmp is: what protects must be ours
     log = machine.host_folder(machine.name) / "log"
     interpreter = shutil.which("python3", path="/usr/bin:/bin:/usr/local/bin") or sys.executable
-    run = subprocess.run(["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups",
+    run = subprocess.run(["setpriv", "--reuid=65533", "--regid=65533", "--clear-groups",
                           interpreter, "-c", OTHER_USER, machine.socket, str(log)],
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, cwd="/")
     if "No such file" in run.stdout or "can't open" in run.stdout:
@@ -195,9 +195,10 @@ def main():
     pvmtest.end_on_signals()
     build = pvmtest.require_build()
     tap = pvmtest.Tap()
-    for part in (hostile_network, strangers, neighbours):
+    for part in (neighbours, hostile_network, strangers):
         with tap.story(part.__name__.replace("_", " ") + ": the machine for it"):
             part(tap, build)
+        pvmtest.become_user()
     return tap.done()
 
 

@@ -116,7 +116,7 @@ def warnings(machine):
 
 def root(machine):
     """PVM_ALLOW_ROOT=0 does not allow root, and an empty one still does"""
-    machine.wrap = AS_ROOT
+    machine.wrap, machine.as_user = AS_ROOT, []
     for words in ["add", "local"], ["run", "true", ":::", "1"]:
         outcome = pvm(machine, *words, PVM_ALLOW_ROOT="0")
         assert outcome.status != 0 and "PVM_ALLOW_ROOT" in outcome.err, outcome
@@ -128,7 +128,9 @@ def root(machine):
 def main():
     pvmtest.end_on_signals()
     build, tap = pvmtest.require_build(), pvmtest.Tap()
-    for story in alone, mistakes, ranges, differences, pool, warnings, root:
+    for story in root, alone, mistakes, ranges, differences, pool, warnings:
+        if story is not root:
+            pvmtest.become_user()
         if story is root and subprocess.run([*AS_ROOT, "true"], check=False).returncode:
             tap.skip(story.__doc__, "neither root nor user namespaces here")
             continue

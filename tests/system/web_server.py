@@ -83,7 +83,8 @@ def other_user(web):
     if not web.build.is_linux():
         return "only Linux names the owner of a TCP connection"
     web.serve("--relay")
-    client = ("import os, socket, sys; os.setuid(65534); s = socket.socket();"
+    web.as_user = []
+    client = ("import os, socket, sys; os.setuid(65533); s = socket.socket();"
               "s.connect((b'127.0.0.1', int(sys.argv[1]))); s.send(sys.argv[2].encode());"
               "print(s.recv(999))")
     for method in METHODS:
@@ -114,6 +115,7 @@ for path in '/', '/now':
 
 def foreign_peer(web):
     """only --relay serves a browser whose socket is not in the table, and the key still guards"""
+    web.as_user = []
     if web.run(["unshare", "-n", "ip", "link", "add", "type", "veth"]).status:
         return "needs network namespaces"
     if not web.build.is_linux():
@@ -121,7 +123,8 @@ def foreign_peer(web):
     web.env["WSL_DISTRO_NAME"] = "Debian"
     for options, statuses in ([], "403 403"), (["--relay"], "200 401"):
         server = web.popen(["unshare", "-n", "sh", "-c", 'ip link set lo up; exec "$@"', "sh",
-                            web.build.pvm, "web", "--no-browser", "--port=8123", *options])
+                            *pvmtest.AS_USER, web.build.pvm, "web", "--no-browser", "--port=8123",
+                            *options])
         assert (b"pvm web --relay" in server.stdout.readline()) == (not options)
         outcome = web.run(["nsenter", "-t", server.pid, "-n", "sh", "-c", FOREIGN],
                           env=dict(web.env, PYTHON=sys.executable, PORT="8123"))
@@ -287,7 +290,7 @@ def unwatched(web):
         return web.run([web.load, "ask", "tasks"]).out
     web.spawn("waits")
     pvmtest.wait_until(lambda: "] ready" in web.log() and 'state "waits"' in sample(), "its wait")
-    pvmtest.wait_until(lambda: not wakes(web.tasks("waits")[0], sample), "an undisturbed task")
+    pvmtest.wait_until(lambda: not wakes(web.spawned("waits")[0], sample), "an undisturbed task")
     web.serve()
     web.json("/now")
     pvmtest.wait_until(lambda: wakes(web.master.pid, lambda: time.sleep(3)) < 2, "a quiet daemon")
@@ -370,13 +373,16 @@ def main():
     stories = [globals()[name] for name in sys.argv[1:]] or [
         unseen_run, barrier, bad_input, unwatched, killed, guards, other_user, foreign_peer,
         actions, starting, over_ssh, history, timeline, sinks, absent]
-    with concurrent.futures.ThreadPoolExecutor(6) as pool:
-        for story, future in [(story, pool.submit(run, story)) for story in stories]:
-            if not future.exception() and future.result():
-                tap.skip(story.__doc__, future.result())
-                continue
-            with tap.story(story.__doc__):
-                future.result()
+    of_root = [story for story in stories if story in (other_user, foreign_peer)]
+    for group in of_root, [story for story in stories if story not in of_root]:
+        with concurrent.futures.ThreadPoolExecutor(6) as pool:
+            for story, future in [(story, pool.submit(run, story)) for story in group]:
+                if not future.exception() and future.result():
+                    tap.skip(story.__doc__, future.result())
+                    continue
+                with tap.story(story.__doc__):
+                    future.result()
+        pvmtest.become_user()
     return tap.done()
 
 
