@@ -20,3 +20,9 @@ def install(build, destdir):
                              stderr=subprocess.STDOUT, text=True)
     assert run.returncode == 0, run.stdout
     return next(pathlib.Path(destdir).glob("**/bin/pvmd")).parent.parent
+
+
+def strip(prefix):
+    """Makes what a daemon copies to other hosts a third as large."""
+    files = [*prefix.glob("bin/pvmd"), *prefix.glob("bin/pvm-run"), *prefix.rglob("lib*pvm3*.so*")]
+    subprocess.run(["strip", "--strip-debug", *{path.resolve() for path in files}], check=True)

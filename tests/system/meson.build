@@ -34,7 +34,7 @@ if is_variable('pvm3_dep')
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
   foreach name : ['groups', 'mistakes', 'mixed_groups', 'native', 'node', 'releases', 'waits',
-                  'workload', 'launched']
+                  'workload', 'launched', 'doors']
     system_programs += executable(name, name + '.c',
                                   dependencies: [gpvm3_dep, pvm3_dep, dependency('threads'), o0],
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
@@ -85,10 +85,10 @@ system_seconds = {'run_generated': 40, 'run_detach': 30, 'run_detach_kills': 20,
 system_tags = {
   'all': ['launch_peers', 'mixed', 'mixed_versions', 'nodes_slurm', 'readme', 'walls_long',
           'wordsize'],
-  'root': ['attack', 'bare_host', 'check_hosts', 'daemon_start', 'joining', 'laptop',
-           'launch_peers', 'nodes_slurm', 'own_daemon', 'run_detach_ssh', 'run_faults',
-           'run_generated', 'run_remote', 'security', 'setup_make', 'ssh', 'walls', 'walls_long',
-           'web_server'],
+  'root': ['attack', 'badinput', 'bare_host', 'check_hosts', 'daemon_limits', 'daemon_start',
+           'doors', 'joining', 'laptop', 'launch_peers', 'nodes_slurm', 'own_daemon',
+           'run_detach_ssh', 'run_faults', 'run_generated', 'run_remote', 'security', 'settings',
+           'setup_make', 'ssh', 'walls', 'walls_long', 'web_server'],
   'sanitize': ['across', 'attach', 'backlog', 'console_problems',
                'badinput', 'cluster', 'cluster_jobs', 'collectives',
                'console_pipe', 'crash', 'direct',
