@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`pvm run` while its processes, daemons and hosts come and go.
 
-PVM_TEST_SEED chooses other kills for the story `fifty_kills`.
+`make check` has each pair of fault and victim once, at a point that the story chooses. The story
+`fifty_kills` draws them, for `make check-all`; PVM_TEST_SEED chooses other ones.
 """
-import hashlib
+import fcntl
 import os
 import random
 import signal
@@ -16,7 +17,7 @@ from run_lib import Skip, pvmtest, tell
 import slurmbed
 import sshbed
 
-JOBS, KILLS = pvmtest.size((3000, 15), (10000, 50))
+VICTIMS = ["run", "job", "worker", "daemon", "master"]
 # Children in the job's process group, in another group, in another session, without environment.
 FAMILY = """[ -e a.on ] && exec echo again
 echo lost; sleep 600 & env -i PVM_TMP=$PVM_TMP timeout 600 sleep 600 & setsid sleep 600 &
@@ -28,18 +29,18 @@ def begin_family(desk, options=""):
     desk.script("family", FAMILY)
     run = desk.begin("pvm run %s ./family ::: 1" % options)
     desk.wait_for("a.on")
-    pvmtest.wait_until(lambda: len(desk.tasks("sleep")) == 3, "the job's children run")
+    pvmtest.wait_until(lambda: len(desk.spawned("sleep")) == 3, "the job's children run")
     return run
 
 
 def gateway_of(desk, run):
-    return [pid for pid in desk.tasks("pvm-run") if pvmtest.parent_of(pid) == run.pid]
+    return [pid for pid in pvmtest.children_of(run.pid) if pvmtest.program_of(pid) == "pvm-run"]
 
 
 def losses(desk):
     """job, worker, gateway or the only daemon is killed: one result, and no child is left"""
     for options, victims in (
-            ("--retries 2", lambda: desk.tasks("sh")), ("", desk.workers),
+            ("--retries 2", lambda: desk.spawned("sh")), ("", desk.workers),
             ("", lambda: gateway_of(desk, run)), ("", lambda: list(desk.daemons().values()))):
         run = begin_family(desk, options)
         os.kill(victims()[0], signal.SIGKILL)
@@ -96,12 +97,14 @@ def new_host(desk):
 
 def full_disk(desk):
     """a disk that fills stops the run with the cause, and --resume completes it"""
+    desk.as_user = []
     if os.geteuid() != 0 or desk.run(["unshare", "-m", "true"]).status != 0:
         raise Skip("needs root, for a small file system")
     for target, files in ((">>d/out", "d/out"), ("--results d", "d/1/*/stdout")):
+        desk.script("sweep", "pvm run -k --log d/log --resume %s seq ::: `seq 3000 3020`" % target)
         desk.script("fill", """mkdir -p d; mount -t tmpfs -o size=64k none d
-            run() { pvm run -k --log d/log --resume %s seq ::: `seq 3000 3020`; }
-            run; echo $?; mount -o remount,size=1m d; run; cat %s""" % (target, files))
+            {0} ./sweep; echo $?; mount -o remount,size=1m d; {0} ./sweep; cat {1}""".format(
+            " ".join(pvmtest.AS_USER), files))
         desk.sh("unshare -m ./fill", "255\n" + "".join(
             "%d\n" % (i + 1) for n in range(3000, 3021) for i in range(n)), err="make room")
 
@@ -120,14 +123,16 @@ def killed_while_printing(desk):
 class Sweep:
     """A run on four hosts. Its input is handed out in portions, so that all kills find it busy."""
 
-    def __init__(self, desk):
-        self.desk = desk
+    def __init__(self, desk, job):
+        self.desk, self.job = desk, job
+        desk.start().add("local:3")
         self.begin()
+        desk.wait_for("log")
 
     def begin(self):
         self.given = 0
-        self.run = self.desk.begin("pvm run -k -j2 --retries 9 --log log --resume echo result "
-                                   ">>out 2>>err", stdin=subprocess.PIPE, bufsize=0)
+        self.run = self.desk.begin("pvm run -k -j2 --retries 9 --log log --resume %s result "
+                                   ">>out 2>>err" % self.job, stdin=subprocess.PIPE, bufsize=0)
 
     def give(self, upto):
         self.run.stdin.write(b"".join(b"%d\n" % (n + 1) for n in range(self.given, upto)))
@@ -154,14 +159,14 @@ class Sweep:
         limit = time.monotonic() + 0.5
         while time.monotonic() < limit:
             for worker in workers:
-                for pid in pvmtest.read_proc(worker, "task/%d/children" % worker).split()[1:]:
-                    return pvmtest.end_pid(int(pid))
+                for pid in pvmtest.children_of(worker)[1:]:
+                    return pvmtest.end_pid(pid)
 
     def repair(self, kind):
         if kind == "run":
             self.run.wait()
             self.begin()
-        elif kind != "worker":
+        elif kind in ("daemon", "master"):
             pvmtest.wait_until(lambda: self.desk.run(["pvm", "conf"]).out.startswith("3 hosts"),
                                "the host is removed", 60)
             self.desk.sh("pvm add local")
@@ -170,15 +175,45 @@ class Sweep:
         self.give(given)
         pvmtest.wait_until(lambda: len(self.logged()) >= logged, "jobs get done", 60, 0.005)
 
+    def expect_results(self):
+        self.desk.end(self.run)
+        numbers = list(range(1, self.given + 1))
+        assert (self.desk.tmp / "out").read_text() == "".join(
+            "result %d\n" % number for number in numbers), "the output differs"
+        assert [int(line.split()[0]) for line in self.logged()] == numbers
+        messages = (self.desk.tmp / "err").read_text()
+        losses = [messages.count(words) for words in ("back in the queue", "connecting again")]
+        print("# %d busy workers and %d connections were lost" % tuple(losses))
+        assert all(losses), messages
+
+
+def five_kills(desk):
+    """run, job, worker, a daemon and the master are killed while all hosts have jobs"""
+    portion = 40
+    with open(desk.tmp / "gate", "w") as gate:
+        sweep = Sweep(desk, "flock -s gate echo")
+        for index, kind in enumerate(VICTIMS):
+            sweep.advance(index * portion + portion // 4, index * portion + portion // 4)
+            fcntl.flock(gate, fcntl.LOCK_EX)
+            sweep.give((index + 1) * portion)
+            hosts = desk.host_names()
+            pvmtest.wait_until(lambda: all(desk.spawned("flock", host) for host in hosts),
+                               "a job waits on each host")
+            victim = pvmtest.wait_until(
+                lambda: desk.spawned("flock") if kind == "job" else sweep.targets(kind), kind)[0]
+            pvmtest.end_pid(victim)
+            pvmtest.await_end(victim)
+            fcntl.flock(gate, fcntl.LOCK_UN)
+            sweep.repair(kind)
+        sweep.expect_results()
+
 
 def fifty_kills(desk):
-    """200 jobs for each of many kills: each result once and in order, by checksum"""
+    """200 short jobs for each of many drawn kills: each result once and in order"""
     chance = random.Random(os.environ.get("PVM_TEST_SEED", "1"))
-    kinds = ["run", "job", "worker", "daemon", "master"] * (KILLS // 5)
+    kinds, portion = VICTIMS * 10, 200
     chance.shuffle(kinds)
-    desk.start().add("local:3")
-    sweep, portion = Sweep(desk), JOBS // KILLS
-    desk.wait_for("log")
+    sweep = Sweep(desk, "echo")
     for index, kind in enumerate(kinds):
         sweep.advance(index * portion + 1, index * portion + 1)
         targets = pvmtest.wait_until(lambda: sweep.targets(kind), "a " + kind)
@@ -188,16 +223,8 @@ def fifty_kills(desk):
         else:
             pvmtest.end_pid(chance.choice(targets))
             sweep.repair(kind)
-    sweep.give(JOBS)
-    desk.end(sweep.run)
-    wanted = b"".join(b"result %d\n" % (n + 1) for n in range(JOBS))
-    assert hashlib.sha256((desk.tmp / "out").read_bytes()).digest() == hashlib.sha256(
-        wanted).digest(), "the output differs"
-    assert [int(line.split()[0]) for line in sweep.logged()] == list(range(1, JOBS + 1))
-    messages = (desk.tmp / "err").read_text()
-    losses = [messages.count(words) for words in ("back in the queue", "connecting again")]
-    print("# %d busy workers and %d connections were lost" % tuple(losses))
-    assert all(losses), messages
+    sweep.give(len(kinds) * portion)
+    sweep.expect_results()
 
 
 def lose_this_computer(desk, bed):
@@ -222,7 +249,7 @@ def ssh_hosts(desk):
     """hosts by ssh with disks of their own: files travel, and the own daemon may be lost"""
     if sshbed.reason_not():
         raise Skip(sshbed.reason_not())
-    # run_remote.py copies the daemon in `make check` too. Here each of three machines would.
+    # Each of its machines would prepare a copy of the daemon, which doors.py has in `make check`.
     with sshbed.Bed(["north", "south", "east"], desk, shares_product=not pvmtest.FULL) as bed:
         desk.sh("""cd; echo south,east >hosts; pvm hosts; echo a-z A-Z >rule; mkdir in
             for n in 0 1 2 3; do yes ab$n | head -c ${n}000000 >"in/$n x.txt"; done
@@ -236,7 +263,7 @@ def ssh_hosts(desk):
         desk.sh("cd; pvm run --no-local --copy --basefile rule --transfer --return out/{/} "
                 "./shout {} out/{/} ::: in/* no", "", 1, "cannot send no: No such file")
         desk.sh("cd; cat in/* | tr a-z A-Z | cmp - <(cat out/*) && ls out | wc -l; pvm halt", "4\n")
-        job = ": >~/busy; until [ -e ~/go ]; do sleep .02; done; echo {}"
+        job = ": >~/busy; until [ -e ~/go ]; do sleep .1; done; echo {}"
         run = desk.popen(["bash", "-c", "cd; pvm run -H hosts -kj1 --basefile rule --shell '%s' "
                           "::: a b c" % job])
         marks = [bed.home(host) / "busy" for host in bed.hosts]
@@ -277,4 +304,4 @@ def slurm(desk):
 
 if __name__ == "__main__":
     sys.exit(tell([losses, ends, slow_start, new_host, full_disk, killed_while_printing,
-                   fifty_kills, ssh_hosts] + pvmtest.size([], [slurm])))
+                   five_kills, ssh_hosts] + pvmtest.size([], [fifty_kills, slurm])))
