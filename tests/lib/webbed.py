@@ -15,6 +15,13 @@ TAB, ENTER, ESCAPE, END, RIGHT = "\ue004", "\ue007", "\ue00c", "\ue010", "\ue014
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
          "--disable-background-networking", "--disable-component-update", "--no-proxy-server",
          "--disable-dev-shm-usage", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
+# The browser's own controls and spare processes would cost more CPU time than the page.
+FLAGS += ["--kiosk", "--disable-extensions", "--disable-component-extensions-with-background-pages",
+          "--disable-software-rasterizer", "--disable-site-isolation-trials",
+          "--disable-smooth-scrolling", "--process-per-site",
+          "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,"
+          "InitialWebUI,WebUIReloadButton,PreloadTopChromeWebUI,SpareRendererForSitePerProcess,"
+          "BackForwardCache,RenderDocument,OptimizationHints,Translate"]
 
 
 def require_build():
@@ -25,8 +32,13 @@ def require_build():
     return build
 
 
+def browser_path():
+    """The shell has the same engine, but none of the browser's own windows, which cost more."""
+    return shutil.which("chromium-headless-shell") or shutil.which("chromium")
+
+
 def has_browser():
-    return bool(shutil.which("chromium") and shutil.which("chromedriver"))
+    return bool(browser_path() and shutil.which("chromedriver"))
 
 
 def exchange(port, method, path, body=None, headers=None):
@@ -102,10 +114,11 @@ class Browser(pvmtest.Machine):
         self.port = int(pvmtest.wait_until(
             lambda: re.search(r"successfully on port (\d+)", lines.next()), "chromedriver")[1])
         flags = FLAGS + [f"--user-data-dir={self.tmp}/profile"]
-        options = {"binary": shutil.which("chromium"),
+        options = {"binary": browser_path(),
                    "args": flags + ["--no-sandbox"] * (os.geteuid() == 0)}
+        name = "chrome-headless-shell" if "shell" in options["binary"] else "chrome"
         self.session = "/" + self.call("", capabilities={
-            "alwaysMatch": {"goog:chromeOptions": options}})["sessionId"]
+            "alwaysMatch": {"browserName": name, "goog:chromeOptions": options}})["sessionId"]
         self.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(self.tmp))
         self.resize(1400, 800)
 

@@ -282,14 +282,17 @@ def views(web, page):
 def seven_tabs(web, page):
     """the seventh tab works like the first"""
     tabs = [page.call("/window", "GET")]
-    tabs += [page.call("/window/new", type="window")["handle"] for _ in range(6)]
+    tabs += [page.call("/window/new", type="tab")["handle"] for _ in range(6)]
     for tab in tabs:
         page.call("/window", handle=tab)
+        page.devtools("Emulation.setFocusEmulationEnabled", enabled=True)  # a hidden one rests
         page.open(web)
+        page.script("window.seen = []; document.onvisibilitychange = () => seen.push('hidden')")
     web.spawn("waits")
     for tab in tabs:
         page.call("/window", handle=tab)
         page.see("h1", "1 task ")
+        assert page.script("return seen") == []
 
 
 def pictures(web, page):
