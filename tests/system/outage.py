@@ -88,8 +88,7 @@ def family(build):
             wait_until(lambda: all(map(is_stopped, others)), "they are stopped", 60)
             os.kill(others[0], signal.SIGCONT)
             wait_until(lambda: is_stopped(others[0]), "one that was woken is stopped again")
-            first = machine.daemons()["h0"]
-            pvmtest.end_pid(*[p for p in machine.watchdogs() if pvmtest.parent_of(p) == first])
+            pvmtest.end_pid(*machine.watchdogs("h0"))
         wait_until(lambda: not any(map(is_stopped, others)), "the next watchdog lets them go on")
         assert all(map(is_alive, others))
         assert is_stopped(users) or not build.is_linux()  # else a skip in main()
@@ -100,11 +99,11 @@ def debugged(build):
     with machine_of(build, 3) as machine:
         machine.run([build.pvm, "spawn", "-h0", shutil.which("gdb"), "-batch", "-ex", "run",
                      "--args", "/bin/sleep", "600"])
-        await_sleep(wait_until(lambda: machine.tasks("sleep"), "the task runs"))
+        await_sleep(wait_until(lambda: machine.spawned("sleep"), "the task runs"))
         with without_majority(machine):
-            wait_until(lambda: is_stopped(*machine.tasks("gdb")), "the debugger stops", 60)
+            wait_until(lambda: is_stopped(*machine.spawned("gdb")), "the debugger stops", 60)
             machine.console("conf")
-            assert b"\nState:\tS" in pvmtest.read_proc(*machine.tasks("sleep"), "status")
+            assert b"\nState:\tS" in pvmtest.read_proc(*machine.spawned("sleep"), "status")
 
 
 def far_nodes(build):
@@ -122,7 +121,7 @@ def left_alone(build):
     with machine_of(build, 3) as machine, contextlib.ExitStack() as stack:
         machine.console("spawn -h0 /bin/sleep 600")
         stack.enter_context(without_majority(machine))
-        wait_until(lambda: "no majority" in machine.log(), "it stands still", 60)
+        machine.await_log("no majority")
         for command, shown in (("conf", "3 hosts"), ("status", "waits"), ("log", "no majority")):
             outcome = machine.run([build.pvm, command])
             assert shown in outcome.out and "reaches no majority" in outcome.err, outcome
@@ -194,7 +193,8 @@ if __name__ == "__main__":
     PARSER.add_argument("story", nargs="*")
     PARSER.add_argument("--dead-after", type=float, default=5)
     PARSER.add_argument("--seconds", type=float, default=11, help="of an outage")
-    PARSER.add_argument("--tasks", type=int, default=1000, help="of the large spawn")
+    PARSER.add_argument("--tasks", type=int, default=pvmtest.size(600, 960),
+                        help="of the large spawn; 1,024 descriptors allow a host 495")
     PARSER.add_argument("--busy", type=int, default=40, help="processes of `crowded`")
     OPTIONS = PARSER.parse_args()
     sys.exit(main())
