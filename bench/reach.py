@@ -88,6 +88,7 @@ class Bench:
             # No figure is to include a copy of the daemon, and the programs are in the build.
             site = stack.enter_context(wallbed.site([HOME, NORTH], environment,
                                                     shares_product=True))
+            site.configure("KexAlgorithms +curve25519-sha256\nCiphers +aes128-ctr")  # ssh's own
             if case.trip_ms:
                 stack.enter_context(self.line(site, case.trip_ms))
             if case.is_walled:

@@ -8,7 +8,7 @@ import signal
 import sys
 
 from mppbed import Multiprocessor
-from pvmtest import Tap, end_on_signals, end_pid, read_proc, require_build, wait_until
+from pvmtest import Tap, end_on_signals, end_pid, is_stopped, require_build, wait_until
 
 SCRIPT = pathlib.Path(__file__).resolve().with_suffix(".sh")
 OTHERS = "1"  # the job of another user
@@ -60,7 +60,7 @@ class Cluster(Multiprocessor):
         """Those of several nodes. A real node takes longer to reboot."""
         sruns = [word for words in self.steps().values() for word in words[2:]]
         for srun in {int(srun) for srun in sruns if sruns.count(srun) > 1}:
-            wait_until(lambda srun=srun: b") T " in read_proc(srun, "stat"), "srun is stopped")
+            wait_until(lambda srun=srun: is_stopped(srun), "srun is stopped")
 
     def agents(self, node):
         return [pid for pid, words in self.steps().items() if words[1:2] == [node]]

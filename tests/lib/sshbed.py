@@ -30,13 +30,14 @@ import pvmtest
 NETWORK = "10.78.0."
 USER, HOME = "ada", "/home/ada"
 DESCRIPTORS = 1024
+INSTALLED = ["/usr/bin/pvmd", "/usr/local/bin/pvmd"]  # no host sees them
 ETC = "/mnt"  # where the hosts see Bed.etc
 
 # First process of a host: makes the mounts, says so, then waits for the end of its input.
 FIRST_PROCESS = r"""
 set -e
-name=$1 etc=$2 home=$3 hidden=$4
-shift 4
+name=$1 etc=$2 home=$3 hidden=$4 absent=$5
+shift 5
 hostname "$name"
 number=0
 for folder; do
@@ -52,12 +53,13 @@ IFS=:
 for folder in /run /root /home $hidden; do
     test ! -d "$folder" || mount -t tmpfs -o mode=755 tmpfs "$folder"
 done
-for program in /usr/bin/pvmd /usr/local/bin/pvmd; do
+for program in $absent; do
     test ! -e $program || mount --bind /dev/null $program
 done
 mkdir /run/sshd
 mount --bind /mnt/hosts /etc/hosts
 mount --bind /mnt/passwd /etc/passwd
+test ! -e /etc/ssh/ssh_config || mount --bind /mnt/ssh_config /etc/ssh/ssh_config
 mount --bind -o X-mount.mkdir /mnt/home "$HOME"
 number=0
 for folder; do
@@ -69,10 +71,8 @@ read -r _ || :
 kill -KILL -1
 """
 
-# The usual exchange of keys costs ten times the CPU time of this one.
 SSHD_CONFIG = """
 HostKey {etc}/host
-KexAlgorithms curve25519-sha256
 PermitRootLogin prohibit-password
 PasswordAuthentication no
 StrictModes no
@@ -81,6 +81,12 @@ UseDNS no
 PidFile none
 Subsystem sftp internal-sftp
 SetEnv {variables}
+"""
+
+# The usual ones cost several times as much CPU time. A user's configuration may ask for them.
+SYSTEM_SSH_CONFIG = """
+KexAlgorithms curve25519-sha256
+Ciphers aes128-gcm@openssh.com
 """
 
 SSH_CONFIG = """
@@ -266,6 +272,7 @@ class Bed:
         variables += ["LD_PRELOAD=" + os.environ["LD_PRELOAD"]] if os.getenv("LD_PRELOAD") else []
         (self.etc / "sshd_config").write_text(
             SSHD_CONFIG.format(etc=ETC, variables=" ".join(variables)))
+        (self.etc / "ssh_config").write_text(SYSTEM_SSH_CONFIG)
         (self.etc / "hosts").write_text("127.0.0.1 localhost\n" + "".join(
             "%s %s\n" % (self.address(host), host) for host in self.hosts))
         account = "{0}:*:{1}:{1}::{2}:/bin/bash\n".format(USER, pvmtest.UID, HOME)
@@ -286,10 +293,12 @@ class Bed:
         own = self.product + ([self.machine.tmp] if self.machine else [])
         for host in self.hosts:
             seen = {str(folder) for folder in self.shared + (own if host == self.hosts[0] else [])}
+            # To compress the copy of the daemon costs `make check` too much; deploy.py does it.
+            absent = INSTALLED + ([] if pvmtest.FULL or host == self.hosts[0] else ["/bin/gzip"])
             self.hold(host, "--net", "--mount", "--uts", "--pid", "--fork", "--kill-child",
                       "--mount-proc", "env", "HOME=" + HOME, "sh", "-c", FIRST_PROCESS,
                       "bed-" + host, host, self.etc, self.home(host), ":".join(map(str, own)),
-                      *sorted(seen))
+                      ":".join(absent), *sorted(seen))
 
     def hold(self, host, *words):
         holder = self.holders[host] = subprocess.Popen(

@@ -102,8 +102,8 @@ class Site:
         assert "%d successful" % len(hosts) in outcome.out, "%s\n%s" % (outcome, self.log())
 
     def expect_hosts(self, hosts):
-        pvmtest.wait_until(lambda: sorted(self.machine.host_names()) == sorted(hosts),
-                           "the hosts are %s" % hosts, 90, 0.2)
+        pvmtest.eventually(lambda: sorted(self.machine.host_names()), sorted(hosts), "the hosts",
+                           90, 0.2)
 
     def log(self, host=None):
         return self.machine.log() if host in (None, self.home) else self.bed.log(host)

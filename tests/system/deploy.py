@@ -13,7 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
 from deploy_lib import PROCESSOR, expect, files_below, install  # noqa: E402
 
-TOOLS = "sh uname id ls dd mkdir chmod rm rmdir gzip".split()
+TOOLS = "sh uname id ls dd mkdir chmod rm rmdir".split()  # with gzip a copy costs twice as much
 FILES = ["lib/libgpvm3.so.3", "lib/libpvm3.so.3", "lib/pvm3/libpvm3seal.so", "pvm-run", "pvmd",
          "used"]
 
@@ -38,14 +38,14 @@ echo "[pvmd pid7] slave_config: bad args" >&2; echo "[pvmd pid7] pvmbailout(0)" 
 
 
 class Host:
-    def __init__(self, machine, name, setup=""):
+    def __init__(self, machine, name, setup="", compresses=pvmtest.FULL):
         self.machine, self.name = machine, name
         self.folder = machine.tmp / name
         self.cache = self.folder / "home" / ".cache" / "pvm"
         self.in_tmp = self.folder / "tmp" / ("pvm-%d" % os.getuid())
         for part in "home", "tmp", "bin":
             (self.folder / part).mkdir(parents=True)
-        for tool in TOOLS:
+        for tool in TOOLS + ["gzip"] * compresses:
             (self.folder / "bin" / tool).symlink_to(shutil.which(tool))
         self.set_up(setup)
 
@@ -145,8 +145,8 @@ def kinds_of_hosts(tap, machine):
                                        "printf 'Hello\\r\\nno line end'" % shell)
             host.join(2).leave()
     with tap.story("the copy is compressed only where gzip exists"):
-        hosts = [Host(machine, name, 'line() { tee "$host/sent"; }') for name in ("gz", "plain")]
-        (hosts[1].folder / "bin" / "gzip").unlink()
+        hosts = [Host(machine, name, 'line() { tee "$host/sent"; }', compresses=name == "gz")
+                 for name in ("gz", "plain")]
         for host, magic in zip(hosts, (b"\x1f\x8b", b"\x7fELF")):
             host.join(2).leave()
             assert (host.folder / "sent").read_bytes().startswith(magic)
@@ -206,7 +206,7 @@ def failures(tap, machine):
             ("noinput", "line() { :; }", ["stopped after 0 of", "pass its input on"]),
             ("limited", "ulimit -f 100", ["limited:/", ".cache/pvm/", "too large; it needs"])):
         with tap.story("a failed copy is explained and leaves nothing: " + name):
-            host = Host(machine, name, setup)
+            host = Host(machine, name, setup, compresses=True)
             expect(host.add(), *phrases)
             assert not list(host.cache.iterdir())
     with tap.story("a processor without a daemon is named"):

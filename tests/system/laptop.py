@@ -20,7 +20,7 @@ LIMIT_S = 120
 JOBS = 12
 WALL = """table ip home { chain input { type filter hook input priority 0;
     iifname lo accept; ct state established accept; drop; }; }"""
-JOB = "touch began; until test -e go-on; do sleep 0.1; done; echo {}"
+JOB = "touch began; until test -e go-on; do sleep 0.25; done; echo {}"
 POOL = """
 import os, pathlib, sys, time, pvm
 def job(number):

@@ -99,8 +99,7 @@ def add_line(host):
 
 
 def expect_hosts(machine, hosts):
-    pvmtest.wait_until(lambda: sorted(machine.host_names()) == sorted(hosts),
-                       "the hosts are %s" % hosts, step_s=0.2)
+    pvmtest.eventually(lambda: sorted(machine.host_names()), sorted(hosts), "the hosts", step_s=0.2)
 
 
 def stories(tap, machine, network):

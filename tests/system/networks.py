@@ -6,7 +6,6 @@ With --long the outage lasts 150 s, so that TCP gives its connections up. With -
 lost paths are tried.
 """
 import contextlib
-import os
 import pathlib
 import sys
 import time
@@ -124,9 +123,7 @@ def main():
     build = pvmtest.require_build()
     if not (build.lib / "libpvm3seal.so").exists():
         pvmtest.skip_all("no direct routes on this platform")
-    if not os.environ.get(namespaces.INSIDE):
-        os.environ.update({namespaces.INSIDE: "1", "PATH": os.environ["PATH"] + ":/usr/sbin:/sbin"})
-        os.execvp("unshare", namespaces.unshare_words() + [sys.executable] + sys.argv)
+    namespaces.go_inside()
     tap = pvmtest.Tap()
     with contextlib.ExitStack() as stack:
         try:

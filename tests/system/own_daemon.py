@@ -23,7 +23,9 @@ def from_build(build, prefix):
 
 
 def from_source(build, prefix):
-    return installing.install(build, prefix) / "bin" / "pvmd"
+    prefix = installing.install(build, prefix)
+    installing.strip(prefix)
+    return prefix / "bin" / "pvmd"
 
 
 def from_wheel(build, prefix):
@@ -144,8 +146,11 @@ def main():
     with pvmtest.Machine(build, name="north") as machine:
         with sshbed.Bed(["north", "south"], machine) as bed:
             host = BareHost(bed)
-            host.add_program(build.helpers / "direct")
-            host.put(build.examples / "hosts", str(build.examples / "hosts"))
+            for program in build.helpers / "direct", build.examples / "hosts":
+                host.add_system_libraries(program)
+                host.put(program, str(program))
+            if not pvmtest.FULL:
+                host.run("rm bin/gzip")  # to compress each copy costs more than all the rest
             assert subprocess.getoutput("find %s/ -xdev -name 'libcrypto*'" % host.root) == ""
             for install in pvmtest.size([from_source, like_conda],
                                         [from_build, from_source, from_wheel, like_conda]):

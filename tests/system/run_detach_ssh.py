@@ -15,7 +15,7 @@ import wallbed  # noqa: E402
 HOSTS = ["laptop", "north", "south"]
 LIMIT_S = 120
 JOB = """#!/bin/sh
-echo "$1" >>~/starts; until [ -e ~/go ]; do sleep 0.05; done; echo "$1"; echo "$1" >"$1.txt"
+echo "$1" >>~/starts; until [ -e ~/go ]; do sleep 0.25; done; echo "$1"; echo "$1" >"$1.txt"
 """
 
 
@@ -117,7 +117,7 @@ def told(user):
 
 
 def half_written(user):
-    user.sh("printf '#!/bin/sh\\necho begin >$1.res; until [ -e ~/end ]; do sleep 0.05; done; "
+    user.sh("printf '#!/bin/sh\\necho begin >$1.res; until [ -e ~/end ]; do sleep 0.25; done; "
             "echo end >>$1.res' >half; chmod +x half")
     user.sh("pvm run --detach --name half -S :,north,south -j1 --copy ./half ::: 1 2 3")
     pvmtest.wait_until(lambda: list(user.home.glob("work/*.res")), "a job writes here", LIMIT_S)
@@ -143,7 +143,7 @@ def bridged(user):
     assert "only through laptop" in user.begin("bridge", HOSTS[1:], "h i")
     user.crash("laptop")
     pvmtest.wait_until(lambda: all("waits" in user.on(host, "pvm status || :")
-                                   for host in HOSTS[1:]), "the servers wait", LIMIT_S, 0.2)
+                                   for host in HOSTS[1:]), "the servers wait", LIMIT_S, 0.5)
     assert "cut off from most hosts" in user.sh("pvm runs bridge resume", 255)
     user.touch("go")
     user.sh("pvm runs bridge resume --force && pvm runs bridge wait")

@@ -113,7 +113,7 @@ def begin_jobs(desk, bed, hosts, dead_after_s):
     bed.await_empty(*HOSTS)
     for host in hosts:
         bed.sh(host, "rm -f go on")
-    job = ": >~/on; until [ -e ~/go ]; do sleep .05; done; echo"
+    job = ": >~/on; until [ -e ~/go ]; do sleep .2; done; echo"
     run = desk.popen(["bash", "-c", "cd; PVM_DEAD_AFTER=%d pvm run -k --no-local -S %s '%s' ::: a b"
                       % (dead_after_s, ",".join("1/" + host for host in hosts), job)])
     desk.wait_for(*(bed.home(host) / "on" for host in hosts))
@@ -154,9 +154,10 @@ def main():
     if sshbed.reason_not():
         pvmtest.skip_all(sshbed.reason_not())
     build, tap = pvmtest.require_build(), pvmtest.Tap()
-    # One line shows that a file in a shared folder is not sent back.
+    # One line shows that a file in a shared folder is not sent back. The copy of the daemon costs
+    # more than all lines, and doors.py has it.
     with (Desk(build) as desk, tempfile.TemporaryDirectory(prefix="pvmt-") as shared,
-          sshbed.Bed(HOSTS, desk, shared=[shared]) as bed):
+          sshbed.Bed(HOSTS, desk, shared=[shared], shares_product=not pvmtest.FULL) as bed):
         pvmtest.give(shared)
         files_and_variables(desk, shared, tap)
         for story in two_runs, reboot, power_failure:

@@ -30,7 +30,7 @@ echo "open files $(ulimit -n), core $PVM_CORE is $allowed."
 """
 # tail keeps the last line, which is all of it.
 GREEDY = """#!/bin/sh
-head -c 900000000 /dev/zero | tail -n 1 >/dev/null || echo "has none"
+head -c 300000000 /dev/zero | tail -n 1 >/dev/null || echo "has none"
 """
 SPINNING = """#!/bin/sh
 while :; do :; done
@@ -57,9 +57,9 @@ def start(machine):
     write(machine, "spinning", SPINNING)
     write(machine, "hosts", "".join("&$%s so=opt\n" % address for address in ADDRESSES))
     # A sanitizer's own address space is larger than any limit.
-    memory = "" if machine.build.is_sanitized() else "-m 600"
+    memory = "" if machine.build.is_sanitized() else "-m 200"
     machine.env.update(PVM_RSH=str(machine.tmp / "rsh"), PVM_RM="manager",
-                       PVM_TASKER="tasker -f 77 -t 2 " + memory,
+                       PVM_TASKER="tasker -f 77 -t 1 " + memory,
                        PVM_HOSTER="hoster %s" % write(machine, "host", HOSTER))
     machine.env["PVM_PATH"] += ":%s:%s" % (machine.build.examples / "services", machine.tmp)
     machine.start("-d0x4", str(machine.tmp / "hosts"))
@@ -77,7 +77,7 @@ def enrolled(machine):
 def stop_in_request(machine, service, command, begun=None):
     """|service| stands still, |command| asks it for something, then it is killed: the command's
     output."""
-    pids = machine.tasks(service)
+    pids = machine.spawned(service)
     expect(len(pids) == 1, "%s runs: %s" % (service, pids))
     if not begun:
         os.kill(pids[0], signal.SIGSTOP)
@@ -108,14 +108,14 @@ def stories(tap, machine):
         expect("successful" in machine.console("spawn -%d -h0 limits" % len(cores)).out, "started")
         for number, core in enumerate(cores):
             words = "open files 77, core %d is %d." % (number, core)
-            wait_until(lambda: words in machine.log(), words)
+            machine.await_log(words)
     with tap.story("a task that wants too much memory or time gets it not"):
         if not machine.build.is_sanitized():
             machine.console("spawn -h0 greedy")
-            wait_until(lambda: "has none" in machine.log(), "there is no memory for it")
+            machine.await_log("has none")
         machine.console("spawn -h0 spinning")
         wait_until(lambda: re.search(r'"spinning": ended with signal (9|24) ', machine.log()),
-                   "it is ended after two seconds of the processor")
+                   "it is ended after a second of the processor")
     with tap.story("a manager uses all hosts"):
         out = machine.console("spawn -6 limits").out
         hosts = {int(tid, 16) >> 18 for tid in re.findall(r"^t([0-9a-f]+)$", out, re.M)}
@@ -133,12 +133,11 @@ def stories(tap, machine):
                               (machine.tmp / "begun").exists)
         expect("2 successful" in out, out + machine.log())
     with tap.story("a tasker that is killed: what it has not handed over is said to have ended"):
-        tasker = [p for p in machine.tasks("tasker")
-                  if b"/h0/sock" in pathlib.Path("/proc/%d/environ" % p).read_bytes()]
-        expect(len(tasker) == 1, [words_of(p) for p in machine.tasks("tasker")])
+        tasker = machine.spawned("tasker", "h0")
+        expect(len(tasker) == 1, [words_of(p) for p in tasker])
         out = machine.console("spawn -h0 /bin/sleep 600").out
         tid = re.search(r"^(t[0-9a-f]+)$", out, re.M).group(1)
-        wait_until(lambda: len(machine.tasks("sleep")) > 0, "it runs")
+        wait_until(lambda: machine.spawned("sleep"), "it runs")
         end_pid(tasker[0])
         wait_until(lambda: "No such task" in machine.console("pstat " + tid).out, "it has ended")
         outcome = machine.run([machine.build.examples / "hello"])

@@ -56,7 +56,7 @@ def halt(machine):
 
 def at_gate(machine):
     """The slow logins that have opened the gate; a later one would wait for a writer."""
-    return [pid for pid in machine.tasks("cat")
+    return [pid for pid in machine.spawned("cat")
             if any(name.endswith("/gate") for name, _ in pvmtest.open_files(pid))]
 
 

@@ -177,7 +177,7 @@ def drops_among_successes(tap):
                                                        for number in (2, 3, 4)))
             machine.start(str(machine.tmp / "hosts"))
             console = machine.popen([machine.build.pvm, "add", "n2", "n3", "n4"])
-            pvmtest.wait_until(lambda: "welcome" in machine.log(), "n3 answers", 60, 0.1)
+            machine.await_log("welcome")
             (machine.tmp / "answered").touch()
             console.communicate(timeout=90)
             assert sorted(machine.host_names()[1:]) == ["n2", "n3"], machine.log()
