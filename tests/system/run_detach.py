@@ -217,20 +217,20 @@ def full_disk(desk):
     desk.sh("pvm runs s add b", status=255, err="the order is not stored yet")
     desk.sh("pvm runs s remove --force", status=255, err="pvm halt")
     fill_disk(pid, resource.RLIM_INFINITY)
-    desk.sh("pvm runs s wait; pvm runs s remove; rm go")
+    desk.sh("pvm runs s wait; pvm runs s remove")
     assert len(lines(desk, "out/1/a/stdout")) == 10000
     for role in 0, 1:
+        desk.shut()
         desk.sh(THREE + "--results out './hold {}; seq 9999' ::: %d" % role)
         fill_disk(with_role(desk, *ROLES)[places(desk, "s")[role]], 99)
         desk.go()
-        desk.sh("pvm runs s wait; pvm runs s remove; rm go")
+        desk.sh("pvm runs s wait; pvm runs s remove")
         assert len(lines(desk, "out/1/%d/stdout" % role)) == 10000
 
 
 def files(desk):
     """the program and the inputs travel in the journal, and the jobs' files come back"""
-    desk.script("work",
-                'until [ -e %s/go ]; do sleep 0.02; done; cat base "$1" >"$1.out"' % desk.tmp)
+    desk.script("work", desk.passing("go") + '; cat base "$1" >"$1.out"')
     desk.sh("echo 0 >base; echo 1 >a; echo 2 >b; " + THREE +
             "--workdir ... --copy --basefile base --trc {}.out ./work ::: a")
     desk.sh("pvm runs s add b; rm a b base work")

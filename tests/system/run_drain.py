@@ -7,13 +7,15 @@ import sys
 
 from run_lib import pvmtest, tell
 
-# Its output is the host and the attempt. It waits for the file NAME.go.
+# Its output is the host and the attempt. One that is held waits at the gate NAME.go.
 JOB = """host=$PARALLEL_SSHHOST; : >"$1.on"
-case $1 in held*) until [ -e "$1.go" ]; do sleep 0.02; done;; esac; echo "$host $PVM_ATTEMPT\""""
+case $1 in held*) %s;; esac; echo "$host $PVM_ATTEMPT\""""
 
 
 def prepare(desk):
-    desk.script("job", JOB)
+    desk.script("job", JOB % desk.passing("$1.go"))
+    for name in "held", "held0", "held1", "held2":
+        desk.shut(name + ".go")
     desk.start()
     desk.add("local")
 
@@ -24,7 +26,7 @@ def expect(child, words):
 
 def release(desk, *names):
     for name in names:
-        (desk.tmp / (name + ".go")).touch()
+        desk.go(name + ".go")
 
 
 def hosts(desk):

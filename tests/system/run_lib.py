@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A user's shell for the tests of `pvm run`, and the loop over their stories."""
+import os
 import pathlib
+import select
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
@@ -27,12 +29,22 @@ class Skip(Exception):
 
 
 class Desk(pvmtest.Machine):
-    """`pvm` is in PATH, and `./hold NAME` makes NAME.on and waits for the file `go`."""
+    """`pvm` is in PATH, and `./hold NAME` makes NAME.on and waits for go().
+
+    A gate is open while the file of its name is there. Who finds it shut sleeps on a FIFO, into
+    which go() writes a line for each."""
 
     def __init__(self, build):
         super().__init__(build)
         self.env["PATH"] = "%s:%s" % (build.pvm.parent, self.env["PATH"])
-        self.script("hold", ': >"$1.on"; until [ -e go ]; do sleep 0.02; done; echo "$1"')
+        self.script("hold", ': >"$1.on"; %s; echo "$1"' % self.passing("go"))
+        self.fifos = []  # (gate, descriptor); all stay open, so that nobody blocks in an open()
+        self.shut()
+
+    def clean_up(self):
+        super().clean_up()
+        for _, fifo in self.fifos:
+            os.close(fifo)
 
     def script(self, name, text):
         (self.tmp / name).write_text("#!/bin/sh\n%s\n" % text)
@@ -55,12 +67,27 @@ class Desk(pvmtest.Machine):
     def wait_for(self, *names):
         pvmtest.wait_until(lambda: all((self.tmp / name).exists() for name in names), str(names))
 
-    def go(self):
-        (self.tmp / "go").touch()
+    def passing(self, gate):
+        """The shell's words that wait until |gate| is open."""
+        return '[ -e "{0}/{1}" ] || read -r _ <"{0}/.{1}"'.format(self.tmp, gate)
+
+    def shut(self, gate="go"):
+        """Makes a gate, or shuts an open one."""
+        fifo = self.tmp / ".fifo"
+        os.mkfifo(fifo)
+        pvmtest.give(fifo)
+        self.fifos.append((gate, os.open(fifo, os.O_RDWR | os.O_NONBLOCK)))
+        fifo.rename(self.tmp / ("." + gate))
+        (self.tmp / gate).unlink(missing_ok=True)
+
+    def go(self, gate="go"):
+        if not (self.tmp / gate).exists():
+            (self.tmp / gate).touch()
+            os.write(dict(self.fifos)[gate], b"\n" * select.PIPE_BUF)
 
     def workers(self):
-        daemons = self.daemons().values()
-        return [pid for pid in self.tasks("pvm-run") if pvmtest.parent_of(pid) in daemons]
+        return [pid for daemon in self.daemons().values() for pid in pvmtest.children_of(daemon)
+                if pvmtest.program_of(pid) == "pvm-run"]
 
 
 def tell(stories, tap=None):
