@@ -1,3 +1,9 @@
+# No test can write into the build folder, and without bytecode each worker compiles the package.
+if have_python
+  custom_target('python-bytecode', output: 'bytecode.stamp', capture: true, build_by_default: true,
+    input: python_targets,
+    command: [python, '-m', 'compileall', '-fq', meson.project_build_root() / 'python/pvm'])
+endif
 # The Python package, by pytest. run.py runs its arguments side by side: these tests mostly sleep.
 foreach name, files : {
   'executor': ['test_executor.py', 'test_cpython.py'],
