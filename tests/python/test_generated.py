@@ -1,21 +1,43 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Generated programs compute the same on a standard pool and on pvm.Executor: generated/."""
+import importlib.metadata
+import platform
+
 import pytest
 
+import oracle
 import pvmtest
 from generated import compare
-from helpers import need
+from helpers import HERE
+
+KINDS = ["spawn", "loky", "spawn-hosts", "loky-hosts"]
+RECORDED = 200  # seeds
 
 
-@pytest.mark.parametrize("kind", range(4), ids=["spawn", "loky", "spawn-hosts", "loky-hosts"])
+def recording_of(kind):
+    def version():
+        try:
+            found = [f"{name} {importlib.metadata.version(name)}" for name in packages]
+        except importlib.metadata.PackageNotFoundError:
+            return None
+        return ", ".join([f"Python {platform.python_version()}", *found])
+
+    packages = ["numpy"] + ["joblib"] * (compare.programs.reference_of(kind) == "loky")
+    return oracle.Recording(HERE / f"generated/expected/{KINDS[kind]}.txt",
+                            f"the Python module {packages[-1]}", version)
+
+
+@pytest.mark.parametrize("kind", range(4), ids=KINDS)
 def test_programs_agree(box, kind):
-    if compare.programs.reference_of(kind) == "loky":
-        need("joblib")
     if compare.programs.hosts_of(kind) > 1:
         box.need_own_folders()
-    bench = compare.Bench(box)
-    failure = next(bench.failures(range(kind, pvmtest.size(200, 800), 4)), None)
-    assert not failure, bench.explain(*failure)
+    bench = compare.Bench(box, recording=recording_of(kind))
+    for first, end in (0, RECORDED), (RECORDED, pvmtest.size(RECORDED, 800)):
+        try:
+            failure = next(bench.failures(range(first + kind, end, 4)), None)
+        except oracle.Absent as reason:
+            pytest.skip(str(reason))
+        assert not failure, bench.explain(*failure)
 
 
 def test_a_failing_program_shrinks(box, monkeypatch):

@@ -4,11 +4,12 @@
 
 Status, output, files and log must agree, or `pvm run` must refuse or warn. A line that does neither
 is shrunk and printed. `run_generated.py FIRST COUNT` runs those seeds; with one seed it shows both
-results.
+results. For the lines of `make check`, GNU parallel's results are recorded (lib/oracle.py).
 """
 import collections
 import contextlib
 import csv
+import functools
 import io
 import json
 import os
@@ -19,7 +20,7 @@ import subprocess
 import sys
 
 from run_draw_lib import TOOLS, VARIABLES, draw
-from run_lib import Desk, pvmtest
+from run_lib import Desk, oracle, pvmtest
 import sshbed
 
 AGREEING_SHARE = 0.8  # of all lines; refusals and warnings must stay the exception
@@ -128,6 +129,8 @@ class Place:
         if line.first_values:
             self.step(line, True)
         status, out, err = self.step(line, False)
+        if line.has(*DRY):
+            out = has_one_text(line) and plain(out)
         has_progress = line.has("--progress", "--bar", "--eta")
         of_jobs = re.findall(r"E! .*" if has_progress else r".*E! .*", err)
         return Result(status, out, sorted(of_jobs), files_in(self.folder, line)), err
@@ -154,39 +157,56 @@ class GnuPlace(Place):
 
 class Judge:
     def __init__(self, desk, bed):
-        self.gnu = GnuPlace(desk)
+        self.desk, self.recording = desk, desk.gnu_recording("run_generated")
         self.here = self.there = Place(desk, desk.tmp / "case", ["pvm", "run"])
         if bed:
             self.there = Place(bed.machine, bed.home("north") / "case",
                                ["env", "-C", "case", "pvm", "run", "--no-local"])
             bed.sh("south", "mkdir case")
 
-    def results(self, line):
-        theirs, _ = self.gnu.run(line)
-        ours, err = (self.there if line.is_remote else self.here).run(line)
-        if line.has(*DRY):
-            theirs, ours = (result._replace(out=has_one_text(line) and plain(result.out))
-                            for result in (theirs, ours))
-        return theirs, ours, err
+    @functools.cached_property
+    def gnu(self):
+        self.recording.need_tool()
+        return GnuPlace(self.desk)
+
+    def ours(self, line):
+        return (self.there if line.is_remote else self.here).run(line)
+
+    def theirs(self, line):
+        return self.gnu.run(line)[0]
+
+    def briefly(self, result):
+        """Without the name of the home, which differs each time."""
+        parts = json.loads(json.dumps(result).replace(str(self.desk.tmp), "HOME"))
+        return Result(*map(oracle.brief, parts))
+
+    def recorded(self, line):
+        earlier = line.first_values and line.words(False, True)
+        case = line.words(False), earlier, line.files, has_one_text(line), TOOLS, VARIABLES
+        return Result(*self.recording.answer(case, lambda: self.briefly(self.theirs(line))))
 
     def verdict(self, line):
         """"agree", "WRONG", or the message by which `pvm run` refuses or warns."""
-        theirs, ours, err = results = self.results(line)
-        if theirs == ours:
+        theirs, (ours, err) = self.recorded(line), self.ours(line)
+        if theirs == self.briefly(ours):
             return "agree"
         said = [text for text in MESSAGE.findall(err) if not REPORT.match(text)]
         said += ["docs/run.md: " + row for row, holds in DOCUMENTED.items() if holds(line)]
-        if not said and theirs.status == 255:
-            return "GNU parallel refuses the line"
-        if not said and self.results(line)[0] != theirs:
+        if said or theirs.status == 255:
+            return said[0] if said else "GNU parallel refuses the line"
+        if not self.recording.version():
+            self.last_wrong = line, theirs, self.briefly(ours), err
+            return "WRONG"
+        theirs = self.theirs(line)
+        if theirs == ours or theirs != self.theirs(line):
             return "GNU parallel varies"
-        if not said:
-            self.last_wrong = line, *results
-        return said[0] if said else "WRONG"
+        self.last_wrong = line, theirs, ours, err
+        return "WRONG"
 
     def shrink(self):
         """The smallest line that is wrong as the last one was, with its results."""
-        while any(self.verdict(line) == "WRONG" for line in self.last_wrong[0].smaller()):
+        while self.recording.version() and any(self.verdict(line) == "WRONG"
+                                               for line in self.last_wrong[0].smaller()):
             pass
         return self.last_wrong
 
@@ -196,7 +216,7 @@ class Judge:
         told = ["pvm run %s%s" % ("--no-local " * line.is_remote, shlex.join(words)),
                 "lists %r, input %r, earlier %d" % (files, stdin, line.first_values), "said " + err]
         for name, one, other in zip(Result._fields, theirs, ours):
-            if name == "files":
+            if isinstance(one, dict) and isinstance(other, dict):
                 one, other = ({key: these[key] for key in these if those.get(key) != these[key]}
                               for these, those in ((one, other), (other, one)))
             if one != other:
@@ -214,7 +234,8 @@ def compare(tap, judge, seeds):
         examples.setdefault(kind, seed)
         if verdict == "WRONG" or len(seeds) == 1:
             tap.ok(verdict != "WRONG", "seed %d" % seed)
-            shown = judge.shrink() if verdict == "WRONG" else (line, *judge.results(line))
+            shown = (judge.shrink() if verdict == "WRONG" else
+                     (line, judge.theirs(line), *judge.ours(line)))
             print("".join("# %s\n" % text for text in judge.describe(*shown)), end="")
         if counts.total() % 1000 == 0:
             print("# %d lines are done" % counts.total(), flush=True)
@@ -229,8 +250,6 @@ def main():
     build, tap = pvmtest.require_build(), pvmtest.Tap()
     first, count = map(int, sys.argv[1:] or (1, pvmtest.size(200, 1000)))
     with Desk(build) as desk, contextlib.ExitStack() as stack:
-        if "GNU" not in desk.sh("parallel --version || :"):
-            pvmtest.skip_all("GNU parallel is not installed")
         manual = (build.source / "docs/run.md").read_text()
         tap.ok(all(row in manual for row in DOCUMENTED), "the manual has the known differences")
         (desk.tmp / "bin").mkdir()
@@ -249,7 +268,11 @@ def main():
                                                  shared=[desk.tmp / "bin"]))
             outcome = north.run(["pvm", "add", "south"])
             assert outcome.status == 0, outcome
-        compare(tap, Judge(desk, bed), range(first, first + count))
+        try:
+            with tap.story("GNU parallel's results are known"):
+                compare(tap, Judge(desk, bed), range(first, first + count))
+        except oracle.Absent as reason:
+            tap.skip("lines without a recorded result", reason)
     return tap.done()
 
 

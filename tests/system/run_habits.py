@@ -145,7 +145,7 @@ def main():
     tap = pvmtest.Tap()
     with Desk(pvmtest.require_build()) as desk:
         desk.start()
-        asks_gnu = pvmtest.size(False, True) and "GNU" in desk.sh("parallel --version || :")
+        asks_gnu = pvmtest.FULL and desk.gnu_version()
         for line, output in SAME:
             with tap.story(line.replace("#", "N")):
                 desk.sh(line.replace("RUN", "pvm run -k"), output, 0, "")

@@ -6,6 +6,7 @@ import select
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import oracle  # noqa: E402
 import pvmtest  # noqa: E402
 
 
@@ -64,6 +65,14 @@ class Desk(pvmtest.Machine):
     def sh(self, line, out=None, status=0, err=None):
         return self.end(self.popen(["bash", "-c", line]), out, status, err)
 
+    def gnu_version(self):
+        """Empty without GNU parallel. Another package has a program of that name."""
+        return self.sh("parallel --version 2>&1 | grep -m1 '^GNU parallel' || :").strip()
+
+    def gnu_recording(self, name):
+        path = pathlib.Path(__file__).resolve().parent / "expected" / (name + ".txt")
+        return oracle.Recording(path, "GNU parallel", self.gnu_version)
+
     def wait_for(self, *names):
         pvmtest.wait_until(lambda: all((self.tmp / name).exists() for name in names), str(names))
 
@@ -100,6 +109,6 @@ def tell(stories, tap=None):
         try:
             with tap.story(story.__doc__), Desk(build) as desk:
                 story(desk)
-        except Skip as reason:
+        except (Skip, oracle.Absent) as reason:
             tap.skip(story.__doc__, reason)
     return tap.done()

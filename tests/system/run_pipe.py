@@ -39,6 +39,7 @@ LINES = [
     ("RUN --pipe --block 1MB wc <n", "", 255, "takes a size"),
     ("RUN --pipe --rrs wc <n", "", 255, "--rrs"),
 ]
+RECORDED = 5  # of the drawn cases; none has --csv, for which GNU parallel needs a further package
 # Its worker takes it for another computer, and it has its own empty folder `data`.
 FAR = """exec unshare --map-root-user -mu sh -c \
     'hostname far; mount -t tmpfs none "$0"; exec "$@"' %s/data %s "$@" """
@@ -64,16 +65,18 @@ def random_case(rng, csv):
 
 def gnu_parallel(desk):
     """GNU parallel cuts streams and files at the same places"""
-    if "GNU" not in desk.sh("parallel --version || :"):
-        raise Skip("GNU parallel is not installed")
+    def cut(*program):
+        return desk.end(desk.popen(["bash", "-c", '"$@" <in', "-", *program, *words]))
+
+    recording = desk.start().gnu_recording("run_pipe")
     rng = random.Random(os.environ.get("PVM_TEST_SEED", "1"))
-    csv = desk.start().sh("perl -MText::CSV -e 1 && echo --csv; :").split()
-    for _ in range(pvmtest.size(5, 150)):
-        options, stream = random_case(rng, csv)
+    csv = desk.sh("perl -MText::CSV -e 1 && echo --csv; :").split() if pvmtest.FULL else []
+    for number in range(pvmtest.size(RECORDED, 150)):
+        options, stream = random_case(rng, csv if number >= RECORDED else [])
+        words = ["-k", *options, "cat; echo '|'"]
         (desk.tmp / "in").write_bytes(stream)
-        ours, theirs = (desk.end(desk.popen(["bash", "-c", '"$@" <in', "-", *program, "-k",
-                                             *options, "cat; echo '|'"]))
-                        for program in (["pvm", "run"], ["parallel"]))
+        ours = cut("pvm", "run")
+        theirs = recording.answer([words, stream.decode()], lambda: cut("parallel"))
         assert ours == theirs, (options, stream, ours, theirs)
 
 

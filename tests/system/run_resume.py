@@ -4,13 +4,13 @@
 import csv
 import json
 import os
-import shutil
+import re
 import sys
 
-from run_lib import Desk, pvmtest
+from run_lib import Desk, oracle, pvmtest
 
 # R resumes by the log l. `log NUMBER STATUS COMMAND ...` adds lines to it, with printf's escapes.
-PRELUDE = r"""mkdir %d; cd %d
+PRELUDE = r"""mkdir -p %d; cd %d
 R() { pvm run -k -q --log l --resume "$@"; }
 log() { printf '%%s\th0\t1.000\t     0.001\t0\t0\t%%s\t0\t%%b\n' "$@" >>l; }
 """
@@ -84,14 +84,18 @@ COMMON = [
     ("RUN --results t.TSV --header : 'echo {b} >&2; exit 3' ::: b 1 ::: a 2", "cut -f1,5- t.TSV"),
     ("RUN --joblog l 'echo {}; exit 2' ::: 'a b' c", "cut -f1,5- l"),
 ]
-# One program ends the run that the other began.
+# One program ends the run that the other began: (the lines, of which GNU parallel has every other
+# from the second on and leaves only its log, their output).
 SHARED = [
-    (r"""printf "a=b\n\n'c\n" >i; head -n3 i | parallel -k --joblog l echo -x={}; echo d >>i;"""
-     "R echo -x={} <i", "-x=a=b\n-x=\n-x='c\n-x=d\n"),
-    (r"parallel -0 --joblog l cat ::: $'a\nb' 2>&-; echo 1 >$'a\nb'; R --retry-failed", "1\n"),
-    ("R cat ::: 'a b' 2>&-; echo 1 >'a b'; parallel --joblog l --retry-failed", "1\n"),
-    ("seq 2 | parallel -k --joblog l --pipe -N1 cat; seq 3 | R --pipe -N1 cat;"
-     "seq 4 | parallel -k --joblog l --resume --pipe -N1 cat | cat", "1\n2\n3\n4\n"),
+    ([r"""printf "a=b\n\n'c\n" >i""", "parallel -k -j1 --joblog l echo -x={} <i",
+      "echo d >>i; R echo -x={} <i"], "-x=a=b\n-x=\n-x='c\n-x=d\n"),
+    ([":", r"parallel -0 --joblog l cat ::: $'a\nb' 2>&-", r"echo 1 >$'a\nb'; R --retry-failed"],
+     "1\n"),
+    (["R cat ::: 'a b' 2>&-; echo 1 >'a b'", "parallel --joblog l --retry-failed"], "1\n"),
+    ([":", "seq 2 | parallel -k -j1 --joblog l --pipe -N1 cat", "seq 3 | R --pipe -N1 cat",
+      "seq 4 | parallel -k --joblog l --resume --pipe -N1 cat | cat"], "1\n2\n3\n4\n"),
+    ([":", "parallel -k --joblog l echo ::: a", "pvm run --log l --resume echo ::: a b 2>&1",
+      "parallel -k --joblog l --resume echo ::: a b c"], "a\nb\nc\n"),
 ]
 
 
@@ -103,6 +107,10 @@ class Folders:
 
     def sh(self, line, out=None, err=None):
         self.count += 1
+        return self.again(line, out, err)
+
+    def again(self, line, out=None, err=None):
+        """In the folder of the last line."""
         return self.desk.sh(PRELUDE % (self.count, self.count) + line + "\n:", out, 0, err)
 
 
@@ -139,16 +147,53 @@ def without_times(table):
     return [row[:1] + row[4:] for row in csv.reader(table.splitlines(keepends=True))]
 
 
+def same_files(folders, recording, line, shown):
+    def leaves(program):
+        text = folders.sh("%s; %s" % (line.replace("RUN", program), shown or ":"))
+        return text if shown else without_times(text)
+
+    ours = leaves("pvm run -k")
+    theirs = recording.answer([line, shown], lambda: leaves("parallel -k"))
+    assert ours and ours == theirs, (ours, theirs)
+
+
+def steady(log):
+    """The text of |log| with the same times in each line."""
+    text = log.read_text() if log.exists() else ""
+    return re.sub(r"\t\d+\.\d{3}\t[ \d]{6}\.\d{3}\t", "\t1700000000.000\t     0.001\t", text)
+
+
+def turn_of_gnu(folders, recording, lines):
+    """The output of the last of |lines|, whose log is then in the folder."""
+    def ask():
+        log.unlink(missing_ok=True)
+        if before:
+            log.write_text(before)
+        return folders.again(lines[-1]), steady(log)
+
+    log = folders.desk.tmp / str(folders.count) / "l"
+    before = steady(log)
+    out, after = recording.answer([lines, before], ask)
+    log.write_text(after)
+    return out
+
+
+def take_turns(folders, recording, lines, expected):
+    out = folders.sh(lines[0])
+    for number in range(1, len(lines)):
+        out += (turn_of_gnu(folders, recording, lines[:number + 1]) if number % 2 else
+                folders.again(lines[number]))
+    assert out == expected, out
+
+
 def beside_parallel(tap, folders):
+    recording = folders.desk.gnu_recording("run_resume")
     for line, shown in COMMON:
         with tap.story("as GNU parallel: " + line.replace("#", "N")):
-            ours, theirs = (folders.sh("%s; %s" % (line.replace("RUN", name), shown or ":"))
-                            for name in ("pvm run -k", "parallel -k"))
-            assert ours and (ours == theirs if shown else
-                             without_times(ours) == without_times(theirs)), (ours, theirs)
-    for line, out in SHARED:
-        with tap.story(line):
-            folders.sh(line, out)
+            same_files(folders, recording, line, shown)
+    for lines, out in SHARED:
+        with tap.story("; ".join(lines)):
+            take_turns(folders, recording, lines, out)
 
 
 def main():
@@ -162,10 +207,10 @@ def main():
         for story in (tables, killed_in_a_row, large_log):
             with tap.story(story.__doc__):
                 story(folders)
-        if shutil.which("parallel") and "GNU" in desk.sh("parallel --version || :"):
+        try:
             beside_parallel(tap, folders)
-        else:
-            tap.skip("GNU parallel writes the same files", "GNU parallel is not installed")
+        except oracle.Absent as reason:
+            tap.skip("GNU parallel writes the same files", reason)
     return tap.done()
 
 

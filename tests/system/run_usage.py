@@ -12,7 +12,7 @@ import sys
 
 from run_lib import Desk, Skip, pvmtest, skips_line, tell
 
-# GNU parallel must give the same: (line with RUN for the program, output, status).
+# (line with RUN for the program, output, status); `make check-all` asks GNU parallel too.
 COMMON = [
     ("RUN echo {#}:{} ::: a b", "1:a\n2:b\n", 0),
     ("RUN echo {.},{/},{//},{/.} ::: a.b/c a/.rc a/b/ /a x.t.gz",
@@ -93,7 +93,7 @@ OWN = [
 
 def gnu_parallel(desk):
     """GNU parallel agrees on the common lines, and the two resume each other's logs"""
-    if "GNU" not in desk.sh("parallel --version || :"):
+    if not desk.gnu_version():
         raise Skip("GNU parallel is not installed")
     for line, *expected in COMMON:
         desk.sh(line.replace("RUN", "parallel -k"), *expected)
@@ -188,8 +188,8 @@ def main():
                 continue
             with tap.story(line.replace("#", "N")):
                 desk.sh(line.replace("RUN", "pvm run -k"), *expected)
-    return tell([gnu_parallel, odd_values, events, progress, copies, nodes, several_runs, fish],
-                tap)
+    return tell([gnu_parallel] * pvmtest.FULL +
+                [odd_values, events, progress, copies, nodes, several_runs, fish], tap)
 
 
 if __name__ == "__main__":

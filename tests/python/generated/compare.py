@@ -19,6 +19,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = str(HERE), str(HERE.parent), str(HERE.parent.parent / "lib")
 import helpers  # noqa: E402
+import oracle  # noqa: E402
 import programs  # noqa: E402
 import pvmtest  # noqa: E402
 
@@ -43,8 +44,10 @@ def _write(folder, tagged, column):
 
 
 class Bench:
-    def __init__(self, box, python=sys.executable):
-        self.box, self.python = box, python
+    """With a |recording| the standard pool runs only to explain a difference."""
+
+    def __init__(self, box, python=sys.executable, recording=None):
+        self.box, self.python, self.recording = box, python, recording
         self.folder = box.tmp / "project"
         box.fake_nodes()
         box.own_folder_on("node1", self.folder, box.tmp / "other")
@@ -66,16 +69,31 @@ class Bench:
             self.errors = outcome.err
         return dict(json.loads(line) for line in outcome.out.splitlines() if line.endswith("]]"))
 
+    def _expected(self, tagged, reference, got):
+        expected = self._results(tagged, reference)
+        if any(LOKY_RACE in str(expected[tag]) and expected[tag] != got.get(tag)
+               for tag in expected):
+            expected = self._results(tagged, reference)
+        return expected
+
+    def _is_as_recorded(self, tagged, reference, got):
+        def briefly(results):
+            return [oracle.brief(results.get(tag)) for tag in tagged]
+
+        common = reference, sys.version_info[:2], programs.HEAD, (HERE / "kit.py").read_text()
+        cases = [(common, program.text(tag), program.files) for tag, program in tagged.items()]
+        return got.keys() == tagged.keys() and briefly(got) == self.recording.answers(
+            cases, lambda: briefly(self._expected(tagged, reference, got)))
+
     def differences(self, batch):
         """For programs of one kind: None, or both results. The first is None if it is invalid."""
         tagged, seed = {f"p{n}": program for n, program in enumerate(batch)}, batch[0].seed
         _write(self.box.tmp / "other", tagged, 1)
         self._compile(programs.script(tagged))
-        expected = self._results(tagged, programs.reference_of(seed))
         got = self._results(tagged, "pvm", *["node1"] * (programs.hosts_of(seed) - 1))
-        if any(LOKY_RACE in str(expected[tag]) and expected[tag] != got.get(tag)
-               for tag in expected):
-            expected = self._results(tagged, programs.reference_of(seed))
+        if self.recording and self._is_as_recorded(tagged, programs.reference_of(seed), got):
+            return [None] * len(batch)
+        expected = self._expected(tagged, programs.reference_of(seed), got)
         return [None if tag in got and got[tag] == expected.get(tag) else
                 (expected.get(tag), got.get(tag)) for tag in tagged]
 
@@ -97,6 +115,7 @@ class Bench:
             program = smaller[-1]
 
     def explain(self, program, pair):
+        self.recording = None
         note = "only beside the other programs of its script"
         if self.differences([program])[0]:
             small = self.shrink(program)
