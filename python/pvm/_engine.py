@@ -94,7 +94,8 @@ class Engine(Loop):
             self._tell_wait_at = math.inf
             return ""
         now = time.monotonic()
-        self._tell_wait_at = min(self._tell_wait_at, now + _needs.UNSERVED_S)
+        if self._tell_wait_at == math.inf:
+            self._tell_wait_at = now + _needs.unserved_s()
         return _needs.explain_wait(self._origin.needs) if now >= self._tell_wait_at else ""
 
     def warn(self, text: str) -> None:

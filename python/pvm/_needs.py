@@ -60,6 +60,10 @@ def refusal(needs: Needs, problems: list[str]) -> str:
             "Ask for less, add a host, or correct one by slots= or gpus=")
 
 
+def unserved_s() -> float:
+    return UNSERVED_S * int(_core.setting("PVM_PATIENCE"))
+
+
 def explain_wait(needs: Needs) -> str:
     return ("calls wait for resources that other runs have; each needs " +
             _core.describe_needs(needs))

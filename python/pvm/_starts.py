@@ -8,7 +8,7 @@ import math
 import time
 from collections.abc import Iterator
 
-from . import _session, lib
+from . import _core, _session, lib
 from .messages import Message
 from .task import Output
 
@@ -40,7 +40,8 @@ class Starts:
         """Its notice has come."""
         waits = waits and tid not in self._complete and any(
             host.hi_tid == lib.tidtohost(tid) for host in _session.host_table())
-        self._deadlines[tid] = time.monotonic() + (REST_S if waits else 0)
+        rest_s = REST_S * int(_core.setting("PVM_PATIENCE")) if waits else 0
+        self._deadlines[tid] = time.monotonic() + rest_s
 
     def over(self) -> Iterator[tuple[int, str]]:
         """The tasks that are over, each once and with its output."""

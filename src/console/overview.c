@@ -9,6 +9,7 @@
 #include "console/reach.h"
 #include "health/waits.h"
 #include "health/words.h"
+#include "settings/settings.h"
 
 #include <pthread.h>
 #include <string.h>
@@ -213,7 +214,7 @@ static void ask_due_tasks(struct gathering *gathering, double limit_s)
     const size_t wanted = MIN_OF(count_due(&gathering->overview->tasks), (size_t)THREADS_MAX);
     size_t count = 0;
     gathering->next = 0;
-    gathering->deadline_s = now_s() + limit_s;
+    gathering->deadline_s = now_s() + limit_s * settings_get(SETTING_PVM_PATIENCE).number;
     while (count + 1 < wanted && pthread_create(&threads[count], NULL, ask_tasks, gathering) == 0)
         count++;
     ask_tasks(gathering);

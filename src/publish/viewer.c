@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "publish/post.h"
+#include "settings/settings.h"
 
 #include <inttypes.h>
 #include <pvm3.h>
@@ -242,7 +243,8 @@ static bool is_awaited(const struct viewer *viewer, const struct watched *only)
 /* Waits for |only|, or for all. A run that ends never answers, so the list is read again. */
 static int await(struct viewer *viewer, const struct watched *only, uint64_t wait_us)
 {
-    const uint64_t end_us = post_now_us() + wait_us;
+    const uint64_t patience = (uint64_t)settings_get(SETTING_PVM_PATIENCE).number;
+    const uint64_t end_us = post_now_us() + wait_us * patience;
     int status = 0;
     for (uint64_t now; status >= 0 && is_awaited(viewer, only) && (now = post_now_us()) < end_us;)
         if ((status = receive(viewer, MIN_OF(end_us - now, LIST_AGAIN_US))) == 0)

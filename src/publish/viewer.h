@@ -39,7 +39,8 @@ struct viewer {
     uint32_t last_number;
 };
 
-/* These return 0 or an error of PVM. A viewer begins as zeros. */
+/* These return 0 or an error of PVM. A viewer begins as zeros. The setting PVM_PATIENCE multiplies
+ * each |wait_us|. */
 
 /* Brings |runs| up to date. It returns when all have answered, or after |wait_us|; a run that was
  * silent before is not waited for again. Runs that are gone stay until viewer_forget(). */

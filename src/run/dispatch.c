@@ -6,6 +6,7 @@
 #include "jobs/run_report.h"
 #include "os/clock.h"
 #include "run/detached/custody.h"
+#include "settings/settings.h"
 #include "wire/tid.h"
 
 #include <inttypes.h>
@@ -315,7 +316,8 @@ static void offers_answer(struct dispatch *dispatch, uint64_t now)
         return;
     }
     if (!dispatch->tell_wait_us)
-        dispatch->tell_wait_us = now + UNSERVED_US;
+        dispatch->tell_wait_us = now +
+                                 UNSERVED_US * (uint64_t)settings_get(SETTING_PVM_PATIENCE).number;
     if (!dispatch->has_told_wait) {
         dispatch->has_told_wait = now >= dispatch->tell_wait_us;
         dispatch->due_us = MIN_OF(dispatch->due_us, dispatch->tell_wait_us);

@@ -25,6 +25,7 @@ from waiting import STEP_LIMIT_S, Failure, eventually, wait_until  # noqa: F401
 
 FOLDER_DEPTH_MAX = 2  # of a host's own PVM_TMP, below that of its Machine
 FULL = os.environ.get("PVM_TEST_FULL") == "1"
+PATIENCE = 20  # so no run is silent on a busy computer; a test of such a deadline sets 1
 # The user who runs the product. A test with the tag `root` puts AS_USER before each command that is
 # not meant for root; Machine does so itself. In `unshare --map-root-user` uid 0 is that user.
 IS_MAPPED_USER = read_proc(os.getpid(), "uid_map").split()[2:] == [b"1"]
@@ -203,7 +204,7 @@ class Machine:
                 if not k.startswith(("PVM", "XDG_", "SLURM")) or k.startswith("PVM_TEST")}
         keep.update(
             HOME=str(self.tmp), PVM_TMP=str(self.tmp), PVM_VMID=self.vmid, PVM_ALLOW_ROOT="1",
-            PVM_DPATH=str(build.pvmd), LC_ALL="C",
+            PVM_DPATH=str(build.pvmd), LC_ALL="C", PVM_PATIENCE=str(PATIENCE),
             LD_LIBRARY_PATH="%s:%s" % (build.lib, build.lib.parent / "libgpvm"),
             PVM_PATH=":".join(str(p) for p in (build.helpers, build.examples)))
         keep.update(environment or {})

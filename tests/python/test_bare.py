@@ -243,8 +243,7 @@ def test_a_script_travels_with_the_package(box):
         assert package.startswith(str(cache)) == (task.host == "node1")
 
 
-def test_the_notice_of_a_survey_may_overtake_its_output(box, monkeypatch):
-    monkeypatch.setattr("pvm._starts.REST_S", 3600)
+def test_the_notice_of_a_survey_may_overtake_its_output(box):
     bare(box, "node1")
     pvm.add_hosts("node1")
     watch = _protocol.Channel.watch
@@ -349,8 +348,8 @@ def paused_client(box, cache):
     with open("env/noise", "wb") as file:
         file.write(os.urandom(8 * _cache.PIECE_BYTES))
     client = box.popen(["env/bin/python", box.write("paused.py", PAUSES + SHIPS)])
-    wait_until(lambda: ") T " in open(f"/proc/{client.pid}/stat").read() and
-               list(cache.glob("new.*/bin")), "the copy is under way")
+    wait_until(lambda: pvmtest.is_stopped(client.pid) and list(cache.glob("new.*/bin")),
+               "the copy is under way")
     return client
 
 

@@ -143,12 +143,13 @@ def tell_end_at_once(channel, tid):
 
 
 @pytest.mark.parametrize("job", [None, "late"])
-@pytest.mark.parametrize("rest_s, output_s, cause", [(3600, 0.2, "cause"), (0.1, 3600, "see")])
-def test_a_failed_start_waits_a_while_for_its_output(vm, job, rest_s, output_s, cause):
+@pytest.mark.parametrize("patience, output_s, cause", [(1000, 0.2, "cause"), (1, 3600, "see")])
+def test_a_failed_start_waits_a_while_for_its_output(vm, job, patience, output_s, cause):
+    os.environ["PVM_PATIENCE"] = str(patience)
     words = ["-c", f"import time; time.sleep({output_s}); print('cause')"]
     with (mock.patch.object(_launch, "python_arguments", return_value=words),
           mock.patch.object(_protocol.Channel, "watch", tell_end_at_once),
-          mock.patch.object(_starts, "REST_S", rest_s),
+          mock.patch.object(_starts, "REST_S", 0.1),
           pytest.raises(pvm.Error, match=f"ends at its start on h0: {cause}"),
           pvm.Executor(1, job=job) as ex):
         ex.submit(abs, 1).result()

@@ -7,7 +7,7 @@ import pytest
 
 import pvm
 import work
-from pvmtest import wait_until
+from pvmtest import is_alive, wait_until
 
 
 @pytest.fixture
@@ -18,7 +18,7 @@ def gpus(box):
     return box
 
 
-def test_a_worker_has_its_devices_before_its_initializer(gpus, caplog, monkeypatch):
+def test_a_worker_has_its_devices_before_its_initializer(gpus, caplog):
     def note():
         pvm.seen = os.environ["CUDA_VISIBLE_DEVICES"], os.environ["OPENBLAS_NUM_THREADS"]
 
@@ -26,7 +26,6 @@ def test_a_worker_has_its_devices_before_its_initializer(gpus, caplog, monkeypat
         work.hold(name, "go")
         return pvm.me().host, *pvm.seen
 
-    monkeypatch.setattr("pvm._needs.UNSERVED_S", 3600)
     os.environ.pop("OPENBLAS_NUM_THREADS", None)
     with pvm.Executor(initializer=note, cpus=2, gpus=1, memory="1M") as ex:
         futures = [ex.submit(look, name) for name in "ab"]
@@ -57,17 +56,16 @@ def test_an_idle_executor_gives_way_and_goes_on(gpus):
     with pvm.Executor(gpus=2) as first, pvm.Executor(gpus=0.5) as second:
         pid = first.submit(os.getpid).result(60)
         assert second.submit(os.getenv, "PVM_GPUS").result(60) in "01"
-        assert not os.path.exists(f"/proc/{pid}/cwd")
+        assert not is_alive(pid)
         assert first.submit(os.getenv, "PVM_GPUS").result(60) == "0,1"
 
 
-def test_a_wait_for_resources_is_explained(gpus, caplog, monkeypatch):
+def test_a_wait_for_resources_is_explained(gpus, caplog):
     reason = "calls wait for resources that other runs have; each needs 1 GPU"
     with pvm.Executor(gpus=2) as first, pvm.Executor(gpus=1, name="late") as second:
-        with monkeypatch.context() as patch:
-            patch.setattr("pvm._needs.UNSERVED_S", 3600)
-            first.submit(work.hold, "a", "go")
-            gpus.await_file("a")
+        first.submit(work.hold, "a", "go")
+        gpus.await_file("a")
+        os.environ["PVM_PATIENCE"] = "1"
         results = second.map(abs, [1, -2])
         try:
             wait_until(lambda: reason in caplog.text, "the warning")

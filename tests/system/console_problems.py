@@ -123,6 +123,8 @@ def main():
     def run(story):
         with webbed.Web(build) as machine:
             machine.env["PVM_DEAD_AFTER"] = "600"  # a stopped host stays silent until it is killed
+            if story is waiting_run:
+                machine.env["PVM_PATIENCE"] = "1"
             story(machine.start())
     build, tap = pvmtest.require_build(), pvmtest.Tap()
     pvmtest.end_on_signals()

@@ -93,7 +93,7 @@ def awaited(desk):
     run = desk.begin("pvm run --no-local ./job ::: held")
     desk.wait_for("held.on")
     run.send_signal(signal.SIGSTOP)
-    drain = desk.begin("pvm delete --drain h0", bufsize=0)
+    drain = desk.begin("env PVM_PATIENCE=1 pvm delete --drain h0", bufsize=0)
     expect(drain, "h0 waits for job: it does not answer")
     run.send_signal(signal.SIGCONT)
     expect(drain, "h0 waits for job: it is controlled from there")

@@ -81,7 +81,7 @@ def one_computer(desk):
     first = desk.begin("pvm run --gpus 1 ./job ::: 1 2")
     desk.wait_for("gpu0.on", "gpu1.on")
     second = desk.begin("env PVM_VMID=other PVM_HOST_GPUS=2 PVM_POOL=local PVM_SIZE=2 "
-                        "pvm run --gpus 2 test -e ::: go", bufsize=0)
+                        "PVM_PATIENCE=1 pvm run --gpus 2 test -e ::: go", bufsize=0)
     await_notice(second)
     desk.go()
     desk.end(first)
@@ -95,10 +95,10 @@ def dead_worker(desk, prefix):
     first = desk.begin("pvm run --gpus 1 ./job ::: 1")
     desk.wait_for("left.on")
     worker, = desk.workers()
-    guard, = [pid for pid in desk.tasks("pvm-run") if pvmtest.parent_of(pid) == worker]
+    guard, = [pid for pid in pvmtest.children_of(worker) if pvmtest.program_of(pid) == "pvm-run"]
     for pid in guard, worker, first.pid:
         pvmtest.end_pid(pid)
-    second = desk.begin("pvm run --gpus 1 test -e ::: go", bufsize=0)
+    second = desk.begin("env PVM_PATIENCE=1 pvm run --gpus 1 test -e ::: go", bufsize=0)
     await_notice(second)
     desk.go()
     desk.end(second)

@@ -32,12 +32,6 @@ def seen(desk, name="", **wanted):
     return found[0]
 
 
-def answer(desk, line):
-    """The output of |line| once the run answers in time."""
-    return pvmtest.wait_until(lambda: "does not answer" not in (text := desk.sh(line)) and text,
-                              "the run answers " + line)
-
-
 def shows(desk):
     """runs shows counts, running inputs and failures with their last lines, as plain text"""
     desk.script("work", WORK)
@@ -48,10 +42,10 @@ def shows(desk):
     assert shown["rate"] > 0 and shown["left"] > 0, shown
     assert [job["command"] for job in shown["running_jobs"]] == ["./work held1", "./work held2"]
     assert [job["job"] for job in shown["recent"]] == [2, 3, 4], shown
-    lines = answer(desk, "pvm runs").splitlines()
+    lines = desk.sh("pvm runs").splitlines()
     assert lines[0].split() == "NAME KIND HOST STATE DONE RUNNING FAILED RATE LEFT".split()
     assert lines[1].split()[:7] == ["work", "run", shown["host"], "running", "3/6", "2", "1"]
-    text = answer(desk, "pvm runs work")
+    text = desk.sh("pvm runs work")
     for part in ("./work held2\n", "./work bad\n", "exit status 3\n", shown["host"],
                  "| no \\x1b[2Jmodel \\xff\\x00\n"):
         assert part in text, text
@@ -135,9 +129,8 @@ def open_input(desk):
     run.stdin.write(b"1\n2\n")
     run.stdin.flush()
     first = seen(desk, state="idle", done=2, total=2, total_final=False)
-    assert first["name"] == "job.sh" and " 2/2+ " in answer(desk, "pvm runs")
-    os.kill(*[pid for pid in desk.tasks("pvm-run") if pvmtest.parent_of(pid) == run.pid],
-            signal.SIGKILL)
+    assert first["name"] == "job.sh" and " 2/2+ " in desk.sh("pvm runs")
+    os.kill(*pvmtest.children_of(run.pid), signal.SIGKILL)
     run.stdin.write(b"3\n")
     run.stdin.flush()
     assert seen(desk, done=3, id=first["id"])["tid"] != first["tid"]
@@ -159,12 +152,15 @@ def stopped(desk):
     if seen(desk, listed[0], running=1)["running_jobs"][0]["command"] != "./hold a":
         listed.reverse()
     runs[0].send_signal(signal.SIGSTOP)
-    order = desk.begin("pvm runs %s cancel" % listed[0])
-    text = desk.sh("pvm runs")
+    patient = desk.begin("env PVM_PATIENCE=1000 pvm runs")
+    order = desk.begin("env PVM_PATIENCE=1 pvm runs %s cancel" % listed[0])
+    text = desk.sh("PVM_PATIENCE=1 pvm runs")
     assert " silent " in text and listed[0] + " does not answer" in text, text
     desk.sh("pvm runs %s pause" % listed[1])
     desk.end(order, "", 1, "it will cancel when it goes on")
+    assert patient.poll() is None, "PVM_PATIENCE has no effect"
     runs[0].send_signal(signal.SIGCONT)
+    assert "does not answer" not in desk.end(patient)
     desk.end(runs[0], "", 255, "cancelled")
     desk.go()
     desk.end(runs[1], "b\n")

@@ -116,7 +116,7 @@ def other_runs(web, page):
     page.open(web)
     web.pvm("run", "--detach", "--name", "hog", "--gpus", "1", "sleep", ":::", "3600")
     page.see("#runs", r"hog\s+running.*0 of 1 jobs ended.*1 running.*Detached on h0.*Results: ")
-    web.env["PYTHONPATH"] = str(package)
+    web.env.update(PYTHONPATH=str(package), PVM_PATIENCE="1")
     script = web.popen([sys.executable, "-c", "import pvm, sys\n"
                         "with pvm.Executor(gpus=1, name='fit') as ex:\n"
                         "    ex.submit(int, 'x'), sys.stdin.read()"],
