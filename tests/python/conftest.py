@@ -17,17 +17,12 @@ LIMIT_S = int(os.environ.get("PVM_TEST_LIMIT_S", 300))
 
 
 def pytest_addoption(parser):
-    parser.addoption("--seeds", type=int, default=pvmtest.size(2, 5), help="for each kind of kill")
+    parser.addoption("--seeds", type=int, default=pvmtest.size(0, 3), help="for each kind of kill")
     parser.addoption("--compile", action="store_true", help="compile PVM for each wheel")
 
 
 def pytest_configure(config):
     config.real_stderr = os.dup(sys.__stderr__.fileno())
-
-
-def pytest_generate_tests(metafunc):
-    if "seed" in metafunc.fixturenames:
-        metafunc.parametrize("seed", range(metafunc.config.getoption("seeds")))
 
 
 @pytest.fixture(autouse=True)

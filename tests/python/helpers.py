@@ -56,7 +56,13 @@ class Sandbox(pvmtest.Machine):
                              **{"stderr": None, **more})
         return process, pvmtest.Lines(process)
 
+    def started(self, module):
+        """Pids of the daemons' descendants that run `module`."""
+        return sorted(pid for daemon in self.daemons().values()
+                      for pid in pvmtest.descendants_of(daemon) if module in pvmtest.words_of(pid))
+
     def running(self, module):
+        """The same with orphans, to see that all have ended."""
         return [pid for pid in self.processes() if module in pvmtest.words_of(pid)]
 
     def await_file(self, name):

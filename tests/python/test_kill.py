@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""kill -9 at a drawn moment of a map: each item has one right result, and no process is left.
+"""kill -9 during a map: each item has one right result, and no process is left.
 
-The last item waits for the kill, so the map cannot be over before it. --seeds=50 is the long form.
+The last item waits for the kill, so the map cannot be over before it. `make check` has the SCRIPTED
+cases, and `make check-all` drawn ones too; --seeds=50 is the long form.
 """
 import random
 import time
-
-import pytest
+from typing import NamedTuple
 
 import pvm
 from pvmtest import end_pid, wait_until
@@ -31,50 +31,76 @@ CLIENT = """
 """
 
 
-def first(find, what):
-    found = []
-    wait_until(lambda: found.extend(find()) or found, what, step_s=0.002)
-    return sorted(found)
+class Case(NamedTuple):
+    victim: str
+    options: dict  # of the executor
+    seen: int  # results before the kill
+    submits: bool = False
+    pause_s: float = 0.0005  # of an item
+    delay_s: float = 0  # of the kill
+    worker: int = 0  # which of them is the victim
 
 
-def victims(kind, box, draw, client):
-    daemons = box.daemons()
-    if kind == "worker":
-        return [draw.choice(first(lambda: box.running("pvm.worker"), "a worker runs"))]
-    if kind == "leader":
-        leader, = first(lambda: [task for task in pvm.tasks()
-                                 if task.task == pvm.mailbox.get("pvm.job.j.leader")], "one leads")
-        pvm.lib.exit()
-        return [draw.choice([leader.pid, leader.pid, daemons[leader.host]])]
-    if kind == "client":
-        return [client.pid] + draw.choice([[], [daemons["h0-1"]]])
-    own = "h0-1" if box.master else "h0"
-    return [daemons[{"host": "h0-2", "master": "h0", "own daemon": own}[kind]]]
+JOB, STORED = dict(job="j", store=None), dict(job="j", store="store")
+SCRIPTED = [Case("worker", {}, 100), Case("host", {}, 100, True), Case("master", {}, 0),
+            Case("own daemon", {}, 100, True), Case("temporary master", dict(hosts=[]), 100),
+            Case("temporary master", dict(hosts=["local:2"]), 100, True),
+            Case("leader", STORED, 100), Case("leader's daemon", JOB, 100),
+            Case("client", STORED, 0), Case("client and daemon", JOB, 100)]
+VARIANTS = {"leader": ["leader", "leader", "leader's daemon"],
+            "client": ["client", "client and daemon"]}
 
 
-@pytest.mark.parametrize("kind", ["worker", "host", "master", "own daemon", "leader", "client"])
-def test_kill(box, kind, seed):
+def drawn(kind, seed):
     draw = random.Random(f"{kind} {seed}")
-    options, env = {}, dict(box.env)
-    if kind in ("leader", "client") or seed % 5 == 4:
-        options.update(job="j", store=draw.choice([None, "store"]))
-    if kind == "own daemon" and seed % 2:  # in a temporary machine, whose master it is
-        options.update(hosts=draw.choice([[], ["local:2"]]))
-    else:
+    victim = draw.choice(VARIANTS.get(kind, [kind]))
+    options = draw.choice([JOB, STORED]) if kind in VARIANTS or seed % 5 == 4 else {}
+    if kind == "own daemon" and seed % 2:
+        victim, options = "temporary master", dict(options, hosts=draw.choice([[], ["local:2"]]))
+    seen = max(draw.randrange(-COUNT // 5, COUNT * 4 // 5), 0)  # the last chunk may hold a sixth
+    return Case(victim, options, seen, "job" not in options and draw.random() < 0.5,
+                draw.choice([0, 0.0005, 0.002]), draw.uniform(0, 0.002 if seen else 0.1),
+                draw.randrange(3))
+
+
+def pytest_generate_tests(metafunc):
+    cases = {f"{case.victim} {number}": case for number, case in enumerate(SCRIPTED)}
+    cases |= {f"{kind}, seed {seed}": drawn(kind, seed)
+              for kind in ("worker", "host", "master", "own daemon", "leader", "client")
+              for seed in range(metafunc.config.getoption("seeds"))}
+    metafunc.parametrize("case", cases.values(), ids=cases.keys())
+
+
+def victims(case, box, client):
+    daemons = box.daemons()
+    if case.victim == "worker":
+        workers = wait_until(lambda: box.started("pvm.worker"), "a worker runs", step_s=0.002)
+        return [workers[case.worker % len(workers)]]
+    if case.victim.startswith("leader"):
+        leader, = wait_until(lambda: [task for task in pvm.tasks() if task.task == pvm.mailbox.get(
+            "pvm.job.j.leader")], "one leads", step_s=0.002)
+        pvm.lib.exit()
+        return [leader.pid if case.victim == "leader" else daemons[leader.host]]
+    if case.victim.startswith("client"):
+        return [client.pid] + [daemons["h0-1"]] * (case.victim != "client")
+    return [daemons[{"host": "h0-2", "own daemon": "h0-1"}.get(case.victim, "h0")]]
+
+
+def test_kill(box, case):
+    env = dict(box.env)
+    if case.victim != "temporary master":
         box.start().add("local:2")
         env.update(PVMSOCK=str(box.host_folder("h0-1") / "sock"))
-    script = CLIENT.format(count=COUNT, options=options, pause_s=draw.choice([0, 0.0005, 0.002]),
-                           submits="job" not in options and draw.random() < 0.5)
+    script = CLIENT.format(count=COUNT, **case._asdict())
     client, lines = box.background(script, env=env)
     assert lines.next() == "begun"
-    pids = victims(kind, box, draw, client)
-    # The last chunk may hold a sixth of the items back.
-    seen = [lines.next() for _ in range(max(draw.randrange(-COUNT // 5, COUNT * 4 // 5), 0))]
-    time.sleep(draw.uniform(0, 0.002 if seen else 0.1))
+    pids = victims(case, box, client)
+    seen = [lines.next() for _ in range(case.seen)]
+    time.sleep(case.delay_s)
     for pid in pids:
         end_pid(pid)
     box.write("killed", "")
-    if kind == "client":
+    if client.pid in pids:
         env.update(PVMSOCK=str(box.host_folder("h0-2") / "sock"))
         client, lines = box.background(script, env=env)
         assert lines.next() == "begun"
@@ -82,5 +108,5 @@ def test_kill(box, kind, seed):
     seen += iter(lines.next, "ended")
     assert seen == [str(i * i) for i in range(COUNT)] and client.wait(60) == 0
     wait_until(lambda: not box.running("pvm.worker") + box.running("pvm._leader"), "the tasks end")
-    if "job" in options:
-        pvm.forget("j", options["store"])
+    if "job" in case.options:
+        pvm.forget("j", case.options["store"])

@@ -9,10 +9,8 @@ ROLES = "--controller", "--standby"
 
 def with_role(desk, *roles):
     """The tasks that a daemon has started in one of |roles|, by host."""
-    hosts = {pid: name for name, pid in desk.daemons().items()}
-    found = [(pvmtest.parent_of(pid), pid) for pid in desk.tasks("pvm-run")
-             if set(pvmtest.words_of(pid)[1:2]) & set(roles)]
-    return {hosts[parent]: pid for parent, pid in found if parent in hosts}
+    return {host: pid for host, daemon in desk.daemons().items()
+            for pid in pvmtest.children_of(daemon) if set(pvmtest.words_of(pid)[1:2]) & set(roles)}
 
 
 def places(desk, name):
@@ -29,7 +27,7 @@ def kill_controller(desk, name):
     host, _ = places(desk, name)
     pid = with_role(desk, *ROLES)[host]
     pvmtest.end_pid(pid)
-    pvmtest.wait_until(lambda: not pvmtest.is_alive(pid), "it ends")
+    pvmtest.await_end(pid)
     places(desk, name)
 
 

@@ -7,7 +7,7 @@ import sys
 
 from run_lib import pvmtest, tell
 
-# Without the power of root over permissions.
+# Without the power of root over permissions, for a root who starts this test without the runner.
 AS_USER = ("setpriv --bounding-set=-dac_override,-dac_read_search " if os.geteuid() == 0 else "")
 
 
@@ -52,7 +52,7 @@ def kills(desk):
         assert list(desk.tmp.glob("tmp/*/*/file"))
         os.kill(victims()[0], signal.SIGKILL)
         run.communicate()
-        pvmtest.wait_until(lambda: not os.listdir(desk.tmp / "tmp"), "the folder is gone")
+        pvmtest.eventually(lambda: os.listdir(desk.tmp / "tmp"), [], "the folder is gone")
 
 
 if __name__ == "__main__":

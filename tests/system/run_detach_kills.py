@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A detached run under drawn kills gives each result once.
+"""A detached run under kills gives each result once.
 
     run_detach_kills.py [SEED]
 
-A job waits while its number is above that in the file `limit`, which rises before each kill. So
-the kills are spread over the run however fast it is, and strike while results are under way.
+The jobs wait at gates, of which one opens before each kill. So the kills are spread over the run
+however fast it is, and strike while results are under way. `make check` kills each of the KINDS
+once, when the first job has passed the gate. With a seed, and in `make check-all`, order, daemons
+and moments are drawn.
 """
 import random
 import re
@@ -17,16 +19,11 @@ from itertools import zip_longest
 from detach_lib import ROLES, expect_no_process, lines, places, prepare, with_role
 from run_lib import Desk, pvmtest
 
-JOBS, KILLS = pvmtest.size((240, 7), (10000, 50))
+KINDS = "job", "controller", "standby", "both", "computer", "daemon", "master"
+JOBS, KILLS = pvmtest.size((240, len(KINDS)), (10000, 50))
 HOSTS = 4
-JOB = """while read -r limit <limit && [ "$1" -gt "$limit" ]; do sleep 0.05; done
-echo "begin $1"; echo "end $1" """
-KINDS = "job", "daemon", "master", "controller", "standby", "both", "computer"
-
-
-def set_limit(desk, limit):
-    (desk.tmp / "limit.new").write_text("%d\n" % limit)
-    (desk.tmp / "limit.new").rename(desk.tmp / "limit")
+JOB = """gate=go$((($1 * %d - 1) / %d)); %%s; : >"$gate.passed"
+echo "begin $1"; echo "end $1" """ % (KILLS + 1, JOBS)
 
 
 def done_count(desk):
@@ -39,16 +36,19 @@ def master_of(desk):
     return found and found[1]
 
 
+def waiting_job(desk):
+    return [pid for pid in desk.spawned("sh") if "/job " in " ".join(pvmtest.words_of(pid))][:1]
+
+
 def choose(desk, kind, draw, user):
     """The processes to kill. The promise is for the loss of one host at a time."""
     hosts, daemons = places(desk, "s"), desk.daemons()
     stewards = with_role(desk, *ROLES)
     if kind == "job":
-        return pvmtest.wait_until(lambda: [pid for pid in desk.tasks("sh")
-                                           if "/job " in " ".join(pvmtest.words_of(pid))],
-                                  "a job")[:1]
-    if kind == "daemon":
-        return [daemons[draw.choice(sorted(daemons))]]
+        return pvmtest.wait_until(lambda: waiting_job(desk), "a job")
+    if kind == "daemon":  # undrawn that of the controller, or if that is the master of the standby
+        return [daemons[draw.choice(sorted(daemons)) if draw else
+                        hosts[hosts[0] == master_of(desk)]]]
     if kind == "master":
         return [daemons[pvmtest.wait_until(lambda: master_of(desk), "a master")]]
     if kind == "computer":
@@ -71,12 +71,28 @@ def expect_each_once(where, found, expected):
         where, list(expected - found), list(found - expected))
 
 
-def story(desk, seed):
-    draw = random.Random(seed)
+def strike(desk, pids, gate, kind, draw):
+    """A job is killed at its gate, and all others when that has opened."""
+    watchdogs = [pid for pid in desk.watchdogs() if pvmtest.parent_of(pid) in pids]
+    if kind != "job":
+        desk.go(gate)
+        if draw:
+            time.sleep(draw.uniform(0, 0.15))
+        else:
+            pvmtest.wait_until((desk.tmp / (gate + ".passed")).exists, "a job passes", step_s=0.002)
+    for pid in pids:
+        pvmtest.end_pid(pid)
+    desk.go(gate)
+    pvmtest.await_end(*pids, *watchdogs)
+
+
+def story(desk, draw):
     kinds = [KINDS[i % len(KINDS)] for i in range(KILLS)]
-    draw.shuffle(kinds)
-    desk.script("job", JOB)
-    set_limit(desk, 0)
+    if draw:
+        draw.shuffle(kinds)
+    desk.script("job", JOB % desk.passing("$gate"))
+    for number in range(KILLS + 1):
+        desk.shut("go%d" % number)
     desk.start()
     fill_up(desk)
     desk.sh("seq %d | pvm run --detach --name s -j2 --retries 9 --log log ./job" % JOBS)
@@ -84,17 +100,11 @@ def story(desk, seed):
     for number, kind in enumerate(kinds):
         if not user or user.poll() is not None:
             user = desk.begin("pvm-run --runs s follow >followed")
-        pids = choose(desk, kind, draw, user)
-        watchdogs = [pid for pid in desk.watchdogs() if pvmtest.parent_of(pid) in pids]
-        set_limit(desk, JOBS * (number + 1) // (KILLS + 1))
-        time.sleep(draw.uniform(0, 0.15) if kind != "job" else 0)
-        for pid in pids:
-            pvmtest.end_pid(pid)
-        pvmtest.wait_until(lambda: not any(map(pvmtest.is_alive, pids + watchdogs)), "they end")
+        strike(desk, choose(desk, kind, draw, user), "go%d" % number, kind, draw)
         fill_up(desk)
         pvmtest.wait_until(lambda: done_count(desk) >= JOBS * number // (KILLS + 1),
                            "the run goes on after kill %d, of the %s" % (number, kind), 300, 0.1)
-    set_limit(desk, JOBS)
+    desk.go("go%d" % KILLS)
     desk.sh("pvm runs s wait")
     output = desk.sh("pvm runs s fetch", err="%d of %d jobs have ended, 0 failed" % (JOBS, JOBS))
     printed, jobs = output.splitlines(), range(1, JOBS + 1)
@@ -107,12 +117,14 @@ def story(desk, seed):
 
 def main():
     pvmtest.end_on_signals()
-    seed = int(sys.argv[1]) if sys.argv[1:] else random.randrange(1 << 30)
-    tap = pvmtest.Tap()
-    print("# seed %d" % seed, flush=True)
+    tap, draw = pvmtest.Tap(), None
+    if sys.argv[1:] or pvmtest.FULL:
+        seed = int(sys.argv[1]) if sys.argv[1:] else random.randrange(1 << 30)
+        print("# seed %d" % seed, flush=True)
+        draw = random.Random(seed)
     with tap.story("%d jobs give one result each under %d kills" % (JOBS, KILLS)):
         with Desk(pvmtest.require_build()) as desk:
-            story(prepare(desk), seed)
+            story(prepare(desk), draw)
     return tap.done()
 
 

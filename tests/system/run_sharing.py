@@ -4,7 +4,8 @@
 
 A job runs until this test ends it. It begins by logging what it has, and which other jobs it finds
 alive on its computer. After each step the test waits until nothing idles, and logs a mark. At the
-end check() reads the log alone.
+end check() reads the log alone. `make check` ends the oldest job each time and kills one daemon in
+each story; `make check-all` draws the jobs, and kills both daemons ten times.
 """
 import collections
 import contextlib
@@ -116,7 +117,7 @@ class Bed:
         return self.log.read_text().split("\n")[:-1]
 
     def settle(self):
-        """Waits until nothing idles. Returns the jobs that run."""
+        """Waits until nothing idles. Returns the jobs that run, the oldest first."""
         alive = {}
 
         def on(computer):
@@ -125,7 +126,8 @@ class Bed:
         def is_full():
             jobs, running = read(self.lines())
             alive.clear()
-            alive.update((pid, jobs[pid]) for pid in running if pvmtest.is_alive(int(pid)))
+            alive.update((pid, job) for pid, job in jobs.items()
+                         if pid in running and pvmtest.is_alive(int(pid)))
             return not any(idle(on(computer).values(), self.needs, computer, self.may_reserve)
                            for computer in self.hosts)
 
@@ -140,18 +142,17 @@ class Bed:
     def end(self, pid, job):
         folder = self.desk.tmp / ("" if job.computer == "none" else job.computer)
         (folder / "live" / pid).write_text("\n")
-        pvmtest.wait_until(lambda: not pvmtest.is_alive(int(pid)), "the job ends", step_s=0.005)
+        pvmtest.await_end(int(pid))
 
     def kill(self, computer, alive):
         name = self.hosts.pop(computer)
         pvmtest.end_pid(self.desk.daemons()[name])
         pvmtest.wait_until(lambda: name not in self.desk.host_names(), "the host is gone")
         self.add(computer)
-        pvmtest.wait_until(lambda: not any(pvmtest.is_alive(int(pid)) for pid, job in alive.items()
-                                           if job.computer == computer), "its jobs are gone")
+        pvmtest.await_end(*(int(pid) for pid, job in alive.items() if job.computer == computer))
 
-    def take_turns(self, draw):
-        """Ends drawn jobs until each run has begun a further one on each computer that it fits."""
+    def take_turns(self, choose):
+        """Ends jobs until each run has begun a further one on each computer that it fits."""
         old = read(self.lines())[0]
         missing = {(run, computer) for run, own in self.needs.items() for computer in GPUS
                    if fits(own, collections.Counter(), computer)}
@@ -161,28 +162,28 @@ class Bed:
             if not missing:
                 return alive
             places = {computer for _, computer in missing}
-            self.end(*draw.choice(sorted(pair for pair in alive.items()
-                                         if pair[1].computer in places)))
+            self.end(*choose([pair for pair in alive.items() if pair[1].computer in places]))
         raise pvmtest.Failure("no progress: %s" % missing)
 
 
-def share(desk, needs, may_reserve):
+def share(desk, needs, may_reserve, victim):
     package = desk.build.folder / "python"
     if not (package / "pvm/_core.abi3.so").exists() or sys.version_info < (3, 11):
         raise Skip("the Python package needs Python's headers and a build without sanitizers")
     need_binding(desk)
     desk.env["PYTHONPATH"] = str(package)
-    bed, draw = Bed(desk, needs, may_reserve), random.Random(1)
+    bed = Bed(desk, needs, may_reserve)
+    choose = pvmtest.size(lambda jobs: jobs[0], random.Random(1).choice)
     own = needs["executor"]
     clients = [desk.popen([sys.executable, "-c", EXECUTOR % (own.cpus, float(own.gpus))])]
     for run in "first", "second":
         cpus = "--cpus %d" % needs[run].cpus if needs[run].cpus else ""
         clients.append(desk.begin("pvm run -j 8 %s --gpus %g ./job %s ::: $(seq 2000)" % (
             cpus, needs[run].gpus, run)))
-    alive = bed.take_turns(draw)
-    for computer in ["four", "two"] * pvmtest.size(1, 10):
+    alive = bed.take_turns(choose)
+    for computer in pvmtest.size([victim], ["four", "two"] * 10):
         bed.kill(computer, alive)
-        alive = bed.take_turns(draw)
+        alive = bed.take_turns(choose)
     assert all(client.poll() is None for client in clients)
     lines = bed.lines()
     check(lines, needs, may_reserve)
@@ -191,13 +192,14 @@ def share(desk, needs, may_reserve):
 
 def single_units(desk):
     """Jobs of one GPU or processor: none is given twice, none ever idles, and all runs go on."""
-    share(desk, {"first": Needs(0, 1), "second": Needs(1, 0), "executor": Needs(0, 1)}, False)
+    share(desk, {"first": Needs(0, 1), "second": Needs(1, 0), "executor": Needs(0, 1)}, False,
+          "two")
 
 
 def large_and_small(desk):
     """With pairs and halves of GPUs, one is kept free only for a run that has less."""
     share(desk, {"first": Needs(0, 2), "second": Needs(1, fractions.Fraction(1, 2)),
-                 "executor": Needs(1, 0)}, True)
+                 "executor": Needs(1, 0)}, True, "four")
 
 
 def checker(desk):
