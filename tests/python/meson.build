@@ -19,5 +19,7 @@ foreach name, files : {
   test('python ' + name, python, args: [files('run.py'), files], suite: 'python', protocol: 'tap',
        env: test_env, priority: 25, timeout: 600)
 endforeach
+test('python sshd', python, args: [files('run.py'), 'test_sshd.py'], suite: ['python', 'root'],
+     protocol: 'tap', env: test_env, priority: 10, timeout: 600)
 test('python packaging', python, args: [files('run.py'), 'test_packaging.py'],
      suite: ['python', 'all'], protocol: 'tap', env: test_env, priority: 30, timeout: 1200)

@@ -16,7 +16,6 @@ import pytest
 
 import pvm
 import pvmtest
-import sshbed
 from helpers import UNSHARE, need
 from pvm import _cache, _protocol, _shipment, _supply
 from pvmtest import wait_until
@@ -79,34 +78,6 @@ def only_in_full(test):
 def make_old(*paths, days=31):
     for path in paths:
         os.utime(path, (time.time() - days * 86400,) * 2)
-
-
-def test_two_hosts_with_only_sshd_and_python(box):
-    if reason := sshbed.reason_not():
-        pytest.skip(reason)
-    make_venv(box)
-    with sshbed.Bed(["north", "south", "east"], box) as bed:
-        for host in "south", "east":
-            for folder in HIDDEN:
-                bed.run(host, "sh", "-c", 'test ! -d "$0" || mount -t tmpfs none "$0"', folder)
-        told = box.run([sys.executable, "-m", "pvm", "check", "south"]).out
-        assert "ok     south: pvmd will be copied" in told and "cloudpickle will be sent" in told
-        assert "FAILED south has no numpy, this has numpy" in told and "ship=True" in told
-        ship(box, """
-            import pvm, sys
-            def where(data):
-                import _hashlib, ssl
-                return pvm.__file__, len(data), open("/proc/self/maps").read(), sys.prefix
-            pvm.add_hosts("south", "east")
-            for ship in False, True:
-                with pvm.Executor(3, ship=ship) as ex:
-                    data = ex.put(bytes(8 << 20))
-                    for host in "south", "east":
-                        call = ex.options(host=host).submit(where, data)
-                        file, size, maps, prefix = call.result()
-                        assert file.startswith("/home/ada/.cache/pvm/python/") and size == 8 << 20
-                        assert "/libcrypto.so" in maps and ship == prefix.startswith("/home/ada/")
-        """)
 
 
 def test_the_package_travels_once_with_data_actors_and_children(box, caplog):
