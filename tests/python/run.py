@@ -5,11 +5,11 @@
     PVM_TEST_BUILD=build tests/python/run.py test_kill.py --seeds=50
     PVM_TEST_BUILD=build tests/python/run.py test_packaging.py --compile
 """
-import concurrent.futures
+import contextlib
+import importlib.util
 import os
 import pathlib
 import shutil
-import subprocess
 import sys
 import tempfile
 from xml.etree import ElementTree
@@ -18,23 +18,42 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "lib"))
 import pvmtest  # noqa: E402
 
+SYSTEM_PYTHON = "/usr/bin/python3"  # another one in PATH does not see the system's packages
 
-def find_python():
-    """The system's first: another one in PATH does not see the system's packages."""
-    probe = "import pytest, cloudpickle, numpy, sys; assert sys.version_info >= (3, 11)"
-    for python in filter(shutil.which, ["/usr/bin/python3", sys.executable]):
-        if subprocess.run([python, "-c", probe], capture_output=True).returncode == 0:
-            return python
+
+def require_packages():
+    if sys.version_info >= (3, 11) and all(map(importlib.util.find_spec,
+                                               ["pytest", "cloudpickle", "numpy"])):
+        return
+    if sys.executable != SYSTEM_PYTHON and shutil.which(SYSTEM_PYTHON):
+        os.execv(SYSTEM_PYTHON, [SYSTEM_PYTHON, *sys.argv])
     pvmtest.skip_all("no Python 3.11 with pytest, cloudpickle and numpy")
 
 
-def run_pytest(python, selection, options):
-    with tempfile.TemporaryDirectory() as folder:
-        report = pathlib.Path(folder, "report.xml")
-        run = subprocess.run([python, "-m", "pytest", "-q", "--tb=short", "-p", "no:cacheprovider",
-                              f"--junitxml={report}", selection, *options], cwd=HERE, text=True,
-                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        return run, list(ElementTree.parse(report).iter("testcase")) if report.exists() else []
+def fork_pytest(selection, options, stem):
+    """Returns its pid. It writes STEM.log and STEM.xml. The import of pytest is paid only once."""
+    import pytest
+    if pid := os.fork():
+        return pid
+    with open(f"{stem}.log", "w") as log:
+        for descriptor in 1, 2:
+            os.dup2(log.fileno(), descriptor)
+    sys.exit(pytest.main(["-q", "--tb=short", "-p", "no:cacheprovider", f"--junitxml={stem}.xml",
+                          selection, *options]))
+
+
+def report(tap, selection, pid, stem):
+    status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+    with contextlib.suppress(FileNotFoundError):
+        for case in ElementTree.parse(f"{stem}.xml").iter("testcase"):
+            name = f"{case.get('classname')} {case.get('name')}".replace("#", "")
+            if case.find("skipped") is not None:
+                tap.skip(name, case.find("skipped").get("message"))
+            else:
+                tap.ok(case.find("failure") is None and case.find("error") is None, name)
+    if status:
+        tap.ok(False, f"pytest {selection} ends with {status}",
+               pathlib.Path(f"{stem}.log").read_text(errors="replace"))
 
 
 def main():
@@ -42,24 +61,21 @@ def main():
     package = build.folder / "python"
     if not (package / "pvm/_core.abi3.so").exists():
         pvmtest.skip_all("the Python package needs Python's headers and a build without sanitizers")
-    python = find_python()
-    subprocess.run([python, "-m", "compileall", "-q", package])
+    require_packages()
     os.environ.update(PVM_TEST_BUILD=str(build.folder), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1",
                       PYTHONPATH=f"{package}:{HERE.parent / 'lib'}", OPENBLAS_NUM_THREADS="1")
+    sys.path.insert(0, str(package))
+    os.chdir(HERE)
     options = [word for word in sys.argv[1:] if word.startswith("-")]
     selections = [word for word in sys.argv[1:] if word not in options] or ["."]
-    tap = pvmtest.Tap()
-    with concurrent.futures.ThreadPoolExecutor(len(selections)) as threads:
-        runs = threads.map(lambda selection: run_pytest(python, selection, options), selections)
-        for selection, (run, cases) in zip(selections, runs):
-            for case in cases:
-                name = f"{case.get('classname')} {case.get('name')}".replace("#", "")
-                if case.find("skipped") is not None:
-                    tap.skip(name, case.find("skipped").get("message"))
-                else:
-                    tap.ok(case.find("failure") is None and case.find("error") is None, name)
-            if run.returncode:
-                tap.ok(False, f"pytest {selection} ends with {run.returncode}", run.stdout)
+    tap, folder = pvmtest.Tap(), tempfile.mkdtemp()
+    runs = [(selection, fork_pytest(selection, options, f"{folder}/{number}"), f"{folder}/{number}")
+            for number, selection in enumerate(selections)]
+    try:
+        for run in runs:
+            report(tap, *run)
+    finally:
+        shutil.rmtree(folder)
     return tap.done()
 
 

@@ -12,7 +12,7 @@ import pytest
 
 import pvm
 import work
-from pvmtest import wait_until
+from pvmtest import size, wait_until
 
 try:
     suite = importlib.import_module("test.test_concurrent_futures")
@@ -76,7 +76,8 @@ def on_pvm(name, *own):
             "test_all": lambda self: self.skipTest("CPython's test suite is not installed")})
     bases = (next(getattr(module, base) for module in modules if hasattr(module, base))
              for base in (name, "ExecutorMixin", "BaseTestCase"))
-    return type(name, (*own, *bases), {"executor_type": pvm.Executor, **dict.fromkeys(RACING)})
+    return type(name, (*own, *bases), {"executor_type": pvm.Executor, **dict.fromkeys(RACING),
+                                       **size({"worker_count": 2}, {})})
 
 
 TestExecutor = on_pvm("ExecutorTest", Patient)
