@@ -3,20 +3,18 @@
 import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
 import textwrap
 
 import pytest
 
+import fakessh
 import pvmtest
-from fakessh import FAKE_SSH, host_lines
 
 HERE = pathlib.Path(__file__).resolve().parent
 SOURCE = HERE.parent.parent
 
-UNSHARE = "unshare --user --map-root-user --mount"
 REFUSAL = "echo 'me@node3: Permission denied (publickey).' >&2; exit 255"
 # No call ends before two hosts have begun one.
 FIT = """import pathlib
@@ -68,30 +66,27 @@ class Sandbox(pvmtest.Machine):
     def await_file(self, name):
         pvmtest.wait_until((self.tmp / name).exists, f"{name} is there")
 
-    def fake_nodes(self):
-        """Lets daemons reach node1 to node3 on this computer, without a name being looked up."""
-        lines = host_lines(["node1", "node2", "node3"], "&")
-        more = dict(PVM_RSH=str(self.write("fake-ssh", FAKE_SSH, 0o755)),
+    def fake_nodes(self, *, shared=(), shares_home=False):
+        """Lets daemons reach node1 to node3 on this computer, without a name being looked up. They
+        share nothing but the folders `shared` of this machine's; see fakessh.script()."""
+        lines = fakessh.host_lines(["node1", "node2", "node3"], "&")
+        ssh = fakessh.script(shared=[self.tmp / name for name in shared], shares_home=shares_home)
+        more = dict(PVM_RSH=str(self.write("fake-ssh", ssh, 0o755)),
                     PVMHOSTFILE=str(self.write("hostfile", lines)))
         self.env.update(more)
         os.environ.update(more)
 
     def old_python_on(self, node):
-        self.write("old/sitecustomize.py", "import sys; sys.version_info = 3, 9, 0")
-        self.write(node + ".env", f"export PYTHONPATH={self.tmp}/old")
-
-    def can_own_folders(self):
-        return shutil.which("unshare") and not self.run([*UNSHARE.split(), "true"]).status
+        self.write(node + "/old/sitecustomize.py", "import sys; sys.version_info = 3, 9, 0")
+        self.write(node + ".env", "export PYTHONPATH=$PVM_TMP/old")
 
     def need_own_folders(self):
-        if not self.can_own_folders():
+        if not fakessh.has_namespaces():
             pytest.skip("the kernel allows no namespaces here")
 
-    def own_folder_on(self, node, folder, other):
-        """The node sees `other` in the place of `folder`."""
-        self.write(node + ".env", f"""
-            exec {UNSHARE} sh -c 'mount --bind {other} {folder} && exec sh -c "$0"' "$1"
-        """)
+    def view_of(self, node, name):
+        """The file that the node sees in the place of this machine's `name`."""
+        return fakessh.own_view(self.tmp, node, name)
 
     def compile(self, source, compiler="cc", *libraries):
         """A program in the current folder. It needs no file of the build folder to run."""

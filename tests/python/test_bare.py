@@ -16,7 +16,7 @@ import pytest
 
 import pvm
 import pvmtest
-from helpers import UNSHARE, need
+from helpers import need
 from pvm import _cache, _protocol, _shipment, _supply
 from pvmtest import wait_until
 
@@ -29,18 +29,16 @@ SHIPS = """
 """
 
 
-def bare(box, node, *hidden, before="", home=None):
-    """The node has its own home, and empty folders in the place of ours."""
+def bare(box, node, *hidden, before="", shared=()):
+    """The node has empty folders in the place of our packages. Returns its cache."""
     box.need_own_folders()
-    box.fake_nodes()
-    home = box.tmp / (home or node) / "home"
-    home.mkdir(parents=True, exist_ok=True)
+    box.fake_nodes(shared=shared)
     mounts = "".join(f"mount -t tmpfs none {folder}; " for folder in [*HIDDEN, *hidden])
     box.write(node + ".env", f"""
-        export HOME={home} PATH={os.path.dirname(sys.executable)}:$PATH; unset PYTHONPATH
-        exec {UNSHARE} sh -ec '{mounts}{before or ":"}; exec sh -c "$0"' "$1"
+        export PATH={os.path.dirname(sys.executable)}:$PATH; unset PYTHONPATH
+        setup='{mounts}{before}'
     """)
-    return home / ".cache/pvm/python"
+    return box.tmp / node / "home/.cache/pvm/python"
 
 
 def shipments(cache):
@@ -59,7 +57,6 @@ def make_venv(box):
     box.write("env/bin/tool", f"#!{box.tmp}/env/bin/python\nimport extra; print(extra.__file__)",
               0o755)
     box.env["PATH"] = f"{box.tmp}/env/bin:{box.env['PATH']}"
-    return box.tmp / "env"
 
 
 def ship(box, text=SHIPS):
@@ -133,9 +130,8 @@ def test_a_missing_module_points_to_ship(box, caplog):
 
 @only_in_full
 def test_a_leader_passes_package_and_environment_on(box):
-    venv = make_venv(box)
-    caches = [bare(box, "node1", venv, box.tmp / "node2/home"),
-              bare(box, "node2", venv, box.tmp / "node1/home")]
+    make_venv(box)
+    caches = [bare(box, "node1"), bare(box, "node2")]
     for ships in False, True:
         ship(box, f"""
             import pvm
@@ -150,23 +146,24 @@ def test_a_leader_passes_package_and_environment_on(box):
 
 
 @pytest.mark.parametrize("before, words", [
-    ("export PYTHONPATH=$HOME/../../old", "node1 has Python 3.9, this is .*; install it there"),
-    ("export PATH=/none; /bin/mount --bind /dev/null %s" % sys.executable,
+    ("export PYTHONPATH=$PVM_TMP/old", "node1 has Python 3.9, this is .*; install it there"),
+    ("export PATH=$PVM_TMP/bin; /bin/mount --bind /dev/null %s" % sys.executable,
      "node1 has neither .* nor a python3; install it there"),
-    ("export PYTHONPATH=$HOME/../../odd", "node1 is a Linux m68k .*; install the Python package"),
+    ("export PYTHONPATH=$PVM_TMP/odd", "node1 is a Linux m68k .*; install the Python package"),
     ("mount -t tmpfs -o size=100k none $HOME", "node1 has too little space in .*needs .* MB"),
     ("mount -t tmpfs -o nr_inodes=20 none $HOME", "node1 cannot write to .*: No space left"),
-    ("mount -t tmpfs -o noexec none $HOME; cd $PVM_TMP; mkdir -pm 700 pvm-0; touch pvm-0/agent",
+    ("mount -t tmpfs -o noexec none $HOME; cd $PVM_TMP; mkdir -pm 700 {0}; touch {0}/agent"
+     .format(f"pvm-{os.getuid()}"),
      "node1 has no folder .*programs may not run there.*agent: File exists")],
     ids="version none processor full inodes noexec".split())
 def test_an_unfit_host_is_explained(box, before, words):
-    box.write("old/sitecustomize.py", "import sys; sys.version_info = 3, 9, 0")
-    box.write("odd/sitecustomize.py", "import os; own = os.uname(); "
+    box.write("node1/old/sitecustomize.py", "import sys; sys.version_info = 3, 9, 0")
+    box.write("node1/odd/sitecustomize.py", "import os; own = os.uname(); "
               "os.uname = lambda: os.uname_result((*own[:4], 'm68k'))")
-    os.mkdir("bin")
+    os.mkdir("node1/bin")
     for tool in "sh", "env":
-        os.symlink(shutil.which(tool), "bin/" + tool)
-    bare(box, "node1", before=before.replace("/none", f"{box.tmp}/bin"))
+        os.symlink(shutil.which(tool), "node1/bin/" + tool)
+    bare(box, "node1", before=before)
     with pytest.raises(pvm.Error, match=words):
         pvm.Executor(2, hosts=["node1"])
     if "inodes" not in before:
@@ -175,8 +172,8 @@ def test_an_unfit_host_is_explained(box, before, words):
 
 
 def test_check_promises_a_copy_where_the_daemon_is_of_pvm_3_4(box):
-    box.write("bin/pvmd", "#!/bin/sh\necho 'pvmbailout(0)' >&2", 0o755)
-    bare(box, "node1", box.build.pvmd.parent, before=f"PATH={box.tmp}/bin:$PATH")
+    box.write("node1/bin/pvmd", "#!/bin/sh\necho 'pvmbailout(0)' >&2", 0o755)
+    bare(box, "node1", box.build.pvmd.parent, before="PATH=$PVM_TMP/bin:$PATH")
     assert "node1: pvmd will be copied" in box.run(
         [sys.executable, "-m", "pvm", "check", "node1"]).out
 
@@ -204,7 +201,7 @@ def test_check_knows_a_host_of_another_virtual_machine(box):
 
 def test_a_script_travels_with_the_package(box):
     box.write("only/here.py", "import pvm; pvm.parent().send((__name__, __file__, pvm.__file__))")
-    cache = bare(box, "node1", box.tmp / "only")
+    cache = bare(box, "node1")
     pvm.add_hosts("node1")
     tasks = pvm.spawn("only/here.py", count=4) + pvm.spawn("only/here.py", where="node1")
     assert [task.host for task in tasks].count("node1") == 3
@@ -235,7 +232,7 @@ def test_a_venv_travels_once_for_each_content(box):
     os.symlink(box.write("outside/data", "linked"), "env/data")
     os.symlink(box.tmp / "outside", "outside/loop")
     os.symlink(box.tmp / "outside", "env/share")
-    cache = bare(box, "node1", box.tmp / "env", box.tmp / "project", box.tmp / "outside")
+    cache = bare(box, "node1")
     told = box.run(["env/bin/python", "-m", "pvm", "check", "--ship", "node1"])
     assert told.status == 0 and f"environment {box.tmp}/env (1 MB) will be sent" in told.out
     out = ship(box, """
@@ -275,7 +272,7 @@ def test_a_conda_environment_brings_its_interpreter(box):
     os.mkdir("env/bin")
     shutil.copy(sys.executable, "env/bin/python")
     ship(box, "import os, sysconfig; os.makedirs(sysconfig.get_path('purelib'))")
-    cache = bare(box, "node1", box.tmp / "env")
+    cache = bare(box, "node1")
     out = ship(box)
     copy, = environments(cache)
     assert out == f"{copy}/bin/python\n" and not (copy / "pkgs").exists()
@@ -284,7 +281,7 @@ def test_a_conda_environment_brings_its_interpreter(box):
 
 def test_a_host_that_sees_the_environment_gets_no_copy(box):
     make_venv(box)
-    cache = bare(box, "node1")
+    cache = bare(box, "node1", shared=["env"])
     assert ship(box) == "1\n" and not environments(cache)
 
 
@@ -326,7 +323,8 @@ def paused_client(box, cache):
 
 @pytest.mark.parametrize("victim", pvmtest.size(["receiver"], ["receiver", "client"]))
 def test_an_interrupted_copy(box, victim):
-    cache = bare(box, "node1", make_venv(box))
+    make_venv(box)
+    cache = bare(box, "node1")
     box.start()
     client = paused_client(box, cache)
     if victim == "client":
@@ -341,7 +339,8 @@ def test_an_interrupted_copy(box, victim):
 
 
 def test_two_clients_at_once_send_one_copy(box):
-    cache = bare(box, "node1", make_venv(box))
+    make_venv(box)
+    cache = bare(box, "node1")
     box.start()
     first = paused_client(box, cache)
     second = box.popen(["env/bin/python", box.write(

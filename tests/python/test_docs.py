@@ -10,7 +10,7 @@ MANUAL = snippets("docs/python.md")
 
 
 def test_pool_hosts_and_c(box):
-    box.fake_nodes()
+    box.fake_nodes(shares_home=True)  # for the solver, and the files at which the calls meet
     box.compile("solver.c")
     box.python(gallery_script())
 

@@ -10,6 +10,7 @@ import sys
 import numpy as np
 import pytest
 
+import fakessh
 import pvm
 import work
 from helpers import REFUSAL
@@ -69,9 +70,8 @@ def test_an_item_that_kills_workers(ex):
 
 
 def test_a_misspelt_host(box):
-    box.wrap = ["unshare", "-rn"]  # without a network, no name server is asked
-    if not shutil.which("unshare") or box.run(["true"]).status:
-        pytest.skip("the kernel allows no namespaces here")
+    box.need_own_folders()
+    box.wrap = fakessh.in_namespaces("n")  # without a network, no name server is asked
     outcome = box.run([sys.executable, "-c", "import pvm; pvm.Executor(hosts=['nodee1'])"])
     assert outcome.err.endswith("Error: nodee1: no such host\n")
 

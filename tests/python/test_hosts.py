@@ -136,7 +136,7 @@ def test_reset_costs_a_retry_and_halt_fails_the_calls(vm, ex):
 
 @pytest.mark.parametrize("hosts", [["local"], ["node1"], ["node1", "node2"]], ids="+".join)
 def test_a_new_machine_gets_the_same_hosts(box, hosts):
-    box.fake_nodes()
+    box.fake_nodes(shares_home=True)  # the call waits for a file
     with pvm.Executor(len(hosts) + 1, hosts=hosts) as ex:
         names = [host.name for host in pvm.hosts()]
         future = ex.submit(work.hold, "a", "go")

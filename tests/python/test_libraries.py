@@ -2,12 +2,12 @@
 """joblib and dask on an executor."""
 import operator
 import os
-import shutil
 import threading
 
 import numpy
 import pytest
 
+import fakessh
 import pvm
 import pvmtest
 import work
@@ -23,20 +23,13 @@ def joblib():
 
 @pytest.fixture
 def apart(box):
-    """Scripts get a network of their own, and each node has its own home and temporary folder."""
-    box.fake_nodes()
-    box.wrap = ["unshare", "-rn", "sh", "-c", 'PATH=$PATH:/sbin ip link set lo up && exec "$@"', ""]
-    if not shutil.which("unshare") or box.run(["true"]).status:
-        pytest.skip("the kernel allows no namespaces here")
-    for name in "tmp", "home":
-        (box.tmp / name).mkdir()
-    box.env.update(PVM_ALLOW_ROOT="1", TMPDIR=str(box.tmp / "tmp"))
-    for node in "node1", "node2":
-        box.write(node + ".env", f"""
-            export HOME={box.tmp}/home
-            exec unshare -m sh -c 'mount -t tmpfs - "$HOME" && mount -t tmpfs - {box.tmp}/tmp &&
-                                   exec sh -c "$0"' "$1"
-        """)
+    """Scripts get a network of their own. The nodes share only the folder in which calls meet."""
+    box.need_own_folders()
+    box.fake_nodes(shared=["meeting"])
+    box.wrap = fakessh.in_namespaces("n", "PATH=$PATH:/sbin ip link set lo up")
+    for folder in "meeting", "tmp", box.view_of("node1", "tmp"), box.view_of("node2", "tmp"):
+        os.makedirs(folder)
+    box.env.update(TMPDIR=str(box.tmp / "tmp"))
     return box
 
 
@@ -176,7 +169,7 @@ def test_on_three_hosts_an_array_crosses_the_network_twice(joblib, apart):
         import joblib, numpy, pvm, pvm.joblib, pathlib, time
         def sent():
             return int(pathlib.Path("/proc/net/dev").read_text().split("lo:")[1].split()[0])
-        def look(array, index, here=pathlib.Path.cwd()):
+        def look(array, index, here=pathlib.Path.cwd() / "meeting"):
             (here / f"on-{{pvm.me().host}}-{{pvm.me()}}").touch()
             while len(list(here.glob("on-*"))) < 4:
                 time.sleep(0.01)
@@ -197,7 +190,7 @@ def test_dask_shuffles_whole_while_a_host_is_killed(apart):
     assert apart.python("""
         import os, pathlib, time, dask, dask.bag, dask.dataframe, numpy, pandas, pvm
         from pvm import _dask
-        def on_all_hosts(part, here=pathlib.Path.cwd()):
+        def on_all_hosts(part, here=pathlib.Path.cwd() / "meeting"):
             (here / f"on-{pvm.me().host}").touch()
             while len(list(here.glob("on-*"))) < 3:
                 time.sleep(0.01)

@@ -26,11 +26,10 @@ def model(version):
 
 def test_another_host_with_older_files(box):
     box.need_own_folders()
-    box.fake_nodes()
-    box.own_folder_on("node1", box.tmp / "project", box.tmp / "other")
+    box.fake_nodes(shared=["temporary"])  # to see that no host leaves a file there
     box.env.pop("PYTHONDONTWRITEBYTECODE", None)
     box.env["TMPDIR"] = str(box.write("temporary/keep", "").parent)
-    for folder, version in ("project", 2), ("other", 1):
+    for folder, version in ("project", 2), (box.view_of("node1", "project"), 1):
         for name in "early", "edited", "stale", "late", "lost", "forked", "physics/gone":
             box.write(f"{folder}/{name}.py", model(version))
         for package, g in ("physics", version), ("same", 2):
@@ -81,8 +80,8 @@ def test_another_host_with_older_files(box):
 def test_other_files_beside_a_single_module_are_named(box, job):
     box.need_own_folders()
     box.fake_nodes()
-    box.own_folder_on("node1", box.tmp / "project", box.tmp / "other")
-    for folder, text in ("project", "new"), ("other", "old"):
+    other = box.view_of("node1", "project")
+    for folder, text in ("project", "new"), (other, "old"):
         box.write(f"{folder}/a/reads.py", "HERE, NAMES = __file__, ['z.json', 'removed']")
         box.write(f"{folder}/a/plain.py", f"K = {text!r}")
         box.write(f"{folder}/a/z.json", text)
@@ -90,7 +89,7 @@ def test_other_files_beside_a_single_module_are_named(box, job):
         box.write(f"{folder}/b/agrees.py", "HERE = __file__")
         for inner in "ab":
             box.write(f"{folder}/{inner}/equal", "text")
-    box.write("other/a/removed", "")
+    box.write(other / "a/removed", "")
     assert box.python(f"""
         import logging, os, sys, pvm
         logging.basicConfig(stream=sys.stdout, format="%(message)s")

@@ -57,7 +57,7 @@ def pip_install(*words):
 
 def run_gallery(box):
     shutil.rmtree("checkout")
-    box.fake_nodes()
+    box.fake_nodes(shares_home=True)  # for the installation, the solver and the calls' files
     box.compile("solver.c")
     if os.geteuid() == 0:
         run("chown", "-hR", NOBODY, box.tmp)

@@ -5,7 +5,6 @@ import functools
 import logging
 import multiprocessing
 import os
-import pathlib
 import subprocess
 import sys
 import threading
@@ -14,7 +13,7 @@ import pytest
 
 import pvm
 import work
-from pvmtest import is_alive, wait_until
+from pvmtest import is_alive, wait_until, words_of
 
 SECRET = os.urandom(8).hex()
 COMPARISON = """
@@ -85,8 +84,8 @@ def test_a_worker_sees_what_a_spawned_process_sees(box):
 
 def test_the_environment_on_another_computer(box, monkeypatch):
     box.fake_nodes()
-    box.write("home1/.pvmprofile", "export THREADS=profile")
-    box.write("node1.env", f"export HOME={box.tmp}/home1 OWN=host COLOUR=host PYTHONPATH=/there")
+    box.write("node1/home/.pvmprofile", "export THREADS=profile")
+    box.write("node1.env", "export OWN=host COLOUR=host PYTHONPATH=/there")
     pvm.start("node1")
     os.environ.update(COLOUR=SECRET, THREADS="client", DISPLAY=":7", PYTHONOPTIMIZE="1")
     with pvm.Executor(1) as ex:
@@ -94,11 +93,10 @@ def test_the_environment_on_another_computer(box, monkeypatch):
         monkeypatch.chdir("/")
         seen, folder, optimize = ex.options(host="node1").submit(
             lambda: (dict(os.environ), os.getcwd(), sys.flags.optimize)).result()
-        commands = [pathlib.Path(f"/proc/{pid}/cmdline").read_text()
-                    for pid in box.running("pvm.worker")]
+        commands = [words_of(pid) for pid in box.started("pvm.worker")]
     pvm.halt()
     assert [seen.get(name) for name in ("COLOUR", "THREADS", "OWN", "HOME", "DISPLAY")] == [
-        SECRET, "profile", "host", f"{box.tmp}/home1", None]
+        SECRET, "profile", "host", f"{box.tmp}/node1/home", None]
     assert seen["PYTHONPATH"] == os.environ["PYTHONPATH"] + ":/there"
     assert (folder, optimize) == (str(box.tmp), 1) and commands and SECRET not in str(commands)
 
@@ -151,7 +149,6 @@ def test_a_host_without_the_folder_is_named_once(box, caplog, monkeypatch):
     box.need_own_folders()
     box.fake_nodes()
     folder = box.write("attic/project/data", "").parent
-    box.own_folder_on("node1", folder.parent, box.write("other/keep", "").parent)
     monkeypatch.chdir(folder)
     with pvm.Executor(3, hosts="node1") as ex, pvm.actor(list, host="node1"):
         assert ex.options(host="node1").submit(abs, -1).result() == 1

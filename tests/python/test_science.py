@@ -3,28 +3,10 @@
 
 versions.py runs this, with the newest Python and both packages.
 """
-import sys
-
 import pytest
 
-from helpers import SOURCE, need
+from helpers import need
 
-# Becomes the command of a login. It has a /tmp and a home of its own, and sees the kept folders.
-APART = """
-    export HOME="$PVM_TMP/home"
-    exec unshare -rm sh -ec '
-        mkdir -p "$HOME" "$PVM_TMP/tmp"
-        for kept in "$PVM_TMP" {kept}; do
-            case $kept in /tmp/*)
-                mkdir -p "$PVM_TMP$kept"
-                mount --bind "$kept" "$PVM_TMP$kept"
-            esac
-        done
-        mount --rbind "$PVM_TMP/tmp" /tmp
-        mount -t tmpfs none /dev/shm
-        cd "$HOME"
-        exec sh -c "$0"' "$1"
-"""
 WITNESS = """
     import itertools, os, pvm
     calls = itertools.count(1)
@@ -80,12 +62,8 @@ SAMPLING = """
 @pytest.mark.parametrize("package", ["sklearn", "emcee"])
 def test_the_serial_results_although_a_host_dies(box, package):
     need(package)
-    if box.run(["sh", "-c", "unshare -rm mount -t tmpfs none /dev/shm"]).status:
-        pytest.skip("the kernel allows no namespaces here")
+    box.need_own_folders()
     box.fake_nodes()
-    kept = " ".join(f'"{folder}"' for folder in (SOURCE, box.build.folder, sys.prefix))
-    for node in "node1", "node2":
-        box.write(node + ".env", APART.format(kept=kept))
     box.write("witness.py", WITNESS)
     hosts = set(box.python((SEARCH if package == "sklearn" else SAMPLING) + COMPARISON).split())
     assert len(hosts) == 3

@@ -20,7 +20,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
-from fakessh import FAKE_SSH, host_lines  # noqa: E402
+from fakessh import host_lines, script as ssh_script  # noqa: E402
 
 NOBODY = 65534
 AS_NOBODY = ["setpriv", "--reuid=%d" % NOBODY, "--regid=%d" % NOBODY, "--clear-groups"]
@@ -98,7 +98,8 @@ class Shell:
 
     def start(self, machine):
         self.machine = machine
-        for name, text in (("ssh", FAKE_SSH), ("hosts.txt", host_lines(HOSTS)),
+        ssh = ssh_script(shares_home=True)  # the pages install into a home that all hosts have
+        for name, text in (("ssh", ssh), ("hosts.txt", host_lines(HOSTS)),
                            ("addresses", host_lines(HOSTS, "&"))):
             (machine.tmp / name).write_text(text)
             (machine.tmp / name).chmod(0o755)

@@ -4,10 +4,12 @@
 import os
 import random
 import re
+import shlex
 import signal
 import sys
 
 from run_lib import Desk, Skip, pvmtest, skips_line, tell
+import fakessh
 
 # (line, output, status, part of the messages); the file n has the numbers up to 400,000.
 LINES = [
@@ -40,9 +42,6 @@ LINES = [
     ("RUN --pipe --rrs wc <n", "", 255, "--rrs"),
 ]
 RECORDED = 5  # of the drawn cases; none has --csv, for which GNU parallel needs a further package
-# Its worker takes it for another computer, and it has its own empty folder `data`.
-FAR = """exec unshare --map-root-user -mu sh -c \
-    'hostname far; mount -t tmpfs none "$0"; exec "$@"' %s/data %s "$@" """
 
 
 def random_case(rng, csv):
@@ -81,10 +80,12 @@ def gnu_parallel(desk):
 
 
 def begin_far(desk):
-    """Returns the start of a command whose jobs run on another computer."""
-    if desk.sh("unshare --map-root-user -mu true && echo yes; :") != "yes\n":
+    """Returns the start of a command whose jobs run on what their worker takes for another
+    computer. That has its own empty folder `data`."""
+    if not fakessh.has_namespaces():
         raise Skip("no user namespaces")
-    desk.script("far", FAR % (desk.tmp, desk.build.pvmd))
+    far = fakessh.in_namespaces("mu", "hostname far; mount -t tmpfs none %s/data" % desk.tmp)
+    desk.script("far", 'exec %s %s "$@"' % (shlex.join(far), desk.build.pvmd))
     desk.sh("mkdir data; seq 400000 >data/n; echo local dx=$PWD/far >hosts")
     return "pvm run -k -H hosts --no-local "
 

@@ -18,6 +18,7 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = str(HERE), str(HERE.parent), str(HERE.parent.parent / "lib")
+import fakessh  # noqa: E402
 import helpers  # noqa: E402
 import oracle  # noqa: E402
 import programs  # noqa: E402
@@ -33,7 +34,7 @@ LOKY_RACE = "Could not pickle the task to send it to the workers"
 def _write(folder, tagged, column):
     """Column 0 has the client's files, and 1 those of the other host."""
     shutil.rmtree(folder, ignore_errors=True)
-    folder.mkdir()
+    folder.mkdir(parents=True)
     shutil.copy(HERE / "kit.py", folder)
     for tag, program in tagged.items():
         for name, texts in program.files.items():
@@ -50,7 +51,6 @@ class Bench:
         self.box, self.python, self.recording = box, python, recording
         self.folder = box.tmp / "project"
         box.fake_nodes()
-        box.own_folder_on("node1", self.folder, box.tmp / "other")
         box.env.pop("PYTHONDONTWRITEBYTECODE", None)
         box.env["SETUPTOOLS_USE_DISTUTILS"] = "stdlib"  # an old joblib imports all of setuptools
         self.errors = ""  # of the last script that has failed
@@ -88,7 +88,7 @@ class Bench:
     def differences(self, batch):
         """For programs of one kind: None, or both results. The first is None if it is invalid."""
         tagged, seed = {f"p{n}": program for n, program in enumerate(batch)}, batch[0].seed
-        _write(self.box.tmp / "other", tagged, 1)
+        _write(self.box.view_of("node1", "project"), tagged, 1)
         self._compile(programs.script(tagged))
         got = self._results(tagged, "pvm", *["node1"] * (programs.hosts_of(seed) - 1))
         if self.recording and self._is_as_recorded(tagged, programs.reference_of(seed), got):
@@ -179,7 +179,7 @@ def main():
     parser.add_argument("--package", type=os.path.abspath, help="the folder that has pvm")
     options, build = parser.parse_args(), pvmtest.require_build()
     with helpers.Sandbox(build) as box:
-        if not box.can_own_folders():
+        if not fakessh.has_namespaces():
             sys.exit("the second host needs a mount namespace, which the kernel does not allow")
         box.env.update(PYTHONPATH=str(options.package or build.folder / "python"),
                        OPENBLAS_NUM_THREADS="1")
