@@ -89,7 +89,7 @@ def test_the_package_travels_once_with_data_actors_and_children(box, caplog):
         assert on(ex, "node1", lambda: pvm._core.library_path()).startswith(str(cache))
         assert on(ex, "node1", lambda: cloudpickle.__file__).startswith(str(cache))
         assert on(ex, "node1", len, ex.put(bytes(4 << 20))) == 4 << 20
-        assert box.running("pvm._porter") and on(ex, "node1", from_child) == 2
+        assert box.started("pvm._porter") and on(ex, "node1", from_child) == 2
         copies = shipments(cache)
         with pvm.actor(list, [5], host="node1") as actor:
             assert actor.pop().result() == 5
@@ -332,7 +332,7 @@ def test_an_interrupted_copy(box, victim):
         wait_until(lambda: not list(cache.glob("new.*")), "the draft is removed")
         assert not environments(cache) and ship(box) == "1\n"
     else:
-        os.kill(*box.running("pvm._supply"), signal.SIGKILL)
+        os.kill(*box.started("pvm._supply"), signal.SIGKILL)
         client.send_signal(signal.SIGCONT)
         assert client.communicate()[0] == b"1\n"
     assert len(environments(cache)) == 1 and not list(cache.glob("new.*"))
@@ -347,7 +347,7 @@ def test_two_clients_at_once_send_one_copy(box):
         "second.py", "\n    import logging; logging.basicConfig(level='INFO')" + SHIPS)])
 
     def locks():
-        return [path for pid in box.running("pvm._supply") for path, _ in pvmtest.open_files(pid)
+        return [path for pid in box.started("pvm._supply") for path, _ in pvmtest.open_files(pid)
                 if path.endswith(".lock")]
 
     wait_until(lambda: len(locks()) == 2, "the second receiver waits")

@@ -5,7 +5,6 @@ import copy
 import gc
 import operator
 import os
-import pathlib
 import resource
 import signal
 
@@ -25,11 +24,7 @@ def memory_files(pids):
     for pid in pids:
         found |= {int(line.split()[4]) for line in pvmtest.read_proc(pid, "maps").splitlines()
                   if b"pvm-data" in line}
-        for link in pathlib.Path(f"/proc/{pid}/fd").glob("*"):
-            try:
-                found |= {link.stat().st_ino} if "pvm-data" in os.readlink(link) else set()
-            except OSError:
-                pass
+        found |= {file.st_ino for name, file in pvmtest.open_files(pid) if "pvm-data" in name}
     return found
 
 
@@ -76,10 +71,10 @@ def test_data_travel_once_to_each_host_and_go_with_the_last_reference(vm, fetche
         ref = ex.put(numpy.ones(700_000))
         inodes = {inode_on(host) for host in ["h0", "h0-1"] * 3}
         for task in pvm.tasks():
-            if task.pid in vm.running("pvm.worker") and task.host == "h0-1":
+            if task.pid in vm.started("pvm.worker") and task.host == "h0-1":
                 os.kill(task.pid, signal.SIGKILL)
         assert len(inodes) == 2 and inode_on("h0-1") in inodes
-        source, = vm.running("pvm._porter")
+        source, = vm.started("pvm._porter")
         pvm.add_hosts("local")
         inode_on("h0-2")
         assert fetches == [("h0-1", "client"), ("h0-2", "h0-1")]
@@ -90,7 +85,7 @@ def test_data_travel_once_to_each_host_and_go_with_the_last_reference(vm, fetche
         os.kill(vm.daemons()["h0-1"], signal.SIGKILL)
         pvmtest.end_pid(source)
         assert stalled.result(60) == 700_000 and fetches[2:] == [("h0-3", "h0-1"), ("h0-3", "h0-2")]
-        for pid in vm.running("pvm._porter"):
+        for pid in vm.started("pvm._porter"):
             pvmtest.end_pid(pid)
         gate = concurrent.futures.Future()
         late = ex.options(host="h0-2").submit(lambda x, _: x.sum(), ref, gate)
@@ -140,7 +135,7 @@ def test_a_host_without_room_says_so_and_a_killed_client_leaves_nothing(vm):
                 input()
     """, stdin=-1)
     assert lines.next() == "300000"
-    porter, = vm.running("pvm._porter")
+    porter, = vm.started("pvm._porter")
     resource.prlimit(porter, resource.RLIMIT_FSIZE, (1000, 1000))
     client.stdin.write(b"\n")
     assert lines.next().startswith("NoMemory('no room for")

@@ -19,7 +19,7 @@ import pytest
 import pvm
 import work
 from helpers import need
-from pvmtest import is_alive, wait_until
+from pvmtest import await_end, wait_until
 
 
 def pid_in(name):
@@ -122,7 +122,7 @@ def test_cancel_kill_and_timeout(ex):
     assert third.cancel() and not first.cancel()
     ex.kill(first)
     assert str(first.exception()) == "item 0 of hold() was killed"
-    wait_until(lambda: not is_alive(pid), "its worker ends")
+    await_end(pid)
     late = ex.options(timeout=0.1).submit(time.sleep, 3600)
     assert isinstance(late.exception(), TimeoutError) and "0.1 s on h0" in str(late.exception())
     assert ex.options(timeout=60).submit(work.hold, "go", ".").result() == "go"

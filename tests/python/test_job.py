@@ -60,7 +60,7 @@ def test_it_goes_on_without_client_leader_and_the_clients_files(vm):
     client, _ = vm.background(script)
     wait_until(lambda: work.runs("a"), "it runs")
     hosts = {task.pid: task.host for task in pvm.tasks()}
-    assert sorted(hosts[pid] for pid in vm.running("pvm._leader")) == ["h0-1", "h0-2"]
+    assert sorted(hosts[pid] for pid in vm.started("pvm._leader")) == ["h0-1", "h0-2"]
     client.kill()
     module.rename("hidden")
     pvm.Task(pvm.mailbox["pvm.job.j.leader"]).signal(9)
@@ -103,7 +103,7 @@ def test_a_reset_removes_results_that_the_client_has_just_read_again(vm):
         last = ex.submit(work.hold, "a", "go")
         vm.await_file("a")
         with mock.patch.object(_leader.Candidates, "spawn", spawn_after_reset):
-            leaders = vm.running("pvm._leader")
+            leaders = vm.started("pvm._leader")
             for number in signal.SIGSTOP, signal.SIGKILL:
                 for pid in leaders:
                     end_pid(pid, number)

@@ -13,7 +13,7 @@ import pytest
 
 import pvm
 import work
-from pvmtest import is_alive, wait_until, words_of
+from pvmtest import await_end, is_alive, wait_until, words_of
 
 SECRET = os.urandom(8).hex()
 COMPARISON = """
@@ -204,7 +204,7 @@ def test_programs_end_with_a_killed_call_and_only_then(vm):
         wait_until(lambda: len(work.runs("killed")) == 3, "the programs run")
         ex.kill(future)
         ex.submit(start, "kept", ("", {}))
-        wait_until(lambda: not any(map(is_alive, work.runs("killed"))), "they end")
+        await_end(*work.runs("killed"))
         wait_until(lambda: work.runs("kept"), "the next runs")
         vm.write("kept-go", "")
     wait_until(lambda: not vm.running("pvm-guard"), "the guards end")

@@ -123,7 +123,7 @@ def flat_memory(desk):
     desk.script("job", "head -c 100M >/dev/null; ./hold a; wc -c")
     run = desk.begin("pvm run --pipe --block 1G ./job < <(yes $(seq 99) | head -c 101M)")
     desk.wait_for("a.on")
-    for pid in [run.pid, *desk.tasks("pvm-run")]:
+    for pid in [run.pid, *pvmtest.children_of(run.pid), *desk.spawned("pvm-run")]:
         peak = re.search(rb"VmHWM:\s*(\d+)", pvmtest.read_proc(pid, "status"))
         assert peak or pid != run.pid
         assert not peak or int(peak[1]) < 20_000 or desk.build.is_sanitized(), peak
