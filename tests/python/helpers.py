@@ -34,6 +34,7 @@ class Sandbox(pvmtest.Machine):
         super().__init__(build)
         for name in "PVM_DPATH", "LD_LIBRARY_PATH", "OMP_NUM_THREADS":
             self.env.pop(name, None)
+        self.env["SETUPTOOLS_USE_DISTUTILS"] = "stdlib"  # an old joblib imports all of setuptools
 
     def write(self, name, text, mode=0o644):
         path = self.tmp / name

@@ -33,6 +33,8 @@ def bare(box, node, *hidden, before="", shared=()):
     """The node has empty folders in the place of our packages. Returns its cache."""
     box.need_own_folders()
     box.fake_nodes(shared=shared)
+    for variables in box.env, os.environ:  # or each process there would compile what has travelled
+        variables.pop("PYTHONDONTWRITEBYTECODE", None)
     mounts = "".join(f"mount -t tmpfs none {folder}; " for folder in [*HIDDEN, *hidden])
     box.write(node + ".env", f"""
         export PATH={os.path.dirname(sys.executable)}:$PATH; unset PYTHONPATH

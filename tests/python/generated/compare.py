@@ -52,7 +52,6 @@ class Bench:
         self.folder = box.tmp / "project"
         box.fake_nodes()
         box.env.pop("PYTHONDONTWRITEBYTECODE", None)
-        box.env["SETUPTOOLS_USE_DISTUTILS"] = "stdlib"  # an old joblib imports all of setuptools
         self.errors = ""  # of the last script that has failed
 
     def _compile(self, text):
