@@ -63,19 +63,54 @@ def open_files(pid):
     return found
 
 
+def count_descriptors(pid):
+    try:
+        return len(os.listdir("/proc/%d/fd" % pid))
+    except OSError:
+        return 0
+
+
+def stat_of(pid):
+    """The fields of its stat from the state on; none if it has gone."""
+    return read_proc(pid, "stat").rpartition(b")")[2].split()
+
+
+def number_of(pid, field, name="status", base=10):
+    """The number in the line "|field|: NUMBER" of that file of the process, or 0."""
+    found = re.search(rb"(?m)^%s:\s*(\w+)" % field.encode(), read_proc(pid, name))
+    return int(found[1], base) if found else 0
+
+
 def is_alive(pid):
     """False for the dead and for those that only wait to be collected."""
-    text = read_proc(pid, "stat").decode(errors="replace")
-    return bool(text) and text.rsplit(")", 1)[1].split()[0] not in "ZX"
+    return stat_of(pid)[:1] not in ([], [b"Z"], [b"X"])
 
 
 def is_stopped(pid):
-    return b"\nState:\tT" in read_proc(pid, "status")
+    return stat_of(pid)[:1] == [b"T"]
+
+
+def is_asleep(pid):
+    return stat_of(pid)[:1] == [b"S"]
+
+
+def has_signal(pid, field, number):
+    """Whether a mask of its status has the signal: SigCgt, SigIgn, ShdPnd and so on."""
+    return bool(number_of(pid, field, base=16) >> (number - 1) & 1)
 
 
 def parent_of(pid):
-    text = read_proc(pid, "stat").decode(errors="replace")
-    return int(text.rsplit(")", 1)[1].split()[1]) if text else 0
+    return sum(map(int, stat_of(pid)[1:2]))
+
+
+def cpu_ticks(pid):
+    return sum(map(int, stat_of(pid)[11:13]))
+
+
+def wakes(*pids):
+    """How often their threads have gone to sleep by themselves, in all."""
+    return sum(number_of(pid, "voluntary_ctxt_switches", "task/%d/status" % thread)
+               for pid in pids for thread in threads_of(pid))
 
 
 def words_of(pid):
@@ -107,8 +142,12 @@ def descendants_of(pid):
 
 def own_bytes(pid):
     """Memory of the process itself, or 0: what it sees of the memory of tasks does not count."""
-    found = re.search(rb"RssAnon:\s*(\d+) kB", read_proc(pid, "status"))
-    return int(found.group(1)) * 1024 if found else 0
+    return number_of(pid, "RssAnon") * 1024
+
+
+def proportional_bytes(pid):
+    """Its private memory, and its fraction of what it shares."""
+    return number_of(pid, "Pss", "smaps_rollup") * 1024
 
 
 class Peaks:

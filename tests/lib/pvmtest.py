@@ -18,9 +18,10 @@ import tempfile
 import time
 
 import logs
-from processes import (Peaks, await_end, census, children_of, descendants_of, end_pid,  # noqa: F401
-                       is_alive, is_stopped, open_files, own_bytes, parent_of, pids, program_of,
-                       read_proc, threads_of, words_of)
+from processes import (Peaks, await_end, census, children_of, count_descriptors,  # noqa: F401
+                       cpu_ticks, descendants_of, end_pid, has_signal, is_alive, is_asleep,
+                       is_stopped, number_of, open_files, own_bytes, parent_of, pids, program_of,
+                       proportional_bytes, read_proc, threads_of, wakes, words_of)
 from waiting import STEP_LIMIT_S, Failure, eventually, wait_until  # noqa: F401
 
 FOLDER_DEPTH_MAX = 2  # of a host's own PVM_TMP, below that of its Machine
@@ -66,6 +67,10 @@ class Build:
         self.include = self.source / "include"
         self.examples = self.folder / "examples"
         self.helpers = self.folder / "tests" / "system"
+
+    def cache(self):
+        """The folder for what a test builds once. Each test that the runner starts has its own."""
+        return pathlib.Path(os.environ.get("PVM_TEST_CACHE", self.folder)).resolve()
 
     def is_sanitized(self):
         """The library needs a sanitizer's: programs without it do not run with it as they are."""

@@ -195,7 +195,7 @@ def tasks(machine, count=1):
 
 
 def open_fds(machine):
-    return len(os.listdir("/proc/%d/fd" % machine.master.pid))
+    return pvmtest.count_descriptors(machine.master.pid)
 
 
 def learn_signature(machine):

@@ -5,7 +5,6 @@ a sink costs it a window, and a sender learns of its limits and of its direct ro
 import contextlib
 import os
 import pathlib
-import re
 import signal
 import sys
 
@@ -53,7 +52,7 @@ def sleeper(build, host, mode, environment=None):
 
 
 def bytes_written(pid):
-    return int(re.search(rb"wchar: (\d+)", pvmtest.read_proc(pid, "io")).group(1))
+    return pvmtest.number_of(pid, "wchar", "io")
 
 
 def waits_for_good(pid):
@@ -62,6 +61,7 @@ def waits_for_good(pid):
 
     def condition():
         seen.append(bytes_written(pid))
+        assert pvmtest.is_alive(pid), "it has ended"
         assert seen[-1] - seen[0] < WINDOWS_BYTES, "it goes on printing"
         return len(seen) > 10 and seen[-1] == seen[-11]
     return condition
@@ -70,8 +70,8 @@ def waits_for_good(pid):
 def chatter(build):
     with two_hosts(build, {"PVM_DEAD_AFTER": "3600"}) as (machine, hosts):
         machine.console("spawn --host=%s /usr/bin/yes %s" % (hosts[1], "x" * 99))
-        pvmtest.wait_until(lambda: "x" * 99 in machine.log(), "its lines reach the log")
-        task, = machine.tasks("yes")
+        machine.await_log("x" * 99)
+        task, = machine.spawned("yes")
         os.kill(machine.master.pid, signal.SIGSTOP)
         pvmtest.wait_until(waits_for_good(task), "the task pauses", LIMIT_S)
         written = bytes_written(task)

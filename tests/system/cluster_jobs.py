@@ -11,7 +11,7 @@ import sys
 # In place of this folder, whose token.py hides the standard module.
 sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
 from fakeslurm import job, printed, pvm, run_stories  # noqa: E402
-from pvmtest import end_pid, is_alive, parent_of, read_proc, wait_until  # noqa: E402
+from pvmtest import await_end, children_of, end_pid, program_of, read_proc, wait_until  # noqa: E402
 
 WHERE = "echo $SLURMD_NODENAME"
 # Notes each signal, and after SIGTERM waits for the file `go` to print and save its result.
@@ -152,12 +152,12 @@ class Savers:
 
     def tell_family(self, parent, number):
         """The end of its `cat` shows the parent that its tasks were told. It must see both."""
-        decoy, = wait_until(lambda: [pid for pid in self.site.tasks("cat")
-                                     if parent_of(pid) == parent], "it has a decoy")
+        decoy, = wait_until(lambda: [pid for pid in children_of(parent)
+                                     if program_of(pid) == "cat"], "it has a decoy")
         os.kill(parent, signal.SIGSTOP)
-        for pid in [pid for pid in self.site.processes() if parent_of(pid) == parent] + [parent]:
+        for pid in children_of(parent) + [parent]:
             end_pid(pid, number)
-        wait_until(lambda: not is_alive(decoy), "the decoy ends")
+        await_end(decoy)
         os.kill(parent, signal.SIGCONT)
 
     def finish(self):

@@ -8,7 +8,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import Failure, Machine, Tap, end_on_signals, is_alive, require_build, wait_until
+from pvmtest import Failure, Machine, Tap, await_end, end_on_signals, require_build, wait_until
 from stories_lib import NEVER_SILENT, figure
 
 
@@ -79,7 +79,7 @@ def killed_with_tasks(build, end, extra=""):
         began = time.monotonic()
         end(machine)
         machine.wait_for_master()
-        wait_until(lambda: not any(is_alive(p) for p in pids_in(pids)), "every process ends")
+        await_end(*pids_in(pids))
         if end is halt:
             figure("halt_s", time.monotonic() - began)
         machine.expect_nothing_left()
@@ -110,7 +110,7 @@ def killed_new_host(build):
         machine.console("spawn -%s tree" % others[0])
         wait_until(lambda: len(pids_in(pids)) == 3, "a task there")
         os.kill(machine.daemons()[others[0]], signal.SIGKILL)
-        wait_until(lambda: not any(is_alive(p) for p in pids_in(pids)), "its processes end")
+        await_end(*pids_in(pids))
         wait_until(lambda: not machine.host_folder(others[0]).exists(), "its directory goes")
         wait_until(lambda: machine.host_names() == ["h0"], "the master drops the host", 60, 0.5)
         machine.halt()

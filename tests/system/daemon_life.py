@@ -16,6 +16,7 @@ import termios
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+from echoes_lib import stopped  # noqa: E402
 from mppbed import Leader, Multiprocessor  # noqa: E402
 from pvmtest import (Lines, Machine, Tap, end_on_signals, end_pid, is_alive,  # noqa: E402
                      require_build, size, wait_until)
@@ -32,7 +33,7 @@ def pvm(machine, *words):
 
 def sleeper(machine):
     pvm(machine, "spawn", shutil.which("sleep"), "600")
-    return wait_until(lambda: machine.tasks("sleep"), "the task runs")[0]
+    return wait_until(lambda: machine.spawned("sleep"), "the task runs")[0]
 
 
 # ---- terminals ----
@@ -90,18 +91,9 @@ def names(machine):
             for path in machine.tmp.glob("pvm-*/**/*")}
 
 
-@contextlib.contextmanager
-def stopped(pids):
-    for pid in pids:
-        os.kill(pid, signal.SIGSTOP)
-    yield
-    for pid in pids:
-        os.kill(pid, signal.SIGCONT)
-
-
 def remove_and_wait(machine, path):
     before = names(machine)
-    with stopped(machine.tasks("pvmd")):
+    with stopped(*machine.tasks("pvmd")):
         machine.run(["rm", "-rf", path])
     wait_until(lambda: all(map(os.path.exists, before)) and names(machine) == before,
                "%s is back" % path)
@@ -126,7 +118,7 @@ def removed_by_hand(build):
 def no_second_machine(build):
     with Machine(build) as machine:
         machine.start()
-        with stopped([machine.master.pid]):
+        with stopped(machine.master.pid):
             shutil.rmtree(machine.host_folder("h0").parent.parent)
             console = machine.popen([build.pvm, "-nh0", "add", "local"])
             wait_until(lambda: len(machine.tasks("pvmd")) > 2, "the console starts a daemon")
@@ -151,7 +143,7 @@ def aged(build):
         machine.start()
         before, control = names(machine), machine.tmp / "control"
         control.touch()
-        with stopped([machine.master.pid]):
+        with stopped(machine.master.pid):
             machine.run(["systemd-tmpfiles", "--clean", "-"], text="d %s - - - 0\n" % machine.tmp)
             assert not control.exists(), "the cleaner has run"
             assert names(machine) == before
@@ -184,7 +176,7 @@ def start_during_halt(build):
         script.chmod(0o755)
         old = machine.start().master
         pvm(machine, "spawn", script)
-        wait_until(lambda: machine.tasks("sleep"), "the task runs")
+        wait_until(lambda: machine.spawned("sleep"), "the task runs")
         leader = Leader(machine)
         leader.ask("self")
         machine.popen([build.pvm, "halt"])
@@ -240,10 +232,10 @@ def rejoins(build):
         await_voters(machine, 3)
         daemons = machine.daemons()
         os.kill(daemons["h0-2"], signal.SIGSTOP)
-        wait_until(lambda: '"h0-2": failed' in machine.log("h0-1"), "it is removed")
+        machine.await_log('"h0-2": failed', "h0-1")
         os.kill(daemons["h0"], signal.SIGSTOP)
         os.kill(daemons["h0-2"], signal.SIGCONT)
-        wait_until(lambda: "asking to join again" in machine.log("h0-2"), "it asks")
+        machine.await_log("asking to join again", "h0-2")
         machine.env["PVMSOCK"] = str(machine.host_folder("h0-2") / "sock")
         for command in "conf", "halt":
             told = machine.run([build.pvm, command])

@@ -13,7 +13,7 @@ class Echoes:
     """A task on the master's host and one on |host|; |route| is "direct" or "daemons"."""
 
     def __init__(self, machine, host, route):
-        before = set(machine.tasks("echoes"))
+        before = set(machine.spawned("echoes"))
         self.program = machine.popen([machine.build.helpers / "echoes", host, route],
                                      stdin=subprocess.PIPE, bufsize=0)
         self.lines = pvmtest.Lines(self.program)
@@ -22,7 +22,7 @@ class Echoes:
         self.ports = [int(word) for word in words[:-1]]
         self.do("1 0", "take")
         self.near = self.program.pid
-        self.far, = set(machine.tasks("echoes")) - before - {self.near}
+        self.far, = set(machine.spawned("echoes")) - before
 
     def do(self, *steps):
         """Returns the seconds that the steps took."""

@@ -16,8 +16,8 @@ sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
 from fakeslurm import run_at_once  # noqa: E402
 from injection import print_logs  # noqa: E402
 from mppbed import Multiprocessor  # noqa: E402
-from pvmtest import (Lines, Machine, Tap, end_on_signals, is_alive, is_stopped,  # noqa: E402
-                     require_build, wait_until)
+from pvmtest import (Lines, Machine, Tap, await_end, end_on_signals, is_alive,  # noqa: E402
+                     is_stopped, require_build, wait_until)
 
 # The tasks stop 0.03 of this before the removal, so a busy watchdog has 0.3 s.
 DEAD_AFTER_S = 10
@@ -87,7 +87,7 @@ def hanging_deleted(bed):
         os.kill(daemon, signal.SIGSTOP)
         assert bed.pvm("delete", "h0-2").status == 0
     os.kill(daemon, signal.SIGCONT)
-    wait_until(lambda: not is_alive(daemon) and not is_alive(pid), "it ends and does not rejoin")
+    await_end(daemon, pid)  # it does not rejoin
 
 
 def signalled(bed, number):
@@ -132,7 +132,7 @@ def spawn_on_lost_host(bed):
 
 def node_without_daemon(machine):
     machine.leader.spawn(1)
-    task, = set(machine.tasks("node")) - {machine.leader.process.pid}
+    task, = wait_until(lambda: machine.spawned("node"), "the task runs")
     machine.master.send_signal(signal.SIGSTOP)
     wait_until(lambda: is_stopped(task), "the agent stops its task")
     machine.master.send_signal(signal.SIGCONT)

@@ -10,7 +10,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import (Failure, Machine, Tap, end_on_signals, end_pid, is_alive, parent_of,
+from pvmtest import (Failure, Machine, Tap, end_on_signals, end_pid, eventually, is_alive,
                      require_build, wait_until, words_of)
 from stories_lib import NEVER_SILENT, await_voters
 
@@ -51,8 +51,7 @@ def survivor(build):
         wait_until(lambda: here_of(machine) in others, "`here` names one that lives")
         wait_until(lambda: sorted(machine.host_names()) == sorted(others),
                    "the console sees the others", 60, 0.2)
-        wait_until(lambda: machine.daemons() == others,  # the watchdog of h0 may be at work still
-                   "and has not started another daemon")
+        eventually(machine.daemons, others, "and has not started another daemon")
         outcome = machine.add("local")
         expect("1 successful" in outcome.out, "hosts can be added: %s" % outcome)
         end(machine)
@@ -62,7 +61,7 @@ def without_watchdog(build):
     """The daemon and its watchdog at once: nobody of them gives anything on."""
     with machine_of(build, 3, {"PVM_DEAD_AFTER": "5"}) as machine:
         others = {name: pid for name, pid in machine.daemons().items() if name != "h0"}
-        watchdogs = [p for p in machine.watchdogs() if parent_of(p) == machine.master.pid]
+        watchdogs = machine.watchdogs("h0")
         os.kill(machine.master.pid, signal.SIGSTOP)  # or it may start another watchdog
         for pid in watchdogs + [machine.master.pid]:
             os.kill(pid, signal.SIGKILL)

@@ -9,13 +9,12 @@ on one host: PVM_TEST_IDLE_HOSTS=1 PVM_TEST_IDLE_TASKS=1000.
 import os
 import pathlib
 import re
-import select
 import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import (Failure, Machine, Tap, end_on_signals, read_proc, require_build, wait_until,
-                     words_of)
+from pvmtest import (Failure, Lines, Machine, Tap, cpu_ticks, end_on_signals, own_bytes, read_proc,
+                     require_build, wait_until, wakes, words_of)
 from stories_lib import await_sleep
 
 HOSTS = int(os.environ.get("PVM_TEST_IDLE_HOSTS", "3"))
@@ -31,40 +30,15 @@ def expect(condition, words):
         raise Failure(words)
 
 
-def wakes(pids):
-    """How often the threads of |pids| went to sleep of themselves, in all."""
-    total = 0
-    for pid in pids:
-        for thread in os.listdir("/proc/%d/task" % pid):
-            found = re.search(rb"\nvoluntary_ctxt_switches:\s*(\d+)",
-                              read_proc(pid, "task/%s/status" % thread))
-            total += int(found.group(1)) if found else 0
-    return total
-
-
 def cpu_s(pids):
-    ticks = 0
-    for pid in pids:
-        fields = read_proc(pid, "stat").decode().rsplit(")", 1)[1].split()
-        ticks += int(fields[11]) + int(fields[12])
-    return ticks / os.sysconf("SC_CLK_TCK")
+    return sum(map(cpu_ticks, pids)) / os.sysconf("SC_CLK_TCK")
 
 
-def own_bytes(pid):
+def written_bytes(pid):
     """Memory that is there because of this process: what it wrote, segments it shares included."""
     text = read_proc(pid, "smaps_rollup")
     return sum(int(found) * 1024 for found in
                re.findall(rb"(?:Private|Shared)_(?:Dirty|Hugetlb):\s*(\d+) kB", text))
-
-
-def anonymous_bytes(pid):
-    found = re.search(rb"RssAnon:\s*(\d+) kB", read_proc(pid, "status"))
-    return int(found.group(1)) * 1024 if found else 0
-
-
-def line_of(program, limit_s):
-    ready, _, _ = select.select([program.stdout], [], [], limit_s)
-    return program.stdout.readline().decode().strip() if ready else "nothing was heard"
 
 
 class Bed:
@@ -72,26 +46,25 @@ class Bed:
 
     def __init__(self, machine, build):
         machine.start()
-        self.before = anonymous_bytes(machine.daemons()[machine.name])
+        self.before = own_bytes(machine.daemons()[machine.name])
         if HOSTS > 1:
             machine.add(*["local"] * (HOSTS - 1))
         wait_until(lambda: len(machine.daemons()) == HOSTS, "%d daemons" % HOSTS)
         self.program = machine.popen([build.helpers / "idle", TASKS], stdin=-1)
-        said = line_of(self.program, START_LIMIT_S)
+        said = Lines(self.program).next(START_LIMIT_S)
         expect(said == "waiting", "the spawner: %s" % said)
-        wait_until(lambda: not machine.tasks("pvm"), "the console is gone")
         self.daemons = machine.daemons()
         self.watchdogs = machine.watchdogs()
-        self.tasks = [p for p in machine.tasks("idle") if p != self.program.pid]
+        self.tasks = machine.spawned("idle")
         expect(len(self.tasks) == TASKS, "%d tasks wait" % len(self.tasks))
 
     def settle(self):
         """Waits for a second in which no task woke: what began the tasks is over then."""
         def is_quiet():
-            before = wakes(self.tasks)
+            before = wakes(*self.tasks)
             time.sleep(1)
             await_sleep([*self.daemons.values(), *self.tasks])  # one may only have lacked a CPU
-            return wakes(self.tasks) == before
+            return wakes(*self.tasks) == before
         wait_until(is_quiet, "the tasks come to rest", QUIET_LIMIT_S, 0)
 
     def end(self):
@@ -104,11 +77,11 @@ def count_wakes(bed, tap):
     groups = dict({name: [pid] for name, pid in bed.daemons.items()},
                   tasks=bed.tasks, watchdogs=bed.watchdogs)
     bed.settle()
-    began, before, cpu_before = time.monotonic(), {n: wakes(p) for n, p in groups.items()}, \
+    began, before, cpu_before = time.monotonic(), {n: wakes(*p) for n, p in groups.items()}, \
         cpu_s(everybody)
     time.sleep(WATCH_S)
     passed_s = time.monotonic() - began
-    counts = {name: wakes(pids) - before[name] for name, pids in groups.items()}
+    counts = {name: wakes(*pids) - before[name] for name, pids in groups.items()}
     share = (cpu_s(everybody) - cpu_before) / passed_s
     print("# %d hosts, %d tasks, %.0f s: %s; %.2f %% of a core" % (
         HOSTS, TASKS, passed_s, ", ".join("%s %d" % item for item in counts.items()), share * 100))
@@ -127,10 +100,10 @@ def measure_memory(machine, bed, build, tap):
     """A task against a process that has the C library only, and what the daemon holds for each."""
     floor = machine.popen(["sleep", "600"])
     wait_until(lambda: words_of(floor.pid)[:1] == ["sleep"], "another process runs")
-    wait_until(lambda: re.search(rb"S \(sleeping\)", read_proc(floor.pid, "status")), "it waits")
-    floor_bytes = own_bytes(floor.pid)
-    task_bytes = max(own_bytes(pid) for pid in bed.tasks) - floor_bytes
-    daemon_bytes = max(anonymous_bytes(pid) for pid in bed.daemons.values()) - bed.before
+    await_sleep([floor.pid])
+    floor_bytes = written_bytes(floor.pid)
+    task_bytes = max(written_bytes(pid) for pid in bed.tasks) - floor_bytes
+    daemon_bytes = max(own_bytes(pid) for pid in bed.daemons.values()) - bed.before
     print("# a task holds %d KiB of its own beyond the C library's %d; the daemon %.1f KiB for each"
           % (task_bytes // 1024, floor_bytes // 1024, daemon_bytes / 1024 / (TASKS / HOSTS)))
     if build.is_sanitized():

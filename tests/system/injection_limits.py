@@ -170,13 +170,8 @@ def few_descriptors(build):
 
 # ---- little memory ----
 
-def address_space(pid):
-    found = re.search(rb"VmSize:\s*(\d+) kB", pvmtest.read_proc(pid, "status"))
-    return int(found.group(1)) * 1024 if found else 0
-
-
 def limit_memory(pid, extra):
-    most = address_space(pid) + extra if extra else resource.RLIM_INFINITY
+    most = pvmtest.number_of(pid, "VmSize") * 1024 + extra if extra else resource.RLIM_INFINITY
     resource.prlimit(pid, resource.RLIMIT_AS, (most, resource.RLIM_INFINITY))
 
 
@@ -258,7 +253,6 @@ def connect_until_refused(path, held):
 def no_memory_for_tasks(build):
     """Connections use up the memory of two of three daemons, whose end would be the end of the
     majority. They refuse new tasks while they still have the memory to serve the old ones."""
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with Work(build, home="h0-2") as work:
         limited = {name: pid for name, pid in work.daemons.items() if name != work.home}
         with contextlib.ExitStack() as held:

@@ -12,8 +12,8 @@ import threading
 
 import launch_lib
 from fakeslurm import Cluster, run_at_once
-from pvmtest import (STEP_LIMIT_S, Lines, Machine, Peaks, Tap, end_on_signals, is_stopped,
-                     require_build, size, wait_until)
+from pvmtest import (STEP_LIMIT_S, Lines, Machine, Peaks, Tap, await_end, end_on_signals,
+                     is_stopped, require_build, size, wait_until)
 
 STORIES = []
 # The rows of the table in docs/mpp.md.
@@ -293,7 +293,7 @@ def keys(site):
     program.send_signal(signal.SIGINT)
     assert lines.next() == "got %d" % signal.SIGINT
     wait_until(lambda: program.send_signal(signal.SIGINT) or program.poll(), "it ends", step_s=2)
-    wait_until(lambda: not os.path.exists("/proc/%d" % shell), "the task is gone")
+    await_end(shell)
 
 
 @story("hosts")
@@ -303,7 +303,7 @@ def flood(site):
     task = int(next(line for line in program.stdout if line != b"y\n"))
     program.terminate()
     assert program.wait(STEP_LIMIT_S) == -signal.SIGTERM
-    wait_until(lambda: not os.path.exists("/proc/%d" % task), "the task is gone")
+    await_end(task)
 
 
 @story("hosts")

@@ -3,7 +3,6 @@
 """A task that is slow to wake in pvm_exit() does not read the ring that its daemon has by then
 given to another task."""
 import pathlib
-import re
 import signal
 import sys
 
@@ -17,7 +16,7 @@ EXCHANGE = ("1 100000", "take")
 
 def sleeps(pid):
     await_sleep([pid])
-    return re.search(rb"\nvoluntary_ctxt_switches:\s*(\d+)", pvmtest.read_proc(pid, "status"))[1]
+    return pvmtest.number_of(pid, "voluntary_ctxt_switches")
 
 
 def late_leaver(machine, exchanges):

@@ -20,14 +20,8 @@ DAEMON_GROWTH_MAX = 40 * MIB  # windows of the link at both ends, a first messag
 def segment_bytes(pid):
     """Memory in the segments and inboxes that the process made itself or keeps for tasks, all
     together: they are files without names."""
-    total = 0
-    for entry in pathlib.Path("/proc/%d/fd" % pid).iterdir():
-        try:
-            if "pvm-segment" in str(entry.readlink()):
-                total += entry.stat().st_blocks * 512
-        except OSError:
-            pass
-    return total
+    return sum(stat.st_blocks * 512 for name, stat in pvmtest.open_files(pid)
+               if "pvm-segment" in name)
 
 
 def lent(machine, *words, limit_s=120, **more):

@@ -18,7 +18,7 @@ NAMES, MEGABYTES = pvmtest.size((10000, 20), (100000, 100))
 
 def run_on(machine, host, job):
     machine.env["PVMSOCK"] = str(machine.host_folder(host) / "sock")
-    pvmtest.wait_until(lambda: '": ready' in machine.log(host), host + " is a host", 60)
+    machine.await_log('": ready', host)
     outcome = machine.run([machine.build.helpers / "mailbox_size", job, NAMES, MEGABYTES], 300)
     if outcome.status != 0:
         raise pvmtest.Failure("%s on %s: %s" % (job, host, outcome))

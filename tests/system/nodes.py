@@ -4,7 +4,6 @@
 are processes of this machine, and on nodes far away that a little scheduler loads.
 """
 import collections
-import contextlib
 import os
 import pathlib
 import signal
@@ -13,8 +12,8 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from mppbed import OUT_OF_RES, Multiprocessor, is_on_node, node_of, place_of
-from pvmtest import (Failure, Tap, end_on_signals, is_alive, parent_of, read_proc, require_build,
-                     wait_until, words_of)
+from pvmtest import (Failure, Tap, await_end, cpu_ticks, end_on_signals, is_alive, open_files,
+                     parent_of, read_proc, require_build, wait_until, words_of)
 
 
 def expect(found, wanted, what):
@@ -215,7 +214,7 @@ def partition(tap, build):
     with tap.story("row 41: a partition has at least 16 nodes"):
         with Multiprocessor(build, "local", policy="partition", size=15) as machine:
             expect(machine.leader.spawn(1), [OUT_OF_RES], "a task")
-            expect("a partition has at least 16" in machine.log(), True, "the log says why")
+            machine.await_log("a partition has at least 16")
 
 
 def on_demand(tap, build):
@@ -234,7 +233,7 @@ def on_demand(tap, build):
         with tap.story("row 10: a scheduler that has none says so, and the spawn fails"):
             (machine.tmp / "busy").write_text("")
             expect(leader.spawn(2), [OUT_OF_RES] * 2, "two")
-            expect("others have them" in machine.log(), True, "the log says why")
+            machine.await_log("others have them")
 
 
 def eight_on_a_node(tap, build):
@@ -265,14 +264,8 @@ def without_the_daemon(tap, build):
             print("# one way between nodes %.1f us" % took_us)
 
 
-def cpu_ticks(pid):
-    """Its processor time, which stands still while it waits for a stopped daemon."""
-    words = read_proc(pid, "stat").decode(errors="replace").rsplit(")", 1)[1].split()
-    return int(words[11]) + int(words[12])
-
-
 def workers_of(machine):
-    return [pid for pid in machine.tasks("node") if "worker" in words_of(pid)]
+    return [pid for pid in machine.spawned("node") if "worker" in words_of(pid)]
 
 
 def uses_network(pid):
@@ -281,12 +274,8 @@ def uses_network(pid):
 
 def descriptors(pids):
     """Counts the open descriptors by process and kind."""
-    found = collections.Counter()
-    for pid in pids:
-        for entry in pathlib.Path("/proc/%d/fd" % pid).iterdir():
-            with contextlib.suppress(FileNotFoundError):
-                found[pid, os.readlink(entry).rstrip("[0123456789]")] += 1
-    return found
+    return collections.Counter((pid, name.rstrip("[0123456789]"))
+                               for pid in pids for name, _ in open_files(pid))
 
 
 def memory_far_away(tap, build):
@@ -379,7 +368,7 @@ def strangers(tap, build):
         tids = machine.leader.spawn(1)
         machine.leader.who(tids[0])  # it is there
         pid = workers_of(machine)[0]
-        agents = [p for p in machine.processes() if b"\0-node\0" in read_proc(p, "cmdline")]
+        agents = [p for p in machine.spawned("pvmd") if "-node" in words_of(p)]
         wanted = dict(w.split(b"=", 1) for w in read_proc(agents[0], "environ").split(b"\0")
                       if w.startswith(b"PVM_NODE_"))
         token = {name.decode(): value.decode() for name, value in wanted.items()}
@@ -392,7 +381,7 @@ def strangers(tap, build):
         with tap.story("row 4: a token is good once"):
             outcome = machine.run([build.pvmd, "-node"], env=dict(machine.env, **token))
             expect(outcome.status, 126, "its end")
-            expect("refused" in machine.log(), True, "the log says so")
+            machine.await_log("refused")
         with tap.story("row 4: nor does an invented one open"):
             token["PVM_NODE_KEY"] = token["PVM_NODE_KEY"][:-4] + "0000"
             outcome = machine.run([build.pvmd, "-node"], env=dict(machine.env, **token))
@@ -410,7 +399,7 @@ def strangers(tap, build):
             machine.leader.ask("watch", tids[0])
             os.kill(pid, signal.SIGSTOP)  # it does not notice by itself
             os.kill(parent_of(pid), signal.SIGKILL)
-            wait_until(lambda: not is_alive(pid), "the task ends, too")
+            await_end(pid)
             expect(machine.leader.ask("ended"), tids[0], "the notice")
 
 

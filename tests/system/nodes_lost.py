@@ -78,7 +78,7 @@ def one_of_three(machine):
     first, = machine.jobs()
     tids += machine.work(1) + machine.work(1)
     machine.cancel(first)
-    wait_until(lambda: ": lost" in machine.log(), "the loss is noticed")
+    machine.await_log(": lost")
     assert len(machine.trace("squeue")) == 3 and machine.log().count(": lost") == 1
     assert machine.leader.ask("mcast", 1000, *tids[1:]) == "2"
     machine.finish()
@@ -86,7 +86,7 @@ def one_of_three(machine):
 
 def ends_in_prolog(machine, number):
     machine.leader.order("spawn", 2)
-    wait_until(lambda: "waiting for its nodes" in machine.log(), "the job is granted")
+    machine.await_log("waiting for its nodes")
     machine.master.send_signal(number)
     machine.leader.process.kill()
     machine.expect_nothing_left()

@@ -11,14 +11,14 @@ printed. The benchmark judges its times (bench/faults.py).
 """
 import os
 import pathlib
-import re
 import resource
 import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import (Failure, Lines, Machine, Tap, end_on_signals, read_proc, require_build,
-                     wait_until)
+from pvmtest import (Failure, Lines, Machine, Tap, await_end, count_descriptors, cpu_ticks,
+                     end_on_signals, proportional_bytes, read_proc, require_build, wait_until,
+                     wakes)
 from stories_lib import await_sleep, figure
 
 HOSTS = int(sys.argv[1]) if len(sys.argv) > 1 else 12
@@ -34,16 +34,6 @@ def expect(condition, words):
         raise Failure(words)
 
 
-def pss(pid):
-    found = re.search(rb"^Pss:\s*(\d+) kB", read_proc(pid, "smaps_rollup"), re.M)
-    return int(found.group(1)) * 1024 if found else 0
-
-
-def cpu_ticks(pid):
-    fields = read_proc(pid, "stat").decode().rsplit(")", 1)[1].split()
-    return int(fields[11]) + int(fields[12])
-
-
 def runtime_s(pids):
     """Seconds on a processor, as fine as the system counts them (schedstat), else in ticks."""
     total = 0
@@ -51,21 +41,6 @@ def runtime_s(pids):
         words = read_proc(pid, "schedstat").split()
         total += int(words[0]) / 1e9 if words else cpu_ticks(pid) / os.sysconf("SC_CLK_TCK")
     return total
-
-
-def wakes(pids):
-    total = 0
-    for pid in pids:
-        found = re.search(rb"\nvoluntary_ctxt_switches:\s*(\d+)", read_proc(pid, "status"))
-        total += int(found.group(1)) if found else 0
-    return total
-
-
-def fds(pid):
-    try:
-        return len(os.listdir("/proc/%d/fd" % pid))
-    except OSError:
-        return 0
 
 
 class Table:
@@ -114,16 +89,16 @@ class Bed:
         return list(self.daemons.values()) + self.watchdogs
 
     def memory(self, tap):
-        daemons = sum(pss(pid) for pid in self.daemons.values())
-        watchdogs = sum(pss(pid) for pid in self.watchdogs)
+        daemons = sum(proportional_bytes(pid) for pid in self.daemons.values())
+        watchdogs = sum(proportional_bytes(pid) for pid in self.watchdogs)
         each = (daemons + watchdogs) / HOSTS
-        most = max(pss(pid) for pid in self.daemons.values())
+        most = max(proportional_bytes(pid) for pid in self.daemons.values())
         self.table.add("PSS of a daemon and its watchdog",
                        "%.2f MB" % (each / (1 << 20)), "<= %d" % (DAEMON_BYTES_MAX >> 20))
         self.table.add("  of it the watchdog", "%.2f MB" % (watchdogs / HOSTS / (1 << 20)))
         self.table.add("  the largest daemon", "%.2f MB" % (most / (1 << 20)))
         self.table.add("descriptors of the busiest daemon",
-                       max(fds(pid) for pid in self.daemons.values()),
+                       max(count_descriptors(pid) for pid in self.daemons.values()),
                        "of %d" % resource.getrlimit(resource.RLIMIT_NOFILE)[1])
         if self.build.is_sanitized():
             tap.skip("a daemon and its watchdog are small", "the sanitizer's books are larger")
@@ -131,19 +106,18 @@ class Bed:
             tap.ok(each <= DAEMON_BYTES_MAX, "a daemon and its watchdog are small", each)
 
     def idle(self, tap):
-        wait_until(lambda: not self.machine.tasks("pvm"), "the console is gone")
         self.settle()
         pids = self.everybody()
-        before_s, woke, began = runtime_s(pids), wakes(pids), time.monotonic()
-        guards = wakes(self.watchdogs)
+        before_s, woke, began = runtime_s(pids), wakes(*pids), time.monotonic()
+        guards = wakes(*self.watchdogs)
         time.sleep(WATCH_S)
         passed_s = time.monotonic() - began
         share = (runtime_s(pids) - before_s) / passed_s
         self.table.add("time of all while idle", "%.2f %%" % (share * 100))
         self.table.add("wake-ups of a daemon with its watchdog",
-                       "%.2f /s" % ((wakes(pids) - woke) / passed_s / HOSTS))
+                       "%.2f /s" % ((wakes(*pids) - woke) / passed_s / HOSTS))
         self.table.add("  of it the watchdog",
-                       "%.2f /s" % ((wakes(self.watchdogs) - guards) / passed_s / HOSTS))
+                       "%.2f /s" % ((wakes(*self.watchdogs) - guards) / passed_s / HOSTS))
         figure("idle_percent", share * 100)
         with tap.story("idle daemons and watchdogs sleep"):
             await_sleep(pids)
@@ -152,10 +126,10 @@ class Bed:
         """Waits until what began the hosts and tasks is over: two like seconds."""
         def is_quiet():
             pids = self.everybody()
-            counts = [wakes(pids)]
+            counts = [wakes(*pids)]
             for _ in range(2):
                 time.sleep(1)
-                counts.append(wakes(pids))
+                counts.append(wakes(*pids))
             first, second = counts[1] - counts[0], counts[2] - counts[1]
             return abs(first - second) <= 0.2 * max(first, second) + HOSTS
         wait_until(is_quiet, "the daemons come to rest", 60, 0)
@@ -182,10 +156,7 @@ class Bed:
     def halt(self):
         began = time.monotonic()
         self.machine.console("halt", 60)
-        pids = self.everybody()
-        wait_until(lambda: not any(os.path.exists("/proc/%d" % p) and
-                                   read_proc(p, "cmdline") for p in pids),
-                   "daemons and watchdogs are gone", 60, 0.01)
+        await_end(*self.everybody())
         took_s = time.monotonic() - began
         self.table.add("halt", "%.2f s" % took_s)
         figure("halt_s", took_s)

@@ -8,7 +8,6 @@ nor a daemon grows.
 From 262,142 tasks on, the hosts use their tids again.
 """
 import argparse
-import os
 import pathlib
 import subprocess
 import sys
@@ -38,7 +37,7 @@ def run(machine, tasks):
         assert line.isdigit(), "%s\n%s%s" % (line, lines.text.decode(), machine.log()[-2000:])
         for name, pid in pids.items():
             sizes.setdefault((name, "KiB"), []).append(pvmtest.own_bytes(pid) >> 10)
-            sizes.setdefault((name, "descriptors"), []).append(len(os.listdir("/proc/%d/fd" % pid)))
+            sizes.setdefault((name, "descriptors"), []).append(pvmtest.count_descriptors(pid))
         print("# %s tasks; KiB: %s" % (line, ", ".join(
             "%s %d" % (name, sizes[name, "KiB"][-1]) for name in pids)), flush=True)
         master.stdin.write(b"\n")

@@ -8,7 +8,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import STEP_LIMIT_S, Machine, Tap, require_build  # noqa: E402
+from pvmtest import STEP_LIMIT_S, Machine, Tap, number_of, require_build  # noqa: E402
 
 # The case of single_copy.c, PVM_SINGLE_COPY, rounds, the least and the most fetches, the claim.
 CASES = (
@@ -30,7 +30,7 @@ def is_restricted():
     """Yama or a seccomp filter may refuse the first fetch, which is then the last."""
     scope = pathlib.Path("/proc/sys/kernel/yama/ptrace_scope")
     return (scope.exists() and scope.read_text().strip() != "0" or
-            "Seccomp:\t2" in pathlib.Path("/proc/self/status").read_text())
+            number_of(os.getpid(), "Seccomp") == 2)
 
 
 def has_two_processors():

@@ -24,19 +24,19 @@ def await_voters(machine, hosts):
 def await_sleep(pids):
     """A process that spins counts no wake-ups, but it is never seen asleep."""
     for pid in pids:
-        pvmtest.wait_until(lambda: b"\nState:\tS" in pvmtest.read_proc(pid, "status"),
-                           "%s sleeps" % pvmtest.words_of(pid))
+        pvmtest.wait_until(lambda: pvmtest.is_asleep(pid), "%s sleeps" % pvmtest.words_of(pid))
 
 
-def side_by_side(tap, stories):
+def side_by_side(tap, stories, at_once=None):
     """Runs each (name, function) in a thread. For stories that mostly wait and share nothing."""
-    problems = {}
+    problems, turns = {}, threading.Semaphore(at_once or len(stories))
 
     def run(function):
-        try:
-            function()
-        except Exception as problem:
-            problems[function] = problem
+        with turns:
+            try:
+                function()
+            except Exception as problem:
+                problems[function] = problem
 
     threads = [threading.Thread(target=run, args=[function]) for _, function in stories]
     for thread in threads:

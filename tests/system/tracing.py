@@ -10,8 +10,8 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import (STEP_LIMIT_S, Failure, Lines, Machine, Tap, end_on_signals, end_pid,
-                     read_proc, require_build, wait_until)
+from pvmtest import (STEP_LIMIT_S, Failure, Lines, Machine, Tap, end_on_signals,
+                     has_signal, is_asleep, require_build, wait_until)
 
 
 def expect(condition, words):
@@ -54,11 +54,6 @@ def timeline(machine):
     expect(arrow["s"]["ts"] <= arrow["f"]["ts"], "and forward in time: %s" % arrow)
 
 
-def catches(pid, number):
-    mask = re.search(rb"SigCgt:\s*(\w+)", read_proc(pid, "status"))
-    return mask and int(mask[1], 16) >> (number - 1) & 1
-
-
 def ends(machine):
     script = machine.tmp / "script"
     script.write_text("#!/bin/sh\necho $#; pwd; exit 7\n")
@@ -69,8 +64,8 @@ def ends(machine):
     outcome, _ = record(machine, "no such program")
     expect(outcome.status == 1 and "no such program: No such file" in outcome.err, outcome)
     child = machine.popen([machine.build.pvm, "trace", "--out", "cut.json", "--", "traced"])
-    wait_until(lambda: machine.tasks("traced"), "the program runs")
-    wait_until(lambda: catches(child.pid, signal.SIGINT), "the console has its handler")
+    wait_until(lambda: machine.spawned("traced"), "the program runs")
+    wait_until(lambda: has_signal(child.pid, "SigCgt", signal.SIGINT), "the console catches it")
     child.send_signal(signal.SIGINT)
     expect(child.wait(STEP_LIMIT_S) == 128 + signal.SIGTERM, "an interrupt ends the program")
     json.loads((machine.tmp / "cut.json").read_text())
@@ -93,7 +88,7 @@ def tracer(machine):
         return path.read_text().count('"%s(0.0)" {' % name)
 
     expect("writes %s" % path in lines.next(), "it says what it writes")
-    machine.popen([machine.build.helpers / "traced"])
+    traced = machine.popen([machine.build.helpers / "traced"])
     wait_until(lambda: told("probe") > 3, "a task that begins is traced")
     expect(not told("getsbuf"), "as the usual mask says")
     expect(', -1, -1, [2] { "-" } }' in path.read_text(), "it was started by hand")
@@ -105,7 +100,7 @@ def tracer(machine):
     say("buffer x", "not a number")
     say("mask + nonsense", "no event")
     say("options time", "time")
-    end_pid(machine.tasks("traced")[0], signal.SIGTERM)
+    traced.terminate()
     wait_until(lambda: told("getsbuf") and "endtask" in path.read_text(), "its end is told")
     outcome = machine.run([machine.build.examples / "hello"])
     expect(outcome.status == 0, outcome)
@@ -126,8 +121,7 @@ def tracer_without_input(machine):
     child = machine.popen([machine.build.folder / "src/tracer/tracer", "-T", "idle", "full"],
                           stdin=subprocess.DEVNULL)
     expect("writes" in Lines(child).next(), "it begins")
-    stat = pathlib.Path("/proc/%d/stat" % child.pid)
-    wait_until(lambda: all(") S " in stat.read_text() for _ in range(1000)), "it sleeps")
+    wait_until(lambda: all(is_asleep(child.pid) for _ in range(1000)), "it sleeps")
     machine.halt()
     wait_until(lambda: child.poll() is not None, "it ends with the machine")
 
