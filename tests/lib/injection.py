@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Faults for a private virtual machine: daemons killed and stopped, and a network that loses,
-delays, copies, spoils and cuts, each drawn from a seed.
+delays, copies, spoils and cuts.
 
 Net is the relay between any number of daemons of one machine (tests/system/relay.c), with which
-each of them registers at its start through falseport.c; no privileges are needed. Injector draws
-faults and applies them, and knows which of them may cost a host its place and which must not.
+each of them registers at its start through falseport.c; no privileges are needed. Injector makes
+faults, and knows which of them may cost a host its place and which must not.
 """
+import contextlib
+import json
 import pathlib
 import random
 import re
 import shutil
 import signal
 import subprocess
+import tempfile
 import time
 
 import pvmtest
@@ -21,11 +24,13 @@ SETTINGS = {"PVM_DEAD_AFTER": str(DEAD_AFTER_S)}
 # A stop or a cut of LONG_S costs a host its place. One of HARMLESS_S must not, even if a busy
 # computer makes it twice as long.
 HARMLESS_S, LONG_S = 3.0, DEAD_AFTER_S + 2
+UNTIL_OUT = float("inf")  # in place of seconds: until the victims have been removed
+# Of a Job that has to outlast long faults, and need not be in a hurry when they begin.
+SLOW = 10
 
 
 class Net:
-    """The network between the daemons of a machine; `with Net(build) as net:
-    net.prepare(machine)`."""
+    """The network between the daemons of a machine that has its environment()."""
 
     def __init__(self, build, folder, seed):
         self.socket = pathlib.Path(folder) / "relay"
@@ -81,27 +86,22 @@ class Net:
         return dict(zip(names, map(int, self.tell("stats").split())))
 
 
-def family(machine, pid):
-    """The daemon |pid|, its watchdog, its tasks and what those started."""
-    parents = {p: pvmtest.parent_of(p) for p in machine.processes()}
-    found = {pid}
-    while True:
-        more = {p for p, parent in parents.items() if parent in found} - found
-        if not more:
-            return found
-        found |= more
+@contextlib.contextmanager
+def network(build, seed):
+    with tempfile.TemporaryDirectory(prefix="pvmt-net-") as folder, \
+            contextlib.closing(Net(build, folder, seed)) as net:
+        yield net
 
 
 class Job:
     """The program tests/system/injection.c, which looks from inside, and what it says of itself."""
 
-    def __init__(self, machine, per_host, folder=None):
+    def __init__(self, machine, per_host, folder=None, slowness=1):
         self.per_host = per_host
         self.file = (folder or machine.tmp) / "status"
         self.stop_file = (folder or machine.tmp) / "stop"
         program = machine.build.helpers / "injection"
-        self.process = machine.popen([program, self.file, self.stop_file,
-                                      per_host])
+        self.process = machine.popen([program, self.file, self.stop_file, per_host, slowness])
 
     def status(self):
         """(rounds, hosts, members, messages, ended)"""
@@ -128,11 +128,19 @@ class Job:
 
     def wait_until_steady(self, hosts, since, limit_s):
         try:
-            pvmtest.wait_until(lambda: self.is_steady(hosts, since), "steady", limit_s)
+            pvmtest.wait_until(lambda: self.is_steady(hosts, since), "steady", limit_s, 0.1)
         except pvmtest.Failure:
             self.expect_good()
             raise pvmtest.Failure("the job is not steady with %d hosts within %g s: %s" % (
                 hosts, limit_s, self.status())) from None
+
+    def hold(self, seconds, hosts):
+        """Lets a fault last: so many seconds, or with UNTIL_OUT until only so many hosts are in."""
+        if seconds == UNTIL_OUT:
+            pvmtest.eventually(lambda: self.expect_good() or self.status()[1], hosts,
+                               "the victims are removed", step_s=0.1)
+        else:
+            time.sleep(seconds)
 
     def stop(self):
         """Lets it compare what was sent and written with what there is."""
@@ -149,17 +157,24 @@ def table(machine):
             if len(row) >= 4 and re.fullmatch(r"[0-9a-f]+", row[1]) and row[0] != "HOST"}
 
 
+def master_of(machine):
+    """The name of the host that is master now."""
+    def look():
+        hosts = json.loads(machine.run([machine.build.pvm, "status", "--json"]).out or "{}")
+        return [row["host"] for row in hosts.get("hosts", []) if row.get("role") == "master"]
+    return pvmtest.wait_until(look, "a host is master", step_s=0.2)[0]
+
+
+def how_long(seconds):
+    return "until removed" if seconds == UNTIL_OUT else "for %g s" % seconds
+
+
 def print_logs(machine, lines):
     """The last lines of what each daemon wrote."""
     for path in sorted(machine.host_folder("x").parent.glob("*/log")):
         if not path.parent.is_symlink():
             for line in path.read_text(errors="replace").splitlines()[-lines:]:
                 print("# %s: %s" % (path.parent.name, line))
-
-
-def sweep(machine, name):
-    """Takes away what a host left behind of which nothing runs any more."""
-    shutil.rmtree(machine.host_folder(name), ignore_errors=True)
 
 
 class Fault:
@@ -172,130 +187,107 @@ class Fault:
 
 
 class Injector:
-    """Draws faults. |machine| is running; |home| is the host that is never harmed."""
+    """Makes Faults for a running machine and its Job."""
 
-    def __init__(self, machine, home, chance, net=None):
+    def __init__(self, machine, job, net=None):
         self.machine = machine
-        self.home = home
-        self.chance = chance
+        self.job = job
         self.net = net
-        self.frozen = []
 
-    def victims(self, count=1):
-        names = sorted(n for n in self.machine.daemons() if n != self.home)
-        return self.chance.sample(names, min(count, len(names)))
+    def _lasting(self, words, victims, seconds, begin, end):
+        def run():
+            staying = self.job.status()[1] - len(victims)
+            try:
+                begin()
+                self.job.hold(seconds, staying)
+            finally:
+                end()
+        return Fault("%s %s" % (words, how_long(seconds)),
+                     set(victims) if seconds > HARMLESS_S else set(), run)
 
     # ---- daemons ----
 
-    def kill(self, count=1):
+    def _daemons(self, names):
+        return list(map(self.machine.daemons().__getitem__, names))
+
+    def _families(self, names):
+        """The daemons, their watchdogs, their tasks and what those started."""
+        return [pid for daemon in self._daemons(names)
+                for pid in [daemon, *pvmtest.descendants_of(daemon)]]
+
+    def kill(self, *names):
         """kill -9 of daemons; the watchdogs are left to do their work."""
-        names = self.victims(count)
+        return Fault("kill -9 of " + " and ".join(names), set(names),
+                     lambda: signal_all(self._daemons(names), signal.SIGKILL))
 
+    def kill_host(self, *names):
+        """Whole hosts at once: daemon, watchdog and tasks; nobody is left to say so."""
         def run():
-            daemons = self.machine.daemons()
+            signal_all(self._families(names), signal.SIGSTOP)
+            pids = self._families(names)
+            signal_all(pids, signal.SIGKILL)
+            pvmtest.await_end(*pids)
             for name in names:
-                pvmtest.end_pid(daemons[name])
-        return Fault("kill -9 of " + " and ".join(names), set(names), run)
+                shutil.rmtree(self.machine.host_folder(name), ignore_errors=True)
+        return Fault("kill -9 of everything on " + " and ".join(names), set(names), run)
 
-    def kill_host(self):
-        """The whole host at once: daemon, watchdog and tasks; nobody is left to say so."""
-        names = self.victims()
+    def _stop(self, words, names, pids, seconds):
+        return self._lasting(words + " and ".join(names), names, seconds,
+                             lambda: signal_all(pids, signal.SIGSTOP),
+                             lambda: signal_all(pids, signal.SIGCONT))
 
-        def run():
-            for pid in family(self.machine, self.machine.daemons()[names[0]]):
-                pvmtest.end_pid(pid)
-            sweep(self.machine, names[0])
-        return Fault("kill -9 of everything on " + names[0], set(names), run)
+    def stop(self, *names, seconds):
+        """SIGSTOP of daemons alone, then SIGCONT."""
+        return self._stop("stop of ", names, self._daemons(names), seconds)
 
-    def stop(self, seconds):
-        """SIGSTOP of a daemon alone, then SIGCONT."""
-        name = self.victims()[0]
-
-        def run():
-            pid = self.machine.daemons()[name]
-            pvmtest.end_pid(pid, signal.SIGSTOP)
-            try:
-                time.sleep(seconds)
-            finally:
-                pvmtest.end_pid(pid, signal.SIGCONT)
-        return Fault("stop of %s for %g s" % (name, seconds),
-                     {name} if seconds > HARMLESS_S else set(), run)
-
-    def freeze(self, seconds):
-        """SIGSTOP of a whole host: daemon, watchdog and tasks."""
-        name = self.victims()[0]
-
-        def run():
-            pids = family(self.machine, self.machine.daemons()[name])
-            for pid in pids:
-                pvmtest.end_pid(pid, signal.SIGSTOP)
-            try:
-                time.sleep(seconds)
-            finally:
-                for pid in pids:
-                    pvmtest.end_pid(pid, signal.SIGCONT)
-        return Fault("freeze of %s for %g s" % (name, seconds),
-                     {name} if seconds > HARMLESS_S else set(), run)
+    def freeze(self, *names, seconds):
+        """SIGSTOP of whole hosts."""
+        return self._stop("freeze of ", names, self._families(names), seconds)
 
     # ---- network ----
 
-    def _faces(self):
-        return {name: self.net.face(pid) for name, pid in self.machine.daemons().items()}
+    def _cut(self, words, victims, ways, seconds):
+        """|ways| are pairs of a speaker and a listener, each a host or "*"."""
+        def begin():
+            faces = {name: self.net.face(pid) for name, pid in self.machine.daemons().items()}
+            for way in ways:
+                self.net.cut(*(faces.get(name, name) for name in way))
+        return self._lasting(words, victims, seconds, begin, self.net.heal)
 
-    def _network(self, words, costs, lines, seconds):
-        """Lines are made when the fault begins: with {NAME} for the face of a host."""
-        def run():
-            faces = {name: face for name, face in self._faces().items() if face is not None}
-            try:
-                for line in lines:
-                    for name in sorted(faces, key=len, reverse=True):
-                        line = line.replace("{%s}" % name, str(faces[name]))
-                    self.net.tell(line)
-                time.sleep(seconds)
-            finally:
-                self.net.heal()
-        return Fault("%s for %g s" % (words, seconds), costs, run)
+    def mute(self, *names, seconds):
+        return self._cut("nobody hears " + " and ".join(names), names,
+                         [(name, "*") for name in names], seconds)
 
-    def cut(self, seconds):
-        """One host is cut off from all others."""
-        name = self.victims()[0]
-        return self._network("cut of " + name, {name} if seconds > HARMLESS_S else set(),
-                             ["cut 1 @ {%s} *" % name, "cut 1 @ * {%s}" % name], seconds)
+    def deafen(self, *names, seconds):
+        return self._cut("nothing reaches " + " and ".join(names), names,
+                         [("*", name) for name in names], seconds)
 
-    def cut_one_way(self, seconds):
-        """Cuts one direction of a host's traffic."""
-        name = self.victims()[0]
-        way = self.chance.choice(["{%s} *", "* {%s}"]) % name
-        return self._network("one-way cut of %s (%s)" % (name, way),
-                             {name} if seconds > HARMLESS_S else set(), ["cut 1 @ " + way], seconds)
+    def cut_ways(self, *names, seconds):
+        """Nothing goes from the first to the second, from the third to the fourth and so on. Other
+        hosts reach both: nobody is removed."""
+        ways = list(zip(names[::2], names[1::2]))
+        return self._cut("no path " + ", ".join("from %s to %s" % way for way in ways), [], ways,
+                         seconds)
 
-    def cut_pair(self, seconds):
-        """Two hosts do not reach each other; everybody else reaches both: nobody is removed."""
-        one, other = self.chance.sample(sorted(self.machine.daemons()), 2)
-        return self._network("no path between %s and %s" % (one, other), set(),
-                             ["cut 1 @ {%s} {%s}" % (one, other),
-                              "cut 1 @ {%s} {%s}" % (other, one)], seconds)
+    def cut_pairs(self, *names, seconds):
+        """As cut_ways(), in both directions."""
+        return self.cut_ways(*names, *names[::-1], seconds=seconds)
 
-    def split(self, seconds):
+    def split(self, *few, seconds):
         """The machine in two parts; the smaller one is cut off."""
-        names = sorted(self.machine.daemons())
-        few = self.victims((len(names) - 1) // 2)
-        lines = ["cut 1 @ {%s} {%s}" % pair for name in names if name not in few
-                 for cut in few for pair in ((name, cut), (cut, name))]
-        return self._network("split: %s cut off" % " ".join(few),
-                             set(few) if seconds > HARMLESS_S else set(), lines, seconds)
+        ways = [way for name in self.machine.daemons() if name not in few
+                for cut in few for way in ((name, cut), (cut, name))]
+        return self._cut("split: %s cut off" % " ".join(few), few, ways, seconds)
 
-    def lossy(self, seconds):
-        """A bad network for all: nobody is removed."""
-        chance = self.chance
-        lines = chance.sample([
-            "drop %d" % chance.choice((10, 50, 200, 300)),
-            "burst %d %d" % (chance.choice((2, 10)), chance.choice((5, 30))),
-            "delay %d %d" % (chance.choice((1, 10, 60)), chance.choice((0, 5, 40))),
-            "reorder %d %d" % (chance.choice((100, 500)), chance.choice((2, 20))),
-            "copy %d" % chance.choice((50, 300)),
-            "spoil %d" % chance.choice((5, 20, 50))], chance.randint(1, 4))
-        return self._network("lossy: " + ", ".join(lines), set(), lines, seconds)
+    def lossy(self, *lines, seconds):
+        """A bad network for all, by lines for the relay: nobody is removed."""
+        return self._lasting("lossy: " + ", ".join(lines), [], seconds,
+                             lambda: list(map(self.net.tell, lines)), self.net.heal)
+
+
+def signal_all(pids, number):
+    for pid in pids:
+        pvmtest.end_pid(pid, number)
 
 
 def seeded(argument):

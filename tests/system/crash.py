@@ -3,24 +3,24 @@
 """Eight real hosts: everybody who asked is told that a daemon was killed, that one is silent, that
 a task has ended; the master's too. A kill is told without waiting for silence.
 
-    crash.py [KILLS] [STOPS] [DEAD_AFTER...]    4 kills, and 1 stop with 5 s unless told otherwise
+    crash.py [KILLS] [STOPS] [DEAD_AFTER...]    2 kills, and 1 stop with 5 s unless told otherwise
 
+The second kill is the master's, and then every fourth.
 The full measure of docs/reliability.md: crash.py 20 5 5 1. Times are from the signal to the notice
 in the task, over all notices; a table is printed.
 """
 import os
 import pathlib
-import random
 import signal
 import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import (Failure, Lines, Machine, Tap, end_on_signals, end_pid, require_build,
+from pvmtest import (Failure, Lines, Machine, Tap, end_on_signals, end_pid, require_build, size,
                      wait_until)
 from stories_lib import NEVER_SILENT, await_voters, figure
 
-KILLS = int(sys.argv[1]) if len(sys.argv) > 1 else 4
+KILLS = int(sys.argv[1]) if len(sys.argv) > 1 else size(2, 4)
 STOPS = int(sys.argv[2]) if len(sys.argv) > 2 else 1
 DEAD_AFTERS_S = [float(word) for word in sys.argv[3:]] or [5]
 HOSTS, PER_HOST = 8, 4
@@ -125,14 +125,13 @@ def machine_of_eight(build, environment):
 
 
 def kills(build):
-    chance = random.Random(7)
     others_s, masters_s = [], []
     with machine_of_eight(build, NEVER_SILENT) as machine:
         for i in range(KILLS):
-            names = table(machine)
-            is_master = i % 4 == 3
-            victim = leader(machine) if is_master else \
-                chance.choice([n for n in names if n != leader(machine)])
+            master = leader(machine)
+            others = [name for name in table(machine) if name != master]
+            is_master = i % 4 == 1
+            victim = master if is_master else others[i * 3 % len(others)]
             times_s = lose(machine, victim, signal.SIGKILL)
             (masters_s if is_master else others_s).extend(times_s)
             make_whole(machine)

@@ -7,10 +7,11 @@ leading supervisor, of the client. Every item must have its result, once, and th
     farm.py [--items N] [--ms N] [--workers N] [--kills N] [--hosts N] [--seed N] [--bound R]
     farm.py --record        10,000 items, 50 kills, at most twice the time
 
-After each kill a new host is added, as somebody who keeps a machine at strength would.
+The first kills follow ROLES, and further ones are drawn. After each a new host is added, as
+somebody who keeps a machine at strength would.
 """
 import argparse
-import contextlib
+import json
 import math
 import pathlib
 import sys
@@ -23,6 +24,7 @@ import pvmtest  # noqa: E402
 
 LOST_DAEMON = 3  # the client's word for: run me again
 RUN_LIMIT_S = 600
+ROLES = "workers", "master", "leader", "client"
 
 
 def right_result(item):
@@ -30,17 +32,6 @@ def right_result(item):
     while n != 1:
         n, steps = (n // 2 if n % 2 == 0 else 3 * n + 1), steps + 1
     return steps
-
-
-def living_daemons(machine):
-    """{host name: pid} by the locks: the watchdog of a killed daemon has the words of a daemon."""
-    found = {}
-    for folder in machine.host_folder(machine.name).parent.iterdir():
-        with contextlib.suppress(OSError, ValueError):
-            pid = int((folder / "lock").read_text())
-            if not folder.is_symlink() and pvmtest.is_alive(pid):
-                found[folder.name] = pid
-    return found
 
 
 class Farm:
@@ -53,11 +44,12 @@ class Farm:
         self.file.unlink(missing_ok=True)
         self.clients = 0
         self.client = None
+        self.home = None  # the client's host
         self.said = ""
 
     def socket(self):
         """Of some daemon that lives."""
-        for name in sorted(living_daemons(self.machine)):
+        for name in sorted(self.machine.daemons()):
             path = self.machine.host_folder(name) / "sock"
             if path.exists():
                 return str(path)
@@ -76,6 +68,7 @@ class Farm:
                 raise pvmtest.Failure("the client ended with %d: %s" % (self.client.returncode,
                                                                         self.said))
         self.machine.env["PVMSOCK"] = self.socket()
+        self.home = pathlib.Path(self.machine.env["PVMSOCK"]).parent.name
         options = self.options
         self.client = self.machine.popen(
             [self.machine.build.examples / "farm" / "farm", "-n", options.items, "-t", options.ms,
@@ -118,7 +111,7 @@ class Killer:
         """One new host for one that is gone, at a time, and without waiting for it here."""
         if self.adder and self.adder.poll() is None:
             return
-        if len(living_daemons(self.machine)) >= self.options.hosts:
+        if len(self.machine.daemons()) >= self.options.hosts:
             return
         self.adder = self.machine.popen([self.machine.build.pvm], stdin=-1)
         self.adder.stdin.write(b"add local\n")
@@ -130,20 +123,36 @@ class Killer:
             return
         self.machine.env["PVMSOCK"] = farm.socket()
         self.add_missing()
-        daemons = living_daemons(self.machine)
+        daemons = self.machine.daemons()
         self.is_whole = len(daemons) >= self.options.hosts and not self.missing_from_table()
         if self.is_whole and self.kills >= self.options.kills:
             self.next = math.inf
         if self.kills >= self.options.kills or time.monotonic() < self.next or not self.is_whole:
             return
-        victim = self.chance.choice(sorted(daemons))
+        victim = self.host_of(ROLES[self.kills], farm) if self.kills < len(ROLES) else \
+            self.chance.choice(sorted(daemons))
+        if victim not in daemons:
+            return
         print("# kill %d at %.1f s: %s" % (self.kills + 1, time.monotonic() - farm.begin, victim),
               flush=True)
         pvmtest.end_pid(daemons[victim])
-        pvmtest.wait_until(lambda: not pvmtest.is_alive(daemons[victim]), "it is dead")
+        pvmtest.await_end(daemons[victim])
         self.is_whole = False
         self.kills += 1
         self.next = max(time.monotonic(), self.next) + self.period * (0.5 + self.chance.random())
+
+    def host_of(self, role, farm):
+        """The host with that role, or None while no leader has workers."""
+        shown = self.machine.run([self.machine.build.pvm, "ps", "--json", "-al"]).out
+        tasks = {task["tid"]: task for task in json.loads(shown or "{}").get("tasks", [])}
+        workers = [task for task in tasks.values() if "-worker" in pvmtest.words_of(task["pid"])]
+        leaders = {tasks[task["parent"]]["host"] for task in workers if task["parent"] in tasks}
+        if not leaders:
+            return None
+        master = injection.master_of(self.machine)
+        plain = {task["host"] for task in workers} - leaders - {master, farm.home}
+        return {"workers": min(plain, default=None), "master": master, "leader": min(leaders),
+                "client": farm.home}[role]
 
     def missing_from_table(self):
         return len(injection.table(self.machine)) < self.options.hosts
@@ -169,7 +178,7 @@ def arguments():
     parser.add_argument("--items", type=int, default=pvmtest.size(1000, 1500))
     parser.add_argument("--ms", type=int, default=80)
     parser.add_argument("--workers", type=int, default=16)
-    parser.add_argument("--kills", type=int, default=4)
+    parser.add_argument("--kills", type=int, default=len(ROLES) + pvmtest.size(0, 2))
     parser.add_argument("--hosts", type=int, default=5)
     parser.add_argument("--seed", type=int)
     parser.add_argument("--bound", type=float, help="of the time, against undisturbed")

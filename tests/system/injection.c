@@ -3,7 +3,7 @@
  * A job that looks from inside whether the virtual machine keeps its promises while it is
  * under fault injection.
  *
- *   injection STATUS-FILE STOP-FILE PER-HOST
+ *   injection STATUS-FILE STOP-FILE PER-HOST SLOWNESS
  *
  * The judge, started by hand, keeps PER-HOST members on every host. Members send each other
  * numbered messages of many sizes and check what comes: in order, nothing lost, nothing twice,
@@ -16,7 +16,7 @@
  * After each round (every member has answered or ended) the judge writes "rounds hosts members
  * messages ended" to STATUS-FILE, by renaming. When STOP-FILE is there it lets the members come to
  * rest, compares what each sent to each with what came, writes "done" behind the numbers, and ends.
- * Violations are described in STATUS-FILE.wrong.
+ * Violations are described in STATUS-FILE.wrong. SLOWNESS, from 1 to 19, multiplies all pauses.
  */
 #include <pvm3.h>
 
@@ -51,6 +51,8 @@ static struct peer peers[PEERS_MAX];
 static int peer_count;
 static int roster[ROSTER_MAX], roster_count;
 static char wrong_file[400];
+static char *slowness_word;
+static int slowness;
 static unsigned long long chance_state;
 
 static unsigned chance(unsigned below)
@@ -283,7 +285,7 @@ static int member_main(int judge)
             /* Reading a mailbox takes the place of the message at hand. */
             if (got > 0)
                 pvm_setrbuf(active);
-            next_s = now_s() + TICK_US * 1e-6;
+            next_s = now_s() + slowness * TICK_US * 1e-6;
         }
         if (got == 0)
             continue;
@@ -366,9 +368,10 @@ static int start_members(int host)
     int tids[ROSTER_MAX], missing = judge.per_host;
     for (int i = 0; i < peer_count; i++)
         missing -= peers[i].is_member && peers[i].host == judge.hosts[host];
+    char *words[] = {slowness_word, NULL};
     int count = missing < 1
                     ? 0
-                    : pvm_spawn("injection", NULL, PvmTaskHost, judge.names[host], missing, tids);
+                    : pvm_spawn("injection", words, PvmTaskHost, judge.names[host], missing, tids);
     for (int i = 0; i < count; i++) {
         int before = peer_count;
         struct peer *peer = peer_of(tids[i]);
@@ -472,7 +475,7 @@ static void expect_answers(void)
 /* Waits until all members have answered or ended: 0, or -1 after |limit_s|. */
 static int wait_for_answers(double limit_s)
 {
-    double least_s = now_s() + ROUND_US * 1e-6;
+    double least_s = now_s() + slowness * ROUND_US * 1e-6;
     limit_s += now_s();
     while (!all_answered() || now_s() < least_s) {
         struct timeval moment = {0, ROUND_US};
@@ -607,7 +610,9 @@ int main(int argc, char **argv)
     if (tid < 0)
         return 1;
     chance_state = (unsigned long long)tid;
+    slowness_word = argv[argc - 1];
+    slowness = atoi(slowness_word);
     if (pvm_parent() > 0)
         return member_main(pvm_parent());
-    return argc == 4 ? judge_main(argv) : 2;
+    return argc == 5 ? judge_main(argv) : 2;
 }

@@ -1,46 +1,71 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Real daemons under fault injection: killed, stopped, frozen, cut off, losing packets, by a seed,
-while a job (injection.c) looks from inside whether every promise holds. After each fault the
-machine must become whole again, and no host may be gone but those that the fault may cost.
+"""Real daemons under fault injection: killed, stopped, frozen, cut off, losing packets, while a job
+(injection.c) looks from inside whether every promise holds. After each fault the machine must
+become whole again, and no host may be gone but those that the fault may cost.
 
     injection.py [--seed N] [--seconds S] [--hosts N] [--faults KIND,KIND...] [--count N]
 
-Each fault is printed with the command that repeats everything up to it.
+Without options it follows SCRIPTS, and in the full form then draws faults. With options it only
+draws them. Each drawn fault is printed with the command that repeats everything up to it.
 """
 import argparse
+import contextlib
+import functools
 import pathlib
-import shutil
 import sys
-import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import injection  # noqa: E402
 import pvmtest  # noqa: E402
-from stories_lib import figure  # noqa: E402
+from injection import DEAD_AFTER_S, HARMLESS_S, LONG_S, UNTIL_OUT, Injector  # noqa: E402
+from stories_lib import await_voters, figure, side_by_side  # noqa: E402
 
 PER_HOST = 2
 RECOVERY_LIMIT_S = 120
 BEFORE_FAULT_S = 1.0
-LONG_S = injection.LONG_S
+HOSTS, AT_ONCE = 5, 6
+MASTER, HOME, ONE, TWO, THREE = "h0", "h0-1", "h0-2", "h0-3", "h0-4"
+ALL_LOSSES = "drop 50", "burst 10 5", "delay 10 5", "reorder 100 20", "copy 50", "spoil 50"
+BOTH = MASTER, ONE
+# Each has a machine of its own: words, needs the relay, the fault, its seconds, and its victims in
+# turn. The master is in the last turn, because another host may lead afterwards. tests/README.md
+# names the tests of the other pairs of fault and victim.
+SCRIPTS = (
+    ("hosts are split off for long", True, Injector.split, UNTIL_OUT, (ONE, TWO), BOTH),
+    ("all of two hosts is killed", False, Injector.kill_host, None, BOTH),
+    ("hosts are frozen for long", False, Injector.freeze, UNTIL_OUT, BOTH),
+    ("hosts are not heard for long", True, Injector.mute, UNTIL_OUT, BOTH),
+    ("hosts hear nothing for long", True, Injector.deafen, LONG_S, BOTH),
+    ("pairs of hosts have no path", True, Injector.cut_pairs, LONG_S, (*BOTH, TWO, THREE)),
+    ("paths are cut in one direction", True, Injector.cut_ways, LONG_S, (*BOTH, TWO, THREE)),
+    ("the master is stopped for long", False, Injector.stop, UNTIL_OUT, [MASTER]),
+    ("hosts are split off briefly", True, Injector.split, HARMLESS_S, (ONE, TWO), BOTH),
+    ("daemons are stopped briefly", False, Injector.stop, HARMLESS_S, BOTH),
+    ("hosts are frozen briefly", False, Injector.freeze, HARMLESS_S, BOTH),
+    ("hosts are not heard briefly", True, Injector.mute, HARMLESS_S, BOTH),
+    ("hosts hear nothing briefly", True, Injector.deafen, HARMLESS_S, BOTH),
+    ("two daemons are killed at once", False, Injector.kill, None, (ONE, TWO)),
+    ("packets are lost, delayed, reordered, copied and spoilt", True, Injector.lossy, 2,
+     ALL_LOSSES))
 KINDS = {
-    # kind: (weight, needs the relay, how it is drawn)
-    "kill": (4, False, lambda n: n.kill()),
-    "kill2": (1, False, lambda n: n.kill(2)),
-    "killhost": (1, False, lambda n: n.kill_host()),
-    "stop": (3, False, lambda n: n.stop(n.chance.choice((1, 3)))),
-    "stoplong": (1, False, lambda n: n.stop(n.chance.choice((injection.DEAD_AFTER_S, LONG_S)))),
-    "stop30": (0, False, lambda n: n.stop(30)),
-    "freeze": (2, False, lambda n: n.freeze(n.chance.choice((1, 3)))),
-    "freezelong": (1, False, lambda n: n.freeze(n.chance.choice((injection.DEAD_AFTER_S, LONG_S)))),
-    "cut": (2, True, lambda n: n.cut(n.chance.choice((1, 3)))),
-    "cutlong": (1, True, lambda n: n.cut(LONG_S)),
-    "oneway": (1, True, lambda n: n.cut_one_way(n.chance.choice((1, 3)))),
-    "onewaylong": (1, True, lambda n: n.cut_one_way(LONG_S)),
-    "pair": (2, True, lambda n: n.cut_pair(n.chance.choice((1, 3, LONG_S)))),
-    "split": (1, True, lambda n: n.split(n.chance.choice((1, 3, LONG_S)))),
-    "lossy": (3, True, lambda n: n.lossy(n.chance.choice((2, 4)))),
+    # kind: (weight, needs the relay, faults, victims or 0 for a minority, seconds)
+    "kill": (4, False, [Injector.kill], 1, [None]),
+    "kill2": (1, False, [Injector.kill], 2, [None]),
+    "killhost": (1, False, [Injector.kill_host], 1, [None]),
+    "stop": (3, False, [Injector.stop], 1, [1, 3]),
+    "stoplong": (1, False, [Injector.stop], 1, [DEAD_AFTER_S, LONG_S]),
+    "stop30": (0, False, [Injector.stop], 1, [30]),
+    "freeze": (2, False, [Injector.freeze], 1, [1, 3]),
+    "freezelong": (1, False, [Injector.freeze], 1, [DEAD_AFTER_S, LONG_S]),
+    "cut": (2, True, [Injector.split], 1, [1, 3]),
+    "cutlong": (1, True, [Injector.split], 1, [LONG_S]),
+    "oneway": (1, True, [Injector.mute, Injector.deafen], 1, [1, 3]),
+    "onewaylong": (1, True, [Injector.mute, Injector.deafen], 1, [LONG_S]),
+    "pair": (2, True, [Injector.cut_pairs], 2, [1, 3, LONG_S]),
+    "split": (1, True, [Injector.split], 0, [1, 3, LONG_S]),
+    "lossy": (3, True, [Injector.lossy], 0, [2, 4]),
 }
 
 
@@ -53,49 +78,41 @@ def replace_lost(machine, hosts):
 
 
 class Run:
-    def __init__(self, options, machine, net, chance):
-        self.options = options
+    """A machine with its job, which is enrolled at |home|."""
+
+    def __init__(self, machine, net, hosts, home):
         self.machine = machine
         self.net = net
-        self.chance = chance
-        self.job = None
-        self.recoveries = []
-        self.number = 0
+        self.hosts = hosts
+        self.home = home
+        self.job = self.injector = None
 
-    def start(self):
-        machine, hosts = self.machine, self.options.hosts
+    def start(self, per_host=PER_HOST, slowness=1):
+        machine = self.machine
         machine.start()
-        outcome = machine.add("local:%d" % (hosts - 1))
-        if "%d successful" % (hosts - 1) not in outcome.out:
+        outcome = machine.add("local:%d" % (self.hosts - 1))
+        if "%d successful" % (self.hosts - 1) not in outcome.out:
             raise pvmtest.Failure("the hosts do not come: %s" % outcome)
-        home = self.options.home or sorted(n for n in machine.daemons() if n != machine.name)[0]
-        machine.env["PVMSOCK"] = str(machine.host_folder(home) / "sock")
-        self.injector = injection.Injector(machine, home, self.chance, self.net)
-        self.job = injection.Job(machine, PER_HOST)
-        self.job.wait_until_steady(hosts, 0, RECOVERY_LIMIT_S)
+        machine.env["PVMSOCK"] = str(machine.host_folder(self.home) / "sock")
+        self.job = injection.Job(machine, per_host, slowness=slowness)
+        self.injector = Injector(machine, self.job, self.net)
+        self.job.wait_until_steady(self.hosts, 0, RECOVERY_LIMIT_S)
 
-    def draw(self):
-        kinds = [k for k in self.options.faults if self.net or not KINDS[k][1]]
-        kind = self.chance.choices(kinds, [KINDS[k][0] or 1 for k in kinds])[0]
-        return KINDS[kind][2](self.injector)
+    def make(self, method, words, seconds):
+        return method(self.injector, *words, **{"seconds": seconds} if seconds else {})
 
-    def one_fault(self):
-        self.number += 1
-        time.sleep(self.chance.random() * BEFORE_FAULT_S)
+    def outlive(self, fault):
+        """Returns the seconds from the end of the fault until the machine was whole."""
         before = injection.table(self.machine)
-        fault = self.draw()
-        print("# fault %d: %s    (%s --seed %d --hosts %d --count %d)" % (
-            self.number, fault.words, pathlib.Path(__file__).name, self.options.seed,
-            self.options.hosts, self.number), flush=True)
         fault.run()
         begin, rounds = time.monotonic(), self.job.status()[0]
 
         def whole():
             if fault.costs:
-                replace_lost(self.machine, self.options.hosts)
-            return self.job.is_steady(self.options.hosts, rounds)
+                replace_lost(self.machine, self.hosts)
+            return self.job.is_steady(self.hosts, rounds)
         try:
-            pvmtest.wait_until(whole, "whole", RECOVERY_LIMIT_S, 0.1)
+            pvmtest.wait_until(whole, "whole", RECOVERY_LIMIT_S, 0.2)
         except pvmtest.Failure as problem:
             self.job.expect_good()
             raise pvmtest.Failure("not whole within %d s after %s: hosts %s, daemons %s, the job "
@@ -108,66 +125,102 @@ class Run:
         if lost - fault.costs:
             raise pvmtest.Failure("%s lost its place by %s" % (" ".join(sorted(lost - fault.costs)),
                                                                fault.words))
-        self.recoveries.append(time.monotonic() - begin)
-
-    def all_faults(self):
-        end = time.monotonic() + self.options.seconds
-        while self.number < self.options.count if self.options.count else \
-                not self.number or time.monotonic() < end:
-            self.one_fault()
-
-    def end(self):
-        self.job.stop()
-        rounds, _, _, messages, ended = self.job.status()
-        print("# %d faults; %d rounds, %d messages, %d members ended; whole again after %.1f s, "
-              "at most %.1f s" % (self.number, rounds, messages, ended,
-                                  sorted(self.recoveries)[len(self.recoveries) // 2],
-                                  max(self.recoveries)))
-        figure("whole_s", max(self.recoveries))
-        print("# the job says: " + self.job.file.read_text().strip())
-        if self.net:
-            print("# network: %s" % self.net.counts())
+        return time.monotonic() - begin
 
 
-def run(tap, build, options):
-    folder = pathlib.Path(tempfile.mkdtemp(prefix="pvmt-net-"))
+@contextlib.contextmanager
+def running(build, has_net, hosts, home=HOME, seed=1, lines=30):
+    """Gives a Run that has yet to start. A halt must leave nothing of it."""
+    with injection.network(build, seed) if has_net else contextlib.nullcontext() as net, \
+            pvmtest.Machine(build, injection.SETTINGS | (net.environment() if net else {})) as \
+            machine:
+        try:
+            yield Run(machine, net, hosts, home)
+        except pvmtest.Failure:
+            injection.print_logs(machine, lines)
+            raise
+        machine.console("halt")
+        machine.expect_nothing_left()
+
+
+def follow(build, has_net, method, seconds, *turns):
+    with running(build, has_net, HOSTS) as run:
+        run.start(1, 1 if method is Injector.lossy else injection.SLOW)
+        for words in turns:
+            await_voters(run.machine, HOSTS)
+            run.outlive(run.make(method, words, seconds))
+        while method is Injector.lossy and not all(run.net.counts().values()):
+            run.outlive(run.make(method, turns[0], seconds))
+        run.job.stop()
+
+
+def scripted(tap, build):
+    reason, stories = injection.Net.reason_not(build), []
+    for words, needs_net, *script in SCRIPTS:
+        if needs_net and reason:
+            tap.skip(words, reason)
+        else:
+            stories.append((words + ": every promise holds",
+                            functools.partial(follow, build, needs_net, *script)))
+    side_by_side(tap, stories, AT_ONCE)
+
+
+def draw_losses(chance):
+    return chance.sample([
+        "drop %d" % chance.choice((10, 50, 200, 300)),
+        "burst %d %d" % (chance.choice((2, 10)), chance.choice((5, 30))),
+        "delay %d %d" % (chance.choice((1, 10, 60)), chance.choice((0, 5, 40))),
+        "reorder %d %d" % (chance.choice((100, 500)), chance.choice((2, 20))),
+        "copy %d" % chance.choice((50, 300)),
+        "spoil %d" % chance.choice((5, 20, 50))], chance.randint(1, 4))
+
+
+def draw(run, kinds, chance):
+    kinds = [kind for kind in kinds if run.net or not KINDS[kind][1]]
+    kind = chance.choices(kinds, [KINDS[kind][0] or 1 for kind in kinds])[0]
+    methods, count, seconds = KINDS[kind][2:]
+    names = sorted(name for name in run.machine.daemons() if name != run.home or kind == "pair")
+    words = draw_losses(chance) if kind == "lossy" else \
+        chance.sample(names, count or (run.hosts - 1) // 2)
+    return run.make(chance.choice(methods), words, chance.choice(seconds))
+
+
+def drawn(tap, build, options, hosts, seconds):
     seed, chance = injection.seeded(options.seed)
-    options.seed = seed
-    print("# seed %d, %d hosts" % (seed, options.hosts))
-    reason = injection.Net.reason_not(build)
+    print("# seed %d, %d hosts" % (seed, hosts))
+    reason, recoveries = injection.Net.reason_not(build), []
     if reason:
         print("# without faults of the network: " + reason)
-    net = None if reason else injection.Net(build, folder, seed)
-    try:
-        environment = injection.SETTINGS | (net.environment() if net else {})
-        with pvmtest.Machine(build, environment) as machine:
-            run_one = Run(options, machine, net, chance)
-            with tap.story("%d hosts: every promise holds under fault injection" % options.hosts):
-                try:
-                    run_one.start()
-                    run_one.all_faults()
-                    run_one.end()
-                except pvmtest.Failure:
-                    injection.print_logs(machine, options.lines)
-                    raise
-            with tap.story("%d hosts: nothing is left after halt" % options.hosts):
-                machine.console("halt")
-                machine.expect_nothing_left()
-    finally:
-        if net:
-            net.close()
-        shutil.rmtree(folder, ignore_errors=True)
+    with tap.story("%d hosts: every promise holds under drawn faults" % hosts), \
+            running(build, not reason, hosts, options.home, seed, options.lines) as run:
+        run.start()
+        end = time.monotonic() + seconds
+        while len(recoveries) < (options.count or 1) or \
+                not options.count and time.monotonic() < end:
+            time.sleep(chance.random() * BEFORE_FAULT_S)
+            fault, number = draw(run, options.faults, chance), len(recoveries) + 1
+            print("# fault %d: %s    (injection.py --seed %d --hosts %d --count %d)" % (
+                number, fault.words, seed, hosts, number), flush=True)
+            recoveries.append(run.outlive(fault))
+        run.job.stop()
+        rounds, _, _, messages, ended = run.job.status()
+        print("# %d faults; %d rounds, %d messages, %d members ended; whole again after %.1f s, "
+              "at most %.1f s" % (len(recoveries), rounds, messages, ended,
+                                  sorted(recoveries)[len(recoveries) // 2], max(recoveries)))
+        figure("whole_s", max(recoveries))
+        print("# the job says: " + run.job.file.read_text().strip())
+        if run.net:
+            print("# network: %s" % run.net.counts())
 
 
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--seed", type=int)
-    parser.add_argument("--seconds", type=float, default=pvmtest.size(8, 60))
-    parser.add_argument("--hosts", type=int, default=pvmtest.size(5, None),
-                        help="5, and in the full form then 8, unless told otherwise")
+    parser.add_argument("--seconds", type=float, default=40)
+    parser.add_argument("--hosts", type=int, help="5 and then 8, unless told otherwise")
     parser.add_argument("--count", type=int, help="so many faults, however long it takes")
     parser.add_argument("--faults", default="", help="only these: " + " ".join(KINDS))
-    parser.add_argument("--home", help="the host that is never harmed (the second)")
+    parser.add_argument("--home", default=HOME, help="the host that is never harmed")
     parser.add_argument("--lines", type=int, default=30, help="of each log, after a failure")
     options = parser.parse_args()
     options.faults = options.faults.split(",") if options.faults else \
@@ -180,12 +233,11 @@ def main():
     options = arguments()
     build = pvmtest.require_build()
     tap = pvmtest.Tap()
-    if options.hosts:
-        run(tap, build, options)
-    else:
-        for hosts, share in ((5, 0.6), (8, 0.4)):
-            run(tap, build, argparse.Namespace(**dict(vars(options), hosts=hosts,
-                                                      seconds=options.seconds * share)))
+    if not sys.argv[1:]:
+        scripted(tap, build)
+    if sys.argv[1:] or pvmtest.FULL:
+        for hosts, share in [(options.hosts, 1)] if options.hosts else [(5, 0.6), (8, 0.4)]:
+            drawn(tap, build, options, hosts, options.seconds * share)
     return tap.done()
 
 

@@ -5,6 +5,9 @@ while a job (injection.c) looks from inside. After each the machine must be whol
 may be gone but those that were away for longer than they may.
 
     injection_links.py [--seed N] [--seconds S] [--count N]
+
+Without options it follows SCRIPT, and in the full form then draws faults. With options it only
+draws them.
 """
 import argparse
 import os
@@ -18,10 +21,14 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import namespaces  # noqa: E402
 import injection  # noqa: E402
 import pvmtest  # noqa: E402
+from stories_lib import await_voters  # noqa: E402
 
 HOME = "h1"
 NOWHERE = "02:00:00:00:00:99"
 RECOVERY_LIMIT_S = 120
+# Whose cable is pulled, and for how long. h0 is the master.
+SCRIPT = (("h2", injection.HARMLESS_S), ("h2", injection.UNTIL_OUT), ("h0", injection.HARMLESS_S),
+          ("h0", injection.UNTIL_OUT))
 
 
 class Cables:
@@ -51,7 +58,7 @@ class Cables:
             self.undo.pop()()
 
     def draw(self):
-        """(words, hosts that may lose their place, how it begins, seconds)"""
+        """(words, hosts that lose their place if it is long, how it begins, seconds)"""
         seconds = self.chance.choice((1, 3, 3, injection.LONG_S))
         others = [h for h in namespaces.HOSTS if h != HOME]
         one, other = self.chance.sample(others, 2)
@@ -68,35 +75,42 @@ class Cables:
              lambda: (self.deafen(one, other), self.deafen(other, one))),
             ("%s does not reach %s, one way" % (one, other), set(),
              lambda: self.deafen(one, other))]
-        words, costs, begin = self.chance.choice(kinds)
-        return words, costs if seconds > injection.HARMLESS_S else set(), begin, seconds
+        return *self.chance.choice(kinds), seconds
+
+
+def outlive(machine, job, cables, words, victims, begin, seconds):
+    hosts, before = len(namespaces.HOSTS), injection.table(machine)
+    try:
+        begin()
+        job.hold(seconds, hosts - len(victims))
+    finally:
+        cables.heal()
+    job.wait_until_steady(hosts, job.status()[0], RECOVERY_LIMIT_S)
+    after = injection.table(machine)
+    lost = {name for name, tid in before.items() if after.get(name) != tid}
+    if lost := lost - (victims if seconds > injection.HARMLESS_S else set()):
+        raise pvmtest.Failure("%s lost its place: %s %s" % (
+            " ".join(sorted(lost)), words, injection.how_long(seconds)))
 
 
 def inject_faults(machine, network, options, chance):
-    job = injection.Job(machine, 2)
-    hosts = len(namespaces.HOSTS)
-    job.wait_until_steady(hosts, 0, 60)
+    draws = bool(sys.argv[1:]) or pvmtest.FULL
+    job = injection.Job(machine, 2) if draws else injection.Job(machine, 1, slowness=injection.SLOW)
+    job.wait_until_steady(len(namespaces.HOSTS), 0, 60)
     cables, number = Cables(network, chance), 0
+    for host, seconds in () if sys.argv[1:] else SCRIPT:
+        await_voters(machine, len(namespaces.HOSTS))
+        outlive(machine, job, cables, "the cable of %s pulled" % host, {host},
+                lambda: cables.pull(host), seconds)
     end = time.monotonic() + options.seconds
-    while number < options.count if options.count else time.monotonic() < end:
+    while draws and (number < options.count if options.count else time.monotonic() < end):
         number += 1
-        before = injection.table(machine)
-        words, costs, begin, seconds = cables.draw()
+        fault = cables.draw()
         print("# fault %d: %s for %d s    (injection_links.py --seed %d --count %d)" % (
-            number, words, seconds, options.seed, number), flush=True)
-        try:
-            begin()
-            time.sleep(seconds)
-        finally:
-            cables.heal()
-        job.wait_until_steady(hosts, job.status()[0], RECOVERY_LIMIT_S)
-        after = injection.table(machine)
-        lost = {name for name, tid in before.items() if after.get(name) != tid}
-        if lost - costs:
-            raise pvmtest.Failure("%s lost its place: %s for %d s" % (
-                " ".join(sorted(lost - costs)), words, seconds))
+            number, fault[0], fault[-1], options.seed, number), flush=True)
+        outlive(machine, job, cables, *fault)
     job.stop()
-    print("# %d faults; the job says: %s" % (number, job.file.read_text().strip()))
+    print("# the job says: " + job.file.read_text().strip())
 
 
 def inside(options):
@@ -117,7 +131,7 @@ def inside(options):
                                       60)
             if outcome.out.count("1 successful") != len(namespaces.HOSTS) - 1:
                 raise pvmtest.Failure(str(outcome))
-            machine.env["PVMSOCK"] = str(machine.tmp / HOME / ("pvm-%d" % os.getuid()) /
+            machine.env["PVMSOCK"] = str(machine.tmp / HOME / ("pvm-%d" % pvmtest.UID) /
                                          machine.vmid / HOME / "sock")
             inject_faults(machine, network, options, chance)
             machine.console("halt")
@@ -131,7 +145,7 @@ def main():
     pvmtest.end_on_signals()
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--seed", type=int)
-    parser.add_argument("--seconds", type=float, default=pvmtest.size(8, 30))
+    parser.add_argument("--seconds", type=float, default=30)
     parser.add_argument("--count", type=int)
     options = parser.parse_args()
     namespaces.go_inside()

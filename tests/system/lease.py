@@ -8,17 +8,14 @@ and cuts the network (injection.py).
 import contextlib
 import os
 import pathlib
-import re
-import shutil
 import signal
 import sys
-import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import injection  # noqa: E402
-from pvmtest import (Failure, Machine, Tap, end_on_signals, is_alive, parent_of,  # noqa: E402
-                     is_stopped, read_proc, require_build, wait_until)
+from pvmtest import (Failure, Machine, Tap, await_end, end_on_signals, has_signal,  # noqa: E402
+                     is_alive, is_stopped, require_build, wait_until)
 from stories_lib import await_voters, figure, side_by_side  # noqa: E402
 
 HOSTS = 4
@@ -34,8 +31,7 @@ def expect(condition, words):
 
 def is_pending(pid, number):
     """The signal was sent, but the process has not had a processor since."""
-    found = re.search(rb"\nShdPnd:\s*(\w+)", read_proc(pid, "status"))
-    return bool(found and int(found[1], 16) >> (number - 1) & 1)
+    return has_signal(pid, "ShdPnd", number)
 
 
 class Bed:
@@ -59,7 +55,7 @@ class Bed:
         self.first = self.table()
         for name in self.first:
             self.machine.console("spawn -%s sleeper" % name)
-        wait_until(lambda: len(self.machine.tasks("sleep")) == HOSTS, "a task on each")
+        wait_until(lambda: len(self.machine.spawned("sleep")) == HOSTS, "a task on each")
         return self
 
     def __exit__(self, *unused):
@@ -69,34 +65,18 @@ class Bed:
         return injection.table(self.machine)
 
     def task_of(self, name):
-        daemon = self.machine.daemons()[name]
-        return [p for p in self.machine.tasks("sleep") if parent_of(p) == daemon][0]
+        return self.machine.spawned("sleep", name)[0]
 
     def watchdog_of(self, name):
-        daemon = self.machine.daemons()[name]
-        return [p for p in self.machine.watchdogs() if parent_of(p) == daemon][0]
-
-    def await_log(self, words):
-        wait_until(lambda: words in self.machine.log(), "the master logs " + words)
+        return self.machine.watchdogs(name)[0]
 
     def await_out(self, name):
-        self.await_log('"%s": failed' % name)
+        self.machine.await_log('"%s": failed' % name)
         wait_until(lambda: name not in self.table(), "%s is given up" % name)
 
     def end(self):
         self.machine.console("halt")
         self.machine.expect_nothing_left()
-
-
-@contextlib.contextmanager
-def network(build):
-    folder = tempfile.mkdtemp(prefix="pvmt-")
-    net = injection.Net(build, folder, 1)
-    try:
-        yield net
-    finally:
-        net.close()
-        shutil.rmtree(folder, ignore_errors=True)
 
 
 def frozen_daemon(build):
@@ -108,7 +88,7 @@ def frozen_daemon(build):
         expect(is_pending(task, signal.SIGSTOP) or is_stopped(task),
                "its task is stopped when it is given up")
         os.kill(daemon, signal.SIGCONT)
-        wait_until(lambda: not is_alive(task), "the task ends when the daemon goes on")
+        await_end(task)
         wait_until(lambda: "h0-2" in bed.table(), "it is a host again", 60, 0.1)
         bed.end()
 
@@ -116,14 +96,14 @@ def frozen_daemon(build):
 def short_stop(build):
     """Long enough to be suspected: nothing happens."""
     with Bed(build, 20) as bed:
-        tasks = sorted(bed.machine.tasks("sleep"))
+        tasks = sorted(bed.machine.spawned("sleep"))
         daemon = bed.machine.daemons()["h0-2"]
         os.kill(daemon, signal.SIGSTOP)
-        bed.await_log('"h0-2": silent')
+        bed.machine.await_log('"h0-2": silent')
         os.kill(daemon, signal.SIGCONT)
-        bed.await_log('"h0-2": responds again')
+        bed.machine.await_log('"h0-2": responds again')
         expect(bed.table() == bed.first, "the same hosts: %s" % bed.table())
-        expect(sorted(bed.machine.tasks("sleep")) == tasks, "the same tasks")
+        expect(sorted(bed.machine.spawned("sleep")) == tasks, "the same tasks")
         outcome = bed.machine.console("spawn -h0-2 sleeper")
         expect("1 successful" in outcome.out, "it works on: %s" % outcome)
         bed.end()
@@ -131,7 +111,7 @@ def short_stop(build):
 
 def count_lost(build, dead_after_s):
     with Bed(build, dead_after_s) as bed:
-        tasks, daemon = bed.machine.tasks("sleep"), bed.machine.daemons()["h0-2"]
+        tasks, daemon = bed.machine.spawned("sleep"), bed.machine.daemons()["h0-2"]
         os.kill(daemon, signal.SIGSTOP)
         time.sleep(0.6 * dead_after_s)
         os.kill(daemon, signal.SIGCONT)
@@ -152,7 +132,7 @@ def frozen_host(build):
             with contextlib.suppress(ProcessLookupError):  # the first to wake has ended it
                 os.kill(pid, signal.SIGCONT)
         wait_until(lambda: is_stopped(task) or not is_alive(task), "the task stops", 60, 0.002)
-        wait_until(lambda: not is_alive(task), "and ends")
+        await_end(task)
         wait_until(lambda: not is_alive(daemon) or
                    bed.table().get("h0-2", bed.first["h0-2"]) != bed.first["h0-2"],
                    "the daemon is another host, or none", 60, 0.1)
@@ -166,11 +146,10 @@ def watchdog_killed(build):
                                   bed.watchdog_of("h0-2"))
         os.kill(watchdog, signal.SIGTERM)
         os.kill(watchdog, signal.SIGKILL)
-        wait_until(lambda: [p for p in bed.machine.watchdogs()
-                            if parent_of(p) == daemon and p != watchdog], "another watchdog")
+        wait_until(lambda: set(bed.machine.watchdogs("h0-2")) - {watchdog}, "another watchdog")
         bed.machine.console("mstat h0-2\nps -a")  # so the daemon has finished setting it up
         os.kill(daemon, signal.SIGKILL)
-        wait_until(lambda: not is_alive(task), "the task ends", 60, 0.002)
+        await_end(task)
         bed.await_out("h0-2")
         bed.end()
 
@@ -178,7 +157,7 @@ def watchdog_killed(build):
 def cut_off(build):
     """Cut off for long: its tasks stop before the others give it up; healed, it is a host again,
     under its name, as another one."""
-    with network(build) as net, Bed(build, ORDER_DEAD_AFTER_S, net) as bed:
+    with injection.network(build, 1) as net, Bed(build, ORDER_DEAD_AFTER_S, net) as bed:
         daemon, task = bed.machine.daemons()["h0-2"], bed.task_of("h0-2")
         face = net.face(daemon)
         expect(face is not None, "the relay knows the daemon")
@@ -186,7 +165,7 @@ def cut_off(build):
         net.cut("*", face)
         bed.await_out("h0-2")
         expect(is_pending(task, signal.SIGSTOP) or is_stopped(task), "its task was stopped then")
-        wait_until(lambda: "no majority" in bed.machine.log("h0-2"), "it knows that it is alone")
+        bed.machine.await_log("no majority", "h0-2")
         expect(is_alive(daemon), "the daemon lives: %s" % bed.machine.log("h0-2")[-500:])
         net.heal()
         wait_until(lambda: "h0-2" in bed.table(), "it is a host again: %s"
@@ -196,7 +175,7 @@ def cut_off(build):
         expect(is_pending(task, signal.SIGKILL) or not is_alive(task), "without its task")
         outcome = bed.machine.console("spawn -h0-2 sleeper")
         expect("1 successful" in outcome.out, "it runs tasks: %s" % outcome)
-        expect("joins again" in bed.machine.log("h0-2"), "its log says so")
+        bed.machine.await_log("joins again", "h0-2")
         bed.end()
 
 

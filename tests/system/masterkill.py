@@ -1,15 +1,18 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Five hosts in mid-job, and the master is killed with -9 at a random moment: hosts can be added
-and tasks started again without waiting for silence, no task is lost but those of that host,
-mailboxes have what was written, pending notices come exactly once. Also with another host killed at
-the same time, and while the master adds hosts.
+"""Five hosts in mid-job, and the master is killed with -9: hosts can be added and tasks started
+again without waiting for silence, no task is lost but those of that host, mailboxes have what was
+written, pending notices come exactly once. Also with another host killed at the same time, and
+while the master adds hosts.
 
     masterkill.py [--repetitions N] [--seed N] [--variants alone,two,adding]
+
+Without options the test chooses moment and victim. The repetitions of the full form draw them.
 """
 import argparse
 import pathlib
-import select
+import shlex
+import subprocess
 import sys
 import time
 
@@ -22,18 +25,14 @@ from stories_lib import NEVER_SILENT, await_voters, figure  # noqa: E402
 HOSTS = 5
 PER_HOST = 2
 STEADY_LIMIT_S = 60
-ADDED_MEANWHILE = 2
-VARIANTS = ("alone", "two", "adding")
-
-
-def read_line(stream, limit_s, what):
-    ready, _, _ = select.select([stream], [], [], limit_s)
-    if not ready:
-        raise pvmtest.Failure("not within %g s: %s" % (limit_s, what))
-    return stream.readline().decode().strip()
+MESSAGES_BEFORE = 400  # by then the members have also written to their mailboxes
+VARIANTS = {"alone": "the master killed", "two": "the master and another host killed at once",
+            "adding": "the master killed while it adds hosts"}
 
 
 class Repetition:
+    """Without |chance| nothing is drawn."""
+
     def __init__(self, machine, variant, chance):
         self.machine = machine
         self.variant = variant
@@ -52,7 +51,34 @@ class Repetition:
         self.job = injection.Job(machine, PER_HOST)
         self.job.wait_until_steady(HOSTS, 0, STEADY_LIMIT_S)
         self.again = machine.popen([machine.build.helpers / "again", HOSTS], stdin=-1)
-        read_line(self.again.stdout, 60, "the second program enrols")
+        self.lines = pvmtest.Lines(self.again)
+        self.lines.next()
+
+    def begin_adding(self, hosts):
+        self.adder = self.machine.popen([self.machine.build.pvm], stdin=subprocess.PIPE)
+        self.adder.stdin.write(b"add %s\n" % hosts.encode())
+        self.adder.stdin.close()
+        self.adder.stdin = None
+
+    def await_drawn_moment(self):
+        time.sleep(self.chance.random())
+        if self.variant == "adding":
+            self.begin_adding("local local")
+            time.sleep(self.chance.random() * 0.4)
+
+    def await_chosen_moment(self):
+        """Of two hosts that are added, one has a daemon, and the starter of the other hangs. It
+        works when the next master gets the request."""
+        machine = self.machine
+        pvmtest.wait_until(lambda: self.job.status()[3] >= MESSAGES_BEFORE, "the job is at work")
+        if self.variant == "adding":
+            starter = machine.tmp / "starter"
+            starter.write_text('#!/bin/sh\nmkdir "$0.hung" 2>&- && exec sleep 600\n'
+                               'exec "$PVM_DPATH" "$@"\n')
+            starter.chmod(0o755)
+            self.begin_adding("local " + shlex.quote("local dx=%s" % starter))
+            pvmtest.wait_until(lambda: len(machine.daemons()) > HOSTS and machine.tasks("sleep"),
+                               "the master is adding both")
 
     def kill(self):
         """Returns how long it took until a host was added and tasks started."""
@@ -60,21 +86,19 @@ class Repetition:
         victims = [daemons.pop(self.machine.name)]
         daemons.pop(self.home)
         if self.variant == "two":
-            victims.append(daemons[self.chance.choice(sorted(daemons))])
-        time.sleep(self.chance.random())
-        if self.variant == "adding":
-            self.adder = self.machine.popen([self.machine.build.pvm], stdin=-1)
-            self.adder.stdin.write(b"add " + b"local " * ADDED_MEANWHILE + b"\n")
-            self.adder.stdin.close()
-            self.adder.stdin = None
-            time.sleep(self.chance.random() * 0.4)
+            victims.append(daemons[self.chance.choice(sorted(daemons)) if self.chance else
+                                   min(daemons)])
+        if self.chance:
+            self.await_drawn_moment()
+        else:
+            self.await_chosen_moment()
         begin = time.monotonic()
         for pid in victims:
             pvmtest.end_pid(pid)
         self.killed = len(victims)
         self.again.stdin.write(b"go\n")
         self.again.stdin.flush()
-        words = read_line(self.again.stdout, 60, "a host is added and tasks start")
+        words = self.lines.next()
         took = time.monotonic() - begin
         if not words.startswith("ok"):
             raise pvmtest.Failure(words)
@@ -130,9 +154,8 @@ def one(build, variant, chance):
 
 
 def many(tap, build, variant, seed, repetitions):
-    times = []
-    name = {"alone": "the master killed", "two": "the master and another host killed at once",
-            "adding": "the master killed while it adds hosts"}[variant]
+    times, name = [], VARIANTS[variant]
+    print("# seed %d" % seed)
     with tap.story("%s, %d times: all goes on" % (name, repetitions)):
         for number in range(repetitions):
             _, chance = injection.seeded(seed + number)
@@ -152,17 +175,18 @@ def many(tap, build, variant, seed, repetitions):
 def main():
     pvmtest.end_on_signals()
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--repetitions", type=int, default=pvmtest.size(1, 3))
+    parser.add_argument("--repetitions", type=int,
+                        default=1 if sys.argv[1:] else pvmtest.size(0, 2))
     parser.add_argument("--seed", type=int)
     parser.add_argument("--variants", default=",".join(VARIANTS))
     options = parser.parse_args()
     build = pvmtest.require_build()
     tap = pvmtest.Tap()
     seed, _ = injection.seeded(options.seed)
-    if options.seed is not None and "--repetitions" not in " ".join(sys.argv):
-        options.repetitions = 1
-    print("# seed %d" % seed)
-    for variant in options.variants.split(","):
+    for variant in () if sys.argv[1:] else VARIANTS:
+        with tap.story(VARIANTS[variant] + ": all goes on"):
+            one(build, variant, None)
+    for variant in options.variants.split(",") if options.repetitions else ():
         many(tap, build, variant, seed, options.repetitions)
     return tap.done()
 

@@ -673,9 +673,10 @@ static int master_main(const char *stop_file)
         }
         if (now_s() - left > 1) { /* one of them leaves */
             struct task *task = &tasks[chance((uint64_t)task_count)];
-            left = now_s();
-            if (!task->is_elder)
+            if (!task->is_elder) {
+                left = now_s();
                 send_empty(task->tid, TAG_LEAVE);
+            }
         }
     }
     master_stop();

@@ -1,21 +1,21 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Sixteen tasks on four hosts send each other messages of 0 bytes to 4 MiB in all forms, while some
-of them are killed at random and others leave: nothing is lost or doubled between the living (the
-job, soak.c, looks at every byte and number), and the memory of daemons and of tasks that live
-throughout stays flat.
+of them are killed and others leave: nothing is lost or doubled between the living (the job, soak.c,
+looks at every byte and number), and the memory of daemons and of tasks that live throughout stays
+flat. A task of the master's host is killed, then one of another; the full form draws more.
 
     soak.py [--minutes M] [--seed N] [--socket]    3 seconds, in the full form 20
 """
 import argparse
 import pathlib
 import random
-import re
 import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
+from pvmtest import proportional_bytes  # noqa: E402
 
 HOSTS = 4
 PER_HOST = 4
@@ -24,12 +24,6 @@ MESSAGES_MIN = 5000    # a run on a slow computer lasts until it has so many
 GROWTH_MAX = 1.35      # the last part against the one after the warm-up
 SLACK_BYTES = 24 << 20  # allows for data in flight
 REST_BYTES = 24 << 20   # more than a daemon had before may stay when its tasks have ended
-
-
-def memory_bytes(pid):
-    """The process's private memory plus its fraction of shared memory."""
-    found = re.search(rb"^Pss:\s*(\d+) kB", pvmtest.read_proc(pid, "smaps_rollup"), re.M)
-    return int(found.group(1)) * 1024 if found else 0
 
 
 class Job:
@@ -58,8 +52,8 @@ class Job:
         if self.status()[5] != "done":
             raise pvmtest.Failure(self.status()[5])
 
-    def tasks(self, kind):
-        return [pid for pid in self.machine.tasks("soak")
+    def tasks(self, kind, host=None):
+        return [pid for pid in self.machine.spawned("soak", host)
                 if pvmtest.words_of(pid)[1:] == [kind]]
 
 
@@ -70,7 +64,7 @@ class Memory:
         self.samples = {}
 
     def sample(self, at, name, pid):
-        self.samples.setdefault(name, []).append((at, memory_bytes(pid)))
+        self.samples.setdefault(name, []).append((at, proportional_bytes(pid)))
 
     def parts(self, name):
         """(median of the part after the warm-up, median of the last one)"""
@@ -102,7 +96,7 @@ class Memory:
 
 
 def memory_of_daemons(machine):
-    return {name: memory_bytes(pid) for name, pid in machine.daemons().items()}
+    return {name: proportional_bytes(pid) for name, pid in machine.daemons().items()}
 
 
 def expect_rest(machine, before):
@@ -110,9 +104,9 @@ def expect_rest(machine, before):
     def busy():
         for name, pid in sorted(machine.daemons().items()):
             segments = pvmtest.read_proc(pid, "maps").count(b"pvm-segment")
-            held = memory_bytes(pid) if machine.build.is_linux() else pvmtest.own_bytes(pid)
+            held = (proportional_bytes if machine.build.is_linux() else pvmtest.own_bytes)(pid)
             if segments > 1 or held > before[name] + REST_BYTES:
-                yield "%s: %d segments, %.1f MB" % (name, segments, memory_bytes(pid) / 1e6)
+                yield "%s: %d segments, %.1f MB" % (name, segments, held / 1e6)
     try:
         pvmtest.wait_until(lambda: not list(busy()), "the daemons rest", 60, 0.2)
     except pvmtest.Failure:
@@ -120,12 +114,12 @@ def expect_rest(machine, before):
 
 
 def soak(machine, job, seconds, chance, memory):
-    """Kills and measures until the time is over; returns how many were killed."""
+    """Kills and measures until the time is over and a task has left. Returns the kills."""
     begin = time.monotonic()
     elders = {}
     kills, next_sample, next_line = 0, 0.0, 60.0
-    passed = 0.0
-    while passed < seconds:
+    passed, script = 0.0, [machine.name, machine.name + "-1"]
+    while passed < seconds or script or not job.status()[4]:
         passed = min(time.monotonic() - begin, seconds * job.status()[0] / MESSAGES_MIN)
         job.expect_running()
         if passed >= next_sample:
@@ -140,10 +134,11 @@ def soak(machine, job, seconds, chance, memory):
                 passed / seconds, 60 / seconds)))
             print("# %4d s: %s" % (passed, "%d messages, %d bytes, %d tasks, %d ended, %d left, %s"
                                    % job.status()), flush=True)
-        time.sleep(chance.random() * 0.6)
-        victims = job.tasks("other")
-        if victims and job.status()[2] == HOSTS * PER_HOST:
-            pvmtest.end_pid(chance.choice(sorted(victims)))
+        time.sleep(chance.random() * 0.6 if chance else 0.25)
+        if (script or chance) and job.status()[0] and job.status()[2] == HOSTS * PER_HOST and (
+                victims := job.tasks("other", *script[:1])):
+            pvmtest.end_pid(victims[0] if script else chance.choice(victims))
+            script = script[1:]
             kills += 1
     return kills
 
@@ -173,7 +168,8 @@ def main():
             job = Job(machine)
             pvmtest.wait_until(lambda: job.status()[2] == HOSTS * PER_HOST or
                                job.process.poll() is not None, "all tasks run")
-            kills = soak(machine, job, seconds, random.Random(options.seed), memory)
+            chance = random.Random(options.seed) if sys.argv[1:] or pvmtest.FULL else None
+            kills = soak(machine, job, seconds, chance, memory)
             job.stop()
             done = job.status()
             print("# %.0f s: %d messages, %.2f GB (%.0f MB/s), %d tasks killed, %d left in order" %

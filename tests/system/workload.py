@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A workload that checks itself, on five hosts in network namespaces, under drawn faults.
+"""A workload that checks itself, on five hosts in network namespaces, under faults.
 
     workload.py [--seconds S] [--seed N] [--faults KIND,KIND...|none] [--keep FOLDER]
 
 The tasks (workload.c) write what they do into a journal, and workload_lib.py checks it. The first
 round has no faults, and the daemons must not complain in it. Each further round harms two hosts,
-the master like any other. Then lost hosts and tasks are replaced, and all must catch up. The seed
-fixes the faults, but not how they meet the tasks.
+the master like any other. Then lost hosts and tasks are replaced, and all must catch up.
+
+Without options the rounds follow SCRIPT, and the full form then draws more. With options all are
+drawn. The seed fixes the faults, but not how they meet the tasks.
 """
 import argparse
 import contextlib
@@ -36,6 +38,14 @@ WHOLE_LIMIT_S = 240
 GROWTH_BYTES_MAX = 12 << 20
 # So that one daemon grows old, its process is spared for this many rounds.
 SPARED_ROUNDS = 100
+MASTER, OTHER = "master", "other"
+# Whether the victims' links are slowed first, the seconds, and (kind, victim) of each fault.
+SCRIPT = ((True, injection.UNTIL_OUT, ("power", MASTER), ("mute", OTHER)),
+          (False, injection.UNTIL_OUT, ("delete_hanging", MASTER), ("delete_cut", OTHER)),
+          (False, injection.UNTIL_OUT, ("delete_cut", MASTER), ("stop", OTHER)),
+          (True, 2, ("loss", MASTER), ("kill", OTHER)),
+          (False, 2, ("loss", OTHER), ("delete_well", OTHER)),
+          (False, 2, ("two_way", MASTER), ("kill_task", OTHER)))
 # No fault of this test excuses these lines.
 NEVER_LOGGED = re.compile(r"invalid|wrong|internal error|no memory|giving up|gave up|stopping:")
 
@@ -45,9 +55,10 @@ class Faults(injection_links.Cables):
     KINDS = ("kill", "power", "stop", "delete", "one_way", "two_way", "loss", "kill_task")
     FATAL = ("kill", "power", "delete")
 
-    def __init__(self, run):
+    def __init__(self, run, loss_share=0.1):
         super().__init__(run.network, run.chance)
         self.run = run
+        self.loss_share = loss_share
 
     def kill(self, host):
         pvmtest.end_pid(self.run.daemons.pop(host))
@@ -69,17 +80,32 @@ class Faults(injection_links.Cables):
 
     def delete(self, host):
         """People delete a host also because it hangs or is cut off."""
-        self.chance.choice((lambda _: None, self.stop, self.pull))(host)
+        self.chance.choice((self.delete_well, self.delete_hanging, self.delete_cut))(host)
+
+    def delete_hanging(self, host):
+        self.stop(host)
+        self.delete_well(host)
+
+    def delete_cut(self, host):
+        self.pull(host)
+        self.delete_well(host)
+
+    def delete_well(self, host):
         del self.run.daemons[host]
         console = self.run.machine.popen([self.run.build.pvm, "delete", host],
                                          env=self.run.console_environment())
         self.undo.insert(0, lambda: console.communicate(timeout=WHOLE_LIMIT_S))
 
     def one_way(self, host):
-        is_unheard = self.chance.random() < 0.5
-        for other in HOSTS:
-            if other != host:
-                self.deafen(*((host, other) if is_unheard else (other, host)))
+        self.chance.choice((self.mute, self.deaf))(host)
+
+    def mute(self, host):
+        for other in set(HOSTS) - {host}:
+            self.deafen(host, other)
+
+    def deaf(self, host):
+        for other in set(HOSTS) - {host}:
+            self.deafen(other, host)
 
     def two_way(self, host):
         self.pull(host)
@@ -91,7 +117,7 @@ class Faults(injection_links.Cables):
 
     def loss(self, host):
         """A classic BPF program drops a packet if a random number is below a limit."""
-        limit = int(self.chance.choice((0.02, 0.1, 0.3)) * 2 ** 32)
+        limit = int(self.loss_share * 2 ** 32)
         program = "4,32 0 0 4294963256,53 1 0 %d,6 0 0 2,6 0 0 0" % limit
         self.add_qdisc([], "v-" + host, "clsact")
         for way in "ingress", "egress":
@@ -122,6 +148,7 @@ class Run:
         self.daemons = {}  # the pids of those that must go on running
         self.pids = {}  # of all daemons that answered last
         self.hosts = {}  # tids
+        self.master = None
         self.sizes = {}  # of each daemon, after each round
         self.paths = set()  # that are not cut
         self.members, self.listed = [], []
@@ -138,7 +165,7 @@ class Run:
 
     def console_environment(self):
         host = next(host for host in HOSTS if host not in self.victims)
-        folder = self.machine.tmp / host / ("pvm-%d" % os.getuid()) / self.machine.vmid / host
+        folder = self.machine.tmp / host / ("pvm-%d" % pvmtest.UID) / self.machine.vmid / host
         return dict(self.machine.env, PVMSOCK=str(folder / "sock"))
 
     def pvm(self, *words):
@@ -159,6 +186,15 @@ class Run:
             time.sleep(1)
             self.look()
 
+    def await_removal(self):
+        """Until the members of the other hosts were told that those of the victims have ended."""
+        lost = {tid for host in self.victims for tid in self.members_of(host)}
+
+        def are_told():
+            self.look()
+            return all(lost <= self.checker.tasks[tid].told for tid in set(self.members) - lost)
+        wait_until(are_told, "the victims are removed", WHOLE_LIMIT_S, 0.5)
+
     # ---- becoming whole ----
 
     def write_roster(self):
@@ -176,6 +212,7 @@ class Run:
             if rows and host not in rows and not self.processes(host):
                 self.pvm("add", "%s ip=%s" % (host, namespaces.address_of(host)))
         self.hosts = {host: row["tid"][1:] for host, row in rows.items()}
+        self.master = next((host for host in rows if rows[host].get("role") == "master"), None)
         self.daemons.update({host: row["pid"] for host, row in rows.items()
                              if host not in self.victims and "pid" in row})
         self.pids = {host: row.get("pid") for host, row in rows.items()}
@@ -251,27 +288,40 @@ class Run:
             (host != self.spared or kind not in Faults.FATAL)]))
         return kind, self.victims[-1]
 
-    def round(self, kinds):
-        if self.rounds % SPARED_ROUNDS == 0:
+    def drawn_round(self, kinds):
+        if not self.spared or self.rounds % SPARED_ROUNDS == 0:
             self.spared = self.chance.choice(HOSTS[1:])
-        self.rounds += 1
         drawn = [self.draw(kinds), self.draw(kinds)]
-        is_slow = self.chance.random() < 0.5 and "loss" in kinds
-        seconds = self.chance.choice((1, 3, injection.LONG_S, injection.LONG_S))
-        print("# round %d, %s: %s%s for %d s" % (
+        self.round(Faults(self, self.chance.choice((0.02, 0.1, 0.3))), drawn,
+                   self.chance.random() < 0.5 and "loss" in kinds,
+                   self.chance.choice((1, 3, injection.LONG_S, injection.LONG_S)))
+
+    def scripted_round(self, has_loss, is_slow, seconds, *pairs):
+        others = [host for host in HOSTS if host != self.master]
+        chosen = [(kind, self.master if role == MASTER else others.pop()) for kind, role in pairs
+                  if has_loss or kind != "loss"]
+        self.victims = [host for _, host in chosen]
+        self.round(Faults(self), chosen, is_slow and has_loss, seconds)
+
+    def round(self, faults, chosen, is_slow, seconds):
+        self.rounds += 1
+        print("# round %d, %s: %s%s %s" % (
             self.rounds, time.strftime("%T"), "slow links, then " * is_slow,
-            " and ".join("%s of %s" % fault for fault in drawn), seconds), flush=True)
-        self.faults += len(drawn)
+            " and ".join("%s of %s" % fault for fault in chosen), injection.how_long(seconds)),
+            flush=True)
+        self.faults += len(chosen)
         self.write_roster()
         self.paths = {(one, other) for one in HOSTS for other in HOSTS}
-        faults = Faults(self)
         try:
             for host in self.victims if is_slow else ():
                 faults.slow(host)
             self.watch(2 * is_slow)
-            for kind, host in drawn:
+            for kind, host in chosen:
                 getattr(faults, kind)(host)
-            self.watch(seconds)
+            if seconds == injection.UNTIL_OUT:
+                self.await_removal()
+            else:
+                self.watch(seconds)
         finally:
             faults.heal()
         self.become_whole()
@@ -324,8 +374,11 @@ def stories(tap, run, kinds, options):
             run.calm_round()
     if kinds and not tap.failed:
         with tap.story("under faults every promise holds, and all catch up after each"):
-            while run.faults < len(kinds) or time.monotonic() < end_s:
-                run.round(kinds)
+            for row in () if sys.argv[1:] else SCRIPT:
+                run.scripted_round("loss" in kinds, *row)
+            while (sys.argv[1:] or pvmtest.FULL) and (run.faults < len(kinds) or
+                                                      time.monotonic() < end_s):
+                run.drawn_round(kinds)
             run.expect_variety()
     if not tap.failed:
         with tap.story("a halt leaves nothing"):
@@ -340,7 +393,7 @@ def stories(tap, run, kinds, options):
 def main():
     pvmtest.end_on_signals()
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--seconds", type=float, default=pvmtest.size(50, 300),
+    parser.add_argument("--seconds", type=float, default=240,
                         help="after which no round begins, once each kind had its turn")
     parser.add_argument("--seed", type=int)
     parser.add_argument("--faults", default=",".join(Faults.KINDS),
