@@ -3,6 +3,8 @@
 
 The nodes are `local`, or `far`: three scripts act as a scheduler, log their calls, and start tasks
 that connect through the node listener. Points are named "row N: ..." after nodes_rows.txt."""
+import os
+
 import pvmtest
 
 ALLOC = ('f() { echo "allocate $*" >> "$PVM_TMP/trace"; [ ! -e "$PVM_TMP/busy" ] || '
@@ -48,12 +50,20 @@ class Leader:
         return sorted(self.ask("ended") for _ in tids)
 
 
+def for_libfabric(*libraries):
+    """Variables that let libfabric start with less work, and preload |libraries| too."""
+    own = pvmtest.Build().helpers / "libno_kallsyms.so"
+    paths = [*os.environ.get("LD_PRELOAD", "").split(), *[own] * own.exists(), *libraries]
+    return {"LD_PRELOAD": " ".join(map(str, paths))}
+
+
 def environment(kind, **settings):
     """The daemon's environment for such nodes; |settings| become PVM_POLICY and so on."""
     variables = {"PVM_" + name.upper(): str(value) for name, value in settings.items()}
     variables["PVM_POOL"] = "command" if kind == "far" else kind
     if kind == "far":
         variables.update(PVM_ALLOC=ALLOC, PVM_LOAD=LOAD, PVM_FREE=FREE)
+        variables.update({} if settings.get("fabric") == "off" else for_libfabric())
     return variables
 
 

@@ -9,6 +9,7 @@ import pvmtest  # noqa: E402
 from echoes_lib import Echoes, stopped  # noqa: E402
 
 MIB = 1 << 20
+MOST, REST = pvmtest.size(("33000 1000", "3300 1000"), ("100000 300", "10000 300"))  # count, bytes
 
 
 def main():
@@ -29,7 +30,7 @@ def main():
             pair = Echoes(machine, host, "daemons")
             before = pvmtest.own_bytes(pid)
             with stopped(pair.far):
-                pair.do("100000 300")
+                pair.do(MOST)
                 pvmtest.wait_until(lambda: pvmtest.own_bytes(pid) > before + 30 * MIB, "it grows")
             pair.do("take")
             pvmtest.wait_until(lambda: pvmtest.own_bytes(pid) < before + 6 * MIB, "it shrinks")
@@ -39,9 +40,9 @@ def main():
         most, rest = (Echoes(machine, "h0", "daemons") for _ in range(2))
         before = pvmtest.own_bytes(pid)
         with stopped(rest.far):
-            rest.do("10000 300")
+            rest.do(REST)
             with stopped(most.far):
-                most.do("100000 300")
+                most.do(MOST)
                 pvmtest.wait_until(lambda: pvmtest.own_bytes(pid) > before + 30 * MIB, "it grows")
             most.do("take")
             pvmtest.wait_until(lambda: pvmtest.own_bytes(pid) < before + 12 * MIB, "it shrinks")

@@ -63,25 +63,48 @@ static int whole_count;
 static void exclusive_or(int *type, void *x, void *y, int *count, int *info)
 {
 #define SIZE_IF(code, item) *type == (code) ? sizeof(item):
-    for (size_t i = 0; i < (size_t)*count * (TYPES(SIZE_IF) 0); i++)
+    const size_t bytes = (size_t)*count * (TYPES(SIZE_IF) 0);
+    size_t i = 0;
+    for (uint64_t a, b; i + sizeof(a) <= bytes; i += sizeof(a)) {
+        memcpy(&a, (char *)x + i, sizeof(a));
+        memcpy(&b, (char *)y + i, sizeof(b));
+        a ^= b;
+        memcpy((char *)x + i, &a, sizeof(a));
+    }
+    for (; i < bytes; i++)
         ((unsigned char *)x)[i] ^= ((unsigned char *)y)[i];
     *info = *count == whole_count ? 0 : PvmBadParam;
+}
+
+static uint64_t bits_of(uint64_t number)
+{
+    const uint64_t bits = number * 0x9e3779b97f4a7c15U;
+    return bits ^ bits >> 31;
 }
 
 /* Integers use all their bits. Real numbers are such that their sums and products are exact, and so
  * are longs if they may have 32 bits. */
 static void fill(const struct call *call, int instance, size_t first, void *part)
 {
+    static const double reals[] = {-0.5, 2};
     const int type = call->type;
-    const bool is_real = type == PVM_FLOAT || type == PVM_DOUBLE;
-    for (size_t i = 0; i < (size_t)call->count; i++) {
-        uint64_t bits = (call->salt + ((uint64_t)instance << 32) + first + i) * 0x9e3779b97f4a7c15U;
-        bits ^= bits >> 31;
-        if ((formats > 1 || sizeof(long) < 8) && (type == PVM_LONG || type == PVM_ULONG))
-            bits = bits & 1 ? 2 : type == PVM_LONG ? UINT64_MAX : 1;
+    const size_t count = (size_t)call->count;
+    const uint64_t base = call->salt + ((uint64_t)instance << 32) + first;
+    const bool is_narrow = (formats > 1 || sizeof(long) < 8) &&
+                           (type == PVM_LONG || type == PVM_ULONG);
+    if (type == PVM_FLOAT) {
+        for (size_t i = 0; i < count; i++)
+            ((float *)part)[i] = (float)reals[bits_of(base + i) & 1];
+    } else if (type == PVM_DOUBLE) {
+        for (size_t i = 0; i < count; i++)
+            ((double *)part)[i] = reals[bits_of(base + i) & 1];
+    } else if (is_narrow) {
+        for (size_t i = 0; i < count; i++)
+            ((long *)part)[i] = bits_of(base + i) & 1 ? 2 : type == PVM_LONG ? -1 : 1;
+    } else {
 #define FILL_IF(code, item)                                                                        \
-    if (type == (code))                                                                            \
-        ((item *)part)[i] = is_real ? (item)(bits & 1 ? 2 : -0.5) : (item)bits;
+    for (size_t i = 0; type == (code) && i < count; i++)                                           \
+        ((item *)part)[i] = (item)bits_of(base + i);
         TYPES(FILL_IF)
     }
 }

@@ -34,11 +34,11 @@ def rows_of(path):
 
 
 def with_fewer_rays(build, folder):
-    """A build folder whose picture costs a ninth of the time."""
+    """A build folder whose picture costs a sixteenth of the time."""
     program = folder / "examples" / "picture"
     program.parent.mkdir(parents=True)
     (folder / "src").symlink_to(build.folder / "src")
-    program.write_text('#!/bin/sh\nexec %s -q 16 "$@"\n' %
+    program.write_text('#!/bin/sh\nexec %s -q 9 "$@"\n' %
                        shlex.quote(str(build.examples / "picture")))
     program.chmod(0o755)
     return folder

@@ -31,6 +31,7 @@ enum {
     TAG_EXIT,
     TAG_ROUTE,
     LARGE_BYTES = 3 * 1000 * 1000,
+    ROUND = 101, /* so many messages have every size */
     WAIT_S = 60
 };
 
@@ -100,7 +101,7 @@ static int size_of(long number, int largest)
 {
     static const int sizes[] = {8, 8, 40, 100, 1000, 4088, 4096, 4104, 9000, 65536, 70000, 400000};
     const int count = (int)(sizeof(sizes) / sizeof(sizes[0]));
-    if (number % 101 == 100)
+    if (number % ROUND == ROUND - 1)
         return largest;
     const int size = sizes[(number * 7 + number / 12) % count];
     return size < largest ? size : largest;
@@ -244,6 +245,22 @@ static int start(const char *host, const char *what, int count, int route)
     return tid;
 }
 
+/* Tells the other how many messages are next; 0 ends its work. */
+static void send_count(int to, int count)
+{
+    pvm_initsend(PvmDataDefault);
+    pvm_pkint(&count, 1, 1);
+    pvm_send(to, TAG_ORDER);
+}
+
+static int take_count(int from)
+{
+    int count = 0;
+    pvm_recv(from, TAG_ORDER);
+    pvm_upkint(&count, 1, 1);
+    return count;
+}
+
 /* Says what was found and stays until it may leave, so that both can count their routes. */
 static void report_back(int to)
 {
@@ -300,18 +317,17 @@ static int other(void)
     pvm_upkstr(what);
     pvm_upkint(&count, 1, 1);
     if (strcmp(what, "echo") == 0) {
-        for (long i = 0; i < count; i++) {
-            take_number(parent, i, LARGE_BYTES);
-            send_number(parent, i, LARGE_BYTES);
+        for (long i = 0; count > 0; i += count, count = take_count(parent)) {
+            for (long k = 0; k < count; k++) {
+                take_number(parent, i + k, LARGE_BYTES);
+                send_number(parent, i + k, LARGE_BYTES);
+            }
         }
         report_back(parent);
     } else if (strcmp(what, "sink") == 0) {
-        for (long i = 0; count > 0; i += count) {
+        for (long i = 0; count > 0; i += count, count = take_count(parent))
             for (long k = 0; k < count; k++)
                 take_number(parent, i + k, 10000);
-            pvm_recv(parent, TAG_ORDER);
-            pvm_upkint(&count, 1, 1);
-        }
         report_back(parent);
     } else if (strcmp(what, "sleeper") == 0) {
         while (access(alarm_file(), F_OK) != 0)
@@ -344,8 +360,7 @@ static int other(void)
             take_huge(parent, i);
             pvm_initsend(PvmDataDefault);
             pvm_send(parent, TAG_ORDER);
-            pvm_recv(parent, TAG_ORDER);
-            pvm_upkint(&count, 1, 1);
+            count = take_count(parent);
         }
         report_back(parent);
     } else { /* "leave", "end", "die": sends all it has, and is gone */
@@ -362,15 +377,40 @@ static int other(void)
 
 /* ---- stories ---- */
 
+/* Call after each echo. Whether the talk goes on with message |number|: it ends with a round, once
+ * it |is_enough| or has the |most| messages. `make check-all` always has the most. */
+static int goes_on(int tid, long number, int is_enough, long most)
+{
+    if (number % ROUND != 0)
+        return 1;
+    const int is_over = number >= most || (is_enough && repeats(1, 0));
+    send_count(tid, is_over ? 0 : ROUND);
+    return !is_over;
+}
+
+/* On nodes, as many sends as native.py wants to see. */
+static int has_many_sends(void)
+{
+    struct nodes_counts counts = {.sends = 300};
+    if (nodes_counts)
+        nodes_counts(&counts);
+    return counts.sends >= 300;
+}
+
+/* Two whole rounds take the way that they get in the end. */
 static void ping_pong(const char *host, int ours, int theirs)
 {
-    enum { COUNT = 1500 };
+    const int lacks_module = getenv("LACKS_MODULE") != NULL;
+    const int gets_way = ours != PvmDontRoute && theirs != PvmDontRoute && !lacks_module;
+    long i = 0, settled = 0;
     pvm_setopt(PvmRoute, ours);
-    const int tid = start(host, "echo", COUNT, theirs);
-    for (long i = 0; i < COUNT; i++) {
+    const int tid = start(host, "echo", ROUND, theirs);
+    do {
         send_number(tid, i, LARGE_BYTES);
-        take_number(tid, i, LARGE_BYTES);
-    }
+        take_number(tid, i++, LARGE_BYTES);
+        if (i % ROUND == 0)
+            settled += !gets_way || has_way();
+    } while (goes_on(tid, i, settled > 2 && (lacks_module || has_many_sends()), 1500));
     take_back(tid);
 }
 
@@ -397,12 +437,12 @@ static void forbidden(const char *host)
 /* Both send before either reads, and both ask for a route at once. */
 static void crossing(const char *host)
 {
-    enum { COUNT = 500 };
+    const int count = repeats(3 * ROUND, 500);
     pvm_setopt(PvmRoute, PvmRouteDirect);
-    const int tid = start(host, "both", COUNT, PvmRouteDirect);
-    for (long i = 0; i < COUNT; i++)
+    const int tid = start(host, "both", count, PvmRouteDirect);
+    for (long i = 0; i < count; i++)
         send_number(tid, i, LARGE_BYTES);
-    for (long i = 0; i < COUNT; i++)
+    for (long i = 0; i < count; i++)
         take_number(tid, i, LARGE_BYTES);
     await_way(tid);
     take_back(tid);
@@ -419,9 +459,7 @@ static void one_way(const char *host)
         for (long k = 0; k < COUNT; k++)
             send_number(tid, i + k, 10000);
         more = has_way() || now_s() > end ? 0 : COUNT;
-        pvm_initsend(PvmDataDefault);
-        pvm_pkint(&more, 1, 1);
-        pvm_send(tid, TAG_ORDER);
+        send_count(tid, more);
     }
     take_back(tid);
 }
@@ -430,7 +468,7 @@ static void one_way(const char *host)
  * whatever happens to the connection, each message is what it was. */
 static void lands(const char *host)
 {
-    const int count = repeats(60, 300);
+    const int count = repeats(24, 300);
     pvm_setopt(PvmRoute, PvmRouteDirect);
     const int tid = start(host, "lander", count, PvmRouteDirect);
     for (long i = 0; i < count; i++) {
@@ -553,19 +591,19 @@ static void left(const char *host)
 /* Connections that break again and again, in the middle of messages. */
 static void breaks(const char *host)
 {
-    enum { COUNT = 3000 };
     pvm_setopt(PvmRoute, PvmRouteDirect);
-    const int tid = start(host, "echo", COUNT, PvmRouteDirect);
+    const int tid = start(host, "echo", ROUND, PvmRouteDirect);
     int cuts = 0;
-    for (long i = 0; i < COUNT; i++) {
+    long i = 0;
+    do {
         int *fds;
         send_number(tid, i, LARGE_BYTES);
         if (i % 50 == 20 && pvm_getfds(&fds) > 1) {
             shutdown(fds[1], SHUT_RDWR);
             cuts++;
         }
-        take_number(tid, i, LARGE_BYTES);
-    }
+        take_number(tid, i++, LARGE_BYTES);
+    } while (goes_on(tid, i, cuts >= 6, 3000));
     printf("cuts %d\n", cuts);
     take_back(tid);
 }
@@ -573,15 +611,15 @@ static void breaks(const char *host)
 /* Connections that a relay drops: see cutter.c. */
 static void relayed(const char *host)
 {
-    enum { COUNT = 3000 };
+    long i = 0;
     pvm_setopt(PvmRoute, PvmRouteDirect);
     pvm_addmhf(pvm_mytid(), TAG_ROUTE, pvm_getcontext(), count_route);
     pvm_notify(PvmRouteAdd, TAG_ROUTE, -1, NULL);
-    const int tid = start(host, "echo", COUNT, PvmRouteDirect);
-    for (long i = 0; i < COUNT; i++) {
+    const int tid = start(host, "echo", ROUND, PvmRouteDirect);
+    do {
         send_number(tid, i, LARGE_BYTES);
-        take_number(tid, i, LARGE_BYTES);
-    }
+        take_number(tid, i++, LARGE_BYTES);
+    } while (goes_on(tid, i, routes_added >= 6, 3000));
     printf("added %d\n", routes_added);
     take_back(tid);
 }
@@ -610,6 +648,7 @@ static void notices(const char *host)
         send_number(tid, i, LARGE_BYTES);
         take_number(tid, i, LARGE_BYTES);
     }
+    send_count(tid, 0);
     int *fds;
     const int count = pvm_getfds(&fds);
     const int descriptor = take_route("no PvmRouteAdd", tid);
@@ -646,9 +685,7 @@ static void huge(const char *host)
         pvm_recv(tid, TAG_ORDER);
         nodes_counts(&counts);
         more = sent < least || (counts.sends < least_sends && now_s() < end);
-        pvm_initsend(PvmDataDefault);
-        pvm_pkint(&more, 1, 1);
-        pvm_send(tid, TAG_ORDER);
+        send_count(tid, more);
     }
     take_back(tid);
 }
@@ -657,10 +694,10 @@ static void huge(const char *host)
 static void frozen(const char *host)
 {
     enum { MORE = 100, COUNT = 3000 };
-    const int tid = start(host, "echo", COUNT, PvmAllowDirect);
+    const int tid = start(host, "echo", ROUND, PvmAllowDirect);
     const pid_t daemon = atoi(getenv("DAEMON"));
-    long stop_at = COUNT;
-    for (long i = 0; i < COUNT; i++) {
+    long stop_at = COUNT, i = 0;
+    do {
         struct nodes_counts counts;
         nodes_counts(&counts);
         if (stop_at == COUNT && counts.routes > 0)
@@ -668,8 +705,8 @@ static void frozen(const char *host)
         if (i == stop_at)
             kill(daemon, SIGSTOP);
         send_number(tid, i, LARGE_BYTES);
-        take_number(tid, i, LARGE_BYTES);
-    }
+        take_number(tid, i++, LARGE_BYTES);
+    } while (goes_on(tid, i, i > stop_at + 2 * ROUND && has_many_sends(), COUNT));
     kill(daemon, SIGCONT);
     if (stop_at + MORE > COUNT)
         wrong("no route in time", stop_at);

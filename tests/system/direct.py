@@ -70,7 +70,7 @@ def leave_alone(machine):
     folder = machine.tmp / "lib"
     folder.mkdir()
     (folder / "libpvm3.so.3").symlink_to(machine.build.lib / "libpvm3.so.3")
-    machine.env["LD_LIBRARY_PATH"] = str(folder)
+    machine.env.update(LD_LIBRARY_PATH=str(folder), LACKS_MODULE="1")
 
 
 def main():

@@ -30,6 +30,7 @@ enum {
     TAG_PLAN,
     LARGE_COUNT = 75,
     LARGE_BYTES = 4 * 1024 * 1024,
+    BYTES_MAX = 17 * 1024 * 1024,
     LIMIT_S = 60
 };
 
@@ -87,24 +88,27 @@ static int start(const char *role, const char *host, const char *a, const char *
 
 /* ---- messages that can be checked ---- */
 
-static unsigned char byte_of(int number, int i)
+/* The bytes of message |number|: a part of one long text, which is made only once. */
+static char *content(int number, int bytes)
 {
-    return (unsigned char)(number * 31 + i / 4096 + i % 251);
+    enum { SHIFT_MAX = 4093 };
+    static uint64_t words[(BYTES_MAX + SHIFT_MAX) / 8 + 1];
+    static int made;
+    for (; made <= (bytes + SHIFT_MAX) / 8; made++)
+        words[made] = ((uint64_t)made + 1) * UINT64_C(0x9e3779b97f4a7c15);
+    return (char *)words + number * 31 % SHIFT_MAX;
+}
+
+static void pack_data(int number, int bytes)
+{
+    pvm_initsend(PvmDataRaw);
+    pvm_pkint(&number, 1, 1);
+    pvm_pkbyte(content(number, bytes), bytes, 1);
 }
 
 static void send_data(int to, int number, int bytes)
 {
-    static unsigned char *memory;
-    static int room;
-    if (bytes > room) {
-        memory = realloc(memory, (size_t)bytes);
-        room = bytes;
-    }
-    for (int i = 0; i < bytes; i++)
-        memory[i] = byte_of(number, i);
-    pvm_initsend(PvmDataRaw);
-    pvm_pkint(&number, 1, 1);
-    pvm_pkbyte((char *)memory, bytes, 1);
+    pack_data(number, bytes);
     const int code = pvm_send(to, TAG_DATA);
     if (code < 0)
         fail("cannot send", code);
@@ -113,21 +117,15 @@ static void send_data(int to, int number, int bytes)
 /* 0, or 1 when the message at hand is not number |number| of |bytes|. */
 static int is_wrong(int number, int bytes)
 {
+    static char memory[BYTES_MAX];
     int length, got;
-    unsigned char *memory = malloc((size_t)bytes + 1);
-    int wrong = 0;
     pvm_bufinfo(pvm_getrbuf(), &length, NULL, NULL);
     pvm_upkint(&got, 1, 1);
     if (got != number || length != bytes + 4)
         fprintf(stderr, "message %d of %d bytes, wanted %d of %d\n", got, length, number,
                 bytes + 4);
-    wrong |= got != number || length != bytes + 4;
-    if (!wrong)
-        pvm_upkbyte((char *)memory, bytes, 1);
-    for (int i = 0; i < bytes && !wrong; i++)
-        wrong |= memory[i] != byte_of(number, i);
-    free(memory);
-    return wrong;
+    return got != number || length != bytes + 4 || pvm_upkbyte(memory, bytes, 1) < 0 ||
+           memcmp(memory, content(number, bytes), (size_t)bytes) != 0;
 }
 
 /* Without a limit: whatever the script sees before it makes the file, it sees during the sleep. */
@@ -214,7 +212,7 @@ static void successor(char **arguments)
 }
 
 static const int sizes[] = {0, 1, 60, 72, 73, 500, 1024, 1025, 4000, 16384, 65508, 65512, 65536,
-                            65600, 131072, 1000000, 4 * 1024 * 1024 - 4, 5000000, 17 * 1024 * 1024};
+                            65600, 131072, 1000000, 4 * 1024 * 1024 - 4, 5000000, BYTES_MAX};
 enum { SIZES = sizeof(sizes) / sizeof(sizes[0]), SIZE_ROUNDS = 3 };
 
 /* Sends a large message, so that it shares memory with its daemon; sleeps; then takes all. */
@@ -361,7 +359,6 @@ static void story_sizes(char **arguments)
 static void story_many(char **arguments)
 {
     int tids[8], count = 0;
-    unsigned char *memory = malloc(LARGE_BYTES);
     for (int i = 0; i < 4; i++) {
         tids[count++] = start("one_of_many", arguments[0], i % 2 ? "/" : arguments[1], NULL);
         tids[count++] = start("one_of_many", ".", i % 2 ? "/" : arguments[1], NULL);
@@ -369,12 +366,7 @@ static void story_many(char **arguments)
     for (int i = 0; i < count; i++)
         take(tids[i], TAG_READY);
     for (int number = 0; number < 20; number++) {
-        const int bytes = number % 2 ? LARGE_BYTES : 100;
-        for (int i = 0; i < bytes; i++)
-            memory[i] = byte_of(number, i);
-        pvm_initsend(PvmDataRaw);
-        pvm_pkint(&number, 1, 1);
-        pvm_pkbyte((char *)memory, bytes, 1);
+        pack_data(number, number % 2 ? LARGE_BYTES : 100);
         pvm_mcast(tids, count, TAG_DATA);
     }
     /* On another host one message goes with the slowest of its receivers. */
@@ -386,7 +378,6 @@ static void story_many(char **arguments)
     for (int i = 0; i < count; i++)
         if (i % 4 != 3 && take_int(tids[i], TAG_VERDICT))
             fail("changed on the way to a sleeper", i);
-    free(memory);
 }
 
 static const struct {

@@ -20,27 +20,36 @@ if is_variable('pvm3_dep')
   system_programs += shared_library('skew', 'skew.c', c_args: standin_args,
                                     dependencies: cc.find_library('dl', required: false),
                                     gnu_symbol_visibility: 'default')
+  system_programs += shared_library('no_kallsyms', 'no_kallsyms.c',
+                                    c_args: standin_args + '-U_FILE_OFFSET_BITS',
+                                    dependencies: cc.find_library('dl', required: false),
+                                    gnu_symbol_visibility: 'default')
   if have_pvmd
     system_programs += executable('attack_host', 'attack_host.c', c_args: ['-D_GNU_SOURCE'],
                                   include_directories: src_inc,
                                   dependencies: [link_dep, wire_dep, base_dep, crypto_dep, o0])
   endif
+  # These check every byte of much data, which takes longer than to optimise them.
+  optimised = ['across', 'direct', 'local_route', 'mailbox_size', 'native', 'soak']
   foreach name : ['across', 'again', 'chaos', 'big', 'direct', 'idle', 'lent', 'local_route',
                   'direct_calls', 'direct_often', 'mixed', 'injection', 'own_host', 'patient',
                   'scale', 'short_tasks', 'soak', 'spawn_many', 'traced',
                   'backlog', 'wordsize', 'echoes', 'ends', 'mailbox_size', 'run_copy',
                   'run_old_worker', 'rounds', 'no_descriptors']
-    system_programs += executable(name, name + '.c', dependencies: [pvm3_dep, o0],
+    system_programs += executable(name, name + '.c',
+                                  dependencies: [pvm3_dep] + (name in optimised ? [] : [o0]),
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
   foreach name : ['groups', 'mistakes', 'mixed_groups', 'native', 'node', 'releases', 'waits',
                   'workload', 'launched', 'doors']
     system_programs += executable(name, name + '.c',
-                                  dependencies: [gpvm3_dep, pvm3_dep, dependency('threads'), o0],
+                                  dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')] +
+                                                (name in optimised ? [] : [o0]),
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
   # A static program starts faster. It loads no module, and the linker would warn of dlopen.
   if get_option('b_sanitize') == 'none' and cc.links('int main(void) {}', args: '-static')
+    system_programs += executable('nothing', 'nothing.c', link_args: '-static')
     system_programs += executable('short_tasks_static', 'short_tasks.c',
                                   include_directories: pub_inc, link_depends: libpvm3_archive,
                                   link_args: ['-static', '-Wl,--wrap=dlopen',
@@ -50,9 +59,9 @@ if is_variable('pvm3_dep')
   system_programs += executable('wrong_numbers', 'wrong_numbers.c', c_args: '-D_DEFAULT_SOURCE',
                                 dependencies: [gpvm3_dep, pvm3_dep, base_dep, o0])
   system_programs += executable('collectives', 'collectives.c', c_args: '-D_DEFAULT_SOURCE',
-                                dependencies: [gpvm3_dep, pvm3_dep, base_dep, o0])
+                                dependencies: [gpvm3_dep, pvm3_dep, base_dep])
   system_programs += executable('single_copy', 'single_copy.c', c_args: '-D_GNU_SOURCE',
-                                dependencies: [gpvm3_dep, pvm3_dep, o0])
+                                dependencies: [gpvm3_dep, pvm3_dep])
   system_programs += executable('viewing', 'viewing.c', c_args: os_args,
     dependencies: [console_dep, o0])
   if microhttpd.found()
@@ -83,8 +92,7 @@ system_seconds = {'run_generated': 40, 'run_detach': 30, 'run_detach_kills': 20,
                   'walls_long': 120, 'misuse': 15,
                   'run_needs': 20, 'run_sharing': 20, 'check_hosts': 40}
 system_tags = {
-  'all': ['launch_peers', 'mixed', 'mixed_versions', 'nodes_slurm', 'readme', 'walls_long',
-          'wordsize'],
+  'all': ['launch_peers', 'mixed', 'mixed_versions', 'nodes_slurm', 'readme', 'walls_long'],
   'root': ['attack', 'badinput', 'bare_host', 'check_hosts', 'daemon_limits', 'daemon_start',
            'doors', 'joining', 'laptop', 'launch_peers', 'nodes_slurm', 'own_daemon',
            'run_detach_ssh', 'run_faults', 'run_generated', 'run_remote', 'security', 'settings',

@@ -8,7 +8,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from mppbed import environment
-from pvmtest import Failure, Machine, Tap, end_on_signals, require_build, size, wait_until
+from pvmtest import FULL, Failure, Machine, Tap, end_on_signals, require_build, size, wait_until
 
 # Hosts, compute nodes and members.
 LAYOUTS = [(1, 0, 4), (6, 0, 19)] + size([], [(1, 5, 19)])
@@ -16,6 +16,7 @@ FROZEN = "leave_early", "leave_late", "die_at_barrier"
 ALONE = "reduce_in_turn", "outgrow_parts", "lack_function", "differ_in_function"
 BOTH = ("refuse", "refuse_for_all", "differ_in_count", "fall_short", "differ_in_kin",
         "differ_in_width", "differ_in_type", "exchange_in_turn")
+OPEN_ACROSS_HOSTS = "refuse", "differ_in_count", "differ_in_type", "exchange_in_turn"
 ALL = 'pvm_allreduce, pvm_allgather or pvm_alltoall for (t\\w+|others) of group "odd"'
 ROOTED = r"pvm_reduce, pvm_gather or pvm_scatter for t\w+, tag 1"
 HANGS = {"hang_in_first": ALL, "hang_in_second": ALL, "hang_at_root": ROOTED}
@@ -58,7 +59,8 @@ def main():
             machine.start()
             if hosts > 1:
                 machine.add(f"local:{hosts - 1}")
-            for state, stories in ("frozen", FROZEN + BOTH), ("open", BOTH):
+            in_open = BOTH if hosts == 1 or FULL else OPEN_ACROSS_HOSTS
+            for state, stories in ("frozen", FROZEN + BOTH), ("open", in_open):
                 for story in stories:
                     with tap.story(f"{story}: {members} members on {where}, {state}"):
                         play(machine, story, members, state)

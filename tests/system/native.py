@@ -11,12 +11,13 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmtest  # noqa: E402
 from direct import check  # noqa: E402
+from mppbed import for_libfabric  # noqa: E402
 from stories_lib import NEVER_SILENT, side_by_side  # noqa: E402
 
 LIMIT_S = 200
 HOST = "h0"
 AT_ONCE = 2  # each story waits while libfabric loads
-SOME, MANY, ANY = (1, 10**9), (1000, 10**9), (0, 10**9)
+SOME, MANY, ANY = (1, 10**9), (pvmtest.size(300, 1000), 10**9), (0, 10**9)
 NONE = (0, 0)
 LANDINGS = pvmtest.size(18, 60)
 PLACED = (LANDINGS // 6, LANDINGS)
@@ -101,10 +102,9 @@ def settings_for(build, provider, more):
                 "FI_NET_IFACE": "lo", "LD_LIBRARY_PATH": "%s:%s:%s" % (
                     nodes, build.lib, build.lib.parent / "libgpvm")}
     settings.update(NEVER_SILENT, LANDINGS=str(LANDINGS), **more)
-    if "ONE_PIECE" in more:
-        settings["LD_PRELOAD"] = str(nodes / "libone_piece.so")
+    settings.update(for_libfabric(*[nodes / "libone_piece.so"] * ("ONE_PIECE" in more)))
     if settings["LD_LIBRARY_PATH"] == "alone":
-        settings["LD_LIBRARY_PATH"] = str(nodes)
+        settings.update(LD_LIBRARY_PATH=str(nodes), LACKS_MODULE="1")
     return settings
 
 
@@ -148,8 +148,7 @@ def main():
             name = "%s: %s" % (provider, words)
             chosen.append(("row %d: %s" % (row, name) if row else name,
                            functools.partial(tell, build, command, settings, numbers)))
-    for first in range(0, len(chosen), AT_ONCE):
-        side_by_side(tap, chosen[first:first + AT_ONCE])
+    side_by_side(tap, chosen, AT_ONCE)
     threads(build, tap, only)
     return tap.done()
 

@@ -6,15 +6,13 @@ PVM_TEST_SPAWNS=100000 is the full measure; make check does with a few thousand.
 """
 import os
 import pathlib
-import re
-import select
 import shutil
 import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import (Failure, Machine, Tap, end_on_signals, parent_of, read_proc, require_build,
-                     wait_until)
+from pvmtest import (Failure, Lines, Machine, Tap, children_of, count_descriptors, end_on_signals,
+                     eventually, own_bytes, require_build)
 
 # Up to two batches of 1024 ended tasks are remembered: what is measured begins beyond them.
 COUNT = max(6400, int(os.environ.get("PVM_TEST_SPAWNS", "6400")))
@@ -28,45 +26,26 @@ def expect(condition, words):
         raise Failure(words)
 
 
-def resident_bytes(pid):
-    """Memory that is the process' own: what it shares with others comes and goes by itself."""
-    found = re.search(rb"RssAnon:\s*(\d+) kB", read_proc(pid, "status"))
-    return int(found.group(1)) * 1024 if found else 0
-
-
-def descriptors(pid):
-    return len(os.listdir("/proc/%d/fd" % pid))
-
-
-def children_of(pid):
-    return [int(name) for name in os.listdir("/proc") if name.isdigit() and
-            parent_of(int(name)) == pid]
-
-
 class Look:
     """The resources of a daemon and its watchdog; zombies count as children."""
 
     def __init__(self, machine):
         daemon = machine.daemons()[machine.name]
         watchdog = machine.watchdogs()[0]
-        wait_until(lambda: children_of(daemon) == [watchdog], "the daemon's tasks are reaped")
-        self.bytes = {"pvmd": resident_bytes(daemon), "watchdog": resident_bytes(watchdog)}
-        self.files = {"pvmd": descriptors(daemon), "watchdog": descriptors(watchdog)}
-
-
-def next_checkpoint(program, limit_s):
-    ready, _, _ = select.select([program.stdout], [], [], limit_s)
-    line = program.stdout.readline().decode().strip() if ready else "nothing was heard"
-    expect(line == "checkpoint", "the spawner: %s" % line)
+        eventually(lambda: children_of(daemon), [watchdog], "the daemon's tasks are reaped")
+        self.bytes = {"pvmd": own_bytes(daemon), "watchdog": own_bytes(watchdog)}
+        self.files = {"pvmd": count_descriptors(daemon), "watchdog": count_descriptors(watchdog)}
 
 
 def run(machine, build):
     per_checkpoint = COUNT // CHECKPOINTS
-    program = machine.popen([build.helpers / "spawn_many", shutil.which("true"), CHECKPOINTS,
-                             per_checkpoint, BATCH], stdin=-1)
-    looks = []
+    task = shutil.which(build.helpers / "nothing") or shutil.which("true")
+    program = machine.popen([build.helpers / "spawn_many", task, CHECKPOINTS, per_checkpoint,
+                             BATCH], stdin=-1)
+    looks, lines = [], Lines(program)
     for _ in range(CHECKPOINTS):
-        next_checkpoint(program, BATCH_LIMIT_S * (1 + per_checkpoint // BATCH))
+        line = lines.next(BATCH_LIMIT_S * (1 + per_checkpoint // BATCH))
+        expect(line == "checkpoint", "the spawner: %s" % line)
         looks.append(Look(machine))
         program.stdin.write(b"\n")
         program.stdin.flush()

@@ -5,13 +5,14 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import mppbed  # noqa: E402
 import pvmtest  # noqa: E402
 
 LIMIT_S = 60
 SETTINGS = {
     "daemon": {"PVM_SHM_LIMIT": "0"},
     "fabric": {"PVM_SHM_LIMIT": "0", "PVM_FABRIC": "tcp;ofi_rxm", "FI_TCP_IFACE": "lo",
-               "FI_OFI_RXM_ENABLE_PASSTHRU": "1"},
+               "FI_OFI_RXM_ENABLE_PASSTHRU": "1", **mppbed.for_libfabric()},
 }
 
 
