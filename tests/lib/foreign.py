@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Cross-compiles this tree and runs it here (tools/foreign.sh). The results stay in the build
-folder, so the next run is incremental."""
+"""Cross-compiles this tree and runs it here (tools/foreign.sh). The results stay in
+Build.cache(), so the next run is incremental."""
 import fcntl
 import json
 import subprocess
@@ -26,12 +26,12 @@ class Foreign:
 
     def __init__(self, build, name):
         self.source = build.source
-        self.folder = build.folder / "foreign" / name
+        self.folder = build.cache() / "foreign" / name
         self.tree = self.folder / "build"
         self.name = name
 
     def run_alone(self, command, limit_s):
-        """Tests that run side by side share the folder."""
+        """Tests that are started by hand share the folder."""
         self.folder.parent.mkdir(parents=True, exist_ok=True)
         with open(self.folder.with_suffix(".lock"), "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Builds earlier releases from the git history, once for each build folder."""
+"""Builds earlier releases from the git history, once for each Build.cache()."""
 import collections
 import os
 import shutil
@@ -14,7 +14,8 @@ RELEASES = {release.commit: release for release in (Release("7c5368b", "0.1.0", 
                                                     Release("ad275017", "4.0.0", 5),
                                                     Release("94cf1c89", "4.0.0", 6),
                                                     Release("22b44357", "4.0.0", 7),
-                                                    Release("7f6cdc14", "4.0.0", 9))}
+                                                    Release("7f6cdc14", "4.0.0", 9),
+                                                    Release("cb905f9f", "4.0.0", 9))}
 TARGETS = ["src/pvmd/pvmd", "src/console/pvm", "src/tracer/tracer", "examples/farm/farm",
            "src/libpvm/libpvm3.a", "src/libpvm/libpvm3seal.so", "src/libgpvm/libgpvm3.a",
            "src/libgpvm/libgpvm3.so.3.4.6"]
@@ -48,7 +49,7 @@ def missing(build, release):
 def make(build, release):
     """A Build of |release| with the TARGETS, not optimised. Its libraries believe that they are
     installed in |prefix|, which does not exist."""
-    source = build.folder / "releases" / release.commit
+    source = build.cache() / "releases" / release.commit
     old = pvmtest.Build(source / "build")
     old.source, old.include = source, source / "include"
     old.prefix = source / "prefix"

@@ -9,6 +9,7 @@ import sys
 import tempfile
 
 import launch_lib
+import concurrent.futures  # only now: see the path in launch_lib
 import slurmbed
 from launch_lib import STREAMS, expect_same, observe
 from pvmtest import (STEP_LIMIT_S, Machine, Tap, end_on_signals, require_build, skip_all,
@@ -92,18 +93,23 @@ def ended_job(site, bed, launcher, nodes, end):
                     folder / "job", *launch_lib.script(site, folder, [launcher], "wait")]).out
     launch_lib.await_waiting(folder, 2)
     bed.run(bed.first, *end.format(int(job)).split())
-    wait_until(lambda: not bed.run(bed.first, "squeue", "-h"), "it ends", 3 * STEP_LIMIT_S, 0.3)
+    wait_until(lambda: job.strip() not in bed.run(bed.first, "squeue", "-ho", "%A").split(),
+               "it ends", 3 * STEP_LIMIT_S, 0.3)
     return launch_lib.signals(folder), (folder / "out").read_text()
 
 
 def job_ends(site, bed):
     """scancel and the time limit give each task SIGTERM as under srun, and its output is shown"""
+    def both(nodes, end):
+        """The two jobs run side by side, because they mostly wait for Slurm."""
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            return list(pool.map(lambda launcher: ended_job(site, bed, launcher, nodes, end),
+                                 (site.build.pvm, "srun")))
+
     for nodes in (2, 1):
-        for launcher in (site.build.pvm, "srun"):
-            got, out = ended_job(site, bed, launcher, nodes, "scancel {}")
+        for got, out in both(nodes, "scancel {}"):
             assert got == [[signal.SIGTERM]] * 2 and out.count("got 15") == 2, (got, out)
-    for launcher in (site.build.pvm, "srun"):  # at the limit Slurm itself may send two
-        got, out = ended_job(site, bed, launcher, 2, "scontrol update job={} TimeLimit=0:01")
+    for got, out in both(2, "scontrol update job={} TimeLimit=0:01"):  # Slurm itself may send two
         assert list(map(set, got)) == [{signal.SIGTERM}] * 2, (got, out)
         assert out.count("sent by slurmstepd") == sum(map(len, got)), (got, out)
 

@@ -5,7 +5,8 @@
 
 The two others are s390x, under qemu's user emulation, and i386, both built here. The tests of the
 layers run there too. Where an emulator, a compiler or their libraries are missing, what needs them
-is skipped with the reason.
+is skipped with the reason. A task of 32 bits under a daemon of 64 has the socket route, while
+others share memory.
 """
 import pathlib
 import re
@@ -20,7 +21,8 @@ from pvmtest import (Failure, Lines, Machine, Tap, end_on_signals, end_pid, requ
 # PVM's name of the architecture, Debian's name of the processor.
 KINDS = {"LINUXS390X": "s390x", "LINUX": "i386"}
 DAEMON, HELPERS = "src/pvmd/pvmd", "tests/system/"
-PROGRAMS = ("mixed", "mixed_groups", "collectives")
+PROGRAMS = ("mixed", "mixed_groups", "collectives", "wordsize")
+WORDSIZE_ROUNDS = 20
 EXCHANGE_LIMIT_S = 120
 
 
@@ -123,6 +125,24 @@ def expect_notice(machine, hosts, arch, victim, deed):
         raise Failure("it is not told")
 
 
+def wordsize_facts(machine, twin):
+    """Bytes of the twin's long, and the segments that it and its parent have mapped."""
+    done = machine.run([machine.build.helpers / "wordsize", twin, WORDSIZE_ROUNDS], 60)
+    found = re.fullmatch(r"twin (\d+) maps (\d+) own (\d+)\n", done.out)
+    if not found:
+        raise Failure(str(done))
+    return [int(word) for word in found.groups()]
+
+
+def word_sizes(tap, machine):
+    with tap.story("two tasks of the daemon's word size share memory"):
+        size, maps, own = wordsize_facts(machine, machine.build.helpers / "wordsize")
+        assert size == 8 and min(maps, own) >= 2, (size, maps, own)
+    with tap.story("one of 32 bits gets and sends every type, without shared memory"):
+        size, maps, _ = wordsize_facts(machine, machine.program("LINUX", "wordsize"))
+        assert (size, maps) == (4, 0), (size, maps)
+
+
 def lose_master(tap, machine, hosts):
     """The first host, of this kind of machine, dies; another kind leads, and takes in a new one."""
     native, other, last = hosts
@@ -143,8 +163,10 @@ def lose_master(tap, machine, hosts):
 
 def run_machine(tap, build, kinds):
     with MixedMachine(build, kinds) as machine:
+        machine.start()
+        if "LINUX" in kinds:
+            word_sizes(tap, machine)
         with tap.story("one virtual machine, as many data formats as kinds"):
-            machine.start()
             for arch in kinds:
                 machine.add_kind(arch, machine.bin / arch / "pvmd", machine.bin / "$PVM_ARCH")
         hosts = machine.hosts()

@@ -7,6 +7,7 @@
 --conformance runs the earlier release's own suite and library on three mixed hosts instead.
 """
 import argparse
+import functools
 import json
 import os
 import pathlib
@@ -18,13 +19,16 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "lib")]
 import farm  # noqa: E402
+import installing  # noqa: E402
 import pvmtest  # noqa: E402
 import releases  # noqa: E402
+from stories_lib import side_by_side  # noqa: E402
 
 MIB = 1 << 20
 NO_MEM = -10
 LIMIT_S = 90
-PROMISED = ("7c5368b", "ad275017", "94cf1c89", "22b44357", "7f6cdc14")
+PROMISED = ("7c5368b", "ad275017", "94cf1c89", "22b44357", "7f6cdc14", "cb905f9f")
+AT_ONCE = 3
 # As with ssh, the daemon is no child of its master.
 RSH = '#!/bin/sh\nshift\nsh -c "$*"\nexit $?\n'
 
@@ -129,7 +133,9 @@ def programs(sides, own, other):
 
 def large_group(sides, own):
     """70 members reduce: static old programs, new ones, and both in one group"""
-    old, new = sides.old.folder / "large_group", sides.new.helpers / "large_group"
+    old = sides.old.folder / own / "large_group"
+    old.parent.mkdir(exist_ok=True)
+    new = sides.new.helpers / "large_group"
     link(sides.old, old, ".a", source="large_group.c")
     for members in (old, old, new), (old, old) if own == "new" else (new, new):
         with Machine(sides, own) as machine:
@@ -219,7 +225,7 @@ def rejoin(sides, own, other):
         machine.begin(*hosts[1:])
         machine.settle(*hosts)
         machine.pvm(hosts[0], "spawn", "-" + hosts[2], "/bin/sleep", "600")
-        task, = pvmtest.wait_until(lambda: machine.tasks("sleep"), "the task runs")
+        task, = pvmtest.wait_until(lambda: machine.spawned("sleep"), "the task runs")
         daemon = machine.daemons()[hosts[2]]
         os.kill(daemon, signal.SIGSTOP)
         machine.settle(*hosts[:2])
@@ -277,7 +283,7 @@ def upgrade(sides):
         for new in "new1", "new2", "new3":
             for pid in workers(machine, hosts[0]):  # they take unfinished items with them
                 pvmtest.end_pid(pid, signal.SIGSTOP)
-            print("# %s goes, %d tasks of the farm run" % (hosts[0], len(machine.tasks("farm"))))
+            print("# %s goes, %d tasks of the farm run" % (hosts[0], len(machine.spawned("farm"))))
             machine.pvm(hosts[1], "delete", hosts[0])
             machine.pvm(hosts[1], "add", new)
             hosts = hosts[1:] + [new]
@@ -291,9 +297,7 @@ def upgrade(sides):
 
 
 def workers(machine, host):
-    daemon = machine.daemons()[host]
-    return [pid for pid in machine.tasks("farm")
-            if pvmtest.parent_of(pid) == daemon and "-worker" in pvmtest.words_of(pid)]
+    return [pid for pid in machine.spawned("farm", host) if "-worker" in pvmtest.words_of(pid)]
 
 
 def trace_file(sides):
@@ -316,8 +320,7 @@ def installed(sides):
     """old programs, shared and static, have all routes where this release replaced theirs"""
     old = sides.old
     with Machine(sides, "new") as machine:
-        releases.run(["meson", "install", "-C", sides.new.folder, "--no-rebuild", "--destdir",
-                      machine.tmp / "root"])
+        installing.install(sides.new, machine.tmp / "root")
         library, = (machine.tmp / "root").glob("**/libpvm3.so.3")
         old.prefix.mkdir(exist_ok=True)
         (old.prefix / "lib").unlink(missing_ok=True)
@@ -355,11 +358,9 @@ def stories(tap, sides, only):
     if sides.release.name == "4.0.0":  # its large groups shared more memory among themselves
         runs += [(large_group, (side,)) for side in ("old", "new")]
     runs += [(story, ()) for story in (temporary, upgrade, trace_file, installed)]
-    for story, roles in runs:
-        if not only or story.__name__ in only:
-            master = ", %s master" % roles[0] if roles else ""
-            with tap.story("%s%s: %s" % (sides.release.commit, master, story.__doc__)):
-                story(sides, *roles)
+    side_by_side(tap, [("%s%s: %s" % (sides.release.commit, ", %s master" % roles[0] if roles else
+                                      "", story.__doc__), functools.partial(story, sides, *roles))
+                       for story, roles in runs if not only or story.__name__ in only], AT_ONCE)
 
 
 def main():
