@@ -6,6 +6,7 @@
     PVM_TEST_BUILD=build tests/python/run.py test_packaging.py --compile
 """
 import contextlib
+import gc
 import importlib.util
 import os
 import pathlib
@@ -33,6 +34,7 @@ def require_packages():
 def fork_pytest(selection, options, stem):
     """Returns its pid. It writes STEM.log and STEM.xml. The import of pytest is paid only once."""
     import pytest
+    gc.freeze()  # no collection in a child walks through pytest, and so copies its pages
     if pid := os.fork():
         return pid
     with open(f"{stem}.log", "w") as log:

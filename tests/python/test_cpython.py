@@ -77,7 +77,7 @@ def on_pvm(name, *own):
     bases = (next(getattr(module, base) for module in modules if hasattr(module, base))
              for base in (name, "ExecutorMixin", "BaseTestCase"))
     return type(name, (*own, *bases), {"executor_type": pvm.Executor, **dict.fromkeys(RACING),
-                                       **size({"worker_count": 2}, {})})
+                                       **size({"worker_count": 1}, {})})
 
 
 TestExecutor = on_pvm("ExecutorTest", Patient)

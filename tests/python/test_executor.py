@@ -19,7 +19,7 @@ import pytest
 import pvm
 import work
 from helpers import need
-from pvmtest import await_end, wait_until
+from pvmtest import await_end, size, wait_until
 
 
 def pid_in(name):
@@ -210,7 +210,7 @@ def test_a_map_is_whole_after_the_block(ex):
 def test_ctrl_c_at_any_moment_keeps_the_pool(ex):
     signal.signal(signal.SIGINT, signal.default_int_handler)
     draw = random.Random(1)
-    for _ in range(10):
+    for _ in range(size(4, 10)):
         timer = threading.Timer(draw.uniform(0.01, 0.03), os.kill, (os.getpid(), signal.SIGINT))
         with pytest.raises(KeyboardInterrupt):
             timer.start()

@@ -11,7 +11,7 @@ import pytest
 
 import pvm
 import work
-from pvmtest import wait_until
+from pvmtest import size, wait_until
 
 
 @pytest.mark.parametrize("max_workers", [None, 2])
@@ -162,9 +162,9 @@ def test_the_last_user_halts_a_temporary_machine(box):
 
 
 def test_scripts_that_start_and_end_together(box):
-    clients = [box.popen([sys.executable, "-c", """if True:
+    clients = [box.popen([sys.executable, "-c", f"""if True:
         import pvm
-        for i in range(3):
+        for i in range({size(2, 3)}):
             with pvm.Executor(1, retries=0) as ex:
                 assert ex.submit(abs, -i).result() == i
     """], stderr=None) for _ in range(3)]

@@ -12,6 +12,7 @@ def test_two_hosts_with_only_sshd_and_python(box):
     if reason := sshbed.reason_not():
         pytest.skip(reason)
     make_venv(box)
+    box.env.pop("PYTHONDONTWRITEBYTECODE", None)  # as in bare()
     with sshbed.Bed(["north", "south", "east"], box) as bed:
         for host in "south", "east":
             for folder in HIDDEN:

@@ -54,12 +54,13 @@ def test_the_starter_ends_first_and_each_kind_last(box, first):
 
 
 def test_holders_that_come_while_others_start_and_halt(box):
-    loop = 'for i in 1 2 3 4; do "$@" || exit; done'
+    rounds = pvmtest.size(2, 4)
+    loop = f'for i in $(seq {rounds}); do "$@" || exit; done'
     loops = [box.popen(["sh", "-c", loop, "sh", *command(box, kind, "echo done")], text=True)
              for kind in KINDS + ["program"] * pvmtest.size(1, 8)]
     for each in loops:
         out, err = each.communicate(timeout=180)
-        assert (each.returncode, out) == (0, "done\n" * 4), err
+        assert (each.returncode, out) == (0, "done\n" * rounds), err
 
 
 def test_a_machine_that_was_started_by_hand_stays(vm):
