@@ -6,15 +6,23 @@ if have_python
 endif
 # The Python package, by pytest. run.py runs its arguments side by side: these tests mostly sleep.
 foreach name, files : {
-  'executor': ['test_executor.py', 'test_cpython.py'],
+  'executor': ['test_executor.py'],
+  'cpython': ['test_cpython.py'],
   'copies': ['test_copies.py', 'test_belongings.py', 'test_modules.py'],
   'bare': ['test_bare.py'],
+  'ship': ['test_ship.py'],
   'generated': ['test_generated.py'],
-  'hosts': ['test_hosts.py', 'test_job.py', 'test_temporary.py', 'test_needs.py'],
-  'messages': ['test_messages.py', 'test_lib.py', 'test_errors.py', 'test_pool.py'],
+  'hosts': ['test_hosts.py'],
+  'job': ['test_job.py', 'test_publication.py'],
+  'needs': ['test_needs.py', 'test_temporary.py'],
+  'messages': ['test_messages.py', 'test_lib.py'],
+  'errors': ['test_errors.py', 'test_command.py', 'test_pool.py', 'test_directory.py'],
   'worker': ['test_exceptions.py', 'test_members.py', 'test_process.py', 'test_dealing.py'],
-  'data': ['test_data.py', 'test_libraries.py', 'test_directory.py', 'test_publication.py'],
-  'uses': ['test_kill.py', 'test_command.py', 'test_docs.py', 'test_notebook.py'],
+  'data': ['test_data.py'],
+  'libraries': ['test_libraries.py'],
+  'apart': ['test_apart.py'],
+  'kill': ['test_kill.py'],
+  'uses': ['test_docs.py', 'test_notebook.py'],
 }
   test('python ' + name, python, args: [files('run.py'), files], suite: 'python', protocol: 'tap',
        env: test_env, priority: 25, timeout: 600)

@@ -5,7 +5,7 @@ import sys
 import pytest
 
 import sshbed
-from test_bare import HIDDEN, make_venv, ship
+from bare_hosts import HIDDEN, make_venv, ship
 
 
 def test_two_hosts_with_only_sshd_and_python(box):

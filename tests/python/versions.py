@@ -23,7 +23,7 @@ sys.path.insert(0, str(HERE.parent / "lib"))
 import pvmtest  # noqa: E402
 
 # The bare hosts hide the folder of the package, in which a wheel has the daemon too.
-LEFT_OUT = "test_packaging.py", "test_bare.py", "test_sshd.py"
+LEFT_OUT = "test_packaging.py", "test_bare.py", "test_ship.py", "test_sshd.py"
 PACKAGES = ["pip", "meson-python", "cloudpickle", "numpy", "pytest", "joblib"]
 KEEP_S = 7 * 24 * 3600
 # Where None is mortal, each call that returns it without a reference brings its end nearer.
