@@ -9,7 +9,8 @@ import signal
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import (Failure, Machine, Tap, end_on_signals, end_pid, require_build, wait_until,
+from pvmtest import (Failure, Machine, Tap, end_on_signals, end_pid, parent_of, require_build,
+                     wait_until,)
                      words_of)
 
 # The hoster's command for each host. It hangs if a file `slow` lies beside it.
@@ -133,7 +134,7 @@ def stories(tap, machine):
                               (machine.tmp / "begun").exists)
         expect("2 successful" in out, out + machine.log())
     with tap.story("a tasker that is killed: what it has not handed over is said to have ended"):
-        tasker = machine.spawned("tasker", "h0")
+        tasker = [p for p in machine.spawned("tasker", "h0") if parent_of(p) == machine.master.pid]
         expect(len(tasker) == 1, [words_of(p) for p in tasker])
         out = machine.console("spawn -h0 /bin/sleep 600").out
         tid = re.search(r"^(t[0-9a-f]+)$", out, re.M).group(1)
