@@ -10,8 +10,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from pvmtest import (Failure, Machine, Tap, end_on_signals, end_pid, parent_of, require_build,
-                     wait_until,)
-                     words_of)
+                     wait_until, words_of)
 
 # The hoster's command for each host. It hangs if a file `slow` lies beside it.
 HOSTER = """#!/bin/sh
