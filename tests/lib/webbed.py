@@ -22,6 +22,14 @@ FLAGS += ["--kiosk", "--disable-extensions", "--disable-component-extensions-wit
           "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,"
           "InitialWebUI,WebUIReloadButton,PreloadTopChromeWebUI,SpareRendererForSitePerProcess,"
           "BackForwardCache,RenderDocument,OptimizationHints,Translate"]
+# Answers with the text of an element once it differs from the known one, or after a second.
+NEXT_TEXT = """const [selector, known, answer] = arguments;
+    const text = () => document.querySelector(selector).innerText;
+    const observer = new MutationObserver(() => text() !== known && end());
+    const timer = setTimeout(end, text() === known ? 1000 : 0);
+    function end() { observer.disconnect(); clearTimeout(timer); answer(text()); }
+    observer.observe(document, {subtree: true, childList: true, attributes: true,
+                                characterData: true});"""
 
 
 def require_build():
@@ -152,9 +160,14 @@ class Browser(pvmtest.Machine):
         return self.script("return document.querySelector(arguments[0]).innerText", selector)
 
     def see(self, selector, pattern):
+        known = None
+
+        def look():
+            nonlocal known
+            known = self.call("/execute/async", script=NEXT_TEXT, args=[selector, known])
+            return re.search(pattern, known, re.S)
         try:
-            return pvmtest.wait_until(lambda: re.search(pattern, self.text(selector), re.S),
-                                      f"{pattern} in {selector}", step_s=0.2)
+            return pvmtest.wait_until(look, f"{pattern} in {selector}")
         except pvmtest.Failure as failure:
             raise pvmtest.Failure(f"{failure}: {self.text('body')[:900]!r}") from None
 
