@@ -3,14 +3,16 @@
 """Programs and their manual pages (sections 1, 5, 7 and 8) agree.
 
 Every form of a synopsis and every listed option, keyword and command is run from an installation,
-each in a virtual machine of its own, and must succeed. An argument such as `Ar file` gets its value
-from VALUES. Options, commands and variables found in the source must be on a page.
+and must succeed. Each has a virtual machine of its own, but in `make check` those of SHARING take
+turns in one. An argument such as `Ar file` gets its value from VALUES. Options, commands and
+variables found in the source must be on a page.
 
     manual.py [TEXT]     runs only the forms that contain TEXT
 """
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -63,6 +65,9 @@ SPECIAL = [
     (r"settings \{name\}", "settings PVM_TMP"),
     (r"setenv \{name\}$", "setenv HOME"), (r"(wait.*)\{tid\}", r"\1t5ffff"), ("='$", "=2'"),
 ]
+# Forms that leave nothing in a virtual machine that disturbs the next one.
+SHARING = (r"pvm (run (?!.*(--detach|--slurm|-S|-H|\{hosts\}))|(spawn|ps|conf|status|log|why|echo|"
+           r"help|version|id|mstat|pstat|settings|sig|kill|trace|getopt|jobs)\b)")
 # Where the options of a program are parsed, and its pages.
 PARSERS = [
     ("src/pvmd/state/config.c src/pvmd/state/poolconf.c src/pvmd/main.c", "pvmd.8"),
@@ -118,6 +123,13 @@ class Stage(pvmtest.Machine):
         self.env["PATH"] = "%s:%s:%s" % (programs, self.tmp, self.env["PATH"])
         for name in ("salloc", "sbatch", "scancel", "scontrol", "sinfo", "squeue", "srun"):
             (self.tmp / name).symlink_to("/bin/false")
+        self.lasting = {*self.tmp.iterdir(), self.host_folder("h0").parents[1]}
+        self.has_host = False
+        self.renew_files()
+
+    def renew_files(self):
+        for path in set(self.tmp.iterdir()) - self.lasting:
+            (shutil.rmtree if path.is_dir() else pathlib.Path.unlink)(path)
         for name, text in (("hosts", "local\n"), ("Makefile", "all:\n"),
                            ("done", "1\th0\t0\t0\t0\t0\t1\t0\ttrue\n")):
             (self.tmp / name).write_text(text)
@@ -163,9 +175,10 @@ class Stage(pvmtest.Machine):
 
     def try_line(self, line, form):
         if re.match(r"pvm [a-z<]|pvmweb|tracer|trcsort|pvm_gstat|pvmgroups|pvmd -J", line):
-            self.start()
-            if "{host}" in line:
-                self.add("local")
+            if not self.master:
+                self.start()
+            if "{host}" in line and not self.has_host:
+                self.has_host = self.add("local").status == 0
         command, _, typed = line.format_map(self).partition(" <")
         words = shlex.split(command)
         if form.heading == "Internal options":  # only another daemon can give their values
@@ -192,15 +205,20 @@ class Stage(pvmtest.Machine):
 
 
 def run_forms(tap, build, programs, wanted):
-    for line, form in command_lines().items():
-        name = "%s: %r" % (form.page, line)
-        if form.page == "aimk.1" and not (programs / "aimk").exists():
-            tap.skip(name, "built with -Dclassic=false")
-        elif re.match("pvm ?web", line) and not (programs / "pvmweb").exists():
-            tap.skip(name, "built without libmicrohttpd")
-        elif wanted in line:
-            with tap.story(name), Stage(build, programs) as stage:
-                stage.try_line(line, form)
+    with Stage(build, programs) as common:
+        for line, form in command_lines().items():
+            name = "%s: %r" % (form.page, line)
+            if form.page == "aimk.1" and not (programs / "aimk").exists():
+                tap.skip(name, "built with -Dclassic=false")
+            elif re.match("pvm ?web", line) and not (programs / "pvmweb").exists():
+                tap.skip(name, "built without libmicrohttpd")
+            elif wanted in line and re.match(SHARING, line) and not pvmtest.FULL:
+                with tap.story(name):
+                    common.renew_files()
+                    common.try_line(line, form)
+            elif wanted in line:
+                with tap.story(name), Stage(build, programs) as stage:
+                    stage.try_line(line, form)
 
 
 def check_answers(tap, stage, programs):
