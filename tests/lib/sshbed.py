@@ -293,8 +293,8 @@ class Bed:
         own = self.product + ([self.machine.tmp] if self.machine else [])
         for host in self.hosts:
             seen = {str(folder) for folder in self.shared + (own if host == self.hosts[0] else [])}
-            # To compress the copy of the daemon costs `make check` too much; deploy.py does it.
-            absent = INSTALLED + ([] if pvmtest.FULL or host == self.hosts[0] else ["/bin/gzip"])
+            # With gzip a copy of the daemon costs three times as much. bare_host.py has its own.
+            absent = INSTALLED + ([] if host == self.hosts[0] else ["/bin/gzip"])
             self.hold(host, "--net", "--mount", "--uts", "--pid", "--fork", "--kill-child",
                       "--mount-proc", "env", "HOME=" + HOME, "sh", "-c", FIRST_PROCESS,
                       "bed-" + host, host, self.etc, self.home(host), ":".join(map(str, own)),

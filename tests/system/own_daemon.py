@@ -86,7 +86,7 @@ class Case:
 
 def later_starts(tap, case):
     with tap.story("tasks see no library of ours under a name that other programs ask for"):
-        bundle = case.join(1)
+        bundle, = case.home.glob(".cache/pvm/*")
         expect(case.pvm("spawn", "-south", "--follow", "/bin/sh", "-c", "echo =$LD_LIBRARY_PATH="),
                "=%s/.cache/pvm/%s/lib=" % (HOME, bundle.name))
         names = files_below(bundle / "lib")
@@ -155,12 +155,12 @@ def main():
             for install in pvmtest.size([from_source, like_conda],
                                         [from_build, from_source, from_wheel, like_conda]):
                 daemon = install(build, machine.tmp / install.__name__)
-                with tap.story("it serves a bare host: " + install.__name__):
-                    with Case(machine, host, daemon) as case:
+                with Case(machine, host, daemon) as case:
+                    with tap.story("it serves a bare host: " + install.__name__):
                         case.join(1)
                         case.works()
-            with Case(machine, host, daemon) as case:
-                later_starts(tap, case)
+                    if install is like_conda:
+                        later_starts(tap, case)
             unfit_hosts(tap, machine, host, daemon)
     return tap.done()
 
