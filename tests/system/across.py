@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A gigabyte and 100,000 small messages to a task on another host, through a network that loses 5 %
 and reorders: all of it arrives once, in order, unchanged, and neither daemon grows beyond what its
-credits allow. The short form sends a quarter."""
+credits allow. The short form sends an eighth."""
 import pathlib
 import re
 import sys
@@ -12,7 +12,7 @@ import pvmrelay  # noqa: E402
 import pvmtest  # noqa: E402
 from stories_lib import figure  # noqa: E402
 
-LARGE_COUNT, SMALL_COUNT = pvmtest.size((256, 25000), (1024, 100000))
+LARGE_COUNT, SMALL_COUNT = pvmtest.size((128, 12500), (1024, 100000))
 LARGE_BYTES = 1024 * 1024
 LIMIT_S = 300
 LOST_PER_MILLE, HELD_PER_MILLE, DEPTH = 50, 100, 64

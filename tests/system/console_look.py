@@ -36,9 +36,6 @@ def why(machine, hosts):
     out = until(machine, ('why', tid), 'waits for')
     ok(re.fullmatch(rf'{tid} ".*waits" on {hosts[1]} waits for a message of anybody, any tag, '
                     r'for \d+\.\d s\n', out), 'why: a task of another host that waits', out)
-    spinning = spawn(machine, WAITS, 'spin')
-    out = until(machine, ('why', spinning), 'runs')
-    ok('runs code of its own' in out, 'why: one that computes', out)
     letter = spawn(machine, WAITS, 'mailbox')
     out = until(machine, ('why', letter), 'mailbox')
     ok('waits for something in mailbox "letters"' in out, 'why: one that waits for a mailbox', out)
@@ -62,6 +59,9 @@ def why(machine, hosts):
     status, out, err = machine.run('why', '40fff', 'x')
     ok(status == 1 and 'why: t40fff: No such task\n' == out and 'x is not a task id' in err,
        'why: who is not there', out)
+    spinning = spawn(machine, WAITS, 'spin')
+    out = until(machine, ('why', spinning), 'runs')
+    ok('runs code of its own' in out, 'why: one that computes', out)
     return tid, spinning
 
 
@@ -235,12 +235,12 @@ def main():
     machine.run('add', 'local')
     hosts = [host['host'] for host in json.loads(machine.run('conf', '--json')[1])['hosts']]
     waiting, spinning = why(machine, hosts)
+    stack(machine, spinning)
+    machine.run('kill', spinning)
     stopped_is_no_hang(machine, waiting)
     ended(machine, hosts)
     status(machine, hosts)
     log(machine, hosts)
-    stack(machine, spinning)
-    machine.run('kill', spinning)
     completion(machine, hosts)
     completion_zsh(machine, hosts)
     wait(machine)

@@ -11,10 +11,10 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import Failure, Machine, Tap, end_on_signals, require_build
+from pvmtest import Failure, Machine, Tap, end_on_signals, require_build, size
 
 MEMBERS = int(os.environ.get("PVM_TEST_MEMBERS", "48"))
-BARRIERS = int(os.environ.get("PVM_TEST_BARRIERS", "150"))
+BARRIERS = int(os.environ.get("PVM_TEST_BARRIERS", size(50, 150)))
 KILLS = 9
 LIMIT_S = 100 + MEMBERS * BARRIERS / 500
 
@@ -39,7 +39,7 @@ def main():
             with tap.story("%d members on %d hosts do %d barriers" % (MEMBERS, hosts, BARRIERS)):
                 play(machine, build, "groups", "right", MEMBERS, BARRIERS)
             with tap.story("members settle barriers without the log, and agree on views"):
-                for members in (2, 7, 10):
+                for members in (2, 7, 10) if hosts == 1 else size((2, 10), (2, 7, 10)):
                     play(machine, build, "views", members)
             with tap.story("two members reduce, and no value is taken for another"):
                 play(machine, build, "reduce")

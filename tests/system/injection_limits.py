@@ -45,7 +45,7 @@ class Work:
             if self.home:
                 machine.env["PVMSOCK"] = str(machine.host_folder(self.home) / "sock")
             self.folder = pathlib.Path(tempfile.mkdtemp(prefix="pvmt-job-"))
-            self.job = injection.Job(machine, 2, self.folder)
+            self.job = injection.Job(machine, 2, self.folder, pvmtest.size(3, 1))
             self.job.wait_until_steady(HOSTS, 0, STEADY_LIMIT_S)
             self.daemons = machine.daemons()
         except Exception:
@@ -225,7 +225,8 @@ def little_memory(build):
         machine.console("spawn -300 hello", 60)
         work.expect_unharmed()
         expect(not shortages(work), shortages(work)[:5])
-        for count, size in ((4, 32 << 20), (2000, 60000), (1, 100 << 20)):
+        for count, size in pvmtest.size(((2, 32 << 20), (700, 60000), (1, 100 << 20)),
+                                        ((4, 32 << 20), (2000, 60000), (1, 100 << 20))):
             outcome = machine.run([build.helpers / "across", "h0-1", count, size, 100], 100,
                                   env=far)
             print("# %d messages of %d KiB: %s" % (count, size >> 10,

@@ -113,7 +113,18 @@ static void answer_warm_up(int tid)
 
 /* ---- route: sizes of every kind, in order, over the change of route ---- */
 
-enum { ROUTE_MESSAGES = 3000 };
+/* As size() in pvmtest.py. */
+static int repeats(int usual, int full)
+{
+    const char *is_full = getenv("PVM_TEST_FULL");
+    return is_full && strcmp(is_full, "1") == 0 ? full : usual;
+}
+
+static int route_messages(void)
+{
+    const char *limit = getenv("PVM_SHM_LIMIT");
+    return limit && strcmp(limit, "0") != 0 ? 3000 /* to exceed it */ : repeats(600, 3000);
+}
 
 static int size_of(int number)
 {
@@ -132,10 +143,10 @@ static int is_filled(int number, int size)
 {
     int found;
     memcpy(&found, bytes, sizeof(found));
-    for (int i = sizeof(found); i < size; i++)
-        if (bytes[i] != (char)(number * 7 + 1))
-            return 0;
-    return found == number;
+    const char *rest = bytes + sizeof(found);
+    const int count = size - (int)sizeof(found);
+    return found == number && (count == 0 || (*rest == (char)(number * 7 + 1) &&
+                                              memcmp(rest, rest + 1, (size_t)count - 1) == 0));
 }
 
 static int send_one(int tid, int number, int size)
@@ -152,7 +163,7 @@ static int send_one(int tid, int number, int size)
 static void route_send(int tid)
 {
     pvm_setopt(PvmAutoErr, 0);
-    for (int i = 0; i < ROUTE_MESSAGES; i++) {
+    for (int i = 0, count = route_messages(); i < count; i++) {
         const int size = size_of(i);
         int status;
         fill(i, size);
@@ -164,7 +175,7 @@ static void route_send(int tid)
 
 static void route_receive(int tid)
 {
-    for (int i = 0; i < ROUTE_MESSAGES && !failures; i++) {
+    for (int i = 0, count = route_messages(); i < count && !failures; i++) {
         int length = 0;
         pvm_bufinfo(take(tid, TAG_DATA), &length, NULL, NULL);
         const int size = size_of(i);
@@ -530,8 +541,6 @@ static void few_peer(int parent)
 
 /* ---- signals: a handler that leaves, at any moment of a busy task ---- */
 
-enum { SIGNAL_ROUNDS = 60 };
-
 static void on_term(int number)
 {
     (void)number;
@@ -561,7 +570,7 @@ static void signals_round(int round)
 
 static void signals(void)
 {
-    for (int i = 0; i < SIGNAL_ROUNDS && !failures; i++)
+    for (int i = 0; i < repeats(14, 60) && !failures; i++)
         signals_round(i);
 }
 

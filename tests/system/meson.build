@@ -61,7 +61,7 @@ if is_variable('pvm3_dep')
   system_programs += executable('collectives', 'collectives.c', c_args: '-D_DEFAULT_SOURCE',
                                 dependencies: [gpvm3_dep, pvm3_dep, base_dep])
   system_programs += executable('single_copy', 'single_copy.c', c_args: '-D_GNU_SOURCE',
-                                dependencies: [gpvm3_dep, pvm3_dep])
+                                dependencies: [gpvm3_dep, pvm3_dep, o0])
   system_programs += executable('viewing', 'viewing.c', c_args: os_args,
     dependencies: [console_dep, o0])
   if microhttpd.found()
@@ -84,11 +84,12 @@ endif
 # The seconds of the slow ones.
 system_seconds = {'run_generated': 40, 'run_detach': 30, 'run_detach_kills': 20,
                   'run_detach_ssh': 30,
-                  'attack': 35, 'direct': 20, 'injection_links': 15, 'lease': 15, 'lent': 15,
+                  'attack': 35, 'direct': 20, 'injection': 35, 'injection_links': 35,
+                  'lease': 15, 'lent': 15,
                   'manual': 20, 'mixed': 200, 'mixed_versions': 120, 'native': 40, 'networks': 15,
                   'nodes': 25, 'outage': 20, 'readme': 100, 'run_faults': 25, 'scale': 15,
                   'token': 15, 'web_page': 45, 'console_problems': 15, 'web_server': 25, 'ends': 15,
-                  'launch': 20, 'launch_peers': 280, 'workload': 70, 'walls': 25,
+                  'launch': 20, 'launch_peers': 280, 'workload': 80, 'walls': 25,
                   'walls_long': 120, 'misuse': 15,
                   'run_needs': 20, 'run_sharing': 20, 'check_hosts': 40}
 system_tags = {

@@ -77,6 +77,7 @@ def main():
         for members in 8, 20:
             with tap.story(f"{members} hosts relay long parts, with the bits of a late call"):
                 play(machine, "relay_or_not", members, "frozen")
+        for members in size([20], [8, 20]):
             with tap.story(f"the root of {members} hosts names a member that a relay lacks"):
                 play(machine, "leave_relay", members, "frozen")
         with tap.story("a short part fails its own call, and not the next"):

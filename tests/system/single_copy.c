@@ -13,7 +13,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-enum { TAG = 1, BYTES = 1024 * 1024 + 3, MEMBERS = 3, GREETINGS = 20 };
+enum { TAG = 1, BYTES = 1024 * 1024 + 3, MEMBERS = 3, GREETINGS = 20, PERIOD = 16 * 251 };
 
 static char group[] = "single", body[MEMBERS * BYTES];
 static const char *name;
@@ -59,23 +59,25 @@ ssize_t process_vm_readv(pid_t pid, const struct iovec *to, unsigned long to_cou
     return got;
 }
 
-static char byte_at(int round, size_t offset)
+/* The bytes of a round, from any offset on, repeat after PERIOD. */
+static const char *period_at(int round, size_t offset)
 {
-    return (char)(offset % 251 + (size_t)round);
+    static char bytes[2 * PERIOD];
+    for (size_t i = 0; !bytes[sizeof(bytes) - 1] && i < sizeof(bytes); i++)
+        bytes[i] = (char)(1 + i % 251);
+    return bytes + (offset + (size_t)round) % PERIOD;
 }
 
 static void fill(int round, size_t length)
 {
-    for (size_t i = 0; i < length; i++)
-        body[i] = byte_at(round, i);
+    for (size_t i = 0; i < length; i += PERIOD)
+        memcpy(body + i, period_at(round, i), length - i < PERIOD ? length - i : PERIOD);
 }
 
 static bool is_right(int round, size_t offset)
 {
-    size_t i = 0;
-    while (i < BYTES && body[i] == byte_at(round, offset + i))
-        i++;
-    return i == BYTES;
+    return memcmp(body, period_at(round, offset), PERIOD) == 0 &&
+           memcmp(body, body + PERIOD, BYTES - PERIOD) == 0;
 }
 
 static int receive(int tid)
