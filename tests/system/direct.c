@@ -8,6 +8,7 @@
  * "ok" or what was wrong.
  */
 #include "../nodes/counts.h"
+#include "repeats.h"
 
 #include <pvm3.h>
 
@@ -51,13 +52,6 @@ static double now_s(void)
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
     return (double)now.tv_sec + (double)now.tv_nsec * 1e-9;
-}
-
-/* As size() in pvmtest.py. */
-static int repeats(int usual, int full)
-{
-    const char *is_full = getenv("PVM_TEST_FULL");
-    return is_full && strcmp(is_full, "1") == 0 ? full : usual;
 }
 
 #pragma weak nodes_counts /* only the library of tests/nodes has it */

@@ -7,6 +7,8 @@
  *
  * The other task of a case is the program itself, spawned as "local_route CASE peer".
  */
+#include "repeats.h"
+
 #include <pvm3.h>
 
 #include <dirent.h>
@@ -113,18 +115,8 @@ static void answer_warm_up(int tid)
 
 /* ---- route: sizes of every kind, in order, over the change of route ---- */
 
-/* As size() in pvmtest.py. */
-static int repeats(int usual, int full)
-{
-    const char *is_full = getenv("PVM_TEST_FULL");
-    return is_full && strcmp(is_full, "1") == 0 ? full : usual;
-}
-
-static int route_messages(void)
-{
-    const char *limit = getenv("PVM_SHM_LIMIT");
-    return limit && strcmp(limit, "0") != 0 ? 3000 /* to exceed it */ : repeats(600, 3000);
-}
+/* A sender must also exceed a small PVM_SHM_LIMIT. */
+#define ROUTE_MESSAGES (getenv("PVM_SHM_LIMIT") ? 3000 : repeats(600, 3000))
 
 static int size_of(int number)
 {
@@ -141,12 +133,9 @@ static void fill(int number, int size)
 
 static int is_filled(int number, int size)
 {
-    int found;
-    memcpy(&found, bytes, sizeof(found));
-    const char *rest = bytes + sizeof(found);
-    const int count = size - (int)sizeof(found);
-    return found == number && (count == 0 || (*rest == (char)(number * 7 + 1) &&
-                                              memcmp(rest, rest + 1, (size_t)count - 1) == 0));
+    return memcmp(bytes, &number, 4) == 0 &&
+           (size == 4 || (bytes[4] == (char)(number * 7 + 1) &&
+                          memcmp(bytes + 4, bytes + 5, (size_t)size - 5) == 0));
 }
 
 static int send_one(int tid, int number, int size)
@@ -163,7 +152,7 @@ static int send_one(int tid, int number, int size)
 static void route_send(int tid)
 {
     pvm_setopt(PvmAutoErr, 0);
-    for (int i = 0, count = route_messages(); i < count; i++) {
+    for (int i = 0, count = ROUTE_MESSAGES; i < count; i++) {
         const int size = size_of(i);
         int status;
         fill(i, size);
@@ -175,7 +164,7 @@ static void route_send(int tid)
 
 static void route_receive(int tid)
 {
-    for (int i = 0, count = route_messages(); i < count && !failures; i++) {
+    for (int i = 0, count = ROUTE_MESSAGES; i < count && !failures; i++) {
         int length = 0;
         pvm_bufinfo(take(tid, TAG_DATA), &length, NULL, NULL);
         const int size = size_of(i);
