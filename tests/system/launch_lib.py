@@ -26,7 +26,9 @@ def script(site, folder, launcher, mode):
 
 
 def new_folder(site):
-    return pathlib.Path(tempfile.mkdtemp(dir=site.tmp))
+    folder = pathlib.Path(tempfile.mkdtemp(dir=site.tmp))
+    pvmtest.give(folder)
+    return folder
 
 
 def reports(folder):
