@@ -137,7 +137,8 @@ def forwarded_ports(tap):
 
 
 def another_login_node(tap):
-    with wallbed.site(HOSTS, {"PVM_DEAD_AFTER": "3600"}) as site:
+    # The login hosts behind one name see the same installation.
+    with wallbed.site(HOSTS, {"PVM_DEAD_AFTER": "3600"}, shares_product=True) as site:
         with tap.story("a login that lands on another computer is explained, and repeated"):
             site.wall("north")
             site.machine.start()
