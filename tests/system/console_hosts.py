@@ -3,11 +3,14 @@
 """The console with several hosts: adding, listing, spawning on them, deleting, what other consoles
 are told, and hosts that do not come."""
 import os
+import pathlib
 import re
 import signal
-import time
+import sys
 
-from console_lib import CONSOLE, DEADLINE_S, Machine, Session, done, ok
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / 'lib'))
+from console_lib import CONSOLE, Machine, Session, done, ok  # noqa: E402
+from waiting import eventually, wait_until  # noqa: E402
 
 HOST = os.uname().nodename
 
@@ -71,12 +74,8 @@ def elsewhere(machine, name):
 
 def wait_until_gone(machine, name):
     """A name is free again when the daemon that had it has ended."""
-    deadline = time.monotonic() + DEADLINE_S
-    while time.monotonic() < deadline:
-        if not any(name in folders for _, folders, _ in os.walk(machine.directory)):
-            return True
-        time.sleep(0.02)
-    return False
+    return wait_until(lambda: all(name not in folders for _, folders, _ in
+                                  os.walk(machine.directory)), 'the daemon of the host ends')
 
 
 def delete(session, machine, name, task):
@@ -133,9 +132,7 @@ def halted_from_elsewhere(machine, session, other):
     ok(status == 0, 'pvm halt', status)
     for one in (session, other):
         ok(one.wait() in (-signal.SIGTERM, 1), 'ends the other consoles', one.status)
-    deadline = time.monotonic() + DEADLINE_S
-    while os.listdir(machine.directory) and time.monotonic() < deadline:
-        time.sleep(0.02)
+    eventually(lambda: os.listdir(machine.directory), [], 'its files go')
     ok(not os.listdir(machine.directory), 'and leaves nothing', os.listdir(machine.directory))
 
 

@@ -3,12 +3,15 @@
 """The console in scripts: its start, .pvmrc, `pvm COMMAND`, exit statuses, output files, and the
 deliberate differences from the original."""
 import os
+import pathlib
 import re
 import shlex
 import signal
-import time
+import sys
 
-from console_lib import CONSOLE, DEADLINE_S, Machine, Session, done, ok
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / 'lib'))
+from console_lib import CONSOLE, Machine, Session, done, ok  # noqa: E402
+from waiting import wait_until  # noqa: E402
 
 HOST = os.uname().nodename
 END = 'quit\n\nConsole: exit handler called\npvmd still running.\n'
@@ -81,9 +84,7 @@ def commands(machine):
     _, out, _ = machine.run('names', 'left')
     ok(out == '<left>:\n\tindex=0 owner=0x0/0 flags=0x1\n\n', 'what is persistent is left', out)
     status, out, err = machine.run('reset')
-    deadline = time.monotonic() + DEADLINE_S
-    while '/bin/sleep' in machine.run('ps')[1] and time.monotonic() < deadline:
-        pass
+    wait_until(lambda: '/bin/sleep' not in machine.run('ps')[1], 'the tasks end')
     ok(status == 0 and '/bin/sleep' not in machine.run('ps')[1], 'reset ends tasks',
        (status, out, err))
     ok(machine.run('names', 'left')[1] == '', 'and removes what was left')
@@ -93,9 +94,7 @@ def commands(machine):
     ok(tid, 'ps shows a task', out)
     if tid:
         status, _, _ = machine.run('sig', 'SIGKILL', 't' + tid[1])
-        deadline = time.monotonic() + DEADLINE_S
-        while machine.run('pstat', tid[1])[0] == 0 and time.monotonic() < deadline:
-            pass
+        wait_until(lambda: machine.run('pstat', tid[1])[0] != 0, 'the task ends')
         ok(status == 0 and machine.run('pstat', tid[1])[0] == 1, 'sig takes the name of a signal')
 
 
