@@ -17,7 +17,7 @@ from pvmtest import (Failure, Machine, Tap, become_user, end_on_signals, read_pr
                      size, wait_until)
 
 LITTLE_MEMORY_KIB, SPAWNS_OF_500 = size(([], 2), ([120 * 1024], 8))
-LITTLE_MEMORY_KIB += range(20 * 1024, 12 * 1024, -1200)
+LITTLE_MEMORY_KIB += range(20 * 1024, 12 * 1024, size(-2400, -1200))
 IDLE_WATCH_S, WAKEUPS_PER_S_MAX = 3, 5
 
 

@@ -18,7 +18,7 @@ from namespaces import HOSTS, command  # noqa: E402
 from stories_lib import figure  # noqa: E402
 
 OUTAGE_S = 150 if "--long" in sys.argv else 1
-BULK = ("20 300000", "take")
+BULK = ("%d 300000" % pvmtest.size(5, 20), "take")
 
 
 @contextlib.contextmanager

@@ -152,8 +152,7 @@ def main():
             if not pvmtest.FULL:
                 host.run("rm bin/gzip")  # to compress each copy costs more than all the rest
             assert subprocess.getoutput("find %s/ -xdev -name 'libcrypto*'" % host.root) == ""
-            for install in pvmtest.size([from_source, like_conda],
-                                        [from_build, from_source, from_wheel, like_conda]):
+            for install in pvmtest.size([], [from_build, from_source, from_wheel]) + [like_conda]:
                 daemon = install(build, machine.tmp / install.__name__)
                 with Case(machine, host, daemon) as case:
                     with tap.story("it serves a bare host: " + install.__name__):

@@ -16,7 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 import pvmrelay  # noqa: E402
 import pvmtest  # noqa: E402
 
-STREAM = (64, 1 << 20, 20000)
+STREAM = pvmtest.size((16, 1 << 20, 4000), (64, 1 << 20, 20000))
 GARBAGE_PACKETS = 20000
 GROWTH_ALLOWED_BYTES = 8 * 1024 * 1024
 
