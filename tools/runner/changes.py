@@ -35,7 +35,7 @@ def products(build: pathlib.Path) -> dict[str, list[str]]:
         return [os.path.normpath(os.path.join(build, re.sub(r"\$(.)", r"\1", word)))
                 for word in re.findall(r"(?:\$.|[^ |])+", words)]
 
-    made = collections.defaultdict(list)
+    made: dict[str, list[str]] = collections.defaultdict(list)
     for outputs, inputs in EDGE.findall((build / "build.ninja").read_text()):
         targets = absolute(outputs)
         for path in absolute(inputs):

@@ -16,10 +16,9 @@ TAIL_LINES = 40
 
 
 def processor() -> str:
-    try:
-        return re.findall(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text())[0]
-    except (OSError, IndexError):
-        return platform.machine()
+    path = pathlib.Path("/proc/cpuinfo")
+    found = re.search(r"model name\s*: (.*)", path.read_text() if path.exists() else "")
+    return found[1] if found else platform.machine()
 
 
 def tell_failure(done: Result) -> None:
