@@ -17,8 +17,9 @@ if plain and not get_option('fuzz') and is_variable('pvm3_dep') and host_machine
   test('many-peers', python, args: files('peers.py'), suite: ['bench', 'all'], protocol: 'tap',
        env: test_env,
        depends: executable('peers', 'peers.c', dependencies: pvm3_dep, c_args: os_args))
+  # Alone, because it waits for a moment in which two tasks have a processor each.
   test('system-call-counts', python, args: files('syscalls.py'), suite: 'bench', protocol: 'tap',
-       env: test_env, timeout: 1200, priority: 20,
+       env: test_env, timeout: 1800, priority: 20, is_parallel: false,
        depends: executable('syscalls', 'syscalls.c', c_args: os_args,
                            dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')]))
   if host_machine.cpu_family() in ['x86_64', 'aarch64']

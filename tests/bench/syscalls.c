@@ -24,7 +24,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { TRIPS = 200, DEADLINE_S = 50, TAG = 1, END = -1, PAUSE = -2, PAUSED_TRIPS = 20 };
+enum { TRIPS = 200, DEADLINE_S = 250, TAG = 1, END = -1, PAUSE = -2, PAUSED_TRIPS = 20 };
 enum { DELAY_US = 3, LATE_US = 60, PAUSE_US = 5000, OPENING_US = 100000 };
 
 static int calls, late_us;

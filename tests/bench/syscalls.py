@@ -32,7 +32,7 @@ def count(build, arguments, busy):
             machine.add("local")
             machine.env["PEER_PVMSOCK"] = str(machine.host_folder(machine.host_names()[1]) / "sock")
         neighbours = [machine.popen(["sh", "-c", "while :; do :; done"]) for _ in range(busy)]
-        outcome = machine.run([build.folder / "tests" / "bench" / "syscalls", *arguments], 120)
+        outcome = machine.run([build.folder / "tests" / "bench" / "syscalls", *arguments], 300)
         for neighbour in neighbours:
             neighbour.kill()
         machine.halt()
