@@ -8,7 +8,8 @@ endif
 foreach name, files : {
   'executor': ['test_executor.py'],
   'cpython': ['test_cpython.py'],
-  'copies': ['test_copies.py', 'test_belongings.py', 'test_modules.py'],
+  'copies': ['test_copies.py', 'test_modules.py'],
+  'belongings': ['test_belongings.py'],
   'bare': ['test_bare.py'],
   'ship': ['test_ship.py'],
   'generated': ['test_generated.py'],
