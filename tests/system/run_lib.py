@@ -32,7 +32,7 @@ class Skip(Exception):
 class Desk(pvmtest.Machine):
     """`pvm` is in PATH, and `./hold NAME` makes NAME.on and waits for go().
 
-    A gate is open while the file of its name is there. Who finds it shut sleeps on a FIFO, into
+    A gate is open while the file of its name is there. At a shut one a job sleeps on a FIFO, into
     which go() writes a line for each."""
 
     def __init__(self, build):
