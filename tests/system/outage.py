@@ -21,7 +21,6 @@ import mppbed  # noqa: E402
 import injection  # noqa: E402
 import pvmtest  # noqa: E402
 from echoes_lib import stopped  # noqa: E402
-from lease import network  # noqa: E402
 from pvmtest import is_alive, is_stopped, wait_until  # noqa: E402
 from stories_lib import await_sleep, await_voters, figure, side_by_side  # noqa: E402
 
@@ -69,8 +68,8 @@ def paused(build):
 
 def unplugged(build):
     """no daemon hears another: nothing is lost, no timeout runs out"""
-    with network(build) as net, machine_of(build, 9, **net.environment()) as machine, \
-            nothing_lost(machine):
+    with injection.network(build, 1) as net, \
+            machine_of(build, 9, **net.environment()) as machine, nothing_lost(machine):
         net.cut("*", "*")
         time.sleep(OPTIONS.seconds)
         net.heal()
