@@ -21,6 +21,7 @@ import sys
 import tempfile
 import threading
 import time
+from statistics import median
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
@@ -29,7 +30,7 @@ import injection  # noqa: E402
 import pvmtest  # noqa: E402
 
 HOSTS = 3
-STREAM = (8, 1 << 20, 2000)
+STREAM, STREAMS = pvmtest.size(((2, 1 << 20, 500), 1), ((8, 1 << 20, 2000), 3))
 GROWTH_MAX_BYTES = 32 << 20
 STRANGER = 65533  # not nobody, who may be the user of the test
 WATCH_S = pvmtest.size(1, 2)  # for something that must not happen
@@ -243,13 +244,13 @@ def flood(tap, build, chance):
         machine = target.machine
         to = sorted(name for name in target.pids if name != machine.name)[0]
         ports = udp_ports(target.pids.values())
-        before = sorted(stream_rate(machine, to) for _ in range(3))[1]
+        before = median(stream_rate(machine, to) for _ in range(STREAMS))
         with tap.story("work goes on while garbage and made-up handshakes come to every port"):
             thread = Flood(ports, public_keys(machine), chance.random())
             begin = time.monotonic()
             thread.start()
             try:
-                during = sorted(stream_rate(machine, to) for _ in range(3))[1]
+                during = median(stream_rate(machine, to) for _ in range(STREAMS))
                 took = time.monotonic() - begin
                 target.expect_unmoved()
             finally:
