@@ -227,7 +227,7 @@ void rejoin_message(struct node *node, uint64_t peer, const struct message *mess
     const struct wire_dm_rejoin *request = &message->dm_rejoin;
     const struct host *master = host_by_epoch(&node->hosts, node_master(node));
     const struct wire_lost *lost = lost_find(&node->lost, peer);
-    if (halt_is_for_all(node)) {
+    if (halt_is_for_all(node) && !node->halting.is_deleted) {
         halt_send_order(node, peer);
         return;
     }

@@ -267,6 +267,27 @@ static void test_lost_one_hears_of_a_halt(void)
     fake_destroy(fake);
 }
 
+/* A host that was cut off learns of its deletion from an order, while another asks it to rejoin. */
+static void test_deleted_one_halts_nobody(void)
+{
+    struct fake *fake = fake_create("");
+    struct fake_task *a = fake_machine(fake, 3);
+    const struct message order = {.type = DM_HALT, .dm_halt = {.order = 1}};
+    fake_spawn(fake, a, 1, "alpha-1", 1);
+    fake->ignores_signals = true;
+    fake_advance(fake, 2 * second);
+    fake->nodes[2].is_dark = true;
+    fake_advance(fake, 7 * second);
+    fake->nodes[2].is_dark = false;
+    fake_advance(fake, 2 * second);
+    fake_peer_message(fake, 1, 0, &order);
+    fake->nodes[0].is_behind = true;
+    fake_rejoin(fake, 2);
+    OK(fake_logged(fake, "asking to join again") && !fake->nodes[1].is_stopped, "the two meet");
+    OK(!fake->nodes[2].is_stopped, "the one that asks goes on");
+    fake_destroy(fake);
+}
+
 static void test_host_leaves(void)
 {
     struct fake *fake = fake_create("");
@@ -355,6 +376,7 @@ int main(void)
     TEST(test_most_voters_die);
     TEST(test_returns_while_it_is_removed);
     TEST(test_lost_one_hears_of_a_halt);
+    TEST(test_deleted_one_halts_nobody);
     TEST(test_host_leaves);
     TEST(test_dead_link_between_two);
     TEST(test_many_changes_are_compacted);
