@@ -94,6 +94,7 @@ cmd  gdb            gdb                 ci?         | the tests with a debugger
 cmd  parallel       parallel            ci? bench?  | the comparison with GNU parallel
 cmd  spin           spin                check?      | the model of the log
 cmd  chromium       chromium            ci?         | the tests of the web page
+cmd  chromium-headless-shell chromium-headless-shell ci?
 cmd  chromedriver   chromium-driver     ci?
 file /usr/bin/pvmd  pvm                 ci? bench?  | the comparison with PVM 3.4.6
 file /usr/include/pvm3.h         pvm-dev      ci? bench?
@@ -132,8 +133,8 @@ cmd  mpirun.openmpi openmpi-bin         ci? bench?  | the test and the benchmark
 cmd  mpirun.mpich   mpich               ci? bench?
 cmd  NPopenmpi      netpipe-openmpi     bench?      | the columns of other systems in the benchmark
 cmd  NPmpich2       netpipe-mpich2      bench?
-cmd  mpicc.openmpi  libopenmpi-dev      bench?
-cmd  mpicc.mpich    libmpich-dev        bench?
+lib  ompi           libopenmpi-dev      bench?
+lib  mpich          libmpich-dev        all? bench?
 cmd  ucx_perftest   ucx-utils           bench?
 cmd  fi_pingpong    libfabric-bin       bench?
 py   distributed    python3-distributed bench?

@@ -5,6 +5,7 @@ on ssh hosts and in Slurm jobs. Each pattern of known differences is a row of th
 docs/mpp.md. Needs root and Slurm. Arguments select stories by function."""
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 
@@ -23,6 +24,12 @@ OF_SRUN = ("nice", "descriptor:0", r"variable:(FI_OFI|SRUN)_.*",
 OF_MPIRUN = ("descriptor:(0|more)", "SigIgn:", r"variable:(PMI|MPIR?|HYDI|GFORTRAN)_.*")
 OF_HOSTS = ("Umask:", "nice", "limit:[037]",
             r"variable:(PATH|http_proxy|SLURM_CONF|SSH_.*|OLDPWD|SHLVL|_)")
+
+
+def has_mpich():
+    """Debian's mpicc comes with the launcher, and the headers in another package."""
+    return shutil.which("mpicc.mpich") and subprocess.run(
+        ["mpicc.mpich", "-E", "-"], input=b"#include <mpi.h>", capture_output=True).returncode == 0
 
 
 def one_computer(site, bed):
@@ -136,7 +143,7 @@ def main():
             for function in (one_computer, ssh_hosts, allocation, job_ends):
                 if sys.argv[1:] and function.__name__ not in sys.argv:
                     continue
-                if function in (one_computer, ssh_hosts) and not shutil.which("mpicc.mpich"):
+                if function in (one_computer, ssh_hosts) and not has_mpich():
                     tap.skip(function.__doc__, "MPICH is not installed (libmpich-dev)")
                     continue
                 with tap.story(function.__doc__):
