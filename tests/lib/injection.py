@@ -254,7 +254,7 @@ class Injector:
                 self.net.cut(*(faces.get(name, name) for name in way))
         return self._lasting(words, victims, seconds, begin, self.net.heal)
 
-    def mute(self, *names, seconds):
+    def silence(self, *names, seconds):
         return self._cut("nobody hears " + " and ".join(names), names,
                          [(name, "*") for name in names], seconds)
 

@@ -12,7 +12,7 @@ On each host the user pvmtest.UID has the name USER, the home HOME and 1,024 des
 in to all others. The hosts share nothing: each has its own home, /tmp, /var/tmp, /dev/shm and /run,
 and only the first sees the source, the build folder and the machine's folder. A test that needs
 more names it, with the reason: |shared| folders, or |shares_product|, which spares the copy of the
-daemon. What root puts into a home for the user to change needs pvmtest.give().
+daemon. A file that root puts into a home for the user to change needs pvmtest.give().
 
 Nothing outside the hosts' namespaces changes, and all of it ends with this process: each host's
 first process has a pipe to us as its standard input.
@@ -131,7 +131,7 @@ def command(*words, text=""):
 
 
 def system_folders():
-    """What belongs to every host's system, but may lie in a folder that it does not see."""
+    """Folders that belong to every host's system, but may lie where it does not look."""
     preloaded = os.environ.get("LD_PRELOAD", "").replace(":", " ").split()
     folders = {sys.prefix, sys.base_prefix, *map(os.path.dirname, preloaded)}
     return [folder for folder in folders if folder and not folder.startswith(("/usr", "/lib"))]

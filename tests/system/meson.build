@@ -41,7 +41,7 @@ if is_variable('pvm3_dep')
                                   c_args: ['-D_POSIX_C_SOURCE=200809L', '-D_DEFAULT_SOURCE'])
   endforeach
   foreach name : ['groups', 'mistakes', 'mixed_groups', 'native', 'node', 'releases', 'waits',
-                  'workload', 'launched', 'doors']
+                  'workload', 'launched', 'separate_hosts']
     system_programs += executable(name, name + '.c',
                                   dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')] +
                                                 (name in optimised ? [] : [o0]),
@@ -95,7 +95,7 @@ system_seconds = {'run_generated': 40, 'run_detach': 30, 'run_detach_kills': 20,
 system_tags = {
   'all': ['launch_peers', 'mixed', 'mixed_versions', 'nodes_slurm', 'readme', 'walls_long'],
   'root': ['attack', 'badinput', 'bare_host', 'check_hosts', 'daemon_limits', 'daemon_start',
-           'doors', 'joining', 'laptop', 'launch_peers', 'nodes_slurm', 'own_daemon',
+           'separate_hosts', 'joining', 'laptop', 'launch_peers', 'nodes_slurm', 'own_daemon',
            'run_detach_ssh', 'run_faults', 'run_generated', 'run_remote', 'security', 'settings',
            'setup_make', 'ssh', 'walls', 'walls_long', 'web_server'],
   'sanitize': ['across', 'attach', 'backlog', 'console_problems',

@@ -249,7 +249,7 @@ def ssh_hosts(desk):
     """hosts by ssh with disks of their own: files travel, and the own daemon may be lost"""
     if sshbed.reason_not():
         raise Skip(sshbed.reason_not())
-    # Each of its machines would prepare a copy of the daemon, which doors.py has in `make check`.
+    # Each of its machines would prepare a copy of the daemon; separate_hosts.py does that once.
     with sshbed.Bed(["north", "south", "east"], desk, shares_product=not pvmtest.FULL) as bed:
         desk.sh("""cd; echo south,east >hosts; pvm hosts; echo a-z A-Z >rule; mkdir in
             for n in 0 1 2 3; do yes ab$n | head -c ${n}000000 >"in/$n x.txt"; done

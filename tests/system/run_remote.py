@@ -155,7 +155,7 @@ def main():
         pvmtest.skip_all(sshbed.reason_not())
     build, tap = pvmtest.require_build(), pvmtest.Tap()
     # One line shows that a file in a shared folder is not sent back. The copy of the daemon costs
-    # more than all lines, and doors.py has it.
+    # more than all lines, and separate_hosts.py has it.
     with (Desk(build) as desk, tempfile.TemporaryDirectory(prefix="pvmt-") as shared,
           sshbed.Bed(HOSTS, desk, shared=[shared], shares_product=not pvmtest.FULL) as bed):
         pvmtest.give(shared)

@@ -58,7 +58,7 @@ def main():
     if reason:
         pvmtest.skip_all(reason)
     tap = pvmtest.Tap()
-    # doors.py copies the daemon in `make check`.
+    # separate_hosts.py copies the daemon in `make check`.
     with (pvmtest.Machine(build, name="north") as machine,
           sshbed.Bed(HOSTS, machine, shares_product=not pvmtest.FULL) as bed):
         stories(tap, machine.start(), bed)

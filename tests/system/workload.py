@@ -40,7 +40,7 @@ GROWTH_BYTES_MAX = 12 << 20
 SPARED_ROUNDS = 100
 MASTER, OTHER = "master", "other"
 # Whether the victims' links are slowed first, the seconds, and (kind, victim) of each fault.
-SCRIPT = ((True, injection.UNTIL_OUT, ("power", MASTER), ("mute", OTHER)),
+SCRIPT = ((True, injection.UNTIL_OUT, ("power", MASTER), ("silence", OTHER)),
           (False, injection.UNTIL_OUT, ("delete_hanging", MASTER), ("delete_cut", OTHER)),
           (False, injection.UNTIL_OUT, ("delete_cut", MASTER), ("stop", OTHER)),
           (True, 2, ("loss", MASTER), ("kill", OTHER)),
@@ -97,9 +97,9 @@ class Faults(injection_links.Cables):
         self.undo.insert(0, lambda: console.communicate(timeout=WHOLE_LIMIT_S))
 
     def one_way(self, host):
-        self.chance.choice((self.mute, self.deaf))(host)
+        self.chance.choice((self.silence, self.deaf))(host)
 
-    def mute(self, host):
+    def silence(self, host):
         for other in set(HOSTS) - {host}:
             self.deafen(host, other)
 

@@ -1,8 +1,8 @@
 ! SPDX-License-Identifier: BSD-3-Clause
 !
 ! Spawns a worker on each host that is named, which multiplies the number in its file `number` by 3,
-! and prints the sum. For doors.py.
-program doors
+! and prints the sum. For separate_hosts.py.
+program separate_hosts
   use pvm3
   implicit none
   integer :: parent, worker, started, bufid, info, i, factor, number, total

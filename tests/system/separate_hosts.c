@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Adds up the numbers that the hosts have in their file `number`, for doors.py.
+/* Adds up the numbers that the hosts have in their file `number`, for separate_hosts.py.
  *
- *     doors            spawns a worker on each host, which multiplies its number by 2
- *     doors together   is one of a group of equals */
+ *     separate_hosts            spawns a worker on each host, which multiplies its number by 2
+ *     separate_hosts together   is one of a group of equals */
 #include <pvm3.h>
 
 #include <stdio.h>
@@ -49,9 +49,10 @@ static int lead(char *program)
 static int work_together(void)
 {
     int *tids, sum = own_number();
-    const int size = pvm_siblings(&tids), me = pvm_joingroup("doors");
-    if (me < 0 || pvm_barrier("doors", size) < 0 ||
-        pvm_reduce(PvmSum, &sum, 1, PVM_INT, TAG, "doors", 0) < 0 || pvm_barrier("doors", size) < 0)
+    const int size = pvm_siblings(&tids), me = pvm_joingroup("equals");
+    if (me < 0 || pvm_barrier("equals", size) < 0 ||
+        pvm_reduce(PvmSum, &sum, 1, PVM_INT, TAG, "equals", 0) < 0 ||
+        pvm_barrier("equals", size) < 0)
         return 1;
     return me == 0 && printf("%d\n", sum) < 0;
 }

@@ -89,21 +89,21 @@ def expect(seen, wanted):
 
 
 def programs(tap, user):
-    source = pathlib.Path(__file__).resolve().parent
+    source = pathlib.Path(__file__).resolve().with_suffix("")
     with tap.story("PVM brings itself to hosts that do not see the first one's files"):
         user.sh("pvm add south east")
         for host in "south", "east":
             assert list(user.bed.home(host).glob(".cache/pvm/*/pvmd")), host
-            for path in user.prefix, source, user.machine.build.pvmd:
+            for path in user.prefix, source.parent, user.machine.build.pvmd:
                 assert not user.bed.path(host, path).exists(), (host, path)
     with tap.story("a C program spawns its workers and exchanges messages"):
-        user.sh("cc '%s/doors.c' -o sum -lgpvm3 $(pkg-config --cflags --libs pvm3)" % source)
+        user.sh("cc '%s.c' -o sum -lgpvm3 $(pkg-config --cflags --libs pvm3)" % source)
         user.sh(SCP.format("sum"))
         expect(user.result_of(sshbed.HOME + "/sum"), "222\n")
     name = "so does a Fortran program"
     if shutil.which("gfortran") and (user.prefix / "include/pvm3.mod").exists():
         with tap.story(name):
-            user.sh("gfortran '%s/doors.f90' -o fsum $(pkg-config --cflags --libs fpvm3)" % source)
+            user.sh("gfortran '%s.f90' -o fsum $(pkg-config --cflags --libs fpvm3)" % source)
             user.sh(SCP.format("fsum"))
             expect(user.result_of(sshbed.HOME + "/fsum", *NUMBERS), "333\n")
     else:
