@@ -17,6 +17,8 @@ CHANGES = ("unset STALE; export FRESH='a b\nc' http_proxy=fresh; umask 027; "
 DATA = bytes(range(256)) * 100 + b"no newline"  # MPICH gives up on more than a pipe holds
 TYPED = b"a typed line\n"
 STREAMS = ("pipes", "files", "terminal")
+# 32 and 33. GNU make leaves them ignored, and a program's first thread ends that for one of them.
+SIGNALS_OF_LIBC = 3 << 31
 
 
 def script(site, folder, launcher, mode):
@@ -73,6 +75,8 @@ def observe(site, launcher, streams):
     status, is_exact = run_with(site, folder, script(site, folder, launcher, "read"), streams)
     found = reports(folder)
     assert found, "%s has started no task, and ends with %s" % (launcher, status)
+    for facts in found:
+        facts["SigIgn:"] = "%x" % (int(facts["SigIgn:"], 16) & ~SIGNALS_OF_LIBC)
     return [{**{name: value.replace(str(folder), "FOLDER") for name, value in facts.items()},
              "status": status, "exact": is_exact} for facts in found]
 
