@@ -41,7 +41,7 @@ def fork_pytest(selection, options, stem):
         for descriptor in 1, 2:
             os.dup2(log.fileno(), descriptor)
     sys.exit(pytest.main(["-q", "--tb=short", "-p", "no:cacheprovider", f"--junitxml={stem}.xml",
-                          selection, *options]))
+                          f"--basetemp={stem}.tmp", selection, *options]))
 
 
 def report(tap, selection, pid, stem):

@@ -3,12 +3,11 @@
 """The commands of README.md and the pages for beginners, other than make, print what these show,
 with the build folder installed in ~/.local. readme.py runs all, and compiles the tree for it."""
 import pathlib
-import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+import installing  # noqa: E402
 import pvmtest  # noqa: E402
-from install import option_of  # noqa: E402
 from readme import ShellHere, follow_pages  # noqa: E402
 
 
@@ -19,10 +18,7 @@ def main():
         pvmtest.skip_all("its programs are compiled without sanitizers")
     tap = pvmtest.Tap()
     with pvmtest.Machine(build) as machine:
-        staging = machine.tmp / "staging"
-        subprocess.run(["meson", "install", "-C", build.folder, "--no-rebuild", "--quiet",
-                        "--destdir", staging], stdout=subprocess.DEVNULL, check=True)
-        (staging / option_of(build, "prefix").lstrip("/")).rename(machine.tmp / ".local")
+        installing.install(build, machine.tmp / "staging").rename(machine.tmp / ".local")
         shell = ShellHere(machine)
         follow_pages(tap, shell, lambda command: not command.startswith("make "))
         with tap.story("nothing is left running"):

@@ -151,7 +151,8 @@ def other_tools(tap, machine, source):
         assert not header.exists() and not (source / "bsd").exists()
 
 
-def installing(tap, machine):
+def small_project(machine):
+    """Returns its folder, and a function that installs it."""
     source, home = machine.tmp / "pvm", machine.tmp
     for name in "tools/compile.py", "tools/install.py", "tools/setup.sh", "include/pvm3.h", \
                 "tools/uninstall.py", "Makefile":
@@ -169,6 +170,11 @@ def installing(tap, machine):
         assert outcome.status == status, outcome
         return outcome.out + outcome.err
 
+    return source, install
+
+
+def installing(tap, machine):
+    home, (source, install) = machine.tmp, small_project(machine)
     for prefix, staging, reason in (
             ("~/pvm", "", "source folder"), (".", "", "source folder"), ("", "", "is empty"),
             ("~/link/", "", "source folder"), ("/pvm", "~", "source folder"),
@@ -187,11 +193,16 @@ def installing(tap, machine):
         assert "nonsense" in install("staged", "-Dnonsense=1", status=1, PREFIX="/x", DESTDIR="~/x")
     removing(tap, machine, source)
     other_tools(tap, machine, source)
+
+
+def with_sudo(tap, machine):
     name = "sudo leaves no file of root in a new or an old build folder, and runs ldconfig"
     if os.geteuid() != 0:
         tap.skip(name, "needs root")
         return
     with tap.story(name):
+        home, (source, install) = machine.tmp, small_project(machine)
+        machine.as_user = []
         user = pwd.getpwnam("nobody").pw_uid
         home.chmod(0o755)
         subprocess.run(["chown", "-R", str(user), source], check=True)
@@ -211,6 +222,9 @@ def main():
         if not shutil.which(tool):
             pvmtest.skip_all(f"{tool} is not installed")
     tap = pvmtest.Tap()
+    with pvmtest.Machine(pvmtest.Build()) as machine:
+        with_sudo(tap, machine)
+    pvmtest.become_user()
     with pvmtest.Machine(pvmtest.Build()) as machine:
         compiling(tap, machine)
         installing(tap, machine)
