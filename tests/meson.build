@@ -1,7 +1,7 @@
 # tools/check.py runs the tests; tools/runner/listing.py says what their arguments mean to it.
 tap_inc = include_directories('lib')
-# For the tests' own sources, which take longer to optimise than to run. Models, fuzzers and counts
-# go without it.
+# For the tests' own sources, which take longer to optimise than to run. Models, fuzzers, counts and
+# code that runs for seconds go without it.
 o0 = declare_dependency(compile_args: ['-O0', '-g1'])
 test_env = environment({
   'PVM_TEST_SOURCE': meson.project_source_root(),

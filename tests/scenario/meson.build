@@ -5,12 +5,12 @@ if is_variable('pvmsim')
     test('story_' + story, pvmsim, args: ['scenario', files(story + '.txt')], suite: 'sim',
          protocol: 'tap', timeout: 60)
   endforeach
-  # The mixes side by side, so that each has its own line in the report: 20 seeds, and many more.
-  foreach mix, count : {'calm': '100', 'wire': '100', 'crashes': '150', 'splits': '150',
-                        'outages': '150', 'versions': '100', 'walls': '150'}
-    test('seeds_' + mix, pvmsim, args: ['seeds', '1', '20', '--scenario', mix], suite: 'sim',
+  # The mixes side by side, so that each has its own line in the report: 12 seeds, and many more.
+  foreach mix, count : {'calm': '108', 'wire': '108', 'crashes': '158', 'splits': '158',
+                        'outages': '158', 'versions': '108', 'walls': '158'}
+    test('seeds_' + mix, pvmsim, args: ['seeds', '1', '12', '--scenario', mix], suite: 'sim',
          protocol: 'tap')
-    test('more_seeds_' + mix, pvmsim, args: ['seeds', '21', count, '--scenario', mix],
+    test('more_seeds_' + mix, pvmsim, args: ['seeds', '13', count, '--scenario', mix],
          suite: ['sim', 'all'], protocol: 'tap', timeout: 900)
   endforeach
   test('seeds_detached', pvmsim, args: ['detached', '1', '300'], suite: 'sim', protocol: 'tap')

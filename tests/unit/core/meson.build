@@ -1,6 +1,6 @@
 # A tiny shell (fake.c) drives node_step(); one program for each subject.
 core_fake = static_library('core_fake', 'drawn.c', 'fake.c', 'fake_effects.c', 'fake_requests.c',
-                           dependencies: [core_dep, o0], include_directories: src_inc)
+                           dependencies: core_dep, include_directories: src_inc)
 foreach name : ['answer', 'hostfile', 'host', 'place', 'task', 'sender', 'enrol', 'spawn', 'route',
                 'backlog', 'retire',
                 'mcast', 'flow', 'notify', 'output', 'info', 'add', 'delete', 'member', 'halt',

@@ -1,5 +1,5 @@
 # cluster.c: several logs and a bag of messages in virtual time.
-log_cluster = static_library('log_cluster', 'cluster.c', dependencies: [log_dep, o0],
+log_cluster = static_library('log_cluster', 'cluster.c', dependencies: log_dep,
                              include_directories: src_inc)
 foreach name : ['log', 'tree', 'voters', 'election', 'stories', 'splits', 'cluster']
   if fs.exists(name + '_test.c')
