@@ -34,17 +34,14 @@ def holds_nodes(pid):
     """True for the scheduler's scripts and for node agents, which stay for the next program. False
     for the tasks of an agent."""
     first = pid
-    try:
-        while pid > 1:
-            words = pathlib.Path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0")
-            if words[1:2] == [b"-node"]:
-                return pid == first
-            if b"pvm-nodes" in words:
-                break
-            pid = int(pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[1])
-    except OSError:
-        return False
-    return pid > 1
+    while pid > 1:
+        words = processes.words_of(pid)
+        if words[1:2] == ["-node"]:
+            return pid == first
+        if "pvm-nodes" in words:
+            return True
+        pid = processes.parent_of(pid)
+    return False
 
 
 class Side:
@@ -171,22 +168,6 @@ class Outcome:
         self.daemon_broken = False
 
 
-def is_running(pid):
-    """True unless the process is gone or only waits for its parent to collect it."""
-    try:
-        text = pathlib.Path("/proc/%d/stat" % pid).read_text()
-    except OSError:
-        return False
-    return text.rsplit(")", 1)[1].split()[0] not in ("Z", "X")
-
-
-def end_process(pid):
-    try:
-        os.kill(pid, signal.SIGKILL)
-    except ProcessLookupError:
-        pass
-
-
 class Machine:
     def __init__(self, side, host_name="localhost", environment=None, hosts=1):
         self.side = side
@@ -200,7 +181,7 @@ class Machine:
         self.baseline = set()
 
     def __enter__(self):
-        self.older = set(os.listdir("/proc"))  # these processes cannot be the machine's
+        self.older = processes.snapshot()  # these processes cannot be the machine's
         self.tmp = pathlib.Path(tempfile.mkdtemp(prefix="pvmc-", dir="/tmp"))
         self.env = self.side.environment(self.tmp, self.tmp.name[-6:])
         self.env.update(self.more_environment)
@@ -208,7 +189,7 @@ class Machine:
 
     def __exit__(self, *unused):
         for pid in self.processes():
-            end_process(pid)
+            processes.end_pid(pid)
         if self.daemon:
             self.daemon.wait()
             self.daemon.stdout.close()
@@ -217,10 +198,8 @@ class Machine:
     def processes(self):
         """Pids whose environment names this machine's directory."""
         mark = b"PVM_TMP=" + str(self.tmp).encode() + b"\0"
-        names = set(os.listdir("/proc"))
-        self.older &= names
-        pids = [int(name) for name in names - self.older if name.isdigit()]
-        return [pid for pid in pids if mark in processes.environment(pid) and is_running(pid)]
+        return [pid for pid, _ in processes.snapshot() - self.older
+                if mark in processes.environment(pid) and processes.is_alive(pid)]
 
     def start(self):
         self.starts += 1
@@ -331,13 +310,13 @@ class Machine:
                 break
             time.sleep(0.01)
         for pid in rest:
-            end_process(pid)
+            processes.end_pid(pid)
         return rest
 
     def forget_daemon(self):
         """Removes what a daemon that is gone or broken left, so that a new one can start."""
         for pid in self.processes():
-            end_process(pid)
+            processes.end_pid(pid)
         if self.daemon:
             self.daemon.wait()
             self.daemon.stdout.close()

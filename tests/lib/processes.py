@@ -17,7 +17,7 @@ EXEC_LOOKS = 200
 HAS_CHILDREN_FILES = os.path.exists("/proc/thread-self/children")
 
 
-def census():
+def snapshot():
     """(pid, a number that tells it from a later holder of that pid) of all processes of this
     computer; none without /proc."""
     entries = os.scandir("/proc") if os.path.isdir("/proc") else []
@@ -25,7 +25,7 @@ def census():
 
 
 def pids():
-    return {pid for pid, _ in census()}
+    return {pid for pid, _ in snapshot()}
 
 
 def environment(pid):
@@ -119,6 +119,15 @@ def words_of(pid):
 
 def program_of(pid):
     return os.path.basename((words_of(pid) or [""])[0])
+
+
+def executable_of(pid):
+    return os.readlink("/proc/%d/exe" % pid)
+
+
+def variables_of(pid):
+    entries = os.fsdecode(environment(pid)).split("\0")
+    return dict(entry.split("=", 1) for entry in entries if "=" in entry)
 
 
 def threads_of(pid):

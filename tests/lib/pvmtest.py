@@ -18,10 +18,11 @@ import tempfile
 import time
 
 import logs
-from processes import (Peaks, await_end, census, children_of, count_descriptors,  # noqa: F401
-                       cpu_ticks, descendants_of, end_pid, has_signal, is_alive, is_asleep,
+from processes import (Peaks, await_end, children_of, count_descriptors, cpu_ticks,  # noqa: F401
+                       descendants_of, end_pid, executable_of, has_signal, is_alive, is_asleep,
                        is_stopped, number_of, open_files, own_bytes, parent_of, pids, program_of,
-                       proportional_bytes, read_proc, threads_of, wakes, words_of)
+                       proportional_bytes, read_proc, snapshot, threads_of, variables_of, wakes,
+                       words_of)
 from waiting import STEP_LIMIT_S, Failure, eventually, wait_until  # noqa: F401
 
 FOLDER_DEPTH_MAX = 2  # of a host's own PVM_TMP, below that of its Machine
@@ -196,7 +197,7 @@ class Machine:
         self.name = name
         self.wrap = list(wrap)
         self.as_user = AS_USER  # stands between |wrap| and each command
-        self.older = census()  # these processes cannot be the machine's
+        self.older = snapshot()  # these processes cannot be the machine's
         self.daemon_pids = []  # as daemons() saw them last
         self.tmp = pathlib.Path(tempfile.mkdtemp(prefix=prefix))
         give(self.tmp)
@@ -248,7 +249,7 @@ class Machine:
 
     def processes(self):
         """All that it owns, orphans too. This is the one scan of all processes."""
-        return [pid for pid, _ in sorted(census() - self.older) if self.owns(pid)]
+        return [pid for pid, _ in sorted(snapshot() - self.older) if self.owns(pid)]
 
     def end_all(self):
         """SIGKILL to everything of this machine, until nothing is left."""

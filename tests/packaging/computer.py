@@ -66,9 +66,8 @@ def expect_files(before, may_change="$"):
 
 def processes():
     """The pids of the user's processes."""
-    pids = [int(name) for name in os.listdir("/proc") if name.isdigit()]
-    return [pid for pid in pids
-            if b"\nUid:\t%d\t" % UID in pvmtest.read_proc(pid, "status") and pvmtest.is_alive(pid)]
+    return [pid for pid in pvmtest.pids()
+            if pvmtest.number_of(pid, "Uid") == UID and pvmtest.is_alive(pid)]
 
 
 def expect_no_process():

@@ -121,7 +121,7 @@ def upgrade_under_job():
     pvmtest.wait_until((WORK / "status").exists, "the job draws")
     job.send_signal(signal.SIGSTOP)
     root("apt-get install /srv/newer/*.deb", "4 upgraded")
-    programs = [os.readlink(f"/proc/{pid}/exe") for pid in computer.processes()]
+    programs = [pvmtest.executable_of(pid) for pid in computer.processes()]
     assert "/usr/bin/pvmd (deleted)" in programs and job.poll() is None, programs
     job.send_signal(signal.SIGCONT)
     finish(job, "; 0 tiles lost")

@@ -11,7 +11,8 @@ import sys
 # In place of this folder, whose token.py hides the standard module.
 sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent / "lib")
 from fakeslurm import job, printed, pvm, run_stories  # noqa: E402
-from pvmtest import await_end, children_of, end_pid, program_of, read_proc, wait_until  # noqa: E402
+from pvmtest import (await_end, children_of, end_pid, program_of, variables_of,  # noqa: E402
+                     wait_until)
 
 WHERE = "echo $SLURMD_NODENAME"
 # Notes each signal, and after SIGTERM waits for the file `go` to print and save its result.
@@ -88,7 +89,7 @@ def submitted(site):
         assert pvm(site, "-np", 1, "sh", "-c", second, env=env).out == "12c3\n"
     script = "echo $(SLURM_JOB_ID=12 setsid sh -c 'echo $$; exec sleep 99 > /dev/null 2>&1' &)"
     pid = int(pvm(site, "-np", 1, "sh", "-c", script).out)
-    assert b"PVMEPID=" in read_proc(pid, "environ"), "the halt has ended it"
+    assert "PVMEPID" in variables_of(pid), "the halt has ended it"
     os.kill(pid, signal.SIGKILL)
 
 

@@ -13,7 +13,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
-from pvmtest import (Failure, Machine, Tap, become_user, end_on_signals, read_proc, require_build,
+from pvmtest import (Failure, Machine, Tap, become_user, end_on_signals, number_of, require_build,
                      size, wait_until)
 
 LITTLE_MEMORY_KIB, SPAWNS_OF_500 = size(([], 2), ([120 * 1024], 8))
@@ -78,8 +78,7 @@ def few_tasks(build):
 
 
 def switches(pid):
-    found = re.search(rb"\nvoluntary_ctxt_switches:\s*(\d+)", read_proc(pid, "status"))
-    return int(found.group(1)) if found else 0
+    return number_of(pid, "voluntary_ctxt_switches")
 
 
 def idle(build):

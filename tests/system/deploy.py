@@ -177,7 +177,7 @@ def kinds_of_hosts(tap, machine):
         assert len(machine.host_names()) == 7, outcome
         assert machine.log().count("to %s" % hosts[0].cache) <= 4, machine.log()
         assert files_below(hosts[0].bundle()) == FILES
-        running = {os.readlink("/proc/%d/exe" % machine.daemons()[host.name]) for host in hosts}
+        running = {pvmtest.executable_of(machine.daemons()[host.name]) for host in hosts}
         assert running == {str(hosts[0].bundle() / "pvmd")}, running
         expect(machine.console("delete s0 s1 s2 s3 s4 s5"), "6 successful")
 

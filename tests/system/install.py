@@ -98,7 +98,7 @@ def stories(tap, machine, root):
         assert "1 host" in outcome.out, outcome
         daemons = list(machine.daemons().values())
         assert len(daemons) == 1, daemons
-        assert os.readlink("/proc/%d/exe" % daemons[0]) == str((root / "bin" / "pvmd").resolve())
+        assert pvmtest.executable_of(daemons[0]) == str((root / "bin" / "pvmd").resolve())
     if not shutil.which("pkg-config") or machine.build.is_sanitized():
         tap.skip("a program is compiled against it and runs",
                  "pkg-config is not installed, or the library is sanitized")

@@ -13,7 +13,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 from mppbed import OUT_OF_RES, Multiprocessor, is_on_node, node_of, place_of
 from pvmtest import (Failure, Tap, await_end, cpu_ticks, end_on_signals, is_alive, open_files,
-                     parent_of, read_proc, require_build, wait_until, words_of)
+                     parent_of, read_proc, require_build, variables_of, wait_until, words_of)
 
 
 def expect(found, wanted, what):
@@ -351,7 +351,7 @@ def sending(tap, build, kind):
             post_to_sleeper(count=1, size=3000000)
             receive()
             sender, = [pid for pid in workers_of(machine)
-                       if b"PVM_NODE=0" in read_proc(pid, "environ").split(b"\0")]
+                       if variables_of(pid).get("PVM_NODE") == "0"]
             post_to_sleeper(count=1, size=1000)
             (machine.tmp / "taking").touch()
             os.kill(sender, signal.SIGSTOP)  # the receiver needs nothing more from it
@@ -369,9 +369,8 @@ def strangers(tap, build):
         machine.leader.who(tids[0])  # it is there
         pid = workers_of(machine)[0]
         agents = [p for p in machine.spawned("pvmd") if "-node" in words_of(p)]
-        wanted = dict(w.split(b"=", 1) for w in read_proc(agents[0], "environ").split(b"\0")
-                      if w.startswith(b"PVM_NODE_"))
-        token = {name.decode(): value.decode() for name, value in wanted.items()}
+        token = {name: value for name, value in variables_of(agents[0]).items()
+                 if name.startswith("PVM_NODE_")}
         token["PVM_TMP"] = str(machine.tmp / "elsewhere")
         (machine.tmp / "elsewhere").mkdir()
         with tap.story("row 4: a program on a node that PVM did not start finds no machine"):

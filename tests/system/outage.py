@@ -102,7 +102,7 @@ def debugged(build):
         with without_majority(machine):
             wait_until(lambda: is_stopped(*machine.spawned("gdb")), "the debugger stops", 60)
             machine.console("conf")
-            assert b"\nState:\tS" in pvmtest.read_proc(*machine.spawned("sleep"), "status")
+            assert pvmtest.is_asleep(*machine.spawned("sleep"))
 
 
 def far_nodes(build):

@@ -3,7 +3,6 @@
 """`pvm run --pipe` and `--pipepart`. PVM_TEST_SEED chooses other streams for GNU parallel."""
 import os
 import random
-import re
 import shlex
 import signal
 import sys
@@ -124,9 +123,9 @@ def flat_memory(desk):
     run = desk.begin("pvm run --pipe --block 1G ./job < <(yes $(seq 99) | head -c 101M)")
     desk.wait_for("a.on")
     for pid in [run.pid, *pvmtest.children_of(run.pid), *desk.spawned("pvm-run")]:
-        peak = re.search(rb"VmHWM:\s*(\d+)", pvmtest.read_proc(pid, "status"))
+        peak = pvmtest.number_of(pid, "VmHWM")
         assert peak or pid != run.pid
-        assert not peak or int(peak[1]) < 20_000 or desk.build.is_sanitized(), peak
+        assert peak < 20_000 or desk.build.is_sanitized(), peak
     desk.go()
     desk.end(run, "a\n1048576\n")
 

@@ -169,7 +169,7 @@ def no_carrier(tap):
             machine.env = dict(usual, PVM_CARRY="0", PVM_DPATH="")
             machine.start()
             site.add("north")
-            assert b"PVM_CARRY=0" in pvmtest.read_proc(site.daemon("north"), "environ")
+            assert pvmtest.variables_of(site.daemon("north"))["PVM_CARRY"] == "0"
             machine.halt()
             site.expect_empty("home", "north")
         site.wall("north")

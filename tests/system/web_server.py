@@ -278,8 +278,7 @@ def unseen_run(web):
 def unwatched(web):
     """the inquiry tasks wakes nobody, and without requests the daemon is not asked"""
     def switches(pid):
-        return int(re.search(rb"\nvoluntary_ctxt_switches:\s*(\d+)",
-                             pvmtest.read_proc(pid, "status"))[1])
+        return pvmtest.number_of(pid, "voluntary_ctxt_switches")
 
     def wakes(pid, action):
         before = switches(pid)

@@ -24,7 +24,7 @@ def part(turn, instance):
 
 
 def runs(pid):
-    return b"workload" in pvmtest.read_proc(pid, "cmdline")
+    return any("workload" in word for word in pvmtest.words_of(pid))
 
 
 class Task:
