@@ -39,7 +39,7 @@ static enum unixsock_result accept_one(int listener, int *fd, uint32_t *pid, uin
 
 static void test_connect(void)
 {
-    char deep[512], before[512], after[512];
+    char deep[512], before[512], after[520];
     struct stat st;
     snprintf(deep, sizeof(deep), "%s/%0100d", tmp, 1);
     mkdir(deep, 0700);
