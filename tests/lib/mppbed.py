@@ -51,9 +51,11 @@ class Leader:
 
 
 def for_libfabric(*libraries):
-    """Variables that let libfabric start with less work, and preload |libraries| too."""
+    """Variables that preload |libraries|. In a check, but not in a benchmark, they also let
+    libfabric start with less work."""
     own = pvmtest.Build().helpers / "libno_kallsyms.so"
-    paths = [*os.environ.get("LD_PRELOAD", "").split(), *[own] * own.exists(), *libraries]
+    spares = "PVM_TEST_CACHE" in os.environ and own.exists()
+    paths = [*os.environ.get("LD_PRELOAD", "").split(), *[own] * spares, *libraries]
     return {"LD_PRELOAD": " ".join(map(str, paths))}
 
 
