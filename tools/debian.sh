@@ -116,7 +116,8 @@ stoppable env DEBIAN_SUITE="$suite" $root make "$name" make git sudo >"$logs/roo
     exit 1
 }
 cp -a "$bare" "$copy"
-mkdir -p "$copy/home/user"
+mkdir -p "$copy/home/user" "$copy/dev/net"
+[ ! -c /dev/net/tun ] || cp -a /dev/net/tun "$copy/dev/net" # debootstrap makes only a few devices
 # Not a local clone: git refuses the repository of another user.
 git -c safe.directory="$PWD" bundle create -q "$copy/pvm.bundle" HEAD
 git -c advice.detachedHead=false clone -q "$copy/pvm.bundle" "$copy/home/user/pvm"
