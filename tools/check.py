@@ -129,7 +129,7 @@ class Check:
         tests = [test for test in self.tests if test.title not in passed]
         print(f"running {len(tests)} tests, the longest first" +
               f"; {len(passed)} have passed on this source" * options.resume, flush=True)
-        seconds = result.stored_seconds(self.stored)
+        seconds = self.progress.seconds() if self.progress else result.stored_seconds(self.stored)
         together = sorted((t for t in tests if not t.is_alone),
                           key=lambda t: -seconds.get(t.title, t.usual_s))
         for batch in together, *([test] for test in tests if test.is_alone):

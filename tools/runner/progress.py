@@ -2,10 +2,12 @@
 """Keeps the results of the tests that have passed in `make check-all`, so that it can be resumed.
 
 They count only for the source that they were run on. The file has one line of JSON for each."""
+import contextlib
 import hashlib
 import json
 import pathlib
 import subprocess
+from typing import Any
 
 from runner import changes
 from runner.listing import Test
@@ -30,6 +32,11 @@ class Progress:
     def __init__(self, path: pathlib.Path, source: pathlib.Path) -> None:
         self.path = path
         self.state = state_of(source)
+        self.last: dict[str, tuple[str, str, dict[str, Any]]] = {}  # state, log and result
+        for line in path.read_text().splitlines() if path.exists() else []:
+            with contextlib.suppress(ValueError):  # an interrupted check may write half a line
+                title, state, log, entry = json.loads(line)
+                self.last[title] = state, log, entry
 
     def add(self, done: Result) -> None:
         """A failure voids an earlier pass."""
@@ -39,12 +46,10 @@ class Progress:
             print("\n" + json.dumps([done.test.title, state, str(done.log), entry]), file=file)
 
     def passed(self, tests: list[Test]) -> list[Result]:
-        last = {}
-        for line in self.path.read_text().splitlines() if self.path.exists() else []:
-            try:
-                title, state, log, entry = json.loads(line)
-            except ValueError:  # an interrupted check may have written half a line
-                continue
-            last[title] = state and state == self.state, pathlib.Path(log), entry
-        return [Result(test, last[test.title][1], **last[test.title][2]) for test in tests
-                if test.title in last and last[test.title][0]]
+        known = ((test, *self.last[test.title]) for test in tests if test.title in self.last)
+        return [Result(test, pathlib.Path(log), **entry) for test, state, log, entry in known
+                if state and state == self.state]
+
+    def seconds(self) -> dict[str, float]:
+        """The last time of each test at its full size, on whatever source."""
+        return {title: entry["seconds"] for title, (_, _, entry) in self.last.items()}
