@@ -26,7 +26,7 @@ from stories_lib import await_voters  # noqa: E402
 HOME = "h1"
 NOWHERE = "02:00:00:00:00:99"
 RECOVERY_LIMIT_S = 120
-# Whose cable is pulled, and for how long. h0 is the master.
+# The hosts with a pulled cable, and for how long. h0 is the master.
 SCRIPT = (("h2", injection.HARMLESS_S), ("h2", injection.UNTIL_OUT), ("h0", injection.HARMLESS_S),
           ("h0", injection.UNTIL_OUT))
 
