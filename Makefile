@@ -31,7 +31,7 @@ DEPS = deps-build deps-demo deps-check deps-check-all deps-bench deps-fuzz deps-
         check-debian13 bench install uninstall asan tsan generic musl clang fuzz cross night dist \
         lint format clean help $(DEPS)
 
-DEMO_TARGETS = src/pvmd/pvmd src/console/pvm examples/picture
+DEMO_TARGETS = pvmd.staged pvm.staged libpvm3.staged examples/picture
 SETUP = $(RUN) tools/setup.sh $(BUILD) $(MESON_OPTIONS)
 COMPILE = $(RUN) tools/compile.py $(BUILD)
 CHECK = $(RUN) tools/check.py $(BUILD) \

@@ -64,12 +64,35 @@ if is_static
     'link_whole': static_library('static_libc', 'src/system/linux/static_libc.c',
                                  c_args: ['-D_GNU_SOURCE', '-ffunction-sections'])}
 endif
-own_library = {'install_rpath': origin / '..' / get_option('libdir')}
+own_library = {'install_rpath': origin / '..' / get_option('libdir'),
+               'build_rpath': origin / '../lib'} # for its place in BUILD/stage
 task_options = program_options + (is_static ? {} : own_library)
 
 subdir('src')
 subdir('classic')
 alias_target('programs', programs)
+
+# BUILD/stage has the layout of an installation; tests, benches, demo and wheel use only that.
+# The target NAME.staged puts one file there.
+staged = {'libpvm3': [libpvm3, 'lib'], 'libgpvm3': [libgpvm3, 'lib'],
+          'libfpvm3': [libfpvm3.get_shared_lib(), 'lib'],
+          'libpvm3.a': [libpvm3_archive, 'lib'], 'libgpvm3.a': [libgpvm3_archive, 'lib'],
+          'libfpvm3.a': [libfpvm3.get_static_lib(), 'lib'],
+          'libpvmjobs.a': [libpvmjobs_archive, 'lib'], 'libpvmtrc.a': [libpvmtrc_archive, 'lib']}
+foreach program : programs
+  staged += {program.name(): [program, 'bin']}
+endforeach
+foreach module : modules
+  staged += {'lib' + module.name(): [module, 'lib/pvm3']}
+endforeach
+if fortran.found()
+  staged += {'pvm3.mod': [fortran_module[0], 'include']}
+endif
+foreach name, file : staged
+  custom_target(input: file[0], output: name + '.staged', build_by_default: true,
+                command: [files('packaging/stage.sh'), '@INPUT@', 'stage' / file[1], '@OUTPUT@'])
+endforeach
+
 subdir('packaging')
 foreach folder : ['examples', 'docs/man'] # the Python source package has neither
   if fs.is_dir(folder)
@@ -87,7 +110,8 @@ have_python = (python_dep.found() and get_option('b_sanitize') == 'none' and
                cc.check_header('Python.h', dependencies: python_dep))
 if have_python
   python_core_deps = [python_dep.partial_dependency(compile_args: true), gpvm3_dep, pvm3_dep,
-                      publish_dep, system_dep, tenant_dep, seat_dep]
+                      publish_dep, system_dep, tenant_dep, seat_dep,
+                      declare_dependency(link_args: '-Wl,-rpath,' + origin / '../../stage/lib')]
   python_core_needs = []
   subdir('python/pvm')
   alias_target('python-package', python_targets)

@@ -27,8 +27,8 @@ ROWS: list[tuple[str, int, dict[str, str]]] = [
 def compile_network(build: Any, program: pathlib.Path) -> None:
     """One program serves all builds, since each machine names its own libraries."""
     subprocess.run(["cc", "-O2", "-D_GNU_SOURCE", "-I", build.include, "-o", program,
-                    HERE / "network.c", HERE / "world_pvm.c", "-L", build.lib, "-L",
-                    build.lib.parent / "libgpvm", "-lgpvm3", "-lpvm3"], check=True)
+                    HERE / "network.c", HERE / "world_pvm.c", "-L", build.lib, "-lgpvm3",
+                    "-lpvm3"], check=True)
 
 
 def measure(build: Any, command: list[object], environment: dict[str, str]) -> float:

@@ -348,7 +348,7 @@ class Pvm(Contestant):
     def program(self, source, *more):
         lib = self.tree.lib if not self.tree.missing() else self.build.lib
         return self.compile(source, [source + ".c", *more], f"-I{self.tree.include}", f"-L{lib}",
-                            f"-L{lib.parent}/libgpvm", "-lgpvm3", "-lpvm3")
+                            "-lgpvm3", "-lpvm3")
 
     def patterns(self):
         return self.program("patterns", "collectives.c", "world_pvm.c")
@@ -505,18 +505,9 @@ class Ours(Pvm):
     def absent(self):
         return self.build.missing()
 
-    def libraries(self):
-        """As in an installation, the loader finds all of them in one folder."""
-        folder = self.work / "lib"
-        if not folder.exists():
-            folder.mkdir()
-            for path in self.build.lib.parent.glob("lib*pvm/*.so*"):
-                (folder / path.name).symlink_to(path)
-        return str(folder)
-
     @contextlib.contextmanager
     def machine(self, hosts=1):
-        with pvmtest.Machine(self.build, {"LD_LIBRARY_PATH": self.libraries()}) as machine:
+        with pvmtest.Machine(self.build) as machine:
             hostfile = machine.tmp / "hosts"
             hostfile.write_text("local\n" * (hosts - 1))
             machine.start(str(hostfile))

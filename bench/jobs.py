@@ -163,7 +163,7 @@ def main() -> None:
     parser.add_argument("--pipe", type=int, nargs="?", const=2000, metavar="MB",
                         help="compare the bytes a second of --pipe")
     arguments = parser.parse_args()
-    pvm = str(arguments.build.resolve() / "src/console/pvm")
+    pvm = str(arguments.build.resolve() / "stage/bin/pvm")
     conditions = page.conditions()
     with private_folder() as folder:
         if arguments.million:

@@ -33,8 +33,7 @@ def values(text: str) -> dict[str, float]:
 
 def compile_pvm(build: Any, folder: pathlib.Path) -> pathlib.Path:
     subprocess.run(["cc", "-O2", f"-I{page.ROOT}/include", SOURCE, "-o", folder / "with_pvm",
-                    f"-L{build.lib}", f"-L{build.lib.parent}/libgpvm", "-lgpvm3", "-lpvm3"],
-                   check=True)
+                    f"-L{build.lib}", "-lgpvm3", "-lpvm3"], check=True)
     return folder / "with_pvm"
 
 

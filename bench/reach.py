@@ -51,10 +51,10 @@ class Bench:
     queue: float  # of the delay line, in round trips
 
     def compile(self, build: Any) -> None:
-        libraries = [f"-L{build.lib}", f"-L{build.lib.parent}/libgpvm", "-lgpvm3", "-lpvm3"]
+        libraries = [f"-L{build.lib}", "-lgpvm3", "-lpvm3"]
         for name, words in (("line", ["line.c"]),
                             ("pvm", ["reach.c", "world_pvm.c", f"-I{build.include}", *libraries,
-                                     f"-Wl,-rpath,{build.lib}:{build.lib.parent}/libgpvm"]),
+                                     f"-Wl,-rpath,{build.lib}"]),
                             ("tcp", ["reach.c", "world_tcp.c", f"-I{build.source}/src", "-ldl"]),
                             ("small.so", ["small_buffer.c", "-shared", "-fPIC"])):
             run(["cc", *COMPILER, "-o", self.folder / name, *words], cwd=HERE)

@@ -17,10 +17,11 @@ from pathlib import Path
 LEFT_OUT = "python/", "tests/", "bench/", "examples/", "docs/", "tools/", "."
 NEEDED = r"tests/abi/.*\.symbols|docs/python\.md"
 IS_LINUX = sys.platform == "linux"
-SHARED, ORIGIN = (".3.dylib", "@loader_path") if sys.platform == "darwin" else (".so.3", "$ORIGIN")
-FILES = {"bin/pvmd": "src/pvmd", "bin/pvm": "src/console", "lib/libpvm3" + SHARED: "src/libpvm",
-         "lib/libpvm3seal.so": "src/libpvm", "lib/libgpvm3" + SHARED: "src/libgpvm",
-         "lib/libpvmjobs.a": "src/publish", "bin/pvm-run": "src/run"}
+SHARED = ".3.dylib" if sys.platform == "darwin" else ".so.3"
+# Each file of the wheel, by the target that stages it.
+FILES = {"pvmd": "bin/pvmd", "pvm": "bin/pvm", "pvm-run": "bin/pvm-run",
+         "libpvm3": "lib/libpvm3" + SHARED, "libgpvm3": "lib/libgpvm3" + SHARED,
+         "libpvm3seal": "lib/pvm3/libpvm3seal.so", "libpvmjobs.a": "lib/libpvmjobs.a"}
 NOT_FOREIGN = r"ld|lib(c|m|dl|rt|pthread|util|resolv|gcc_s|g?pvm3)\."
 
 
@@ -39,15 +40,10 @@ def copy_source(source: Path) -> None:
 def compile_pvm(source: Path, build: Path) -> None:
     options = ("-Ddebug=false", "-Dtests=false", "-Ddaemon=enabled", "-Dfabric=disabled",
                "-Dfortran=disabled")
-    environment = dict(os.environ)
-    if not IS_LINUX:
-        environment["LDFLAGS"] = f"{os.environ.get('LDFLAGS', '')} -Wl,-rpath,{ORIGIN}/../lib"
-    if subprocess.call(["meson", "setup", build, source, *options], env=environment):
+    if subprocess.call(["meson", "setup", build, source, *options]):
         sys.exit("PVM needs a C compiler, pkg-config, libuv and OpenSSL 3; on Debian and Ubuntu: "
                  "apt-get install gcc pkg-config libuv1-dev libssl-dev libedit-dev")
-    targets = [os.path.relpath((build / folder / Path(name).name).resolve(), build.resolve())
-               for name, folder in FILES.items()]
-    subprocess.check_call(["ninja", "-C", build, *targets])
+    subprocess.check_call(["ninja", "-C", build, *(name + ".staged" for name in FILES)])
 
 
 def copy_licence(library: str, folder: Path) -> None:
@@ -85,8 +81,9 @@ def make_runtime(build: Path, target: Path) -> None:
     shutil.rmtree(target, ignore_errors=True)
     for folder in "bin", "lib", "licenses":
         (target / folder).mkdir(parents=True)
-    for name, folder in FILES.items():
-        shutil.copy(build / folder / Path(name).name, target / name)
+    for staged in FILES.values():
+        name = staged.replace("/pvm3/", "/")
+        shutil.copy(build / "stage" / staged, target / name)
         if not IS_LINUX:
             continue
         output_of("strip", "--strip-unneeded", target / name)

@@ -45,8 +45,8 @@ def fortran_differences(texts):
 
 def exported():
     """pvm_ functions of the built libraries, or None when they are not built."""
-    build = pathlib.Path(os.environ.get("PVM_TEST_BUILD", "build"), "src")
-    libraries = [build / "libpvm/libpvm3.so.3", build / "libgpvm/libgpvm3.so.3"]
+    build = pathlib.Path(os.environ.get("PVM_TEST_BUILD", "build"), "stage", "lib")
+    libraries = [build / "libpvm3.so.3", build / "libgpvm3.so.3"]
     if not all(library.exists() for library in libraries) or not shutil.which("nm"):
         return None
     table = subprocess.run(["nm", "-D", "--defined-only"] + [str(p) for p in libraries],

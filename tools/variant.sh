@@ -43,7 +43,7 @@ generic)
     tools/setup.sh "$build-O0" -Dplatform=generic -Doptimization=0 -Ddebug=false -Dtests=false
     tools/compile.py "$build-O0"
     setup -Dplatform=generic
-    tools/compile.py "$plain" src/pvmd/pvmd src/console/pvm tests/system/releases
+    tools/compile.py "$plain" pvmd.staged pvm.staged libpvm3.staged tests/system/releases
     # shellcheck disable=SC2046 # a list of options
     [ $# -gt 0 ] || set -- $(printf ' --suite %s' unit xport kill abi conformance debian \
         system python generic)

@@ -68,8 +68,7 @@ def _ask_cache(host: str, code: str, *args: str) -> tuple[bool, str]:
 
 def _own_daemon() -> str:
     folder = os.path.dirname(os.path.realpath(_core.library_path()))
-    paths = (os.path.normpath(f"{folder}/{place}/pvmd")
-             for place in ("../pvmd", "../bin", "../../bin"))
+    paths = (os.path.normpath(f"{folder}/{place}/pvmd") for place in ("../bin", "../../bin"))
     return next(filter(os.path.isfile, paths), "pvmd")
 
 

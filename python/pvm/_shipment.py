@@ -140,8 +140,7 @@ def binaries() -> list[Entry]:
     entries = [_stripped("pvm/" + os.path.basename(_core.__file__), _core.__file__)]
     suffix = ".3.dylib" if sys.platform == "darwin" else ".so.3"
     for name in "libgpvm3" + suffix, "libpvm3" + suffix:
-        paths = [f"{folder}/{name}"
-                 for folder in (f"{HERE}/{LIBRARIES}", loaded, loaded + "/../libgpvm")]
+        paths = [f"{folder}/{name}" for folder in (f"{HERE}/{LIBRARIES}", loaded)]
         entries.append(_stripped(f"pvm/{LIBRARIES}/{name}",
                                  next(filter(os.path.exists, paths), paths[1])))
     return entries

@@ -12,17 +12,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Tries an installation, a build folder, and then PATH. Some systems know the path of a program
- * only from its first word. */
+/* Looks beside this program, and then in PATH. Some systems know the path of a program only from
+ * its first word. */
 static void exec_helper(char **words, bool needs_own_path)
 {
-    static const char *const places[] = {"", "../run/", "../web/"};
     char self[4096] = "", path[4096];
     self_program(self, sizeof(self));
     const char *slash = strrchr(self, '/');
     char *name = words[0];
-    for (size_t i = 0; slash && i < ARRAY_LEN(places); i++) {
-        str_format(path, sizeof(path), "%.*s/%s%s", (int)(slash - self), self, places[i], name);
+    if (slash) {
+        str_format(path, sizeof(path), "%.*s/%s", (int)(slash - self), self, name);
         words[0] = needs_own_path ? path : name;
         execv(path, words);
     }

@@ -69,20 +69,19 @@ module_options = {'link_args': is_darwin ? '-Wl,-exported_symbol,_pvm_*' : '-Wl,
 modules = []
 # The ciphers, loaded for the first direct TCP route.
 if have_crypto
-  shared_module('pvm3seal', files('../crypto/module.c'), include_directories: src_inc,
-                dependencies: crypto_dep, kwargs: module_options)
-  modules += 'libpvm3seal.so'
+  modules += shared_module('pvm3seal', files('../crypto/module.c'), dependencies: crypto_dep,
+                           kwargs: module_options)
 endif
 # The libfabric endpoint, loaded for the first fabric route.
 if have_fabric
-  shared_module('pvm3fabric', files('../ofi/ofi.c'), include_directories: src_inc, c_args: os_args,
-                dependencies: [base_dep, libfabric_dep], gnu_symbol_visibility: 'hidden',
-                kwargs: module_options)
-  modules += 'libpvm3fabric.so'
+  modules += shared_module('pvm3fabric', files('../ofi/ofi.c'), include_directories: src_inc,
+                           c_args: os_args, dependencies: [base_dep, libfabric_dep],
+                           gnu_symbol_visibility: 'hidden', kwargs: module_options)
 endif
 # Programs that were linked with the archive of 0.1.0 look for them beside the libraries. That
 # release had no packages.
-foreach name : get_option('installed_by') == '' ? modules : []
+foreach module : get_option('installed_by') == '' ? modules : []
+  name = 'lib@0@.so'.format(module.name())
   install_symlink(name, install_dir: get_option('libdir'), pointing_to: 'pvm3' / name)
 endforeach
 install_headers('../../include/pvm3.h', '../../include/fpvm3.h', '../../include/pvmproto.h',

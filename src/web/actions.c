@@ -15,15 +15,14 @@
 
 enum { OUTPUT_BYTES_MAX = 1 << 20, PATH_BYTES = 4096 };
 
-/* Tries an installation, a build folder, and then PATH. */
+/* Looks beside this program, and then in PATH. */
 static void find_console(char path[PATH_BYTES])
 {
-    static const char *const places[] = {"pvm", "../console/pvm"};
     char self[PATH_BYTES] = "";
     self_program(self, sizeof(self));
     const char *slash = strrchr(self, '/');
-    for (size_t i = 0; slash && i < ARRAY_LEN(places); i++) {
-        str_format(path, PATH_BYTES, "%.*s/%s", (int)(slash - self), self, places[i]);
+    if (slash) {
+        str_format(path, PATH_BYTES, "%.*s/pvm", (int)(slash - self), self);
         if (access(path, X_OK) == 0)
             return;
     }

@@ -49,7 +49,7 @@ def python(tap, machine):
 
 def web(tap, machine):
     name = "pvm web serves its page"
-    if not (machine.build.folder / "src/web/pvmweb").exists():
+    if not (machine.build.bin / "pvmweb").exists():
         tap.skip(name, "libmicrohttpd is not installed")
         return
     with tap.story(name):

@@ -55,11 +55,6 @@ class Side:
         self.module = None  # where pvm3.mod is, which serves Fortran programs of both sides
         self.group_server = None  # a program that the daemon is to find, where groups need one
 
-    def libs(self):
-        """Where the libraries are; in a build folder each has its own."""
-        beside = [self.lib.parent / name for name in ("libgpvm", "libfpvm")]
-        return [str(path) for path in [self.lib] + beside if path.exists()]
-
     def compiler(self, include_here):
         """Without optimisation: compiling costs more than running."""
         return [os.environ.get("CC", "cc"), "-std=gnu11", "-pipe", "-Wall", "-Wextra",
@@ -75,7 +70,7 @@ class Side:
 
     def command(self, source, target, include_here):
         """How a program is compiled, as its user would do it."""
-        libraries = ["-L" + path for path in self.libs()] + ["-Wl,-rpath," + ":".join(self.libs())]
+        libraries = ["-L%s" % self.lib, "-Wl,-rpath,%s" % self.lib]
         libraries += ["-Wl,--as-needed", "-lgpvm3", "-lpvm3"]
         if source.suffix == ".c":
             return [*self.compiler(include_here), str(source), "-o", str(target), *libraries]
@@ -122,7 +117,7 @@ class Side:
                 k.startswith("PVM_TEST_")}
         keep.update(HOME=str(tmp), LANG="C", LC_ALL="C", PVM_TMP=str(tmp), PVM_VMID=vmid,
                     PVM_ALLOW_ROOT="1", PVM_PATH=str(self.bin), PVM_DPATH=str(self.pvmd),
-                    LD_LIBRARY_PATH=":".join(self.libs()))
+                    LD_LIBRARY_PATH=str(self.lib))
         return keep
 
 
@@ -148,8 +143,8 @@ def ours(tree, include, lib, pvmd, build):
     """Our side: from a build folder or from the paths that are given; None without either."""
     source = pathlib.Path(__file__).resolve().parent.parent.parent
     if tree:
-        lib = lib or pathlib.Path(tree) / "src" / "libpvm"
-        pvmd = pvmd or pathlib.Path(tree) / "src" / "pvmd" / "pvmd"
+        lib = lib or pathlib.Path(tree) / "stage" / "lib"
+        pvmd = pvmd or pathlib.Path(tree) / "stage" / "bin" / "pvmd"
     if not (lib and pvmd):
         return None
     for path in (pathlib.Path(lib) / "libpvm3.so.3", pathlib.Path(pvmd)):

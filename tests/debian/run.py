@@ -54,7 +54,7 @@ def cannot_run(side, programs):
             return "%s is not installed" % PACKAGES.get(name, name)
         linked = subprocess.run(["ldd", str(path)], stdout=subprocess.PIPE,
                                 stderr=subprocess.DEVNULL, text=True,
-                                env=dict(os.environ, LD_LIBRARY_PATH=":".join(side.libs()))).stdout
+                                env=dict(os.environ, LD_LIBRARY_PATH=str(side.lib))).stdout
         missing = re.findall(r"(\S+) => not found", linked)
         if missing:
             return "%s needs %s" % (name, ", ".join(missing))

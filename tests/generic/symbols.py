@@ -32,7 +32,7 @@ def main():
         input=source)))
     tap.ok("openat" in known and not known & {"pipe2", "syscall", "madvise"},
            "the headers show POSIX alone")
-    for path in sorted([*build.folder.glob("src/*/*"), *build.folder.glob("python/pvm/*.so")]):
+    for path in sorted([*build.stage.rglob("*"), *build.folder.glob("python/pvm/*.so")]):
         if path.is_symlink() or not path.is_file() or path.read_bytes()[:4] != b"\x7fELF":
             continue
         # Names that begin with _ belong to the compiler, or stand behind a macro.

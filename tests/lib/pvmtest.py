@@ -62,9 +62,9 @@ class Build:
     def __init__(self, folder=None):
         self.folder = pathlib.Path(folder or os.environ.get("PVM_TEST_BUILD", "build")).resolve()
         self.source = pathlib.Path(__file__).resolve().parent.parent.parent
-        self.pvmd = self.folder / "src" / "pvmd" / "pvmd"
-        self.pvm = self.folder / "src" / "console" / "pvm"
-        self.lib = self.folder / "src" / "libpvm"
+        self.stage = self.folder / "stage"  # laid out as an installation
+        self.bin, self.lib = self.stage / "bin", self.stage / "lib"
+        self.pvmd, self.pvm = self.bin / "pvmd", self.bin / "pvm"
         self.include = self.source / "include"
         self.examples = self.folder / "examples"
         self.helpers = self.folder / "tests" / "system"
@@ -211,7 +211,7 @@ class Machine:
         keep.update(
             HOME=str(self.tmp), PVM_TMP=str(self.tmp), PVM_VMID=self.vmid, PVM_ALLOW_ROOT="1",
             PVM_DPATH=str(build.pvmd), LC_ALL="C", PVM_PATIENCE=str(PATIENCE),
-            LD_LIBRARY_PATH="%s:%s" % (build.lib, build.lib.parent / "libgpvm"),
+            LD_LIBRARY_PATH=str(build.lib),
             PVM_PATH=":".join(str(p) for p in (build.helpers, build.examples)))
         keep.update(environment or {})
         self.env = keep

@@ -46,6 +46,19 @@ def missing(build, release):
     return None
 
 
+def stage(old):
+    """These releases look for their parts in the build folder, so their stage is made of links."""
+    old.bin.mkdir(parents=True)
+    old.lib.mkdir()
+    for target in TARGETS:
+        path = old.folder / target
+        if not path.name.startswith("lib"):
+            (old.bin / path.name).symlink_to(path)
+    for path in old.folder.glob("src/lib*pvm/lib*pvm3*"):
+        if path.is_file():
+            (old.lib / path.name).symlink_to(path)
+
+
 def make(build, release):
     """A Build of |release| with the TARGETS, not optimised. Its libraries believe that they are
     installed in |prefix|, which does not exist."""
@@ -53,7 +66,8 @@ def make(build, release):
     old = pvmtest.Build(source / "build")
     old.source, old.include = source, source / "include"
     old.prefix = source / "prefix"
-    if (source / "built").exists() and (source / "built").read_text() == str(old.prefix):
+    if old.stage.exists() and (source / "built").exists() and (
+            source / "built").read_text() == str(old.prefix):
         return old
     shutil.rmtree(source, ignore_errors=True)
     source.mkdir(parents=True)
@@ -62,5 +76,6 @@ def make(build, release):
          "-Dwerror=false", "-Dfortran=disabled", "-Dfabric=disabled", "--prefix", old.prefix,
          "--libdir", "lib"])
     run(["ninja", "-C", old.folder] + TARGETS)
+    stage(old)
     (source / "built").write_text(str(old.prefix))
     return old

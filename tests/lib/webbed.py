@@ -34,7 +34,7 @@ NEXT_TEXT = """const [selector, known, answer] = arguments;
 
 def require_build():
     build = pvmtest.require_build()
-    if not (build.folder / "src/web/pvmweb").exists():
+    if not (build.bin / "pvmweb").exists():
         pvmtest.skip_all("pvmweb is not built: it needs libmicrohttpd")
     pvmtest.end_on_signals()
     return build

@@ -91,7 +91,7 @@ class Sandbox(pvmtest.Machine):
 
     def compile(self, source, compiler="cc", *libraries):
         """A program in the current folder. It needs no file of the build folder to run."""
-        archives = [self.build.folder / "src" / name for name in (*libraries, "libpvm/libpvm3.a")]
+        archives = [self.build.lib / name for name in (*libraries, "libpvm3.a")]
         subprocess.run([*compiler.split(), "-I", self.build.include, HERE / source, *archives, "-o",
                         self.tmp / pathlib.Path(source).stem], check=True)
 

@@ -99,8 +99,8 @@ def test_every_type_goes_to_c_and_fortran(vm, language):
         vm.compile("types_c.c")
         dtypes += "l u2 u4 L".split()
     elif shutil.which("gfortran"):
-        vm.compile("types_f.f90", "gfortran -w -fallow-argument-mismatch", "libfpvm/libfpvm3.a",
-                   "libgpvm/libgpvm3.a")
+        vm.compile("types_f.f90", "gfortran -w -fallow-argument-mismatch", "libfpvm3.a",
+                   "libgpvm3.a")
     else:
         pytest.skip("gfortran is not installed")
     last = {"i": -7, "u": 20000, "f": 0.25, "c": 1 - 2j}

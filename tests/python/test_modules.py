@@ -200,7 +200,7 @@ def test_a_job_that_an_earlier_release_began(box):
     path = box.env["PYTHONPATH"]
     box.env.update(PYTHONPATH=str(box.tmp / "old"),
                    PYTHONWARNINGS="ignore:The global interpreter lock",  # free-threaded Pythons
-                   LD_LIBRARY_PATH=f"{box.build.lib}:{box.build.lib.parent}/libgpvm")
+                   LD_LIBRARY_PATH=str(box.build.lib))
     box.start()
     client, lines = box.background(OLD_JOB)
     assert lines.next() == "True"

@@ -125,13 +125,11 @@ def test_source_package_to_complete_wheel(box, checkout, pytestconfig):
 
 @builds_packages
 def test_git_url_with_an_installed_pvm(box, checkout):
-    for folder, patterns in {
-            "bin": ["src/pvmd/pvmd"], "lib/pkgconfig": ["packaging/pvm3.pc"],
-            "lib": ["src/lib*/lib*pvm3*.so", "src/lib*/*.so.3", "src/*/libpvmjobs.a"]}.items():
-        os.makedirs(f"prefix/{folder}", exist_ok=True)
-        for path in (path for pattern in patterns for path in box.build.folder.glob(pattern)):
-            if path.exists():
-                shutil.copy(path, f"prefix/{folder}")
+    shutil.copytree(box.build.lib, "prefix/lib", symlinks=True)
+    for path, folder in ((box.build.pvmd, "prefix/bin"),
+                         (box.build.folder / "packaging/pvm3.pc", "prefix/lib/pkgconfig")):
+        os.mkdir(folder)
+        shutil.copy(path, folder)
     shutil.copytree(box.build.include, "prefix/include")
     os.environ["PKG_CONFIG_PATH"] = str(box.tmp / "prefix/lib/pkgconfig")
     run(sys.executable, "-m", "venv", "--without-pip", "--system-site-packages", "env")

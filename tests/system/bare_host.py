@@ -136,7 +136,7 @@ def main():
             host = BareHost(bed)
             if not archive:
                 host.add_system_libraries(build.pvmd)
-                host.add_system_libraries(build.folder / "src" / "run" / "pvm-run")
+                host.add_system_libraries(build.bin / "pvm-run")
             stories(tap, machine.start(), host)
     return tap.done()
 

@@ -19,7 +19,7 @@ import time
 DEADLINE_S = 60
 ORIGINAL = '/usr/bin/pvm'
 CONSOLE = os.environ.get('PVM_TEST_CONSOLE',
-                         os.path.join(os.environ.get('PVM_TEST_BUILD', '.'), 'src/console/pvm'))
+                         os.path.join(os.environ.get('PVM_TEST_BUILD', '.'), 'stage/bin/pvm'))
 _count = 0
 _failed = 0
 

@@ -37,7 +37,7 @@ def with_fewer_rays(build, folder):
     """A build folder whose picture costs a sixteenth of the time."""
     program = folder / "examples" / "picture"
     program.parent.mkdir(parents=True)
-    (folder / "src").symlink_to(build.folder / "src")
+    (folder / "stage").symlink_to(build.stage)
     program.write_text('#!/bin/sh\nexec %s -q 9 "$@"\n' %
                        shlex.quote(str(build.examples / "picture")))
     program.chmod(0o755)

@@ -12,13 +12,12 @@ def install(build, prefix):
     its daemon. Returns the folder of the files that travel."""
     folder = prefix / "lib" / "pvm3" / "agent"
     libraries = folder / ("lib-" + PROCESSOR)
-    source = build.folder / "src"
     files = {prefix / "bin" / "pvmd": build.pvmd,
              folder / ("pvmd-" + PROCESSOR): build.pvmd,
-             folder / ("pvm-run-" + PROCESSOR): source / "run" / "pvm-run",
+             folder / ("pvm-run-" + PROCESSOR): build.bin / "pvm-run",
              libraries / "libpvm3.so.3": build.lib / "libpvm3.so.3",
-             libraries / "libgpvm3.so.3": source / "libgpvm" / "libgpvm3.so.3",
-             libraries / "pvm3" / "libpvm3seal.so": next(source.rglob("libpvm3seal.so"))}
+             libraries / "libgpvm3.so.3": build.lib / "libgpvm3.so.3",
+             libraries / "pvm3" / "libpvm3seal.so": build.lib / "pvm3" / "libpvm3seal.so"}
     for target, original in files.items():
         target.parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(original, target)

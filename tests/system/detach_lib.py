@@ -46,7 +46,6 @@ def expect_no_process(desk):
 
 def prepare(desk):
     """`./mark NAME` is `./hold NAME` that notes each start in the file `starts`."""
-    desk.env["PATH"] = "%s:%s" % (desk.build.pvm.parent.parent / "run", desk.env["PATH"])
     desk.script("mark", 'echo "$1" >>starts; echo "begin $1"; exec ./hold "$1"')
     return desk
 

@@ -106,7 +106,7 @@ def furnish(machine):
         (work / name).write_bytes(text)
         (work / name).chmod(0o755)
     (work / 'wrong').symlink_to(BUILD / 'tests/system/mistakes')
-    folders = [os.path.dirname(CONSOLE), BUILD / 'src/tracer', work, machine.environment['PATH']]
+    folders = [os.path.dirname(CONSOLE), work, machine.environment['PATH']]
     machine.environment['PATH'] = ':'.join(map(str, folders))
     machine.environment.pop('PVM_PATH', None)
 

@@ -41,8 +41,8 @@ def write_script(path, text):
 
 def link(old, program, suffix, *flags, source="releases.c"):
     releases.run(["cc", HERE / source, "-I", old.include, "-o", program,
-                  old.lib.parent / "libgpvm" / ("libgpvm3" + suffix),
-                  old.lib / ("libpvm3" + suffix), "-lm", "-pthread", "-ldl", *flags])
+                  old.lib / ("libgpvm3" + suffix), old.lib / ("libpvm3" + suffix),
+                  "-lm", "-pthread", "-ldl", *flags])
 
 
 class Sides:
@@ -53,9 +53,8 @@ class Sides:
         self.old = old = releases.make(new, release)
         self.program = new.helpers / "releases"
         self.shared, self.static = old.folder / "releases-shared", old.folder / "releases-static"
-        groups = old.lib.parent / "libgpvm"
         for program, suffix in (self.shared, ".so"), (self.static, ".a"):
-            link(old, program, suffix, "-Wl,-rpath,%s:%s" % (old.lib, groups))
+            link(old, program, suffix, "-Wl,-rpath,%s" % old.lib)
         header = (new.source / "src/wire/msgs.h").read_text()
         self.level = int(re.search(r"PROTOCOL_DAEMON_VERSION = (\d+)", header)[1])
         self.name = releases.run([new.pvmd, "--version"]).decode().split()[1].rstrip(",")
@@ -305,14 +304,14 @@ def trace_file(sides):
     with Machine(sides, "old") as machine:
         machine.begin()
         path = machine.tmp / "trace"
-        tracer = machine.popen([sides.old.folder / "src/tracer/tracer", "-T", path],
+        tracer = machine.popen([sides.old.bin / "tracer", "-T", path],
                                stdin=subprocess.PIPE)
         pvmtest.wait_until(lambda: "TRACER" in machine.pvm("old0", "names").out, "it registers")
         machine.talk("old0", sides.shared, sides.static)
         pvmtest.wait_until(lambda: "releases-shared" in path.read_text(), "its spawn is written")
         tracer.terminate()
         tracer.communicate(timeout=LIMIT_S)
-        out = machine.on("old0", sides.new.folder / "src/tracer/trcsort", path).out
+        out = machine.on("old0", sides.new.bin / "trcsort", path).out
         assert "releases-shared" in out, out
 
 

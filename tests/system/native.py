@@ -99,8 +99,7 @@ def settings_for(build, provider, more):
     settings = {"PVM_SHM_LIMIT": "0", "PVM_FABRIC": provider, "FI_TCP_IFACE": "lo",
                 # As tasks on nodes have it.
                 "FI_OFI_RXM_EAGER_LIMIT": "131072", "FI_OFI_RXM_ENABLE_PASSTHRU": "1",
-                "FI_NET_IFACE": "lo", "LD_LIBRARY_PATH": "%s:%s:%s" % (
-                    nodes, build.lib, build.lib.parent / "libgpvm")}
+                "FI_NET_IFACE": "lo", "LD_LIBRARY_PATH": "%s:%s" % (nodes, build.lib)}
     settings.update(NEVER_SILENT, LANDINGS=str(LANDINGS), **more)
     settings.update(for_libfabric(*[nodes / "libone_piece.so"] * ("ONE_PIECE" in more)))
     if settings["LD_LIBRARY_PATH"] == "alone":

@@ -41,7 +41,7 @@ class User:
     def on(self, host, line):
         """Only for this does a server get a console."""
         build = self.site.machine.build
-        self.bed.copy(build.pvm, build.pvm.parent / "../run/pvm-run", build.lib / "libpvm3.so.3")
+        self.bed.copy(build.pvm, build.bin / "pvm-run", build.lib / "libpvm3.so.3")
         return self.bed.sh(host, "PATH=%s PVM_VMID=%s LD_LIBRARY_PATH=%s PVM_ALLOW_ROOT=1 %s"
                            % (self.path, self.site.machine.vmid, build.lib, line))
 

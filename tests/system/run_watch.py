@@ -209,13 +209,13 @@ def archive(desk):
         raise Skip("it needs cc and a build without sanitizers")
     source = desk.build.source
     for call, libraries in (("", ""), ("&& pvmjobs_run_open(q, &(struct pvmjobs_run_config){0})",
-                                       "-L%s/src/libpvm -lpvm3" % desk.build.folder)):
+                                       "-lpvm3")):
         (desk.tmp / "a.c").write_text(
             "#include <pvmjobs.h>\nint main(void) {\n"
             "struct pvmjobs *q = pvmjobs_create(&(struct pvmjobs_config){0});\n"
             "return !(q %s); }\n" % call)
-        desk.sh("cc -I%s/include a.c -L%s/src/publish -lpvmjobs %s && LD_LIBRARY_PATH=%s ./a.out" %
-                (source, desk.build.folder, libraries, desk.build.folder / "src/libpvm"))
+        desk.sh("cc -I%s/include a.c -L%s -lpvmjobs %s && LD_LIBRARY_PATH=%s ./a.out" %
+                (source, desk.build.lib, libraries, desk.build.lib))
 
 
 if __name__ == "__main__":

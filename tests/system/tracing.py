@@ -74,7 +74,7 @@ def ends(machine):
 
 def tracer(machine):
     path = machine.tmp / "trace"
-    child = machine.popen([machine.build.folder / "src/tracer/tracer", "-T", path, "-O", "out"],
+    child = machine.popen([machine.build.bin / "tracer", "-T", path, "-O", "out"],
                           stdin=subprocess.PIPE)
     lines = Lines(child)
 
@@ -107,18 +107,18 @@ def tracer(machine):
     wait_until(lambda: path.read_text().count('"timing(0)" {') >= 2, "times are told at the end")
     out, err = child.communicate(b"quit\n", timeout=STEP_LIMIT_S)
     expect(child.returncode == 0 and not err, err)
-    ordered = machine.run([machine.build.folder / "src/tracer/trcsort", path])
+    ordered = machine.run([machine.build.bin / "trcsort", path])
     events = re.findall(r'^"[^"]+" { (\d+), (\d+)', ordered.out, re.M)
     times = [(int(seconds), int(microseconds)) for seconds, microseconds in events]
     expect(ordered.status == 0 and times == sorted(times), "trcsort sorts")
     expect(len(times) == len(re.findall(r'^"[^"]+" { ', path.read_text(), re.M)), "all of them")
-    again = machine.run([machine.build.folder / "src/tracer/tracer", "-T", path])
+    again = machine.run([machine.build.bin / "tracer", "-T", path])
     expect(again.status == 1 and "File exists" in again.err, "no trace file is written over")
 
 
 def tracer_without_input(machine):
     """As under cron. It halts the machine."""
-    child = machine.popen([machine.build.folder / "src/tracer/tracer", "-T", "idle", "full"],
+    child = machine.popen([machine.build.bin / "tracer", "-T", "idle", "full"],
                           stdin=subprocess.DEVNULL)
     expect("writes" in Lines(child).next(), "it begins")
     wait_until(lambda: all(is_asleep(child.pid) for _ in range(1000)), "it sleeps")

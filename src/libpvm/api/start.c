@@ -54,8 +54,8 @@ static bool try_path(char *path, const char *directory, const char *rest)
 
 static bool beside(char *path, const char *file)
 {
-    static const char *const places[] = {"/pvmd", "/../pvmd/pvmd", "/../bin/pvmd",
-                                         "/../../bin/pvmd", "/../lib/pvmd"};
+    static const char *const places[] = {"/pvmd", "/../bin/pvmd", "/../../bin/pvmd",
+                                         "/../lib/pvmd"};
     char directory[PATH_MAX];
     if (str_copy(directory, sizeof(directory), file) < 0)
         return false;

@@ -93,15 +93,9 @@ static bool name_own_processor(char name[BUNDLE_PROCESSOR_BYTES])
 
 static bool find_own(const struct making *making, size_t member, char path[PATH_MAX])
 {
-    /* Those of an installation, a wheel and a build folder. */
-    static const char *const folders[] = {"",
-                                          PVM_LIBDIR_FROM_BIN "/pvm3/",
-                                          PVM_LIBDIR_FROM_BIN "/",
-                                          "../lib/",
-                                          "../run/",
-                                          "../libpvm/",
-                                          "../libgpvm/",
-                                          "../libfpvm/"};
+    /* Those of an installation and a wheel. */
+    static const char *const folders[] = {"", PVM_LIBDIR_FROM_BIN "/pvm3/", PVM_LIBDIR_FROM_BIN "/",
+                                          "../lib/"};
     const char *unpacked = bundle_members[member].unpacked, *slash = strrchr(unpacked, '/');
     char name[PATH_MAX];
     if (member == 0)

@@ -23,8 +23,8 @@ bool daemon_owes_flush(const struct daemon *daemon)
     return clock_now_ns() - daemon->flushed_ns > FLUSH_EVERY_NS;
 }
 
-/* The worker of `pvm run` is also looked for beside this program, installed or in a build folder,
- * because the spawner cannot know where each host has PVM. */
+/* The worker of `pvm run` is also looked for beside this program, because the spawner cannot know
+ * where each host has PVM. */
 const char *daemon_search(const struct daemon *daemon, const char *file, bool is_for_node)
 {
     static char extended[4 * CHILD_PATH_BYTES];
@@ -32,8 +32,7 @@ const char *daemon_search(const struct daemon *daemon, const char *file, bool is
     const char *self = daemon->own_path, *slash = strrchr(self, '/');
     if (!slash || !file || !str_equal(file, "pvm-run"))
         return search;
-    str_format(extended, sizeof(extended), "%s:%.*s:%.*s/../run", search, (int)(slash - self), self,
-               (int)(slash - self), self);
+    str_format(extended, sizeof(extended), "%s:%.*s", search, (int)(slash - self), self);
     return extended;
 }
 
