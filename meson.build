@@ -16,12 +16,11 @@ if get_option('fuzz') # so that libFuzzer sees which paths an input takes in the
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
 
-src_inc = include_directories('src')
 pub_inc = include_directories('include')
 system_name = host_machine.system()
 is_darwin = system_name == 'darwin'
 is_bsd = system_name in ['dragonfly', 'freebsd', 'netbsd', 'openbsd']
-platform = get_option('platform') # the folder in src/system that goes before posix/
+platform = get_option('platform') # the folder in src/common/system that goes before posix/
 if platform == 'auto'
   platform = {'linux': 'linux', 'darwin': 'darwin', 'freebsd': 'bsd',
               'netbsd': 'bsd'}.get(system_name, 'generic')
@@ -35,7 +34,7 @@ elif platform == 'linux'
   os_args = ['-D_GNU_SOURCE', '-DPLATFORM_LINUX=1']
   glibc_minor = cc.get_define('__GLIBC_MINOR__', prefix: '#include <unistd.h>')
   if glibc_minor != '' and glibc_minor.to_int() < 34
-    old_libc = meson.current_source_dir() / 'src/system/linux/old_libc'
+    old_libc = meson.current_source_dir() / 'src/common/system/linux/old_libc'
     os_args += ['-idirafter' + old_libc, '-include' + old_libc / 'missing.h']
   endif
 elif host_machine.system() == 'linux' # for dladdr(); tests/generic/symbols.py limits the calls
@@ -61,7 +60,7 @@ if is_static
   program_options += {
     'link_args': ['-static-pie', '-Wl,--gc-sections',
                   '-Wl,--wrap=dlopen,--wrap=getaddrinfo,--wrap=getpwuid'],
-    'link_whole': static_library('static_libc', 'src/system/linux/static_libc.c',
+    'link_whole': static_library('static_libc', 'src/common/system/linux/static_libc.c',
                                  c_args: ['-D_GNU_SOURCE', '-ffunction-sections'])}
 endif
 own_library = {'install_rpath': origin / '..' / get_option('libdir'),

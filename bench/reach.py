@@ -55,7 +55,8 @@ class Bench:
         for name, words in (("line", ["line.c"]),
                             ("pvm", ["reach.c", "world_pvm.c", f"-I{build.include}", *libraries,
                                      f"-Wl,-rpath,{build.lib}"]),
-                            ("tcp", ["reach.c", "world_tcp.c", f"-I{build.source}/src", "-ldl"]),
+                            ("tcp", ["reach.c", "world_tcp.c", f"-I{build.source}/src/transport",
+                                     "-ldl"]),
                             ("small.so", ["small_buffer.c", "-shared", "-fPIC"])):
             run(["cc", *COMPILER, "-o", self.folder / name, *words], cwd=HERE)
 

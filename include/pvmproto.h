@@ -3,7 +3,7 @@
  * Message numbers for tasks that take a daemon's part: hosters, taskers, resource managers,
  * tracers. The numbers are those of PVM 3.4.6. Messages between task and daemon (TM) and between
  * daemons (DM) are listed because programs print them; this implementation's own are in
- * src/wire/msgs.def.
+ * src/common/wire/msgs.def.
  */
 #ifndef PVMPROTO_H
 #define PVMPROTO_H

@@ -37,20 +37,23 @@ else
 endif
 libraries += ['-L' + libdir] + (is_darwin ? ['-lgpvm3.3', '-lpvm3.3']
                                           : ['-l:libgpvm3.so.3', '-l:libpvm3.so.3'])
-# The libraries export neither src/system nor account and succession, so the module compiles these.
+# The libraries export neither src/common/system nor account and succession, so the module compiles
+# these.
 is_on_linux = host_machine.system() == 'linux'
-system_folder = meson.current_source_dir() / pvm_source / 'src/system' / (
+system_folder = meson.current_source_dir() / pvm_source / 'src/common/system' / (
   is_on_linux ? 'linux' : {'darwin': 'darwin', 'freebsd': 'bsd',
                            'netbsd': 'bsd'}.get(host_machine.system(), 'posix'))
-system_inc = include_directories(pvm_source / 'src')
+system_inc = include_directories(pvm_source / 'src/common', pvm_source / 'src/compute',
+                                 pvm_source / 'src/batch')
 system_sources = []
 foreach name : ['affinity', 'gpus', 'machine', 'memfile', 'proctable', 'self']
   own = system_folder / name + '.c'
   system_sources += fs.exists(own) ? own : fs.parent(system_folder) / 'posix' / name + '.c'
 endforeach
-foreach name : ['base/check', 'base/mem', 'base/str', 'wire/rw', 'system/proctable', 'system/rand',
-                'resources/account', 'resources/capacity', 'resources/terms', 'tenant/measure',
-                'tenant/tenant', 'durable/succession', 'run/seat']
+foreach name : ['common/base/check', 'common/base/mem', 'common/base/str', 'common/wire/rw',
+                'common/system/proctable', 'common/system/rand', 'compute/resources/account',
+                'compute/resources/capacity', 'compute/resources/terms', 'compute/tenant/measure',
+                'compute/tenant/tenant', 'batch/durable/succession', 'batch/run/seat']
   system_sources += meson.current_source_dir() / pvm_source / 'src' / name + '.c'
 endforeach
 system_lib = static_library('system_layer', system_sources, include_directories: system_inc,

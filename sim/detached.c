@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Stewards, workers and a user, as src/run has them, and the promises to that user. */
+/* Stewards, workers and a user, as src/batch/run has them, and the promises to that user. */
 #include "sim/detached.h"
 
 #include "base/mem.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Collective operations by the real plans and rules (src/collective), under drawn faults. They
- * stand on what the other stories check: messages come in order, those of a dead task as a prefix,
- * and a receive from it fails. A member can die between any two messages. */
+/* Collective operations by the real plans and rules (src/library/collective), under drawn faults.
+ * They stand on what the other stories check: messages come in order, those of a dead task as a
+ * prefix, and a receive from it fails. A member can die between any two messages. */
 #ifndef SIM_PLANS_H
 #define SIM_PLANS_H
 

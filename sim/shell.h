@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The shell of a simulated daemon, the counterpart of src/pvmd. It passes events to the node,
- * performs the effects, and connects the mesh to the simulated network. */
+/* The shell of a simulated daemon, the counterpart of src/daemon/pvmd. It passes events to the
+ * node, performs the effects, and connects the mesh to the simulated network. */
 #ifndef SIM_SHELL_H
 #define SIM_SHELL_H
 

@@ -4,14 +4,9 @@ can_lto = (get_option('optimization') in ['2', '3'] and get_option('b_sanitize')
            cc.has_multi_link_arguments(lto_args))
 lto_args = can_lto ? lto_args : []
 
-# One folder per layer, in the order of docs/architecture.md: a layer sees only those before it.
-foreach layer : ['base', 'settings', 'wire', 'link', 'carry',
-                 'log', 'detect', 'pool', 'core', 'client', 'shm', 'direct',
-                 'fabric', 'collective', 'deploy', 'resources', 'system', 'tenant',
-                 'share', 'ofi', 'crypto', 'os', 'pvmd', 'libpvm',
-                 'libgpvm', 'libfpvm', 'jobs', 'health', 'publish', 'durable', 'run',
-                 'trc', 'tracer', 'console', 'web']
-  if fs.exists(layer / 'meson.build')
-    subdir(layer)
-  endif
+# Each group is an include root, and its meson.build names the other roots that it may use.
+groups = ['common', 'transport', 'compute', 'daemon', 'library', 'batch', 'ui']
+foreach group : groups
+  subdir(group)
 endforeach
+src_inc = include_directories(groups) # for the simulator and the tests

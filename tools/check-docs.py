@@ -43,7 +43,7 @@ def test_exists(name):
     if name.endswith(".py") and "/" not in name:
         return (TESTS / "system" / name).exists()
     if re.fullmatch(r"\w+/\w+_test", name):
-        return (TESTS / "unit" / (name + ".c")).exists()
+        return any(TESTS.glob(f"unit/**/{name}.c"))
     if name.startswith("story_"):
         return (TESTS / "scenario" / (name[len("story_"):] + ".txt")).exists()
     if name.startswith("seeds_"):

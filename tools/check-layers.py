@@ -14,18 +14,19 @@ import layers
 from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
+FOLDERS = layers.folders()
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 ISO_C_PURE = {"assert.h", "ctype.h", "errno.h", "float.h", "inttypes.h", "limits.h", "math.h",
               "stdalign.h", "stdarg.h", "stdatomic.h", "stdbool.h", "stddef.h", "stdint.h",
               "stdlib.h", "string.h"}
 # These format with vsnprintf, which is declared in stdio.h; the symbol check holds them to that.
-STDIO_ALLOWED = {"src/base/str.c", "src/base/arena.c"}
+STDIO_ALLOWED = {"src/common/base/str.c", "src/common/base/arena.c"}
 PROGRAM_HEADERS = {"stdio.h", "time.h", "signal.h", "unistd.h", "sys/resource.h",
                    "sys/types.h", "sys/wait.h"}
 
 
 def folder_of(layer):
-    return ROOT / layer if layer == "sim" else ROOT / "src" / layer
+    return ROOT / layer if layer == "sim" else FOLDERS[layer]
 
 
 def problem_of(layer, path, quote, target, allowed, pure, public):
@@ -69,9 +70,8 @@ def check_layer(layer, allowed, pure, public):
 def main():
     allowed, pure = layers.read()
     public = {p.name for p in (ROOT / "include").glob("*.h")}
-    folders = {p.name for p in (ROOT / "src").iterdir() if p.is_dir()}
     points = Points()
-    points.ok(("src/%s is in no line" % name for name in sorted(folders - set(allowed))),
+    points.ok(("%s is in no line" % name for name in sorted(set(FOLDERS) - set(allowed))),
               "every folder of src/ is in tools/layers.txt")
     for layer in allowed:
         points.ok(check_layer(layer, allowed, pure, public), layer + " uses only what it may")

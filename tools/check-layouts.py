@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks that src/wire gives every released protocol the layouts it was released with. Prints TAP.
+"""Checks that src/common/wire gives every released protocol the layouts it was released with.
+Prints TAP.
 
 tests/abi/protocol-N.layouts has the number and the kinds of fields of each message of daemon
 protocol N, and of the task messages of that release. `--record DIR N` prints such a file from the
-folder src/wire of a release. A released file never changes: see docs/protocol.md.
+folder src/common/wire of a release. A released file never changes: see docs/protocol.md.
 """
 import pathlib
 import re
@@ -49,13 +50,13 @@ class Wire:
 
 def problems(wire: Wire, level: int, released: dict[int, str]) -> list[str]:
     now = wire.layouts(level)
-    found = ["%s was `%s` and is `%s`; a change needs a new level in src/wire/levels.def" %
+    found = ["%s was `%s` and is `%s`; a change needs a new level in src/common/wire/levels.def" %
              (wire.names.get(number, number), layout, now.get(number, "gone"))
              for number, layout in released.items()
              if now.get(number) != (None if number in RETIRED else layout)]
     for name in (wire.names[number] for number in now if number not in released):
         if level == wire.newest or (name.startswith(("DM_", "CMD_")) and name not in wire.first):
-            found.append("%s is new; give it a first level in src/wire/levels.def" % name)
+            found.append("%s is new; give it a first level in src/common/wire/levels.def" % name)
     return found
 
 
@@ -64,7 +65,7 @@ def main() -> int:
         for number, layout in Wire(pathlib.Path(sys.argv[2])).layouts(int(sys.argv[3])).items():
             print(number, layout)
         return 0
-    wire, points = Wire(ROOT / "src" / "wire"), Points()
+    wire, points = Wire(ROOT / "src" / "common" / "wire"), Points()
     for path in sorted((ROOT / "tests" / "abi").glob("protocol-*.layouts")):
         level = int(path.stem.split("-")[1])
         rows = re.findall(r"(\d+) (.*)", path.read_text())

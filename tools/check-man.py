@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "src" / "libfpvm"))
+sys.path.insert(0, str(ROOT / "src" / "library" / "libfpvm"))
 import module  # noqa: E402
 from points import Points  # noqa: E402
 
@@ -33,7 +33,7 @@ def declared():
 
 def fortran_differences(texts):
     """Fortran routines without documentation, and documented ones that do not exist."""
-    table = (ROOT / "src" / "libfpvm" / "fpvm.def").read_text()
+    table = (ROOT / "src" / "library" / "libfpvm" / "fpvm.def").read_text()
     lines = {"%s(%s)" % (name, ", ".join(word for _, word in parameters))
              for name, parameters in module.routines(table) if name.startswith("pvmf")}
     listed = set(re.findall(r"^pvmf.*$", texts["pvm_fortran.3"], re.M))

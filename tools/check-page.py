@@ -9,7 +9,7 @@ import sys
 from points import Points
 from stamps import Stamps
 
-PAGE = "src/web/page"
+PAGE = "src/ui/web/page"
 
 # Only Debian's own node searches Debian's modules by itself.
 os.environ.setdefault("NODE_PATH", "/usr/share/nodejs")

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks that only src/system knows which system it runs on, and prints TAP.
+"""Checks that only src/common/system knows which system it runs on, and prints TAP.
 
 Other C code in src and python/core may not test the platform, name /proc or /sys, or use a header
-or call that only Linux has. Neither may the files of src/system/posix name those paths or use those
-calls. Comments are free. The processor and the compiler may be tested anywhere.
+or call that only Linux has. Neither may the files of src/common/system/posix name those paths or
+use those calls. Comments are free. The processor and the compiler may be tested anywhere.
 """
 import argparse
 import pathlib
@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from points import Points
 
 FOLDERS = "src", "python/core"
-LAYER, POSIX = "src/system/", "src/system/posix/"
+LAYER, POSIX = "src/common/system/", "src/common/system/posix/"
 COMMENT_OR_LITERAL = re.compile(r"""/\*.*?\*/|//[^\n]*|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')""",
                                 re.S)
 PLATFORM = (r"\b(PLATFORM_[A-Z]+|__(linux|unix|gnu_linux|APPLE|MACH|CYGWIN|\w+BSD|DragonFly|sun)"

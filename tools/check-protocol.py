@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks that docs/protocol.md has exactly one row for each record, message and command of
-src/wire/msgs.def, with its number and fields. Prints TAP.
+src/common/wire/msgs.def, with its number and fields. Prints TAP.
 
 A row is `| number | NAME | field kind, field kind | meaning |`. `--rows` prints the first three
 columns of all that is missing or stale, to be pasted and given a meaning.
@@ -13,8 +13,8 @@ import sys
 from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-CODE = ROOT / "src" / "wire" / "msgs.def"
-FRAMES = ROOT / "src" / "wire" / "frame.h"
+CODE = ROOT / "src" / "common" / "wire" / "msgs.def"
+FRAMES = ROOT / "src" / "common" / "wire" / "frame.h"
 TEXT = ROOT / "docs" / "protocol.md"
 
 

@@ -53,7 +53,7 @@ class Folder:
 
     def includes(self) -> Iterator[tuple[str, str]]:
         """Each file with each header of this folder that it includes."""
-        pattern = rf'^\s*#\s*include\s*"{self.name.removeprefix("src/")}/(.+?)"'
+        pattern = rf'^\s*#\s*include\s*"{self.name.rpartition("/")[2]}/(.+?)"'
         for file, text in self.texts.items():
             yield from ((file, header) for header in re.findall(pattern, text, re.M)
                         if header in self.texts)
@@ -112,7 +112,7 @@ def foreign_fields(core: Folder, table: Table) -> Iterator[str]:
 
 def private_includes(root: pathlib.Path, table: Table) -> Iterator[str]:
     for path in sorted([*root.glob("src/**/*.[ch]"), *root.glob("sim/*.[ch]")]):
-        if root / "src/core" not in path.parents:
+        if root / "src/daemon/core" not in path.parents:
             yield from (f"{path.relative_to(root)}: core/{header}.h is private; see {TABLE}"
                         for header in re.findall(r'#include "core/(.+)\.h"', path.read_text())
                         if header not in words(table, "shells"))
@@ -130,7 +130,7 @@ def main() -> int:
                   f"{folder.name}: the includes follow the order of the rooms")
         points.ok(misplaced_declarations(folder, interfaces),
                   f"{folder.name}: each header declares what its own source defines")
-    points.ok(foreign_fields(Folder(root, "src/core", table), table),
+    points.ok(foreign_fields(Folder(root, "src/daemon/core", table), table),
               "only its owners touch the master's state")
     points.ok(private_includes(root, table), "shells include only the core's public headers")
     return points.done()

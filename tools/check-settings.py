@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks that the source and pvm-settings(7) agree with src/base/settings.def, and prints TAP.
+"""Checks that the source and pvm-settings(7) agree with src/common/base/settings.def, and prints
+TAP.
 
     check-settings.py --write     makes that page anew
 """
@@ -13,7 +14,7 @@ from typing import NamedTuple
 from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-TABLE = "src/base/settings.def"
+TABLE = "src/common/base/settings.def"
 PAGE = "docs/man/pvm-settings.7"
 TEXT = r'(?:"[^"]*"\s*)+'
 ITEM = re.compile(rf'''^/\*\ ----\ (?P<heading>.*)\ ----\ \*/
@@ -22,7 +23,7 @@ ITEM = re.compile(rf'''^/\*\ ----\ (?P<heading>.*)\ ----\ \*/
     | ^GIVEN\((?P<given>\w+),\s*(?P<meaning>{TEXT})\)''', re.M | re.X)
 
 HEAD = r'''.\" SPDX-License-Identifier: BSD-3-Clause
-.\" Made by tools/check-settings.py from src/base/settings.def; change those.
+.\" Made by tools/check-settings.py from src/common/base/settings.def; change those.
 .Dd December 26, 2026
 .Dt PVM-SETTINGS 7
 .Os
@@ -159,7 +160,7 @@ def direct_reads(rows: list[Row], sources: dict[str, str]) -> Iterator[str]:
     quoted = f'"(?:{of_users})"'
     in_python = rf"(?:environ\.get\(|environ\[|getenv\(){quoted}|{quoted} (?:not )?in "
     for name, text in sources.items():
-        if not name.startswith("src/settings/"):
+        if not name.startswith("src/common/settings/"):
             for found in re.findall(in_python if name.endswith(".py") else in_c, text):
                 yield f"{name}: {found}: use settings/settings.h, or _core.setting()"
 

@@ -60,7 +60,7 @@ class Test:
                               for path in (TESTS / "debian").glob("*.py"))
         elif folder:
             self.suite, self.program, self.point = "unit", "%s_%s" % (folder, rest), None
-            self.exists = (TESTS / "unit" / (name + ".c")).exists()
+            self.exists = any(TESTS.glob("unit/**/%s.c" % name))
         elif name.endswith(".py"):
             self.suite, self.program, self.point = "system", name, None
             self.exists = (TESTS / "system" / name).exists()

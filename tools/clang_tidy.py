@@ -15,7 +15,7 @@ from collections.abc import Callable
 from stamps import Stamps, blob_id
 
 # Programs that Meson does not compile have no command of their own in the build folder.
-INCLUDED_FOLDERS = "include", "src", "tests/lib"
+INCLUDED_FOLDERS = "include", "src/*", "tests/lib"
 ANALYZER = "clang-analyzer-"
 HEADER = re.compile(r"^\.+ (.*)\n", re.M)  # what -H prints
 
@@ -27,7 +27,8 @@ class ClangTidy:
         self.root, self.build = root, build
         self.headers = {os.path.basename(name) for name in files}
         self.flags = ["-H", "-Wno-unknown-warning-option", "-Wno-ignored-optimization-argument",
-                      *(f"-I{root / folder}" for folder in INCLUDED_FOLDERS)]
+                      *(f"-I{folder}" for pattern in INCLUDED_FOLDERS
+                        for folder in sorted(root.glob(pattern)) if folder.is_dir())]
         self.version = self._run("--version").stdout + blob_id(str(root / ".clang-tidy"))
         self.commands: dict[str, list[str]] = collections.defaultdict(list)
         database = build / "compile_commands.json"

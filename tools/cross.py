@@ -7,7 +7,7 @@
 clang and lld do the work, without optimisation, in BUILD/cross/TARGET. The systems' headers and the
 names in their C libraries come with zig from conda-forge; OFFLINE=1 does not fetch it. Libraries
 such as libuv have the headers of this computer, and empty functions. So the results cannot run.
-clang-tidy, if it is installed, reads the system's folder in src/system.
+clang-tidy, if it is installed, reads the system's folder in src/common/system.
 """
 import argparse
 import os
@@ -193,7 +193,7 @@ def build(target: Target, folder: Path) -> list[str]:
         jobs = ["-j" + os.environ["JOBS"]] if os.environ.get("JOBS") else []
         said = run("ninja", "-C", tree, "--quiet", "-k0", *jobs, "all", "python-package")
         if shutil.which("clang-tidy"):  # the lint of this system lacks their headers
-            own = SOURCE / "src/system" / ("darwin" if target.system == "darwin" else "bsd")
+            own = SOURCE / "src/common/system" / ("darwin" if target.system == "darwin" else "bsd")
             run("clang-tidy", "--quiet", f"-p={tree}", *own.glob("*.c"))
     except subprocess.CalledProcessError as failure:
         said = failure.output + "failed\n"

@@ -19,9 +19,14 @@ def read() -> tuple[dict[str, set[str]], set[str]]:
     return allowed, pure
 
 
+def folders() -> dict[str, pathlib.Path]:
+    """The folder of each layer in src, whichever its group."""
+    return {path.name: path for path in TABLE.parent.parent.glob("src/*/*") if path.is_dir()}
+
+
 def pure_in_src() -> list[str]:
     """Without the simulator, which is a program and prints."""
-    return sorted(name for name in read()[1] if (TABLE.parent.parent / "src" / name).is_dir())
+    return sorted(read()[1] & set(folders()))
 
 
 if __name__ == "__main__":

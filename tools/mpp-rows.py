@@ -16,7 +16,8 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 PAGE = ROOT / "tests" / "system" / "nodes_rows.md"
 ROWS = ROOT / "tests" / "system" / "nodes_rows.txt"
 TESTS = [ROOT / "tests" / name for name in ("system/nodes.py", "system/nodes_slurm.py",
-                                            "system/native.py", "unit/fabric/fabric_test.c")]
+                                            "system/native.py",
+                                            "unit/transport/fabric/fabric_test.c")]
 BEGIN, END = "<!-- rows -->\n", "<!-- end of rows -->\n"
 ROW_COUNT = 45
 # Of nodes, or the provider of a network: a story is told once whatever it ran on.

@@ -15,7 +15,7 @@ from points import Points
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 LINE_COLUMNS_MAX = 100
 FILE_LINES_MAX = 800
-PURE = tuple("src/%s/" % layer for layer in layers.pure_in_src())
+PURE = tuple("%s/" % layers.folders()[name].relative_to(ROOT) for name in layers.pure_in_src())
 LICENCE = "SPDX-License-Identifier: BSD-3-Clause"
 
 BANNED = {
@@ -104,7 +104,7 @@ def rule_head(file):
 def rule_banned(file):
     if not file.is_c or file.name.startswith("include/"):
         return
-    pure = file.name.startswith(PURE) and file.name != "src/base/mem.c"
+    pure = file.name.startswith(PURE) and file.name != "src/common/base/mem.c"
     plain = file.name.startswith(PLAIN_C_FOLDERS)
     for number, line in enumerate(file.bare, 1):
         for word in re.findall(r"(?<![\w.>])(\w+)\s*\(", line):

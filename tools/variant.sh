@@ -6,8 +6,8 @@
 #
 #   asan      address and undefined behaviour sanitizers: unit tests, stories, the tag `sanitize`
 #   tsan      thread sanitizer: the tests with the tag `threads`
-#   generic   src/system/posix alone, with the faults of other systems: all that depends on it
-#   musl      another C library: pure layers and the library
+#   generic   src/common/system/posix alone, with the faults of other systems: all that depends on
+#   it musl      another C library: pure layers and the library
 #   clang     the other compiler: it builds without warnings, and simulates the same as BUILD
 #   fuzz [SECONDS]   each fuzzer for so long (60)
 set -eu

@@ -22,7 +22,7 @@ foreach page : run_command('ls', meson.current_source_dir(), check: true).stdout
     endif
   endforeach
 endforeach
-foreach line : fs.read('../../src/libfpvm/fpvm.def').split('\n')
+foreach line : fs.read('../../src/library/libfpvm/fpvm.def').split('\n')
   routine = line.startswith('FORTRAN') ? line.split('(')[1].split(',')[0] : ''
   if routine != '' and routine not in aliases
     install_man(configure_file(input: 'alias.in', output: routine + '.3', configuration:

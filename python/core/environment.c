@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The environment of a worker, by the rules that `pvm run` has too: src/base/environment.h. */
+/* The environment of a worker, by the rules that `pvm run` has too:
+ * src/common/base/environment.h. */
 #include "core.h"
 
 #include <unistd.h>

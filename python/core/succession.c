@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The class Succession: src/durable/succession.h. */
+/* The class Succession: src/batch/durable/succession.h. */
 #include "core.h"
 
 #include "durable/succession.h"

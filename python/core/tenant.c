@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The class Tenant: src/tenant/tenant.h for a worker that keeps one grant to its end. */
+/* The class Tenant: src/compute/tenant/tenant.h for a worker that keeps one grant to its end. */
 #include "core.h"
 
 #include "resources/terms.h"

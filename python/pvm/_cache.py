@@ -73,7 +73,8 @@ def _refusal(cache: str, is_home: bool) -> str:
 
 
 def _user_folder() -> str:
-    """As the scripts of src/deploy/scripts.h do, which cannot ask libpvm3 for PVM_TMP either."""
+    """As the scripts of src/daemon/deploy/scripts.h do, which cannot ask libpvm3 for PVM_TMP
+    either."""
     return f"{os.environ.get('PVM_TMP') or '/tmp'}/pvm-{os.geteuid()}"
 
 

@@ -24,7 +24,7 @@ try:
 except Unfit as unfit:
     print(json.dumps([kind(), str(unfit), "", 0]))
 """
-# Prints the process that holds the lock of a virtual machine's host (src/os/dir.h).
+# Prints the process that holds the lock of a virtual machine's host (src/common/os/dir.h).
 _OWNER = """
 with open("/".join([_user_folder(), *sys.argv[1:], "lock"]), "r+") as lock:
     try:

@@ -16,10 +16,11 @@ calls: dict[str, Callable[..., Any]]  # the rows of core/calls.def
 
 def register(**hooks: object) -> None: ...
 def setting(name: str, /) -> str:
-    """The value in force in its standard spelling, or "": src/base/settings.def."""
+    """The value in force in its standard spelling, or "": src/common/base/settings.def."""
 def environment() -> list[bytes]: ...
 def merge_environment(brought: list[bytes], is_same_computer: bool, /) -> list[bytes]:
-    """The variables NAME=value of a client's work in this process: src/base/environment.h."""
+    """The variables NAME=value of a client's work in this process:
+    src/common/base/environment.h."""
 def library_path() -> str: ...
 def memory_file() -> int:
     """The descriptor of a new file in memory, or -1 where the system has none."""
@@ -75,7 +76,8 @@ def describe_needs(needs: tuple[int, float, int], /) -> str:
     """Processors, GPUs and bytes in words. ValueError if they are invalid."""
 
 class Tenant:
-    """src/tenant/tenant.h, for one grant. Raises OSError. It lasts as long as the process."""
+    """src/compute/tenant/tenant.h, for one grant. Raises OSError. It lasts as long as the
+    process."""
     def __init__(self, needs: tuple[int, float, int], slots: int, gpus: int, /) -> None:
         """Measures this host; -1 for a size that is not given."""
     def room(self) -> tuple[int, int, str]:
@@ -89,7 +91,7 @@ class Tenant:
     def offer_back(self, is_idle: bool, /) -> bool: ...
 
 class Succession:
-    """Chooses the hosts of leaders and standbys; src/durable/succession.h is the manual."""
+    """Chooses the hosts of leaders and standbys; src/batch/durable/succession.h is the manual."""
     def choose(self, hosts: list[tuple[int, int]], own: int, /) -> int: ...
     def started(self, task: int, /) -> None: ...
     def refused(self, for_good: bool, /) -> None: ...

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The leader of a job: a task that runs the calls of the store and writes the ledger.
 
-Leader and standby follow the rules of src/durable/succession.h, with the seat pvm.job.NAME.leader.
-A leader unpickles none of the user's data. It ends when all items are done and no client is left.
+Leader and standby follow the rules of src/batch/durable/succession.h, with the seat
+pvm.job.NAME.leader. A leader unpickles none of the user's data. It ends when all items are done and
+no client is left.
 """
 import json
 import os

@@ -26,7 +26,7 @@ class _State:
         self.holds_until_exit = False
         self.enrolment = 0  # that holds
         self.hold = 0
-        self.starter = os.urandom(8).hex()  # HOLDERS_STARTER of src/wire/holders.h
+        self.starter = os.urandom(8).hex()  # HOLDERS_STARTER of src/common/wire/holders.h
 
 
 _state = _State()

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The answers that each system's own folder in src/system gives, and posix/ may not. */
+/* The answers that each system's own folder in src/common/system gives, and posix/ may not. */
 #include "base/str.h"
 #include "system/descriptors.h"
 #include "system/machine.h"

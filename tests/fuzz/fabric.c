@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Fuzzes the fabric's reader with head datagrams from a known peer. Accepted messages must be
  * consistent, and no memory may leak. Each datagram follows a byte with its length. */
-#include "../unit/fabric/wire.h"
+#include "../unit/transport/fabric/wire.h"
 #include "base/buf.h"
 #include "base/check.h"
 #include "fabric/fabric.h"

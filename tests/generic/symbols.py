@@ -16,7 +16,7 @@ stdlib string strings sys/mman sys/resource sys/select sys/socket sys/stat sys/s
 sys/uio sys/utsname sys/wait termios time unistd wchar wctype""".split()
 COMMON = set("""dladdr dlinfo environ flock freeifaddrs getentropy getifaddrs getloadavg ioctl
 usleep wait4""".split())
-# Users type these paths, or are told of them: src/system/paths.h.
+# Users type these paths, or are told of them: src/common/system/paths.h.
 TEXTS = {"/proc/", "/proc/self/fd/", "/proc/sys/kernel/yama/ptrace_scope"}
 
 

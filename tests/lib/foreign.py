@@ -61,7 +61,7 @@ class Foreign:
         for test in json.loads(text):
             paths = [word for word in test["cmd"] if word.startswith(str(self.tree))]
             target = paths[0][len(str(self.tree)) + 1:] if paths else ""
-            _, suite, layer, program = (target.split("/") + [""] * 3)[:4]
+            _, suite, _, layer, program = (target.split("/") + [""] * 4)[:5]
             if suite == "unit" and layer in LAYERS and program.replace("_test", "") not in LONG:
                 found[test["name"]] = target
         return found

@@ -80,8 +80,8 @@ class Build:
         return b"libasan" in needs or b"libtsan" in needs
 
     def is_linux(self):
-        """False for a build without src/system/linux."""
-        return any(self.folder.glob("src/system/*.p/linux_*.o"))
+        """False for a build without src/common/system/linux."""
+        return any(self.folder.glob("src/common/system/*.p/linux_*.o"))
 
     def missing(self):
         """Words about what is not built, or None."""

@@ -93,7 +93,7 @@ def check_stamps(tap, tree):
         tap.skip("the stamps", missing[0] + " is not installed")
         return
     finding = ["clang-tidy finds no fault"]
-    tree.write("src/share.c", DIVIDES)
+    tree.write("src/transport/share.c", DIVIDES)
     tree.write("src/parts.h", PARTS % 2)
     with tap.story("a file that has passed is read again only when it or its header changes"):
         assert tree.objections("C") == [] and tree.read == [3, 3]
@@ -106,7 +106,7 @@ def check_stamps(tap, tree):
         tree.forget_stamps()
         assert tree.objections("C") == finding and tree.read == [3, 2]
         tree.write("src/parts.h", PARTS % 2)
-        tree.write("src/share.c", DIVIDES.replace("parts()", "(parts() - 2)"))
+        tree.write("src/transport/share.c", DIVIDES.replace("parts()", "(parts() - 2)"))
         tree.forget_stamps()
         assert tree.objections("C") == finding and tree.read == [3, 1]
     with tap.story("the full check analyses what is released, too"):

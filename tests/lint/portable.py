@@ -14,11 +14,11 @@ from points import Points  # noqa: E402
 ALL = '#ifdef __linux__\n#include <sys/epoll.h>\nopen("/proc/self");\neventfd(0, 0);'
 # File, text, the lines that the check must report.
 CASES = [
-    ("src/os/all.c", ALL, [1, 2, 3, 4]),
+    ("src/common/os/all.c", ALL, [1, 2, 3, 4]),
     ("python/core/all.h", ALL, [1, 2, 3, 4]),
-    ("src/system/linux/all.c", ALL, []),
-    ("src/system/all.h", ALL, []),
-    ("src/system/posix/all.c", ALL, [2, 3, 4]),
+    ("src/common/system/linux/all.c", ALL, []),
+    ("src/common/system/all.h", ALL, []),
+    ("src/common/system/posix/all.c", ALL, [2, 3, 4]),
     ("src/systems/all.c", ALL, [1, 2, 3, 4]),
     ("tests/all.c", ALL, []),
     ("src/tests.c", "#if defined(__FreeBSD__)\n#ifndef PLATFORM_LINUX\n#elif __APPLE__\n"

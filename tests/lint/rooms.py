@@ -15,7 +15,7 @@ TREE = {
 src/a: low left left/gate
        .  # a line goes on
 src/a: low right .
-src/core: [.]
+src/daemon/core: [.]
 interfaces: src/a/all.h
 shells: node
 node->lead: master
@@ -30,8 +30,8 @@ node->lead: master
     "src/a/left/gate.h": '#include "a/left/l.h"',
     "src/a/right/r.h": '#include "a/low/two.h"\nint get_long(void);\nCOLD char *rare(void);',
     "src/a/right/r.c": "#define GET(type) int get_##type(void)\nchar *rare(void)",
-    "src/core/node.h": '#include "core/master.h"',
-    "src/core/master.h": '#include "core/node.h"\nnode->lead',
+    "src/daemon/core/node.h": '#include "core/master.h"',
+    "src/daemon/core/master.h": '#include "core/node.h"\nnode->lead',
 }
 # The fault, its file, the line that is added, and words of the report.
 FAULTS = [
@@ -51,7 +51,7 @@ FAULTS = [
     ("a function that its header lacks", "src/a/low/one.c", "_Noreturn void more(void)",
      "one.c has more(), but low/one.h has not"),
     ("a room that does not exist", "tools/rooms.txt", "src/a: lwo .", "the room lwo has no file"),
-    ("a field of another file", "src/core/node.h", "x->lead", "node.h touches node->lead"),
+    ("a field of another file", "src/daemon/core/node.h", "x->lead", "node.h touches node->lead"),
     ("a private header of the core", "src/a/main.c", '#include "core/master.h"',
      "core/master.h is private"),
 ]

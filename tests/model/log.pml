@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A spin model of src/log: elections, commits and changes of voters among up to four members. It
+/* A spin model of src/daemon/log: elections, commits and changes of voters among up to four members. It
  * asserts that a term has one leader, that a leader has all committed entries, and that these never
  * change.
  *

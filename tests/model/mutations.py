@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Breaks src/shm on purpose, one place at a time, and demands that orders_pair finds it: TAP.
+"""Breaks src/transport/shm on purpose, one place at a time, and demands that orders_pair finds it:
+TAP.
 
 A mutation that no longer fits its file is a failure here: write it anew, for what it mutates still
 needs a test that bites. Memory orders are not among them, for no order of whole steps shows them,
@@ -72,8 +73,8 @@ def run(command, limit_s):
 
 
 def is_applied(source, work, name, old, new):
-    """Copies src/shm/NAME with the change; False when it does not fit."""
-    text = (source / "src/shm" / name).read_text()
+    """Copies src/transport/shm/NAME with the change; False when it does not fit."""
+    text = (source / "src/transport/shm" / name).read_text()
     if text.count(old) != 1:
         return False
     (work / name).write_text(text.replace(old, new))
@@ -86,14 +87,16 @@ def try_one(source, mutation):
     with tempfile.TemporaryDirectory(prefix="pvm-mutant-") as folder:
         work = pathlib.Path(folder)
         if not is_applied(source, work, name, old, new):
-            return f"src/shm/{name} has not one place of: {old.strip()}"
-        shm = [path for path in sorted((source / "src/shm").glob("*.c")) if path.name != name]
+            return f"src/transport/shm/{name} has not one place of: {old.strip()}"
+        shm = [path for path in sorted((source / "src/transport/shm").glob("*.c"))
+               if path.name != name]
         test = source / "tests/model"
-        base = [source / "src/base" / file for file in ("buf.c", "check.c")]
+        base = [source / "src/common/base" / file for file in ("buf.c", "check.c")]
         program = work / "mutant"
         built = run([os.environ.get("CC", "cc"), "-std=c11", "-O1", "-g", "-w", "-D_GNU_SOURCE",
-                     "-DSHM_POINTS", f"-I{source / 'src'}", f"-I{source / 'tests/lib'}",
-                     f"-I{source / 'src/shm'}", "-o", str(program), str(work / name),
+                     "-DSHM_POINTS", f"-I{source / 'src/common'}", f"-I{source / 'src/transport'}",
+                     f"-I{source / 'tests/lib'}",
+                     f"-I{source / 'src/transport/shm'}", "-o", str(program), str(work / name),
                      *map(str, shm + base), str(test / "orders.c"), str(test / "orders_pair.c")],
                     600)
         if built.returncode != 0:

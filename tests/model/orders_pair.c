@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The code of src/shm itself in every order (orders.h): two processes as coroutines, each with a
- * segment, an inbox and a doorbell, and a pair between them. The stories are short, but each
+ * The code of src/transport/shm itself in every order (orders.h): two processes as coroutines, each
+ * with a segment, an inbox and a doorbell, and a pair between them. The stories are short, but each
  * crosses one of the places where rings go wrong: the full ring and its MOVE, a body lent and given
  * back, a sleeper that is rung, a pair that cools, a death.
  *

@@ -101,7 +101,7 @@ def two_processors(tree, other):
 def names():
     with tap.story("static programs get hosts and users from getent"):
         sh(f"cc -D_GNU_SOURCE -static -o names {SOURCE}/tests/packaging/names.c "
-           f"{SOURCE}/src/system/linux/static_libc.c -Wl,--wrap=getaddrinfo,--wrap=getpwuid")
+           f"{SOURCE}/src/common/system/linux/static_libc.c -Wl,--wrap=getaddrinfo,--wrap=getpwuid")
         sh("cat >getent; chmod +x getent", input=GETENT)
         assert sh("PATH=. ./names in-ldap 4711") == "127.0.0.7 ::1 ada\n"
         assert sh("PATH=. ./names fresh 4712") == "-\n"

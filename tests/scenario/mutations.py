@@ -23,11 +23,10 @@ import tempfile
 from mutants import MUTANTS
 
 NEARBY = 400
-ARCHIVES = ["sim/libsimulator.a", "sim/libtoycrypto.a", "src/core/libcore.a", "src/pool/libpool.a",
-            "src/log/liblog.a", "src/detect/libdetect.a", "src/carry/libcarry.a",
-            "src/link/liblink.a", "src/client/libclient.a", "src/wire/libwire.a",
-            "src/durable/libdurable.a", "src/jobs/libjobs.a",
-            "src/collective/libcollective.a", "src/base/libbase.a"]
+LAYERS = ["core", "pool", "log", "detect", "carry", "link", "client", "wire", "durable", "jobs",
+          "collective", "base"]
+ARCHIVES = ["sim/libsimulator.a", "sim/libtoycrypto.a",
+            *(f"src/*/{layer}/lib{layer}.a" for layer in LAYERS)]
 
 
 def run(command, seconds):
@@ -53,13 +52,14 @@ def build_mutant(source, build, work, mutant):
     if mutant.before:
         start = text.rindex("\n\n", 0, text.index(mutant.old))
         text = text[:start] + "\n\n" + mutant.before + text[start:]
-    changed = work / mutant.path.removeprefix("src/")
+    changed = work / mutant.path.split("/", 2)[2]
     changed.parent.mkdir(parents=True, exist_ok=True)
     changed.write_text(text.replace(mutant.old, mutant.new))
     others = [str(name) for name in layer_files(source, mutant.path)]
     program = work / "mutant"
-    archives = [str(build / name) for name in ARCHIVES if (build / name).exists()]
-    done = run(["cc", "-std=c11", "-O1", "-w", f"-I{work}", f"-I{source / 'src'}", f"-I{source}",
+    archives = [str(path) for pattern in ARCHIVES for path in build.glob(pattern)]
+    done = run(["cc", "-std=c11", "-O1", "-w", f"-I{work}", f"-I{source}",
+                *(f"-I{group}" for group in source.glob("src/*/") if group.is_dir()),
                 f"-I{source / 'include'}",
                 "-o", str(program), str(source / "sim/main.c"), str(source / "sim/seeds.c"),
                 *(others or [str(changed)]), "-Wl,--start-group", *archives, "-Wl,--end-group"],

@@ -20,7 +20,7 @@ LOST_PER_MILLE, HELD_PER_MILLE, DEPTH = 50, 100, 64
 
 def constant(build, header, name):
     """The value of an enum constant of a header, a product of numbers."""
-    text = (build.source / "src" / header).read_text()
+    text = next(build.source.glob("src/*/" + header)).read_text()
     value = 1
     for factor in re.search(r"\b%s = ([0-9* ]+)" % name, text).group(1).split("*"):
         value *= int(factor)

@@ -500,7 +500,7 @@ def hostile_bodies(formats, chance):
 
 def liars(tap, build, chance):
     formats = attack_lib.Formats(build.source)
-    formats.header = (build.source / "src" / "wire" / "msgs.h").read_text()
+    formats.header = (build.source / "src" / "common" / "wire" / "msgs.h").read_text()
     with Target(build) as target:
         machine = target.machine
         path = machine.socket

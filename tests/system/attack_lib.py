@@ -3,7 +3,7 @@
 
 Middle stands between all daemons of a machine as relay.c does (falseport.c registers them), but
 keeps copies of what passes and can send anything to a daemon in the name of any other. Formats
-reads src/wire/msgs.def and makes messages of every type, right or hostile.
+reads src/common/wire/msgs.def and makes messages of every type, right or hostile.
 """
 import pathlib
 import random
@@ -128,7 +128,7 @@ EDGES = {"U8": (0, 1, 255), "U16": (0, 1, 65535), "U64": (0, 1, (1 << 64) - 1, 1
 
 class Formats:
     def __init__(self, source):
-        text = (source / "src" / "wire" / "msgs.def").read_text()
+        text = (source / "src" / "common" / "wire" / "msgs.def").read_text()
         text = re.sub(r"/\*.*?\*/", "", text, flags=re.S).replace("\\\n", " ")
         self.fields = {}
         for kind, name, body in re.findall(r"^#define (MSG|RECORD)_(\w+)\(F\)(.*)$", text, re.M):

@@ -199,7 +199,7 @@ def completion_zsh(machine, hosts):
         skip('completion of zsh', 'zsh is not installed')
         return
     out = subprocess.run(['zsh', '-f', '-c', ZSH, 'zsh', CONSOLE, hosts[1][:-1],
-                          SOURCE / 'src/console/_pvm'], env=machine.environment,
+                          SOURCE / 'src/ui/console/_pvm'], env=machine.environment,
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=DEADLINE_S,
                          text=True).stdout.splitlines()
     ok(len(out) == 3 and out[0] == 'stack status' and hosts[1] in out[1].split() and
@@ -211,7 +211,7 @@ def completion(machine, hosts):
     if not shutil.which('bash'):
         skip('completion of bash', 'bash is not installed')
         return
-    script = f'''. {SOURCE}/src/console/pvm.bash
+    script = f'''. {SOURCE}/src/ui/console/pvm.bash
         for words in "st" "delete {hosts[1][:-1]}" "getopt PvmTraceO" "spawn /nosuch" \\
                      "spawn --host = {hosts[1][:-1]}"; do
             COMP_WORDS=({CONSOLE} $words); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1))

@@ -70,12 +70,13 @@ SHARING = (r"pvm (run (?!.*(--detach|--slurm|-S|-H|\{hosts\}))|(spawn|ps|conf|st
            r"help|version|id|mstat|pstat|settings|sig|kill|trace|getopt|jobs)\b)")
 # Where the options of a program are parsed, and its pages.
 PARSERS = [
-    ("src/pvmd/state/config.c src/pvmd/state/poolconf.c src/pvmd/main.c", "pvmd.8"),
-    ("src/console/startup.c src/console/cmds*.c src/console/record.c",
+    ("src/daemon/pvmd/state/config.c src/daemon/pvmd/state/poolconf.c src/daemon/pvmd/main.c",
+     "pvmd.8"),
+    ("src/ui/console/startup.c src/ui/console/cmds*.c src/ui/console/record.c",
      "pvm.1 pvm-mpp.7 pvm-run.1"),
-    ("src/web/main.c", "pvmweb.1"),
-    ("src/tracer/tracer.c", "tracer.1"), ("src/tracer/trcsort.c", "trcsort.1"),
-    ("src/libgpvm/gstat.c src/libgpvm/groups.c", "pvm_gstat.1"),
+    ("src/ui/web/main.c", "pvmweb.1"),
+    ("src/ui/tracer/tracer.c", "tracer.1"), ("src/ui/tracer/trcsort.c", "trcsort.1"),
+    ("src/library/libgpvm/gstat.c src/library/libgpvm/groups.c", "pvm_gstat.1"),
     ("classic/pvmgetarch.c", "pvmgetarch.1"), ("classic/aimk", "aimk.1"),
 ]
 
@@ -271,16 +272,17 @@ def check_source(tap):
     for sources, pages in PARSERS:
         same(options_in(text_of(sources)) - options_on(text_of(pages, manual)),
              "every option is in " + pages)
-    listed = re.findall(r'OPTION\("(.*?)".*[^"]"\)', text_of("src/run/options.def"))
+    listed = re.findall(r'OPTION\("(.*?)".*[^"]"\)', text_of("src/batch/run/options.def"))
     same({"-" + name for name in listed} - options_on(text_of("pvm-run.1", manual)),
          "every option of run is in pvm-run.1")
     console = text_of("pvm.1", manual)
-    spawn = set(re.findall(r'"(-[a-z]+)=?"', text_of("src/console/spawnopts.c")))
+    spawn = set(re.findall(r'"(-[a-z]+)=?"', text_of("src/ui/console/spawnopts.c")))
     same(spawn - options_on(console), "every long option of spawn is in pvm.1")
-    commands = set(re.findall(r"(?m)^COMMAND\((\w+)", text_of("src/console/cmds.def")))
+    commands = set(re.findall(r"(?m)^COMMAND\((\w+)", text_of("src/ui/console/cmds.def")))
     same(commands - set(re.findall(r"(?:Ic|,) (\w+)", console)), "every command is in pvm.1")
     # Entries of the form {"speed=", "sp"} are misspellings that the parser only explains.
-    keys = set(re.findall(r'"([a-z_-]+=)"(?!, "\w+"})', text_of("src/core/hosts/host[sl]*.c")))
+    keys = set(re.findall(r'"([a-z_-]+=)"(?!, "\w+"})',
+                          text_of("src/daemon/core/hosts/host[sl]*.c")))
     same(keys - set(re.findall(r"(?:Cm|,) ([a-z_-]+=)", text_of("pvm_hostfile.5", manual))),
          "every option of a host is in pvm_hostfile.5")
     source = text_of("src/**/*.[ch] classic/aimk")
@@ -288,7 +290,7 @@ def check_source(tap):
     lines = " ".join(re.findall(r"\bEv (.*)", text_of("*.[1-8]", manual)))
     documented = set(re.findall(r"\b[A-Z][A-Z_]{3,}\b", lines))
     same(used - documented, "every variable is on a page")
-    rows = re.findall(r"(?m)^\w+\((\w+),", text_of("src/base/settings.def"))
+    rows = re.findall(r"(?m)^\w+\((\w+),", text_of("src/common/base/settings.def"))
     named = set(re.findall(r'["${]([A-Z_]+)', source) + rows)
     same(documented - named, "every variable of a page exists")
 

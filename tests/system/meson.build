@@ -67,7 +67,7 @@ if is_variable('pvm3_dep')
   if microhttpd.found()
     system_programs += executable('web_load', 'web_load.c', c_args: os_args,
                                   dependencies: [pvm3_dep, base_dep, o0])
-    system_programs += executable('web_token', 'web_token.c', '../../src/web/access.c',
+    system_programs += executable('web_token', 'web_token.c', '../../src/ui/web/access.c',
                                   c_args: os_args, dependencies: [os_dep, base_dep, o0])
   endif
   foreach name : ['large_group', 'misuse', 'reduce', 'roll']

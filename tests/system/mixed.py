@@ -20,7 +20,7 @@ from pvmtest import (Failure, Lines, Machine, Tap, end_on_signals, end_pid, requ
 
 # PVM's name of the architecture, Debian's name of the processor.
 KINDS = {"LINUXS390X": "s390x", "LINUX": "i386"}
-DAEMON, HELPERS = "src/pvmd/pvmd", "tests/system/"
+DAEMON, HELPERS = "src/daemon/pvmd/pvmd", "tests/system/"
 PROGRAMS = ("mixed", "mixed_groups", "collectives", "wordsize")
 WORDSIZE_ROUNDS = 20
 EXCHANGE_LIMIT_S = 120

@@ -55,7 +55,7 @@ class Sides:
         self.shared, self.static = old.folder / "releases-shared", old.folder / "releases-static"
         for program, suffix in (self.shared, ".so"), (self.static, ".a"):
             link(old, program, suffix, "-Wl,-rpath,%s" % old.lib)
-        header = (new.source / "src/wire/msgs.h").read_text()
+        header = (new.source / "src/common/wire/msgs.h").read_text()
         self.level = int(re.search(r"PROTOCOL_DAEMON_VERSION = (\d+)", header)[1])
         self.name = releases.run([new.pvmd, "--version"]).decode().split()[1].rstrip(",")
 

@@ -191,7 +191,7 @@ def check_building(tap, shell):
         assert objects and not [o for o in objects if o.startswith(("tests/", "sim/"))], objects
         build = shell.source / "build"
         demo_ns = (shell.source / "picture.png").stat().st_mtime_ns
-        again = [o for o in build.glob("src/libpvm/liblibpvm.a.p/*.o")
+        again = [o for o in build.glob("src/library/libpvm/liblibpvm.a.p/*.o")
                  if o.stat().st_mtime_ns > demo_ns]
         assert 1 <= len(again) <= 2, again
     name = "a Fortran compiler that comes later gets its module, in a prefix with a blank"

@@ -173,7 +173,7 @@ def fish(desk):
     """fish completes options and files"""
     if not shutil.which("fish"):
         raise Skip("fish is not installed")
-    desk.sh("""fish -N -c 'source %s/src/console/pvm.fish; complete -C "pvm run --ke"
+    desk.sh("""fish -N -c 'source %s/src/ui/console/pvm.fish; complete -C "pvm run --ke"
             complete -C "pvm run ./ho"'""" % desk.build.source,
             "--keep-empty\n--keep-order\n./hold\n")
 

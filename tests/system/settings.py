@@ -59,7 +59,7 @@ def mistakes(machine):
 
 def ranges(machine):
     """a value beyond the range is named, for every setting that has one"""
-    table = (machine.build.source / "src/base/settings.def").read_text()
+    table = (machine.build.source / "src/common/base/settings.def").read_text()
     rows = re.findall(r"SETTING\((\w+), (?:NUMBER|DURATION|SIZE)\(.*?\), \".*?\", (.*?),", table)
     assert len(rows) == len(re.findall(r"SETTING\(\w+, (NUMBER|DURATION|SIZE)", table)), rows
     for name, flags in rows:

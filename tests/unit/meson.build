@@ -1,9 +1,9 @@
-# Mirrors src/: tests/unit/<layer>/<file>_test.c.
-foreach layer : ['base', 'wire', 'link', 'carry',
-                 'log', 'detect', 'pool', 'core', 'client', 'shm', 'direct',
-                 'fabric', 'deploy', 'system', 'share', 'crypto', 'os', 'pvmd', 'libpvm', 'jobs',
-                 'resources', 'health', 'durable', 'trc', 'console', 'run', 'sim']
-  if fs.exists(layer / 'meson.build')
-    subdir(layer)
-  endif
+# Mirrors src/: tests/unit/<group>/<layer>/<file>_test.c.
+foreach layer : ['common/base', 'common/wire', 'common/system', 'common/os', 'transport/link',
+                 'transport/carry', 'transport/crypto', 'transport/shm', 'transport/share',
+                 'transport/direct', 'transport/fabric', 'compute/resources', 'compute/pool',
+                 'daemon/log', 'daemon/detect', 'daemon/core', 'daemon/deploy', 'daemon/pvmd',
+                 'library/client', 'library/libpvm', 'batch/jobs', 'batch/durable', 'batch/run',
+                 'ui/health', 'ui/trc', 'ui/console', 'sim']
+  subdir(layer)
 endforeach

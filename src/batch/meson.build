@@ -1,0 +1,5 @@
+batch_inc = include_directories('.', '../common', '../compute', '../library')
+subdir('jobs')
+subdir('publish')
+subdir('durable')
+subdir('run')

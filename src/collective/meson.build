@@ -1,6 +1,0 @@
-# libgpvm3 compiles these itself, and takes only mem.c of base.
-collective_sources = files('line.c', 'plan.c', 'run.c')
-collective_lib = static_library('collective', collective_sources, include_directories: src_inc,
-                                pic: true)
-collective_dep = declare_dependency(link_with: collective_lib, include_directories: src_inc,
-                                    dependencies: base_dep)

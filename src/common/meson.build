@@ -1,0 +1,6 @@
+common_inc = include_directories('.')
+subdir('base')
+subdir('settings')
+subdir('wire')
+subdir('system')
+subdir('os')

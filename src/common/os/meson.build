@@ -1,0 +1,15 @@
+uv_dep = dependency(is_static ? ['libuv-static', 'libuv'] : 'libuv', version: '>=1.30',
+                    required: get_option('daemon'), static: is_static)
+have_os = uv_dep.found()
+if have_os
+  os_deps = [system_dep, uv_dep]
+  os_lib = static_library('os', files('child.c', 'clock.c', 'command.c', 'dir.c',
+    'dirwatch.c', 'expand.c', 'fds.c', 'freezer.c', 'limits.c', 'logfile.c', 'loop.c', 'netif.c',
+    'outqueue.c', 'presence.c', 'resolve.c', 'session.c',
+    'spawn.c', 'starter.c', 'starter_manual.c', 'starter_ssh.c', 'stream.c', 'udp.c',
+    'udp_batch.c', 'unixsock.c', 'watchpid.c', 'inlet.c', 'linger.c', 'manner.c'),
+    c_args: os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE']),
+    include_directories: common_inc, dependencies: os_deps)
+  os_dep = declare_dependency(link_with: os_lib, include_directories: common_inc,
+                              dependencies: os_deps)
+endif

@@ -1,0 +1,31 @@
+# Each need has a header. NEED.c has the code for all systems. The rest is in NEED.c of this
+# system's folder, or else of posix/.
+system_needs = ['affinity', 'alarm', 'allocator', 'caches', 'capture', 'children', 'datagrams',
+  'descriptors', 'doorbell', 'gpus', 'library', 'logout', 'machine', 'memfile', 'passing', 'peer',
+  'proctable', 'rand', 'scheduling', 'self', 'start', 'tcp', 'traits', 'waitset', 'wakeup', 'word']
+
+is_on_linux = host_machine.system() == 'linux'
+system_sources = []
+posix_sources = [] # for the tests
+foreach need : system_needs
+  file = need + '.c'
+  common = fs.exists(file) ? files(file) : []
+  posix = fs.exists('posix' / file) ? files('posix' / file) : []
+  own = platform / file
+  system_sources += [common, fs.exists(own) ? files(own) : posix]
+  posix_sources += [common, posix]
+endforeach
+# Single functions that posix/ keeps apart, so that darwin/ and bsd/ can replace them alone.
+foreach file : ['closing.c', 'memory_use.c', 'peer_pid.c']
+  if platform != 'linux'
+    system_sources += files((fs.exists(platform / file) ? platform : 'posix') / file)
+  endif
+  posix_sources += files('posix' / file)
+endforeach
+system_lib = static_library('system_layer', system_sources, include_directories: common_inc,
+                            pic: true,
+  gnu_symbol_visibility: 'hidden', implicit_include_directories: false,
+  c_args: os_args + (is_on_linux ? ['-D_GNU_SOURCE'] : ['-D_DEFAULT_SOURCE']))
+# Before glibc 2.34 threads and the loader are libraries of their own, as shm_open() is on NetBSD.
+system_dep = declare_dependency(link_with: system_lib, link_args: is_bsd ? '-lrt' : [],
+                                dependencies: [base_dep, dependency('threads'), dependency('dl')])

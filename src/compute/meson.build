@@ -1,0 +1,4 @@
+compute_inc = include_directories('.', '../common')
+subdir('resources')
+subdir('tenant')
+subdir('pool')

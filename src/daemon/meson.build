@@ -1,0 +1,6 @@
+daemon_inc = include_directories('.', '../common', '../transport', '../compute')
+subdir('log')
+subdir('detect')
+subdir('core')
+subdir('deploy')
+subdir('pvmd')

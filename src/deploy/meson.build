@@ -1,4 +1,0 @@
-deploy_lib = static_library('deploy', files('bundle.c', 'dialog.c', 'portable.c', 'scripts.c'),
-                            include_directories: src_inc)
-deploy_dep = declare_dependency(link_with: deploy_lib, include_directories: src_inc,
-                                dependencies: base_dep)

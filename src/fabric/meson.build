@@ -1,4 +1,0 @@
-fabric_sources = files('fabric.c', 'in.c', 'out.c')
-fabric_lib = static_library('fabric', fabric_sources, include_directories: src_inc, pic: true)
-fabric_dep = declare_dependency(link_with: fabric_lib, include_directories: src_inc,
-                                dependencies: direct_dep)

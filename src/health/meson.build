@@ -1,4 +1,0 @@
-health_lib = static_library('health', files('problems.c', 'waits.c', 'words.c'),
-                            include_directories: src_inc)
-health_dep = declare_dependency(link_with: health_lib, include_directories: src_inc,
-                                dependencies: base_dep)

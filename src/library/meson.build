@@ -1,0 +1,6 @@
+library_inc = include_directories('.', '../common', '../transport')
+subdir('client')
+subdir('collective')
+subdir('libpvm')
+subdir('libgpvm')
+subdir('libfpvm')

@@ -1,4 +1,0 @@
-pool_lib = static_library('pool', files('binding.c', 'policy.c', 'pool.c', 'slurm.c'),
-                          include_directories: src_inc)
-pool_dep = declare_dependency(link_with: pool_lib, include_directories: src_inc,
-                              dependencies: base_dep)

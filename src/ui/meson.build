@@ -1,0 +1,6 @@
+ui_inc = include_directories('.', '../common', '../compute', '../library', '../batch')
+subdir('health')
+subdir('trc')
+subdir('tracer')
+subdir('console')
+subdir('web')

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The list "Needs a look" and the title that names the worst. The rules are in src/ui/health.
+import {dismiss, taskButtons} from "./actions.js";
+import {button, byId, counted, element, setText, update} from "./dom.js";
+import {openJob, openPanel} from "./panel.js";
+import {ago, livingHosts, livingTasks, store} from "./store.js";
+
+const SPEAK_EVERY_MS = 10000;
+let spokenMs = -Infinity;
+
+/** @param {Problem} problem */
+function buttonsOf({kind, key, tasks, run}) {
+  const kept = store.runs.get(run || ""), hide = button("dismiss", () => dismiss(run || key));
+  if (kept) {
+    const last = kind === "failed jobs" ? kept.run.failures.slice(-1) : [];
+    return [...last.map(job => button("last failure", () => openJob(kept.id, job))),
+      ...kept.ended ? [hide] : []];
+  }
+  if (kind === "lost host") return [hide];
+  if (kind === "failed tasks") return [button("output", () => openPanel(tasks[0])), hide];
+  return tasks.length ? taskButtons(tasks) : [];
+}
+
+/** The worst problem, and the failed jobs of all runs. */
+function troubleOf() {
+  const {problems: [worst], failed_jobs: failed} = store.last;
+  return [worst && worst.kind !== "failed jobs" && worst.title,
+    failed && `${counted(failed, "job")} failed`].filter(Boolean).join(", ");
+}
+
+/** @param {string} trouble "" if all is well */
+function drawTitle(trouble) {
+  const summary = [store.last.name, counted(livingHosts().length, "host"),
+    counted(livingTasks().length, "task"), ""].join(" · ");
+  const verdict = trouble || "all well";
+  setText(byId("summary"), summary);
+  setText(byId("verdict"), verdict);
+  byId("verdict").className = trouble && "bad";
+  document.title = summary + verdict;
+  if (performance.now() < spokenMs + SPEAK_EVERY_MS) return;
+  spokenMs = performance.now();
+  setText(byId("spoken"), store.last.over ? `${summary}ended` : document.title);
+}
+
+export function drawProblems() {
+  const {problems, problem_count: count} = store.last;
+  const items = problems.map(problem => element("li", [
+    element("p", [element("strong", problem.title)]), element("p", problem.text),
+    element("div", buttonsOf(problem), {class: "bar"})], {class: "bad"}));
+  if (count > problems.length) items.push(element("li", `and ${count - problems.length} more`));
+  update(byId("problems"), items.length ? items : [element("li", "Nothing.", {class: "dim"})]);
+  if (byId("notice").textContent) drawTitle("not connected");
+  else if (store.last.over) drawTitle(`ended ${ago(store.last.over)}`);
+  else drawTitle(troubleOf());
+}

@@ -1,5 +1,0 @@
-wire_lib = static_library('wire', files('frame.c', 'level.c', 'msgs.c', 'packed.c', 'rw.c',
-  'trace.c'),
-                          include_directories: src_inc, pic: true)
-wire_dep = declare_dependency(link_with: wire_lib, include_directories: src_inc,
-                              dependencies: base_dep)
