@@ -2,7 +2,7 @@
 /* Makes a Python function of each row of calls.def, and puts it into the dict `calls`. */
 #include "core.h"
 
-#include "run/seat.h"
+#include "run/protocol/seat.h"
 
 #include <errno.h>
 #include <fcntl.h>

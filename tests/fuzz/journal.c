@@ -3,8 +3,8 @@
 #include "durable/card.h"
 
 #include "base/check.h"
-#include "run/detached/request.h"
-#include "run/detached/spec.h"
+#include "run/journal/request.h"
+#include "run/journal/spec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

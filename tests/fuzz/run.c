@@ -2,12 +2,12 @@
 /* All that pvm run parses: options, templates, lines, columns, blocks, hosts, the job log and
  * records. */
 #include "base/mem.h"
-#include "run/cutter.h"
-#include "run/joblog.h"
-#include "run/ledger.h"
-#include "run/options.h"
-#include "run/table.h"
-#include "run/termseq.h"
+#include "run/input/cutter.h"
+#include "run/output/joblog.h"
+#include "run/output/ledger.h"
+#include "run/options/options.h"
+#include "run/input/table.h"
+#include "run/util/termseq.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Scripts of pvm run: the first line is a value, and the rest the command. */
-#include "run/template.h"
+#include "run/options/template.h"
 
 #include <string.h>
 

@@ -272,7 +272,7 @@ def check_source(tap):
     for sources, pages in PARSERS:
         same(options_in(text_of(sources)) - options_on(text_of(pages, manual)),
              "every option is in " + pages)
-    listed = re.findall(r'OPTION\("(.*?)".*[^"]"\)', text_of("src/batch/run/options.def"))
+    listed = re.findall(r'OPTION\("(.*?)".*[^"]"\)', text_of("src/batch/run/options/options.def"))
     same({"-" + name for name in listed} - options_on(text_of("pvm-run.1", manual)),
          "every option of run is in pvm-run.1")
     console = text_of("pvm.1", manual)

@@ -19,7 +19,7 @@ struct card {
     char origin[CARD_HOST_BYTES];  /* the host of the user */
     uint64_t term;
     char holders[2][CARD_HOST_BYTES]; /* durable/copies.h: the controller's; the standby's or "" */
-    struct strbuf hosts;              /* run/detached/spec.h */
+    struct strbuf hosts;              /* run/journal/spec.h */
     /* From the catalog. */
     uint64_t total, done, failed, results, fetched;
     bool is_paused, is_stopped;

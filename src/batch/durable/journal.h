@@ -15,7 +15,7 @@ enum { JOURNAL_FRAME_BYTES = 21, JOURNAL_BODY_BYTES_MAX = 64 << 20 };
 
 /* Each with the meaning of its number and of its body. */
 enum journal_type {
-    JOURNAL_SPEC = 1, /* the run's id; run/detached/spec.h */
+    JOURNAL_SPEC = 1, /* the run's id; run/journal/spec.h */
     JOURNAL_TERM,     /* the term's id; its count (8), the controller's host */
     JOURNAL_FILE,     /* offset; mode (4), time (8), path, then bytes: a piece of an input file */
     JOURNAL_JOBS,     /* a token, which counts once; the values of each new job as a text */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The rules by which work that outlives its user always has one leader: the controller of a
- * detached run, or the leader of a Python job. run/seat.h applies them to the virtual machine.
+ * detached run, or the leader of a Python job. run/protocol/seat.h applies them to the virtual
+ * machine.
  *
  * The leader is the owner of a mailbox entry, the seat. It starts a standby on another host, which
  * waits for the leader's end and then claims the seat. A spawned task has stopped before its entry

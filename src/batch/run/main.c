@@ -6,17 +6,17 @@
  */
 #include "base/version.h"
 #include "os/signals.h"
-#include "run/command.h"
-#include "run/controller.h"
+#include "run/input/command.h"
+#include "run/controller/controller.h"
 #include "run/detached/fetch.h"
-#include "run/hostfiles.h"
+#include "run/options/hostfiles.h"
 #include "run/detached/launch.h"
-#include "run/probe.h"
-#include "run/detached/registry.h"
+#include "run/worker/probe.h"
+#include "run/journal/registry.h"
 #include "run/detached/steward.h"
 #include "run/detached/verbs.h"
 #include "run/detached/visit.h"
-#include "run/worker.h"
+#include "run/worker/worker.h"
 #include "settings/settings.h"
 
 #include <fcntl.h>

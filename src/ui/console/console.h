@@ -78,7 +78,7 @@ enum command_words {
     WORDS_EVENTS,
     WORDS_SETTINGS,
     WORDS_RUNS, /* a run, then a verb */
-    WORDS_RUN,  /* a program and its arguments; the options are those of run/options.def */
+    WORDS_RUN,  /* a program and its arguments; the options are those of run/options/options.def */
     WORDS_SPAWN /* -host and -ARCH, then a program and its arguments */
 };
 

@@ -5,9 +5,9 @@
 #include "base/mem.h"
 #include "console/console.h"
 #include "console/facts.h"
-#include "run/folder.h"
-#include "run/probe.h"
-#include "run/protocol.h"
+#include "run/util/folder.h"
+#include "run/worker/probe.h"
+#include "run/protocol/protocol.h"
 
 #include <string.h>
 #include <sys/time.h>

@@ -12,7 +12,7 @@ enum { EXAMINE_PATIENCE_S = 6 };
  * the topics "added" and "versions", and then one for each new host with
  *
  *     path      "udp", or as in the topic "paths"
- *     unprobed  why no probe answered; or else the probe's last answer (run/probe.h), and
+ *     unprobed  why no probe answered; or else the probe's last answer (run/worker/probe.h), and
  *     trip      the shortest round trip, in seconds
  *     ahead     by how many seconds its clock was ahead in that trip
  *     shared    1 if its folder has the identity of ours

@@ -17,7 +17,7 @@ static const struct run_option {
     const char *value, *help;
 } run_options[] = {
 #define OPTION(name, other, letter, parser, member, value, help) {name, other, letter, value, help},
-#include "run/options.def"
+#include "run/options/options.def"
 #undef OPTION
 };
 

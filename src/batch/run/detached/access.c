@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "run/detached/attendant.h"
-#include "run/detached/registry.h"
+#include "run/journal/registry.h"
 #include "run/detached/visit.h"
 
 #include <stdio.h>

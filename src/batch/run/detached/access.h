@@ -8,7 +8,7 @@
 #define RUN_ACCESS_H
 
 #include "run/detached/line.h"
-#include "run/detached/request.h"
+#include "run/journal/request.h"
 
 struct access_point {
     struct line *line;

@@ -4,11 +4,11 @@
 
 #include "libpvm/private.h"
 #include "os/signals.h"
-#include "run/machine.h"
-#include "run/detached/registry.h"
-#include "run/detached/request.h"
-#include "run/seat.h"
-#include "run/tree.h"
+#include "run/protocol/machine.h"
+#include "run/journal/registry.h"
+#include "run/journal/request.h"
+#include "run/protocol/seat.h"
+#include "run/util/tree.h"
 
 #include <pvm3.h>
 #include <signal.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The attendant: a process that answers a user's requests (run/detached/request.h) with what one
+ * The attendant: a process that answers a user's requests (run/journal/request.h) with what one
  * computer has of a detached run. If the run's virtual machine is there, it passes them to the
  * controller, and to the next one after a loss. Else it reads the best journal of the run's folder.
  *
@@ -9,7 +9,7 @@
 #ifndef RUN_ATTENDANT_H
 #define RUN_ATTENDANT_H
 
-#include "run/channel.h"
+#include "run/protocol/channel.h"
 
 /* The number of a REQUEST_FIND that asks for the files alone. */
 enum { FIND_STORED = 1 };

@@ -2,9 +2,9 @@
 /* Renditions of a journal, and their cursors. */
 #include "run/detached/fetch.h"
 
-#include "run/detached/registry.h"
-#include "run/seat.h"
-#include "run/tree.h"
+#include "run/journal/registry.h"
+#include "run/protocol/seat.h"
+#include "run/util/tree.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -8,9 +8,9 @@
 #define RUN_LAUNCH_H
 
 #include "run/detached/access.h"
-#include "run/feed.h"
-#include "run/plan.h"
-#include "run/detached/stage.h"
+#include "run/input/feed.h"
+#include "run/files/plan.h"
+#include "run/journal/stage.h"
 
 /* `pvm run --detach`. |argv| are its arguments. Returns when the run has its place. */
 int launch_run(char *const *argv, const struct plan *plan, struct feed *feed,

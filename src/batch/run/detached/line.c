@@ -3,8 +3,8 @@
 #include "run/detached/line.h"
 
 #include "os/fds.h"
-#include "run/machine.h"
-#include "run/system.h"
+#include "run/protocol/machine.h"
+#include "run/util/system.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -6,7 +6,7 @@
 #ifndef RUN_LINE_H
 #define RUN_LINE_H
 
-#include "run/channel.h"
+#include "run/protocol/channel.h"
 
 #include <sys/types.h>
 

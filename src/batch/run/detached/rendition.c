@@ -3,7 +3,7 @@
 #include "run/detached/rendition.h"
 
 #include "base/mem.h"
-#include "run/returned.h"
+#include "run/files/returned.h"
 
 #include <inttypes.h>
 #include <sys/stat.h>

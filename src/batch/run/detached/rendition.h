@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Makes of the records of a journal what `pvm run` makes of its jobs (run/output.h): either the
- * files, or what it prints. Failures are put in |error|.
+ * Makes of the records of a journal what `pvm run` makes of its jobs (run/output/output.h): either
+ * the files, or what it prints. Failures are put in |error|.
  */
 #ifndef RUN_RENDITION_H
 #define RUN_RENDITION_H
 
 #include "durable/catalog.h"
-#include "run/output.h"
-#include "run/detached/spec.h"
+#include "run/output/output.h"
+#include "run/journal/spec.h"
 
 enum rendition_kind {
     RENDITION_FILES, /* results, returned files and the log */

@@ -7,7 +7,7 @@
 #define RUN_RENEWAL_H
 
 #include "run/detached/access.h"
-#include "run/plan.h"
+#include "run/files/plan.h"
 
 struct renewal {
     struct access *access;

@@ -2,7 +2,7 @@
 /* Asks for one piece of a journal after another. */
 #include "run/detached/replay.h"
 
-#include "run/detached/registry.h"
+#include "run/journal/registry.h"
 
 #include <stdio.h>
 

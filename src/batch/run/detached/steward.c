@@ -2,13 +2,13 @@
 /* Standing by, taking over, and leading. */
 #include "run/detached/steward.h"
 
-#include "run/machine.h"
-#include "run/controller.h"
-#include "run/detached/custody.h"
-#include "run/detached/registry.h"
-#include "run/seat.h"
-#include "run/detached/spec.h"
-#include "run/tree.h"
+#include "run/protocol/machine.h"
+#include "run/controller/controller.h"
+#include "run/journal/custody.h"
+#include "run/journal/registry.h"
+#include "run/protocol/seat.h"
+#include "run/journal/spec.h"
+#include "run/util/tree.h"
 
 #include <poll.h>
 #include <pvm3.h>

@@ -5,8 +5,8 @@
 #include "base/mem.h"
 #include "run/detached/attendant.h"
 #include "run/detached/fetch.h"
-#include "run/detached/registry.h"
-#include "run/detached/spec.h"
+#include "run/journal/registry.h"
+#include "run/journal/spec.h"
 
 #include <inttypes.h>
 #include <pvm3.h>

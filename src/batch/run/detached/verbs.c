@@ -5,10 +5,10 @@
 #include "base/mem.h"
 #include "run/detached/fetch.h"
 #include "run/detached/launch.h"
-#include "run/detached/registry.h"
+#include "run/journal/registry.h"
 #include "run/detached/renewal.h"
 #include "run/detached/summary.h"
-#include "run/tree.h"
+#include "run/util/tree.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -6,9 +6,9 @@
 #include "os/signals.h"
 #include "run/detached/attendant.h"
 #include "run/detached/line.h"
-#include "run/machine.h"
-#include "run/detached/registry.h"
-#include "run/detached/spec.h"
+#include "run/protocol/machine.h"
+#include "run/journal/registry.h"
+#include "run/journal/spec.h"
 
 #include <pvm3.h>
 #include <signal.h>

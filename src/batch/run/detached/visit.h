@@ -8,8 +8,8 @@
 #define RUN_VISIT_H
 
 #include "durable/card.h"
-#include "run/channel.h"
-#include "run/options.h"
+#include "run/protocol/channel.h"
+#include "run/options/options.h"
 
 /* Appends the hosts of the card to the roster; with |wants_all| also those without a name. */
 void visit_hosts(const struct card *card, bool wants_all, struct options *options);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Where streams are cut, whatever the pieces in which they arrive. */
-#include "run/cutter.h"
+#include "run/input/cutter.h"
 #include "tap.h"
 
 struct example {

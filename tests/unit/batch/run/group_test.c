@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Several inputs for a job: how many, when the job is known, and that its command fits. */
-#include "run/group.h"
+#include "run/input/group.h"
 
 #include "tap.h"
 

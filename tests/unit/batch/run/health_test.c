@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Whole runs in virtual time, with hosts and inputs that fail. */
-#include "run/health.h"
+#include "run/controller/health.h"
 
-#include "run/system.h"
+#include "run/util/system.h"
 #include "tap.h"
 
 enum { JOBS = 2000, HOSTS_MAX = 4, FAST_US = 1000 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The keys of commands, and the entries of a log. */
-#include "run/ledger.h"
+#include "run/output/ledger.h"
 #include "tap.h"
 
 static void keys_ignore_quoting(void)

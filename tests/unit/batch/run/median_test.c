@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The median of times of any size. */
-#include "run/median.h"
+#include "run/util/median.h"
 
 #include "tap.h"
 

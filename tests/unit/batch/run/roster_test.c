@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Lists and files of hosts. */
-#include "run/roster.h"
+#include "run/options/roster.h"
 
 #include "tap.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The text of scripts. system/run_scripts.py lets real shells read it. */
-#include "run/script.h"
+#include "run/options/script.h"
 
 #include "tap.h"
 

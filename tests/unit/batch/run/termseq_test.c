@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The forms of --term-seq. */
-#include "run/termseq.h"
+#include "run/util/termseq.h"
 
 #include "base/check.h"
 #include "tap.h"

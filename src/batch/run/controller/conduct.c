@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* From the catalog to the dispatch and the tally. */
+#include "run/controller/conduct.h"
+
+#include "os/clock.h"
+#include "run/journal/custody.h"
+
+static struct custody *custody_of(const struct publication *publication)
+{
+    return publication->dispatch->output->custody;
+}
+
+/* ---- the tally ---- */
+
+static void list_failure(struct publication *publication, uint64_t number)
+{
+    const struct custody *custody = custody_of(publication);
+    const struct rd values = catalog_values(&custody->store.catalog, number);
+    struct strbuf piece = {0}, host = {0}, command = {0}, how = {0}, lines = {0};
+    struct binding binding = {.number = number};
+    struct journal_result stored;
+    if (custody_read_result(custody, number, &piece, &stored)) {
+        struct result result = {.exit_status = stored.exit_status, .signal = stored.signal};
+        text_add(&result.reason, stored.reason.at, rd_left(&stored.reason));
+        text_add(&host, stored.host.at, rd_left(&stored.host));
+        text_add(&lines, stored.last_lines.at, rd_left(&stored.last_lines));
+        text_add(&binding.values, values.at, rd_left(&values));
+        template_show(&publication->dispatch->output->options->template, &binding, &command);
+        result_describe(&result, &how);
+        const struct pvmjobs_note note = {.id = number,
+                                          .run_us = stored.run_us,
+                                          .host = host.text,
+                                          .command = command.text,
+                                          .failure = how.text,
+                                          .last_lines = lines.text};
+        const uint64_t age_us = clock_wall_us() - custody->card.id;
+        const uint64_t end_us = stored.start_us + stored.run_us - custody->card.id;
+        tally_note(&publication->publisher->tally, &note, SIZE_MAX, MIN_OF(end_us, age_us));
+        strbuf_fini(&result.reason);
+    }
+    struct strbuf *const texts[] = {&piece, &host, &command, &how, &lines, &binding.values};
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+        strbuf_fini(texts[i]);
+}
+
+static void update_publication(struct publication *publication)
+{
+    const struct custody *custody = custody_of(publication);
+    const struct catalog *catalog = &custody->store.catalog;
+    struct tally *tally = &publication->publisher->tally;
+    for (size_t i = tally->failure_count; tally->failed > catalog->failed_count && i-- > 0;)
+        if (catalog_job(catalog, tally->failures[i].id)->state != CATALOG_FAILED)
+            tally_retried(tally, tally->failures[i].id);
+    tally->failed = catalog->failed_count;
+    tally->done = catalog->count - catalog->open_count;
+    publication->feed->count = catalog->count;
+    publication->remark = custody->trouble.length > 0 ? custody->trouble.text : NULL;
+    publication->is_cancelled = catalog->is_stopped;
+    publication->publisher->is_paused = catalog->is_paused;
+}
+
+/* ---- orders ---- */
+
+static const char *obey(struct publication *publication, enum pvmjobs_order order, uint64_t id)
+{
+    struct custody *custody = custody_of(publication);
+    const struct catalog *catalog = &custody->store.catalog;
+    const struct catalog_job *job = catalog_job(catalog, id);
+    const bool is_for_all = id == PVMJOBS_ALL;
+    if (!is_for_all && !job)
+        return "it has no such job";
+    if (order == PVMJOBS_CANCEL && job && job->state != CATALOG_OPEN)
+        return "that job has ended already";
+    if (order == PVMJOBS_RETRY && (job ? job->state != CATALOG_FAILED : !catalog->failed_count))
+        return job ? "that job has not failed" : "no job has failed";
+    if (order != PVMJOBS_CANCEL && publication->dispatch->is_stopping)
+        return "it is stopping, and starts no further job";
+    if (order == PVMJOBS_CANCEL && is_for_all)
+        custody_put(custody, JOURNAL_STOP, 0, "it was cancelled");
+    else if (order == PVMJOBS_CANCEL || order == PVMJOBS_RETRY)
+        custody_put(custody, order == PVMJOBS_CANCEL ? JOURNAL_CANCEL : JOURNAL_RETRY,
+                    is_for_all ? 0 : id, "");
+    else
+        custody_put(custody, order == PVMJOBS_PAUSE ? JOURNAL_PAUSE : JOURNAL_RESUME, 0, "");
+    update_publication(publication);
+    return NULL;
+}
+
+static void cancel_jobs(struct dispatch *dispatch, struct custody *custody)
+{
+    const struct catalog *catalog = &custody->store.catalog;
+    for (uint64_t id = 1, left = catalog->cancelled_count; left > 0; id++) {
+        if (!catalog_job(catalog, id)->is_cancelled)
+            continue;
+        left--;
+        if (!catalog_job(catalog, id)->is_taken)
+            dispatch_add(dispatch, custody_take_job(custody, id), NULL);
+        const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, id);
+        if (status && !((const struct job *)status->job.data)->is_given_up)
+            dispatch_cancel(dispatch, id);
+    }
+}
+
+void conduct_act(struct publication *publication, bool has_listed)
+{
+    struct dispatch *dispatch = publication->dispatch;
+    struct custody *custody = custody_of(publication);
+    const struct catalog *catalog = &custody->store.catalog;
+    const struct halt *halt = &dispatch->output->options->halt;
+    const bool has_adopted = has_listed && dispatch->adopting_count == 0;
+    custody->has_workers = has_listed && dispatch->preparing_count == 0 &&
+                           pvmjobs_count(dispatch->queue).workers > 0;
+    custody->needs_origin = dispatch_is_only_here(dispatch);
+    custody->is_uploading = dispatch_is_uploading(dispatch);
+    custody_act(custody);
+    dispatch_renew_files(dispatch, custody->staged_edition);
+    update_publication(publication);
+    if (has_adopted)
+        cancel_jobs(dispatch, custody);
+    const bool must_halt = halt->count &&
+                           catalog->fresh_counts[!halt->counts_successes] >= halt->count;
+    if ((must_halt || custody_holds_back(custody)) != dispatch->is_paused)
+        dispatch_pause(dispatch, !dispatch->is_paused);
+    if (must_halt && has_adopted && !dispatch->is_halted) {
+        dispatch->is_halted = true;
+        dispatch_stop(dispatch);
+    }
+}
+
+/* ---- begin and end ---- */
+
+void conduct_open(struct publication *publication)
+{
+    struct custody *custody = custody_of(publication);
+    const struct catalog *catalog = &custody->store.catalog;
+    uint64_t first = catalog->count + 1;
+    str_format(custody->place, sizeof(custody->place), "%s:%s", custody->host, custody->store.path);
+    publication->id = custody->card.id;
+    publication->obey = obey;
+    publication->home = (struct run_home){true, custody->card.holders[1], custody->place};
+    publication_open(publication);
+    for (size_t count = 0; count < MIN_OF(catalog->failed_count, RUN_FAILURES_MAX);)
+        count += catalog_job(catalog, --first)->state == CATALOG_FAILED;
+    for (; first <= catalog->count; first++)
+        if (catalog_job(catalog, first)->state == CATALOG_FAILED)
+            list_failure(publication, first);
+    struct publisher *publisher = publication->publisher;
+    publisher->tally.rate_done = 0;
+    publisher->start_us -= MIN_OF(publisher->start_us, clock_wall_us() - custody->card.id);
+}
+
+void conduct_end(struct publication *publication, const char *failure)
+{
+    if (failure || publication->dispatch->is_halted)
+        custody_put(custody_of(publication), JOURNAL_STOP, 0,
+                    failure ? failure : "--halt-on-error has stopped it");
+}

@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The controller's loop: input, the gateway, signals, and the end of the run. */
+#include "run/controller/controller.h"
+
+#include "run/controller/conduct.h"
+#include "run/journal/custody.h"
+#include "run/controller/dispatch.h"
+#include "run/controller/gateway.h"
+#include "run/controller/publication.h"
+#include "run/util/termseq.h"
+#include "settings/settings.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    FAILED_STATUS_MAX = 101,
+    FRUITLESS_GATEWAYS_MAX = 10,
+    JOBS_A_TURN_MAX = 65536,
+    LATE_HOSTS_US = US_PER_S, /* a short run lasts up to this long, to name hosts that are unfit */
+    LAST_REPORT_MS = 1000,
+    LEAVE_US = 30 * US_PER_S,
+    OUTAGE_DEAD_AFTERS = 3
+};
+
+struct controller {
+    const struct options *options;
+    struct display *display;
+    struct strbuf *error;
+    struct feed *feed;
+    struct custody *custody; /* NULL unless the run is detached */
+    enum input_result input_state;
+    struct dispatch dispatch;
+    struct publication publication;
+    int signal_fd;
+
+    pid_t gateway; /* 0 = none */
+    struct channel channel;
+    enum machine_entry entry;
+    enum { JOINING, STARTING, CONNECTED } stage;
+    bool is_temporary, is_settled, has_started_machine, has_told_wait;
+    pid_t suspended_daemon; /* of a virtual machine that we may give up; 0 = none */
+    uint64_t give_up_us;
+    int fruitless_gateways; /* lost since the last result */
+    uint64_t done_at_last_loss;
+    struct strbuf fatal; /* unlike |error| it lets finished jobs be stored */
+};
+
+/* ---- the gateway ---- */
+
+static void gateway_open(struct controller *run)
+{
+    run->stage = JOINING;
+    run->is_settled = false;
+    const pid_t pid = gateway_start(run->options, run->entry, &run->channel);
+    if (pid < 0)
+        text_fail(&run->fatal, "cannot start a process: %s; see `ulimit -a`", strerror(errno));
+    run->gateway = MAX_OF(pid, 0);
+}
+
+static void gateway_forget(struct controller *run)
+{
+    kill(run->gateway, SIGKILL);
+    waitpid(run->gateway, NULL, 0);
+    channel_close(&run->channel);
+    run->gateway = 0;
+}
+
+static void gateway_lost(struct controller *run)
+{
+    struct dispatch *dispatch = &run->dispatch;
+    if (run->custody)
+        _exit(EXIT_TROUBLE); /* the next controller adopts the workers */
+    gateway_forget(run);
+    run->suspended_daemon = 0;
+    dispatch_drop_workers(dispatch);
+    if (dispatch->done_count > run->done_at_last_loss)
+        run->fruitless_gateways = 0;
+    run->done_at_last_loss = dispatch->done_count;
+    run->entry = run->is_temporary || !dispatch->has_other_computers ? MACHINE_REPLACE
+                                                                     : MACHINE_REJOIN;
+    if (++run->fruitless_gateways == FRUITLESS_GATEWAYS_MAX ||
+        (run->options->copies && dispatch->has_assigned))
+        text_fail(&run->fatal, "the daemon of this computer is lost; `pvm log` may say why");
+    if (run->fatal.length == 0 && !dispatch->is_stopping)
+        display_say(run->display, "the connection to the daemon is lost; connecting again");
+}
+
+/* The others may have been switched off, and then the daemon would wait for a day. A new virtual
+ * machine costs the work of the running jobs, so the run waits as long as that has taken. */
+static void take_cut_off(struct controller *run, pid_t daemon)
+{
+    const double dead_after_s = settings_get(SETTING_PVM_DEAD_AFTER).number;
+    const uint64_t least_us = (uint64_t)(dead_after_s * OUTAGE_DEAD_AFTERS * US_PER_S);
+    const uint64_t oldest_us = dispatch_oldest_us(&run->dispatch);
+    run->suspended_daemon = run->has_started_machine && run->is_temporary ? daemon : 0;
+    run->give_up_us = now_us() + MAX_OF(least_us, oldest_us);
+    if (daemon)
+        display_say(run->display, "this computer is cut off from most hosts; the jobs wait");
+}
+
+static void give_up_if_due(struct controller *run)
+{
+    if (!run->suspended_daemon || now_us() < run->give_up_us)
+        return;
+    display_say(run->display, "the hosts do not answer, so the virtual machine is started anew");
+    kill(run->suspended_daemon, SIGKILL);
+    run->suspended_daemon = 0;
+}
+
+static void take_text(struct controller *run, const struct record *record)
+{
+    struct strbuf text = record_text(record);
+    if (record->type == RECORD_NOTE)
+        display_say(run->display, "%s", text.text);
+    else if (record->type == RECORD_FATAL && run->custody)
+        gateway_lost(run);
+    else if (record->type == RECORD_FATAL)
+        text_fail(&run->fatal, "%s", text.text);
+    else if (text.length > 0)
+        need_memory(setenv("PVM_VMID", text.text, 1) == 0);
+    strbuf_fini(&text);
+}
+
+/* False if the gateway is gone. */
+static bool take_records(struct controller *run)
+{
+    struct record record;
+    if (!channel_read(&run->channel))
+        return false;
+    while (channel_next(&run->channel, &record)) {
+        switch (record.type) {
+        case RECORD_STARTING:
+            run->stage = STARTING;
+            unsetenv("PVMSOCK");
+            take_text(run, &record);
+            break;
+        case RECORD_CONNECTED:
+            run->has_started_machine |= run->stage == STARTING;
+            run->stage = CONNECTED;
+            run->is_temporary = record.number;
+            publication_announce(&run->publication);
+            break;
+        case RECORD_QUESTION: publication_take(&run->publication, &record); break;
+        case RECORD_SETTLED: run->is_settled = record.number; break;
+        case RECORD_CUT_OFF: take_cut_off(run, (pid_t)record.number); break;
+        case RECORD_NOTE:
+        case RECORD_FATAL: take_text(run, &record); break;
+        default: dispatch_take(&run->dispatch, &record); break;
+        }
+    }
+    return true;
+}
+
+/* Waits until the gateway has ended the workers and left; another Ctrl-C leaves it to itself. One
+ * that still waits for hosts is killed, and the machine that it started is released from here. */
+static void gateway_close(struct controller *run)
+{
+    struct termseq termseq;
+    termseq_parse(run->options->term_seq, &termseq);
+    const uint64_t deadline_us = now_us() + termseq.total_us + LEAVE_US;
+    struct pollfd ready = {.fd = run->channel.fd, .events = POLLIN};
+    if (run->stage != CONNECTED && poll(&ready, 1, 0) > 0)
+        take_records(run); /* a signal may have overtaken them */
+    if (run->stage == STARTING && run->fatal.length == 0) {
+        gateway_forget(run);
+        machine_abandon();
+        return;
+    }
+    while (run->stage == CONNECTED && run->publication.was_watched &&
+           channel_flush(&run->channel).events & POLLOUT &&
+           poll(&(struct pollfd){run->channel.fd, POLLOUT, 0}, 1, LAST_REPORT_MS) > 0)
+        continue;
+    shutdown(run->channel.fd, SHUT_WR);
+    while (run->gateway && run->stage == CONNECTED && poll(&ready, 1, ms_until(deadline_us)) > 0)
+        if (!take_records(run))
+            gateway_forget(run);
+    channel_close(&run->channel);
+}
+
+/* ---- the loop ---- */
+
+static bool has_input(const struct controller *run)
+{
+    return run->input_state <= INPUT_WAIT && !run->dispatch.is_stopping;
+}
+
+static bool can_read_job(const struct controller *run)
+{
+    return run->input_state == INPUT_JOB && dispatch_wants_job(&run->dispatch);
+}
+
+static void read_jobs(struct controller *run)
+{
+    for (int i = 0; i < JOBS_A_TURN_MAX && can_read_job(run); i++) {
+        struct binding binding;
+        struct block *block;
+        run->input_state = feed_next(run->feed, &binding, &block);
+        if (run->input_state == INPUT_JOB)
+            dispatch_add(&run->dispatch, binding, block);
+    }
+    run->publication.has_read_all = run->input_state == INPUT_END || run->custody;
+}
+
+static struct progress progress_of(const struct controller *run)
+{
+    const struct pvmjobs_counts counts = pvmjobs_count(run->dispatch.queue);
+    const uint64_t failed = dispatch_failures(&run->dispatch);
+    return (struct progress){
+        .done = counts.skipped + counts.succeeded + failed,
+        .total = run->input_state == INPUT_END ? run->feed->count : feed_total(run->feed),
+        .skipped = counts.skipped,
+        .running = counts.running,
+        .failed = failed,
+        .lost = counts.interrupted,
+        .hosts = dispatch_host_count(&run->dispatch)};
+}
+
+static void take_interrupt(struct controller *run)
+{
+    const size_t running = pvmjobs_count(run->dispatch.queue).running;
+    if (!signal_count(SIGINT) || run->dispatch.is_stopping)
+        return;
+    dispatch_stop(&run->dispatch);
+    if (running > 0)
+        display_say(run->display, "no new jobs start; waiting for the %zu running. Ctrl-C again "
+                    "ends them", running);
+}
+
+static bool expects_workers(const struct controller *run)
+{
+    return run->gateway && (!run->is_settled || run->dispatch.preparing_count > 0);
+}
+
+static void check_hosts(struct controller *run)
+{
+    const struct pvmjobs_counts counts = pvmjobs_count(run->dispatch.queue);
+    run->has_told_wait &= counts.workers == 0;
+    if (!run->gateway || counts.waiting == 0 || counts.workers + counts.running > 0 ||
+        expects_workers(run))
+        return;
+    const char *awaited = presence_awaited(&run->dispatch.presence);
+    if (!awaited)
+        misfits_refuse(&run->dispatch.misfits, &run->options->needs, &run->fatal);
+    if (!awaited)
+        text_fail(&run->fatal, "no host can run the jobs%s",
+                  run->options->no_local ? "; add one with -H or -S" : "");
+    else if (!run->has_told_wait)
+        display_say(run->display, "no host is left; waiting for %s to come back, or for Ctrl-C",
+                    awaited);
+    run->has_told_wait = true;
+}
+
+/* When the run is over, unless something happens before. */
+static uint64_t end_us(struct controller *run)
+{
+    const struct pvmjobs_counts counts = pvmjobs_count(run->dispatch.queue);
+    if (run->error->length > 0 || run->fatal.length > 0 || signal_to_end() ||
+        (run->dispatch.is_halted && run->options->halt.is_now))
+        return 0;
+    if (run->custody && !run->dispatch.is_stopping)
+        return catalog_is_over(&run->custody->store.catalog) ? 0 : NEVER;
+    if (counts.jobs > 0 || has_input(run))
+        return NEVER;
+    return expects_workers(run) ? run->display->started_us + LATE_HOSTS_US : 0;
+}
+
+static void wait_for_events(struct controller *run, uint64_t until_us)
+{
+    struct pollfd ready[] = {channel_flush(&run->channel),
+                             {run->signal_fd, POLLIN, 0},
+                             {has_input(run) ? feed_descriptor(run->feed) : -1, POLLIN, 0},
+                             {run->custody ? custody_descriptor() : -1, POLLIN, 0}};
+    until_us = MIN_OF(until_us, run->custody ? run->custody->due_us : NEVER);
+    until_us = can_read_job(run) ? 0 : MIN_OF(until_us, run->display->due_us);
+    until_us = MIN_OF(until_us, run->suspended_daemon ? run->give_up_us : NEVER);
+    poll(ready, ARRAY_LEN(ready), ms_until(MIN_OF(until_us, run->dispatch.due_us)));
+    if (ready[0].revents && !take_records(run))
+        gateway_lost(run);
+    if (ready[1].revents)
+        signals_drain();
+    if (ready[2].revents) {
+        feed_read(run->feed);
+        run->input_state = INPUT_JOB;
+    }
+}
+
+static void loop(struct controller *run)
+{
+    for (;;) {
+        take_interrupt(run);
+        if (run->publication.is_cancelled)
+            text_fail(&run->fatal, CANCELLED_REASON);
+        if (run->custody) {
+            conduct_act(&run->publication, run->is_settled);
+            run->input_state = INPUT_JOB;
+        }
+        read_jobs(run);
+        run->dispatch.health.expects_workers = expects_workers(run);
+        if (run->gateway && !expects_workers(run))
+            dispatch_give_up_hosts(&run->dispatch);
+        dispatch_act(&run->dispatch, &run->channel.out);
+        check_hosts(run);
+        give_up_if_due(run);
+        const uint64_t until_us = end_us(run), now = now_us();
+        if (until_us <= now)
+            return;
+        if (run->display->due_us <= now) {
+            const struct progress progress = progress_of(run);
+            display_progress(run->display, &progress, false);
+        }
+        if (!run->gateway && pvmjobs_count(run->dispatch.queue).waiting > 0)
+            gateway_open(run);
+        else
+            wait_for_events(run, until_us);
+    }
+}
+
+/* ---- the end ---- */
+
+static void summarise(struct controller *run, struct progress *progress)
+{
+    const struct dispatch *dispatch = &run->dispatch;
+    progress->done = progress->skipped + dispatch->done_count;
+    progress->running = 0;
+    display_progress(run->display, progress, true);
+    resume_summarise(&dispatch->output->resume, run->input_state == INPUT_END);
+    if (progress->done != progress->total && progress->done > 0 && !run->options->copies)
+        display_say(run->display, "stopped after %" PRIu64 " job%s; %s", progress->done,
+                    progress->done == 1 ? "" : "s",
+                    run->options->log || run->options->results
+                        ? "the same command with --resume runs the rest"
+                        : "with --log FILE a run can be resumed");
+}
+
+int controller_run(const struct plan *plan, struct feed *feed, struct output *output)
+{
+    struct controller run = {.options = output->options,
+                             .display = output->display,
+                             .error = output->error,
+                             .feed = feed,
+                             .custody = output->custody,
+                             .signal_fd = signals_watch((int[]){SIGINT, SIGTERM, SIGHUP, 0}),
+                             .channel.fd = -1};
+    dispatch_init(&run.dispatch, plan, output);
+    run.publication =
+        (struct publication){.dispatch = &run.dispatch, .feed = feed, .out = &run.channel.out};
+    if (run.custody)
+        conduct_open(&run.publication);
+    else
+        publication_open(&run.publication);
+    loop(&run);
+    if (run.custody)
+        conduct_end(&run.publication, run.fatal.length > 0 ? run.fatal.text : NULL);
+    const int ending_signal = signal_count(SIGINT) ? SIGINT : signal_to_end();
+    struct progress progress = progress_of(&run);
+    publication_close(&run.publication);
+    dispatch_stop(&run.dispatch);
+    if (run.gateway)
+        gateway_close(&run);
+    dispatch_fini(&run.dispatch);
+    output_close(output);
+    text_fail(run.error, "%s", strbuf_text(&run.fatal));
+    strbuf_fini(&run.fatal);
+    if (output->printer.is_pipe_closed)
+        return -SIGPIPE;
+    if (!run.custody)
+        summarise(&run, &progress);
+    if (ending_signal)
+        return -ending_signal;
+    if (run.dispatch.is_halted && run.dispatch.halt_status >= 0)
+        return run.dispatch.halt_status;
+    return (int)MIN_OF(run.dispatch.failed_count, FAILED_STATUS_MAX);
+}

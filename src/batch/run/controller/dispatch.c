@@ -1,0 +1,762 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The controller's side of workers and jobs. */
+#include "run/controller/dispatch.h"
+
+#include "base/mem.h"
+#include "jobs/run_report.h"
+#include "os/clock.h"
+#include "run/journal/custody.h"
+#include "settings/settings.h"
+#include "wire/tid.h"
+
+#include <inttypes.h>
+#include <pvm3.h>
+#include <string.h>
+
+enum {
+    BACKLOG_US = 50 * US_PER_MS,
+    BACKLOG_MAX = 64,
+    BACKLOG_BLOCKS_MAX = 2, /* each takes room in TMPDIR */
+    SKIPPED_ID = 0,         /* the number of a skipped job may come again: run/output/resume.h */
+    NOTES_TOLD_MAX = 20,
+    UNSERVED_US = 3 * US_PER_S, /* then the user learns why no job starts */
+    TIMEOUT_US_MIN = US_PER_S, /* of one in percent; shorter times are mostly noise */
+    LOSS_RETRIES = 9, /* then the job itself probably brings its hosts down */
+    /* With -k, no more input is read while this much waits behind a slow job. */
+    HELD_JOBS_MAX = 100000,
+    HELD_BYTES_MAX = 64 << 20
+};
+
+struct remote {
+    uint64_t id;
+    enum { PREPARING, READY, UNFIT } state;
+    struct site site;
+    struct offer offer;
+    uint64_t taken_bytes; /* of output, to be acknowledged */
+    uint64_t timeout_us;  /* as last sent */
+    uint64_t edition;     /* of its files; 0 if an earlier controller has sent them */
+    struct receipt receipt;
+    bool is_old;          /* its RECORD_ADOPTED is awaited */
+};
+
+static const struct options *options_of(const struct dispatch *dispatch)
+{
+    return dispatch->output->options;
+}
+
+static struct remote *remote_at(const struct dispatch *dispatch, size_t index)
+{
+    return dispatch->workers.entries[index].value;
+}
+
+/* ---- jobs ---- */
+
+bool dispatch_wants_job(const struct dispatch *dispatch)
+{
+    const struct pvmjobs_counts counts = pvmjobs_count(dispatch->queue);
+    const size_t held = counts.jobs - counts.waiting - counts.backlog - counts.running;
+    if (dispatch->is_stopping || held > HELD_JOBS_MAX ||
+        (held > counts.slots && dispatch->output->spools.memory_bytes > HELD_BYTES_MAX))
+        return false;
+    return counts.wanted > 0 || counts.waiting <= dispatch->room_count ||
+           options_pin_jobs(options_of(dispatch));
+}
+
+/* NULL if it |is_skipped|. */
+static struct job *job_add(struct dispatch *dispatch, struct binding binding, struct block *block,
+                           bool is_skipped)
+{
+    const struct options *options = options_of(dispatch);
+    const size_t streams = STREAM_COUNT;
+    struct job *job = allocate(1, sizeof(*job) + streams * sizeof(struct job_stream));
+    job->binding = binding;
+    job->block = block;
+    job->stream_count = streams;
+    const bool is_pinned = options_pin_jobs(options);
+    const struct pvmjobs_job entry = {.id = is_skipped ? SKIPPED_ID : binding.number,
+                                      .data = job,
+                                      .place = is_pinned ? (uint32_t)binding.number : 0,
+                                      .retries = MAX_OF(options->tries, 1) - 1,
+                                      .loss_retries = is_pinned ? 0 : LOSS_RETRIES};
+    if (is_skipped)
+        need_memory(pvmjobs_mark_done(dispatch->queue, entry.id) == 0);
+    const int added = pvmjobs_add(dispatch->queue, &entry);
+    need_memory(added >= 0);
+    if (!added) {
+        strbuf_fini(&binding.values);
+        block_free(block);
+        mem_free(job);
+    }
+    return added ? job : NULL;
+}
+
+void dispatch_add(struct dispatch *dispatch, struct binding binding, struct block *block)
+{
+    const bool is_skipped = resume_skips(&dispatch->output->resume, &binding, block);
+    job_add(dispatch, binding, block, is_skipped);
+}
+
+void dispatch_retry(struct dispatch *dispatch, struct binding binding)
+{
+    job_add(dispatch, binding, NULL, false)->is_retried = true;
+    dispatch->retried_count++;
+    dispatch->done_count--;
+    dispatch->failed_count--;
+}
+
+static void recall_backlogs(const struct dispatch *dispatch)
+{
+    for (size_t i = 0; i < dispatch->workers.count; i++)
+        record_put(sender_tail(&remote_at(dispatch, i)->site.sender), RECORD_RECALL, 0, NULL, 0);
+}
+
+void dispatch_stop(struct dispatch *dispatch)
+{
+    dispatch->is_stopping = true;
+    pvmjobs_cancel_all(dispatch->queue);
+    recall_backlogs(dispatch);
+}
+
+void dispatch_pause(struct dispatch *dispatch, bool is_paused)
+{
+    dispatch->is_paused = is_paused;
+    if (is_paused)
+        recall_backlogs(dispatch);
+}
+
+/* A worker that has the job returns it or sends its result, which then replaces this one. */
+static void give_up(struct dispatch *dispatch, struct job *job, const char *reason)
+{
+    job->is_given_up = true;
+    job->result.exit_status = text_fail(&job->result.reason, "%s", reason);
+    pvmjobs_cancel(dispatch->queue, job->binding.number);
+}
+
+bool dispatch_cancel(struct dispatch *dispatch, uint64_t id)
+{
+    const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, id);
+    if (!status || status->state > PVMJOBS_RUNNING)
+        return false;
+    struct job *job = status->job.data;
+    struct remote *remote = map_get(&dispatch->workers, status->worker);
+    if (status->state != PVMJOBS_WAITING)
+        record_put(sender_tail(&remote->site.sender), RECORD_CANCEL, id, NULL, 0);
+    if (!job->host)
+        job->host = "no host";
+    give_up(dispatch, job, CANCELLED_REASON);
+    return true;
+}
+
+uint64_t dispatch_failures(const struct dispatch *dispatch)
+{
+    const struct pvmjobs_counts counts = pvmjobs_count(dispatch->queue);
+    return counts.failed + counts.lost + dispatch->unrun_count - dispatch->retried_count;
+}
+
+/* As in GNU parallel, a run that halts at the first failure has the status of that job. */
+static void halt_if_due(struct dispatch *dispatch, const struct result *result)
+{
+    const struct halt *halt = &options_of(dispatch)->halt;
+    const struct pvmjobs_counts counts = pvmjobs_count(dispatch->queue);
+    const uint64_t count = halt->counts_successes ? counts.succeeded : dispatch_failures(dispatch);
+    if (!halt->count || count < halt->count || dispatch->is_halted)
+        return;
+    dispatch->is_halted = true;
+    const int status = result->signal && !result->exit_status ? 128 + (int)result->signal
+                                                              : MAX_OF(result->exit_status, 1);
+    if (!halt->counts_successes)
+        dispatch->halt_status = halt->count > 1 ? -1 : status;
+    dispatch_stop(dispatch);
+}
+
+static void tell_aside(const struct dispatch *dispatch, struct job *job, bool is_aside)
+{
+    if (dispatch->observe_aside)
+        dispatch->observe_aside(dispatch->observer, job, is_aside);
+}
+
+static void act_on_verdict(struct dispatch *dispatch, struct job *job, enum verdict verdict)
+{
+    if (verdict == VERDICT_FINAL)
+        halt_if_due(dispatch, &job->result);
+    else if (verdict == VERDICT_RETRY)
+        display_retry(dispatch->output->display, job);
+    else if (pvmjobs_find(dispatch->queue, job->binding.number)->state == PVMJOBS_WAITING)
+        tell_aside(dispatch, job, true);
+}
+
+static void attempt_ended(struct dispatch *dispatch, const struct remote *remote, struct job *job)
+{
+    const double factor = options_of(dispatch)->timeout.factor;
+    const struct attempt attempt = {remote->id, job->binding.number, job->result.run_us,
+                                    result_is_success(&job->result)};
+    if (attempt.has_succeeded && factor > 0) {
+        const double timeout_us = factor * (double)median_add(&dispatch->median, attempt.run_us);
+        dispatch->timeout_us = (uint64_t)MIN_OF(MAX_OF(timeout_us, TIMEOUT_US_MIN), 1e15);
+    }
+    if (job->is_given_up) /* its host is not to blame */
+        pvmjobs_result(dispatch->queue, remote->id, attempt.job, attempt.has_succeeded,
+                       attempt.run_us);
+    else
+        act_on_verdict(dispatch, job, health_take(&dispatch->health, &attempt, now_us()));
+}
+
+/* The last line that the job wrote to standard error, as far as it is still in memory. */
+static int last_complaint(const struct job *job, const char **line)
+{
+    const struct strbuf *tail = &job->streams[STREAM_ERR].spool.tail;
+    const struct strbuf *text = job->result.reason.length > 0 ? &job->result.reason : tail;
+    const char *begin = strbuf_text(text), *end = begin + text->length;
+    while (end > begin && (unsigned char)end[-1] <= ' ')
+        end--;
+    for (*line = end; *line > begin && (unsigned char)(*line)[-1] >= ' ';)
+        --*line;
+    return (int)MIN_OF(end - *line, 200);
+}
+
+static void tell_health(void *context, const struct health_event *event)
+{
+    const struct dispatch *dispatch = context;
+    struct display *display = dispatch->output->display;
+    const char *line;
+    if (event->kind == HEALTH_REST) {
+        display_host(display, "rest", event->host, "jobs", event->count, NULL);
+        display_say(display, "%s gets no jobs for %" PRIu64 " min: they fail there and succeed "
+                    "elsewhere, so its failed jobs run again; check its files and programs",
+                    event->host, event->rest_us / US_PER_S / 60);
+        return;
+    }
+    const struct job *job = pvmjobs_find(dispatch->queue, event->job)->job.data;
+    const int length = last_complaint(job, &line);
+    display_retry(display, job);
+    if (event->kind == HEALTH_TRIAL)
+        display_say(display, "%s has failed %" PRIu64 " in a row, so job %" PRIu64 " runs again on "
+                    "another host%s%.*s", event->host, event->count, event->job,
+                    length ? "; it said: " : "", length, line);
+}
+
+static void job_begin(struct dispatch *dispatch, const struct remote *remote, struct job *job)
+{
+    tell_aside(dispatch, job, false);
+    output_discard(dispatch->output, job);
+    strbuf_fini(&job->last_output);
+    job->has_errors = false;
+    job->host = remote->site.name;
+    job->worker = (uint32_t)remote->id;
+    job->binding.slot = 0;
+    job->binding.attempt++;
+    job->result.start_us = clock_wall_us();
+    dispatch->has_assigned = true;
+}
+
+static void job_assign(struct dispatch *dispatch, struct remote *remote, struct job *job)
+{
+    job_begin(dispatch, remote, job);
+    display_command(dispatch->output->display, job, false);
+    const int64_t sent_bytes = plan_send_job(dispatch->plan, &remote->site, &job->binding,
+                                             &job->result.reason);
+    job->sent_bytes += (uint64_t)MAX_OF(sent_bytes, 0);
+    remote->offer.count -= sent_bytes >= 0 && remote->offer.count > 0;
+    if (sent_bytes < 0) {
+        job->result.exit_status = -1;
+        const bool is_final = pvmjobs_result(dispatch->queue, remote->id, job->binding.number,
+                                             false, 0);
+        act_on_verdict(dispatch, job, is_final ? VERDICT_FINAL : VERDICT_RETRY);
+    } else if (options_of(dispatch)->delay_us) {
+        dispatch->start_us = now_us() + options_of(dispatch)->delay_us;
+        pvmjobs_pause(dispatch->queue, true);
+    }
+}
+
+static void job_done(struct dispatch *dispatch, const struct pvmjobs_status *status)
+{
+    struct job *job = status->job.data;
+    struct output *output = dispatch->output;
+    if (status->state == PVMJOBS_LOST) {
+        output_discard(output, job);
+        job->result.exit_status =
+            text_fail(&job->result.reason, "lost with its host%s; see `pvm log`",
+                      status->losses > 1 ? " in every attempt" : "");
+        halt_if_due(dispatch, &job->result);
+    }
+    if ((status->state != PVMJOBS_CANCELLED || job->is_given_up) && output->error->length == 0) {
+        output_commit(output, job);
+        dispatch->done_count += output->error->length == 0;
+        dispatch->failed_count += status->state != PVMJOBS_SUCCEEDED;
+        dispatch->unrun_count += status->state == PVMJOBS_CANCELLED;
+    }
+    output_discard(output, job);
+    strbuf_fini(&job->last_output);
+    strbuf_fini(&job->binding.values);
+    block_free(job->block);
+    mem_free(job);
+}
+
+static void offers_open(struct dispatch *dispatch)
+{
+    dispatch->room_count = 0;
+    for (size_t i = 0; i < dispatch->workers.count; i++) {
+        const struct remote *remote = remote_at(dispatch, i);
+        offer_open(&remote->offer, dispatch->queue, remote->id);
+        dispatch->room_count += remote->state == READY ? remote->site.slots : 0;
+    }
+}
+
+static void offers_answer(struct dispatch *dispatch, uint64_t now)
+{
+    bool waits = false;
+    for (size_t i = 0; i < dispatch->workers.count; i++) {
+        struct remote *remote = remote_at(dispatch, i);
+        offer_answer(&remote->offer, dispatch->queue, remote->id,
+                     sender_tail(&remote->site.sender));
+        waits |= remote->offer.is_wanted;
+    }
+    if (!waits || pvmjobs_count(dispatch->queue).running > 0) {
+        dispatch->tell_wait_us = 0;
+        return;
+    }
+    if (!dispatch->tell_wait_us)
+        dispatch->tell_wait_us = now +
+                                 UNSERVED_US * (uint64_t)settings_get(SETTING_PVM_PATIENCE).number;
+    if (!dispatch->has_told_wait) {
+        dispatch->has_told_wait = now >= dispatch->tell_wait_us;
+        dispatch->due_us = MIN_OF(dispatch->due_us, dispatch->tell_wait_us);
+        if (dispatch->has_told_wait)
+            display_say(dispatch->output->display, "the jobs wait for resources that other runs "
+                        "have; `pvm runs` lists those");
+    }
+}
+
+void dispatch_act(struct dispatch *dispatch, struct strbuf *out)
+{
+    const bool has_needs = needs_any(&options_of(dispatch)->needs);
+    enum pvmjobs_action action;
+    struct pvmjobs_status status;
+    /* Copies start when all of them can. */
+    const bool may_act = dispatch->has_assigned || dispatch->is_stopping ||
+                         pvmjobs_count(dispatch->queue).workers >= options_of(dispatch)->copies;
+    const uint64_t now = now_us();
+    dispatch->due_us = health_review(&dispatch->health, now);
+    pvmjobs_pause(dispatch->queue, dispatch->is_paused || dispatch->adopting_count > 0 ||
+                                       now < dispatch->start_us);
+    if (has_needs)
+        offers_open(dispatch);
+    while (may_act && pvmjobs_next(dispatch->queue, &action, &status)) {
+        struct remote *remote = map_get(&dispatch->workers, status.worker);
+        if (action == PVMJOBS_DONE)
+            job_done(dispatch, &status);
+        else if (action == PVMJOBS_ASSIGN)
+            job_assign(dispatch, remote, status.job.data);
+        else
+            record_put(sender_tail(&remote->site.sender), RECORD_RECALL, status.job.id, NULL, 0);
+    }
+    if (has_needs)
+        offers_answer(dispatch, now);
+    if (now < dispatch->start_us)
+        dispatch->due_us = MIN_OF(dispatch->due_us, dispatch->start_us);
+    for (size_t i = 0; i < dispatch->workers.count; i++) {
+        struct remote *remote = remote_at(dispatch, i);
+        struct strbuf *batch = &remote->site.sender.batch;
+        if (remote->state == READY && remote->timeout_us != dispatch->timeout_us)
+            record_put(batch, RECORD_TIMEOUT, remote->timeout_us = dispatch->timeout_us, NULL, 0);
+        if (dispatch->output->custody)
+            custody_acknowledge(dispatch->output->custody, &remote->receipt, batch);
+        sender_fill(&remote->site.sender, dispatch->output->error);
+        if (batch->length > 0)
+            record_put(out, RECORD_BATCH, remote->id, batch->text, batch->length);
+        strbuf_fini(batch);
+    }
+}
+
+/* ---- workers ---- */
+
+static const char *keep_name(struct dispatch *dispatch, const void *name, size_t length)
+{
+    const char *copy = arena_strndup(&dispatch->names, name, length);
+    need_memory(copy != NULL);
+    return copy;
+}
+
+static void remote_add(struct dispatch *dispatch, struct record *record)
+{
+    const struct strbuf *folders = &dispatch->plan->folders;
+    struct remote *remote = entry_make(&dispatch->workers, record->number, sizeof(*remote));
+    remote->id = record->number;
+    remote->site.index = rd_u32(&record->body);
+    remote->site.is_own = rd_u8(&record->body);
+    remote->site.name = keep_name(dispatch, record->body.at, rd_left(&record->body));
+    dispatch->preparing_count++;
+    sender_init(&remote->site.sender);
+    remote->is_old = record->type == RECORD_WORKER_OLD;
+    dispatch->adopting_count += remote->is_old;
+    if (!remote->is_old)
+        record_put(&remote->site.sender.batch, RECORD_PROBE, 0, folders->text, folders->length);
+}
+
+static void remote_remove(struct dispatch *dispatch, struct remote *remote, bool is_loss)
+{
+    dispatch->preparing_count -= remote->state == PREPARING;
+    dispatch->adopting_count -= remote->is_old;
+    if (remote->state != UNFIT)
+        presence_went(&dispatch->presence, remote->site.entry,
+                      !options_pin_jobs(options_of(dispatch)));
+    health_remove(&dispatch->health, remote->id);
+    pvmjobs_worker_remove(dispatch->queue, remote->id, is_loss);
+    sender_fini(&remote->site.sender);
+    mem_free(map_remove(&dispatch->workers, remote->id));
+}
+
+static void remote_lost(struct dispatch *dispatch, struct remote *remote)
+{
+    const size_t jobs = pvmjobs_worker_jobs(dispatch->queue, remote->id, NULL, 0);
+    display_host(dispatch->output->display, "lost", remote->site.name, "jobs", jobs, NULL);
+    if (options_of(dispatch)->copies && !dispatch->has_assigned)
+        text_fail(dispatch->output->error, "%s was lost before the copies started; see `pvm log`",
+                  remote->site.name);
+    else if (jobs > 0 && !options_pin_jobs(options_of(dispatch)) && !dispatch->is_stopping)
+        display_say(dispatch->output->display, "%s: lost; %zu job%s back in the queue",
+                    remote->site.name, jobs, jobs == 1 ? " is" : "s are");
+    remote_remove(dispatch, remote, true);
+}
+
+static void remote_retire(struct dispatch *dispatch, struct remote *remote)
+{
+    dispatch->preparing_count -= remote->state == PREPARING;
+    remote->state = UNFIT;
+    health_remove(&dispatch->health, remote->id);
+    pvmjobs_worker_drain(dispatch->queue, remote->id);
+}
+
+/* Frees |problem|. */
+static void remote_unfit(struct dispatch *dispatch, struct remote *remote, struct strbuf problem)
+{
+    remote_retire(dispatch, remote);
+    presence_went(&dispatch->presence, remote->site.entry, false);
+    display_host(dispatch->output->display, "unfit", remote->site.name, NULL, 0, problem.text);
+    if (options_of(dispatch)->copies)
+        text_fail(dispatch->output->error, "%s: %s", remote->site.name, problem.text);
+    else
+        display_say(dispatch->output->display, "%s gets no jobs: %s", remote->site.name,
+                    problem.text);
+    strbuf_fini(&problem);
+}
+
+/* Hosts without GPUs are usual beside those with some, so only the refusal of the run names it. */
+static void remote_misfit(struct dispatch *dispatch, struct remote *remote, struct rd what)
+{
+    struct strbuf problem = {0};
+    misfits_add(&dispatch->misfits, remote->site.name, what);
+    text_addf(&problem, "it has only %.*s", (int)rd_left(&what), (const char *)what.at);
+    if (options_of(dispatch)->is_nonall) {
+        remote_unfit(dispatch, remote, problem);
+        return;
+    }
+    remote_retire(dispatch, remote);
+    presence_went(&dispatch->presence, remote->site.entry, false);
+    display_host(dispatch->output->display, "unfit", remote->site.name, NULL, 0, problem.text);
+    strbuf_fini(&problem);
+}
+
+/* Equal for the workers of one host, or of one of its compute nodes. */
+static uint64_t place_of(const struct remote *remote)
+{
+    return (uint64_t)tid_host_number((uint32_t)remote->id) << 32 | remote->site.hello.node;
+}
+
+/* A scheduler that grants fewer nodes than were asked for makes workers share them. */
+static bool is_second_on_node(const struct dispatch *dispatch, const struct remote *remote)
+{
+    for (size_t i = 0; i < dispatch->workers.count && remote->site.hello.node; i++) {
+        const struct remote *other = remote_at(dispatch, i);
+        if (other != remote && other->state != UNFIT && place_of(other) == place_of(remote))
+            return true;
+    }
+    return false;
+}
+
+static void take_hello(struct dispatch *dispatch, struct remote *remote)
+{
+    const struct options *options = options_of(dispatch);
+    struct site *site = &remote->site;
+    const bool is_here = site->hello.computer == dispatch->plan->computer;
+    struct strbuf problem = {0};
+    dispatch->has_other_computers |= site->hello.node || !is_here;
+    site->entry = presence_came(&dispatch->presence, site->name, site->is_own, is_here);
+    const uint32_t given = site->entry ? site->entry->processors : 0;
+    site->slots = options_slots(options, given ? given : site->hello.processors);
+    if (site->hello.node)
+        site->name = keep_name(dispatch, site->hello.name, strlen(site->hello.name));
+    if (remote->is_old)
+        return;
+    remote->edition = dispatch->edition;
+    if ((!options->copies && is_second_on_node(dispatch, remote)) ||
+        (options->is_nonall && !site->entry))
+        remote_retire(dispatch, remote);
+    else if (plan_send(dispatch->plan, site, &problem) < 0)
+        remote_unfit(dispatch, remote, problem);
+}
+
+static void take_ready(struct dispatch *dispatch, struct remote *remote)
+{
+    const struct options *options = options_of(dispatch);
+    const uint32_t slots = remote->site.slots;
+    remote->state = READY;
+    dispatch->preparing_count--;
+    if (options->is_nonall)
+        remote->site.index = (uint32_t)(remote->site.entry - options->roster.hosts);
+    need_memory(pvmjobs_worker_add(dispatch->queue, remote->id, slots,
+                                   options_pin_jobs(options) ? remote->site.index + 1 : 0) == 0);
+    /* Copies belong to their hosts, and a halt must not wait for a verdict. */
+    if (!options_pin_jobs(options) && (!options->halt.count || options->halt.counts_successes))
+        health_add(&dispatch->health, remote->id, remote->site.name, slots);
+    display_host(dispatch->output->display, "host", remote->site.name, "slots", slots, NULL);
+}
+
+static void take_adopted(struct dispatch *dispatch, struct remote *remote, uint32_t slots)
+{
+    take_hello(dispatch, remote);
+    remote->site.slots = MAX_OF(slots, 1);
+    take_ready(dispatch, remote);
+    remote->is_old = false;
+    dispatch->adopting_count--;
+}
+
+/* After the loss of both journals a worker may be ahead of an older one, and has to start anew. */
+static void take_claim(struct dispatch *dispatch, struct remote *remote, struct record claim)
+{
+    struct custody *custody = dispatch->output->custody;
+    const struct catalog_job *entry = catalog_job(&custody->store.catalog, claim.number);
+    const uint64_t position = rd_u64(&claim.body);
+    if (remote->state != READY)
+        return;
+    if (entry && entry->state == CATALOG_OPEN && !entry->is_taken)
+        dispatch_add(dispatch, custody_take_job(custody, claim.number), NULL);
+    if (catalog_can_adopt(&custody->store.catalog, claim.number, (uint32_t)remote->id, position) &&
+        pvmjobs_adopt(dispatch->queue, remote->id, claim.number)) {
+        struct job *job = pvmjobs_find(dispatch->queue, claim.number)->job.data;
+        job_begin(dispatch, remote, job);
+        job->position = position;
+    } else if (!entry || entry->state == CATALOG_OPEN) {
+        remote_retire(dispatch, remote);
+        pvm_kill((int)remote->id);
+    }
+}
+
+static void keep_last_output(struct job *job, uint32_t stream, struct rd bytes)
+{
+    enum { KEPT_BYTES = RUN_LINES_BYTES_MAX + 1 }; /* which tells whether the first line is whole */
+    struct strbuf *kept = &job->last_output;
+    const size_t length = MIN_OF(rd_left(&bytes), KEPT_BYTES);
+    if (stream == STREAM_ERR && !job->has_errors)
+        text_cut(kept, 0);
+    job->has_errors |= stream == STREAM_ERR;
+    if (stream != (job->has_errors ? STREAM_ERR : STREAM_OUT))
+        return;
+    if (kept->length + length > KEPT_BYTES)
+        text_drop(kept, kept->length + length - KEPT_BYTES);
+    text_add(kept, bytes.end - length, length);
+}
+
+static void take_output(struct dispatch *dispatch, struct remote *remote, struct job *job,
+                        struct rd body)
+{
+    const uint32_t stream = rd_u32(&body);
+    if (job && stream < STREAM_COUNT) {
+        output_take(dispatch->output, job, stream, (const char *)body.at, rd_left(&body));
+        keep_last_output(job, stream, body);
+    }
+    remote->taken_bytes += rd_left(&body);
+    if (remote->taken_bytes >= WINDOW_BYTES / 4 && !dispatch->output->custody) {
+        record_put(&remote->site.sender.batch, RECORD_ACK, remote->taken_bytes, NULL, 0);
+        remote->taken_bytes = 0;
+    }
+}
+
+static void take_note(struct dispatch *dispatch, const struct remote *remote, struct rd text)
+{
+    if (++dispatch->note_count <= NOTES_TOLD_MAX)
+        display_say(dispatch->output->display, "%s: %.*s", remote->site.name, (int)rd_left(&text),
+                    (const char *)text.at);
+    if (dispatch->note_count == NOTES_TOLD_MAX)
+        display_say(dispatch->output->display, "further such warnings are not shown");
+}
+
+static void take_record(struct dispatch *dispatch, struct remote *remote,
+                        const struct record *record)
+{
+    const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, record->number);
+    struct job *job = status && status->worker == remote->id ? status->job.data : NULL;
+    remote->receipt.count += record->type == RECORD_OUTPUT || record->type == RECORD_RESULT;
+    switch (record->type) {
+    case RECORD_ADOPTED:
+        if (remote->is_old && hello_read(record->body, &remote->site.hello))
+            take_adopted(dispatch, remote, (uint32_t)record->number);
+        break;
+    case RECORD_CLAIM: take_claim(dispatch, remote, *record); break;
+    case RECORD_HELLO:
+        if (hello_read(record->body, &remote->site.hello))
+            take_hello(dispatch, remote);
+        break;
+    case RECORD_READY:
+        remote->site.slots = (uint32_t)MAX_OF(MIN_OF(record->number, remote->site.slots), 1);
+        if (remote->state == PREPARING)
+            take_ready(dispatch, remote);
+        break;
+    case RECORD_RESULT:
+        if (job && result_read(record->body, &job->result)) {
+            job->result_at_us = clock_now_ns() / 1000;
+            job->binding.slot = job->result.slot;
+            attempt_ended(dispatch, remote, job);
+            if (pvmjobs_find(dispatch->queue, record->number)->state > PVMJOBS_RUNNING)
+                block_release(job->block); /* with -k its result may wait long */
+        }
+        break;
+    case RECORD_UNFIT: remote_unfit(dispatch, remote, record_text(record)); break;
+    case RECORD_MISFIT: remote_misfit(dispatch, remote, record->body); break;
+    case RECORD_OFFER: remote->offer.count += (uint32_t)record->number; break;
+    case RECORD_NOTE: take_note(dispatch, remote, record->body); break;
+    case RECORD_OUTPUT: take_output(dispatch, remote, job, record->body); break;
+    case RECORD_WANT:
+        if (job && job->block)
+            block_answer(job->block, record, &remote->site.sender.batch, dispatch->output->error);
+        break;
+    case RECORD_RETURNED:
+        if (job)
+            job->binding.attempt--;
+        pvmjobs_returned(dispatch->queue, remote->id, record->number);
+        break;
+    case RECORD_ACK: remote->site.sender.unacknowledged_bytes -= record->number; break;
+    default: break;
+    }
+}
+
+void dispatch_take(struct dispatch *dispatch, struct record *record)
+{
+    struct remote *remote = map_get(&dispatch->workers, record->number);
+    struct record inner;
+    if (record->type == RECORD_DELETED)
+        dispatch->presence.states[record->number] = HOST_DELETED;
+    else if (!remote && (record->type == RECORD_WORKER_NEW || record->type == RECORD_WORKER_OLD))
+        remote_add(dispatch, record);
+    else if (remote && record->type == RECORD_WORKER_END)
+        remote_lost(dispatch, remote);
+    else if (remote && record->type == RECORD_BATCH)
+        while (record_next(&record->body, &inner))
+            take_record(dispatch, remote, &inner);
+}
+
+size_t dispatch_host_count(const struct dispatch *dispatch)
+{
+    struct map hosts = {0};
+    for (size_t i = 0; i < dispatch->workers.count; i++) {
+        struct remote *remote = remote_at(dispatch, i);
+        if (remote->state == READY)
+            map_put(&hosts, place_of(remote), remote);
+    }
+    const size_t count = hosts.count;
+    map_fini(&hosts);
+    return count;
+}
+
+bool dispatch_is_only_here(const struct dispatch *dispatch)
+{
+    for (size_t i = 0; i < dispatch->workers.count; i++) {
+        const struct remote *remote = remote_at(dispatch, i);
+        if (remote->state == READY && remote->site.hello.computer != dispatch->plan->computer)
+            return false;
+    }
+    return true;
+}
+
+bool dispatch_is_uploading(const struct dispatch *dispatch)
+{
+    for (size_t i = 0; i < dispatch->workers.count; i++)
+        if (remote_at(dispatch, i)->state != UNFIT &&
+            !list_is_empty(&remote_at(dispatch, i)->site.sender.files))
+            return true;
+    return false;
+}
+
+void dispatch_renew_files(struct dispatch *dispatch, uint64_t edition)
+{
+    dispatch->edition = edition;
+    for (size_t i = 0; i < dispatch->workers.count; i++) {
+        struct remote *remote = remote_at(dispatch, i);
+        struct strbuf problem = {0};
+        if (remote->state != READY || remote->edition == edition)
+            continue;
+        remote->edition = edition;
+        record_put(sender_tail(&remote->site.sender), RECORD_RECALL, 0, NULL, 0);
+        if (plan_send_files(dispatch->plan, &remote->site, &problem) < 0)
+            remote_unfit(dispatch, remote, problem);
+    }
+}
+
+uint64_t dispatch_oldest_us(const struct dispatch *dispatch)
+{
+    const uint64_t now = clock_wall_us();
+    uint64_t start_us = now, id;
+    for (size_t i = 0; i < dispatch->workers.count; i++) {
+        if (pvmjobs_worker_jobs(dispatch->queue, remote_at(dispatch, i)->id, &id, 1) == 0)
+            continue;
+        const struct job *job = pvmjobs_find(dispatch->queue, id)->job.data;
+        start_us = MIN_OF(start_us, job->result.start_us);
+    }
+    return now - start_us;
+}
+
+void dispatch_give_up_hosts(struct dispatch *dispatch)
+{
+    const struct options *options = options_of(dispatch);
+    for (size_t i = 0; options->is_nonall && i < options->roster.count; i++) {
+        const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, i + 1);
+        if (dispatch->presence.states[i] == HOST_WORKS || !status ||
+            status->state != PVMJOBS_WAITING)
+            continue;
+        struct job *job = status->job.data;
+        job->host = options->roster.hosts[i].name.text;
+        give_up(dispatch, job, "the host is missing or unfit");
+    }
+}
+
+void dispatch_drop_workers(struct dispatch *dispatch)
+{
+    while (dispatch->workers.count > 0)
+        remote_remove(dispatch, remote_at(dispatch, 0), options_of(dispatch)->is_nonall);
+}
+
+/* ---- begin and end ---- */
+
+void dispatch_init(struct dispatch *dispatch, const struct plan *plan, struct output *output)
+{
+    const struct options *options = output->options;
+    /* A backlog would start jobs after a halt or too soon, and fill disks with inputs. */
+    const bool has_backlog = !options->delay_us && !needs_any(&options->needs) &&
+                             !options->halt.count && options->transfers.length == 0;
+    const struct pvmjobs_config config = {
+        .backlog_us = has_backlog ? BACKLOG_US : 0,
+        .backlog_max = options_have_blocks(options) ? BACKLOG_BLOCKS_MAX : BACKLOG_MAX,
+        .recall = true,
+        .keep_order = options->keep_order && output_has_order(output)};
+    *dispatch = (struct dispatch){.plan = plan, .output = output, .queue = pvmjobs_create(&config)};
+    need_memory(dispatch->queue != NULL);
+    dispatch->health = (struct health){.queue = dispatch->queue, .tell = tell_health,
+                                       .context = dispatch};
+    presence_init(&dispatch->presence, &options->roster);
+    arena_init(&dispatch->names);
+    WORDS_EACH(warning, &plan->warnings)
+        display_say(output->display, "%s", warning);
+}
+
+void dispatch_fini(struct dispatch *dispatch)
+{
+    dispatch_stop(dispatch);
+    dispatch_drop_workers(dispatch);
+    dispatch_act(dispatch, NULL);
+    health_fini(&dispatch->health);
+    pvmjobs_destroy(dispatch->queue, NULL);
+    map_fini(&dispatch->workers);
+    presence_fini(&dispatch->presence);
+    strbuf_fini(&dispatch->misfits.text);
+    arena_fini(&dispatch->names);
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Connects the job queue (pvmjobs.h) to workers and output: records of workers become calls of the
+ * queue, and its actions become records and results.
+ */
+#ifndef RUN_CONTROLLER_DISPATCH_H
+#define RUN_CONTROLLER_DISPATCH_H
+
+#include "base/arena.h"
+#include "run/controller/health.h"
+#include "run/util/median.h"
+#include "run/controller/offers.h"
+#include "run/output/output.h"
+#include "run/files/plan.h"
+#include "run/controller/presence.h"
+
+struct dispatch {
+    const struct plan *plan;
+    struct output *output; /* its options, display and error are used here too */
+    struct pvmjobs *queue;
+    struct health health;
+    /* Hears that run/controller/health.h has set a failure aside, and that a job starts. May be
+     * NULL. */
+    void (*observe_aside)(void *observer, struct job *job, bool is_aside);
+    void *observer;
+    struct median median; /* of the jobs that succeeded, for a --timeout in percent */
+    uint64_t timeout_us;  /* from that; 0 = none yet */
+    uint64_t start_us;    /* with --delay, of the next job at the earliest */
+    uint64_t due_us;      /* of the next dispatch_act() */
+    struct map workers;
+    struct presence presence;
+    struct arena names;
+    size_t preparing_count; /* workers that are neither ready nor unfit yet */
+    size_t adopting_count;  /* those among them that have jobs from an earlier controller */
+    uint64_t done_count, failed_count; /* as committed */
+    uint64_t unrun_count;              /* of those failed, the jobs that were given up */
+    uint64_t retried_count;            /* failures that dispatch_retry() has taken back */
+    uint64_t note_count;               /* of workers */
+    uint64_t edition;                  /* of dispatch_renew_files() */
+    struct misfits misfits;
+    size_t room_count;  /* jobs with needs that the hosts would run if we had them alone */
+    uint64_t tell_wait_us; /* when to say that other runs have all resources; 0 = they do not */
+    bool has_told_wait;
+    bool has_other_computers;
+    bool has_assigned;
+    bool is_paused;   /* by dispatch_pause() */
+    bool is_stopping; /* no job starts any more */
+    bool is_halted;   /* by --halt-on-error */
+    int halt_status;  /* then the exit status; -1 = the number of failed jobs, as usual */
+};
+
+void dispatch_init(struct dispatch *dispatch, const struct plan *plan, struct output *output);
+/* Commits the jobs that have finished, and drops the others. */
+void dispatch_fini(struct dispatch *dispatch);
+/* True if another job should be read now. */
+bool dispatch_wants_job(const struct dispatch *dispatch);
+/* Takes over the values, and |block|, which may be NULL. */
+void dispatch_add(struct dispatch *dispatch, struct binding binding, struct block *block);
+/* A RECORD_BATCH, RECORD_WORKER_NEW, _OLD or _END, or RECORD_DELETED. */
+void dispatch_take(struct dispatch *dispatch, struct record *record);
+/* Carries out the queue's actions; the batches for workers are appended to |out|. */
+void dispatch_act(struct dispatch *dispatch, struct strbuf *out);
+/* The jobs that have failed, also those that wait for their turn in the output. */
+uint64_t dispatch_failures(const struct dispatch *dispatch);
+/* Hosts and compute nodes that take jobs. */
+size_t dispatch_host_count(const struct dispatch *dispatch);
+/* True if all of them are on the user's computer. */
+bool dispatch_is_only_here(const struct dispatch *dispatch);
+/* True while files are being read for a worker. */
+bool dispatch_is_uploading(const struct dispatch *dispatch);
+/* Sends the files for all jobs again to the workers that may have an earlier |edition|. */
+void dispatch_renew_files(struct dispatch *dispatch, uint64_t edition);
+/* How long the oldest running job has run. */
+uint64_t dispatch_oldest_us(const struct dispatch *dispatch);
+/* No further worker will come: with --nonall, fails the jobs of the hosts that have none. */
+void dispatch_give_up_hosts(struct dispatch *dispatch);
+/* While paused no job starts. */
+void dispatch_pause(struct dispatch *dispatch, bool is_paused);
+/* Makes a job fail, whether it runs or waits. False if the queue has no such unfinished job. */
+bool dispatch_cancel(struct dispatch *dispatch, uint64_t id);
+/* Queues a job again whose failure is committed. Takes over the values. */
+void dispatch_retry(struct dispatch *dispatch, struct binding binding);
+/* Cancels the jobs that have not started. */
+void dispatch_stop(struct dispatch *dispatch);
+/* All workers are out of reach, and their jobs are not to blame. */
+void dispatch_drop_workers(struct dispatch *dispatch);
+
+#endif

@@ -1,0 +1,445 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Tracks hosts and their workers, and forwards between the workers and the controller. */
+#include "run/controller/gateway.h"
+
+#include "base/map.h"
+#include "base/mem.h"
+#include "os/fds.h"
+#include "publish/post.h"
+#include "run/controller/absence.h"
+#include "run/controller/recruit.h"
+#include "run/journal/registry.h"
+#include "run/protocol/seat.h"
+#include "run/util/system.h"
+#include "run/util/termseq.h"
+#include "wire/tid.h"
+
+#include <fcntl.h>
+#include <pvm3.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { RECRUITERS_MAX = 32, QUICK_TRIES = 3, RETRY_US = 30 * US_PER_S, QUIT_US = 2 * US_PER_S };
+
+struct host {
+    int tid;
+    char name[256];
+    bool is_present;
+    int workers;
+    pid_t recruiter;
+    bool awaits_report;
+    int failures;    /* spawns in a row that brought no worker */
+    uint64_t due_us; /* of the next spawn */
+};
+
+/* The controller learns of a worker when the recruiter has reported it and it has joined. */
+struct member {
+    struct host *host; /* NULL until it is reported */
+    uint32_t index;
+    int tid; /* 0 until it joins; with -n not the spawned tid, which its job takes */
+    bool is_foreign; /* it speaks another revision */
+};
+
+struct gateway {
+    const struct options *options;
+    struct channel channel;
+    int tid;
+    struct map hosts;    /* by tid; they stay when they leave */
+    struct map starting; /* members by spawned tid */
+    struct map workers;  /* tid -> the host whose recruiter spawned it */
+    struct absence absence;
+    int recruiters;
+    bool is_settled; /* as last sent */
+    struct strbuf batch;
+};
+
+/* ---- hosts ---- */
+
+static struct host *host_at(const struct gateway *gateway, size_t index)
+{
+    return gateway->hosts.entries[index].value;
+}
+
+static bool is_users_host(const struct gateway *gateway, int tid, const char *name)
+{
+    const struct card *card = gateway->options->card;
+    return card ? str_equal(name, card->origin) : tid == pvm_tidtohost(gateway->tid);
+}
+
+static void hosts_update(struct gateway *gateway)
+{
+    const struct options *options = gateway->options;
+    struct pvmhostinfo *list;
+    int count = 0;
+    if (pvm_config(&count, NULL, &list) < 0)
+        return;
+    for (int i = 0; i < count; i++) {
+        struct host *host = entry_make(&gateway->hosts, (uint64_t)list[i].hi_tid, sizeof(*host));
+        if (host->is_present)
+            continue;
+        const bool is_own = is_users_host(gateway, list[i].hi_tid, list[i].hi_name);
+        const bool recruits = options->copies ? is_own : !(is_own && options->no_local);
+        host->tid = list[i].hi_tid;
+        host->is_present = true;
+        host->failures = 0;
+        host->due_us = recruits ? 0 : NEVER;
+        str_copy(host->name, sizeof(host->name), list[i].hi_name);
+        absence_came(&gateway->absence, host->name, host->tid);
+        pvm_notify(PvmHostDelete, TAG_HOST_GONE, 1, &host->tid);
+    }
+}
+
+static void host_gone(struct gateway *gateway, int tid)
+{
+    struct host *host = map_get(&gateway->hosts, (uint64_t)tid);
+    if (host)
+        host->is_present = false;
+    absence_went(&gateway->absence, tid);
+    hosts_update(gateway); /* a new host may have its number already */
+}
+
+static void host_failed(struct gateway *gateway, struct host *host, const char *reason)
+{
+    const int length = (int)strcspn(reason, "\n");
+    if (gateway->options->copies) {
+        channel_say(&gateway->channel, RECORD_FATAL, "not all copies start: %.*s", length, reason);
+        return;
+    }
+    host->due_us = now_us() + (++host->failures < QUICK_TRIES ? 50 * US_PER_MS : RETRY_US);
+    if (host->failures == QUICK_TRIES && host->is_present)
+        channel_say(&gateway->channel, RECORD_NOTE, "%s: a worker does not start: %.*s", host->name,
+                    length, reason);
+}
+
+static void host_recruit(struct gateway *gateway, struct host *host)
+{
+    const pid_t pid =
+        recruit(gateway->options, host->tid, host->name, host->workers, gateway->channel.fd);
+    host->due_us = NEVER;
+    if (pid < 0) {
+        host_failed(gateway, host, "pvm run cannot fork; see `ulimit -u`");
+        return;
+    }
+    host->recruiter = pid;
+    host->awaits_report = true;
+    gateway->recruiters++;
+}
+
+static void recruiters_reap(struct gateway *gateway)
+{
+    for (size_t i = 0; i < gateway->hosts.count; i++) {
+        struct host *host = host_at(gateway, i);
+        int status;
+        if (!host->recruiter || waitpid(host->recruiter, &status, WNOHANG) <= 0)
+            continue;
+        host->recruiter = 0;
+        gateway->recruiters--;
+        if (status != 0 && host->awaits_report) {
+            host->awaits_report = false;
+            host_failed(gateway, host, "the spawn was interrupted; see `pvm log`");
+        }
+    }
+}
+
+static void set_settled(struct gateway *gateway, bool is_settled)
+{
+    if (is_settled != gateway->is_settled)
+        record_put(&gateway->channel.out, RECORD_SETTLED, is_settled, NULL, 0);
+    gateway->is_settled = is_settled;
+}
+
+/* Starts the spawns that are due. Returns when the next one is. */
+static uint64_t hosts_recruit(struct gateway *gateway)
+{
+    const uint64_t now = now_us();
+    uint64_t next_us = NEVER;
+    bool is_busy = false;
+    for (size_t i = 0; i < gateway->starting.count; i++)
+        is_busy |= ((struct member *)gateway->starting.entries[i].value)->host != NULL;
+    for (size_t i = 0; i < gateway->hosts.count; i++) {
+        struct host *host = host_at(gateway, i);
+        if (!host->is_present)
+            continue;
+        if (!host->recruiter && !host->awaits_report && gateway->recruiters < RECRUITERS_MAX) {
+            if (host->due_us <= now)
+                host_recruit(gateway, host);
+            next_us = MIN_OF(next_us, host->due_us);
+        }
+        is_busy |= host->awaits_report || (host->due_us != NEVER && host->failures < QUICK_TRIES);
+    }
+    set_settled(gateway, !is_busy);
+    return next_us;
+}
+
+/* ---- workers ---- */
+
+static int unpack(void)
+{
+    int number = 0;
+    pvm_upkint(&number, 1, 1);
+    return number;
+}
+
+static struct member *member_of(struct gateway *gateway, int spawned)
+{
+    struct member *member = entry_make(&gateway->starting, (uint64_t)spawned, sizeof(*member));
+    return member;
+}
+
+static void member_announce(struct gateway *gateway, int spawned, enum record_type type)
+{
+    struct member *member = member_of(gateway, spawned);
+    struct wr body = {0};
+    if (!member->host || !member->tid)
+        return;
+    const struct host *place = map_get(&gateway->hosts, (uint64_t)pvm_tidtohost(member->tid));
+    wr_u32(&body, member->index);
+    wr_u8(&body, place && is_users_host(gateway, place->tid, place->name));
+    if (place)
+        wr_bytes(&body, place->name, strlen(place->name));
+    record_put_written(&gateway->channel.out, type, (uint64_t)member->tid, &body);
+    need_memory(map_put(&gateway->workers, (uint64_t)member->tid, member->host) == 0);
+    if (member->tid != spawned)
+        pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &member->tid);
+    member->host->failures = 0;
+    mem_free(map_remove(&gateway->starting, (uint64_t)spawned));
+}
+
+static void take_report(struct gateway *gateway)
+{
+    char reason[RECRUIT_REASON_BYTES + 1] = "";
+    struct host *host = map_get(&gateway->hosts, (uint64_t)unpack());
+    const int wanted = unpack(), started = unpack();
+    if (!host)
+        return;
+    host->awaits_report = false;
+    for (int i = 0, tid; i < started && (tid = unpack()) > 0; i++) {
+        struct member *member = member_of(gateway, tid);
+        member->host = host;
+        member->index = (uint32_t)i;
+        host->workers++;
+        if (wanted == 1 && tid_is_node((uint32_t)tid) && !gateway->options->copies)
+            host->due_us = 0; /* the number of nodes may not have been known yet */
+        pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &tid);
+        member_announce(gateway, tid, RECORD_WORKER_NEW);
+    }
+    pvm_upkbyte(reason, RECRUIT_REASON_BYTES, 1);
+    if (started < wanted)
+        host_failed(gateway, host, reason);
+}
+
+static void take_join(struct gateway *gateway, int tid)
+{
+    const int spawned = unpack();
+    if (unpack() != RUN_PROTOCOL_VERSION) {
+        member_of(gateway, spawned)->is_foreign = true;
+        pvm_kill(tid);
+        return;
+    }
+    member_of(gateway, spawned)->tid = tid;
+    member_announce(gateway, spawned, RECORD_WORKER_NEW);
+}
+
+/* The workers of earlier controllers: run/journal/tether.h. */
+static void workers_adopt(struct gateway *gateway)
+{
+    char entry[ENTRY_BYTES];
+    unsigned term = (unsigned)gateway->options->card->term;
+    const int *tids;
+    const int count = seat_owners(registry_workers(gateway->options->card, entry), &tids);
+    hosts_update(gateway);
+    for (int i = 0; i < count; i++) {
+        int tid = tids[i];
+        struct host *host = map_get(&gateway->hosts, (uint64_t)pvm_tidtohost(tid));
+        if (!host)
+            continue;
+        *member_of(gateway, tid) = (struct member){.host = host, .tid = tid};
+        member_announce(gateway, tid, RECORD_WORKER_OLD);
+        host->workers++;
+        pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &tid);
+        pvm_initsend(PvmDataDefault);
+        pvm_pkuint(&term, 1, 1);
+        pvm_send(tid, TAG_ADOPT);
+    }
+}
+
+static void take_exit(struct gateway *gateway, int tid)
+{
+    struct member *member = map_remove(&gateway->starting, (uint64_t)tid);
+    struct host *host = member ? member->host : map_remove(&gateway->workers, (uint64_t)tid);
+    if (host)
+        host->workers--;
+    if (host && member && member->is_foreign) {
+        host->failures = MAX_OF(host->failures, QUICK_TRIES - 1);
+        host_failed(gateway, host, "its " WORKER_PROGRAM " is of another release, so it gets no "
+                                   "jobs; install this version of PVM there");
+    } else if (host && member) {
+        host_failed(gateway, host, WORKER_PROGRAM " ended at once; see `pvm log`, and install the "
+                                                  "same version of PVM on all hosts");
+    } else if (host) {
+        set_settled(gateway, false);
+        record_put(&gateway->channel.out, RECORD_WORKER_END, (uint64_t)tid, NULL, 0);
+        host->due_us = gateway->options->copies ? NEVER : 0;
+    }
+    mem_free(member);
+}
+
+/* ---- forwarding ---- */
+
+static void take_question(struct gateway *gateway, int message, int viewer)
+{
+    struct wr question = {0};
+    post_unpack_question(message, &question);
+    record_put_written(&gateway->channel.out, RECORD_QUESTION, (uint64_t)viewer, &question);
+}
+
+static void announce(struct gateway *gateway, const struct record *record)
+{
+    struct strbuf name = record_text(record);
+    const int status = post_announce((struct run_entry){
+        .id = record->number, .tag = TAG_QUESTION, .name = name.text, .kind = "run"});
+    if (status == PvmNoMem)
+        channel_say(&gateway->channel, RECORD_NOTE,
+                    "`pvm runs` cannot show this run: the mailboxes are full; see `pvm names`");
+    strbuf_fini(&name);
+}
+
+static void take_record(struct gateway *gateway, struct record *record)
+{
+    struct address viewer = {.tid = (int32_t)record->number};
+    if (record->type == RECORD_ANNOUNCE) {
+        announce(gateway, record);
+    } else if (record->type == RECORD_REPORT) {
+        viewer.context = (int32_t)rd_u32(&record->body);
+        viewer.tag = (int32_t)rd_u32(&record->body);
+        post_send(viewer, record->body.at, rd_left(&record->body));
+    } else if (map_get(&gateway->workers, record->number)) {
+        batch_send((int)record->number, record->body.at, rd_left(&record->body));
+    }
+}
+
+/* False if the daemon is lost. The library then enrols anew if it can, under another tid. */
+static bool take_messages(struct gateway *gateway)
+{
+    int message, tag, source;
+    while ((message = pvm_nrecv(-1, -1)) > 0 && pvm_bufinfo(message, NULL, &tag, &source) == 0) {
+        switch (tag) {
+        case TAG_BATCH:
+            batch_unpack(&gateway->batch);
+            record_put(&gateway->channel.out, RECORD_BATCH, (uint64_t)source, gateway->batch.text,
+                       gateway->batch.length);
+            break;
+        case TAG_QUESTION: take_question(gateway, message, source); break;
+        case TAG_JOIN: take_join(gateway, source); break;
+        case TAG_SPAWNED: take_report(gateway); break;
+        case TAG_TASK_EXIT: take_exit(gateway, unpack()); break;
+        case TAG_HOST_NEW: hosts_update(gateway); break;
+        case TAG_HOST_GONE: host_gone(gateway, unpack()); break;
+        }
+    }
+    return message == 0 && pvm_mytid() == gateway->tid;
+}
+
+/* False if the controller has finished. */
+static bool take_records(struct gateway *gateway)
+{
+    struct record record;
+    if (!channel_read(&gateway->channel))
+        return false;
+    while (channel_next(&gateway->channel, &record))
+        if (pvm_mytid() == gateway->tid)
+            take_record(gateway, &record);
+    return true;
+}
+
+/* True if the run is over, false if the daemon is lost. */
+static bool serve(struct gateway *gateway, int signal_fd)
+{
+    const int terminations = signal_count(SIGTERM); /* from a machine that halted as we came */
+    int *fds;
+    gateway->tid = pvm_mytid();
+    pvm_notify(PvmHostAdd, TAG_HOST_NEW, -1, NULL);
+    if (gateway->options->card)
+        workers_adopt(gateway);
+    hosts_update(gateway);
+    while (pvm_getfds(&fds) > 0 && take_messages(gateway) &&
+           signal_count(SIGTERM) == terminations) {
+        const uint64_t next_us = hosts_recruit(gateway);
+        struct pollfd ready[] = {
+            channel_flush(&gateway->channel), {signal_fd, POLLIN, 0}, {fds[0], POLLIN, 0}};
+        poll(ready, ARRAY_LEN(ready), ms_until(MIN_OF(next_us, gateway->absence.look_us)));
+        if (ready[0].revents && !take_records(gateway))
+            return true;
+        if (ready[1].revents) {
+            signals_drain();
+            recruiters_reap(gateway);
+        }
+        absence_act(&gateway->absence);
+    }
+    if (signal_count(SIGTERM) == terminations)
+        return false;
+    channel_say(&gateway->channel, RECORD_FATAL, "ended from outside: the virtual machine was "
+                                                 "halted or reset, or this host left it");
+    return true;
+}
+
+/* Waits for their ends, so that no job outlives pvm run. */
+static void workers_dismiss(struct gateway *gateway)
+{
+    struct termseq termseq;
+    termseq_parse(gateway->options->term_seq, &termseq);
+    const uint64_t deadline_us = now_us() + termseq.total_us + QUIT_US;
+    pvm_initsend(PvmDataDefault);
+    for (size_t i = 0; i < gateway->workers.count && pvm_mytid() == gateway->tid; i++)
+        pvm_send((int)gateway->workers.entries[i].key, TAG_QUIT);
+    while (gateway->workers.count > 0 && now_us() < deadline_us && pvm_mytid() == gateway->tid)
+        if (pvm_trecv(-1, TAG_TASK_EXIT, &(struct timeval){.tv_sec = 1}) > 0)
+            map_remove(&gateway->workers, (uint64_t)unpack());
+}
+
+static void gateway_main(const struct options *options, enum machine_entry entry, int fd)
+{
+    struct gateway gateway = {.options = options, .channel.fd = fd};
+    struct machine machine = {.options = options, .channel = &gateway.channel};
+    const int signal_fd = signals_watch((int[]){SIGTERM, SIGCHLD, 0});
+    const bool has_joined = machine_join(&machine, entry) == 0;
+    absence_init(&gateway.absence, &machine, entry != MACHINE_FIRST);
+    const bool is_over = has_joined && serve(&gateway, signal_fd) && !options->card;
+    for (size_t i = 0; i < gateway.hosts.count; i++) {
+        const pid_t recruiter = host_at(&gateway, i)->recruiter;
+        if (recruiter && kill(recruiter, SIGKILL) == 0)
+            waitpid(recruiter, NULL, 0);
+    }
+    if (is_over)
+        workers_dismiss(&gateway);
+    if (is_over && machine.is_private && entry != MACHINE_FIRST)
+        absence_call_last(&gateway.absence);
+    absence_fini(&gateway.absence);
+    if (is_over)
+        machine_leave(&machine);
+    channel_finish(&gateway.channel);
+}
+
+pid_t gateway_start(const struct options *options, enum machine_entry entry,
+                    struct channel *channel)
+{
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0)
+        return -1;
+    fd_prepare(ends[0]);
+    fd_prepare(ends[1]);
+    machine_prepare();
+    const pid_t pid = fork();
+    close(ends[pid != 0]);
+    channel->fd = ends[0];
+    if (pid != 0)
+        return pid;
+    const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+    setsid(); /* Ctrl-C is for the controller alone */
+    dup2(null, STDIN_FILENO);
+    dup2(null, STDOUT_FILENO);
+    gateway_main(options, entry, ends[1]);
+    _exit(0);
+}

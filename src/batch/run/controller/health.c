@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The rules for workers whose jobs fail. */
+#include "run/controller/health.h"
+
+#include "base/mem.h"
+#include "run/util/system.h"
+
+enum {
+    SUSPICIOUS_STREAK = 3,
+    TRIALS_MAX = 2,
+    ASIDE_MAX = 256, /* then a suspect gets no jobs until the verdict */
+    ASIDE_US = 5 * US_PER_S,
+    REST_US = 60 * US_PER_S,
+    REST_DOUBLINGS_MAX = 6
+};
+
+struct standing {
+    uint64_t id;
+    const char *host;
+    uint32_t slots;
+    enum { AWAKE, PAUSED, RESTING, GONE } state;
+    bool has_succeeded;
+    bool is_fresh;        /* it had a success since the last review, so it is about to get a job */
+    bool has_just_rested; /* it had none since its rest */
+    uint64_t streak;      /* failures since its last success */
+    uint64_t tolerance;   /* the streak that makes it a suspect */
+    uint64_t *aside;      /* jobs, the oldest first */
+    size_t aside_count, aside_capacity;
+    uint64_t trial; /* job; 0 = none */
+    unsigned failed_trials, rest_count;
+    uint64_t due_us; /* the end of its rest, or of the wait for more failures */
+};
+
+/* The workers as a whole, as far as a verdict depends on them. */
+struct jury {
+    size_t sound_count, awake_count;
+    const struct standing *witness;
+    bool is_idle; /* no further result will come */
+};
+
+static struct standing *standing_at(const struct health *health, size_t index)
+{
+    return health->workers.entries[index].value;
+}
+
+static bool is_suspect(const struct standing *worker)
+{
+    return worker->streak >= (worker->has_just_rested ? 1 : worker->tolerance);
+}
+
+static bool is_sound(const struct standing *worker)
+{
+    return worker->state == AWAKE && !is_suspect(worker);
+}
+
+static bool is_thriving(const struct standing *worker)
+{
+    return worker->has_succeeded && worker->streak == 0 && !worker->has_just_rested;
+}
+
+static void wake(struct health *health, struct standing *worker)
+{
+    worker->state = AWAKE;
+    pvmjobs_worker_resume(health->queue, worker->id);
+}
+
+/* ---- verdicts ---- */
+
+static void close_case(struct health *health, struct standing *worker)
+{
+    worker->aside_count = 0;
+    worker->trial = 0;
+    worker->failed_trials = 0;
+    if (worker->state == PAUSED)
+        wake(health, worker);
+}
+
+static void settle_all(struct health *health, struct standing *worker)
+{
+    for (size_t i = 0; i < worker->aside_count; i++)
+        pvmjobs_settle(health->queue, worker->aside[i]);
+    close_case(health, worker);
+}
+
+static void repeat(struct health *health, struct standing *worker, uint64_t job, uint64_t witness)
+{
+    const struct health_event event = {witness ? HEALTH_TRIAL : HEALTH_REPEAT, worker->host, job,
+                                       worker->streak, 0};
+    if (!pvmjobs_repeat(health->queue, job, witness))
+        return;
+    need_memory(map_put(&health->accusers, job, worker) == 0);
+    health->tell(health->context, &event);
+}
+
+static void convict(struct health *health, struct standing *worker, uint64_t now_us)
+{
+    const uint64_t rest_us = (uint64_t)REST_US << MIN_OF(worker->rest_count, REST_DOUBLINGS_MAX);
+    health->tell(health->context, &(struct health_event){HEALTH_REST, worker->host, 0,
+                                                         worker->aside_count, rest_us});
+    for (size_t i = worker->aside_count; i-- > 0;)
+        repeat(health, worker, worker->aside[i], 0);
+    close_case(health, worker);
+    worker->rest_count++;
+    worker->streak = 0;
+    worker->has_just_rested = true;
+    worker->due_us = now_us + rest_us;
+    if (worker->state == GONE)
+        return;
+    worker->state = RESTING;
+    pvmjobs_worker_drain(health->queue, worker->id);
+}
+
+static void trial_failed(struct health *health, struct standing *worker)
+{
+    worker->trial = 0;
+    if (++worker->failed_trials < TRIALS_MAX)
+        return;
+    settle_all(health, worker);
+    worker->streak = 0;
+    worker->tolerance *= worker->has_just_rested ? 1 : 2;
+}
+
+/* ---- results ---- */
+
+static void set_aside(struct health *health, struct standing *worker, const struct attempt *attempt,
+                      uint64_t now_us)
+{
+    pvmjobs_set_aside(health->queue, worker->id, attempt->job, attempt->run_us);
+    if (worker->state == RESTING) {
+        repeat(health, worker, attempt->job, 0);
+        return;
+    }
+    void *items = worker->aside;
+    need_memory(mem_grow(&items, &worker->aside_capacity, worker->aside_count + 1,
+                         sizeof(*worker->aside)) == 0);
+    worker->aside = items;
+    worker->aside[worker->aside_count++] = attempt->job;
+    worker->due_us = now_us + MAX_OF(2 * attempt->run_us, ASIDE_US);
+}
+
+static enum verdict count(struct health *health, const struct attempt *attempt)
+{
+    const bool is_final = pvmjobs_result(health->queue, attempt->worker, attempt->job,
+                                         attempt->has_succeeded, attempt->run_us);
+    return is_final ? VERDICT_FINAL : VERDICT_RETRY;
+}
+
+static void take_success(struct health *health, struct standing *worker, struct standing *accuser,
+                         uint64_t now_us)
+{
+    settle_all(health, worker);
+    worker->has_succeeded = worker->is_fresh = true;
+    worker->has_just_rested = false;
+    worker->streak = 0;
+    if (accuser && accuser->state != RESTING && is_suspect(accuser))
+        convict(health, accuser, now_us);
+}
+
+enum verdict health_take(struct health *health, const struct attempt *attempt, uint64_t now_us)
+{
+    const struct pvmjobs_status *status = pvmjobs_find(health->queue, attempt->job);
+    struct standing *worker = map_get(&health->workers, attempt->worker);
+    struct standing *accuser = map_remove(&health->accusers, attempt->job);
+    const bool is_trial = accuser && accuser != worker && accuser->trial == attempt->job;
+    if (accuser && accuser->trial == attempt->job)
+        accuser->trial = 0;
+    if (!worker || !status)
+        return count(health, attempt);
+    if (attempt->has_succeeded) {
+        take_success(health, worker, accuser, now_us);
+        return count(health, attempt);
+    }
+    if (is_trial)
+        trial_failed(health, accuser);
+    if (is_trial || (accuser && is_thriving(worker)))
+        return count(health, attempt);
+    health->has_doubts = true;
+    worker->streak += worker->state != RESTING;
+    if (status->failures >= status->job.retries &&
+        (health->workers.count > 1 || health->expects_workers)) {
+        set_aside(health, worker, attempt, now_us);
+        return VERDICT_OPEN;
+    }
+    const enum verdict verdict = count(health, attempt);
+    if (verdict == VERDICT_RETRY)
+        need_memory(map_put(&health->accusers, attempt->job, worker) == 0);
+    return verdict;
+}
+
+void health_retry(struct health *health, uint64_t job, void (*taken)(void *context, uint64_t job),
+                  void *context)
+{
+    for (size_t w = 0; w < health->workers.count; w++) {
+        struct standing *worker = standing_at(health, w);
+        const size_t before = worker->aside_count;
+        worker->aside_count = 0;
+        for (size_t i = 0; i < before; i++) {
+            const uint64_t id = worker->aside[i];
+            if (job != PVMJOBS_ALL && id != job)
+                worker->aside[worker->aside_count++] = id;
+            else if (pvmjobs_repeat(health->queue, id, 0))
+                taken(context, id);
+        }
+        if (before > 0 && worker->aside_count == 0)
+            close_case(health, worker);
+    }
+}
+
+/* ---- the review ---- */
+
+static bool can_testify(const struct health *health, const struct standing *worker, bool is_idle)
+{
+    if (is_idle)
+        return worker->has_succeeded || worker->streak == 0;
+    const size_t jobs = pvmjobs_worker_jobs(health->queue, worker->id, NULL, 0);
+    return is_thriving(worker) && (worker->is_fresh || jobs < worker->slots);
+}
+
+static struct jury jury_of(struct health *health)
+{
+    const struct pvmjobs_counts counts = pvmjobs_count(health->queue);
+    struct jury jury = {.is_idle = counts.running == 0 && !health->expects_workers &&
+                                   (counts.waiting == 0 || counts.workers == 0)};
+    for (size_t i = 0; i < health->workers.count; i++) {
+        struct standing *worker = standing_at(health, i);
+        jury.awake_count += worker->state == AWAKE || worker->state == PAUSED;
+        jury.sound_count += is_sound(worker);
+        if (is_sound(worker) && can_testify(health, worker, jury.is_idle) &&
+            (!jury.witness || !is_thriving(jury.witness)))
+            jury.witness = worker;
+        worker->is_fresh = false;
+    }
+    return jury;
+}
+
+/* The second trial is of the newest job, whose input is least like that of the first. */
+static void begin_trial(struct health *health, struct standing *worker, uint64_t witness)
+{
+    size_t index = worker->failed_trials > 0 ? worker->aside_count - 1 : 0;
+    worker->trial = worker->aside[index];
+    for (worker->aside_count--; index < worker->aside_count; index++)
+        worker->aside[index] = worker->aside[index + 1];
+    repeat(health, worker, worker->trial, witness);
+}
+
+/* A job may also end without a result. */
+static bool awaits_trial(const struct health *health, const struct standing *worker)
+{
+    const struct pvmjobs_status *status = pvmjobs_find(health->queue, worker->trial);
+    return status && status->state < PVMJOBS_SUCCEEDED;
+}
+
+static void review_suspect(struct health *health, struct standing *worker, const struct jury *jury)
+{
+    if (awaits_trial(health, worker))
+        return;
+    if (jury->witness)
+        begin_trial(health, worker, jury->witness->id);
+    else if (jury->is_idle)
+        settle_all(health, worker);
+}
+
+/* Returns when the next review of |worker| is due. */
+static uint64_t review(struct health *health, struct standing *worker, const struct jury *jury,
+                       uint64_t now_us)
+{
+    const bool has_others = health->expects_workers || jury->sound_count > is_sound(worker);
+    if (worker->state == RESTING && (now_us >= worker->due_us || jury->awake_count == 0))
+        wake(health, worker);
+    if (worker->aside_count == 0)
+        return worker->state == RESTING ? worker->due_us : NEVER;
+    if (has_others && is_suspect(worker))
+        review_suspect(health, worker, jury);
+    else if (!has_others || jury->is_idle || now_us >= worker->due_us)
+        settle_all(health, worker);
+    else
+        return worker->due_us;
+    if (worker->state == AWAKE && worker->aside_count >= ASIDE_MAX) {
+        worker->state = PAUSED;
+        pvmjobs_worker_drain(health->queue, worker->id);
+    }
+    return now_us + ASIDE_US;
+}
+
+uint64_t health_review(struct health *health, uint64_t now_us)
+{
+    uint64_t due_us = NEVER;
+    if (!health->has_doubts)
+        return due_us;
+    const struct jury jury = jury_of(health);
+    health->has_doubts = false;
+    for (size_t i = 0; i < health->workers.count; i++) {
+        struct standing *worker = standing_at(health, i);
+        const uint64_t next_us = review(health, worker, &jury, now_us);
+        due_us = MIN_OF(due_us, next_us);
+        health->has_doubts |= worker->streak > 0 || worker->state == RESTING;
+    }
+    return due_us;
+}
+
+/* ---- workers ---- */
+
+/* A virtual machine that was started anew gives the old numbers again. */
+void health_add(struct health *health, uint64_t id, const char *host, uint32_t slots)
+{
+    struct standing *worker = entry_make(&health->workers, id, sizeof(*worker));
+    settle_all(health, worker);
+    mem_free(worker->aside);
+    *worker = (struct standing){
+        .id = id, .host = host, .slots = slots, .tolerance = SUSPICIOUS_STREAK};
+}
+
+void health_remove(struct health *health, uint64_t id)
+{
+    struct standing *worker = map_get(&health->workers, id);
+    if (worker)
+        worker->state = GONE;
+}
+
+void health_fini(struct health *health)
+{
+    for (size_t i = 0; i < health->workers.count; i++)
+        mem_free(standing_at(health, i)->aside);
+    map_free_values(&health->workers);
+    map_fini(&health->accusers);
+}

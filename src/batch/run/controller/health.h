@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Tells a broken host from bad inputs, and keeps it from failing the whole queue. No I/O, no clock.
+ *
+ * While there are other workers, a failure is set aside for a moment. It counts as soon as its
+ * worker has a success. After three failures in a row the worker is suspected, and one of its
+ * failed jobs gets a trial on a worker whose jobs succeed:
+ *
+ *   - If the job succeeds there, the suspect rests, and all its failed jobs run again. Each rest is
+ *     twice as long as the last, and ends early if no other worker is left.
+ *   - If two trials fail, the inputs are to blame. All failures count, and the next suspicion needs
+ *     twice as many, so that few jobs ever run twice.
+ *
+ * A repetition by --retries serves as a trial too.
+ */
+#ifndef RUN_CONTROLLER_HEALTH_H
+#define RUN_CONTROLLER_HEALTH_H
+
+#include "base/map.h"
+#include "jobs/steering.h"
+
+struct health_event {
+    enum { HEALTH_TRIAL, HEALTH_REPEAT, HEALTH_REST } kind;
+    const char *host;
+    uint64_t job;     /* that runs again */
+    uint64_t count;   /* of failures in a row, or for a rest of jobs that run again */
+    uint64_t rest_us; /* for a rest */
+};
+
+struct health {
+    struct pvmjobs *queue;
+    void (*tell)(void *context, const struct health_event *event);
+    void *context;
+    bool expects_workers; /* the caller keeps it current */
+    struct map workers;
+    struct map accusers; /* job that runs again -> the worker on which it failed */
+    bool has_doubts;     /* else there is nothing to review */
+};
+
+struct attempt {
+    uint64_t worker, job, run_us;
+    bool has_succeeded;
+};
+
+enum verdict { VERDICT_FINAL, VERDICT_RETRY, VERDICT_OPEN };
+
+void health_fini(struct health *health);
+/* The results of a worker that was not added count at once. |host| must stay valid. */
+void health_add(struct health *health, uint64_t id, const char *host, uint32_t slots);
+/* The worker is lost, or gets no more jobs. */
+void health_remove(struct health *health, uint64_t id);
+/* Takes the place of pvmjobs_result(). */
+enum verdict health_take(struct health *health, const struct attempt *attempt, uint64_t now_us);
+/* Queues a job again that is set aside, or with PVMJOBS_ALL each, and calls |taken| for it. Its
+ * result says nothing about a host, since the user may have mended its input. */
+void health_retry(struct health *health, uint64_t job, void (*taken)(void *context, uint64_t job),
+                  void *context);
+/* Call it before pvmjobs_next(), with the input read. Returns when it is due at the latest. */
+uint64_t health_review(struct health *health, uint64_t now_us);
+
+#endif

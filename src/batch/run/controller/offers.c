@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Turns the offers of workers into slots, and tells them whether jobs wait. */
+#include "run/controller/offers.h"
+
+enum { MISFITS_NAMED_MAX = 8 };
+
+void offer_open(const struct offer *offer, struct pvmjobs *queue, uint64_t worker)
+{
+    const size_t held = pvmjobs_worker_jobs(queue, worker, NULL, 0);
+    pvmjobs_worker_resize(queue, worker, (uint32_t)held + offer->count);
+}
+
+void offer_answer(struct offer *offer, const struct pvmjobs *queue, uint64_t worker,
+                  struct strbuf *batch)
+{
+    const bool is_wanted = pvmjobs_has_job_for(queue, worker);
+    if (offer->count > 0 || is_wanted != offer->is_wanted)
+        record_put(batch, RECORD_DEMAND, offer->count, &(uint8_t){is_wanted}, 1);
+    *offer = (struct offer){.is_wanted = is_wanted};
+}
+
+void misfits_add(struct misfits *misfits, const char *host, struct rd what)
+{
+    if (misfits->count++ < MISFITS_NAMED_MAX)
+        text_addf(&misfits->text, "; %s has %.*s", host, (int)rd_left(&what),
+                  (const char *)what.at);
+}
+
+void misfits_refuse(const struct misfits *misfits, const struct needs *needs, struct strbuf *error)
+{
+    struct strbuf text = {0};
+    if (misfits->count == 0)
+        return;
+    needs_describe(needs, &text);
+    text_addf(&text, "%s", misfits->text.text);
+    if (misfits->count > MISFITS_NAMED_MAX)
+        text_addf(&text, "; %zu more are too small", misfits->count - MISFITS_NAMED_MAX);
+    text_fail(error,
+              "a job fits no host: it needs %s. Ask for less, add a host, or correct one by slots= "
+              "or gpus= in the hostfile",
+              text.text);
+    strbuf_fini(&text);
+}

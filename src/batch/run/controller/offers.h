@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The controller's side of run/worker/allotment.h: in the queue, a worker has a slot for each job
+ * that it runs and for each that it has offered to run. All begins as zeros. No I/O. */
+#ifndef RUN_CONTROLLER_OFFERS_H
+#define RUN_CONTROLLER_OFFERS_H
+
+#include "jobs/steering.h"
+#include "run/protocol/protocol.h"
+
+struct offer {
+    uint32_t count; /* add each RECORD_OFFER, and take one for each job that is sent */
+    bool is_wanted; /* as last sent */
+};
+
+/* Call these before and after the queue assigns. The second appends a RECORD_DEMAND to |batch| if
+ * one is due. */
+void offer_open(const struct offer *offer, struct pvmjobs *queue, uint64_t worker);
+void offer_answer(struct offer *offer, const struct pvmjobs *queue, uint64_t worker,
+                  struct strbuf *batch);
+
+/* The hosts on which a job does not fit. */
+struct misfits {
+    size_t count;
+    struct strbuf text;
+};
+
+/* |what| is the body of its RECORD_MISFIT. */
+void misfits_add(struct misfits *misfits, const char *host, struct rd what);
+/* Sets |error| to the refusal of the run, unless there are none. */
+void misfits_refuse(const struct misfits *misfits, const struct needs *needs, struct strbuf *error);
+
+#endif

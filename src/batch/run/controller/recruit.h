@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Spawns workers from a child process, the recruiter. A spawn can take minutes, while a host is
+ * silent or nodes wait in Slurm's queue, and the gateway must go on forwarding meanwhile.
+ *
+ * The recruiter sends the gateway one TAG_SPAWNED and exits with 0. The message holds the host, how
+ * many workers were wanted, how many started, their tids, and the reason for the difference.
+ */
+#ifndef RUN_CONTROLLER_RECRUIT_H
+#define RUN_CONTROLLER_RECRUIT_H
+
+#include "run/options/options.h"
+
+#include <sys/types.h>
+
+enum { RECRUIT_REASON_BYTES = 2048 };
+
+/* Completes the |present| workers of a host to one, or to one for each compute node. With -n it
+ * spawns all copies, anywhere. The child closes |private_fd|. Returns as fork() does. */
+pid_t recruit(const struct options *options, int host, const char *name, int present,
+              int private_fd);
+/* The same to add hosts, a word list of strings for pvm_addhosts(). It sends no report. */
+pid_t recruit_hosts(const struct strbuf *specs, int private_fd);
+
+#endif

@@ -1,0 +1,391 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Turns the names and patterns of --return, and the changes of a tree, into files to send. */
+#include "run/files/collect.h"
+
+#include "base/hash.h"
+#include "os/clock.h"
+#include "run/util/tree.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { CLOCK_SLACK_S = 2 }; /* some file systems round their times */
+
+enum { TOLD_DROPPED = 1, TOLD_REMOVED = 2, TOLD_LEFT = 4 };
+
+static const char wildcards[] = "*?[";
+
+/* One name or match of --return, on its way through tree_walk(). */
+struct origin {
+    struct collection *collection;
+    const char *name; /* for the controller */
+    enum file_role role;
+    bool is_common;    /* other jobs have the same name */
+    const char *place; /* below the job's tree; NULL = outside */
+};
+
+struct known {
+    uint64_t state, mtime_ns;
+};
+
+static uint64_t state_of(const struct collection *collection, const char *path,
+                         const struct stat *status)
+{
+    return hash_number(file_stamp(status), digest_of(&collection->scratch->digests, path, status));
+}
+
+static void escape(struct strbuf *text, const char *bytes, size_t length)
+{
+    for (size_t i = 0; i < length; i++) {
+        text_add(text, "\\", bytes[i] && strchr("*?[]\\", bytes[i]));
+        text_add(text, bytes + i, 1);
+    }
+}
+
+/* Appends the path of |name| as the job sees it. Returns where |name| begins in it. */
+static size_t locate(const struct collection *collection, const char *name, struct strbuf *path)
+{
+    if (*name != '/' && collection->folder.length > 0)
+        text_addf(path, "%s/", collection->folder.text);
+    const size_t start = path->length;
+    text_addf(path, "%s", name);
+    return start;
+}
+
+/* ---- before the job ---- */
+
+static void note_known(void *context, const char *path, const char *below,
+                       const struct stat *status)
+{
+    struct collection *collection = context;
+    struct known *known = entry_make(&collection->known, path_key(below), sizeof(*known));
+    *known = (struct known){state_of(collection, path, status), file_mtime_ns(status)};
+    if (!S_ISDIR(status->st_mode))
+        words_add(&collection->sent, path);
+}
+
+static void make_folders_for(const struct collection *collection, const char *pattern,
+                             const char *value)
+{
+    struct strbuf plain = {0}, name = {0}, path = {0};
+    const char *short_name = path_after_dot(pattern);
+    pattern = short_name ? short_name : pattern;
+    text_add(&plain, pattern, strcspn(pattern, wildcards));
+    while (!pattern[plain.length] && plain.length > 0 && plain.text[plain.length - 1] == '/')
+        text_cut(&plain, plain.length - 1);
+    template_expand_for(&collection->setup->template, plain.text, collection->job, value, &name);
+    locate(collection, name.text, &path);
+    make_parents(path.text);
+    strbuf_fini(&plain);
+    strbuf_fini(&name);
+    strbuf_fini(&path);
+}
+
+void collection_begin(struct collection *collection)
+{
+    struct strbuf ignored = {0};
+    collection->start_us = clock_wall_us();
+    WORDS_EACH(pattern, &collection->setup->returns) {
+        if (!template_names_many(&collection->setup->template, pattern, collection->job))
+            make_folders_for(collection, pattern, NULL);
+        else
+            WORDS_EACH(value, &collection->job->values)
+                make_folders_for(collection, pattern, value);
+    }
+    if (collection->tree.length > 0)
+        tree_walk(collection->tree.text, &(struct tree_visitor){note_known, collection, false},
+                  &ignored);
+    strbuf_fini(&ignored);
+}
+
+/* ---- --return ---- */
+
+static struct file_note note_for(const struct origin *origin, const char *path, const char *below,
+                                 const struct stat *status)
+{
+    const struct collection *collection = origin->collection;
+    struct file_note note = {.role = *below ? FILE_MATCHED : origin->role};
+    note.is_common = origin->is_common && note.role == FILE_NAMED;
+    if (!origin->place) {
+        note.source = path_key(path);
+        note.sent_mtime_ns = scratch_lent_mtime_ns(collection->scratch, path);
+        return note;
+    }
+    const struct known *known = map_get(&collection->known,
+                                        hash_bytes(path_key(origin->place), below, strlen(below)));
+    note.sent_mtime_ns = known ? known->mtime_ns : 0;
+    note.role = known && known->state == state_of(collection, path, status) ? FILE_UNCHANGED
+                                                                            : FILE_NAMED;
+    return note;
+}
+
+/* Equal for a/b and ./a//b. */
+static uint64_t plain_key(const char *name)
+{
+    uint64_t key = hash_number(HASH_BEGIN, *name == '/');
+    for (size_t length; *(name += strspn(name, "/")); name += length) {
+        length = strcspn(name, "/");
+        if (length > 1 || *name != '.')
+            key = hash_number(hash_bytes(key, name, length), length);
+    }
+    return key;
+}
+
+/* A file that two words of --return name goes once. */
+static void add_returned(void *context, const char *path, const char *below,
+                         const struct stat *status)
+{
+    const struct origin *origin = context;
+    struct collection *collection = origin->collection;
+    const struct file_note note = note_for(origin, path, below, status);
+    const bool is_old = (uint64_t)status->st_ctime + CLOCK_SLACK_S <
+                        collection->start_us / US_PER_S;
+    struct strbuf name = {0};
+    if (note.role == FILE_MATCHED && origin->is_common && is_old)
+        return;
+    text_addf(&name, "%s%s", origin->name, below);
+    const uint64_t key = plain_key(name.text);
+    if (!map_get_flags(&collection->returned, key))
+        sender_add_file(&collection->sender, path, status, 0, name.text, note);
+    need_memory(map_put_flags(&collection->returned, key, 1) == 0 &&
+                map_put_flags(&collection->returned, file_stamp(status), 1) == 0);
+    strbuf_fini(&name);
+}
+
+/* Appends what |name| or else |pattern| matches in the job's folder to the word list |names|. */
+static enum file_role find(const struct collection *collection, const char *name,
+                           const char *pattern, struct strbuf *names)
+{
+    struct strbuf path = {0}, folder = {0}, paths = {0};
+    const size_t start = locate(collection, name, &path);
+    const bool is_there = access(path.text, F_OK) == 0;
+    if (is_there) {
+        words_add(names, name);
+    } else if (pattern) {
+        escape(&folder, path.text, start);
+        text_addf(&folder, "%s", pattern);
+        tree_match(folder.text, &paths);
+    }
+    WORDS_EACH(match, &paths)
+        words_add(names, match + start);
+    strbuf_fini(&path);
+    strbuf_fini(&folder);
+    strbuf_fini(&paths);
+    return is_there ? FILE_NAMED : FILE_MATCHED;
+}
+
+/* The part of |path| below the job's tree as a walk spells it, within |real|; or NULL. */
+static const char *place_in_tree(const struct collection *collection, const char *path,
+                                 char real[PATH_BYTES])
+{
+    char tree[PATH_BYTES], folder[PATH_BYTES];
+    struct stat status;
+    const char *slash = strrchr(path, '/');
+    const bool is_link = slash && lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
+    const size_t length = is_link ? (size_t)(slash - path) : strlen(path);
+    str_format(folder, sizeof(folder), "%.*s", (int)length, path);
+    if (collection->tree.length == 0 || !realpath(collection->tree.text, tree) ||
+        !realpath(folder, real) || !str_has_prefix(real, tree) || !strchr("/", real[strlen(tree)]))
+        return NULL;
+    if (is_link)
+        str_copy(real + strlen(real), PATH_BYTES - strlen(real), slash);
+    return real + strlen(tree);
+}
+
+/* The controller stores each of the |names| below |prefix|. */
+static void add_found(struct origin origin, const struct strbuf *names, const char *prefix,
+                      struct strbuf *error)
+{
+    const struct collection *collection = origin.collection;
+    WORDS_EACH(name, names) {
+        struct strbuf path = {0}, destination = {0};
+        char real[PATH_BYTES];
+        locate(collection, name, &path);
+        text_addf(&destination, "%s%s", prefix, name);
+        origin.name = destination.text;
+        origin.place = place_in_tree(collection, path.text, real);
+        const bool is_in_place = *name == '/' ? collection->setup->is_same_computer
+                                              : collection->setup->shares_folder &&
+                                                    collection->folder.length == 0;
+        if (!is_in_place || *prefix)
+            tree_walk(path.text, &(struct tree_visitor){add_returned, &origin, false}, error);
+        strbuf_fini(&path);
+        strbuf_fini(&destination);
+    }
+}
+
+/* Only the wildcards of |word| count, not those of the values. */
+static void expand_pattern(const struct collection *collection, const char *word, const char *value,
+                           struct strbuf *pattern)
+{
+    struct strbuf only = {0};
+    struct binding escaped = *collection->job;
+    escaped.values = (struct strbuf){0};
+    escape(&escaped.values, collection->job->values.text, collection->job->values.length);
+    if (value)
+        escape(&only, value, strlen(value) + 1);
+    template_expand_for(&collection->setup->template, word, &escaped, only.text, pattern);
+    strbuf_fini(&only);
+    strbuf_fini(&escaped.values);
+}
+
+/* A name with /./ is looked for in the job's folder first, and then as it stands. False if
+ * nothing is found. */
+static bool gather_name(struct collection *collection, const char *word, const char *value,
+                        struct strbuf *error)
+{
+    struct strbuf name = {0}, pattern = {0}, names = {0}, failure = {0};
+    struct template_use use = {0};
+    template_scan(&collection->setup->template, word, &use);
+    template_expand_for(&collection->setup->template, word, collection->job, value, &name);
+    if (strpbrk(word, wildcards))
+        expand_pattern(collection, word, value, &pattern);
+    struct origin origin = {.collection = collection, .is_common = !use.any};
+    const char *rest = path_after_dot(name.text);
+    if (rest)
+        origin.role = find(collection, rest, path_after_dot(strbuf_text(&pattern)), &names);
+    const size_t prefix_length = names.length > 0 ? (size_t)(rest - name.text) : 0;
+    if (names.length == 0)
+        origin.role = find(collection, name.text, pattern.text, &names);
+    const bool is_found = names.length > 0;
+    if (!is_found)
+        text_fail(&failure, "%s: %s", name.text, strerror(ENOENT));
+    text_cut(&name, prefix_length);
+    add_found(origin, &names, name.text, &failure);
+    if (failure.length > 0)
+        text_fail(error, "cannot return %s; --return names a file that the job writes",
+                  failure.text);
+    strbuf_fini(&name);
+    strbuf_fini(&pattern);
+    strbuf_fini(&names);
+    strbuf_fini(&failure);
+    return is_found;
+}
+
+/* A file for each value, unless one has them all in its name. */
+static void gather_word(struct collection *collection, const char *word, struct strbuf *error)
+{
+    struct strbuf failure = {0};
+    if (!gather_name(collection, word, NULL, &failure) &&
+        template_names_many(&collection->setup->template, word, collection->job)) {
+        text_cut(&failure, 0);
+        WORDS_EACH(value, &collection->job->values)
+            gather_name(collection, word, value, &failure);
+    }
+    if (failure.length > 0)
+        text_fail(error, "%s", failure.text);
+    strbuf_fini(&failure);
+}
+
+/* ---- new files ---- */
+
+/* The name that the job has for a |path| in its tree, or else the one that it has in the run. */
+static const char *name_of(const struct collection *collection, const char *path)
+{
+    const size_t length = collection->folder.length;
+    const bool is_inside = str_has_prefix(path, collection->folder.text) && path[length] == '/';
+    return path + (is_inside ? length + 1 : collection->tree.length);
+}
+
+static void add_if_new(void *context, const char *path, const char *below,
+                       const struct stat *status)
+{
+    struct collection *collection = context;
+    const struct known *known = map_get(&collection->known, path_key(below));
+    const char *name = name_of(collection, path);
+    if (map_get_flags(&collection->returned, file_stamp(status)) ||
+        (known && known->state == state_of(collection, path, status)))
+        return;
+    if (collection->setup->returns_new_files)
+        sender_add_file(&collection->sender, path, status, 0, name,
+                        (struct file_note){.role = FILE_NEW});
+    else if (S_ISREG(status->st_mode))
+        text_fail(&collection->dropped, "%s", name);
+}
+
+void collection_gather(struct collection *collection, struct strbuf *error)
+{
+    struct strbuf failure = {0};
+    WORDS_EACH(word, &collection->setup->returns)
+        gather_word(collection, word, error);
+    if (collection->tree.length > 0)
+        tree_walk(collection->tree.text, &(struct tree_visitor){add_if_new, collection, false},
+                  &failure);
+    if (failure.length > 0 && collection->setup->returns_new_files)
+        text_fail(error, "cannot bring back %s; let the job leave it readable", failure.text);
+    strbuf_fini(&failure);
+}
+
+/* ---- files that do not go back ---- */
+
+static bool warn_of_dropped(const struct collection *collection, struct strbuf *warnings)
+{
+    if (collection->dropped.length > 0)
+        text_addf(warnings,
+                  "job %" PRIu64 " wrote %.200s in its temporary folder, where such "
+                  "files are removed; name those to keep with --return%c",
+                  collection->job->number, collection->dropped.text, 0);
+    return collection->dropped.length > 0;
+}
+
+static bool warn_of_removed(const struct collection *collection, struct strbuf *warnings)
+{
+    struct strbuf name = {0};
+    struct stat status;
+    WORDS_EACH(path, &collection->sent)
+        if (lstat(path, &status) < 0)
+            text_fail(&name, "%s", name_of(collection, path));
+    scratch_find_removed(collection->scratch, collection->job->number, &name);
+    const bool is_found = name.length > 0;
+    if (is_found)
+        text_addf(warnings,
+                  "job %" PRIu64 " removed or renamed its copy of %.200s; the originals "
+                  "of sent files stay%c",
+                  collection->job->number, name.text, 0);
+    strbuf_fini(&name);
+    return is_found;
+}
+
+/* With --return the user has said what is wanted of a folder that jobs share. */
+static bool warn_of_left(const struct collection *collection, struct strbuf *warnings)
+{
+    struct strbuf path = {0};
+    if (collection->setup->is_same_computer || collection->setup->returns.length > 0)
+        return false;
+    const bool is_sure = scratch_find_left(collection->scratch, collection->job->number,
+                                           collection->start_us, &path);
+    const bool is_found = path.length > 0;
+    if (is_found)
+        text_addf(warnings,
+                  "%s %.200s stays on that host, like all that jobs write outside a "
+                  "temporary folder; fetch results with --return, or use relative paths and no "
+                  "--workdir%c",
+                  is_sure ? "the result" : "any result in", path.text, 0);
+    strbuf_fini(&path);
+    return is_found;
+}
+
+void collection_warn(struct collection *collection, unsigned *told, struct strbuf *warnings)
+{
+    if (!(*told & TOLD_DROPPED) && warn_of_dropped(collection, warnings))
+        *told |= TOLD_DROPPED;
+    if (!(*told & TOLD_REMOVED) && warn_of_removed(collection, warnings))
+        *told |= TOLD_REMOVED;
+    if (!(*told & TOLD_LEFT) && warn_of_left(collection, warnings))
+        *told |= TOLD_LEFT;
+}
+
+void collection_fini(struct collection *collection)
+{
+    strbuf_fini(&collection->folder);
+    strbuf_fini(&collection->tree);
+    strbuf_fini(&collection->dropped);
+    strbuf_fini(&collection->sent);
+    map_free_values(&collection->known);
+    map_fini(&collection->returned);
+    sender_fini(&collection->sender);
+    *collection = (struct collection){0};
+}

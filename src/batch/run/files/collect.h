@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Finds the files that go back after a job: those that --return names, or without that option all
+ * that the job has made or changed in its tree of the scratch folder (run/files/scratch.h).
+ */
+#ifndef RUN_FILES_COLLECT_H
+#define RUN_FILES_COLLECT_H
+
+#include "base/map.h"
+#include "run/files/scratch.h"
+#include "run/files/sender.h"
+
+struct collection {
+    const struct setup *setup;
+    const struct binding *job;
+    struct scratch *scratch;
+    struct strbuf folder; /* where the job runs; empty = the worker's */
+    struct strbuf tree;   /* empty = the job has none */
+    uint64_t start_us;    /* since 1970 */
+    struct map known;     /* hash of a path below |tree| -> its state before the job */
+    struct strbuf sent;   /* word list: the paths of the files among these */
+    struct map returned;  /* stamps and hashed names of the files that --return names */
+    struct sender sender;
+    struct strbuf dropped; /* a new file that does not go back */
+};
+
+/* Before the job starts, with the first five members and |sender| set. Makes the folders that
+ * --return needs. */
+void collection_begin(struct collection *collection);
+/* After the job: gives its files to |sender|. |error| tells of the first that is missing. */
+void collection_gather(struct collection *collection, struct strbuf *error);
+/* Then appends to the word list |warnings| what does not go back, each kind once for |told|, which
+ * begins as 0. */
+void collection_warn(struct collection *collection, unsigned *told, struct strbuf *warnings);
+void collection_fini(struct collection *collection);
+
+#endif

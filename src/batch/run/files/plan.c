@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* From the options and a worker's hello to its setup. */
+#include "run/files/plan.h"
+
+#include "os/spawn.h"
+#include "run/util/folder.h"
+#include "run/util/termseq.h"
+#include "run/util/tree.h"
+#include "settings/settings.h"
+#include "system/rand.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static const char shell_characters[] = " \t\n|;&<>";
+
+/* The first word of a script counts as a program only if it is one here. */
+static void find_program(struct plan *plan, struct strbuf *error)
+{
+    const struct template *template = &plan->options->template;
+    const char *word = strbuf_text(&template->words), *search = getenv("PATH");
+    const size_t plain_length = strcspn(word, shell_characters);
+    struct template_use use = {0};
+    text_add(&plan->program, word, template->is_shell ? plain_length : strlen(word));
+    template_scan(template, plan->program.text, &use);
+    const bool is_here = !use.any && spawn_find(plan->program.text, search ? search : "",
+                                                plan->program_path, PATH_BYTES) == 0;
+    if (!is_here && !template->is_shell && !use.any && plan->options->slurm_nodes)
+        text_fail(error, "there is no executable file \"%.200s\" here, so Slurm is not asked for "
+                  "nodes; check its path, or add --shell if only the nodes have it", word);
+    if (plan->options->copies_program) {
+        if (!is_here || (template->is_shell && !strchr(plan->program.text, '/')))
+            text_fail(error, "--copy finds no executable file \"%s\" here; begin the command with "
+                      "its path, or send files with --basefile", plan->program.text);
+        else
+            sender_check(plan->program_path, error);
+    }
+    if (use.any || (template->is_shell && !is_here))
+        text_cut(&plan->program, 0);
+}
+
+/* In `python3 fit.py` the program is the interpreter, and a host may have an old script. */
+static void warn_of_script(struct plan *plan)
+{
+    const struct template *template = &plan->options->template;
+    const char *program = strbuf_text(&template->words), *script = program + strlen(program) + 1;
+    struct stat status;
+    if (!plan->options->copies_program || template->is_shell || strchr(program, '/') ||
+        script >= program + template->words.length || plan->basefiles.length > 0 ||
+        stat(script, &status) < 0 || !S_ISREG(status.st_mode))
+        return;
+    text_addf(&plan->warnings, "--copy sends only %s, so each host uses its own %s; to send this "
+              "one, add --basefile %s%c", program, script, script, 0);
+}
+
+/* ---- checks before the first job ---- */
+
+static const char *source_of(const struct plan *plan, const char *path, char source[PATH_BYTES])
+{
+    str_format(source, PATH_BYTES, "%s%s", *path == '/' && plan->root ? plan->root : "", path);
+    return source;
+}
+
+/* The bytes of the file or folder. */
+static uint64_t check_input(const struct plan *plan, const char *path, struct strbuf *error)
+{
+    char source[PATH_BYTES];
+    if (*path != '/' && !path_stays_below_root(plan->folders.text, path))
+        text_fail(error, "cannot send %s: its \"..\" lead above the root; leave some out", path);
+    return sender_check(source_of(plan, path, source), error);
+}
+
+static void find_basefiles(struct plan *plan, struct strbuf *error)
+{
+    WORDS_EACH(name, &plan->options->basefiles)
+        if (access(name, F_OK) == 0 || tree_match(name, &plan->basefiles) == 0)
+            words_add(&plan->basefiles, name);
+    WORDS_EACH(path, &plan->basefiles)
+        check_input(plan, path, error);
+}
+
+/* NULL unless --workdir names a folder. */
+static const char *named_workdir(const struct options *options)
+{
+    const char *workdir = options->workdir;
+    return workdir && !str_equal(workdir, ".") && !str_equal(workdir, "...") ? workdir : NULL;
+}
+
+static struct template_use use_of(const struct options *options, const char *pattern)
+{
+    struct template_use use = {0};
+    template_scan(&options->template, pattern ? pattern : "", &use);
+    return use;
+}
+
+static bool has_inputs(const struct options *options)
+{
+    return options->basefiles.length > 0 || options->transfers.length > 0 ||
+           (options->copies_program && options->template.is_shell);
+}
+
+static void check_options(const struct options *options, struct strbuf *error)
+{
+    if (!termseq_parse(options->term_seq, &(struct termseq){0}))
+        text_fail(error, "--term-seq takes signals and the milliseconds after each, such as "
+                  "TERM,5000,KILL, not \"%s\"", options->term_seq);
+    if ((options->needs.cpus && settings_text(SETTING_PVM_CPUS)) ||
+        (options->needs.gpu_parts && settings_text(SETTING_PVM_GPUS)))
+        text_fail(error, "this is a job with processors or GPUs of its own, and would wait for "
+                  "itself; leave out --cpus and --gpus here or in the outer run");
+    if (has_inputs(options) && use_of(options, named_workdir(options)).slot)
+        text_fail(error, "files are sent before a job has its slot; write {#} for {%%} in "
+                  "--workdir");
+}
+
+/* As in GNU parallel, the jobs on this computer see it too. */
+static void take_tmpdir(const char *folder, struct strbuf *error)
+{
+    char path[PATH_BYTES];
+    if (!realpath(folder, path) || access(path, W_OK | X_OK) < 0)
+        text_fail(error, "--tmpdir %s: %s; name a folder that you can write", folder,
+                  strerror(errno));
+    else
+        need_memory(setenv("TMPDIR", path, 1) == 0);
+}
+
+int plan_init(struct plan *plan, const struct options *options, struct strbuf *error)
+{
+    *plan = (struct plan){
+        .options = options, .computer = computer_identity(), .folder = folder_identity()};
+    plan->run = rand_u64();
+    plan->umask = umask(0);
+    umask(plan->umask);
+    if (folder_list(&plan->folders) < 0)
+        return text_fail(error, "no working directory: %s; cd to a folder", strerror(errno));
+    if (options->tmpdir)
+        take_tmpdir(options->tmpdir, error);
+    check_options(options, error);
+    variables_init(&plan->variables, options, &plan->warnings);
+    find_basefiles(plan, error);
+    find_program(plan, error);
+    warn_of_script(plan);
+    return error->length > 0 ? -1 : 0;
+}
+
+void plan_fini(struct plan *plan)
+{
+    strbuf_fini(&plan->folders);
+    strbuf_fini(&plan->program);
+    strbuf_fini(&plan->basefiles);
+    strbuf_fini(&plan->warnings);
+    variables_fini(&plan->variables);
+}
+
+/* ---- files ---- */
+
+static bool is_here(const struct plan *plan, const struct site *site)
+{
+    return site->hello.computer == plan->computer;
+}
+
+/* True if the jobs there run in the very folder of the controller. */
+static bool shares_folder(const struct plan *plan, const struct site *site)
+{
+    const char *workdir = plan->options->workdir;
+    return site->hello.folder == plan->folder && (!workdir || str_equal(workdir, "."));
+}
+
+static bool uses_scratch(const struct plan *plan, const struct site *site)
+{
+    const struct options *options = plan->options;
+    if (options->workdir)
+        return str_equal(options->workdir, "...");
+    const bool lacks_folder = !site->hello.folder && !options->is_nonall;
+    return !shares_folder(plan, site) && (has_inputs(options) || lacks_folder);
+}
+
+/* Where the inputs of a job go, or those of all jobs. */
+struct delivery {
+    const struct plan *plan;
+    struct site *site;
+    const struct binding *job; /* NULL for all */
+    struct strbuf *error;
+};
+
+static bool is_there(const struct delivery *to, const char *path)
+{
+    return *path == '/' ? is_here(to->plan, to->site) : shares_folder(to->plan, to->site);
+}
+
+static bool must_travel(const struct delivery *to, const char *path)
+{
+    return !is_there(to, path) || path_after_dot(path);
+}
+
+static void send_as(const struct delivery *to, const char *path, const char *name,
+                    enum file_role role)
+{
+    const struct options *options = to->plan->options;
+    struct strbuf place = {0};
+    char source[PATH_BYTES];
+    if (*name != '/' && named_workdir(options)) {
+        template_expand(&options->template, options->workdir, to->job, &place);
+        text_add(&place, "/", place.length > 0);
+    }
+    text_addf(&place, "%s", name);
+    sender_add_tree(&to->site->sender, source_of(to->plan, path, source),
+                    to->job ? to->job->number : 0, place.text, role, to->error);
+    strbuf_fini(&place);
+}
+
+/* A command may name a path with /./ whole, as it works here, or by the rest, as for rsync. */
+static void send_input(const struct delivery *to, const char *path)
+{
+    const char *rest = path_after_dot(path);
+    if (rest)
+        send_as(to, path, rest, FILE_INPUT);
+    if (!is_there(to, path))
+        send_as(to, path, path, rest ? FILE_SPARE : FILE_INPUT);
+}
+
+/* A script expects the program under its own name, and a program may look for files beside it. */
+static bool is_program_an_input(const struct plan *plan, const struct site *site)
+{
+    const char *name = strbuf_text(&plan->program);
+    return plan->options->template.is_shell ||
+           (uses_scratch(plan, site) && *name != '/' && strchr(name, '/'));
+}
+
+static void send_common_inputs(const struct delivery *to)
+{
+    const struct plan *plan = to->plan;
+    if (plan->options->copies_program && is_program_an_input(plan, to->site))
+        send_input(to, strbuf_text(&plan->program));
+    WORDS_EACH(path, &plan->basefiles)
+        send_input(to, path);
+}
+
+/* True if each job has another --workdir, and so needs the common inputs again. */
+static bool has_many_workdirs(const struct options *options)
+{
+    return use_of(options, named_workdir(options)).any;
+}
+
+/* ---- workers and jobs ---- */
+
+static void add_named_variables(const struct plan *plan, const struct site *site,
+                                struct strbuf *list)
+{
+    const char *host = site->is_own && !site->hello.node ? ":" : site->name;
+    const bool is_named = site->entry && site->entry->kind == ROSTER_NAMED && !site->hello.node;
+    text_addf(list, "PARALLEL_PID=%ld%c", (long)getpid(), 0);
+    text_addf(list, "PARALLEL_SSHLOGIN=%s%c", is_named ? site->entry->login.text : host, 0);
+    text_addf(list, "PARALLEL_SSHHOST=%s%c", host, 0);
+    text_add(list, plan->variables.named.text, plan->variables.named.length);
+    if (plan->options->copies) {
+        text_addf(list, "PVM_INDEX=%u%c", site->index, 0);
+        text_addf(list, "PVM_COUNT=%u%c", plan->options->copies, 0);
+    }
+}
+
+static void send_setup(const struct plan *plan, struct site *site)
+{
+    const struct options *options = plan->options;
+    const bool is_same_computer = is_here(plan, site) && !site->hello.node;
+    struct setup setup = {
+        .template = options->template,
+        .program = plan->program,
+        .variables = is_same_computer ? plan->variables.here : plan->variables.elsewhere,
+        .returns = options->returns,
+        .timeout_us = options->timeout.us,
+        .memory_bytes = options->memory_bytes,
+        .linger_us = options->linger_us,
+        .needed_us = options->needed_us,
+        .slots = site->slots,
+        .umask = plan->umask,
+        .needs = options->needs,
+        .run = plan->run,
+        .processors = site->entry ? site->entry->processors : 0,
+        .is_same_computer = is_same_computer,
+        .has_blocks = options_have_blocks(options),
+        .has_private_tmp = options->has_private_tmp,
+        .has_environment = !options->no_env,
+        .shares_folder = shares_folder(plan, site),
+        .makes_folder = options->workdir && str_equal(options->workdir, "."),
+        .uses_scratch = uses_scratch(plan, site),
+        .returns_new_files = !options->workdir && options->returns.length == 0};
+    add_named_variables(plan, site, &setup.named_variables);
+    text_addf(&setup.workdir, "%s", named_workdir(options) ? options->workdir : "");
+    text_addf(&setup.term_seq, "%s", options->term_seq ? options->term_seq : "");
+    setup_put(sender_tail(&site->sender), &setup);
+    strbuf_fini(&setup.named_variables);
+    strbuf_fini(&setup.workdir);
+    strbuf_fini(&setup.term_seq);
+}
+
+int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *problem)
+{
+    const struct options *options = plan->options;
+    const char *program = strbuf_text(&plan->program), *slash = strrchr(program, '/');
+    char source[PATH_BYTES];
+    if (options->copies_program && !shares_folder(plan, site) && !is_program_an_input(plan, site))
+        sender_add_tree(&site->sender, source_of(plan, plan->program_path, source), 0,
+                        slash ? slash + 1 : program, FILE_PROGRAM, problem);
+    if (!has_many_workdirs(options))
+        send_common_inputs(&(struct delivery){plan, site, NULL, problem});
+    return problem->length > 0 ? -1 : 0;
+}
+
+int plan_send(const struct plan *plan, struct site *site, struct strbuf *problem)
+{
+    const struct options *options = plan->options;
+    if (!site->hello.folder && !has_inputs(options) && !options->copies_program &&
+        !options->returns.length && !options->workdir && !options->is_nonall)
+        return text_fail(problem, "there is no folder %s; make it there, or use --copy",
+                         plan->folders.text);
+    send_setup(plan, site);
+    plan_send_files(plan, site, problem);
+    record_put(sender_tail(&site->sender), RECORD_CHECK, 0, NULL, 0);
+    return problem->length > 0 ? -1 : 0;
+}
+
+/* Appends to the word list a name for each value, unless a file has them all in its name. */
+static void add_names(const struct plan *plan, const char *pattern, const struct binding *job,
+                      struct strbuf *files)
+{
+    const struct template *template = &plan->options->template;
+    char source[PATH_BYTES];
+    const size_t start = files->length;
+    template_expand_for(template, pattern, job, NULL, files);
+    text_add(files, "", 1);
+    if (!template_names_many(template, pattern, job) ||
+        access(source_of(plan, files->text + start, source), F_OK) == 0)
+        return;
+    text_cut(files, start);
+    WORDS_EACH(value, &job->values) {
+        template_expand_for(template, pattern, job, value, files);
+        text_add(files, "", 1);
+    }
+}
+
+void plan_list_files(const struct plan *plan, const struct binding *job, struct strbuf *files)
+{
+    WORDS_EACH(pattern, &plan->options->transfers)
+        add_names(plan, pattern, job, files);
+}
+
+int64_t plan_send_job(const struct plan *plan, struct site *site, const struct binding *job,
+                      struct strbuf *problem)
+{
+    const struct delivery to = {plan, site, job, problem};
+    struct strbuf files = {0};
+    uint64_t total_bytes = 0;
+    plan_list_files(plan, job, &files);
+    WORDS_EACH(file, &files)
+        total_bytes += must_travel(&to, file) ? check_input(plan, file, problem) : 0;
+    if (problem->length == 0 && has_many_workdirs(plan->options))
+        send_common_inputs(&to);
+    WORDS_EACH(file, &files)
+        if (problem->length == 0)
+            send_input(&to, file);
+    if (problem->length == 0 && job->attempt > 1)
+        record_put(sender_tail(&site->sender), RECORD_ATTEMPT, job->attempt, NULL, 0);
+    if (problem->length == 0)
+        record_put(sender_tail(&site->sender), RECORD_JOB, job->number, job->values.text,
+                   job->values.length);
+    strbuf_fini(&files);
+    return problem->length > 0 ? -1 : (int64_t)total_bytes;
+}

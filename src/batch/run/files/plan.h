@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Decides how each host is set up, so that a command means there what it means here: its folder,
+ * its environment, and the files that it needs.
+ */
+#ifndef RUN_FILES_PLAN_H
+#define RUN_FILES_PLAN_H
+
+#include "run/options/options.h"
+#include "run/files/sender.h"
+#include "run/util/system.h"
+#include "run/options/variables.h"
+
+struct plan {
+    const struct options *options;
+    uint64_t computer, folder; /* identities here */
+    uint64_t run;              /* as in struct setup */
+    struct strbuf folders;     /* body of RECORD_PROBE */
+    struct strbuf program;     /* that each host must have; empty if that is not known */
+    char program_path[PATH_BYTES];
+    struct strbuf basefiles; /* word list, with the patterns expanded */
+    struct variables variables;
+    struct strbuf warnings; /* word list, for the user */
+    uint32_t umask;
+    const char *root; /* below which the files of absolute paths are; NULL = the real one */
+};
+
+/* A worker, as far as the plan depends on it. */
+struct site {
+    struct hello hello;
+    const char *name; /* of its host */
+    const struct roster_host *entry; /* NULL if the options do not name it */
+    bool is_own;      /* the gateway is on that host */
+    uint32_t index;   /* with -n, of its copy */
+    uint32_t slots;
+    struct sender sender;
+};
+
+/* Also checks the files that the options name. 0, or -1 with |error|. */
+int plan_init(struct plan *plan, const struct options *options, struct strbuf *error);
+void plan_fini(struct plan *plan);
+/* Sends the program and the base files. 0, or -1 with |problem|. */
+int plan_send_files(const struct plan *plan, struct site *site, struct strbuf *problem);
+/* Sends the setup and these. 0, or -1 with |problem| if the host is unfit. */
+int plan_send(const struct plan *plan, struct site *site, struct strbuf *problem);
+/* Appends the files that are sent with |job| to the word list. */
+void plan_list_files(const struct plan *plan, const struct binding *job, struct strbuf *files);
+/* Sends a job with its files. Returns the bytes of these, or -1 with |problem| and nothing sent. */
+int64_t plan_send_job(const struct plan *plan, struct site *site, const struct binding *job,
+                      struct strbuf *problem);
+
+#endif

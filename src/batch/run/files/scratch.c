@@ -1,0 +1,395 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The trees of jobs, and the account of lent files: links in "lent" that are named by stamps. */
+#include "run/files/scratch.h"
+
+#include "base/mem.h"
+#include "run/util/tree.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { LOOKS_MAX = 2000, CLOCK_TICK_US = 10 * US_PER_MS };
+
+struct lent {
+    size_t users;
+    uint64_t stamp, digest, mtime_ns;
+};
+
+/* Word lists. */
+struct loan {
+    struct strbuf paths;   /* that the job has borrowed */
+    struct strbuf folders; /* of its files on the host's own disk; each "" or with a last slash */
+};
+
+const char *scratch_path(struct scratch *scratch, const char *name, char path[PATH_BYTES])
+{
+    if (!*scratch->path) {
+        str_format(path, PATH_BYTES, "%s/pvm-run.XXXXXX", temporary_folder());
+        if (!mkdtemp(path)) {
+            fail_to_write(scratch->problem, temporary_folder());
+            str_copy(path, PATH_BYTES, "/dev/null"); /* nothing can be made below it */
+            return path;
+        }
+        str_copy(scratch->path, PATH_BYTES, path);
+    }
+    str_format(path, PATH_BYTES, "%s/%s", scratch->path, name);
+    return path;
+}
+
+/* ---- trees ---- */
+
+const char *scratch_tree(struct scratch *scratch, uint64_t job, char path[PATH_BYTES])
+{
+    char name[32];
+    str_format(name, sizeof(name), "%" PRIu64, job);
+    return scratch_path(scratch, name, path);
+}
+
+struct linking {
+    struct scratch *scratch;
+    const char *tree;
+};
+
+static void link_entry(void *context, const char *path, const char *below,
+                       const struct stat *status)
+{
+    const struct linking *linking = context;
+    char copy[PATH_BYTES];
+    str_format(copy, sizeof(copy), "%s%s", linking->tree, below);
+    const int failure = S_ISDIR(status->st_mode)
+                            ? mkdir(copy, 0777)
+                            : digest_link(&linking->scratch->digests, path, status, copy);
+    if (failure && errno != EEXIST && (S_ISDIR(status->st_mode) || symlink(path, copy) < 0))
+        fail_to_write(linking->scratch->problem, copy);
+}
+
+void scratch_furnish(struct scratch *scratch, uint64_t job, char folder[PATH_BYTES])
+{
+    char common[PATH_BYTES], tree[PATH_BYTES];
+    struct linking linking = {scratch, scratch_tree(scratch, job, tree)};
+    str_format(folder, PATH_BYTES, "%s%s", tree, scratch->folder);
+    if (job)
+        tree_walk(scratch_tree(scratch, 0, common), &(struct tree_visitor){link_entry, &linking, 0},
+                  scratch->problem);
+    else if (tree_make(folder) < 0)
+        fail_to_write(scratch->problem, folder);
+}
+
+static void unlink_entry(void *context, const char *path, const char *below,
+                         const struct stat *status)
+{
+    digest_unlink(context, path, status);
+}
+
+static void remove_tree(struct scratch *scratch, uint64_t job)
+{
+    char tree[PATH_BYTES];
+    struct strbuf ignored = {0};
+    scratch_tree(scratch, job, tree);
+    if (scratch->digests.kept.count > 0)
+        tree_walk(tree, &(struct tree_visitor){unlink_entry, &scratch->digests, false}, &ignored);
+    tree_remove(tree);
+    strbuf_fini(&ignored);
+}
+
+/* ---- lent files ---- */
+
+static const char *account_entry(struct scratch *scratch, uint64_t stamp, char entry[PATH_BYTES])
+{
+    char name[32];
+    str_format(name, sizeof(name), "lent/%" PRIx64, stamp);
+    return scratch_path(scratch, name, entry);
+}
+
+/* Enters |path| in the account, and returns its stamp. */
+static uint64_t account_add(struct scratch *scratch, const char *path)
+{
+    char entry[PATH_BYTES], here[PATH_BYTES] = "", whole[PATH_BYTES];
+    struct stat status = {0};
+    if (lstat(path, &status) < 0 || (*path != '/' && !getcwd(here, sizeof(here))))
+        return 0;
+    str_format(whole, sizeof(whole), "%s%s%s", here, *here ? "/" : "", path);
+    make_parents(account_entry(scratch, file_stamp(&status), entry));
+    (void)!symlink(whole, entry);
+    return file_stamp(&status);
+}
+
+static bool remove_if_unchanged(const char *path, uint64_t stamp)
+{
+    struct stat status;
+    return lstat(path, &status) == 0 && file_stamp(&status) == stamp &&
+           (S_ISDIR(status.st_mode) ? rmdir(path) : unlink(path)) == 0;
+}
+
+/* Makes the folders that lead to |path|, and itself if it |is_folder|. */
+static void lend_folders(struct scratch *scratch, const char *path, bool is_folder)
+{
+    char folder[PATH_BYTES];
+    struct stat status;
+    for (size_t length = 1; length <= strlen(path); length++) {
+        if (path[length] != '/' && (path[length] || !is_folder))
+            continue;
+        str_format(folder, sizeof(folder), "%.*s", (int)length, path);
+        if (mkdir(folder, 0777) == 0)
+            account_add(scratch, folder);
+        if (stat(folder, &status) == 0)
+            need_memory(map_put_flags(&scratch->ways, file_stamp(&status), 1) == 0);
+    }
+}
+
+static void note_folder(struct loan *loan, const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    char folder[PATH_BYTES];
+    size_t count = 0;
+    str_format(folder, sizeof(folder), "%.*s", slash ? (int)(slash - path) + 1 : 0, path);
+    WORDS_EACH(known, &loan->folders)
+        if (str_equal(known, folder) || ++count > LOOKS_MAX)
+            return;
+    words_add(&loan->folders, folder);
+}
+
+static bool is_edited(struct scratch *scratch, const char *path)
+{
+    const struct lent *lent = map_get(&scratch->lent, path_key(path));
+    struct stat status;
+    return lstat(path, &status) == 0 && digest_of(&scratch->digests, path, &status) != lent->digest;
+}
+
+/* A detached run sends a file for all jobs again when the user has changed it. */
+static int offer(struct scratch *scratch, const char *path)
+{
+    const int outcome = arrival_offer(&scratch->arrival, path);
+    if (outcome >= 0 || errno != EEXIST || scratch->arrival_job ||
+        !map_get(&scratch->lent, path_key(path)))
+        return outcome;
+    if (!is_edited(scratch, path))
+        return arrival_replace(&scratch->arrival);
+    errno = EEXIST;
+    return -1;
+}
+
+/* A file that is there with the sender's inode is on a disk that both share. */
+static int lend(struct scratch *scratch)
+{
+    const struct file_note *note = &scratch->arrival.note;
+    const char *path = scratch->arrival.path.text;
+    const int outcome = offer(scratch, path);
+    struct stat status;
+    if (outcome < 0 || S_ISDIR(note->mode) || lstat(path, &status) < 0)
+        return outcome;
+    struct loan *loan = entry_make(&scratch->jobs, scratch->arrival_job, sizeof(*loan));
+    if (outcome == 0 || status.st_ino != note->inode)
+        note_folder(loan, path);
+    if (outcome == 1 && !map_get(&scratch->lent, path_key(path)))
+        return outcome;
+    struct lent *lent = entry_make(&scratch->lent, path_key(path), sizeof(*lent));
+    if (outcome == 0)
+        *lent = (struct lent){lent->users, account_add(scratch, path),
+                              digest_of(&scratch->digests, path, &status), note->mtime_ns};
+    lent->users++;
+    words_add(&loan->paths, path);
+    return 0;
+}
+
+uint64_t scratch_lent_mtime_ns(const struct scratch *scratch, const char *path)
+{
+    const struct lent *lent = map_get(&scratch->lent, path_key(path));
+    return lent ? lent->mtime_ns : 0;
+}
+
+static const char *private_path(struct scratch *scratch, uint64_t job, char path[PATH_BYTES])
+{
+    char name[32];
+    str_format(name, sizeof(name), "tmp.%" PRIu64, job);
+    return scratch_path(scratch, name, path);
+}
+
+const char *scratch_make_private(struct scratch *scratch, uint64_t job, char path[PATH_BYTES])
+{
+    scratch->has_private = true;
+    if (mkdir(private_path(scratch, job, path), S_IRWXU) < 0 && errno != EEXIST)
+        fail_to_write(scratch->problem, path);
+    return path;
+}
+
+void scratch_release(struct scratch *scratch, uint64_t job)
+{
+    char path[PATH_BYTES];
+    if (scratch->has_private)
+        tree_remove(private_path(scratch, job, path));
+    if (scratch->folder)
+        remove_tree(scratch, job);
+    struct loan *loan = map_remove(&scratch->jobs, job);
+    if (!loan)
+        return;
+    WORDS_EACH(name, &loan->paths) {
+        struct lent *lent = map_get(&scratch->lent, path_key(name));
+        if (--lent->users > 0)
+            continue;
+        if (!is_edited(scratch, name))
+            remove_if_unchanged(name, lent->stamp);
+        unlink(account_entry(scratch, lent->stamp, path));
+        mem_free(map_remove(&scratch->lent, path_key(name)));
+    }
+    strbuf_fini(&loan->paths);
+    strbuf_fini(&loan->folders);
+    mem_free(loan);
+}
+
+static void take_back(void *context, const char *entry, const char *below,
+                      const struct stat *status)
+{
+    char path[PATH_BYTES] = "";
+    if (*below && readlink(entry, path, sizeof(path) - 1) > 0)
+        *(bool *)context |= remove_if_unchanged(path, strtoull(below + 1, NULL, 16));
+}
+
+/* A folder goes in the round after its content. */
+void scratch_remove(const char *path)
+{
+    struct strbuf account = {0}, error = {0};
+    text_addf(&account, "%s/lent", path);
+    for (bool has_removed = true; has_removed;) {
+        has_removed = false;
+        tree_walk(account.text, &(struct tree_visitor){take_back, &has_removed, false}, &error);
+    }
+    tree_remove(path);
+    strbuf_fini(&account);
+    strbuf_fini(&error);
+}
+
+/* ---- changes beside lent files ---- */
+
+void scratch_find_removed(const struct scratch *scratch, uint64_t job, struct strbuf *removed)
+{
+    const struct loan *loan = map_get(&scratch->jobs, job);
+    struct stat status;
+    if (!loan)
+        return;
+    WORDS_EACH(path, &loan->paths)
+        if (lstat(path, &status) < 0)
+            text_fail(removed, "%s", path);
+}
+
+static bool is_left(const struct scratch *scratch, const char *path, uint64_t start_us)
+{
+    const struct lent *lent = map_get(&scratch->lent, path_key(path));
+    struct stat status;
+    if (lstat(path, &status) < 0 || status.st_uid != geteuid() ||
+        map_get_flags(&scratch->ways, file_stamp(&status)))
+        return false;
+    return lent ? lent->stamp != file_stamp(&status)
+                : file_ctime_ns(&status) / 1000 + CLOCK_TICK_US >= start_us;
+}
+
+/* Drafts, and the files of daemons and workers in /tmp, are no job's. */
+static bool may_be_of_job(const char *name)
+{
+    return !str_equal(name, ".") && !str_equal(name, "..") && !str_has_prefix(name, ".pvm-run.") &&
+           !str_has_prefix(name, "pvm");
+}
+
+/* Counts the entries in |looks|. */
+static void look_into(const struct scratch *scratch, const char *folder, uint64_t start_us,
+                      size_t *looks, struct strbuf *left)
+{
+    char path[PATH_BYTES];
+    DIR *entries = opendir(*folder ? folder : ".");
+    if (!entries)
+        return;
+    for (struct dirent *entry; left->length == 0 && (entry = readdir(entries));) {
+        str_format(path, sizeof(path), "%s%s", folder, entry->d_name);
+        if (++*looks > LOOKS_MAX)
+            text_fail(left, "%s", *folder ? folder : ".");
+        else if (may_be_of_job(entry->d_name) && is_left(scratch, path, start_us))
+            text_fail(left, "%s", path);
+    }
+    closedir(entries);
+}
+
+bool scratch_find_left(struct scratch *scratch, uint64_t job, uint64_t start_us,
+                       struct strbuf *left)
+{
+    const struct loan *loans[] = {map_get(&scratch->jobs, job), map_get(&scratch->jobs, 0)};
+    size_t looks = 0;
+    if (loans[0])
+        WORDS_EACH(path, &loans[0]->paths)
+            if (is_edited(scratch, path))
+                text_fail(left, "%s", path);
+    for (size_t i = 0; i < ARRAY_LEN(loans); i++)
+        if (loans[i])
+            WORDS_EACH(folder, &loans[i]->folders)
+                look_into(scratch, folder, start_us, &looks, left);
+    return looks <= LOOKS_MAX;
+}
+
+/* ---- files that arrive ---- */
+
+static bool is_lent(const struct scratch *scratch)
+{
+    const struct file_note *note = &scratch->arrival.note;
+    return note->role != FILE_PROGRAM && (!scratch->folder || *strbuf_text(&note->name) == '/');
+}
+
+static int file_begin(struct scratch *scratch)
+{
+    const struct file_note *note = &scratch->arrival.note;
+    const char *name = strbuf_text(&note->name);
+    char top[PATH_BYTES], path[2 * PATH_BYTES];
+    if (is_lent(scratch)) {
+        lend_folders(scratch, name, S_ISDIR(note->mode));
+        return arrival_begin(&scratch->arrival, name);
+    }
+    if (note->role == FILE_PROGRAM)
+        str_format(path, sizeof(path), "%s/%s", scratch_path(scratch, "bin", top), name);
+    else
+        str_format(path, sizeof(path), "%s%s/%s", scratch_tree(scratch, scratch->arrival_job, top),
+                   scratch->folder, name);
+    return arrival_begin(&scratch->arrival, path);
+}
+
+static int file_end(struct scratch *scratch)
+{
+    if (arrival_end(&scratch->arrival) < 0)
+        return -1;
+    return is_lent(scratch) ? lend(scratch) : arrival_replace(&scratch->arrival);
+}
+
+static void file_failed(struct scratch *scratch)
+{
+    const char *path = strbuf_text(&scratch->arrival.path);
+    if (scratch->arrival.note.role == FILE_SPARE)
+        return;
+    if (errno == EEXIST)
+        text_fail(scratch->problem,
+                  "it has another %s, which is not overwritten; remove that there, or send the "
+                  "file under a relative path and without --workdir",
+                  path);
+    else
+        fail_to_write(scratch->problem, path);
+}
+
+void scratch_take(struct scratch *scratch, const struct record *record)
+{
+    struct arrival *arrival = &scratch->arrival;
+    int status = 0;
+    if (record->type == RECORD_FILE_BEGIN) {
+        arrival_fini(arrival);
+        scratch->arrival_job = record->number;
+        status = file_note_read(record->body, &arrival->note) ? file_begin(scratch) : -1;
+    } else if (arrival->path.length > 0) {
+        status = record->type == RECORD_FILE_END
+                     ? file_end(scratch)
+                     : arrival_add(arrival, record->body.at, rd_left(&record->body));
+    }
+    if (status < 0)
+        file_failed(scratch);
+    if (status < 0 || record->type == RECORD_FILE_END)
+        arrival_fini(arrival);
+}

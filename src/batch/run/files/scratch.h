@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The files that a worker was sent. None of the host's own is overwritten.
+ *
+ * In the scratch folder each job has a tree of its own, which repeats the path of the run's folder
+ * so that ".." leads where it does there. The files for all jobs are in tree 0, and are linked into
+ * the others. So what else a tree holds afterwards is what its job has written.
+ *
+ * A file that belongs outside is lent to the host: it is put there unless the same is there
+ * already, and taken away after its last job unless it was changed.
+ *
+ * A call that fails sets |problem|.
+ */
+#ifndef RUN_FILES_SCRATCH_H
+#define RUN_FILES_SCRATCH_H
+
+#include "base/map.h"
+#include "run/files/arrival.h"
+#include "run/util/digest.h"
+#include "run/util/system.h"
+
+struct scratch {
+    char *path;         /* of PATH_BYTES; "" until the folder is needed */
+    const char *folder; /* of the run; NULL if jobs run outside, and all files are lent */
+    struct strbuf *problem;
+    struct arrival arrival;
+    uint64_t arrival_job;
+    struct map lent; /* hash of a path -> struct lent */
+    struct map jobs; /* job -> struct loan */
+    struct map ways; /* stamps of the folders that lead to lent files */
+    struct digests digests;
+    bool has_private; /* scratch_make_private() was called */
+};
+
+/* Writes the path of |name| in the scratch folder, and returns it. */
+const char *scratch_path(struct scratch *scratch, const char *name, char path[PATH_BYTES]);
+/* Writes the top of the tree of |job|, and returns it. */
+const char *scratch_tree(struct scratch *scratch, uint64_t job, char path[PATH_BYTES]);
+/* Completes the tree of |job|, and writes the folder in it where the job runs. */
+void scratch_furnish(struct scratch *scratch, uint64_t job, char folder[PATH_BYTES]);
+/* Makes the folder that is the TMPDIR of |job| alone, and returns its |path|. */
+const char *scratch_make_private(struct scratch *scratch, uint64_t job, char path[PATH_BYTES]);
+/* A RECORD_FILE_BEGIN, RECORD_FILE_DATA or RECORD_FILE_END. */
+void scratch_take(struct scratch *scratch, const struct record *record);
+/* The time of the file that was lent as |path|, or 0. */
+uint64_t scratch_lent_mtime_ns(const struct scratch *scratch, const char *path);
+/* Sets |removed| to a file that |job| has borrowed and that is gone. */
+void scratch_find_removed(const struct scratch *scratch, uint64_t job, struct strbuf *removed);
+/* Sets |left| to something that was written since |start_us| beside the files that were put on the
+ * host for |job|. If there is too much to look at, it sets |left| to a folder and returns false. */
+bool scratch_find_left(struct scratch *scratch, uint64_t job, uint64_t start_us,
+                       struct strbuf *left);
+/* Removes the files of |job|. */
+void scratch_release(struct scratch *scratch, uint64_t job);
+/* Removes the scratch folder |path| and the files that were lent; any process can do that. */
+void scratch_remove(const char *path);
+
+#endif

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A queue of files to send, each with the records that follow it. */
+#include "run/files/sender.h"
+
+#include "base/mem.h"
+#include "run/util/tree.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+struct upload {
+    struct list link;
+    struct strbuf path, following;
+    struct file_note note;
+    uint64_t job;
+    off_t offset;
+};
+
+void sender_init(struct sender *sender)
+{
+    *sender = (struct sender){0};
+    list_init(&sender->files);
+}
+
+static void upload_free(struct upload *upload)
+{
+    list_remove(&upload->link);
+    strbuf_fini(&upload->path);
+    strbuf_fini(&upload->note.name);
+    strbuf_fini(&upload->following);
+    mem_free(upload);
+}
+
+void sender_fini(struct sender *sender)
+{
+    LIST_EACH(at, next, &sender->files)
+        upload_free(LIST_ENTRY(at, struct upload, link));
+    strbuf_fini(&sender->batch);
+}
+
+struct strbuf *sender_tail(struct sender *sender)
+{
+    if (list_is_empty(&sender->files))
+        return &sender->batch;
+    return &LIST_ENTRY(sender->files.prev, struct upload, link)->following;
+}
+
+void sender_add_file(struct sender *sender, const char *path, const struct stat *status,
+                     uint64_t job, const char *name, struct file_note note)
+{
+    if (!S_ISREG(status->st_mode) && !S_ISDIR(status->st_mode) && !S_ISLNK(status->st_mode))
+        return;
+    struct upload *upload = allocate(1, sizeof(*upload));
+    upload->job = job;
+    upload->note = note;
+    upload->note.mode = status->st_mode;
+    upload->note.mtime_ns = file_mtime_ns(status);
+    upload->note.inode = status->st_ino;
+    text_addf(&upload->path, "%s", path);
+    text_addf(&upload->note.name, "%s", name);
+    list_push_back(&sender->files, &upload->link);
+}
+
+struct source {
+    struct sender *sender;
+    uint64_t job;
+    const char *name;
+    enum file_role role;
+    uint64_t total_bytes;
+    struct strbuf failure;
+};
+
+static void add_entry(void *context, const char *path, const char *below, const struct stat *status)
+{
+    const struct source *source = context;
+    struct strbuf name = {0};
+    text_addf(&name, "%s%s", source->name, below);
+    sender_add_file(source->sender, path, status, source->job, name.text,
+                    (struct file_note){.role = source->role});
+    strbuf_fini(&name);
+}
+
+static void check_entry(void *context, const char *path, const char *below,
+                        const struct stat *status)
+{
+    struct source *source = context;
+    if (S_ISREG(status->st_mode) && access(path, R_OK) < 0)
+        text_fail(&source->failure, "%s: %s", path, strerror(errno));
+    else if (S_ISREG(status->st_mode))
+        source->total_bytes += (uint64_t)status->st_size;
+    else if (!*below && !S_ISDIR(status->st_mode))
+        text_fail(&source->failure, "%s: it is neither a plain file nor a folder", path);
+}
+
+static void walk(const char *path, struct source *source, struct strbuf *error)
+{
+    const struct tree_visitor visitor = {source->sender ? add_entry : check_entry, source, true};
+    tree_walk(path, &visitor, &source->failure);
+    if (source->failure.length > 0)
+        text_fail(error, "cannot send %s; check the path", source->failure.text);
+    strbuf_fini(&source->failure);
+}
+
+void sender_add_tree(struct sender *sender, const char *path, uint64_t job, const char *name,
+                     enum file_role role, struct strbuf *error)
+{
+    walk(path, &(struct source){.sender = sender, .job = job, .name = name, .role = role}, error);
+}
+
+uint64_t sender_check(const char *path, struct strbuf *error)
+{
+    struct source source = {0};
+    walk(path, &source, error);
+    return source.total_bytes;
+}
+
+/* The file is opened for each chunk, so that a thousand hosts need no thousand descriptors. */
+static ssize_t upload_read(const struct upload *upload, char bytes[CHUNK_BYTES])
+{
+    if (S_ISLNK(upload->note.mode) && upload->offset == 0)
+        return readlink(upload->path.text, bytes, CHUNK_BYTES);
+    if (!S_ISREG(upload->note.mode))
+        return 0;
+    const int fd = open(upload->path.text, O_RDONLY | O_NONBLOCK);
+    if (fd < 0)
+        return -1;
+    const ssize_t got = pread(fd, bytes, CHUNK_BYTES, upload->offset);
+    close(fd);
+    return got;
+}
+
+static void upload_step(struct sender *sender, struct upload *upload, struct strbuf *error)
+{
+    char bytes[CHUNK_BYTES];
+    const ssize_t got = upload_read(upload, bytes);
+    if (got >= 0 && upload->offset == 0)
+        file_note_put(&sender->batch, upload->job, &upload->note);
+    if (got > 0) {
+        record_put(&sender->batch, RECORD_FILE_DATA, 0, bytes, (size_t)got);
+        sender->unacknowledged_bytes += (size_t)got;
+        upload->offset += got;
+        return;
+    }
+    if (got == 0) {
+        record_put(&sender->batch, RECORD_FILE_END, 0, NULL, 0);
+        text_add(&sender->batch, upload->following.text, upload->following.length);
+    } else if (upload->note.role != FILE_MATCHED || errno != ENOENT) {
+        text_fail(error, "cannot send %s: %s; check the path", upload->path.text, strerror(errno));
+    }
+    upload_free(upload);
+}
+
+void sender_fill(struct sender *sender, struct strbuf *error)
+{
+    while (!list_is_empty(&sender->files) && sender->unacknowledged_bytes < WINDOW_BYTES &&
+           error->length == 0)
+        upload_step(sender, LIST_ENTRY(sender->files.next, struct upload, link), error);
+}

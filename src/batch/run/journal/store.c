@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reads and appends to the file of a journal. */
+#include "run/journal/store.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { PIECE_BYTES = 4 * CHUNK_BYTES, SYNC_US = US_PER_S };
+
+static bool apply(struct store *store, const struct journal_record *record, uint64_t offset)
+{
+    const enum catalog_effect effect = catalog_apply(&store->catalog, record, offset);
+    need_memory(effect != CATALOG_NO_MEMORY);
+    return effect == CATALOG_APPLIED;
+}
+
+/* ---- reading ---- */
+
+/* Sets |is_damaged| if it stops at a record that is all there but wrong. */
+static int read_piece(const struct store *store, uint64_t offset, uint64_t limit,
+                      struct strbuf *piece, bool *is_damaged)
+{
+    char bytes[CHUNK_BYTES];
+    struct journal_record record;
+    enum journal_reading reading = JOURNAL_SHORT;
+    size_t whole = 0;
+    text_cut(piece, 0);
+    while (reading == JOURNAL_SHORT && offset + piece->length < limit &&
+           (whole == 0 || piece->length < PIECE_BYTES)) {
+        const uint64_t at = offset + piece->length;
+        const ssize_t got = pread(store->fd, bytes, MIN_OF(sizeof(bytes), limit - at), (off_t)at);
+        if (got < 0)
+            return -1;
+        if (got == 0)
+            break;
+        text_add(piece, bytes, (size_t)got);
+        struct rd rest = rd_init(piece->text + whole, piece->length - whole);
+        while ((reading = journal_next(&rest, &record)) == JOURNAL_WHOLE)
+            whole = piece->length - rd_left(&rest);
+    }
+    text_cut(piece, whole);
+    *is_damaged = reading == JOURNAL_DAMAGED;
+    return 0;
+}
+
+int store_read(const struct store *store, uint64_t offset, uint64_t limit, struct strbuf *piece)
+{
+    bool is_damaged;
+    if (read_piece(store, offset, limit, piece, &is_damaged) < 0)
+        return -1;
+    errno = EIO;
+    return piece->length == 0 && offset < limit ? -1 : 0;
+}
+
+static int scan(struct store *store, uint64_t size)
+{
+    struct strbuf piece = {0};
+    struct journal_record record;
+    bool is_damaged = false;
+    int status;
+    catalog_fini(&store->catalog);
+    store->length = JOURNAL_HEADER_BYTES;
+    while ((status = read_piece(store, store->length, size, &piece, &is_damaged)) == 0 &&
+           piece.length > 0)
+        for (struct rd rest = rd_init(piece.text, piece.length);
+             journal_next(&rest, &record) == JOURNAL_WHOLE;
+             store->length += JOURNAL_FRAME_BYTES + rd_left(&record.body))
+            apply(store, &record, store->length);
+    store->damaged_bytes = is_damaged ? size - store->length : 0;
+    strbuf_fini(&piece);
+    return status;
+}
+
+/* ---- writing ---- */
+
+void store_add(struct store *store, struct rd records)
+{
+    struct journal_record record;
+    for (const uint8_t *start = records.at; journal_next(&records, &record) == JOURNAL_WHOLE;
+         start = records.at)
+        if (apply(store, &record, store->length + store->pending.length))
+            wr_bytes(&store->pending, start, (size_t)(records.at - start));
+    need_memory(!store->pending.bad);
+}
+
+bool store_copy(struct store *store, struct rd records)
+{
+    struct journal_record record;
+    for (const uint8_t *start = records.at; journal_next(&records, &record) == JOURNAL_WHOLE;
+         start = records.at) {
+        apply(store, &record, store->length + store->pending.length);
+        wr_bytes(&store->pending, start, (size_t)(records.at - start));
+    }
+    need_memory(!store->pending.bad);
+    return rd_done(&records);
+}
+
+/* After a failure a part of |pending| may be in the file, where the next attempt overwrites it. */
+int store_flush(struct store *store)
+{
+    struct wr *pending = &store->pending;
+    if (pending->length > 0) {
+        if (lseek(store->fd, (off_t)store->length, SEEK_SET) < 0 ||
+            write_all(store->fd, pending->bytes, pending->length) < 0)
+            return -1;
+        store->length += pending->length;
+        store->sync_us = MIN_OF(store->sync_us, now_us() + SYNC_US);
+        pending->length = 0;
+    }
+    if (store->sync_us == NEVER || now_us() < store->sync_us)
+        return 0;
+    store->sync_us = NEVER;
+    return fsync(store->fd);
+}
+
+int store_cut(struct store *store, uint64_t length)
+{
+    length = MAX_OF(length, JOURNAL_HEADER_BYTES);
+    store->pending.length = 0;
+    return ftruncate(store->fd, (off_t)length) < 0 ? -1 : scan(store, length);
+}
+
+/* ---- begin and end ---- */
+
+static int check_header(struct store *store, enum store_mode mode, struct strbuf *error)
+{
+    uint8_t bytes[JOURNAL_HEADER_BYTES];
+    const ssize_t got = pread(store->fd, bytes, sizeof(bytes), 0);
+    if (got >= 0 && got < JOURNAL_HEADER_BYTES && mode == STORE_MAKE) {
+        journal_put_header(&store->pending);
+        return store_flush(store) < 0 ? fail_to_write(error, store->path) : 0;
+    }
+    struct rd header = rd_init(bytes, (size_t)MAX_OF(got, 0));
+    const uint32_t version = journal_read_header(&header);
+    if (version == 0)
+        return text_fail(error, "%s is no journal of a run; remove it", store->path);
+    if (version != JOURNAL_VERSION)
+        return text_fail(error,
+                         "%s has version %u of the journal, and this PVM reads %d; use the "
+                         "release that has started the run",
+                         store->path, version, JOURNAL_VERSION);
+    return 0;
+}
+
+enum store_opening store_open(struct store *store, const char *path, enum store_mode mode,
+                              struct strbuf *error)
+{
+    static const int flags[] = {O_RDONLY, O_RDWR, O_RDWR | O_CREAT};
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    struct stat status;
+    *store = (struct store){.fd = open(path, flags[mode] | O_CLOEXEC, S_IRUSR | S_IWUSR),
+                            .sync_us = NEVER};
+    str_copy(store->path, sizeof(store->path), path);
+    if (store->fd < 0) {
+        text_fail(error, "cannot open %s: %s; check that folder", path, strerror(errno));
+        return STORE_FAILED;
+    }
+    /* A file system without locks is used as it is. */
+    if (mode != STORE_READ && fcntl(store->fd, F_SETLK, &lock) < 0 &&
+        (errno == EAGAIN || errno == EACCES))
+        return STORE_BUSY;
+    if (check_header(store, mode, error) < 0)
+        return STORE_FAILED;
+    if (fstat(store->fd, &status) < 0 || scan(store, (uint64_t)status.st_size) < 0 ||
+        (mode != STORE_READ && ftruncate(store->fd, (off_t)store->length) < 0)) {
+        text_fail(error, "cannot read %s: %s; check that disk", path, strerror(errno));
+        return STORE_FAILED;
+    }
+    const bool is_busy = mode == STORE_READ && fcntl(store->fd, F_GETLK, &lock) == 0 &&
+                         lock.l_type != F_UNLCK;
+    return is_busy ? STORE_BUSY : STORE_OPEN;
+}
+
+void store_close(struct store *store)
+{
+    if (store->fd > 0 && store->sync_us != NEVER)
+        fsync(store->fd);
+    if (store->fd > 0)
+        close(store->fd);
+    catalog_fini(&store->catalog);
+    wr_fini(&store->pending);
+    store->fd = 0;
+}

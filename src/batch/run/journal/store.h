@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * One host's copy of a journal, and its catalog. A writer holds a lock on the file.
+ *
+ * Opening stops at the first record that is torn or damaged, and a writer cuts the file there.
+ * Records that do not fit on the disk stay in memory, and are written by a later store_flush(). The
+ * file is synchronised once a second.
+ */
+#ifndef RUN_STORE_H
+#define RUN_STORE_H
+
+#include "durable/catalog.h"
+#include "run/util/system.h"
+
+struct store {
+    char path[PATH_BYTES];
+    int fd;
+    struct catalog catalog; /* with |pending| */
+    uint64_t length;        /* of the whole records in the file */
+    uint64_t damaged_bytes; /* that were found behind them, unless that was a torn record */
+    struct wr pending;
+    uint64_t sync_us; /* when store_flush() is due */
+};
+
+enum store_mode { STORE_READ, STORE_WRITE, STORE_MAKE /* the file, if it is missing */ };
+enum store_opening { STORE_OPEN, STORE_FAILED, STORE_BUSY };
+
+/* STORE_FAILED sets |error|. STORE_BUSY: another process writes it. store_close() follows. */
+enum store_opening store_open(struct store *store, const char *path, enum store_mode mode,
+                              struct strbuf *error);
+void store_close(struct store *store);
+/* Applies |records|, and appends those that have an effect. */
+void store_add(struct store *store, struct rd records);
+/* The same for the bytes of another copy, which are all appended. False if they are damaged. */
+bool store_copy(struct store *store, struct rd records);
+/* The calls below return 0, or -1 with errno. */
+int store_flush(struct store *store);
+int store_cut(struct store *store, uint64_t length);
+/* Replaces |piece| by some whole records from |offset| on, which end before |limit|. */
+int store_read(const struct store *store, uint64_t offset, uint64_t limit, struct strbuf *piece);
+
+#endif

@@ -1,0 +1,536 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Parses the command line of pvm run by the table in options.def. */
+#include "run/options/options.h"
+
+#include "jobs/run_report.h"
+#include "run/options/foreign.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { NUMBER_MAX = 100000, LIMIT_MAX = 1000000000, SLOTS_FOR_ZERO = 250, LINGER_US = 5000000 };
+
+/* ---- values: each parser returns NULL, or says what it expects ---- */
+
+static const char *parse_flag(void *member, const char *value)
+{
+    *(bool *)member = true;
+    return value ? "no value" : NULL;
+}
+
+static const char *parse_any(void *member, const char *value)
+{
+    *(const char **)member = value;
+    return NULL;
+}
+
+static const char *parse_text(void *member, const char *value)
+{
+    *(const char **)member = value;
+    return *value ? NULL : "a value";
+}
+
+static const char *parse_name(void *member, const char *value)
+{
+    *(const char **)member = value;
+    return *value && *value != '-' && strlen(value) <= RUN_NAME_BYTES_MAX
+               ? NULL
+               : "a name of up to 64 bytes that does not begin with -";
+}
+
+static const char *parse_word(void *member, const char *value)
+{
+    words_add(member, value);
+    return *value ? NULL : "a value";
+}
+
+/* With \t, \n, \r, \\ and octal or hexadecimal bytes. \0 alone gives an empty text. */
+static const char *parse_escapes(void *member, const char *value)
+{
+    static const char letters[] = "tnr\\", bytes[] = "\t\n\r\\";
+    strbuf_fini(member);
+    text_add(member, "", 0);
+    for (const char *at = value; *at;) {
+        char byte = *at++, digits[4], *end;
+        const char *letter = byte == '\\' && *at ? strchr(letters, *at) : NULL;
+        const bool is_hex = byte == '\\' && *at == 'x' && isxdigit((unsigned char)at[1]);
+        if (letter) {
+            byte = bytes[letter - letters];
+            at++;
+        } else if (is_hex || (byte == '\\' && *at >= '0' && *at <= '7')) {
+            str_format(digits, sizeof(digits), "%.*s", is_hex ? 2 : 3, at + is_hex);
+            byte = (char)strtol(digits, &end, is_hex ? 16 : 8);
+            at += is_hex + (end - digits);
+        }
+        if (!byte && (*at || ((struct strbuf *)member)->length > 0))
+            return "text without \\0";
+        text_add(member, &byte, byte != '\0');
+    }
+    return NULL;
+}
+
+static const char *parse_trim(void *member, const char *value)
+{
+    *(struct trim *)member = (struct trim){true, strchr(value, 'l'), strchr(value, 'r')};
+    return text_is_listed(value, "n l r lr rl") ? NULL : "n, l, r or lr";
+}
+
+static const char *parse_list(void *member, const char *value)
+{
+    for (size_t length; *value; value += length + (value[length] == ',')) {
+        length = strcspn(value, ",");
+        const bool is_escaped = length > 0 && value[length] && value[length - 1] == '\\';
+        text_add(member, value, length - is_escaped);
+        text_add(member, is_escaped && value[length + 1] ? "," : "", length > 0);
+    }
+    return NULL;
+}
+
+static const char *parse_number(void *member, const char *value)
+{
+    char *end;
+    const long number = strtol(value, &end, 10);
+    *(uint32_t *)member = (uint32_t)number;
+    return end == value || *end || number < 0 || number > NUMBER_MAX ? "a number up to 100000"
+                                                                     : NULL;
+}
+
+static const char *parse_count(void *member, const char *value)
+{
+    return parse_number(member, value) || !*(uint32_t *)member ? "a number from 1 to 100000" : NULL;
+}
+
+static const char *parse_header(void *member, const char *value)
+{
+    const bool is_line = str_equal(value, ":") || str_equal(value, ".*\\n");
+    return parse_number(member, is_line ? "1" : value) ? "a colon, or with --pipe a number of lines"
+                                                       : NULL;
+}
+
+/* As in GNU parallel, K and ki are 1024 and k is 1000. */
+static const char *parse_block(void *member, const char *value)
+{
+    static const char units[] = "kmgt";
+    char *end;
+    double bytes = strtod(value, &end);
+    const char *unit = *end ? strchr(units, tolower((unsigned char)*end)) : NULL;
+    const bool has_i = unit && tolower((unsigned char)end[1]) == 'i';
+    for (const char *at = units; unit && at <= unit; at++)
+        bytes *= has_i || *end != *unit ? 1024 : 1000;
+    if (end[(unit != NULL) + has_i] || !(bytes >= 1 || bytes <= -1) || bytes * bytes > 0x1p120)
+        return "a size such as 500k, 10M or 1.5G";
+    *(int64_t *)member = (int64_t)bytes;
+    return NULL;
+}
+
+static const char *parse_limit(void *member, const char *value)
+{
+    static const char units[] = "kKmM";
+    static const double factors[] = {1e3, 0x1p10, 1e6, 0x1p20};
+    char *end;
+    double count = (double)strtol(value, &end, 10);
+    const char *unit = end > value && *end ? strchr(units, *end) : NULL;
+    count *= unit ? factors[unit - units] : 1;
+    if (end == value || end[unit != NULL] || count < 0 || count > LIMIT_MAX)
+        return "a number such as 2 or 100k";
+    *(struct limit *)member = (struct limit){true, (uint32_t)count};
+    return NULL;
+}
+
+static const char *parse_copies(void *member, const char *value)
+{
+    return parse_count(member, value) ? "a number from 1 to 100000 (--max-args counts inputs)"
+                                      : NULL;
+}
+
+static const char *parse_slots(void *member, const char *value)
+{
+    struct slots *slots = member;
+    char *end;
+    const long number = strtol(value, &end, 10);
+    const bool is_relative = *value == '+' || *value == '-';
+    if (end == value || number < -SLOTS_MAX || number > SLOTS_MAX ||
+        (*end && (is_relative || !str_equal(end, "%"))))
+        return "a number up to 4096, such as 8, 50%, +1 or -1";
+    if (*end)
+        *slots = (struct slots){(int)number, 0};
+    else if (is_relative)
+        *slots = (struct slots){100, (int)number};
+    else
+        *slots = (struct slots){0, number ? (int)number : SLOTS_FOR_ZERO};
+    return NULL;
+}
+
+/* Reads a number and perhaps one of the |units| at *|at|, which moves on. -1 if there is none. */
+static double quantity(const char **at, const char *units, const double *factors)
+{
+    char *end;
+    const double number = strtod(*at, &end);
+    const char *unit = *end ? strchr(units, tolower((unsigned char)*end)) : units;
+    if (end == *at || !unit || !(number >= 0))
+        return -1;
+    *at = end + (*end != '\0');
+    return number * factors[unit - units];
+}
+
+static const char *parse_duration(void *member, const char *value)
+{
+    double total_s = 0, part_s;
+    while ((part_s = quantity(&value, "smhd", (double[]){1, 60, 3600, 86400})) >= 0)
+        total_s += part_s;
+    if (*value || total_s < 1e-3 || total_s > 1e9)
+        return "a time such as 90, 0.5s, 10m or 2h30m";
+    *(uint64_t *)member = (uint64_t)(total_s * 1e6);
+    return NULL;
+}
+
+static const char *parse_pause(void *member, const char *value)
+{
+    *(uint64_t *)member = 0;
+    return *value == '0' && !value[strspn(value, "0.s")] ? NULL : parse_duration(member, value);
+}
+
+static const char *parse_timeout(void *member, const char *value)
+{
+    char *end;
+    const double percent = strtod(value, &end);
+    const bool is_relative = str_equal(end, "%") && percent > 0 && percent < 1e9;
+    *(struct timeout *)member = (struct timeout){.factor = is_relative ? percent / 100 : 0};
+    if (is_relative || !parse_duration(&((struct timeout *)member)->us, value))
+        return NULL;
+    return "a time such as 90, 0.5s, 10m or 2h30m, or 200% of the usual one";
+}
+
+static const char *parse_size(void *member, const char *value)
+{
+    const double bytes = quantity(&value, "bkmgt", (double[]){1, 0x1p10, 0x1p20, 0x1p30, 0x1p40});
+    if (value[strspn(value, "iBb")] || bytes < 0x1p20 || bytes > 0x1p60)
+        return "a size of 1M or more, such as 500M or 2G";
+    *(uint64_t *)member = (uint64_t)bytes;
+    return NULL;
+}
+
+static const char *parse_gpus(void *member, const char *value)
+{
+    char *end;
+    const double count = strtod(value, &end);
+    return end > value && !*end && needs_set_gpus(member, count)
+               ? NULL
+               : "a whole number up to 64, or a part of one GPU such as 0.25";
+}
+
+static bool skip(const char **at, const char *prefix)
+{
+    const bool is_there = str_has_prefix(*at, prefix);
+    *at += is_there ? strlen(prefix) : 0;
+    return is_there;
+}
+
+static const char *parse_halt(void *member, const char *value)
+{
+    static const char expected[] = "never, soon, now, or forms like soon,fail=3 and now,success=1";
+    struct halt *halt = member;
+    *halt = (struct halt){.count = 1};
+    if (!value)
+        return NULL;
+    if (skip(&value, "never") || skip(&value, "0"))
+        halt->count = 0;
+    else if (skip(&value, "now") || skip(&value, "2"))
+        halt->is_now = true;
+    else if (!skip(&value, "soon") && !skip(&value, "1"))
+        return expected;
+    halt->counts_successes = skip(&value, ",success=");
+    if (halt->counts_successes || skip(&value, ",fail="))
+        return parse_count(&halt->count, value) ? expected : NULL;
+    return *value ? expected : NULL;
+}
+
+/* ---- options ---- */
+
+static const struct option {
+    const char *name, *other_name;
+    char letter;
+    const char *(*parse)(void *member, const char *value);
+    size_t offset;
+    const char *value, *help;
+} table[] = {
+#define OPTION(name, other, letter, parser, member, value, help)                                   \
+    {name, other, letter, parse_##parser, offsetof(struct options, member), value, help},
+#include "run/options/options.def"
+#undef OPTION
+};
+
+struct parser {
+    struct options *options;
+    char **next;
+    struct strbuf *error;
+};
+
+static bool takes_word(const struct option *option, const char *word)
+{
+    if (word && option->parse == parse_halt)
+        return !parse_halt(&(struct halt){0}, word) || str_has_prefix(word, "now,") ||
+               str_has_prefix(word, "soon,");
+    return word && *option->value;
+}
+
+/* |value| is NULL unless it was attached to the option, which was |typed| in this way. */
+static int option_apply(struct parser *parser, const struct option *option, const char *typed,
+                        const char *value)
+{
+    if (!value && takes_word(option, *parser->next))
+        value = *parser->next++;
+    if (!value && takes_word(option, ""))
+        return text_fail(parser->error, "--%s needs a value: %s", option->name, option->value);
+    if ((option->letter == 'S' && !str_equal(typed, option->name)) ||
+        text_is_listed(typed, "slf sshloginfile"))
+        parser->options->has_logins = true;
+    parser->options->has_short_copies |= option->letter == 'n' && !*typed;
+    const char *expected = option->parse((char *)parser->options + option->offset, value);
+    if (expected)
+        return text_fail(parser->error, "--%s takes %s, not \"%s\"", option->name, expected, value);
+    return 0;
+}
+
+/* An abbreviation is refused too: a later option could make it ambiguous. */
+static int refuse_option(struct parser *parser, const char *dashes, const char *name)
+{
+    const char *remedy = foreign_remedy(name);
+    if (remedy)
+        return text_fail(parser->error, "unknown option %s%s, which GNU parallel has; %s",
+                         dashes, name, remedy);
+    for (size_t i = 0; i < 2 * ARRAY_LEN(table) && dashes[1] && *name; i++) {
+        const char *known = i % 2 ? table[i / 2].other_name : table[i / 2].name;
+        if (str_has_prefix(known, name))
+            return text_fail(parser->error, "unknown option --%s; write names in full, as --%s",
+                             name, known);
+    }
+    return text_fail(parser->error, "unknown option %s%s; `pvm run --help` lists them", dashes,
+                     name);
+}
+
+static int long_option(struct parser *parser, const char *word)
+{
+    char name[64];
+    const size_t length = strcspn(word, "=");
+    str_format(name, sizeof(name), "%.*s", (int)length, word);
+    for (size_t i = 0; i < ARRAY_LEN(table) && isalnum((unsigned char)*name); i++)
+        if (option_names_match(name, table[i].name) ||
+            option_names_match(name, table[i].other_name) ||
+            (length == 1 && *name == table[i].letter && *name != 'n'))
+            return option_apply(parser, &table[i], name, word[length] ? word + length + 1 : NULL);
+    return refuse_option(parser, "--", name);
+}
+
+static int short_options(struct parser *parser, const char *letters)
+{
+    for (; *letters; letters++) {
+        size_t i = 0;
+        while (i < ARRAY_LEN(table) && table[i].letter != *letters)
+            i++;
+        if (i == ARRAY_LEN(table))
+            return refuse_option(parser, "-", (char[]){*letters, '\0'});
+        if (*table[i].value)
+            return option_apply(parser, &table[i], "", letters[1] ? letters + 1 : NULL);
+        option_apply(parser, &table[i], "", NULL);
+    }
+    return 0;
+}
+
+/* ---- the command ---- */
+
+bool is_source_mark(const char *word)
+{
+    return (skip(&word, "::::") || skip(&word, ":::")) && (!*word || str_equal(word, "+"));
+}
+
+void options_patterns(const struct options *options, struct strbuf *patterns)
+{
+    text_add(patterns, options->template.words.text, options->template.words.length);
+    text_add(patterns, options->transfers.text, options->transfers.length);
+    text_add(patterns, options->returns.text, options->returns.length);
+    words_add(patterns, options->results ? options->results : "");
+    words_add(patterns, options->workdir ? options->workdir : "");
+    words_add(patterns, strbuf_text(&options->tag));
+}
+
+struct template_use options_use(const struct options *options)
+{
+    struct template_use use = {0};
+    WORDS_EACH(word, &options->template.words)
+        template_scan(&options->template, word, &use);
+    return use;
+}
+
+static struct template_use use_of(const struct options *options, const char *pattern)
+{
+    struct template_use use = {0};
+    template_scan(&options->template, pattern ? pattern : "", &use);
+    return use;
+}
+
+static int refuse_foreign_strings(const struct options *options, struct strbuf *error)
+{
+    struct strbuf patterns = {0};
+    options_patterns(options, &patterns);
+    /* Without quotes, {= and =} are in different words. */
+    for (size_t i = 0; i + 1 < options->template.words.length; i++)
+        if (!patterns.text[i])
+            patterns.text[i] = ' ';
+    WORDS_EACH(pattern, &patterns) {
+        const struct span found = use_of(options, pattern).foreign;
+        if (found.text)
+            text_fail(error, "only GNU parallel replaces %.*s; --plus has {%%end} and {/old/new} "
+                      "for plain text, and a script can do more: x={}; echo \"${x%%_*}\"",
+                      (int)MIN_OF(found.length, 80), found.text);
+    }
+    strbuf_fini(&patterns);
+    return error->length > 0 ? -1 : 0;
+}
+
+/* In `job {1} {2} --colsep ,` the option is ours: the command needs columns that it makes. */
+static bool is_trailing_colsep(const struct options *options, char **at)
+{
+    return str_equal(at[0], "--colsep") && at[1] && (!at[2] || is_source_mark(at[2])) &&
+           !options->colsep && options_use(options).columns > 0;
+}
+
+static const char *conflict(const struct options *options)
+{
+    const bool has_inputs = *options->sources || options->arg_files.length > 0;
+    if (options->copies && (has_inputs || options_use(options).values))
+        return "-n starts copies of a program and takes no inputs; -j sets the jobs at a time, "
+               "and --max-args is the -n of xargs and GNU parallel";
+    if (options->copies && options->template.words.length == 0)
+        return "-n needs a program: pvm run -n 4 ./program";
+    if (options->copies && (options->resumes || options->tries > 1))
+        return "the copies of -n run together and only once; leave out --resume and --retries";
+    if (options->copies && options_have_blocks(options))
+        return "-n starts copies of a program; -N sets the records of a block";
+    if (options->copies && needs_any(&options->needs))
+        return "the copies of -n cannot wait for each other's resources; leave out --cpus, --gpus "
+               "and --needs-memory";
+    if (options->header_lines > 1 && !options_have_blocks(options))
+        return "without --pipe a header is one line; write --header :";
+    if (!options->log && (options->resumes_failed || (options->resumes && !options->results)))
+        return "resuming needs the log of the earlier run; add --log FILE to both";
+    if (options->copies && options_group_inputs(options))
+        return "-n starts copies of a program and takes no inputs; leave it out";
+    if (options->watches && (options->keep_order || options->is_json ||
+                             (options->results && str_has_prefix(options->results, "-."))))
+        return "--watch prints lines as they come; leave out -k, --json and a table on standard "
+               "output";
+    if (options->is_live && use_of(options, options->tag.text).slot)
+        return "the slot of a job is known at its end; leave out {%} in --tagstring, or -u";
+    return NULL;
+}
+
+static void add_implied(struct options *options)
+{
+    if (options->retries_failed)
+        strbuf_fini(&options->template.words);
+    options->template.is_shell |= options->template.words.length == 0;
+    options->resumes_failed |= options->retries_failed;
+    options->resumes |= options->resumes_failed;
+    if (options->is_gnu && options->copies) {
+        options->max_args = (struct limit){true, options->copies};
+        options->copies = 0;
+    }
+    options->is_live = options->watches || ((options->is_live || options->copies) &&
+                                            !options->keep_order && !options->results);
+    options->template.repeats =
+        options->spreads_words || options->max_records.is_set || options->max_lines.is_set;
+    if (options->replace)
+        text_addf(&options->template.mark, "%s", options->replace);
+    options->template.hides_braces = options->replace && options->is_gnu;
+    if (options->is_tagged || options->tag.text)
+        text_addf(&options->tag, "%s\t", options->tag.text ? "" : "{}");
+    if (options->is_csv && !options->colsep)
+        options->colsep = ",";
+    text_add(&options->returns, options->trcs.text, options->trcs.length);
+    if (options->transfers_input || options->trcs.length > 0)
+        words_add(&options->transfers, "{}");
+    if (options->slurm_nodes)
+        text_addf(&options->daemon_words, "--slurm%c%u%c", 0, options->slurm_nodes, 0);
+}
+
+int options_parse(struct options *options, char **argv, struct strbuf *error)
+{
+    struct parser parser = {options, argv, .error = error};
+    bool is_literal = false;
+    *options = (struct options){.slots.percent = 100, .linger_us = LINGER_US};
+    while (!is_literal && *parser.next && **parser.next == '-') {
+        const char *word = *parser.next++;
+        is_literal = str_equal(word, "--");
+        if (!is_literal &&
+            (word[1] == '-' ? long_option(&parser, word + 2) : short_options(&parser, word + 1)))
+            return -1;
+    }
+    for (; *parser.next && !is_source_mark(*parser.next); parser.next++) {
+        if (!is_literal && is_trailing_colsep(options, parser.next))
+            options->colsep = *++parser.next;
+        else
+            words_add(&options->template.words, *parser.next);
+    }
+    options->sources = parser.next;
+    add_implied(options);
+    const char *problem = conflict(options);
+    return problem ? text_fail(error, "%s", problem) : refuse_foreign_strings(options, error);
+}
+
+void options_fini(struct options *options)
+{
+    for (size_t i = 0; i < ARRAY_LEN(table); i++)
+        if (table[i].parse == parse_word || table[i].parse == parse_list ||
+            table[i].parse == parse_escapes)
+            strbuf_fini((void *)((char *)options + table[i].offset));
+    template_fini(&options->template);
+    roster_fini(&options->roster);
+}
+
+struct limit options_inputs_a_job(const struct options *options)
+{
+    return options->max_records.is_set ? options->max_records
+           : options->max_args.is_set  ? options->max_args
+                                       : options->max_lines;
+}
+
+bool options_group_inputs(const struct options *options)
+{
+    return options_inputs_a_job(options).is_set || options->fills || options->spreads ||
+           options->spreads_words;
+}
+
+bool options_have_blocks(const struct options *options)
+{
+    return options->splits_input || options->splits_files;
+}
+
+bool options_pin_jobs(const struct options *options)
+{
+    return options->copies || options->is_nonall;
+}
+
+uint32_t options_slots(const struct options *options, uint32_t processors)
+{
+    const int64_t count =
+        (int64_t)processors * options->slots.percent / 100 + options->slots.offset;
+    return options_pin_jobs(options) ? 1 : (uint32_t)MAX_OF(MIN_OF(count, SLOTS_MAX), 1);
+}
+
+void options_help(struct strbuf *text)
+{
+    text_addf(text,
+              "usage: pvm run [OPTION ...] PROGRAM [ARGUMENT ...] ::: INPUT ...\n"
+              "       pvm run [OPTION ...] PROGRAM [ARGUMENT ...] < LIST\n"
+              "       pvm run [OPTION ...] -n COPIES PROGRAM [ARGUMENT ...]\n\n"
+              "Runs PROGRAM once for each input, on all processors of all hosts: pvm-run(1).\n"
+              "{} is the input, {.} the same without extension, {/} its file name, {//} its\n"
+              "folder, {1} its first column, {#} the job's number and {%%} its slot.\n\n");
+    for (const struct option *option = table; *option->help; option++) {
+        const char letter[] = {'-', option->letter, ',', '\0'};
+        text_addf(text, "%3s --%s %-*s%s\n", option->letter ? letter : "", option->name,
+                  20 - (int)strlen(option->name), option->value, option->help);
+    }
+}

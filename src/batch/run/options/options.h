@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The command line of pvm run; options.def describes the members. No I/O. */
+#ifndef RUN_OPTIONS_OPTIONS_H
+#define RUN_OPTIONS_OPTIONS_H
+
+#include "resources/capacity.h"
+#include "run/options/roster.h"
+#include "run/options/template.h"
+
+enum { SLOTS_MAX = 4096 };
+
+/* A host has |percent| of its processors, plus |offset|. */
+struct slots {
+    int percent, offset;
+};
+
+struct limit {
+    bool is_set;
+    uint32_t count;
+};
+
+struct trim {
+    bool is_set, left, right;
+};
+
+struct timeout {
+    uint64_t us;
+    double factor; /* of the median time of the jobs that have succeeded */
+};
+
+struct halt {
+    uint32_t count; /* 0 = never */
+    bool counts_successes;
+    bool is_now; /* running jobs are ended */
+};
+
+/* A strbuf is a word list unless it is called text. The pointers lead into argv. */
+struct options {
+    struct template template;
+    char **sources; /* from the first ::: or :::: to NULL */
+    struct strbuf arg_files;
+    struct strbuf delimiter; /* text */
+    const char *colsep, *replace;
+    struct trim trim;
+    bool is_null, is_csv, is_linked, keep_empty, skips_empty, skips_first, shuffles;
+    struct limit max_args, max_records, max_lines;
+    bool fills, spreads, spreads_words; /* --xargs, -m, -X */
+    bool is_gnu, quotes_words, ignores_defaults;
+    bool has_logins; /* hosts are named by GNU parallel's options */
+    bool adds_local; /* with which it would leave this computer out */
+    bool has_short_copies; /* they are asked for by -n, which xargs has too */
+    uint32_t copies, header_lines;
+
+    bool splits_input, splits_files; /* --pipe, --pipepart */
+    int64_t block_bytes;             /* 0 = not given; below that, blocks for each slot */
+    const char *record_start, *record_end;
+
+    struct slots slots;
+    struct needs needs;
+    struct roster roster; /* run/options/hostfiles.h sets it, */
+    const char *hostfile; /* and this file for the daemon */
+    struct strbuf hostfiles, hosts, daemon_words, variables;
+    uint32_t slurm_nodes;
+    bool no_local, no_env, is_nonall, copies_program, transfers_input;
+    struct strbuf basefiles, transfers, returns, trcs;
+    const char *workdir, *tmpdir;
+    bool has_private_tmp;
+
+    uint32_t tries;
+    struct timeout timeout;
+    uint64_t memory_bytes, delay_us, linger_us, needed_us;
+    const char *term_seq;
+    struct halt halt;
+
+    const char *results, *log, *name;
+    struct strbuf tag; /* text: a pattern, with the tab that follows it */
+    bool tells_starts, prints_commands, wants_progress;
+    bool keep_order, is_live, is_tagged, resumes, resumes_failed, retries_failed, is_json, is_quiet;
+    const struct card *card; /* in the controller of a detached run: durable/card.h */
+    bool detaches, watches;
+    bool is_dry, wants_help, wants_version, ignored;
+};
+
+/* |argv| lacks the program's name and ends with NULL. 0, or -1 with |error|. */
+int options_parse(struct options *options, char **argv, struct strbuf *error);
+void options_fini(struct options *options);
+void options_help(struct strbuf *text);
+/* Appends to a word list the command and all else that may have replacement strings. */
+void options_patterns(const struct options *options, struct strbuf *patterns);
+/* The replacement strings of the command. */
+struct template_use options_use(const struct options *options);
+/* Unless it is set, only the length of the command limits them. */
+struct limit options_inputs_a_job(const struct options *options);
+/* True if an option asks for several inputs in a job, or for none. */
+bool options_group_inputs(const struct options *options);
+bool options_have_blocks(const struct options *options);
+/* True if each job belongs to one host, and does not run elsewhere. */
+bool options_pin_jobs(const struct options *options);
+uint32_t options_slots(const struct options *options, uint32_t processors);
+/* True for :::, ::::, :::+ and ::::+. */
+bool is_source_mark(const char *word);
+
+#endif

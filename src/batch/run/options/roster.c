@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Finds the names in lines of hosts. */
+#include "run/options/roster.h"
+
+#include "base/mem.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { NAMELESS_MAX = 4095, PROCESSORS_MAX = 1000000 };
+
+static const char blanks[] = " \t";
+
+struct reader {
+    struct roster *roster;
+    bool is_file;
+    struct strbuf defaults; /* the options of the last line with * */
+    /* Of one line. */
+    const char *options;
+    bool is_second; /* it begins with $ */
+    bool is_changed;
+};
+
+static bool has_option(const struct reader *reader, const char *option)
+{
+    return strstr(reader->options, option) || strstr(strbuf_text(&reader->defaults), option);
+}
+
+static bool is_known(const struct roster *roster, const struct roster_host *host)
+{
+    for (size_t i = 0; i < roster->count && host->kind != ROSTER_NAMELESS; i++)
+        if (str_equal(roster->hosts[i].name.text, host->name.text))
+            return true;
+    return false;
+}
+
+static void host_fini(struct roster_host *host)
+{
+    strbuf_fini(&host->name);
+    strbuf_fini(&host->login);
+    strbuf_fini(&host->spec);
+}
+
+/* Appends [ssh://][login@]name[:port] without what surrounds the name. */
+static void add_name(const struct reader *reader, const char *word, struct strbuf *name)
+{
+    if (strncmp(word, "ssh://", strlen("ssh://")) == 0)
+        word += strlen("ssh://");
+    word = strchr(word, '@') ? strrchr(word, '@') + 1 : word;
+    const char *colon = strrchr(word, ':');
+    const bool has_port = colon && colon > word && (colon == strchr(word, ':') || colon[-1] == ']');
+    const bool is_label = has_option(reader, "ip=") || has_option(reader, "so=tk");
+    text_add(name, word, has_port && !is_label ? (size_t)(colon - word) : strlen(word));
+}
+
+static void add_host(struct reader *reader, enum roster_kind kind, const char *word,
+                     uint32_t processors)
+{
+    struct roster *roster = reader->roster;
+    struct roster_host host = {kind, .processors = processors, .is_of_file = reader->is_file};
+    const bool needs_person = has_option(reader, "so=ms") || has_option(reader, "so=tk");
+    text_addf(&host.login, "%s", word);
+    add_name(reader, kind == ROSTER_HERE ? ":" : word, &host.name);
+    if (kind != ROSTER_HERE && !(reader->is_file && (reader->is_second || needs_person)))
+        text_addf(&host.spec, "%s%s%s%s%s", word, *reader->options ? " " : "", reader->options,
+                  reader->defaults.length ? " " : "", strbuf_text(&reader->defaults));
+    if (is_known(roster, &host)) {
+        host_fini(&host);
+        return;
+    }
+    void *items = roster->hosts;
+    need_memory(mem_grow(&items, &roster->capacity, roster->count + 1, sizeof(host)) == 0);
+    roster->hosts = items;
+    roster->hosts[roster->count++] = host;
+}
+
+/* How many hosts local:N or slurm:N stands for; 0 for other words. */
+static long nameless_count(const char *word, const char **kind)
+{
+    char *end;
+    *kind = str_has_prefix(word, "slurm") ? "slurm" : "local";
+    if (!str_has_prefix(word, *kind))
+        return 0;
+    word += strlen(*kind);
+    if (*word != ':')
+        return !*word;
+    const long count = strtol(word + 1, &end, 10);
+    return !*end && count > 0 && count <= NAMELESS_MAX ? count : 0;
+}
+
+/* Moves behind @groups/ and N/, and returns N or 0. */
+static uint32_t skip_prefixes(const char **at)
+{
+    const size_t group_length = **at == '@' ? strcspn(*at, "/ \t,") : 0;
+    if (group_length > 0 && (*at)[group_length] == '/')
+        *at += group_length + 1;
+    const size_t digits = strspn(*at, "0123456789");
+    const unsigned long count = strtoul(*at, NULL, 10);
+    if (digits == 0 || (*at)[digits] != '/' || !(*at)[digits + 1] || count == 0 ||
+        count > PROCESSORS_MAX)
+        return 0;
+    *at += digits + 1;
+    return (uint32_t)count;
+}
+
+/* Takes one name of a line, and appends what the daemon is to read of it to |names|. */
+static void take_name(struct reader *reader, const char *word, struct strbuf *names)
+{
+    const char *name = word, *kind;
+    const uint32_t processors = skip_prefixes(&name);
+    const bool is_here = str_equal(name, ":") ||
+                         (str_equal(name, "localhost") && !reader->is_file && !*reader->options);
+    const long count = nameless_count(name, &kind);
+    reader->is_changed |= name != word || is_here;
+    for (long i = 0; i < count; i++)
+        add_host(reader, ROSTER_NAMELESS, kind, processors);
+    if (count == 0)
+        add_host(reader, is_here ? ROSTER_HERE : ROSTER_NAMED, name, processors);
+    if (!is_here || strstr(reader->options, "slots=") || strstr(reader->options, "gpus="))
+        text_addf(names, "%s%s", names->length > 0 ? "," : "", is_here ? "localhost" : name);
+}
+
+/* Appends the words of |line| before its options to the word list, and returns the options. */
+static const char *split_names(const char *line, struct strbuf *words)
+{
+    for (bool may_be_name = true;;) {
+        const size_t length = strcspn(line, " \t,;");
+        if (!may_be_name || length == 0 || (words->length > 0 && memchr(line, '=', length)))
+            return line;
+        text_add(words, line, length);
+        text_add(words, "", 1);
+        const size_t gap = strspn(line + length, " \t,;");
+        may_be_name = strspn(line + length, blanks) < gap;
+        line += length + gap;
+    }
+}
+
+/* Appends ssh's -p and -l at |at| as options of a hostfile. Returns what follows them. */
+static const char *take_ssh_options(const char *at, struct strbuf *options)
+{
+    for (at += strspn(at, blanks); str_has_prefix(at, "-p") || str_has_prefix(at, "-l");) {
+        const char *value = at + 2 + strspn(at + 2, blanks);
+        const size_t length = strcspn(value, blanks);
+        text_addf(options, " %s=%.*s", at[1] == 'p' ? "port" : "lo", (int)length, value);
+        at = value + length + strspn(value + length, blanks);
+    }
+    return at;
+}
+
+/* Rewrites [N/]ssh [-p PORT] [-l LOGIN] HOST. False, with |line| as it is, for any other line. */
+static bool rewrite_ssh(struct strbuf *line)
+{
+    struct strbuf options = {0}, result = {0};
+    const char *at = line->text;
+    skip_prefixes(&at);
+    if (!str_has_prefix(at, "ssh ") || strchr(at, '='))
+        return false;
+    const char *host = take_ssh_options(at + strlen("ssh "), &options);
+    const bool is_plain = *host && *host != '-' && !host[strcspn(host, blanks)];
+    if (is_plain) {
+        text_addf(&result, "%.*s%s%s", (int)(at - line->text), line->text, host,
+                  strbuf_text(&options));
+        strbuf_fini(line);
+        *line = result;
+    }
+    strbuf_fini(&options);
+    return is_plain;
+}
+
+/* Copies a line without its comment and outer blanks. A value may hold a #. */
+static struct strbuf trim(const char *line, size_t length)
+{
+    struct strbuf text = {0};
+    bool is_value = false;
+    size_t end = 0;
+    for (; end < length && (line[end] != '#' || is_value); end++)
+        is_value = line[end] == '=' || (is_value && !strchr(blanks, line[end]));
+    while (end > 0 && strchr(blanks, line[end - 1]))
+        end--;
+    const size_t start = MIN_OF(strspn(line, blanks), end);
+    text_add(&text, line + start, end - start);
+    return text;
+}
+
+static void take_line(struct reader *reader, const char *line, size_t length)
+{
+    struct strbuf text = trim(line, length), words = {0}, names = {0};
+    reader->is_changed = rewrite_ssh(&text);
+    reader->is_second = reader->is_file && *text.text == '$';
+    reader->options = split_names(text.text + (reader->is_second ? strspn(text.text, "$ \t") : 0),
+                                  &words);
+    if (reader->is_file && *text.text == '*') {
+        text_cut(&reader->defaults, 0);
+        text_addf(&reader->defaults, "%s", reader->options);
+    } else if (!reader->is_file || !memchr(text.text, '&', strspn(text.text, "$& \t"))) {
+        WORDS_EACH(word, &words)
+            take_name(reader, word, &names);
+    }
+    struct strbuf *file = &reader->roster->text;
+    if (reader->is_file && !reader->is_changed)
+        text_add(file, line, length);
+    else if (reader->is_file && names.length > 0)
+        text_addf(file, "%s%s %s", reader->is_second ? "$" : "", names.text, reader->options);
+    text_add(file, "\n", reader->is_file);
+    reader->roster->line_count += reader->is_file;
+    reader->roster->is_rewritten |= reader->is_file && reader->is_changed;
+    strbuf_fini(&text);
+    strbuf_fini(&words);
+    strbuf_fini(&names);
+}
+
+static void take_text(struct roster *roster, const char *text, bool is_file)
+{
+    static const char order_mark[] = "\xef\xbb\xbf";
+    struct reader reader = {.roster = roster, .is_file = is_file};
+    text += str_has_prefix(text, order_mark) ? strlen(order_mark) : 0;
+    while (*text) {
+        const size_t length = strcspn(text, "\r\n");
+        take_line(&reader, text, length);
+        text += length + (str_has_prefix(text + length, "\r\n") ? 2 : text[length] != '\0');
+    }
+    strbuf_fini(&reader.defaults);
+}
+
+void roster_add_list(struct roster *roster, const char *text)
+{
+    take_text(roster, text, false);
+}
+
+/* A line with * keeps the defaults of one file from the next. */
+void roster_add_file(struct roster *roster, const char *name, const char *text)
+{
+    if (roster->origins.length > 0) {
+        text_addf(&roster->text, "*\n");
+        roster->line_count++;
+        roster->is_rewritten = true;
+    }
+    text_addf(&roster->origins, "%s%c%zu%c", name, 0, roster->line_count + 1, 0);
+    take_text(roster, text, true);
+}
+
+bool roster_can_return(const struct roster_host *host)
+{
+    return host->kind == ROSTER_NAMED && host->spec.length > 0;
+}
+
+const char *roster_origin(const struct roster *roster, size_t *line)
+{
+    const char *origin = "";
+    size_t start = 1;
+    for (const char *name = NULL; (name = words_next(&roster->origins, name));) {
+        const char *number = words_next(&roster->origins, name);
+        if (strtoul(number, NULL, 10) <= *line) {
+            origin = name;
+            start = strtoul(number, NULL, 10);
+        }
+        name = number;
+    }
+    *line -= start - 1;
+    return origin;
+}
+
+void roster_fini(struct roster *roster)
+{
+    for (size_t i = 0; i < roster->count; i++)
+        host_fini(&roster->hosts[i]);
+    mem_free(roster->hosts);
+    strbuf_fini(&roster->text);
+    strbuf_fini(&roster->origins);
+}

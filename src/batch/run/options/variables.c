@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Chooses the variables that travel. */
+#include "run/options/variables.h"
+
+#include "base/environment.h"
+#include "run/util/system.h"
+
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+extern char **environ;
+
+static const char separators[] = ", \t\r\n";
+
+/* Bash exports a function as BASH_FUNC_name%%. */
+static bool matches(const char *pattern, const char *variable)
+{
+    char name[256];
+    if (str_has_prefix(variable, "BASH_FUNC_") && !str_has_prefix(pattern, "BASH_FUNC_"))
+        variable += strlen("BASH_FUNC_");
+    str_format(name, sizeof(name), "%.*s", (int)strcspn(variable, "=%("), variable);
+    return fnmatch(pattern, name, 0) == 0 ||
+           (str_has_prefix(variable, pattern) && variable[strlen(pattern)] == '=');
+}
+
+/* Appends the names in |text| to the word list. A value runs to the end of the text. */
+static void split(const char *text, struct strbuf *names)
+{
+    for (size_t length; *(text += strspn(text, separators)); text += length) {
+        length = strcspn(text, separators);
+        if (memchr(text, '=', length))
+            length = strlen(text);
+        text_add(names, text, length);
+        text_add(names, "", 1);
+    }
+}
+
+static void read_ignored(struct strbuf *names)
+{
+    char path[PATH_BYTES];
+    struct strbuf text = {0};
+    if (read_file(parallel_file("ignored_vars", path), &text) == 0)
+        split(strbuf_text(&text), names);
+    strbuf_fini(&text);
+}
+
+static bool is_among(const struct strbuf *patterns, const char *variable)
+{
+    WORDS_EACH(pattern, patterns)
+        if (matches(pattern, variable))
+            return true;
+    return false;
+}
+
+/* PATH is merged with the host's, not set. */
+static void add_named(struct variables *variables, const char *variable)
+{
+    if (str_has_prefix(variable, "PATH=")) {
+        words_add(&variables->here, variable);
+        words_add(&variables->elsewhere, variable);
+    } else {
+        words_add(&variables->named, variable);
+    }
+}
+
+/* Returns why nothing is passed for |name|, or NULL. */
+static const char *take_name(struct variables *variables, const char *name)
+{
+    const char *trouble = "there is no such variable; `export` it, or `export -f` a function";
+    if (environment_is_of_task(name))
+        return "each job has that of its own host";
+    if (*name != '=' && strchr(name, '=')) {
+        add_named(variables, name);
+        return NULL;
+    }
+    for (char **variable = environ; *variable; variable++) {
+        if (matches(name, *variable) && !environment_is_of_task(*variable)) {
+            add_named(variables, *variable);
+            trouble = NULL;
+        }
+    }
+    return trouble;
+}
+
+void variables_init(struct variables *variables, const struct options *options,
+                    struct strbuf *warnings)
+{
+    struct strbuf names = {0}, ignored = {0};
+    bool passes_all = !options->no_env;
+    *variables = (struct variables){0};
+    WORDS_EACH(text, &options->variables)
+        split(text, &names);
+    WORDS_EACH(name, &names) {
+        const char *trouble = str_equal(name, "_") ? NULL : take_name(variables, name);
+        if (trouble)
+            text_addf(warnings, "--env %s passes nothing: %s%c", name, trouble, 0);
+        if (str_equal(name, "_")) {
+            passes_all = true;
+            read_ignored(&ignored);
+        }
+    }
+    for (char **variable = environ; *variable && passes_all; variable++) {
+        words_add(&variables->here, *variable);
+        if (str_has_prefix(*variable, "PATH=") ||
+            (!environment_is_of_host(*variable) && !is_among(&ignored, *variable)))
+            words_add(&variables->elsewhere, *variable);
+    }
+    strbuf_fini(&names);
+    strbuf_fini(&ignored);
+}
+
+void variables_fini(struct variables *variables)
+{
+    strbuf_fini(&variables->here);
+    strbuf_fini(&variables->elsewhere);
+    strbuf_fini(&variables->named);
+}

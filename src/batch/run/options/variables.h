@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The variables that a run brings to its workers, which merge them with their own by the rules of
+ * base/environment.h. Those that --env names are set after that, so they always win. It takes names
+ * and patterns between commas or blanks, NAME=value, and GNU parallel's _ for all but those that
+ * `parallel --record-env` has recorded.
+ */
+#ifndef RUN_OPTIONS_VARIABLES_H
+#define RUN_OPTIONS_VARIABLES_H
+
+#include "run/options/options.h"
+
+/* Word lists of NAME=value. */
+struct variables {
+    struct strbuf here, elsewhere; /* for this computer, and for others */
+    struct strbuf named;
+};
+
+/* Appends to the word list |warnings|. */
+void variables_init(struct variables *variables, const struct options *options,
+                    struct strbuf *warnings);
+void variables_fini(struct variables *variables);
+
+#endif

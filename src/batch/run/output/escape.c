@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Escapes spooled output. */
+#include "run/output/escape.h"
+
+#include "base/json.h"
+
+#include <string.h>
+
+static int write_if_long(struct escaper *line, size_t least_bytes)
+{
+    if (line->text.length < least_bytes)
+        return 0;
+    line->has_failed |= line->write(line->context, line->text.text, line->text.length) < 0;
+    text_cut(&line->text, 0);
+    return line->has_failed ? -1 : 0;
+}
+
+/* Moves the first |length| undecided bytes into the JSON string. */
+static void decide(struct escaper *line, size_t length)
+{
+    struct strbuf raw = {0}, quoted = {0};
+    text_add(&raw, line->undecided.text, length);
+    text_add(&raw, "", 1);
+    text_drop(&line->undecided, length);
+    WORDS_EACH(part, &raw) {
+        text_cut(&quoted, 0);
+        json_add_text(&quoted, part);
+        need_memory(!quoted.failed);
+        text_addf(&line->text, "%s%.*s", part == raw.text ? "" : "\\u0000", (int)quoted.length - 2,
+                  quoted.text + 1);
+    }
+    strbuf_fini(&raw);
+    strbuf_fini(&quoted);
+}
+
+static int add_json_piece(void *context, const char *bytes, size_t length)
+{
+    struct escaper *line = context;
+    text_add(&line->undecided, bytes, length);
+    size_t last = line->undecided.length - 1;
+    for (int i = 0; i < 3 && last > 0 && (line->undecided.text[last] & 0xc0) == 0x80; i++)
+        last--;
+    decide(line, last);
+    return write_if_long(line, CHUNK_BYTES);
+}
+
+void escaper_add_json(struct escaper *line, const struct spool *spool)
+{
+    text_add(&line->text, "\"", 1);
+    line->has_failed |= spool_read(line->spools, spool, add_json_piece, line) < 0;
+    decide(line, line->undecided.length);
+    text_add(&line->text, "\"", 1);
+}
+
+static int stop_at_special(void *separator, const char *bytes, size_t length)
+{
+    for (size_t i = 0; i < length; i++)
+        if (bytes[i] == *(char *)separator || strchr("\" \t\n\v\f\r", bytes[i]))
+            return -1;
+    return 0;
+}
+
+static int add_cell_piece(void *context, const char *bytes, size_t length)
+{
+    struct escaper *line = context;
+    for (const char *end = bytes + length, *next; bytes < end; bytes = next) {
+        const char *quote = memchr(bytes, '"', (size_t)(end - bytes));
+        next = quote ? quote + 1 : end;
+        text_add(&line->text, bytes, (size_t)(next - bytes));
+        text_add(&line->text, "\"", quote != NULL);
+    }
+    return write_if_long(line, CHUNK_BYTES);
+}
+
+void escaper_add_cell(struct escaper *line, const struct spool *spool, char separator)
+{
+    const bool is_quoted = spool_read(line->spools, spool, stop_at_special, &separator) < 0;
+    text_add(&line->text, "\"", is_quoted);
+    line->has_failed |= spool_read(line->spools, spool, add_cell_piece, line) < 0;
+    text_add(&line->text, "\"", is_quoted);
+}
+
+int escaper_finish(struct escaper *line)
+{
+    write_if_long(line, 1);
+    strbuf_fini(&line->text);
+    strbuf_fini(&line->undecided);
+    return line->has_failed ? -1 : 0;
+}

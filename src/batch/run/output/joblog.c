@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Writes the job log, and reads and repairs it for --resume. */
+#include "run/output/joblog.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { SEQ, HOST, STARTTIME, RUNTIME, SEND, RECEIVE, EXITVAL, SIGNAL, COLUMNS_BEFORE_COMMAND };
+
+static const char header[] =
+    "Seq\tHost\tStarttime\tJobRuntime\tSend\tReceive\tExitval\tSignal\tCommand\n";
+
+/* ---- commands ---- */
+
+#define ESCAPES_MARK " # escapes"
+
+static const char controls[] = "\n\r\t", letters[] = "nrt";
+
+/* A backslash stands for itself, so a comment lists the places where one begins an escape. */
+static void add_command(struct strbuf *line, const char *command)
+{
+    const size_t start = line->length;
+    struct strbuf places = {0};
+    for (size_t length; command[length = strcspn(command, controls)]; command += length + 1) {
+        text_add(line, command, length);
+        text_addf(&places, " %zu", line->length - start);
+        text_addf(line, "\\%c", letters[strchr(controls, command[length]) - controls]);
+    }
+    text_addf(line, "%s%s%s", command, places.length ? ESCAPES_MARK : "", strbuf_text(&places));
+    strbuf_fini(&places);
+}
+
+/* Reads the next place of the comment at |mark|. Returns its escape, or NULL. */
+static char *next_escape(char *command, const char *mark, char **places, const char *after)
+{
+    const char *from = *places;
+    const unsigned long place = strtoul(from, places, 10);
+    if (*places == from || place >= (size_t)(mark - command) || command + place < after)
+        return NULL;
+    return command[place] == '\\' && strchr(letters, command[place + 1]) ? command + place : NULL;
+}
+
+/* Undoes add_command() in place. */
+static void restore_command(char *command)
+{
+    char *mark = NULL, *to = command, *from = command, *places, *escape;
+    for (char *at = command; (at = strstr(at, ESCAPES_MARK)); at++)
+        mark = at;
+    for (places = mark ? mark + strlen(ESCAPES_MARK) : NULL; places && *places; from = escape + 2) {
+        escape = next_escape(command, mark, &places, from);
+        if (!escape)
+            return; /* the user's own comment */
+    }
+    if (from == command)
+        return;
+    for (places = mark + strlen(ESCAPES_MARK), from = command; *places; from = escape + 2) {
+        escape = next_escape(command, mark, &places, from);
+        const char control = controls[strchr(letters, escape[1]) - letters];
+        memmove(to, from, (size_t)(escape - from));
+        to += escape - from;
+        *to++ = control;
+    }
+    memmove(to, from, (size_t)(mark - from));
+    to[mark - from] = '\0';
+}
+
+/* ---- reading ---- */
+
+static void replace_all(char *text, size_t length, char from, char to)
+{
+    for (char *at = text; (at = memchr(at, from, length - (size_t)(at - text)));)
+        *at++ = to;
+}
+
+bool joblog_parse(char *text, size_t length, struct joblog_line *line)
+{
+    long long numbers[COLUMNS_BEFORE_COMMAND];
+    char *at = text;
+    *line = (struct joblog_line){.lacks_end = length == 0 || text[length - 1] != '\n'};
+    while (length > 0 && (text[length - 1] == '\n' || text[length - 1] == '\r'))
+        text[--length] = '\0';
+    for (int i = 0; i < COLUMNS_BEFORE_COMMAND; i++) {
+        char *end;
+        char *tab = strchr(at, '\t');
+        numbers[i] = strtoll(at, &end, 10);
+        if (!tab || ((i == SEQ || i >= EXITVAL) && (end != tab || end == at)))
+            return false;
+        line->is_of_parallel |= i == HOST && str_has_prefix(at, ":\t");
+        at = tab + 1;
+    }
+    replace_all(text, length, '\0', '\n'); /* GNU parallel's line end */
+    restore_command(at);
+    line->number = (uint64_t)numbers[SEQ];
+    line->sent_bytes = (uint64_t)numbers[SEND];
+    line->output_bytes = (uint64_t)numbers[RECEIVE];
+    line->has_failed = numbers[EXITVAL] || numbers[SIGNAL];
+    line->command = at;
+    return numbers[SEQ] > 0;
+}
+
+static bool is_header(const char *text)
+{
+    return strstr(text, "Seq\tHost\t") != NULL;
+}
+
+/* False if |text| cannot be from a log. */
+static bool take_line(struct joblog *log, char *text, size_t length, bool is_first)
+{
+    struct joblog_line line;
+    if (text[length - 1] != '\n')
+        text_add(&log->last_line, text, length);
+    if (!joblog_parse(text, length, &line))
+        return line.lacks_end ? !is_first || str_has_prefix(header, text)
+                              : !text[strspn(text, " \t")] || is_header(text);
+    if (log->reader)
+        log->reader(log->context, &line);
+    return true;
+}
+
+/* Returns the length of the whole lines; without |keeps| it checks only the first. */
+static off_t load(struct joblog *log, bool keeps)
+{
+    FILE *file = fopen(log->path, "r");
+    char *line = NULL;
+    size_t capacity = 0;
+    ssize_t length;
+    off_t whole_bytes = 0;
+    for (uint64_t number = 1; file && (length = getline(&line, &capacity, file)) > 0; number++) {
+        const bool is_whole = line[length - 1] == '\n';
+        if (keeps ? !take_line(log, line, (size_t)length, number == 1) : !is_header(line))
+            text_fail(log->error, "%s, line %" PRIu64 ": this is not from a job log; %s", log->path,
+                      number, number > 1 ? "remove the line" : "give --log another file");
+        if (!keeps || !is_whole || log->error->length > 0)
+            break;
+        whole_bytes += length;
+    }
+    if (file ? ferror(file) : errno != ENOENT)
+        text_fail(log->error, "cannot read %s: %s; check its disk", log->path, strerror(errno));
+    free(line);
+    if (file)
+        fclose(file);
+    return whole_bytes;
+}
+
+/* ---- output that has no line yet ---- */
+
+static void cut_pending_output(struct joblog *log, off_t log_bytes)
+{
+    struct pending_output pending;
+    struct stat output;
+    const int fd = log->output_fd ? open(log->pending_path, O_RDONLY) : -1;
+    if (fd < 0)
+        return;
+    if (read(fd, &pending, sizeof(pending)) == sizeof(pending) &&
+        fstat(log->output_fd, &output) == 0 && pending.log_bytes == (uint64_t)log_bytes &&
+        pending.inode == output.st_ino && pending.from < (uint64_t)output.st_size &&
+        (uint64_t)output.st_size <= pending.to &&
+        ftruncate(log->output_fd, (off_t)pending.from) == 0) {
+        lseek(log->output_fd, 0, SEEK_END);
+        text_cut(&log->last_line, 0);
+    }
+    close(fd);
+}
+
+int joblog_announce_output(struct joblog *log, size_t length)
+{
+    struct pending_output *pending = &log->pending;
+    struct stat output;
+    if (!*log->pending_path || !log->output_fd || fstat(log->output_fd, &output) < 0)
+        return 0;
+    if (!log->pending_fd)
+        log->pending_fd = open(log->pending_path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+    if (!pending->to)
+        *pending = (struct pending_output){.log_bytes = (uint64_t)lseek(log->fd, 0, SEEK_END),
+                                           .inode = output.st_ino,
+                                           .from = (uint64_t)output.st_size};
+    pending->to = (uint64_t)output.st_size + length;
+    if (log->pending_fd > 0 && pwrite(log->pending_fd, pending, sizeof(*pending), 0) < 0)
+        return fail_to_write(log->error, log->pending_path);
+    return 0;
+}
+
+/* ---- writing ---- */
+
+static int append(struct joblog *log, const char *line, size_t length)
+{
+    if (rewrite_add(&log->rewrite, log->fd, line, length) < 0)
+        return fail_to_write(log->error, log->path);
+    return 0;
+}
+
+static bool is_file(int fd)
+{
+    struct stat status;
+    return fstat(fd, &status) == 0 && S_ISREG(status.st_mode);
+}
+
+/* A file system without locks is no reason to refuse. */
+static int lock(struct joblog *log)
+{
+    struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    if (fcntl(log->fd, F_SETLK, &whole) == 0 || (errno != EAGAIN && errno != EACCES))
+        return 0;
+    return text_fail(log->error, "another pvm run is writing %s; wait for it, or give --log "
+                     "another file", log->path);
+}
+
+static int prepare_file(struct joblog *log, bool appends)
+{
+    if (lock(log) < 0)
+        return -1;
+    const off_t whole_bytes = load(log, log->reader || appends);
+    if (log->error->length > 0 || lock(log) < 0) /* closing any descriptor gave up the lock */
+        return -1;
+    log->rewrite.is_comparing = log->rewrites;
+    if (!log->rewrites && ftruncate(log->fd, whole_bytes) < 0)
+        return fail_to_write(log->error, log->path);
+    str_format(log->pending_path, sizeof(log->pending_path), "%s.pending", log->path);
+    if (log->output_fd && !is_file(log->output_fd))
+        log->output_fd = 0;
+    if (log->reader)
+        cut_pending_output(log, whole_bytes);
+    unlink(log->pending_path);
+    return whole_bytes == 0 ? append(log, header, strlen(header)) : 0;
+}
+
+int joblog_open(struct joblog *log, bool is_dry)
+{
+    const bool appends = log->path && *log->path == '+';
+    if (!log->path)
+        return 0;
+    log->path += appends;
+    const bool is_printed = str_equal(log->path, "-");
+    if (is_dry && log->reader && !is_printed)
+        load(log, true);
+    if (is_dry)
+        return log->error->length > 0 ? -1 : 0;
+    log->fd =
+        is_printed ? STDOUT_FILENO : open(log->path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+    if (log->fd < 0)
+        return fail_to_write(log->error, log->path);
+    if (is_printed || !is_file(log->fd))
+        return append(log, header, strlen(header));
+    return prepare_file(log, appends);
+}
+
+bool joblog_restore(struct joblog *log)
+{
+    if (log->last_line.length == 0)
+        return false;
+    text_add(&log->last_line, "\n", 1);
+    if (log->fd > 0)
+        append(log, log->last_line.text, log->last_line.length);
+    text_cut(&log->last_line, 0);
+    return true;
+}
+
+int joblog_write(struct joblog *log, const struct job *job, uint64_t number, const char *command)
+{
+    const struct result *result = &job->result;
+    struct strbuf line = {0};
+    if (!log->path)
+        return 0;
+    text_addf(&line, "%" PRIu64 "\t%s\t%.3f\t%10.3f\t%" PRIu64 "\t%" PRIu64 "\t%d\t%u\t", number,
+              job->host, (double)result->start_us / US_PER_S,
+              (double)result->run_us / US_PER_S, job->sent_bytes,
+              job->streams[STREAM_OUT].total_bytes, result->exit_status, result->signal);
+    add_command(&line, command);
+    text_add(&line, "\n", 1);
+    const int status = append(log, line.text, line.length);
+    if (status == 0)
+        log->pending = (struct pending_output){0};
+    strbuf_fini(&line);
+    return status;
+}
+
+void joblog_close(struct joblog *log)
+{
+    if (log->pending_fd > 0) {
+        cut_pending_output(log, log->pending.to ? (off_t)log->pending.log_bytes : -1);
+        unlink(log->pending_path);
+        close(log->pending_fd);
+    }
+    if (log->fd > STDERR_FILENO && close(log->fd) < 0)
+        fail_to_write(log->error, log->path);
+    strbuf_fini(&log->last_line);
+}

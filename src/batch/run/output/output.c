@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Prints or stores the result of each job. */
+#include "run/output/output.h"
+
+#include "run/journal/custody.h"
+#include "run/output/results.h"
+#include "run/files/returned.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+bool output_has_order(const struct output *output)
+{
+    return output->options->is_json || !output->resume.has_folder;
+}
+
+static bool is_printed_live(const struct options *options)
+{
+    return options->is_live && !options->is_json;
+}
+
+void output_take(struct output *output, struct job *job, uint32_t stream, const char *bytes,
+                 size_t length)
+{
+    if (output->custody) {
+        custody_put_output(output->custody, job, stream, bytes, length);
+        return;
+    }
+    struct job_stream *kept = &job->streams[stream];
+    const bool is_live = is_printed_live(output->options) && stream < STREAM_FILES;
+    const size_t lines_bytes = is_live ? printer_lines(&output->printer, bytes, length) : 0;
+    if (lines_bytes > 0)
+        printer_stream(&output->printer, job, (int)stream, &kept->unprinted, bytes, lines_bytes);
+    kept->total_bytes += length;
+    if ((is_live && spool_add(&output->spools, &kept->unprinted, bytes + lines_bytes,
+                              length - lines_bytes) < 0) ||
+        ((!is_live || output->options->results) &&
+         spool_add(&output->spools, &kept->spool, bytes, length) < 0))
+        text_fail(output->error, "cannot keep the output of job %" PRIu64 " in %s: %s; make room "
+                  "there, or set TMPDIR", job->binding.number, temporary_folder(), strerror(errno));
+}
+
+void output_commit(struct output *output, struct job *job)
+{
+    const struct options *options = output->options;
+    const bool has_failed = !result_is_success(&job->result);
+    struct strbuf command = {0}, shown = {0};
+    if (output->custody) {
+        custody_put_result(output->custody, job);
+        return;
+    }
+    if (options->log || output->sheet.printer)
+        template_command(&options->template, &job->binding, &command);
+    if (has_failed || options->is_json)
+        template_show(&options->template, &job->binding, &shown);
+    display_command(output->display, job, true);
+    returned_store(&output->spools, job, resume_goes_on(&output->resume) || job->is_retried, 0,
+                   output->display, output->error);
+    if (output->resume.has_folder)
+        results_store(options, &output->spools, job, output->error);
+    if (output->sheet.printer)
+        sheet_add(&output->sheet, job, command.text);
+    if (options->is_json)
+        printer_event(&output->printer, job, shown.text);
+    for (int stream = 0; stream < STREAM_FILES && !options->is_json; stream++) {
+        struct job_stream *kept = &job->streams[stream];
+        if (options->is_live || !options->results)
+            printer_stream(&output->printer, job, stream,
+                           options->is_live ? &kept->unprinted : &kept->spool, "", 0);
+    }
+    if (output->error->length == 0 && resume_log(&output->resume, job, command.text) == 0 &&
+        has_failed)
+        display_failure(output->display, job, shown.text);
+    strbuf_fini(&command);
+    strbuf_fini(&shown);
+}
+
+void output_discard(struct output *output, struct job *job)
+{
+    for (size_t i = 0; i < job->stream_count; i++) {
+        spool_clear(&output->spools, &job->streams[i].spool);
+        spool_clear(&output->spools, &job->streams[i].unprinted);
+        job->streams[i] = (struct job_stream){0};
+    }
+    strbuf_fini(&job->result.reason);
+    job->result = (struct result){0};
+    job->position = 0;
+    job->sent_bytes = job->block ? block_sent_bytes(job->block) : 0;
+}
+
+int output_open(struct output *output)
+{
+    const struct options *options = output->options;
+    output->printer = (struct printer){.options = options,
+                                       .display = output->display,
+                                       .log = &output->log,
+                                       .spools = &output->spools,
+                                       .error = output->error};
+    output->sheet.rewrites = output->rewrites;
+    sheet_open(&output->sheet, &output->printer);
+    output->log = (struct joblog){
+        .path = options->log, .error = output->error, .rewrites = output->rewrites};
+    output->printer.tags_after_cr = output->display->is_terminal[STREAM_OUT] && options->is_live;
+    if (!options->is_live || output->sheet.printer)
+        output->log.output_fd = output->sheet.printer ? output->sheet.fd : STDOUT_FILENO;
+    output->resume = (struct resume){.options = options,
+                                     .display = output->display,
+                                     .log = &output->log,
+                                     .has_folder = options->results && !output->sheet.printer};
+    if (output->resume.has_folder && !options->is_dry)
+        results_check(options, output->error);
+    if (output->error->length == 0 && resume_open(&output->resume) == 0)
+        sheet_begin(&output->sheet, resume_goes_on(&output->resume));
+    return output->error->length > 0 ? -1 : 0;
+}
+
+void output_cut_rest(struct output *output)
+{
+    if (rewrite_cut(&output->log.rewrite, output->log.fd) < 0)
+        fail_to_write(output->error, output->log.path);
+    if (rewrite_cut(&output->sheet.rewrite, output->sheet.fd) < 0)
+        fail_to_write(output->error, output->sheet.path);
+}
+
+void output_close(struct output *output)
+{
+    joblog_close(&output->log);
+    sheet_close(&output->sheet);
+    resume_close(&output->resume);
+    spool_file_close(&output->spools);
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Where the results of jobs go: standard output and error or the folder or table of --results,
+ * returned files, and last the job log. Nothing of an attempt appears before output_commit(),
+ * except with --line-buffer. Failures are put in |error|.
+ */
+#ifndef RUN_OUTPUT_OUTPUT_H
+#define RUN_OUTPUT_OUTPUT_H
+
+#include "run/output/resume.h"
+#include "run/output/sheet.h"
+
+struct output {
+    const struct options *options;
+    struct display *display;
+    struct strbuf *error;
+    struct custody *custody; /* if it is set, all goes to the journal, and nothing is opened */
+    bool rewrites;           /* log and table may have these jobs already: run/util/rewrite.h */
+    struct joblog log;
+    struct spool_file spools;
+    struct printer printer;
+    struct sheet sheet;
+    struct resume resume;
+};
+
+/* The first three members are set. 0 or -1. */
+int output_open(struct output *output);
+/* After a rewrite has caught up: cuts off what log and table have beyond it. */
+void output_cut_rest(struct output *output);
+void output_close(struct output *output);
+/* True if the results follow each other, so that -k matters. */
+bool output_has_order(const struct output *output);
+void output_take(struct output *output, struct job *job, uint32_t stream, const char *bytes,
+                 size_t length);
+void output_commit(struct output *output, struct job *job);
+/* Forgets the job's latest attempt. */
+void output_discard(struct output *output, struct job *job);
+
+#endif

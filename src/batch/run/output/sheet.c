@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Writes rows of CSV, TSV and JSON. */
+#include "run/output/sheet.h"
+
+#include "base/json.h"
+#include "run/output/escape.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static const char *const log_columns[] = {"Seq",     "Host",    "Starttime", "JobRuntime", "Send",
+                                          "Receive", "Exitval", "Signal",    "Command"};
+enum { HOST_COLUMN = 1, COMMAND_COLUMN = 8 };
+
+/* ---- the file ---- */
+
+static bool is_table(struct sheet *sheet, const struct options *options)
+{
+    const char *ending = options->results ? strrchr(options->results, '.') : NULL;
+    struct template_use use = {0};
+    struct stat status;
+    if (!ending || (stat(options->results, &status) == 0 && S_ISDIR(status.st_mode)))
+        return false;
+    template_scan(&options->template, options->results, &use);
+    if (strcasecmp(ending, ".csv") == 0)
+        sheet->separator = ',';
+    if (strcasecmp(ending, ".tsv") == 0)
+        sheet->separator = '\t';
+    return !use.any && (sheet->separator || strcasecmp(ending, ".json") == 0);
+}
+
+void sheet_open(struct sheet *sheet, struct printer *printer)
+{
+    const struct options *options = printer->options;
+    const char *path = options->results;
+    if (!is_table(sheet, options))
+        return;
+    sheet->printer = printer;
+    sheet->path = path;
+    const bool is_printed = *path == '-' && strrchr(path, '.') == path + 1;
+    if (options->resumes && !options->log)
+        text_fail(printer->error, "a table cannot be resumed without a log; add --log FILE");
+    if (is_printed && options->is_json)
+        text_fail(printer->error, "--results %s and --json both print; give the table a name",
+                  path);
+    if (options->is_dry || printer->error->length > 0)
+        return;
+    const int mode = sheet->rewrites ? O_RDWR : O_WRONLY;
+    if (is_printed)
+        sheet->fd = STDOUT_FILENO;
+    else if (make_parents(path) < 0 ||
+             (sheet->fd = open(path, mode | O_CREAT | O_APPEND | O_CLOEXEC, 0666)) < 0)
+        fail_to_write(printer->error, path);
+}
+
+void sheet_begin(struct sheet *sheet, bool goes_on)
+{
+    struct stat status;
+    if (sheet->fd <= 0 || fstat(sheet->fd, &status) < 0 || !S_ISREG(status.st_mode))
+        return;
+    sheet->has_rows = goes_on && status.st_size > 0;
+    if (sheet->fd == STDOUT_FILENO)
+        return;
+    if (goes_on && !sheet->has_rows)
+        text_fail(sheet->printer->error,
+                  "%s lacks the rows of the jobs in %s; put the table back, or remove the log to "
+                  "run all jobs",
+                  sheet->path, sheet->printer->log->path);
+    else if (sheet->rewrites)
+        sheet->rewrite.is_comparing = true;
+    else if (!goes_on && ftruncate(sheet->fd, 0) < 0)
+        fail_to_write(sheet->printer->error, sheet->path);
+}
+
+void sheet_close(struct sheet *sheet)
+{
+    if (sheet->fd > STDERR_FILENO && close(sheet->fd) < 0)
+        fail_to_write(sheet->printer->error, sheet->path);
+}
+
+static int write_piece(void *context, const char *bytes, size_t length)
+{
+    struct sheet *sheet = context;
+    struct printer *printer = sheet->printer;
+    if (sheet->fd == STDOUT_FILENO)
+        return printer_write(printer, STREAM_OUT, bytes, length);
+    if (printer->error->length > 0 || joblog_announce_output(printer->log, length) < 0)
+        return -1;
+    if (rewrite_add(&sheet->rewrite, sheet->fd, bytes, length) < 0)
+        return fail_to_write(printer->error, sheet->path);
+    return 0;
+}
+
+/* ---- rows ---- */
+
+static void add_cell(struct escaper *row, const char *text, char separator)
+{
+    struct spool cell = {0};
+    text_addf(&cell.tail, "%s", text);
+    escaper_add_cell(row, &cell, separator);
+    text_add(&row->text, &separator, 1);
+    strbuf_fini(&cell.tail);
+}
+
+static void add_header(const struct sheet *sheet, struct escaper *row, size_t value_count)
+{
+    const struct strbuf *names = &sheet->printer->options->template.names;
+    for (size_t i = 0; i < ARRAY_LEN(log_columns); i++)
+        add_cell(row, log_columns[i], sheet->separator);
+    for (size_t i = 0; i < value_count; i++) {
+        const char *name = words_at(names, i);
+        if (name)
+            add_cell(row, name, sheet->separator);
+        else
+            text_addf(&row->text, "V%zu%c", i + 1, sheet->separator);
+    }
+    text_addf(&row->text, "Stdout%cStderr\n", sheet->separator);
+}
+
+static void add_row(struct escaper *row, const struct strbuf *cells, const struct job *job,
+                    char separator)
+{
+    WORDS_EACH(cell, cells)
+        add_cell(row, cell, separator);
+    WORDS_EACH(value, &job->binding.values)
+        add_cell(row, value, separator);
+    escaper_add_cell(row, &job->streams[STREAM_OUT].spool, separator);
+    text_add(&row->text, &separator, 1);
+    escaper_add_cell(row, &job->streams[STREAM_ERR].spool, separator);
+}
+
+static void add_object(struct escaper *row, const struct strbuf *cells, const struct job *job)
+{
+    size_t column = 0;
+    text_addf(&row->text, "{");
+    WORDS_EACH(cell, cells) {
+        text_addf(&row->text, " \"%s\": ", log_columns[column]);
+        if (column == HOST_COLUMN || column == COMMAND_COLUMN)
+            json_add_text(&row->text, cell);
+        else
+            text_addf(&row->text, "%s", cell);
+        text_addf(&row->text, ",");
+        column++;
+    }
+    text_addf(&row->text, " \"V\": [ ");
+    WORDS_EACH(value, &job->binding.values) {
+        text_add(&row->text, ",", value != job->binding.values.text);
+        json_add_text(&row->text, value);
+    }
+    text_addf(&row->text, " ], \"Stdout\": ");
+    escaper_add_json(row, &job->streams[STREAM_OUT].spool);
+    text_addf(&row->text, ", \"Stderr\": ");
+    escaper_add_json(row, &job->streams[STREAM_ERR].spool);
+    text_addf(&row->text, " }");
+}
+
+/* A word list with the columns of the log. The caller frees it. */
+static struct strbuf cells_of(const struct job *job, const char *command)
+{
+    const struct result *result = &job->result;
+    struct strbuf cells = {0};
+    text_addf(&cells, "%" PRIu64 "%c%s%c", job->binding.number, 0, job->host, 0);
+    text_addf(&cells, "%.3f%c%.3f%c", (double)result->start_us / US_PER_S, 0,
+              (double)result->run_us / US_PER_S, 0);
+    text_addf(&cells, "%" PRIu64 "%c%" PRIu64 "%c", job->sent_bytes, 0,
+              job->streams[STREAM_OUT].total_bytes, 0);
+    text_addf(&cells, "%d%c%u%c%s%c", result->exit_status, 0, result->signal, 0, command, 0);
+    return cells;
+}
+
+void sheet_add(struct sheet *sheet, const struct job *job, const char *command)
+{
+    struct escaper row = {.spools = sheet->printer->spools, .write = write_piece, .context = sheet};
+    struct strbuf cells = cells_of(job, command);
+    if (sheet->separator && !sheet->has_rows)
+        add_header(sheet, &row, words_count(&job->binding.values));
+    sheet->has_rows = true;
+    if (sheet->separator)
+        add_row(&row, &cells, job, sheet->separator);
+    else
+        add_object(&row, &cells, job);
+    text_addf(&row.text, "\n");
+    if (escaper_finish(&row) < 0)
+        spool_fail_to_read(sheet->printer->error);
+    strbuf_fini(&cells);
+}

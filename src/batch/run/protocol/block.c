@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reads blocks, and gives them to workers. */
+#include "run/protocol/block.h"
+
+#include "base/hash.h"
+#include "base/mem.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { RANGE_BYTES = 16 };
+
+void block_file_release(struct block_file *file)
+{
+    if (!file || --file->users > 0)
+        return;
+    close(file->fd);
+    mem_free(file);
+}
+
+void block_release(struct block *block)
+{
+    if (!block)
+        return;
+    if (block->store)
+        spool_clear(block->store, &block->spool);
+    block_file_release(block->file);
+    *block = (struct block){.digest = block->digest};
+}
+
+void block_free(struct block *block)
+{
+    block_release(block);
+    mem_free(block);
+}
+
+uint64_t block_sent_bytes(const struct block *block)
+{
+    return block->store ? block->length : 0;
+}
+
+/* ---- reading ---- */
+
+static int descriptor_of(const struct block *block)
+{
+    return block->store ? block->store->fd : block->file->fd;
+}
+
+/* The first bytes of a block are in a file, and the others in the tail of its spool. */
+static uint64_t filed_bytes(const struct block *block)
+{
+    return block->length - block->spool.tail.length;
+}
+
+/* Where the bytes from |offset| on are in the file, as far as they lie together. */
+static struct range range_at(const struct block *block, uint64_t offset)
+{
+    const struct range *part = block->parts;
+    if (block->store) {
+        const uint64_t chunk = block->spool.chunks.items[offset / CHUNK_BYTES];
+        const uint64_t within = offset % CHUNK_BYTES;
+        return (struct range){chunk * CHUNK_BYTES + within, CHUNK_BYTES - within};
+    }
+    if (offset >= part->length)
+        offset -= part++->length;
+    return (struct range){part->offset + offset, part->length - offset};
+}
+
+static int fail_to_read(const struct block *block, ssize_t got, struct strbuf *error)
+{
+    return text_fail(error, "cannot read a block from %s: %s",
+                     block->file ? block->file->path : temporary_folder(),
+                     got == 0 ? "the file has become shorter; leave it alone during the run"
+                              : strerror(errno));
+}
+
+/* Appends |length| bytes, which the block has from |offset| on. 0, or -1 with |error|. */
+static int block_read(const struct block *block, uint64_t offset, size_t length,
+                      struct strbuf *text, struct strbuf *error)
+{
+    static char bytes[CHUNK_BYTES];
+    while (length > 0 && offset < filed_bytes(block)) {
+        const struct range range = range_at(block, offset);
+        const size_t wanted = (size_t)MIN_OF(range.length, MIN_OF(length, sizeof(bytes)));
+        const ssize_t got = pread(descriptor_of(block), bytes, wanted, (off_t)range.offset);
+        if (got <= 0)
+            return fail_to_read(block, got, error);
+        text_add(text, bytes, (size_t)got);
+        offset += (size_t)got;
+        length -= (size_t)got;
+    }
+    if (length > 0)
+        text_add(text, block->spool.tail.text + (offset - filed_bytes(block)), length);
+    return 0;
+}
+
+/* Takes eight bytes at a time, as hash_bytes() is slower than a pipe. Logs hold the result. */
+static uint64_t digest_add(uint64_t digest, const struct strbuf *text)
+{
+    const uint8_t *at = (const uint8_t *)text->text, *end = at + text->length;
+    for (; end - at >= 8; at += 8) {
+        digest ^= (uint64_t)at[0] | (uint64_t)at[1] << 8 | (uint64_t)at[2] << 16 |
+                  (uint64_t)at[3] << 24 | (uint64_t)at[4] << 32 | (uint64_t)at[5] << 40 |
+                  (uint64_t)at[6] << 48 | (uint64_t)at[7] << 56;
+        digest *= UINT64_C(0x9e3779b97f4a7c15);
+        digest ^= digest >> 29;
+    }
+    return hash_bytes(digest, at, (size_t)(end - at));
+}
+
+int block_digest(struct block *block, struct strbuf *error)
+{
+    struct strbuf text = {0};
+    int status = 0;
+    block->digest = hash_number(HASH_BEGIN, block->length);
+    for (uint64_t at = 0; at < block->length && status == 0; at += CHUNK_BYTES) {
+        text_cut(&text, 0);
+        status = block_read(block, at, (size_t)MIN_OF(block->length - at, CHUNK_BYTES), &text,
+                            error);
+        if (status == 0)
+            block->digest = digest_add(block->digest, &text);
+    }
+    strbuf_fini(&text);
+    return status;
+}
+
+/* ---- records ---- */
+
+void want_put(struct strbuf *batch, uint64_t job, const struct want *want)
+{
+    struct wr body = {0};
+    wr_u64(&body, want->offset);
+    wr_u32(&body, want->length);
+    wr_u64(&body, want->computer);
+    record_put_written(batch, RECORD_WANT, job, &body);
+}
+
+static bool want_read(struct rd body, struct want *want)
+{
+    want->offset = rd_u64(&body);
+    want->length = rd_u32(&body);
+    want->computer = rd_u64(&body);
+    return rd_ok(&body);
+}
+
+static bool is_this_computer(uint64_t computer)
+{
+    static uint64_t own;
+    if (!own)
+        own = computer_identity();
+    return computer == own;
+}
+
+/* Writes where the block is filed from |offset| on, if |is_told|. Returns the offset after that. */
+static uint64_t write_ranges(struct wr *body, const struct block *block, uint64_t offset,
+                             bool is_told)
+{
+    struct stat status = {0};
+    struct wr ranges = {0};
+    is_told = is_told && offset < filed_bytes(block) && fstat(descriptor_of(block), &status) == 0;
+    while (is_told && offset < filed_bytes(block)) {
+        const struct range range = range_at(block, offset);
+        wr_u64(&ranges, range.offset);
+        wr_u64(&ranges, range.length);
+        offset += range.length;
+    }
+    need_memory(!ranges.bad);
+    wr_u32(body, (uint32_t)getpid());
+    wr_u32(body, (uint32_t)descriptor_of(block));
+    wr_u64(body, status.st_ino);
+    wr_u32(body, (uint32_t)(ranges.length / RANGE_BYTES));
+    if (is_told)
+        wr_bytes(body, ranges.bytes, ranges.length);
+    wr_fini(&ranges);
+    return offset;
+}
+
+void block_answer(const struct block *block, const struct record *record, struct strbuf *batch,
+                  struct strbuf *error)
+{
+    struct want want;
+    struct wr head = {0};
+    struct strbuf body = {0};
+    if (!want_read(record->body, &want) || want.offset >= block->length)
+        return;
+    wr_u64(&head, want.offset);
+    wr_u64(&head, block->length);
+    const uint64_t offset = write_ranges(&head, block, want.offset,
+                                         is_this_computer(want.computer));
+    const size_t length = (size_t)MIN_OF(block->length - offset, MIN_OF(want.length, WINDOW_BYTES));
+    need_memory(!head.bad);
+    text_add(&body, head.bytes, head.length);
+    if (block_read(block, offset, length, &body, error) == 0)
+        record_put(batch, RECORD_BLOCK, record->number, body.text, body.length);
+    wr_fini(&head);
+    strbuf_fini(&body);
+}
+
+bool delivery_read(struct rd body, struct delivery *delivery)
+{
+    delivery->offset = rd_u64(&body);
+    delivery->block_length = rd_u64(&body);
+    delivery->pid = rd_u32(&body);
+    delivery->fd = rd_u32(&body);
+    delivery->inode = rd_u64(&body);
+    const size_t length = (size_t)rd_count(&body, RANGE_BYTES) * RANGE_BYTES;
+    const uint8_t *ranges = rd_bytes(&body, length);
+    if (!rd_ok(&body))
+        return false;
+    delivery->ranges = rd_init(ranges, length);
+    delivery->bytes = body;
+    return true;
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Buffers for both directions of a non-blocking socket. */
+#include "run/protocol/channel.h"
+
+#include "run/util/system.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+struct pollfd channel_flush(struct channel *channel)
+{
+    struct strbuf *out = &channel->out;
+    const ssize_t written = out->length > 0 ? write(channel->fd, out->text, out->length) : 0;
+    if (written >= 0)
+        text_drop(out, (size_t)written);
+    else if (errno != EAGAIN && errno != EINTR)
+        text_cut(out, 0);
+    return (struct pollfd){.fd = channel->fd, .events = POLLIN | (out->length ? POLLOUT : 0)};
+}
+
+void channel_finish(struct channel *channel)
+{
+    while (channel_flush(channel).events & POLLOUT)
+        poll(&(struct pollfd){.fd = channel->fd, .events = POLLOUT}, 1, -1);
+}
+
+bool channel_read(struct channel *channel)
+{
+    char bytes[CHUNK_BYTES];
+    const ssize_t got = read(channel->fd, bytes, sizeof(bytes));
+    if (got <= 0)
+        return got < 0 && (errno == EAGAIN || errno == EINTR);
+    text_drop(&channel->in, channel->in_offset);
+    channel->in_offset = 0;
+    text_add(&channel->in, bytes, (size_t)got);
+    return true;
+}
+
+bool channel_next(struct channel *channel, struct record *record)
+{
+    struct rd rest = rd_init(strbuf_text(&channel->in) + channel->in_offset,
+                             channel->in.length - channel->in_offset);
+    const bool is_whole = record_next(&rest, record);
+    channel->in_offset = channel->in.length - rd_left(&rest);
+    return is_whole;
+}
+
+void channel_close(struct channel *channel)
+{
+    close(channel->fd);
+    strbuf_fini(&channel->in);
+    strbuf_fini(&channel->out);
+    *channel = (struct channel){.fd = -1};
+}
+
+void channel_say(struct channel *channel, enum record_type type, const char *format, ...)
+{
+    char text[PATH_BYTES];
+    va_list args;
+    va_start(args, format);
+    const size_t length = str_format_args(text, sizeof(text), format, args);
+    va_end(args);
+    record_put(&channel->out, type, 0, text, length);
+    channel_flush(channel);
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Messages, the progress line and JSON events. */
+#include "run/protocol/display.h"
+
+#include "base/json.h"
+#include "base/units.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+enum { REDRAW_US = US_PER_S / 2, LINE_US = 60 * US_PER_S, FAILURES_TOLD_MAX = 20 };
+
+static uint64_t interval_us(const struct display *display)
+{
+    return display->options->is_json          ? US_PER_S
+           : display->is_terminal[STREAM_ERR] ? REDRAW_US
+                                              : LINE_US;
+}
+
+void display_init(struct display *display, const struct options *options)
+{
+    const char *terminal = getenv("TERM");
+    const bool can_erase = !terminal || !str_equal(terminal, "dumb");
+    *display = (struct display){.options = options, .started_us = now_us()};
+    display->is_terminal[STREAM_OUT] = isatty(STDOUT_FILENO);
+    display->is_terminal[STREAM_ERR] = isatty(STDERR_FILENO) && can_erase;
+    display->was_shown = options->wants_progress && !options->is_quiet;
+    display->due_us = options->is_quiet ? NEVER : display->started_us + interval_us(display);
+}
+
+void display_yield(struct display *display, int stream, char last)
+{
+    if (display->is_drawn &&
+        (display->is_terminal[stream] || lseek(STDOUT_FILENO, 0, SEEK_CUR) < 0)) {
+        fputs("\r\033[K", stderr); /* a pipe may lead to the terminal too */
+        display->is_drawn = false;
+    }
+    if (display->is_terminal[stream])
+        display->is_mid_line = last != '\n';
+}
+
+void display_say(struct display *display, const char *format, ...)
+{
+    char text[2 * PATH_BYTES];
+    const bool is_mid_line = display->is_mid_line;
+    va_list args;
+    va_start(args, format);
+    str_format_args(text, sizeof(text), format, args);
+    va_end(args);
+    display_yield(display, STREAM_ERR, '\n');
+    if (display->say)
+        display->say(display->context, text);
+    else
+        fprintf(stderr, "%spvm run: %s\n", is_mid_line ? "\n" : "", text);
+}
+
+/* ---- events ---- */
+
+static void add_member(struct strbuf *text, const char *name, const char *value)
+{
+    text_addf(text, ",\"%s\":", name);
+    json_add_text(text, value);
+}
+
+/* A failure to write shows with the next result. */
+static void event_send(const struct display *display, struct strbuf *text)
+{
+    text_addf(text, "}\n");
+    if (display->options->is_json)
+        write_all(STDOUT_FILENO, text->text, text->length);
+    strbuf_fini(text);
+}
+
+void event_of_job(struct strbuf *text, const char *event, const struct job *job)
+{
+    const struct result *result = &job->result;
+    text_addf(text, "{\"event\":\"%s\",\"job\":%" PRIu64 ",\"input\":[", event,
+              job->binding.number);
+    WORDS_EACH(value, &job->binding.values) {
+        text_add(text, ",", value != job->binding.values.text);
+        json_add_text(text, value);
+    }
+    text_addf(text, "],\"start\":%.3f,\"seconds\":%.6f,\"exit\":%d,\"signal\":%u",
+              (double)result->start_us / US_PER_S, (double)result->run_us / US_PER_S,
+              result->exit_status, result->signal);
+    add_member(text, "host", job->host);
+    if (result->reason.length > 0)
+        add_member(text, "reason", result->reason.text);
+}
+
+void display_host(struct display *display, const char *event, const char *host,
+                  const char *count_name, uint64_t count, const char *reason)
+{
+    struct strbuf text = {0};
+    text_addf(&text, "{\"event\":\"%s\"", event);
+    add_member(&text, "host", host);
+    if (count_name)
+        text_addf(&text, ",\"%s\":%" PRIu64, count_name, count);
+    if (reason)
+        add_member(&text, "reason", reason);
+    event_send(display, &text);
+}
+
+void display_command(struct display *display, const struct job *job, bool has_ended)
+{
+    struct strbuf line = {0};
+    if (!display->options->tells_starts || options_use(display->options).slot != has_ended)
+        return;
+    template_show(&display->options->template, &job->binding, &line);
+    display_yield(display, STREAM_ERR, '\n');
+    fprintf(stderr, "%s\n", line.text);
+    strbuf_fini(&line);
+}
+
+void display_retry(struct display *display, const struct job *job)
+{
+    struct strbuf text = {0};
+    event_of_job(&text, "retry", job);
+    event_send(display, &text);
+}
+
+void display_failure(struct display *display, const struct job *job, const char *command)
+{
+    struct strbuf how = {0};
+    if (display->options->is_quiet || ++display->failures_told > FAILURES_TOLD_MAX)
+        return;
+    result_describe(&job->result, &how);
+    display_say(display, "%s %" PRIu64 " failed on %s (%s): %.200s%s",
+                display->options->copies ? "copy" : "job",
+                job->binding.number - (display->options->copies > 0), job->host, how.text, command,
+                strlen(command) > 200 ? "..." : "");
+    strbuf_fini(&how);
+    if (display->failures_told == FAILURES_TOLD_MAX)
+        display_say(display, "further failures are only counted; --log FILE lists all");
+}
+
+/* ---- progress ---- */
+
+static void progress_text(struct strbuf *text, const struct progress *now, double seconds,
+                          bool is_final)
+{
+    const double rate = (double)(now->done - now->skipped) / seconds;
+    text_addf(text, "%" PRIu64, now->done);
+    if (now->total)
+        text_addf(text, "/%" PRIu64, now->total);
+    text_addf(text, " done, ");
+    if (!is_final)
+        text_addf(text, "%" PRIu64 " running, ", now->running);
+    text_addf(text, "%" PRIu64 " failed, %" PRIu64 " lost, ", now->failed, now->lost);
+    if (rate > 0) {
+        units_add_rate(text, rate);
+        text_addf(text, ", ");
+    }
+    if (is_final || (rate > 0 && now->total > now->done)) {
+        units_add_time(text, is_final ? seconds : (double)(now->total - now->done) / rate);
+        text_addf(text, is_final ? ", " : " left, ");
+    }
+    text_addf(text, "%" PRIu64 " host%s", now->hosts, now->hosts == 1 ? "" : "s");
+}
+
+static void progress_event(const struct display *display, const struct progress *now,
+                           double seconds, bool is_final)
+{
+    struct strbuf text = {0};
+    text_addf(&text, "{\"event\":\"%s\",\"done\":%" PRIu64 ",\"skipped\":%" PRIu64
+              ",\"running\":%" PRIu64 ",\"failed\":%" PRIu64 ",\"lost\":%" PRIu64
+              ",\"hosts\":%" PRIu64 ",\"seconds\":%.3f", is_final ? "end" : "progress", now->done,
+              now->skipped, now->running, now->failed, now->lost, now->hosts, seconds);
+    if (now->total)
+        text_addf(&text, ",\"total\":%" PRIu64, now->total);
+    event_send(display, &text);
+}
+
+static void draw(struct display *display, const char *line)
+{
+    struct winsize size = {0};
+    const pid_t foreground = tcgetpgrp(STDERR_FILENO);
+    if (display->is_mid_line || (foreground > 0 && foreground != getpgrp()))
+        return;
+    ioctl(STDERR_FILENO, TIOCGWINSZ, &size);
+    fprintf(stderr, "\r%.*s\033[K", size.ws_col - 1, line);
+    display->is_drawn = true;
+}
+
+void display_progress(struct display *display, const struct progress *progress, bool is_final)
+{
+    const double seconds = (double)(now_us() - display->started_us + 1) / US_PER_S;
+    struct strbuf text = {0};
+    progress_text(&text, progress, seconds, is_final);
+    if (display->options->is_json)
+        progress_event(display, progress, seconds, is_final);
+    else if (!is_final && display->is_terminal[STREAM_ERR])
+        draw(display, text.text);
+    else if (!is_final || display->was_shown || display->failures_told > 1)
+        display_say(display, "%s", text.text);
+    display->was_shown = true;
+    display->due_us = now_us() + interval_us(display);
+    strbuf_fini(&text);
+}

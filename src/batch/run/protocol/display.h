@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Everything that a run tells besides the output of its jobs: messages and progress on standard
+ * error, and with --json events on standard output. Progress is a line that is redrawn on a
+ * terminal, and a new line each minute elsewhere.
+ */
+#ifndef RUN_PROTOCOL_DISPLAY_H
+#define RUN_PROTOCOL_DISPLAY_H
+
+#include "run/protocol/job.h"
+#include "run/options/options.h"
+
+struct progress {
+    uint64_t done; /* with those that failed or were skipped */
+    uint64_t total; /* 0 = unknown */
+    uint64_t skipped, running, failed, lost, hosts;
+};
+
+struct display {
+    const struct options *options;
+    bool is_terminal[2]; /* by stream */
+    bool is_drawn, was_shown;
+    bool is_mid_line; /* output on the terminal lacks its line end: progress would erase it */
+    uint64_t started_us;
+    uint64_t due_us; /* of the next display_progress() */
+    uint64_t failures_told;
+    void (*say)(void *context, const char *text); /* takes the messages; NULL = they are printed */
+    void *context;
+};
+
+void display_init(struct display *display, const struct options *options);
+void display_say(struct display *display, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Makes way for output to |stream| that ends with |last|. */
+void display_yield(struct display *display, int stream, char last);
+void display_progress(struct display *display, const struct progress *progress, bool is_final);
+/* An event about a host. |count_name| and |reason| may be NULL. */
+void display_host(struct display *display, const char *event, const char *host,
+                  const char *count_name, uint64_t count, const char *reason);
+/* For --verbose, when a job is handed out and when it has ended; only then is its slot known. */
+void display_command(struct display *display, const struct job *job, bool has_ended);
+void display_retry(struct display *display, const struct job *job);
+void display_failure(struct display *display, const struct job *job, const char *command);
+/* Appends an event about |job| without its closing brace. */
+void event_of_job(struct strbuf *text, const char *event, const struct job *job);
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A job as the controller holds it, from its input until its result is stored. */
+#ifndef RUN_PROTOCOL_JOB_H
+#define RUN_PROTOCOL_JOB_H
+
+#include "run/protocol/block.h"
+
+struct job_stream {
+    struct spool spool;
+    struct spool unprinted; /* with --line-buffer, the beginning of a line */
+    uint64_t total_bytes;
+    bool is_mid_line; /* as far as it is printed */
+};
+
+/* All but |binding| and |block| is of the latest attempt. */
+struct job {
+    struct binding binding;
+    struct block *block; /* its standard input; NULL = none */
+    const char *host;
+    uint32_t worker;
+    uint64_t position; /* in a journal: the bytes of all its streams */
+    uint64_t sent_bytes;
+    struct result result;
+    uint64_t result_at_us;     /* when that came, by clock_now_ns(); else 0 */
+    struct strbuf last_output; /* the end of its errors, or else of its output */
+    bool has_errors;
+    bool is_given_up;  /* cancelled, or its host is missing: it fails even without an attempt */
+    bool is_retried;   /* by an order, after its failure was stored */
+    bool is_noted;     /* the report counts its failure, which is set aside */
+    bool is_announced; /* -v has printed its command */
+    size_t stream_count;
+    struct job_stream streams[];
+};
+
+#endif

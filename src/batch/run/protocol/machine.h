@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Joins or starts the virtual machine of a run, and leaves it. All calls block.
+ *
+ * A run holds its virtual machine, and one that it starts is temporary (libpvm/private.h). Joining
+ * and leaving take a lock, so that no run gets hosts that another is about to delete.
+ */
+#ifndef RUN_PROTOCOL_MACHINE_H
+#define RUN_PROTOCOL_MACHINE_H
+
+#include "run/protocol/channel.h"
+#include "run/options/options.h"
+
+enum machine_entry {
+    MACHINE_FIRST,   /* join, or else start one */
+    MACHINE_REPLACE, /* the daemon was lost: join by another daemon here, or else start anew */
+    MACHINE_REJOIN   /* the same, but a new one would lack the hosts */
+};
+
+struct machine {
+    const struct options *options;
+    struct channel *channel; /* for messages to the user */
+    int hold;                /* of pvmi_hold() */
+    struct strbuf added;     /* word list: hosts that this run added to a running machine */
+    /* Hosts may have daemons of the usual name, for instance from before this computer crashed. A
+     * machine that this run has started is then started again under a private name. */
+    bool is_private, may_rename, must_rename;
+};
+
+/* Call before each gateway is forked. A machine that it starts then ends those that earlier ones
+ * have started, on each host that it adds. */
+void machine_prepare(void);
+/* Makes this process a task and adds the hosts of the options. Sends RECORD_CONNECTED and returns
+ * 0, or RECORD_FATAL and -1. */
+int machine_join(struct machine *machine, enum machine_entry entry);
+/* Leaves the machine of the usual name alone, and tells the user. */
+void machine_take_private_name(struct machine *machine);
+/* Releases a temporary machine, or deletes the hosts that were added unless others use them. */
+void machine_leave(struct machine *machine);
+/* For a helper of the gateway: neither it nor what it spawns holds the machine. */
+void machine_decline(void);
+/* Spares a machine the wait for its starter, which was killed. */
+void machine_abandon(void);
+
+/* Replaces |value| by |field| of a report on |topic|, with a blank on each side and without quotes.
+ * It asks our |own| host, or else whom the topic names. False without an answer. */
+bool machine_ask(const char *topic, bool own, const char *field, struct strbuf *value);
+
+/* Makes |bytes| the active send buffer, and returns that. */
+int batch_pack(const void *bytes, size_t length);
+/* Sends |bytes| as a TAG_BATCH; a PVM status. */
+int batch_send(int tid, const void *bytes, size_t length);
+/* Replaces |batch| by the content of the TAG_BATCH that was just received. */
+void batch_unpack(struct strbuf *batch);
+
+#endif

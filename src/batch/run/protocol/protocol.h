@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The records that the processes of a run exchange. No I/O.
+ *
+ *     controller --socket-- gateway --PVM messages-- worker --pipes-- jobs
+ *
+ * A record is a type (1 byte), a number (8), a length (4) and a body, all big-endian. A message is
+ * a batch of records. Below, each type is followed by the meaning of its number and of its body.
+ */
+#ifndef RUN_PROTOCOL_PROTOCOL_H
+#define RUN_PROTOCOL_PROTOCOL_H
+
+#include "resources/capacity.h"
+#include "run/options/template.h"
+#include "wire/rw.h"
+
+#define WORKER_PROGRAM "pvm-run"
+#define CANCELLED_REASON "cancelled by `pvm runs`"
+
+/* A worker of another revision is named and left out; TAG_JOIN is the same in all. */
+enum { RUN_PROTOCOL_VERSION = 3 };
+/* Controller and worker read no more output or files while this much is unacknowledged. */
+enum { WINDOW_BYTES = 1 << 20 };
+/* Streams of a job. The last holds the files that go back, as the records of run/files/sender.h. */
+enum { STREAM_OUT, STREAM_ERR, STREAM_FILES, STREAM_COUNT };
+
+enum run_tag {
+    TAG_BATCH = 1,  /* records */
+    TAG_JOIN,       /* worker to gateway: the tid under which it was spawned, its version */
+    TAG_QUIT,       /* gateway to worker: end the jobs and exit */
+    TAG_SPAWNED,    /* recruiter to gateway: run/controller/recruit.h */
+    TAG_TASK_EXIT,  /* notice */
+    TAG_HOST_NEW,   /* notice */
+    TAG_HOST_GONE,  /* notice */
+    TAG_QUESTION,   /* viewer to gateway: jobs/run_report.h */
+    TAG_ADOPT       /* new gateway to worker: its controller's term; run/journal/tether.h */
+};
+
+enum record_type {
+    /* Controller to worker. */
+    RECORD_PROBE = 1, /* -; the names of the working directory: run/util/folder.h */
+    RECORD_SETUP,     /* -; struct setup */
+    RECORD_FILE_BEGIN, /* job, or 0 for all; struct file_note */
+    RECORD_FILE_DATA, /* -; the next bytes of a file, or the target of a link */
+    RECORD_FILE_END,
+    RECORD_CHECK,     /* all files of the setup are sent: answer READY or UNFIT */
+    RECORD_JOB,       /* job; its values */
+    RECORD_RECALL,    /* job, or 0 for all that have not started */
+    RECORD_TIMEOUT,   /* microseconds that a job may run from now on */
+    RECORD_BLOCK,     /* job; struct delivery of run/protocol/block.h */
+    RECORD_CANCEL,    /* job, which is returned or ended */
+    RECORD_DEMAND,    /* offers that are declined; whether jobs wait (1): run/worker/allotment.h */
+    RECORD_SAFE,      /* how many OUTPUT and RESULT records a detached run has stored */
+    /* Worker to controller. */
+    RECORD_HELLO,    /* -; struct hello */
+    RECORD_READY,    /* how many jobs fit at a time */
+    RECORD_UNFIT,    /* -; why it returns all jobs from now on */
+    RECORD_MISFIT,   /* -; its resources in words, which are too few for a job */
+    RECORD_OFFER,    /* further jobs for which it has resources */
+    RECORD_OUTPUT,   /* job; stream (4), bytes */
+    RECORD_RESULT,   /* job; struct result */
+    RECORD_RETURNED, /* job */
+    RECORD_WANT,     /* job; struct want of run/protocol/block.h */
+    RECORD_ADOPTED,  /* its slots; struct hello. It answers TAG_ADOPT, and is ready. */
+    RECORD_CLAIM,    /* a job that it has then; where its retained output begins (8) */
+    /* Both ways. */
+    RECORD_ACK, /* bytes of OUTPUT or FILE_DATA that were taken */
+    /* Between controller and gateway. */
+    RECORD_BATCH,      /* worker; records from it or for it */
+    RECORD_STARTING,   /* -; PVM_VMID of the virtual machine that the gateway starts now */
+    RECORD_CONNECTED,  /* 1 if the virtual machine ends with the last run */
+    RECORD_WORKER_NEW, /* worker; its index in its spawn (4), is on our host (1), its host's name */
+    RECORD_WORKER_OLD, /* the same for a worker of an earlier controller */
+    RECORD_WORKER_END, /* worker */
+    RECORD_SETTLED,    /* 1 if no worker is being started, else 0 */
+    RECORD_DELETED,    /* the place in the roster of a host that is not added again */
+    RECORD_CUT_OFF,    /* the pid of this host's daemon while that is suspended, then 0 */
+    RECORD_ANNOUNCE,   /* the id of the run; its name, for the mailbox of jobs/run_report.h */
+    RECORD_QUESTION,   /* viewer; its question */
+    RECORD_REPORT,     /* viewer; its context (4) and tag (4), the report */
+    RECORD_NOTE,       /* -; text for the user, also from a worker */
+    RECORD_FATAL,      /* -; why the run cannot go on */
+    /* Controller to worker. */
+    RECORD_ATTEMPT /* of the next RECORD_JOB, unless that is its first */
+};
+
+struct record {
+    enum record_type type;
+    uint64_t number;
+    struct rd body;
+};
+
+struct hello {
+    uint64_t computer, folder; /* identities (run/util/system.h); folder 0 = it is missing */
+    uint32_t processors;
+    uint32_t node; /* 1 + the number of its compute node; 0 = none */
+    char name[256];
+};
+
+struct setup {
+    struct template template;
+    struct strbuf program;                       /* must exist on the host; may be empty */
+    struct strbuf variables, named_variables;    /* word lists: run/options/variables.h */
+    struct strbuf returns;                       /* word list */
+    struct strbuf workdir;                       /* of each job; empty = the folder of the run */
+    struct strbuf term_seq;                      /* run/util/termseq.h */
+    uint64_t timeout_us, memory_bytes;           /* 0 = no limit */
+    uint64_t linger_us;
+    uint64_t needed_us; /* --needs-time */
+    uint32_t slots, umask;
+    struct needs needs;
+    uint64_t run;        /* tells it from others in the account of a computer */
+    uint32_t processors; /* of the host, as the options say; 0 = as it finds */
+    bool is_same_computer;
+    bool has_blocks;        /* for the standard input of the jobs */
+    bool has_environment;   /* |variables| is more than --env names */
+    bool shares_folder;     /* the folder of the run is the controller's very own */
+    bool makes_folder;      /* if it is missing */
+    bool uses_scratch;      /* jobs run in temporary folders: run/files/scratch.h */
+    bool returns_new_files; /* from there */
+    bool has_private_tmp;
+};
+
+enum file_role {
+    /* To a worker. */
+    FILE_INPUT,
+    FILE_SPARE,   /* an input that the host may do without */
+    FILE_PROGRAM, /* may be put anywhere */
+    /* Back. */
+    FILE_NAMED,     /* by --return */
+    FILE_MATCHED,   /* by its pattern or folder, so it may be another job's */
+    FILE_UNCHANGED, /* either, but as it was sent */
+    FILE_NEW        /* without --return */
+};
+
+struct file_note {
+    struct strbuf name; /* relative to the folder of the job or of the run, or absolute */
+    enum file_role role;
+    uint32_t mode; /* also tells files, folders and links apart */
+    uint64_t mtime_ns, inode;
+    /* On the way back. */
+    uint64_t source;        /* a hash of its path on the host; 0 = in the job's own tree */
+    uint64_t sent_mtime_ns; /* of the file that the job found under this name; 0 = none */
+    bool is_common;         /* --return gives all jobs this name */
+};
+
+struct result {
+    uint64_t start_us; /* since 1970 */
+    uint64_t run_us;
+    int32_t exit_status; /* -1 = it failed for |reason| */
+    uint32_t signal, slot;
+    struct strbuf reason; /* of a failure that the program did not report itself */
+};
+
+void record_put(struct strbuf *batch, enum record_type type, uint64_t number, const void *body,
+                size_t length);
+/* The same, and frees |body|. */
+void record_put_written(struct strbuf *batch, enum record_type type, uint64_t number,
+                        struct wr *body);
+/* False, with |batch| unchanged, if no whole record is left. */
+bool record_next(struct rd *batch, struct record *record);
+/* A copy of the rest of the body, which the caller frees. */
+struct strbuf record_text(const struct record *record);
+
+/* The readers return false for an invalid body. The caller frees the texts in either case. */
+void hello_put(struct strbuf *batch, enum record_type type, uint64_t number,
+               const struct hello *hello);
+bool hello_read(struct rd body, struct hello *hello);
+void setup_put(struct strbuf *batch, const struct setup *setup);
+bool setup_read(struct rd body, struct setup *setup);
+void setup_fini(struct setup *setup);
+void result_put(struct strbuf *batch, uint64_t job, const struct result *result);
+bool result_read(struct rd body, struct result *result);
+bool result_is_success(const struct result *result);
+/* Appends how the job failed. */
+void result_describe(const struct result *result, struct strbuf *text);
+void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *note);
+bool file_note_read(struct rd body, struct file_note *note);
+
+#endif

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Names the working directory as a shell does, and finds it on another host. */
+#include "run/util/folder.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* True if a shell would take |path| for its $PWD in |folder|. */
+static bool is_name_of(const char *path, const char *folder)
+{
+    char closed[PATH_BYTES + 1];
+    struct stat named, real;
+    str_format(closed, sizeof(closed), "%s/", path);
+    return *path == '/' && !strstr(closed, "//") && !strstr(closed, "/./") &&
+           !strstr(closed, "/../") && stat(path, &named) == 0 && stat(folder, &real) == 0 &&
+           named.st_dev == real.st_dev && named.st_ino == real.st_ino;
+}
+
+static void add_name(struct strbuf *names, const char *path)
+{
+    const char *home = getenv("HOME");
+    words_add(names, path);
+    if (home && *home && str_has_prefix(path, home) && strchr("/", path[strlen(home)]))
+        text_addf(names, ".%s%c", path + strlen(home), 0);
+}
+
+int folder_list(struct strbuf *names)
+{
+    char real[PATH_BYTES];
+    const char *logical = getenv("PWD");
+    if (!getcwd(real, sizeof(real)))
+        return -1;
+    add_name(names, real);
+    if (logical && !str_equal(logical, real) && is_name_of(logical, "."))
+        add_name(names, logical);
+    return 0;
+}
+
+const char *folder_in_home(const struct strbuf *names)
+{
+    const char *name = words_at(names, 1);
+    return name && *name == '.' ? name : NULL;
+}
+
+/* Returns |path|, which is empty if the home folder is needed and unknown. */
+static const char *path_of(const char *name, char path[PATH_BYTES])
+{
+    const char *home = getenv("HOME");
+    if (*name != '.')
+        str_copy(path, PATH_BYTES, name);
+    else
+        str_format(path, PATH_BYTES, "%s%s", home ? home : "", home ? name + 1 : "");
+    return path;
+}
+
+bool folder_enter(const struct strbuf *names)
+{
+    char path[PATH_BYTES];
+    WORDS_EACH(name, names)
+        if (chdir(path_of(name, path)) == 0)
+            return true;
+    return false;
+}
+
+void folder_name_here(const struct strbuf *names, char path[PATH_BYTES])
+{
+    char other[PATH_BYTES];
+    if (!getcwd(path, PATH_BYTES))
+        str_copy(path, PATH_BYTES, ".");
+    WORDS_EACH(name, names)
+        if (is_name_of(path_of(name, other), "."))
+            str_copy(path, PATH_BYTES, other);
+}
+
+int folder_name(const char *here, const char *folder, char path[PATH_BYTES])
+{
+    if (*folder == '/')
+        str_copy(path, PATH_BYTES, folder);
+    else
+        str_format(path, PATH_BYTES, "%s/%s", here, folder);
+    return is_name_of(path, folder) || realpath(folder, path) ? 0 : -1;
+}

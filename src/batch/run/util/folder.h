@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The names of the folder of a run, as a word list: its real path, and the path through symbolic
+ * links by which the user came there ($PWD). One below the home folder is followed by its form
+ * relative to that, which begins with a dot.
+ */
+#ifndef RUN_UTIL_FOLDER_H
+#define RUN_UTIL_FOLDER_H
+
+#include "run/util/system.h"
+
+/* Appends the names of the working directory. 0, or -1 with errno. */
+int folder_list(struct strbuf *names);
+/* The real path relative to the home folder, or NULL. */
+const char *folder_in_home(const struct strbuf *names);
+/* Enters the first of |names| that this host has; false if it has none. */
+bool folder_enter(const struct strbuf *names);
+/* Writes the $PWD for the working directory: the last of |names| that leads there, if one does. */
+void folder_name_here(const struct strbuf *names, char path[PATH_BYTES]);
+/* Writes the $PWD after `cd |folder|` in the working directory |here|. 0, or -1 with errno. */
+int folder_name(const char *here, const char *folder, char path[PATH_BYTES]);
+
+#endif

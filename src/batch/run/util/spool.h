@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Holds output or a block until its job is done. A spool keeps less than one chunk in memory; whole
+ * chunks go to one nameless temporary file, whose space is reused. Both structs begin as zeros.
+ * Calls return 0, or -1 with errno.
+ */
+#ifndef RUN_UTIL_SPOOL_H
+#define RUN_UTIL_SPOOL_H
+
+#include "run/util/system.h"
+
+#include <sys/types.h>
+
+struct chunk_list {
+    uint32_t *items;
+    size_t count, capacity;
+};
+
+struct spool_file {
+    int fd; /* 0 = not made yet */
+    uint32_t chunk_count;
+    struct chunk_list unused;
+    size_t memory_bytes; /* of all spools */
+};
+
+struct spool {
+    struct chunk_list chunks;
+    struct strbuf tail;
+};
+
+typedef int (*spool_reader_f)(void *context, const char *bytes, size_t length);
+
+int spool_add(struct spool_file *file, struct spool *spool, const void *bytes, size_t length);
+/* Gives the content to |reader| piece by piece, until that fails. */
+int spool_read(const struct spool_file *file, const struct spool *spool, spool_reader_f reader,
+               void *context);
+/* Sets |error| after spool_read() has failed, unless the reader has. Returns -1. */
+int spool_fail_to_read(struct strbuf *error);
+/* Makes the file |path| and its folders; it appears whole or not at all. Sets |error|, and does
+ * nothing if that is set. */
+void spool_store(const struct spool_file *file, const struct spool *spool, const char *path,
+                 mode_t mode, struct strbuf *error);
+void spool_clear(struct spool_file *file, struct spool *spool);
+void spool_file_close(struct spool_file *file);
+
+#endif

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Files, signals and time, as all processes of a run need them. Failures return -1 with errno. */
+#ifndef RUN_UTIL_SYSTEM_H
+#define RUN_UTIL_SYSTEM_H
+
+#include "run/util/text.h"
+
+enum { PATH_BYTES = 4096, CHUNK_BYTES = 65536, US_PER_MS = 1000, US_PER_S = 1000000 };
+enum { PIPE_BYTES_MAX = 1 << 20 };
+#define NEVER UINT64_MAX
+
+uint64_t now_us(void);
+/* The timeout for poll(). */
+int ms_until(uint64_t deadline_us);
+
+/* Counts the |signals|, a list that ends with 0, from zero. Returns a descriptor that each of them
+ * makes readable until signals_drain(). SIGHUP stays ignored under nohup(1). */
+int signals_watch(const int *signals);
+void signals_drain(void);
+int signal_count(int number);
+/* SIGTERM, SIGHUP, or SIGINT if it came twice; else 0. */
+int signal_to_end(void);
+
+/* Blocks until all is written, or until signal_to_end() interrupts it. */
+int write_all(int fd, const void *bytes, size_t length);
+/* Appends a file of up to 4 MiB to |text|. */
+int read_file(const char *path, struct strbuf *text);
+/* Writes the path of |name| among the user's settings for GNU parallel, and returns it. */
+const char *parallel_file(const char *name, char path[PATH_BYTES]);
+/* Lets a pipe hold up to so many bytes, where the system can. */
+void pipe_widen(int fd, size_t bytes);
+/* Makes the folders that lead to |path|. */
+int make_parents(const char *path);
+const char *temporary_folder(void);
+/* Sets |error| from errno, with a remedy. Returns -1. */
+int fail_to_write(struct strbuf *error, const char *what);
+/* Equal numbers mean the same computer or container, and on it the same working directory. */
+uint64_t computer_identity(void);
+uint64_t folder_identity(void);
+
+#endif

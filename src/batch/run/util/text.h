@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Memory and text for pvm-run. Without memory these functions end the process: the job log and the
+ * other processes of a run cope with that as with any sudden end.
+ *
+ * A word list is a strbuf in which each word ends with NUL. It travels between hosts as it is.
+ */
+#ifndef RUN_UTIL_TEXT_H
+#define RUN_UTIL_TEXT_H
+
+#include "base/map.h"
+#include "base/str.h"
+
+#include <stdbool.h>
+
+enum { EXIT_TROUBLE = 255 }; /* the run itself failed; lower numbers count failed jobs */
+
+#define WORDS_EACH(word, list)                                                                     \
+    for (const char *word = words_next(list, NULL); word; word = words_next(list, word))
+
+void need_memory(bool has_memory);
+/* Zeroed; freed by mem_free(). */
+void *allocate(size_t count, size_t size_bytes);
+/* As map_make(). */
+void *entry_make(struct map *map, uint64_t key, size_t size_bytes);
+
+void text_add(struct strbuf *text, const void *bytes, size_t length);
+void text_addf(struct strbuf *text, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Keeps the first |length| bytes. */
+void text_cut(struct strbuf *text, size_t length);
+/* Removes the first |length| bytes. */
+void text_drop(struct strbuf *text, size_t length);
+/* Sets |error| unless it holds an earlier one. Returns -1. */
+int text_fail(struct strbuf *error, const char *format, ...) PRINTF_LIKE(2, 3);
+
+/* True if |word| is among the words of |list|, which blanks divide. */
+bool text_is_listed(const char *word, const char *list);
+
+void words_add(struct strbuf *list, const char *word);
+/* The word after |word|, the first one for NULL; NULL at the end. */
+const char *words_next(const struct strbuf *list, const char *word);
+bool words_have(const struct strbuf *list, const char *wanted);
+size_t words_count(const struct strbuf *list);
+/* NULL if the list is shorter. */
+const char *words_at(const struct strbuf *list, size_t index);
+/* Pointers into |list|, then NULL; freed by mem_free(). */
+char **words_array(const struct strbuf *list);
+
+#endif

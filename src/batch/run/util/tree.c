@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Walks, matches, makes and removes paths. */
+#include "run/util/tree.h"
+
+#include "base/hash.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <ftw.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { OPEN_FOLDERS_MAX = 16 };
+
+struct walk {
+    const struct tree_visitor *visitor;
+    struct strbuf path;
+    size_t top_length;
+    struct strbuf *error;
+};
+
+struct ancestor {
+    const struct stat *status;
+    const struct ancestor *parent;
+};
+
+static void walk_entry(struct walk *walk, const struct ancestor *parent);
+
+static void fail_to_read(struct walk *walk)
+{
+    text_fail(walk->error, "%s: %s", walk->path.text, strerror(errno));
+}
+
+static void walk_folder(struct walk *walk, const struct ancestor *folder)
+{
+    const size_t length = walk->path.length;
+    struct dirent **entries = NULL;
+    const int count = scandir(walk->path.text, &entries, NULL, NULL);
+    if (count < 0)
+        fail_to_read(walk);
+    for (int i = 0; i < count; i++) {
+        const char *name = entries[i]->d_name;
+        if (walk->error->length == 0 && !str_equal(name, ".") && !str_equal(name, "..")) {
+            text_addf(&walk->path, "/%s", name);
+            walk_entry(walk, folder);
+            text_cut(&walk->path, length);
+        }
+        free(entries[i]);
+    }
+    free(entries);
+}
+
+static bool is_among(const struct ancestor *folder, const struct stat *status)
+{
+    for (; folder; folder = folder->parent)
+        if (folder->status->st_ino == status->st_ino && folder->status->st_dev == status->st_dev)
+            return true;
+    return false;
+}
+
+/* A link that leads back up stays a link. A file that vanishes meanwhile is passed over. */
+static void walk_entry(struct walk *walk, const struct ancestor *parent)
+{
+    const char *path = walk->path.text;
+    struct stat status;
+    const bool is_followed = (!parent || walk->visitor->follows_links) &&
+                             stat(path, &status) == 0 && !is_among(parent, &status);
+    if (!is_followed && (!parent || lstat(path, &status) < 0)) {
+        if (!parent || errno != ENOENT)
+            fail_to_read(walk);
+        return;
+    }
+    walk->visitor->visit(walk->visitor->context, path, path + walk->top_length, &status);
+    if (S_ISDIR(status.st_mode) && !is_among(parent, &status))
+        walk_folder(walk, &(struct ancestor){&status, parent});
+}
+
+void tree_walk(const char *path, const struct tree_visitor *visitor, struct strbuf *error)
+{
+    struct walk walk = {.visitor = visitor, .top_length = strlen(path), .error = error};
+    text_add(&walk.path, path, walk.top_length);
+    if (error->length == 0)
+        walk_entry(&walk, NULL);
+    strbuf_fini(&walk.path);
+}
+
+static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *where)
+{
+    remove(path);
+    return 0;
+}
+
+static int unlock_one(const char *path, const struct stat *status, int kind, struct FTW *where)
+{
+    if ((kind == FTW_D || kind == FTW_DNR) && (status->st_mode & S_IRWXU) != S_IRWXU &&
+        chmod(path, S_IRWXU) == 0 && kind == FTW_DNR)
+        nftw(path, unlock_one, OPEN_FOLDERS_MAX, FTW_PHYS | FTW_MOUNT);
+    return 0;
+}
+
+/* A job may leave folders that even their owner may not change. */
+void tree_remove(const char *path)
+{
+    nftw(path, remove_one, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    if (nftw(path, unlock_one, OPEN_FOLDERS_MAX, FTW_PHYS | FTW_MOUNT) == 0)
+        nftw(path, remove_one, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+}
+
+size_t tree_match(const char *pattern, struct strbuf *paths)
+{
+    glob_t found;
+    size_t count = 0;
+    if (glob(pattern, 0, NULL, &found) != 0)
+        return 0;
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        const char *path = found.gl_pathv[i], *slash = strrchr(path, '/');
+        const char *name = slash ? slash + 1 : path;
+        if (str_equal(name, ".") || str_equal(name, ".."))
+            continue;
+        words_add(paths, path);
+        count++;
+    }
+    globfree(&found);
+    return count;
+}
+
+int tree_make(const char *path)
+{
+    struct strbuf inside = {0};
+    text_addf(&inside, "%s/.", path);
+    const bool is_there = access(inside.text, X_OK) == 0 ||
+                          (make_parents(inside.text) == 0 && access(inside.text, X_OK) == 0);
+    const int failure = errno;
+    strbuf_fini(&inside);
+    errno = failure;
+    return is_there ? 0 : -1;
+}
+
+uint64_t file_mtime_ns(const struct stat *status)
+{
+    return (uint64_t)status->st_mtim.tv_sec * 1000000000 + (uint64_t)status->st_mtim.tv_nsec;
+}
+
+uint64_t file_ctime_ns(const struct stat *status)
+{
+    return (uint64_t)status->st_ctim.tv_sec * 1000000000 + (uint64_t)status->st_ctim.tv_nsec;
+}
+
+uint64_t file_stamp(const struct stat *status)
+{
+    const uint64_t hash = hash_number(hash_number(HASH_BEGIN, status->st_dev), status->st_ino);
+    if (S_ISDIR(status->st_mode))
+        return hash;
+    return hash_number(hash_number(hash, (uint64_t)status->st_size), file_mtime_ns(status));
+}
+
+uint64_t path_key(const char *path)
+{
+    return hash_bytes(HASH_BEGIN, path, strlen(path));
+}
+
+const char *path_after_dot(const char *path)
+{
+    const char *rest = NULL;
+    for (const char *at = path; (at = strstr(at, "/./")); at += 2)
+        rest = at + 2 + strspn(at + 2, "/");
+    return rest && *rest ? rest : NULL;
+}
+
+/* The depth after |path|, or -1 once it was above the root. */
+static long depth_after(long depth, const char *path)
+{
+    for (size_t length; *path && depth >= 0; path += length + (path[length] == '/')) {
+        length = strcspn(path, "/");
+        const size_t dots = strspn(path, ".");
+        depth += dots < length || dots > 2 ? 1 : dots == 2 ? -1 : 0;
+    }
+    return depth;
+}
+
+bool path_stays_below_root(const char *folder, const char *path)
+{
+    return depth_after(depth_after(0, folder), path) >= 0;
+}

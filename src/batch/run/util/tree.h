@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Folders with all that is in them, and the paths of files that travel. */
+#ifndef RUN_UTIL_TREE_H
+#define RUN_UTIL_TREE_H
+
+#include "run/util/system.h"
+
+#include <sys/stat.h>
+
+struct tree_visitor {
+    /* |below| is the end of |path| that lies below the top: "" or "/a/b". */
+    void (*visit)(void *context, const char *path, const char *below, const struct stat *status);
+    void *context;
+    bool follows_links; /* below the top, which is always followed; dangling ones stay links */
+};
+
+/* Visits |path| and all below it, a folder before its content, until |error| is set. */
+void tree_walk(const char *path, const struct tree_visitor *visitor, struct strbuf *error);
+void tree_remove(const char *path);
+/* Appends the existing paths that the shell pattern matches to the word list. How many. */
+size_t tree_match(const char *pattern, struct strbuf *paths);
+/* Makes the folder and those that lead to it. 0, or -1 with errno if it cannot be entered. */
+int tree_make(const char *path);
+
+uint64_t file_mtime_ns(const struct stat *status);
+uint64_t file_ctime_ns(const struct stat *status);
+/* A number that changes when the file is written or replaced. */
+uint64_t file_stamp(const struct stat *status);
+
+uint64_t path_key(const char *path);
+/* The part after the last /./ of |path|, which says as for rsync where a file belongs; or NULL. */
+const char *path_after_dot(const char *path);
+/* False if the ".." of the relative |path| lead above the root, starting in |folder|. */
+bool path_stays_below_root(const char *folder, const char *path);
+
+#endif

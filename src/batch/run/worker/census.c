@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Looks at the processes of jobs. */
+#include "run/worker/census.h"
+
+#include "base/str.h"
+#include "system/proctable.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+struct count {
+    pid_t session;
+    bool has_table;
+    struct census census;
+};
+
+static void count_process(void *context, pid_t pid)
+{
+    struct count *count = context;
+    struct process process;
+    count->has_table = true;
+    if (getsid(pid) != count->session || !proctable_read(pid, &process) || process.state == 'Z')
+        return;
+    count->census.count++;
+    count->census.is_busy |= process.state == 'R' || process.state == 'D';
+    str_copy(count->census.name, sizeof(count->census.name), process.name);
+}
+
+struct census census_take(pid_t session)
+{
+    struct count count = {.session = session};
+    proctable_each(count_process, &count);
+    if (!count.has_table)
+        count.census.count = kill(-session, 0) == 0;
+    return count.census;
+}
+
+/* ---- outside of the session ---- */
+
+struct search {
+    pid_t self, except, session;
+};
+
+static void take_session(void *context, pid_t pid)
+{
+    struct search *search = context;
+    if (search->session <= 0)
+        search->session = getsid(pid);
+}
+
+static void look_at_child(void *context, pid_t pid)
+{
+    const struct search *search = context;
+    struct process process;
+    if (search->session <= 0 && pid != search->except && proctable_read(pid, &process) &&
+        process.parent == search->self && process.state != 'Z')
+        take_session(context, pid);
+}
+
+pid_t census_detached_session(const struct guard *guard)
+{
+    struct search search = {.self = getpid(), .except = guard->pid};
+    if (guard->adopts_orphans)
+        proctable_each_child(look_at_child, &search);
+    else
+        proctable_find((const char *const[]){guard->mark, "PVM_JOB="}, take_session, &search);
+    return MAX_OF(search.session, 0);
+}
+
+uint64_t census_marked_job(struct census_marks *marks, const struct guard *guard, pid_t pid)
+{
+    const char *const wanted[] = {guard->mark, "PVM_JOB="};
+    char number[24];
+    if (now_us() >= marks->stale_us) {
+        map_free_values(&marks->jobs);
+        map_init(&marks->jobs);
+        marks->stale_us = now_us() + US_PER_S;
+    }
+    uint64_t *job = map_get(&marks->jobs, (uint64_t)pid);
+    if (job)
+        return *job;
+    job = map_make(&marks->jobs, (uint64_t)pid, sizeof(*job));
+    if (job && proctable_read_mark(pid, wanted, number, sizeof(number)))
+        *job = strtoull(number, NULL, 10);
+    return job ? *job : 0;
+}
+
+/* ---- memory ---- */
+
+struct sum {
+    struct census_marks *marks;
+    const struct guard *guard;
+    pid_t session;
+    uint64_t job, bytes;
+    size_t undivided_count;
+};
+
+static void add_memory(void *context, pid_t pid)
+{
+    struct sum *sum = context;
+    struct process process;
+    if (getsid(pid) != sum->session && census_marked_job(sum->marks, sum->guard, pid) != sum->job)
+        return;
+    const int64_t bytes = proctable_proportional_bytes(pid);
+    if (bytes >= 0) {
+        sum->bytes += (uint64_t)bytes;
+    } else if (proctable_read(pid, &process) && process.resident_bytes > 0) {
+        sum->bytes += process.resident_bytes;
+        sum->undivided_count++;
+    }
+}
+
+/* A fork or an exit during the count makes it too high, so it is taken twice. */
+struct census_memory census_memory(struct census_marks *marks, const struct guard *guard,
+                                   pid_t session, uint64_t job)
+{
+    struct sum first = {.marks = marks, .guard = guard, .session = session, .job = job};
+    struct sum second = first;
+    proctable_each(add_memory, &first);
+    proctable_each(add_memory, &second);
+    const struct sum *lower = first.bytes < second.bytes ? &first : &second;
+    return (struct census_memory){lower->bytes, lower->undivided_count > 1};
+}

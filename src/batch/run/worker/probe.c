@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Tells `pvm check` what a task sees on this host. */
+#include "run/worker/probe.h"
+
+#include "base/report.h"
+#include "base/vmname.h"
+#include "os/dir.h"
+#include "run/util/folder.h"
+#include "settings/settings.h"
+
+#include <pvm3.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static bool is_taken(const char *private, const char *usual, const char *host)
+{
+    struct host_dir dir;
+    char name[VM_NAME_BYTES], error[DIR_ERROR_BYTES];
+    const char *own = settings_text(SETTING_PVM_VMID);
+    if (!own || !str_has_prefix(own, private))
+        return false; /* by id= our daemon has the very name that `add` would give it */
+    vm_name(name, usual, getenv);
+    return dir_locate(&dir, settings_text(SETTING_PVM_TMP), name, host, error) == 0 &&
+           dir_is_served(&dir);
+}
+
+static void report_folder(char **names, struct strbuf *report)
+{
+    struct strbuf list = {0};
+    char path[PATH_BYTES], identity[PROBE_IDENTITY_BYTES];
+    for (; *names; names++)
+        words_add(&list, *names);
+    if (folder_enter(&list)) {
+        folder_name_here(&list, path);
+        report_text(report, "folder", path);
+        report_text(report, "identity", probe_identity(identity));
+    }
+    strbuf_fini(&list);
+}
+
+static int answer(int parent, const struct strbuf *facts)
+{
+    struct strbuf report = {0};
+    text_addf(&report, "%snow %.6f\n", strbuf_text(facts), probe_time_of_day());
+    report_number(&report, "direct", pvm_getfds(NULL) > 1);
+    need_memory(!report.failed && pvm_initsend(PvmDataDefault) > 0 && pvm_pkstr(report.text) == 0);
+    strbuf_fini(&report);
+    return pvm_send(parent, PROBE_TAG);
+}
+
+int probe_main(char **arguments)
+{
+    struct strbuf facts = {0};
+    int parent = pvm_parent(), tag;
+    if (parent < 0 || pvm_notify(PvmTaskExit, PROBE_GONE_TAG, 1, &parent) < 0)
+        return EXIT_TROUBLE;
+    pvm_setopt(PvmRoute, PvmRouteDirect);
+    report_number(&facts, "taken", is_taken(arguments[0], arguments[1], arguments[2]));
+    report_folder(arguments + PROBE_ARGUMENTS_MIN, &facts);
+    while (pvm_bufinfo(pvm_recv(-1, -1), NULL, &tag, NULL) == 0 && tag == PROBE_TAG) {
+        if (answer(parent, &facts) < 0)
+            break;
+    }
+    strbuf_fini(&facts);
+    pvm_exit();
+    return 0;
+}

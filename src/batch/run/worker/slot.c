@@ -1,0 +1,457 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The life of one job on its host. */
+#include "run/worker/slot.h"
+
+#include "base/mem.h"
+#include "os/clock.h"
+#include "os/spawn.h"
+#include "system/proctable.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    EXIT_CANNOT_RUN = 126,
+    EXIT_NOT_FOUND = 127,
+    EXIT_SIGNAL_BASE = 128,
+    PIPE_CHUNKS_MAX = 16, /* a pipe holds at most 1 MiB */
+    LINGER_ROUNDS_MAX = 6,
+    DYING_US = 5 * US_PER_S, /* a killed process may have much memory to free */
+    LOOK_US_MAX = 100 * US_PER_MS,
+    /* A host that shuts down kills jobs and worker in any order. The result of a killed job waits
+     * this long, so that it is lost with the worker and does not count as a failure. */
+    KILLED_WAIT_US = 200 * US_PER_MS
+};
+
+/* ---- start ---- */
+
+static void end_close(int *fd)
+{
+    if (*fd)
+        close(*fd);
+    *fd = 0;
+}
+
+static void pipes_close(struct slot *slot)
+{
+    for (int i = 0; i < 4; i++)
+        end_close(&slot->pipes[i / 2][i % 2]);
+    inlet_close(&slot->inlet);
+}
+
+static bool is_text_file(const char *path)
+{
+    char start[64];
+    const int fd = open(path, O_RDONLY);
+    const ssize_t got = read(fd, start, sizeof(start));
+    close(fd);
+    return got >= 0 && !memchr(start, '\0', (size_t)got);
+}
+
+/* The arguments begin at words[1]; words[0] is for the shell that runs a script without #!. */
+static int execute(struct slot *slot, char *path, char **words)
+{
+    const struct setup *setup = &slot->place->setup;
+    struct allotment *allotment = &slot->place->allotment;
+    const int block_fd = setup->has_blocks ? inlet_open(&slot->inlet, setup->slots) : -1;
+    int failure = setup->has_blocks && block_fd < 0 ? errno : 0;
+    for (int i = 0; i < 2 && !failure; i++)
+        failure = spawn_pipe(&slot->pipes[i][0], &slot->pipes[i][1]);
+    struct spawn_plan plan = {
+        .path = path,
+        .argv = words + 1,
+        .environment = allotment_enter(allotment, setup, slot->job.slot, slot->place->environment),
+        .directory = slot->collection.folder.text,
+        .stdin_fd = block_fd,
+        .stdout_fd = slot->pipes[STREAM_OUT][1],
+        .stderr_fd = slot->pipes[STREAM_ERR][1],
+        .new_session = true,
+        .dies_with_us = true,
+        .noted_pid = &slot->place->guard->sessions[slot->job.slot - 1]};
+    if (!failure)
+        failure = spawn_process(&plan, &slot->pid);
+    if (failure == ENOEXEC && is_text_file(path)) {
+        words[1] = path;
+        plan.path = words[0];
+        plan.argv = words;
+        failure = spawn_process(&plan, &slot->pid);
+    }
+    allotment_leave(allotment, slot->job.slot, slot->pid);
+    if (block_fd >= 0)
+        close(block_fd);
+    if (failure)
+        pipes_close(slot);
+    else if (setup->has_blocks)
+        inlet_start(&slot->inlet, slot->job.number, &slot->outbox->batch);
+    return failure;
+}
+
+/* 0 or an errno value. */
+static int launch(struct slot *slot)
+{
+    struct workplace *place = slot->place;
+    struct strbuf arguments = {0};
+    char path[PATH_BYTES];
+    int failure = ENOENT;
+    words_add(&arguments, place->shell);
+    if (place->setup.template.is_shell)
+        text_addf(&arguments, "%s%c-c%c", place->program, 0, 0);
+    template_arguments(&place->setup.template, &slot->job, &arguments);
+    char **words = words_array(&arguments);
+    const char *name = *place->program ? place->program : words[1];
+    if (*place->program == '/')
+        failure = execute(slot, place->program, words);
+    else if (workplace_find(place, strbuf_text(&slot->collection.folder), name, path) == 0)
+        failure = execute(slot, path, words);
+    mem_free(words);
+    strbuf_fini(&arguments);
+    return failure;
+}
+
+static const char *remedy(int failure)
+{
+    switch (failure) {
+    case ENOENT: return "check the program and its #! line, also for a DOS line end";
+    case ENOEXEC: return "compile it for this kind of host";
+    case EACCES: return "check its mode, and that its file system is not mounted noexec";
+    case E2BIG: return "pass long inputs in files";
+    default: return "see `ulimit -a`, or lower -j";
+    }
+}
+
+/* False if the job cannot run; its result or the host's problem says why. */
+static bool prepare(struct slot *slot)
+{
+    struct workplace *place = slot->place;
+    struct collection *collection = &slot->collection;
+    char tree[PATH_BYTES];
+    *collection = (struct collection){.setup = &place->setup, .job = &slot->job,
+                                      .scratch = &place->scratch};
+    sender_init(&collection->sender);
+    if (workplace_admit(place, &slot->job, &collection->folder) < 0) {
+        slot->result.exit_status =
+            text_fail(&slot->result.reason, "cannot make or enter %s: %s; check --workdir",
+                      collection->folder.text, strerror(errno));
+        return false;
+    }
+    if (place->setup.uses_scratch)
+        text_addf(&collection->tree, "%s", scratch_tree(&place->scratch, slot->job.number, tree));
+    collection_begin(collection);
+    return place->problem.length == 0;
+}
+
+/* False if the job is to wait, or to go elsewhere. */
+static bool take_failure(struct slot *slot, int failure, bool may_wait)
+{
+    struct workplace *place = slot->place;
+    const bool is_lack = failure == EAGAIN || failure == EMFILE || failure == ENOMEM;
+    if (is_lack && may_wait)
+        return false;
+    if (is_lack || (*place->program && failure != E2BIG)) {
+        text_fail(&place->problem, "cannot start %s: %s; %s",
+                  *place->program ? place->program : "jobs", strerror(failure), remedy(failure));
+        return false;
+    }
+    text_fail(&slot->result.reason, "cannot start: %s; %s", strerror(failure), remedy(failure));
+    slot->result.exit_status = failure == ENOENT ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN;
+    return true;
+}
+
+bool slot_start(struct slot *slot, bool may_wait)
+{
+    struct workplace *place = slot->place;
+    *slot = (struct slot){.place = place, .outbox = slot->outbox, .job = slot->job};
+    slot->result = (struct result){.start_us = clock_wall_us(), .slot = slot->job.slot};
+    slot->started_us = now_us();
+    const int failure = prepare(slot) ? launch(slot) : 0;
+    place->guard->sessions[slot->job.slot - 1] = slot->session = slot->pid;
+    slot->look_us = slot->pid ? NEVER : 0;
+    const bool is_taken = failure ? take_failure(slot, failure, may_wait) : !place->problem.length;
+    if (!is_taken) {
+        collection_fini(&slot->collection);
+        strbuf_fini(&slot->result.reason);
+    }
+    return is_taken;
+}
+
+/* ---- while it runs ---- */
+
+/* |body| begins with room for the number of the stream, and |length| bytes follow. */
+static void send_output(struct slot *slot, uint32_t stream, uint8_t *body, size_t length)
+{
+    struct wr wr;
+    wr_init_fixed(&wr, body, sizeof(stream));
+    wr_u32(&wr, stream);
+    record_put(&slot->outbox->batch, RECORD_OUTPUT, slot->job.number, body, wr.length + length);
+    slot->outbox->unacknowledged_bytes += length;
+}
+
+bool slot_read(struct slot *slot, int stream)
+{
+    static uint8_t body[sizeof(uint32_t) + CHUNK_BYTES];
+    int *fd = &slot->pipes[stream][0];
+    const ssize_t got = *fd ? read(*fd, body + sizeof(uint32_t), CHUNK_BYTES) : -1;
+    if (got > 0) {
+        send_output(slot, (uint32_t)stream, body, (size_t)got);
+        slot->has_written = true;
+    } else if (got == 0) {
+        end_close(fd);
+        slot->look_us = 0;
+    }
+    return got > 0;
+}
+
+void slot_feed(struct slot *slot, const struct record *record)
+{
+    if (record)
+        inlet_take(&slot->inlet, record, &slot->result.reason);
+    else
+        inlet_write(&slot->inlet, &slot->result.reason);
+    if (slot->result.reason.length > 0)
+        slot->result.exit_status = -1;
+}
+
+static void pipes_drain(struct slot *slot)
+{
+    for (int stream = 0; stream < 2; stream++)
+        for (int i = 0; i <= PIPE_CHUNKS_MAX && slot_read(slot, stream); i++)
+            continue;
+}
+
+static void slot_signal(const struct slot *slot, int number)
+{
+    guard_signal(slot->place->guard, slot->session, slot->job.number, number);
+}
+
+/* Takes the next step of --term-seq. */
+static void terminate(struct slot *slot)
+{
+    const struct termseq_step *step = &slot->place->termseq.steps[slot->signal_count++];
+    slot_signal(slot, step->signal);
+    slot->signal_us = step->signal == SIGKILL ? NEVER : now_us() + step->wait_us;
+    slot->round_end_us = now_us() + step->wait_us + DYING_US;
+}
+
+static bool exceeds_memory(struct slot *slot, struct census_memory used)
+{
+    static const char repeats[] = "; this system counts a shared page for each process, so raise "
+                                  "the limit if they share much";
+    const uint64_t limit = slot->place->setup.memory_bytes;
+    if (!limit || used.bytes <= limit)
+        return false;
+    slot->result.exit_status =
+        text_fail(&slot->result.reason, "used %" PRIu64 " MiB, more than the %" PRIu64
+                  " of --memory%s", used.bytes >> 20, limit >> 20,
+                  used.repeats_pages ? repeats : "");
+    return true;
+}
+
+/* A job that grows gets no time unless the user has asked for it. */
+void slot_check_memory(struct slot *slot, struct census_marks *marks)
+{
+    const struct workplace *place = slot->place;
+    if (slot->resident_bytes <= place->setup.memory_bytes || slot->signal_count > 0 ||
+        !exceeds_memory(slot, census_memory(marks, place->guard, slot->session, slot->job.number)))
+        return;
+    slot->signal_count = place->setup.term_seq.length > 0 ? 0 : place->termseq.count - 1;
+    terminate(slot);
+}
+
+static uint64_t signal_due_us(const struct slot *slot)
+{
+    const uint64_t timeout_us = slot->place->setup.timeout_us;
+    if (slot->session && slot->signal_count > 0)
+        return slot->signal_us;
+    return slot->pid && timeout_us ? slot->started_us + timeout_us : NEVER;
+}
+
+static void time_out(struct slot *slot)
+{
+    text_fail(&slot->result.reason, "ran longer than the %g s of --timeout",
+              (double)slot->place->setup.timeout_us / US_PER_S);
+    terminate(slot);
+}
+
+void slot_cancel(struct slot *slot)
+{
+    if (!slot->session || slot->signal_count > 0)
+        return;
+    slot->result.exit_status = text_fail(&slot->result.reason, CANCELLED_REASON);
+    terminate(slot);
+}
+
+/* ---- after the first process ---- */
+
+static void round_begin(struct slot *slot)
+{
+    const struct setup *setup = &slot->place->setup;
+    slot->has_written = false;
+    slot->round_count++;
+    slot->round_end_us = now_us() + setup->linger_us;
+    if (setup->timeout_us)
+        slot->round_end_us = MIN_OF(slot->round_end_us, slot->started_us + setup->timeout_us);
+}
+
+void slot_ended(struct slot *slot, int wait_status, const struct rusage *usage)
+{
+    struct result *result = &slot->result;
+    exceeds_memory(slot, (struct census_memory){.bytes = proctable_peak_kib(usage) * 1024});
+    result->run_us = now_us() - slot->started_us;
+    result->signal = WIFSIGNALED(wait_status) ? (uint32_t)WTERMSIG(wait_status) : 0;
+    result->exit_status = result->reason.length ? -1 : WEXITSTATUS(wait_status);
+    if (slot->signal_count == 0 && (result->signal || result->reason.length))
+        slot_signal(slot, SIGKILL);
+    slot->pid = 0;
+    slot->look_us = 0;
+    for (int stream = 0; stream < 2; stream++)
+        end_close(&slot->pipes[stream][1]);
+    pipes_drain(slot);
+    if (slot->signal_count == 0)
+        round_begin(slot);
+}
+
+bool slot_has_processes(const struct slot *slot)
+{
+    return slot->session && (slot->pid || census_take(slot->session).count > 0);
+}
+
+static void note(struct slot *slot, struct strbuf *text)
+{
+    record_put(&slot->outbox->batch, RECORD_NOTE, 0, text->text, text->length);
+    strbuf_fini(text);
+}
+
+static void gather_files(struct slot *slot)
+{
+    struct collection *collection = &slot->collection;
+    struct strbuf error = {0}, warnings = {0};
+    collection_gather(collection, &error);
+    if (error.length > 0 && result_is_success(&slot->result))
+        slot->result.exit_status = text_fail(&slot->result.reason, "%s", error.text);
+    strbuf_fini(&error);
+    collection_warn(collection, &slot->outbox->told_of_files, &warnings);
+    WORDS_EACH(warning, &warnings)
+        record_put(&slot->outbox->batch, RECORD_NOTE, 0, warning, strlen(warning));
+    strbuf_fini(&warnings);
+}
+
+static void conclude(struct slot *slot)
+{
+    const struct result *result = &slot->result;
+    const int cause = result->signal ? (int)result->signal : result->exit_status - EXIT_SIGNAL_BASE;
+    const bool was_killed = !result->reason.length && (cause == SIGKILL || cause == SIGTERM);
+    if (slot->signal_count > 0)
+        slot_signal(slot, SIGKILL);
+    pipes_close(slot);
+    slot->place->guard->sessions[slot->job.slot - 1] = slot->session = 0;
+    slot->look_us = was_killed ? now_us() + KILLED_WAIT_US : 0;
+    gather_files(slot);
+}
+
+static void give_up(struct slot *slot, const struct census *census, bool is_detached)
+{
+    const char *name = *census->name ? census->name : "a process";
+    struct strbuf text = {0};
+    pipes_drain(slot);
+    if (is_detached)
+        text_addf(&text, "a job has detached %s", name);
+    else
+        text_addf(&text, "job %" PRIu64 " has left %s running, whose further output is lost",
+                  slot->job.number, name);
+    text_addf(&text, "; it ends with the virtual machine, and --linger TIME sets the wait for it");
+    note(slot, &text);
+    slot->outbox->has_given_up = true;
+    conclude(slot);
+}
+
+/* While no other job runs, any process of a job is one that was left. */
+static pid_t detached_session(const struct slot *slot)
+{
+    const struct guard *guard = slot->place->guard;
+    for (uint32_t i = 0; i < slot->place->setup.slots; i++)
+        if (guard->sessions[i] && guard->sessions[i] != slot->session)
+            return 0;
+    return slot->outbox->has_given_up ? 0 : census_detached_session(guard);
+}
+
+static void linger(struct slot *slot, bool has_backlog)
+{
+    const uint64_t now = now_us();
+    const bool is_open = slot->pipes[STREAM_OUT][0] || slot->pipes[STREAM_ERR][0];
+    const bool may_have_more = slot->signal_count > 0 || kill(-slot->session, 0) == 0;
+    const bool is_over = !is_open && !(may_have_more && slot_has_processes(slot));
+    const pid_t detached = is_over && !has_backlog ? detached_session(slot) : 0;
+    if (is_over && !detached) {
+        conclude(slot);
+        return;
+    }
+    if (now >= slot->round_end_us) {
+        const struct census census = census_take(detached ? detached : slot->session);
+        const bool is_at_work = census.count > 0 && (census.is_busy || slot->has_written);
+        if (!is_at_work || slot->round_count >= LINGER_ROUNDS_MAX) {
+            give_up(slot, &census, detached != 0);
+            return;
+        }
+        round_begin(slot);
+    }
+    const uint64_t late_us = now - slot->started_us - slot->result.run_us;
+    const uint64_t again_us = now + MIN_OF(late_us / 4 + US_PER_MS, LOOK_US_MAX);
+    slot->look_us = is_open ? slot->round_end_us : MIN_OF(slot->round_end_us, again_us);
+}
+
+/* ---- the result ---- */
+
+static void send_files(struct slot *slot)
+{
+    struct sender *sender = &slot->collection.sender;
+    struct strbuf error = {0};
+    text_add(&sender->batch, &(uint32_t){0}, sizeof(uint32_t));
+    sender->unacknowledged_bytes = slot->outbox->unacknowledged_bytes;
+    sender_fill(sender, &error);
+    send_output(slot, STREAM_FILES, (uint8_t *)sender->batch.text,
+                sender->batch.length - sizeof(uint32_t));
+    text_cut(&sender->batch, 0);
+    if (error.length > 0 && result_is_success(&slot->result))
+        slot->result.exit_status = text_fail(&slot->result.reason, "%s", error.text);
+    strbuf_fini(&error);
+}
+
+static void send_result(struct slot *slot)
+{
+    result_put(&slot->outbox->batch, slot->job.number, &slot->result);
+    scratch_release(&slot->place->scratch, slot->job.number);
+    allotment_release(&slot->place->allotment, slot->job.slot);
+    collection_fini(&slot->collection);
+    strbuf_fini(&slot->result.reason);
+    strbuf_fini(&slot->job.values);
+    slot->job.number = 0;
+}
+
+uint64_t slot_due_us(const struct slot *slot, bool is_full)
+{
+    if (!slot->job.number)
+        return NEVER;
+    return MIN_OF(signal_due_us(slot), is_full ? NEVER : slot->look_us);
+}
+
+bool slot_advance(struct slot *slot, bool has_backlog)
+{
+    if (signal_due_us(slot) != NEVER && signal_due_us(slot) <= now_us()) {
+        time_out(slot);
+        return false;
+    }
+    if (slot->session)
+        linger(slot, has_backlog);
+    if (slot->session || (slot->look_us && slot->look_us > now_us()))
+        return false;
+    if (list_is_empty(&slot->collection.sender.files))
+        send_result(slot);
+    else
+        send_files(slot);
+    return slot->job.number == 0;
+}

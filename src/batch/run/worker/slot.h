@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A slot of a worker runs one job at a time: it starts the process, enforces the limits, and turns
+ * output, returned files and the end into records.
+ *
+ * A job is over when its first process has ended, its output is closed and its process group is
+ * empty. The rest may be a daemon, so the slot waits for it in rounds of --linger. It gives up,
+ * and says so, after a round in which nothing wrote or computed, or after six.
+ * Processes that jobs have detached into other sessions are waited for in the same way, by the last
+ * job that the worker has.
+ */
+#ifndef RUN_WORKER_SLOT_H
+#define RUN_WORKER_SLOT_H
+
+#include "run/worker/census.h"
+#include "run/files/collect.h"
+#include "run/worker/inlet.h"
+#include "run/worker/workplace.h"
+
+#include <sys/resource.h>
+
+struct outbox {
+    struct strbuf batch;
+    uint64_t unacknowledged_bytes;
+    bool has_given_up;      /* on a process that a job left */
+    unsigned told_of_files; /* for collection_warn() */
+};
+
+struct slot {
+    struct workplace *place;
+    struct outbox *outbox;
+    struct binding job; /* number 0 = the slot is free */
+    pid_t pid;          /* of the first process; 0 once it has ended */
+    pid_t session;      /* 0 once the job is over */
+    /* By stream; 0 = closed. The write ends stay open while |pid| runs, which saves wake-ups. */
+    int pipes[2][2];
+    struct inlet inlet;
+    uint64_t started_us;
+    uint64_t look_us;      /* when to see whether the job is over, or to go on with its result */
+    uint64_t round_end_us; /* of --linger */
+    unsigned round_count;
+    bool has_written;    /* in this round */
+    size_t signal_count; /* steps of --term-seq that were taken, */
+    uint64_t signal_us;  /* and when the next is due */
+    uint64_t resident_bytes;
+    struct result result;
+    struct collection collection;
+};
+
+/* Starts |job|, which the caller has set. False if it did not, because the host has become unfit or
+ * because it lacks resources and |may_wait|; other failures become the job's result. */
+bool slot_start(struct slot *slot, bool may_wait);
+/* Reads the pipe of |stream| once; true if more may be there. */
+bool slot_read(struct slot *slot, int stream);
+/* Writes more of the job's block, after taking |record| unless that is NULL. */
+void slot_feed(struct slot *slot, const struct record *record);
+/* |resident_bytes| is the sum over the job's processes, which may count a page many times. */
+void slot_check_memory(struct slot *slot, struct census_marks *marks);
+/* Ends the job as a timeout does, unless it is over or being ended. */
+void slot_cancel(struct slot *slot);
+void slot_ended(struct slot *slot, int wait_status, const struct rusage *usage);
+/* When slot_advance() is due. Only signals are while the outbox |is_full|. */
+uint64_t slot_due_us(const struct slot *slot, bool is_full);
+/* Does the step that was due. True if the result is sent and the slot is free. */
+bool slot_advance(struct slot *slot, bool has_backlog);
+/* True if processes of the job's session are left. */
+bool slot_has_processes(const struct slot *slot);
+
+#endif

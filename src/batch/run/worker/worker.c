@@ -1,0 +1,492 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The worker's loop: records in, jobs into slots, batches of results out. */
+#include "run/worker/worker.h"
+
+#include "base/list.h"
+#include "base/mem.h"
+#include "libpvm/private.h"
+#include "os/limits.h"
+#include "run/worker/census.h"
+#include "run/protocol/machine.h"
+#include "run/worker/slot.h"
+#include "run/journal/tether.h"
+#include "settings/settings.h"
+#include "system/children.h"
+#include "system/proctable.h"
+
+#include <pvm3.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    BATCH_WAIT_US = 20 * US_PER_MS,
+    MEMORY_CHECK_US = 100 * US_PER_MS,
+    QUIT_LOOK_US = 10 * US_PER_MS,
+    OWN_FDS = 3                    /* in the poll set before those of the slots */
+};
+
+enum worker_state { WORKING, DISMISSED, ORPHANED, DISCONNECTED };
+
+struct waiting_job {
+    struct list link;
+    struct binding job;
+};
+
+struct worker {
+    enum worker_state state;
+    int gateway;
+    int signal_fd;
+    struct workplace place;
+    struct hello hello;
+    struct tether tether;
+    bool is_ready;
+    bool has_said_unfit;
+    bool has_rung; /* the doorbell of the allotment */
+    struct slot *slots;
+    uint32_t slot_count, busy_count;
+    struct list backlog;
+    size_t backlog_count;
+    uint32_t next_attempt;
+    size_t refill_count; /* with no more than this in the backlog, results are sent at once */
+    struct strbuf inbox;
+    struct outbox outbox;
+    struct census_marks marks;
+    uint64_t send_us, memory_check_us;
+};
+
+#define SLOTS_EACH(each, worker)                                                                   \
+    for (struct slot *each = (worker)->slots; each && each < (worker)->slots +                     \
+                                                                 (worker)->slot_count; each++)
+
+/* ---- the backlog ---- */
+
+static void backlog_add(struct worker *worker, const struct record *record)
+{
+    struct waiting_job *waiting = allocate(1, sizeof(*waiting));
+    waiting->job = (struct binding){.values = record_text(record), .number = record->number};
+    waiting->job.attempt = MAX_OF(worker->next_attempt, 1);
+    worker->next_attempt = 0;
+    list_push_back(&worker->backlog, &waiting->link);
+    worker->refill_count = ++worker->backlog_count / 2;
+}
+
+static void backlog_remove(struct worker *worker, struct waiting_job *waiting)
+{
+    list_remove(&waiting->link);
+    worker->backlog_count--;
+    mem_free(waiting);
+}
+
+/* Job 0 means all. */
+static void backlog_return(struct worker *worker, uint64_t job)
+{
+    LIST_EACH(at, next, &worker->backlog) {
+        struct waiting_job *waiting = LIST_ENTRY(at, struct waiting_job, link);
+        if (job && waiting->job.number != job)
+            continue;
+        record_put(&worker->outbox.batch, RECORD_RETURNED, waiting->job.number, NULL, 0);
+        scratch_release(&worker->place.scratch, waiting->job.number);
+        allotment_release(&worker->place.allotment, 0);
+        strbuf_fini(&waiting->job.values);
+        backlog_remove(worker, waiting);
+        worker->send_us = 0;
+    }
+}
+
+static void backlog_start(struct worker *worker)
+{
+    const struct strbuf *problem = &worker->place.problem;
+    SLOTS_EACH(slot, worker) {
+        if (worker->backlog_count == 0 || problem->length > 0)
+            break;
+        if (slot->job.number)
+            continue;
+        struct waiting_job *waiting = LIST_ENTRY(worker->backlog.next, struct waiting_job, link);
+        slot->job = waiting->job;
+        slot->job.slot = (uint32_t)(slot - worker->slots) + 1;
+        if (!slot_start(slot, worker->busy_count > 0)) {
+            slot->job.number = 0;
+            break;
+        }
+        worker->busy_count++;
+        backlog_remove(worker, waiting);
+    }
+    if (problem->length == 0)
+        return;
+    if (!worker->has_said_unfit)
+        record_put(&worker->outbox.batch, RECORD_UNFIT, 0, problem->text, problem->length);
+    worker->has_said_unfit = true;
+    backlog_return(worker, 0);
+}
+
+/* ---- messages ---- */
+
+static void warn_without_table(struct worker *worker)
+{
+    static const char text[] =
+        "its processes cannot be listed, so --memory, --timeout and --linger miss some of a "
+        "job's; " PROCTABLE_REMEDY;
+    const struct setup *setup = &worker->place.setup;
+    struct process own;
+    if ((setup->memory_bytes || setup->timeout_us || !worker->place.guard->adopts_orphans) &&
+        !proctable_read(getpid(), &own))
+        record_put(&worker->outbox.batch, RECORD_NOTE, 0, text, sizeof(text) - 1);
+}
+
+static void take_setup(struct worker *worker, const struct record *record)
+{
+    if (worker->slots || !setup_read(record->body, &worker->place.setup)) {
+        worker->state = DISMISSED;
+        return;
+    }
+    workplace_prepare(&worker->place);
+    warn_without_table(worker);
+    struct workplace *place = &worker->place;
+    if (!allotment_open(&place->allotment, &place->setup, place->environment, place->guard->mark,
+                        &place->problem)) {
+        record_put(&worker->outbox.batch, RECORD_MISFIT, 0, place->problem.text,
+                   place->problem.length);
+        worker->has_said_unfit = true;
+    }
+    worker->slot_count = worker->place.setup.slots;
+    worker->slots = allocate(worker->slot_count, sizeof(*worker->slots));
+    SLOTS_EACH(slot, worker)
+        *slot = (struct slot){.place = &worker->place, .outbox = &worker->outbox};
+}
+
+static void take_record(struct worker *worker, const struct record *record)
+{
+    struct strbuf *answers = &worker->outbox.batch;
+    switch (record->type) {
+    case RECORD_PROBE:
+        worker->hello = workplace_probe(&worker->place, record);
+        hello_put(answers, RECORD_HELLO, 0, &worker->hello);
+        break;
+    case RECORD_SETUP: take_setup(worker, record); break;
+    case RECORD_FILE_DATA:
+        record_put(answers, RECORD_ACK, rd_left(&record->body), NULL, 0);
+        scratch_take(&worker->place.scratch, record);
+        break;
+    case RECORD_FILE_BEGIN:
+    case RECORD_FILE_END: scratch_take(&worker->place.scratch, record); break;
+    case RECORD_CHECK:
+        workplace_check(&worker->place);
+        worker->is_ready = worker->place.problem.length == 0;
+        if (worker->is_ready)
+            record_put(answers, RECORD_READY, worker->place.allotment.job_count, NULL, 0);
+        break;
+    case RECORD_BLOCK:
+        SLOTS_EACH(slot, worker)
+            if (slot->job.number == record->number)
+                slot_feed(slot, record);
+        break;
+    case RECORD_ATTEMPT: worker->next_attempt = (uint32_t)record->number; break;
+    case RECORD_JOB: backlog_add(worker, record); break;
+    case RECORD_DEMAND: allotment_take_demand(&worker->place.allotment, record); break;
+    case RECORD_RECALL: backlog_return(worker, record->number); break;
+    case RECORD_CANCEL:
+        backlog_return(worker, record->number);
+        SLOTS_EACH(slot, worker)
+            if (slot->job.number == record->number)
+                slot_cancel(slot);
+        break;
+    case RECORD_TIMEOUT: worker->place.setup.timeout_us = record->number; break;
+    case RECORD_ACK: worker->outbox.unacknowledged_bytes -= record->number; break;
+    case RECORD_SAFE:
+        worker->outbox.unacknowledged_bytes -= tether_release(&worker->tether, record->number);
+        break;
+    default: break;
+    }
+}
+
+static bool can_be_adopted(const struct worker *worker)
+{
+    return worker->tether.card.id && worker->is_ready && !worker->has_said_unfit;
+}
+
+static void take_gateway_end(struct worker *worker)
+{
+    int tid = 0;
+    if (pvm_upkint(&tid, 1, 1) < 0 || tid != worker->gateway)
+        return;
+    if (can_be_adopted(worker))
+        tether_loosen(&worker->tether);
+    else
+        worker->state = ORPHANED;
+}
+
+/* The new controller knows nothing of the backlog, of offers, and of a file on its way. */
+static void take_adoption(struct worker *worker, int gateway)
+{
+    struct strbuf *batch = &worker->outbox.batch;
+    if (!can_be_adopted(worker))
+        worker->state = ORPHANED;
+    if (worker->state != WORKING || !tether_accept(&worker->tether, batch))
+        return;
+    worker->gateway = gateway;
+    pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &gateway);
+    backlog_return(worker, 0);
+    allotment_take_demand(&worker->place.allotment, &(struct record){.number = UINT64_MAX});
+    arrival_fini(&worker->place.scratch.arrival);
+    text_cut(batch, 0);
+    hello_put(batch, RECORD_ADOPTED, worker->place.allotment.job_count, &worker->hello);
+    SLOTS_EACH(slot, worker)
+        if (slot->job.number)
+            tether_claim(&worker->tether, slot->job.number, batch);
+    tether_replay(&worker->tether, batch);
+    if (batch_send(gateway, batch->text, batch->length) < 0)
+        worker->state = DISCONNECTED;
+    text_cut(batch, 0);
+    worker->send_us = NEVER;
+    worker->outbox.unacknowledged_bytes = worker->tether.retention.output_bytes;
+}
+
+static void take_messages(struct worker *worker)
+{
+    struct record record;
+    int message, tag, source;
+    while (worker->state == WORKING && (message = pvm_nrecv(-1, -1)) != 0) {
+        if (message < 0 || pvm_bufinfo(message, NULL, &tag, &source) < 0) {
+            worker->state = DISCONNECTED;
+        } else if (tag == TAG_TASK_EXIT && source < 0) {
+            take_gateway_end(worker);
+        } else if (tag == TAG_ADOPT) {
+            take_adoption(worker, source);
+        } else if (tag == TAG_QUIT && source == worker->gateway) {
+            worker->state = DISMISSED;
+        } else if (tag == TAG_BATCH && source == worker->gateway) {
+            batch_unpack(&worker->inbox);
+            struct rd batch = rd_init(worker->inbox.text, worker->inbox.length);
+            while (worker->state == WORKING && record_next(&batch, &record))
+                take_record(worker, &record);
+        }
+    }
+}
+
+/* Results are batched only while the backlog keeps the slots busy. True if it sent. */
+static bool send_if_due(struct worker *worker)
+{
+    struct strbuf *batch = &worker->outbox.batch;
+    if (batch->length == 0)
+        return false;
+    const uint64_t now = now_us();
+    worker->send_us = MIN_OF(worker->send_us, now + BATCH_WAIT_US);
+    if (worker->backlog_count > worker->refill_count && batch->length < CHUNK_BYTES &&
+        now < worker->send_us && !worker->place.setup.has_blocks)
+        return false;
+    tether_keep(&worker->tether, batch);
+    if (batch_send(worker->gateway, batch->text, batch->length) < 0)
+        worker->state = DISCONNECTED;
+    text_cut(batch, 0);
+    worker->send_us = NEVER;
+    worker->refill_count = MIN_OF(worker->refill_count, worker->backlog_count / 2);
+    return true;
+}
+
+/* ---- jobs that run ---- */
+
+static void reap(struct worker *worker)
+{
+    struct rusage usage;
+    int status;
+    signals_drain();
+    for (pid_t pid; (pid = wait4(-1, &status, WNOHANG, &usage)) > 0;)
+        SLOTS_EACH(slot, worker)
+            if (slot->pid == pid)
+                slot_ended(slot, status, &usage);
+}
+
+static struct slot *slot_of_process(struct worker *worker, pid_t pid)
+{
+    const pid_t session = getsid(pid);
+    SLOTS_EACH(slot, worker)
+        if (slot->session && slot->session == session)
+            return slot;
+    const uint64_t job = census_marked_job(&worker->marks, worker->place.guard, pid);
+    SLOTS_EACH(slot, worker)
+        if (slot->session && slot->job.number == job)
+            return slot;
+    return NULL;
+}
+
+static void add_memory(void *context, pid_t pid)
+{
+    struct slot *slot = slot_of_process(context, pid);
+    struct process process;
+    if (slot && proctable_read(pid, &process))
+        slot->resident_bytes += process.resident_bytes;
+}
+
+static void check_memory(struct worker *worker)
+{
+    SLOTS_EACH(slot, worker)
+        slot->resident_bytes = 0;
+    proctable_each(add_memory, worker);
+    SLOTS_EACH(slot, worker)
+        slot_check_memory(slot, &worker->marks);
+    worker->memory_check_us = now_us() + MEMORY_CHECK_US;
+}
+
+static bool has_window(const struct worker *worker)
+{
+    return worker->outbox.unacknowledged_bytes < WINDOW_BYTES;
+}
+
+static uint64_t memory_due_us(const struct worker *worker)
+{
+    return worker->place.setup.memory_bytes && worker->busy_count ? worker->memory_check_us : NEVER;
+}
+
+static void advance(struct worker *worker)
+{
+    const uint64_t now = now_us();
+    SLOTS_EACH(slot, worker)
+        if (slot_due_us(slot, !has_window(worker)) <= now)
+            worker->busy_count -= slot_advance(slot, worker->backlog_count > 0);
+    if (memory_due_us(worker) <= now)
+        check_memory(worker);
+    allotment_settle(&worker->place.allotment, worker->has_rung, &worker->outbox.batch,
+                     &worker->place.problem);
+    worker->has_rung = false;
+    backlog_start(worker);
+}
+
+static void wait_for_events(struct worker *worker, int message_fd)
+{
+    static struct pollfd ready[OWN_FDS + 3 * SLOTS_MAX];
+    static struct slot *owners[SLOTS_MAX], *readers[SLOTS_MAX];
+    uint64_t due_us = MIN_OF(worker->send_us, memory_due_us(worker));
+    size_t count = 0, reader_count = 0;
+    due_us = MIN_OF(due_us, worker->tether.look_us);
+    due_us = MIN_OF(due_us, allotment_due_us(&worker->place.allotment));
+    ready[0] = (struct pollfd){worker->signal_fd, POLLIN, 0};
+    ready[1] = (struct pollfd){message_fd, POLLIN, 0};
+    ready[2] = (struct pollfd){allotment_doorbell(&worker->place.allotment), POLLIN, 0};
+    SLOTS_EACH(slot, worker) {
+        due_us = MIN_OF(due_us, slot_due_us(slot, !has_window(worker)));
+        for (int stream = 0; stream < 2 && slot->session && has_window(worker); stream++) {
+            const int fd = slot->pipes[stream][0];
+            owners[count / 2] = slot;
+            ready[OWN_FDS + count++] = (struct pollfd){fd ? fd : -1, POLLIN, 0};
+        }
+    }
+    struct pollfd *inlets = ready + OWN_FDS + count;
+    SLOTS_EACH(slot, worker) {
+        if (inlet_descriptor(&slot->inlet) < 0)
+            continue;
+        readers[reader_count] = slot;
+        inlets[reader_count++] = (struct pollfd){inlet_descriptor(&slot->inlet), POLLOUT, 0};
+    }
+    const bool was_interrupted = poll(ready, OWN_FDS + count + reader_count, ms_until(due_us)) < 0;
+    for (size_t i = 0; i < reader_count; i++)
+        if (inlets[i].revents)
+            slot_feed(readers[i], NULL);
+    for (size_t i = 0; i < count; i++)
+        if (ready[OWN_FDS + i].revents)
+            slot_read(owners[i / 2], (int)(i % 2));
+    worker->has_rung = ready[2].revents != 0;
+    if (was_interrupted || ready[0].revents)
+        reap(worker);
+    if (ready[1].revents)
+        take_messages(worker);
+}
+
+/* ---- start and end ---- */
+
+static int join(int gateway, bool is_of_copy, struct tether *tether)
+{
+    char cookie[32] = "";
+    int64_t spawned = 0;
+    if (is_of_copy && settings_text(SETTING_PVMEPID) && settings_text(SETTING_PVM_TID)) {
+        str_copy(cookie, sizeof(cookie), settings_text(SETTING_PVMEPID));
+        str_to_i64(settings_text(SETTING_PVM_TID), &spawned);
+        unsetenv("PVMEPID");
+    }
+    pvmsettaskname(WORKER_PROGRAM);
+    const int tid = pvm_mytid();
+    if (tid < 0 || tether_enter(tether) < 0 ||
+        (is_of_copy && (!spawned || setenv("PVMEPID", cookie, 1) < 0)))
+        return -1;
+    pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &gateway);
+    pvm_initsend(PvmDataDefault);
+    pvm_pkint((int[]){is_of_copy ? (int)spawned : tid, RUN_PROTOCOL_VERSION}, 2, 1);
+    return pvm_send(gateway, TAG_JOIN);
+}
+
+static void sleep_until(const struct worker *worker, uint64_t deadline_us)
+{
+    poll(&(struct pollfd){worker->signal_fd, POLLIN, 0}, 1, ms_until(deadline_us));
+    signals_drain();
+}
+
+/* Their output is read, so that they do not block on it, and dropped. */
+static bool jobs_await(struct worker *worker, uint64_t deadline_us)
+{
+    struct slot *left = worker->slots, *end = left ? left + worker->slot_count : NULL;
+    for (;; sleep_until(worker, MIN_OF(deadline_us, now_us() + QUIT_LOOK_US))) {
+        reap(worker);
+        SLOTS_EACH(slot, worker)
+            for (int stream = 0; stream < 2; stream++)
+                slot_read(slot, stream);
+        text_cut(&worker->outbox.batch, 0);
+        while (left != end && !slot_has_processes(left))
+            left++;
+        if (left == end || now_us() >= deadline_us)
+            return left == end;
+    }
+}
+
+/* Gives the jobs the time of --term-seq. After a loss they get none: they run again at once. */
+static void terminate_jobs(struct worker *worker)
+{
+    const struct termseq *termseq = &worker->place.termseq;
+    SLOTS_EACH(slot, worker)
+        slot->signal_count = 1; /* the end of its first process does not kill the others */
+    for (size_t i = 0; i + 1 < termseq->count; i++) {
+        guard_signal(worker->place.guard, 0, 0, termseq->steps[i].signal);
+        if (jobs_await(worker, now_us() + termseq->steps[i].wait_us))
+            break;
+    }
+}
+
+static void finish(struct worker *worker)
+{
+    if (worker->state == WORKING || worker->state == DISMISSED)
+        terminate_jobs(worker);
+    arrival_fini(&worker->place.scratch.arrival);
+    guard_clean(worker->place.guard);
+    allotment_close(&worker->place.allotment);
+}
+
+int worker_main(int gateway, bool is_of_copy, const struct card *card)
+{
+    static struct worker worker;
+    int *fds;
+    worker = (struct worker){.gateway = gateway, .place.guard = guard_start(), .send_us = NEVER};
+    worker.signal_fd = signals_watch((int[]){SIGCHLD, SIGTERM, SIGHUP, 0});
+    worker.tether = (struct tether){.card = card ? *card : (struct card){0}, .look_us = NEVER};
+    list_init(&worker.backlog);
+    limits_raise_files();
+    if (!worker.place.guard || join(gateway, is_of_copy, &worker.tether) < 0 ||
+        pvm_getfds(&fds) < 1) {
+        pvm_perror(WORKER_PROGRAM ": the worker cannot start");
+        return EXIT_TROUBLE;
+    }
+    const int message_fd = fds[0];
+    worker.place.guard->adopts_orphans = children_adopt_orphans();
+    take_messages(&worker);
+    while (worker.state == WORKING && !signal_to_end()) {
+        advance(&worker);
+        const bool looks = worker.tether.look_us != NEVER && worker.tether.look_us <= now_us();
+        if (looks && !tether_look(&worker.tether))
+            worker.state = DISMISSED;
+        if (send_if_due(&worker) || looks)
+            take_messages(&worker); /* a send may have read some */
+        else
+            wait_for_events(&worker, message_fd);
+    }
+    finish(&worker);
+    return 0;
+}

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Prepares a host for the jobs of a run. */
+#include "run/worker/workplace.h"
+
+#include "base/environment.h"
+#include "base/mem.h"
+#include "os/spawn.h"
+#include "run/util/folder.h"
+#include "run/util/tree.h"
+#include "settings/settings.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+extern char **environ;
+
+uint32_t workplace_processors(void)
+{
+    struct capacity capacity;
+    allotment_measure(&capacity, 0, environ);
+    return capacity.slots;
+}
+
+struct hello workplace_probe(struct workplace *place, const struct record *probe)
+{
+    place->folders = record_text(probe);
+    struct hello hello = {.computer = computer_identity(), .processors = workplace_processors()};
+    const char *node = settings_text(SETTING_PVM_NODE);
+    const char *node_name = getenv("SLURMD_NODENAME");
+    place->has_folder = folder_enter(&place->folders);
+    if (!place->has_folder && getenv("HOME"))
+        (void)!chdir(getenv("HOME"));
+    hello.folder = place->has_folder ? folder_identity() : 0;
+    hello.node = node ? (uint32_t)strtoul(node, NULL, 10) + 1 : 0;
+    if (node_name)
+        str_copy(hello.name, sizeof(hello.name), node_name);
+    else
+        gethostname(hello.name, sizeof(hello.name) - 1);
+    return hello;
+}
+
+/* ---- environment ---- */
+
+static const char *variable_of(const struct workplace *place, const char *prefix)
+{
+    for (char **variable = place->environment; *variable; variable++)
+        if (str_has_prefix(*variable, prefix))
+            return *variable + strlen(prefix);
+    return NULL;
+}
+
+static void own_variables_set(struct workplace *place, const struct binding *job,
+                              const char *folder)
+{
+    const size_t size = sizeof(place->own[0]);
+    str_format(place->own[OWN_JOB], size, "PVM_JOB=%" PRIu64, job->number);
+    str_format(place->own[OWN_SEQ], size, "PARALLEL_SEQ=%" PRIu64, job->number);
+    str_format(place->own[OWN_SLOT], size, "PVM_SLOT=%u", job->slot);
+    str_format(place->own[OWN_JOBSLOT], size, "PARALLEL_JOBSLOT=%u", job->slot);
+    str_format(place->own[OWN_ATTEMPT], size, "PVM_ATTEMPT=%u", job->attempt);
+    str_format(place->own[OWN_PWD], size, "PWD=%s", folder);
+}
+
+static void environment_make(struct workplace *place)
+{
+    const struct setup *setup = &place->setup;
+    const bool is_whole = setup->is_same_computer && setup->has_environment;
+    const char *own[OWN_COUNT + 2] = {[OWN_COUNT] = place->guard->mark};
+    const char **brought = (const char **)words_array(&setup->variables);
+    environment_merge(&place->variables, brought, (const char *const *)environ,
+                      is_whole ? ENVIRONMENT_SAME_COMPUTER : 0);
+    need_memory(!place->variables.failed);
+    const char **merged = (const char **)words_array(&place->variables);
+    const char **named = (const char **)words_array(&setup->named_variables);
+    const char *const fallback[] = {"PATH=/usr/bin:/bin", NULL};
+    own_variables_set(place, &(struct binding){0}, "");
+    for (size_t i = 0; i < OWN_COUNT; i++)
+        own[i] = place->own[i];
+    place->environment =
+        spawn_environment(NULL, (const char *const *[]){fallback, merged, named, own}, 4, NULL);
+    need_memory(place->environment != NULL);
+    place->search = variable_of(place, "PATH=");
+    mem_free(brought);
+    mem_free(merged);
+    mem_free(named);
+}
+
+/* ---- folders ---- */
+
+/* The jobs' former TMPDIR holds the scratch folder, and that holds their new ones. */
+static void tmpdir_make_own(struct workplace *place)
+{
+    const char *const own[] = {place->own_tmpdir, NULL};
+    char **common = place->environment;
+    str_copy(place->own_tmpdir, sizeof(place->own_tmpdir), "TMPDIR=");
+    place->environment = spawn_environment(common, (const char *const *[]){own}, 1, NULL);
+    need_memory(place->environment != NULL);
+    mem_free(common);
+}
+
+static void enter(struct workplace *place, const char *folder)
+{
+    if (tree_make(folder) < 0 || chdir(folder) < 0)
+        fail_to_write(&place->problem, folder);
+}
+
+void workplace_prepare(struct workplace *place)
+{
+    const struct setup *setup = &place->setup;
+    const char *folder = strbuf_text(&place->folders), *in_home = folder_in_home(&place->folders);
+    umask(setup->umask & 0777);
+    if (!termseq_parse(setup->term_seq.text, &place->termseq))
+        termseq_parse(NULL, &place->termseq);
+    environment_make(place);
+    if (variable_of(place, "TMPDIR="))
+        need_memory(setenv("TMPDIR", variable_of(place, "TMPDIR="), 1) == 0);
+    if (setup->has_private_tmp)
+        tmpdir_make_own(place);
+    place->scratch = (struct scratch){.path = place->guard->scratch,
+                                      .folder = setup->uses_scratch ? folder : NULL,
+                                      .problem = &place->problem};
+    if (setup->uses_scratch) {
+        scratch_furnish(&place->scratch, 0, place->here);
+        enter(place, place->here);
+    } else if (setup->makes_folder && !place->has_folder) {
+        enter(place, in_home ? in_home : folder);
+    }
+    folder_name_here(&place->folders, place->here);
+}
+
+int workplace_admit(struct workplace *place, const struct binding *job, struct strbuf *folder)
+{
+    const struct setup *setup = &place->setup;
+    char path[PATH_BYTES];
+    time_limit_check(&place->time_limit, setup->needed_us, &place->problem);
+    if (setup->has_private_tmp)
+        str_format(place->own_tmpdir, sizeof(place->own_tmpdir), "TMPDIR=%s",
+                   scratch_make_private(&place->scratch, job->number, path));
+    if (setup->uses_scratch) {
+        scratch_furnish(&place->scratch, job->number, path);
+        text_addf(folder, "%s", path);
+    } else if (setup->workdir.length > 0) {
+        template_expand(&setup->template, setup->workdir.text, job, folder);
+        if (folder->length > 0 &&
+            (tree_make(folder->text) < 0 || folder_name(place->here, folder->text, path) < 0))
+            return -1;
+    }
+    own_variables_set(place, job, folder->length > 0 ? path : place->here);
+    return 0;
+}
+
+/* ---- the program ---- */
+
+static bool is_relative_path(const char *name)
+{
+    return *name != '/' && strchr(name, '/');
+}
+
+int workplace_find(const struct workplace *place, const char *folder, const char *name,
+                   char path[PATH_BYTES])
+{
+    char whole[PATH_BYTES];
+    if (!*folder || !is_relative_path(name))
+        return spawn_find(name, place->search, path, PATH_BYTES);
+    str_format(whole, sizeof(whole), "%s/%s", folder, name);
+    return spawn_find(whole, place->search, path, PATH_BYTES);
+}
+
+static bool find_sent_program(struct workplace *place, const char *name)
+{
+    const char *slash = strrchr(name, '/');
+    char path[PATH_BYTES];
+    str_format(path, sizeof(path), "%s/bin/%s", place->scratch.path, slash ? slash + 1 : name);
+    return *place->scratch.path && workplace_find(place, "", path, place->program) == 0;
+}
+
+static void find_program(struct workplace *place, const char *name)
+{
+    if (workplace_find(place, "", name, place->program) == 0) {
+        if (place->setup.uses_scratch && is_relative_path(name))
+            str_copy(place->program, PATH_BYTES, name); /* each job runs its own link to it */
+    } else if (strchr(name, '/') && access(name, F_OK) == 0) {
+        text_fail(&place->problem, "%s is not executable; try `chmod +x`", name);
+    } else if (access(name, X_OK) == 0) {
+        text_fail(&place->problem, "%s is not in PATH; write ./%s", name, name);
+    } else {
+        text_fail(&place->problem, "there is no program %s; %s", name,
+                  place->setup.shares_folder ? "check its name"
+                                             : "install it there, or send it with --copy");
+    }
+}
+
+void workplace_check(struct workplace *place)
+{
+    const char *name = strbuf_text(&place->setup.program);
+    const bool is_in_workdir = place->setup.workdir.length > 0 && is_relative_path(name);
+    if (*name && !find_sent_program(place, name) && !is_in_workdir)
+        find_program(place, name);
+    if (workplace_find(place, "", "bash", place->shell) < 0)
+        str_copy(place->shell, PATH_BYTES, "/bin/sh");
+    if (place->setup.template.is_shell)
+        str_copy(place->program, PATH_BYTES, place->shell);
+    time_limit_check(&place->time_limit, place->setup.needed_us, &place->problem);
+}
