@@ -26,7 +26,8 @@ from stamps import Stamps, blob_id
 
 LIST = "tools/unlinted.txt"
 RELEASE = "tools/last-release.txt"
-OTHER_SYSTEMS = "src/common/system/darwin/", "src/common/system/bsd/"  # cross.py gives these to clang-tidy
+# cross.py gives these to clang-tidy.
+OTHER_SYSTEMS = "src/common/system/darwin/", "src/common/system/bsd/"
 
 
 def entries(text: str) -> dict[str, str]:

@@ -1,7 +1,7 @@
 # The console is a task like any other: base for its own needs, else only the public interface.
 console_sources = files('alias.c', 'cmds.c', 'cmds_env.c', 'cmds_host.c', 'cmds_look.c',
   'cmds_mbox.c', 'cmds_run.c', 'cmds_spawn.c', 'cmds_task.c', 'cmds_trace.c', 'cmds_vm.c',
-  'cmds_wait.c', 'complete.c', 'ends.c', 'events.c', 'job.c', 'lastlog.c', 'launch.c',
+  'cmds_wait.c', 'complete.c', 'ends.c', 'events.c', 'inquire.c', 'job.c', 'lastlog.c', 'launch.c',
   'line.c', 'main.c', 'notice.c', 'reach.c', 'reader.c', 'record.c',
   'spelling.c', 'startup.c', 'versions.c', 'wait.c')
 console_sources += files('catch.c', 'follow.c', 'inherit.c', 'lines.c', 'linked.c', 'owned.c',
