@@ -6,10 +6,10 @@
  */
 #include "base/check.h"
 #include "base/mem.h"
-#include "console/alias.h"
-#include "console/job.h"
-#include "console/line.h"
-#include "console/spawnopts.h"
+#include "console/common/alias.h"
+#include "console/common/job.h"
+#include "console/common/line.h"
+#include "console/tasks/spawnopts.h"
 
 #include <string.h>
 

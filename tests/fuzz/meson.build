@@ -1,7 +1,7 @@
 # Every build replays each harness over its corpus, mutations of it, and seeded inputs. With
 # -Dfuzz=true (clang) each is also a libFuzzer program for tools/variant.sh.
-fuzz_console = files('../../src/ui/console/alias.c', '../../src/ui/console/job.c',
-                     '../../src/ui/console/line.c', '../../src/ui/console/spawnopts.c')
+fuzz_console = files('../../src/ui/console/common/alias.c', '../../src/ui/console/common/job.c',
+                     '../../src/ui/console/common/line.c', '../../src/ui/console/tasks/spawnopts.c')
 fuzz_inc = [src_inc, pub_inc, tap_inc, include_directories('../unit/daemon/core')]
 harnesses = { # dependency, more sources, libraries, rounds of made-up inputs
   'account': [resources_dep, [], [], '5000'],
@@ -21,7 +21,7 @@ harnesses = { # dependency, more sources, libraries, rounds of made-up inputs
   'report': [base_dep, [], [], '100000'],
   'machine': [core_dep, [], [core_fake], '1000'],
   'msgs': [wire_dep, [], [], '100000'],
-  'owner': [system_dep, files('../../src/ui/console/linked.c'), [], '20000'],
+  'owner': [system_dep, files('../../src/ui/console/launch/linked.c'), [], '20000'],
   'packf': [client_dep, [], [], '50000'],
   'ps': [base_dep, files('../../src/common/system/posix/proctable.c'), [], '20000'],
   'run_report': [jobs_dep, [], [], '20000'],

@@ -3,7 +3,7 @@
  * read back as they were written. */
 #include "base/owner.h"
 #include "base/mem.h"
-#include "console/linked.h"
+#include "console/launch/linked.h"
 #include "system/traits.h"
 
 #include <string.h>

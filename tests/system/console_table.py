@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""For every row of src/ui/console/cmds.def: no word is ignored, help lists the command,
+"""For every row of src/ui/console/commands/cmds.def: no word is ignored, help lists the command,
 its options complete, and a mistake has the wording that it has elsewhere."""
 import collections
 import json
@@ -14,7 +14,7 @@ SOURCE = pathlib.Path(__file__).resolve().parents[2]
 Row = collections.namedtuple("Row", "name fewest most group need kind manner options")
 ROW = (r"(?m)^COMMAND\((\w+),\s+\w+,\s+(\d+),\s+(\w+),\s+GROUP_(\w+),\s+COMMAND_(\w+),\s+"
        r'WORDS_(\w+),\s+(\w+)(?:\(((?:\s*"[^"]*")+)\))?,')
-TABLE = (SOURCE / "src/ui/console/cmds.def").read_text()
+TABLE = (SOURCE / "src/ui/console/commands/cmds.def").read_text()
 ROWS = [Row(*found) for found in re.findall(ROW, TABLE)]
 CTRL_A = "\x01"
 

@@ -72,7 +72,7 @@ SHARING = (r"pvm (run (?!.*(--detach|--slurm|-S|-H|\{hosts\}))|(spawn|ps|conf|st
 PARSERS = [
     ("src/daemon/pvmd/state/config.c src/daemon/pvmd/state/poolconf.c src/daemon/pvmd/main.c",
      "pvmd.8"),
-    ("src/ui/console/startup.c src/ui/console/cmds*.c src/ui/console/record.c",
+    ("src/ui/console/startup.c src/ui/console/commands/cmds*.c src/ui/console/tasks/record.c",
      "pvm.1 pvm-mpp.7 pvm-run.1"),
     ("src/ui/web/main.c", "pvmweb.1"),
     ("src/ui/tracer/tracer.c", "tracer.1"), ("src/ui/tracer/trcsort.c", "trcsort.1"),
@@ -276,9 +276,9 @@ def check_source(tap):
     same({"-" + name for name in listed} - options_on(text_of("pvm-run.1", manual)),
          "every option of run is in pvm-run.1")
     console = text_of("pvm.1", manual)
-    spawn = set(re.findall(r'"(-[a-z]+)=?"', text_of("src/ui/console/spawnopts.c")))
+    spawn = set(re.findall(r'"(-[a-z]+)=?"', text_of("src/ui/console/tasks/spawnopts.c")))
     same(spawn - options_on(console), "every long option of spawn is in pvm.1")
-    commands = set(re.findall(r"(?m)^COMMAND\((\w+)", text_of("src/ui/console/cmds.def")))
+    commands = set(re.findall(r"(?m)^COMMAND\((\w+)", text_of("src/ui/console/commands/cmds.def")))
     same(commands - set(re.findall(r"(?:Ic|,) (\w+)", console)), "every command is in pvm.1")
     # Entries of the form {"speed=", "sp"} are misspellings that the parser only explains.
     keys = set(re.findall(r'"([a-z_-]+=)"(?!, "\w+"})',

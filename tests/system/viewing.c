@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A viewer that stays, as `pvm web` does. It prints "NAME STATE DONE FAILURES" for each change of
  * the newest run, until it is ended. */
-#include "console/run_text.h"
+#include "console/common/run_text.h"
 
 #include <inttypes.h>
 #include <poll.h>

@@ -3,11 +3,11 @@
  * The program pvm: its arguments, how it becomes a task, the loop over lines, how it ends (CON-1
  * to CON-3). Arguments that are no command go to the daemon that is started; see startup.h.
  */
-#include "console/console.h"
-#include "console/edit.h"
-#include "console/ends.h"
-#include "console/out.h"
-#include "console/reader.h"
+#include "console/common/console.h"
+#include "console/edit/edit.h"
+#include "console/tasks/ends.h"
+#include "console/common/out.h"
+#include "console/common/reader.h"
 #include "console/startup.h"
 
 #include "base/mem.h"

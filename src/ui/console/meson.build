@@ -1,20 +1,25 @@
 # The console is a task like any other: base for its own needs, else only the public interface.
-console_sources = files('alias.c', 'cmds.c', 'cmds_env.c', 'cmds_host.c', 'cmds_look.c',
-  'cmds_mbox.c', 'cmds_run.c', 'cmds_spawn.c', 'cmds_task.c', 'cmds_trace.c', 'cmds_vm.c',
-  'cmds_wait.c', 'complete.c', 'ends.c', 'events.c', 'inquire.c', 'job.c', 'lastlog.c', 'launch.c',
-  'line.c', 'main.c', 'notice.c', 'reach.c', 'reader.c', 'record.c',
-  'spelling.c', 'startup.c', 'versions.c', 'wait.c')
-console_sources += files('catch.c', 'follow.c', 'inherit.c', 'lines.c', 'linked.c', 'owned.c',
-  'stuck.c') # for `pvm PROGRAM`
-console_sources += files('cmds_runs.c', 'runs_detached.c') # for `pvm runs`
-console_sources += files('daemon_options.c', 'own_job.c', 'unqueue.c', 'cmds_settings.c')
-console_sources += files('cmds_help.c', 'drain.c', 'syntax.c', 'candidates.c')
-console_sources += files('overview.c', 'overview_text.c') # for status and why
-console_sources += files('cmds_check.c', 'examine.c', 'trial.c', 'verdict.c') # for `pvm check`
+console_sources = files(
+  'common/alias.c', 'common/inquire.c', 'common/job.c', 'common/lastlog.c', 'common/line.c',
+  'common/reader.c', 'common/spelling.c', 'common/versions.c',
+  'tasks/drain.c', 'tasks/ends.c', 'tasks/events.c', 'tasks/notice.c', 'tasks/record.c',
+  'tasks/unqueue.c', 'tasks/wait.c',
+  'status/overview.c', 'status/overview_text.c', 'status/own_job.c', 'status/reach.c',
+  'check/examine.c', 'check/trial.c', 'check/verdict.c',
+  'commands/cmds.c', 'commands/cmds_check.c', 'commands/cmds_env.c', 'commands/cmds_help.c',
+  'commands/cmds_host.c', 'commands/cmds_look.c', 'commands/cmds_mbox.c', 'commands/cmds_run.c',
+  'commands/cmds_runs.c', 'commands/cmds_settings.c', 'commands/cmds_spawn.c',
+  'commands/cmds_task.c', 'commands/cmds_trace.c', 'commands/cmds_vm.c', 'commands/cmds_wait.c',
+  'commands/daemon_options.c', 'commands/runs_detached.c', 'commands/syntax.c',
+  'launch/catch.c', 'launch/follow.c', 'launch/inherit.c', 'launch/launch.c', 'launch/lines.c',
+  'launch/linked.c', 'launch/owned.c', 'launch/stuck.c',
+  'edit/candidates.c', 'edit/complete.c',
+  'main.c', 'startup.c')
 
 # The part that pvmweb uses too.
-console_lib = static_library('console', 'facts.c', 'out.c', 'paths.c', 'spawnopts.c', 'text.c',
-  'run_text.c', tracer_common, c_args: os_args, include_directories: pub_inc,
+console_lib = static_library('console', 'common/facts.c', 'common/out.c', 'tasks/paths.c',
+                             'tasks/spawnopts.c', 'common/text.c',
+  'common/run_text.c', tracer_common, c_args: os_args, include_directories: pub_inc,
   dependencies: [settings_dep, system_dep, trc_dep, publish_dep])
 console_dep = declare_dependency(link_with: console_lib,
   dependencies: [health_dep, settings_dep, system_dep, trc_dep, publish_dep, task_dep])
@@ -22,9 +27,9 @@ console_dep = declare_dependency(link_with: console_lib,
 if not get_option('console').disabled()
   libedit = dependency('libedit', required: get_option('console'), static: is_static)
   if libedit.found()
-    console_sources += files('edit.c')
+    console_sources += files('edit/edit.c')
   else
-    console_sources += files('edit_none.c')
+    console_sources += files('edit/edit_none.c')
     warning('console without line editing, history and completion: libedit was not found')
   endif
   pvm_console = executable('pvm', console_sources, c_args: os_args,

@@ -3,8 +3,8 @@
 #ifndef CONSOLE_STARTUP_H
 #define CONSOLE_STARTUP_H
 
-#include "console/console.h"
-#include "console/launch.h"
+#include "console/common/console.h"
+#include "console/launch/launch.h"
 
 struct startup {
     int daemon_argc; /* for a daemon that is started */

@@ -3,8 +3,8 @@
 #include "web/actions.h"
 
 #include "base/mem.h"
-#include "console/console.h"
-#include "console/paths.h"
+#include "console/common/console.h"
+#include "console/tasks/paths.h"
 #include "system/capture.h"
 #include "system/self.h"
 #include "web/findings.h"

@@ -3,8 +3,8 @@
 #include "web/runs.h"
 
 #include "base/mem.h"
-#include "console/overview.h"
-#include "console/run_text.h"
+#include "console/status/overview.h"
+#include "console/common/run_text.h"
 #include "publish/viewer.h"
 #include "web/model.h"
 #include "pvm3.h"

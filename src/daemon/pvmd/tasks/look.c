@@ -31,7 +31,7 @@ static void report_result(struct daemon *daemon, uint64_t ticket, int32_t status
 
 /* ---- this computer ---- */
 
-/* The console compares them with its options (console/daemon_options.h). */
+/* The console compares them with its options (console/commands/daemon_options.h). */
 static void report_settings(const struct config *config, struct strbuf *text)
 {
     const struct pool_settings *pool = &config->pool;

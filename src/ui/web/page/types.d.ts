@@ -22,7 +22,7 @@ interface Problem {
   kind: string; key: string; title: string; text: string; tasks: string[]; run?: string;
 }
 
-/** This and Run: console/run_text.h. Times count from the start of the run. */
+/** This and Run: console/common/run_text.h. Times count from the start of the run. */
 interface Job {
   job: number; serial: number; count: number; outcome: string; start: number; seconds: number;
   host: string; command: string; status: string; last_lines?: string;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * src/ui/console/alias.c: definition, order, replacement, loops.
+ * src/ui/console/common/alias.c: definition, order, replacement, loops.
  */
-#include "console/alias.h"
+#include "console/common/alias.h"
 
 #include "base/mem.h"
 #include "tap.h"

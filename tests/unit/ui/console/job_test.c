@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * src/ui/console/job.c: pieces of output become whole lines, and a job ends with the last of its
- * tasks.
+ * src/ui/console/common/job.c: pieces of output become whole lines, and a job ends with the last of
+ * its tasks.
  */
-#include "console/job.h"
+#include "console/common/job.h"
 
 #include "base/mem.h"
 #include "tap.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * src/ui/console/line.c: what becomes of quotes, backslashes, comments, and of lines that are
- * wrong.
+ * src/ui/console/common/line.c: what becomes of quotes, backslashes, comments, and of lines that
+ * are wrong.
  */
-#include "console/line.h"
+#include "console/common/line.h"
 
 #include "base/mem.h"
 #include "tap.h"

@@ -1,8 +1,10 @@
 # One program per file of src/ui/console that needs no virtual machine.
 console_src = meson.project_source_root() / 'src/ui/console'
-foreach name, extra : {'line': [], 'alias': ['line.c'], 'spawnopts': ['line.c'], 'job': [],
-                       'lines': [], 'linked': [], 'reader': [], 'spelling': []}
-  sources = [name + '_test.c', console_src / (name + '.c')]
+foreach unit, extra : {'common/line': [], 'common/alias': ['common/line.c'], 'common/job': [],
+                       'common/reader': [], 'common/spelling': [], 'launch/lines': [],
+                       'launch/linked': [], 'tasks/spawnopts': ['common/line.c']}
+  name = fs.name(unit)
+  sources = [name + '_test.c', console_src / (unit + '.c')]
   foreach file : extra
     sources += console_src / file
   endforeach

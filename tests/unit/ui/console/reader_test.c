@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * src/ui/console/reader.c: lines out of a pipe, however the bytes arrive.
+ * src/ui/console/common/reader.c: lines out of a pipe, however the bytes arrive.
  */
-#include "console/reader.h"
+#include "console/common/reader.h"
 
 #include "tap.h"
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * src/ui/console/spawnopts.c: every option of spawn, alone and together, and the words for wrong
- * ones.
+ * src/ui/console/tasks/spawnopts.c: every option of spawn, alone and together, and the words for
+ * wrong ones.
  */
-#include "console/spawnopts.h"
+#include "console/tasks/spawnopts.h"
 
-#include "console/line.h"
+#include "console/common/line.h"
 #include "tap.h"
 
 #include <pvm3.h>

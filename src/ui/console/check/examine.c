@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Asks the probes of all hosts in rounds, until nothing better is to be expected of each. */
+#include "console/check/examine.h"
+
+#include "base/mem.h"
+#include "console/common/console.h"
+#include "console/common/facts.h"
+#include "run/util/folder.h"
+#include "run/worker/probe.h"
+#include "run/protocol/protocol.h"
+
+#include <string.h>
+#include <sys/time.h>
+
+/* The original's library has no such function. */
+#pragma weak pvm_inquire
+
+/* The patience counts rounds, so that a slow host loses none of it. */
+enum { ROUND_MS = 100, ROUNDS_MIN = 3, ROUNDS_MAX = EXAMINE_PATIENCE_S * 1000 / ROUND_MS };
+
+struct subject {
+    struct strbuf name;
+    struct strbuf unprobed;
+    struct strbuf answer; /* the last one */
+    int probe;            /* its tid; 0 = none */
+    int rounds;
+    double asked_at; /* time of day; 0 = no answer is due */
+    double trip, ahead;
+    bool is_direct, is_shared, is_done;
+};
+
+struct examination {
+    struct subject *subjects;
+    int count;
+    struct facts facts;
+    FILE *output;
+};
+
+static int topic_copy(FILE *output, const char *topic)
+{
+    char *report;
+    const int status = pvm_inquire((char *)topic, 0, 0, &report);
+    if (status >= 0)
+        fputs(report, output);
+    fflush(output);
+    return status;
+}
+
+/* ---- probes ---- */
+
+static void probe_spawn(struct subject *subject, const char *private_name, const char *usual_name)
+{
+    struct strbuf words = {0};
+    int tid = 0;
+    words_add(&words, PROBE_OPTION);
+    words_add(&words, private_name);
+    words_add(&words, usual_name);
+    words_add(&words, subject->name.text);
+    (void)folder_list(&words); /* a removed folder is on no host */
+    char **arguments = words_array(&words);
+    const int started = pvm_spawn(WORKER_PROGRAM, arguments, PvmTaskHost | PvmMppFront,
+                                  subject->name.text, 1, &tid);
+    const char *reason = reason_lines();
+    if (started == 1 && pvm_notify(PvmTaskExit, PROBE_GONE_TAG, 1, &tid) == 0)
+        subject->probe = tid;
+    else if (tid == PvmNoFile || !*reason)
+        text_addf(&subject->unprobed, "%s", pvm_text(started < 0 ? started : tid));
+    else
+        text_addf(&subject->unprobed, "%.*s", (int)strcspn(reason, "\n"), reason);
+    mem_free(arguments);
+    strbuf_fini(&words);
+}
+
+static int probes_ask(struct examination *examination)
+{
+    int status = 0;
+    for (int i = 0; i < examination->count && status >= 0; i++) {
+        struct subject *subject = &examination->subjects[i];
+        if (subject->is_done || subject->asked_at > 0)
+            continue;
+        subject->rounds++;
+        if (!subject->probe)
+            continue;
+        subject->asked_at = probe_time_of_day();
+        pvm_initsend(PvmDataDefault);
+        status = pvm_send(subject->probe, PROBE_TAG);
+    }
+    return status;
+}
+
+static void answer_take(struct subject *subject, struct facts *facts, int bytes)
+{
+    char identity[PROBE_IDENTITY_BYTES];
+    const double trip = probe_time_of_day() - subject->asked_at;
+    char *text = allocate((size_t)bytes + 1, 1);
+    const char *at = text;
+    if (pvm_upkstr(text) == 0 && facts_next(facts, &at)) {
+        if (subject->answer.length == 0 || trip < subject->trip) {
+            subject->trip = trip;
+            subject->ahead = facts_number(facts, "now", 0) - (subject->asked_at + trip / 2);
+        }
+        subject->is_direct = facts_number(facts, "direct", 0) > 0;
+        if (subject->answer.length == 0)
+            subject->is_shared = str_equal(facts_text(facts, "identity", ""),
+                                           probe_identity(identity));
+        text_cut(&subject->answer, 0);
+        text_addf(&subject->answer, "%s", text);
+    }
+    mem_free(text);
+}
+
+static void message_take(struct examination *examination, int message)
+{
+    int bytes, tag, source;
+    if (pvm_bufinfo(message, &bytes, &tag, &source) < 0 ||
+        (tag == PROBE_GONE_TAG && pvm_upkint(&source, 1, 1) < 0))
+        return;
+    for (int i = 0; i < examination->count; i++) {
+        struct subject *subject = &examination->subjects[i];
+        if (subject->probe != source)
+            continue;
+        if (tag == PROBE_TAG) {
+            answer_take(subject, &examination->facts, bytes);
+        } else {
+            text_addf(&subject->unprobed, "it ended too early");
+            subject->probe = 0;
+        }
+        subject->asked_at = 0;
+    }
+}
+
+static int answers_await(struct examination *examination)
+{
+    const int64_t end_ms = console_now_ms() + ROUND_MS;
+    for (int64_t left_ms; (left_ms = end_ms - console_now_ms()) > 0;) {
+        struct timeval limit = {.tv_usec = (suseconds_t)left_ms * 1000};
+        const int message = pvm_trecv(-1, -1, &limit);
+        if (message <= 0)
+            return message;
+        message_take(examination, message);
+    }
+    return 0;
+}
+
+/* ---- results ---- */
+
+/* True if the topic |paths| lists |subject|. Its record is then in |facts|. */
+static bool path_find(const struct subject *subject, const char *paths, struct facts *facts)
+{
+    while (facts_next(facts, &paths)) {
+        if (str_equal(facts_text(facts, "host", ""), subject->name.text))
+            return true;
+    }
+    return false;
+}
+
+/* |path| is NULL for plain UDP. */
+static void subject_write(const struct subject *subject, struct facts *path, FILE *output)
+{
+    struct strbuf report = {0};
+    report_text(&report, "host", subject->name.text);
+    report_text(&report, "path", path ? facts_text(path, "path", "") : "udp");
+    if (path)
+        report_text(&report, "relay", facts_text(path, "relay", ""));
+    if (subject->probe)
+        strbuf_addf(&report, "%strip %.6f\nahead %.6f\nshared %d\n", strbuf_text(&subject->answer),
+                    subject->trip, subject->ahead, subject->is_shared);
+    else
+        report_text(&report, "unprobed", strbuf_text(&subject->unprobed));
+    report_end(&report);
+    need_memory(!report.failed);
+    fputs(report.text, output);
+    fflush(output);
+    strbuf_fini(&report);
+}
+
+/* Writes the hosts that are done. Returns how many are left, or an error. */
+static int subjects_settle(struct examination *examination)
+{
+    char *paths;
+    int left = 0;
+    const int status = pvm_inquire("paths", pvm_tidtohost(pvm_mytid()), 0, &paths);
+    for (int i = 0; i < examination->count && status >= 0; i++) {
+        struct subject *subject = &examination->subjects[i];
+        if (subject->is_done)
+            continue;
+        const bool is_listed = path_find(subject, paths, &examination->facts);
+        const bool is_best = !is_listed && (subject->is_direct || !subject->probe);
+        subject->is_done = subject->asked_at <= 0 &&
+                           subject->rounds >= (is_best ? ROUNDS_MIN : ROUNDS_MAX);
+        if (subject->is_done)
+            subject_write(subject, is_listed ? &examination->facts : NULL, examination->output);
+        left += !subject->is_done;
+    }
+    return status < 0 ? status : left;
+}
+
+static int subjects_list(struct examination *examination)
+{
+    struct pvmhostinfo *hosts;
+    int count = 0;
+    const int own = pvm_tidtohost(pvm_mytid()), status = pvm_config(&count, NULL, &hosts);
+    examination->subjects = allocate((size_t)count + 1, sizeof(*examination->subjects));
+    for (int i = 0; i < count; i++) {
+        if (hosts[i].hi_tid != own)
+            text_addf(&examination->subjects[examination->count++].name, "%s", hosts[i].hi_name);
+    }
+    return status;
+}
+
+static int subjects_examine(struct examination *examination, const char *private_name,
+                            const char *usual_name)
+{
+    int status = subjects_list(examination);
+    for (int i = 0; i < examination->count; i++)
+        probe_spawn(&examination->subjects[i], private_name, usual_name);
+    for (int left = examination->count; left > 0 && status >= 0;) {
+        status = probes_ask(examination);
+        if (status >= 0)
+            status = answers_await(examination);
+        if (status >= 0)
+            status = left = subjects_settle(examination);
+    }
+    return status;
+}
+
+int examine(const char *private_name, const char *usual_name, FILE *output)
+{
+    struct examination examination = {.output = output};
+    facts_init(&examination.facts);
+    pvm_setopt(PvmRoute, PvmAllowDirect);
+    int status = topic_copy(output, "added");
+    if (status >= 0)
+        status = topic_copy(output, "versions");
+    if (status >= 0)
+        status = subjects_examine(&examination, private_name, usual_name);
+    for (int i = 0; i < examination.count; i++) {
+        strbuf_fini(&examination.subjects[i].name);
+        strbuf_fini(&examination.subjects[i].unprobed);
+        strbuf_fini(&examination.subjects[i].answer);
+    }
+    mem_free(examination.subjects);
+    facts_fini(&examination.facts);
+    return MIN_OF(status, 0);
+}

@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Runs the children of a trial, and ends them. */
+#include "console/check/trial.h"
+
+#include "base/mem.h"
+#include "base/owner.h"
+#include "base/report.h"
+#include "base/vmname.h"
+#include "console/common/console.h"
+#include "console/check/examine.h"
+#include "libpvm/private.h"
+#include "settings/settings.h"
+#include "system/descriptors.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* The original's library has no such functions. */
+#pragma weak pvmi_hostfile
+#pragma weak pvmi_start_temporary
+#pragma weak pvmi_hold
+
+enum { START_S = 40, EXAMINE_S = 40, HALT_S = 40, POLL_MS = 100, CHUNK_BYTES = 4096 };
+
+struct trial {
+    const struct trial_plan *plan;
+    char private_name[VM_NAME_BYTES], usual_name[VM_NAME_BYTES];
+    int lifeline[2]; /* only the console keeps the end for writing */
+    struct strbuf *report;
+};
+
+struct child {
+    pid_t pid;  /* 0 = none */
+    int output; /* the pipe of its report */
+};
+
+static const int ending_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+static volatile sig_atomic_t interruption;
+
+/* ---- in the children ---- */
+
+/* Each line of |text| is one problem. */
+static void problems_add(struct strbuf *report, const char *text)
+{
+    while (*text) {
+        char line[CHUNK_BYTES];
+        const size_t length = strcspn(text, "\n");
+        str_format(line, sizeof(line), "%.*s", (int)length, text);
+        text += length + (text[length] != '\0');
+        if (length == 0 || strstr(line, "\" was not added: ")) /* its own record says so */
+            continue;
+        report_text(report, "problem", line);
+        report_end(report);
+    }
+}
+
+static void problems_tell(FILE *output, const char *subject, int status, const char *reasons)
+{
+    struct strbuf report = {0};
+    char line[CHUNK_BYTES];
+    str_format(line, sizeof(line), "%s: %s", subject, pvm_text(status));
+    problems_add(&report, status < 0 ? line : "");
+    problems_add(&report, reasons);
+    fputs(strbuf_text(&report), output);
+    fflush(output);
+    strbuf_fini(&report);
+}
+
+/* Leaves out what would tie the trial to the user's machine, or start more than its hosts. */
+static int environment_set(const struct trial *trial)
+{
+    static const enum setting dropped[] = {
+        SETTING_PVMSOCK,  SETTING_PVMEPID,      SETTING_PVMHOSTFILE, SETTING_PVMDDEBUG,
+        SETTING_PVM_SIZE, SETTING_NX_DFLT_SIZE, SETTING_PVM_TASKER,  SETTING_PVM_TRACER,
+        SETTING_PVM_RM,   SETTING_PVMTASK,      SETTING_PVM_EXPORT};
+    for (size_t i = 0; i < ARRAY_LEN(dropped); i++)
+        unsetenv(setting_name(dropped[i]));
+    unsetenv(OWNER_VARIABLE);
+    return setenv("PVM_VMID", trial->private_name, 1);
+}
+
+/* Other lines have only blanks, which need not be ASCII, before their end or a * or #. */
+static bool names_hosts(const char *line)
+{
+    for (; *line && *line != '\r'; line++)
+        if (*line > ' ' && *line < 0x7f)
+            return *line != '*' && *line != '#';
+    return false;
+}
+
+/* Puts & before each line with hosts. A line may also end with CR alone. */
+static void copy_deferred(FILE *from, FILE *to)
+{
+    char *text = NULL;
+    size_t size_bytes = 0;
+    for (ssize_t length; (length = getline(&text, &size_bytes, from)) > 0;) {
+        for (ssize_t i = 0; i < length; i++) {
+            if ((i == 0 || text[i - 1] == '\r') && names_hosts(text + i))
+                putc('&', to);
+            putc(text[i], to);
+        }
+    }
+    free(text);
+}
+
+/* Appends |reasons| with the name |original| for its |copy|. */
+static void reasons_rename(struct strbuf *text, const char *reasons, const char *copy,
+                           const char *original)
+{
+    for (const char *at; (at = strstr(reasons, copy)); reasons = at + strlen(copy))
+        strbuf_addf(text, "%.*s%s", (int)(at - reasons), reasons, original);
+    strbuf_addf(text, "%s", reasons);
+}
+
+/* The master gets a copy of the file, so that it knows the options and starts no host. */
+static int start_with_options(const char *path, struct strbuf *reasons)
+{
+    const char *folder = settings_text(SETTING_PVM_TMP);
+    char copy[CHUNK_BYTES];
+    str_format(copy, sizeof(copy), "%s/pvm-check-XXXXXX", folder && *folder ? folder : "/tmp");
+    FILE *from = fopen(path, "r");
+    const int fd = from ? mkstemp(copy) : -1;
+    FILE *to = fd >= 0 ? fdopen(fd, "w") : NULL;
+    int status = PvmNoFile;
+    if (to)
+        copy_deferred(from, to);
+    if (to && fclose(to) == 0 && !ferror(from)) {
+        status = pvmi_start_temporary(1, (char *[]){copy, NULL});
+        reasons_rename(reasons, reason_lines(), copy, path);
+    } else {
+        strbuf_addf(reasons, "PVMHOSTFILE: %s: %s", from && !ferror(from) ? copy : path,
+                    strerror(errno));
+    }
+    if (fd >= 0)
+        unlink(copy);
+    if (from)
+        fclose(from);
+    return status;
+}
+
+/* The machine is temporary, and so ends by itself if even the holder is killed. */
+static void holder_main(const struct trial *trial, FILE *output)
+{
+    char byte;
+    struct strbuf of_file = {0};
+    const char *file = trial->plan->options_file;
+    int status = !pvmi_start_temporary ? PvmNotImpl
+                 : file                ? start_with_options(file, &of_file)
+                                       : pvmi_start_temporary(0, NULL);
+    if (status == 0)
+        status = pvmi_hold();
+    if (status < 0) {
+        problems_tell(output, "no virtual machine starts here", status,
+                      of_file.length > 0 ? of_file.text : reason_lines());
+    } else {
+        fputs("\n", output);
+        fflush(output);
+        while (read(trial->lifeline[0], &byte, 1) < 0 && errno == EINTR)
+            continue;
+        problems_tell(output, "", 0, strbuf_text(&of_file));
+        pvm_halt();
+    }
+    strbuf_fini(&of_file);
+}
+
+static void adder_main(const struct trial *trial, FILE *output)
+{
+    const struct trial_plan *plan = trial->plan;
+    for (int i = 0; i < plan->hostfile_count; i++) {
+        const int status = pvmi_hostfile(plan->hostfiles[i]);
+        problems_tell(output, plan->hostfiles[i], status, reason_lines());
+    }
+    const int status = plan->host_count ? pvm_addhosts(plan->hosts, plan->host_count, NULL) : 0;
+    if (status < 0)
+        problems_tell(output, "no host was tried", status, reason_lines());
+}
+
+static void examiner_main(const struct trial *trial, FILE *output)
+{
+    const int status = examine(trial->private_name, trial->usual_name, output);
+    if (status < 0)
+        problems_tell(output, "the check broke off", status, reason_lines());
+}
+
+/* ---- in the console ---- */
+
+static void interruption_note(int number)
+{
+    interruption = number;
+}
+
+/* The children keep this handler, so the signals of a terminal or of the halt do not end them. */
+static void signals_take(struct sigaction before[ARRAY_LEN(ending_signals)])
+{
+    interruption = 0;
+    for (size_t i = 0; i < ARRAY_LEN(ending_signals); i++) {
+        sigaction(ending_signals[i], NULL, &before[i]);
+        if (before[i].sa_handler != SIG_IGN)
+            signal_catch(ending_signals[i], interruption_note);
+    }
+}
+
+static void problem_of_system(const struct trial *trial)
+{
+    char line[CHUNK_BYTES];
+    str_format(line, sizeof(line), "no process can be started: %s; see `ulimit -a`",
+               strerror(errno));
+    problems_add(trial->report, line);
+}
+
+static struct child child_start(const struct trial *trial,
+                                void (*work)(const struct trial *trial, FILE *output))
+{
+    int ends[2] = {-1, -1};
+    const pid_t pid = descriptors_pipe(ends) == 0 ? fork() : -1;
+    if (pid == 0) {
+        FILE *output = fdopen(ends[1], "w");
+        close(ends[0]);
+        close(trial->lifeline[1]);
+        pvm_setopt(PvmAutoErr, 0);
+        if (output && environment_set(trial) == 0)
+            work(trial, output);
+        _exit(0);
+    }
+    if (pid < 0) {
+        problem_of_system(trial);
+        close(ends[0]);
+    }
+    close(ends[1]);
+    return (struct child){MAX_OF(pid, 0), ends[0]};
+}
+
+enum until { UNTIL_READY, UNTIL_DONE, UNTIL_GONE /* despite signals */ };
+
+/* Reads the report of |child|, which is ready when it sends an empty one. False if the wait has
+ * ended in another way. */
+static bool child_await(const struct trial *trial, struct child child, enum until until,
+                        int limit_s)
+{
+    const int64_t deadline_ms = console_now_ms() + (int64_t)limit_s * 1000;
+    char bytes[CHUNK_BYTES];
+    while (child.pid && console_now_ms() < deadline_ms && (!interruption || until == UNTIL_GONE)) {
+        if (poll(&(struct pollfd){.fd = child.output, .events = POLLIN}, 1, POLL_MS) <= 0)
+            continue;
+        const ssize_t length = read(child.output, bytes, sizeof(bytes));
+        if (length == 0)
+            return until != UNTIL_READY;
+        if (length == 1 && until == UNTIL_READY && *bytes == '\n')
+            return true;
+        if (length > 0)
+            strbuf_add(trial->report, bytes, (size_t)length);
+    }
+    return false;
+}
+
+static void child_end(struct child child)
+{
+    if (!child.pid)
+        return;
+    kill(child.pid, SIGKILL);
+    while (waitpid(child.pid, NULL, 0) < 0 && errno == EINTR)
+        continue;
+    close(child.output);
+}
+
+/* A late adder lives on meanwhile, so that the master still knows where its hosts are stuck. */
+static void hosts_try(const struct trial *trial)
+{
+    const struct child adder = child_start(trial, adder_main);
+    const bool is_late = !child_await(trial, adder, UNTIL_DONE, trial->plan->limit_s);
+    if (!interruption) {
+        const struct child examiner = child_start(trial, examiner_main);
+        (void)child_await(trial, examiner, UNTIL_DONE, EXAMINE_S);
+        child_end(examiner);
+        report_end(trial->report);
+    }
+    child_end(adder);
+    if (is_late && adder.pid)
+        problems_add(trial->report, "the time for adding ran out; `pvm check -SECONDS` gives more");
+}
+
+static void machine_run(const struct trial *trial)
+{
+    char line[CHUNK_BYTES];
+    const struct child holder = child_start(trial, holder_main);
+    if (child_await(trial, holder, UNTIL_READY, START_S))
+        hosts_try(trial);
+    close(trial->lifeline[0]);
+    close(trial->lifeline[1]);
+    str_format(line, sizeof(line),
+               "the private virtual machine has not ended; "
+               "try `PVM_VMID=%s pvm halt`",
+               trial->private_name);
+    if (holder.pid && !child_await(trial, holder, UNTIL_GONE, HALT_S))
+        problems_add(trial->report, line);
+    child_end(holder);
+}
+
+int trial_run(const struct trial_plan *plan, struct strbuf *report)
+{
+    struct trial trial = {.plan = plan, .report = report};
+    struct sigaction before[ARRAY_LEN(ending_signals)];
+    /* The process id alone may be that of a check from another computer. */
+    str_format(trial.private_name, sizeof(trial.private_name), "check-%ld-%x", (long)getpid(),
+               (unsigned)console_now_ms() & 0xffff);
+    vm_name(trial.usual_name, settings_text(SETTING_PVM_VMID), getenv);
+    if (descriptors_pipe(trial.lifeline) < 0) {
+        problem_of_system(&trial);
+        return 0;
+    }
+    fflush(NULL);
+    signals_take(before);
+    machine_run(&trial);
+    for (size_t i = 0; i < ARRAY_LEN(ending_signals); i++)
+        sigaction(ending_signals[i], &before[i], NULL);
+    return interruption;
+}

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The command check: its words, and the order of its output. console/check/trial.h does the work,
+ * and console/check/verdict.h words the lines. */
+#include "console/commands/cmds.h"
+
+#include "base/mem.h"
+#include "console/commands/syntax.h"
+#include "console/check/trial.h"
+#include "console/check/verdict.h"
+#include "settings/settings.h"
+
+#include <signal.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { LIMIT_S = 120, LIMIT_MAX_S = 86400 };
+
+struct finding {
+    const char *name;
+    bool is_open;          /* it may get more records */
+    struct strbuf records; /* without the empty lines between them */
+};
+
+struct check {
+    struct arena arena;
+    struct trial_plan plan;
+    const char **members; /* of the user's virtual machine */
+    int member_count;
+    struct finding *findings;
+    size_t count, capacity;
+    struct facts facts;
+    bool lacks_memory;
+};
+
+static char *keep(struct check *check, const char *text)
+{
+    char *copy = arena_strndup(&check->arena, text, strlen(text));
+    check->lacks_memory |= !copy;
+    return copy ? copy : "";
+}
+
+/* ---- words ---- */
+
+static bool is_hostfile(const char *word)
+{
+    struct stat status;
+    return word[strcspn(word, "/= \t")] == '/' ||
+           (stat(word, &status) == 0 && S_ISREG(status.st_mode));
+}
+
+/* Takes the first of |words|, with its options. Returns how many it took, or -1 after a message. */
+static int word_take(struct check *check, int count, char **words)
+{
+    struct trial_plan *plan = &check->plan;
+    struct strbuf host = {0};
+    int64_t seconds;
+    if (**words == '-') {
+        if (!number_option_read(*words, 1, LIMIT_MAX_S, &seconds))
+            return -1;
+        plan->limit_s = (int)seconds;
+        return 1;
+    }
+    if (is_hostfile(*words)) {
+        plan->hostfiles[plan->hostfile_count++] = *words;
+        return 1;
+    }
+    const int taken = host_words_join(&host, count, words);
+    check->lacks_memory |= host.failed;
+    plan->hosts[plan->host_count++] = keep(check, strbuf_text(&host));
+    strbuf_fini(&host);
+    return taken;
+}
+
+/* PVMHOSTFILE has the options of the named hosts, or is itself checked if nothing is named. */
+static bool plan_complete(struct check *check, int argc, char **argv)
+{
+    struct trial_plan *plan = &check->plan;
+    const char *usual = settings_text(SETTING_PVMHOSTFILE);
+    usual = usual && *usual ? keep(check, usual) : NULL;
+    if (plan->host_count > 0) {
+        plan->options_file = usual;
+    } else if (plan->hostfile_count == 0 && usual) {
+        plan->hostfiles[plan->hostfile_count++] = usual;
+    } else if (argc == 1) {
+        syntax_explain_missing(command_find(argv[0]));
+        return false;
+    }
+    return true;
+}
+
+static bool plan_read(struct check *check, int argc, char **argv)
+{
+    struct trial_plan *plan = &check->plan;
+    int taken = 0;
+    plan->limit_s = LIMIT_S;
+    plan->hostfiles = arena_calloc(&check->arena, (size_t)argc, sizeof(char *));
+    plan->hosts = arena_calloc(&check->arena, (size_t)argc, sizeof(char *));
+    check->lacks_memory = !plan->hostfiles || !plan->hosts;
+    for (int i = 1; i < argc && taken >= 0 && !check->lacks_memory; i += taken)
+        taken = word_take(check, argc - i, argv + i);
+    return taken >= 0 && !check->lacks_memory && plan_complete(check, argc, argv);
+}
+
+/* A single command then leaves that machine, so that it neither holds it nor ends with it. */
+static void members_list(struct check *check, struct console *console)
+{
+    struct pvmhostinfo *hosts;
+    int count;
+    if (console->tid <= 0 || pvm_config(&count, NULL, &hosts) < 0)
+        return;
+    check->members = arena_calloc(&check->arena, (size_t)count, sizeof(*check->members));
+    check->lacks_memory |= !check->members;
+    for (int i = 0; check->members && i < count; i++)
+        check->members[check->member_count++] = keep(check, hosts[i].hi_name);
+    if (!console->is_interactive) {
+        pvm_exit();
+        console->tid = 0;
+    }
+}
+
+/* ---- records ---- */
+
+/* Returns the finding to which the current record belongs, or NULL. */
+static struct finding *finding_for_record(struct check *check)
+{
+    const char *name = facts_text(&check->facts, "host", "");
+    const char *step = facts_text(&check->facts, "step", NULL);
+    for (size_t i = 0; !step && i < check->count; i++) {
+        if (check->findings[i].is_open && str_equal(check->findings[i].name, name))
+            return &check->findings[i];
+    }
+    if (!step)
+        return NULL;
+    void *findings = check->findings;
+    if (mem_grow(&findings, &check->capacity, check->count + 1, sizeof(*check->findings)) < 0) {
+        check->lacks_memory = true;
+        return NULL;
+    }
+    check->findings = findings;
+    check->findings[check->count] = (struct finding){.name = keep(check, name),
+                                                     .is_open = str_equal(step, "added")};
+    return &check->findings[check->count++];
+}
+
+static void findings_gather(struct check *check, const char *report)
+{
+    while (facts_next(&check->facts, &report)) {
+        struct finding *finding = finding_for_record(check);
+        for (size_t i = 0; finding && i < check->facts.count; i++) {
+            const struct report_line *line = &check->facts.lines[i];
+            strbuf_addf(&finding->records, "%s %.*s\n", line->name, (int)line->length, line->value);
+            check->lacks_memory |= finding->records.failed;
+        }
+    }
+}
+
+/* ---- output ---- */
+
+static bool is_member(const struct check *check, const char *name)
+{
+    for (int i = 0; i < check->member_count; i++) {
+        if (str_equal(check->members[i], name))
+            return true;
+    }
+    return false;
+}
+
+static const char *carry_refusal(void)
+{
+    const char *seal = settings_text(SETTING_PVM_SEAL);
+    if (!settings_is_on(SETTING_PVM_CARRY))
+        return "PVM_CARRY";
+    return seal && str_has_prefix(seal, "off") ? "PVM_SEAL" : NULL;
+}
+
+/* Returns how many hosts have passed. */
+static size_t findings_print(struct check *check)
+{
+    struct verdict verdict = {.facts = &check->facts, .carry_refusal = carry_refusal()};
+    size_t passed = 0;
+    for (size_t i = 0; i < check->count; i++)
+        verdict.name_width = MAX_OF(verdict.name_width, (int)strlen(check->findings[i].name));
+    out_list("steps");
+    for (size_t i = 0; i < check->count; i++) {
+        const char *records = strbuf_text(&check->findings[i].records);
+        verdict.is_member = is_member(check, check->findings[i].name);
+        passed += facts_next(&check->facts, &records) && verdict_print(&verdict);
+    }
+    out_list_end();
+    return passed;
+}
+
+/* Returns true if there was one. */
+static bool problems_print(struct check *check, const char *report)
+{
+    bool has_problem = false;
+    while (facts_next(&check->facts, &report)) {
+        const char *problem = facts_number(&check->facts, "dropped", 0) > 0
+                                  ? "these are too many hosts at once; check them in parts"
+                                  : facts_text(&check->facts, "problem", NULL);
+        if (problem)
+            out_say("check: %s\n", problem);
+        has_problem |= problem != NULL;
+    }
+    return has_problem;
+}
+
+static int results_print(struct check *check, const char *report)
+{
+    findings_gather(check, report);
+    const size_t passed = findings_print(check);
+    const bool has_problem = problems_print(check, report);
+    if (check->count > 0)
+        out_say("%zu of %zu host%s can join\n", passed, check->count, check->count == 1 ? "" : "s");
+    else if (!has_problem)
+        out_say("check: no host was tried; name one, or a hostfile that starts one\n");
+    return has_problem || passed == 0 || passed < check->count;
+}
+
+static int check_run(struct check *check)
+{
+    struct strbuf report = {0};
+    signals_explain_delay(isatty(STDERR_FILENO) ? "pvm: check waits for the hosts\n" : NULL);
+    const int interruption = trial_run(&check->plan, &report);
+    signals_explain_delay(NULL);
+    check->lacks_memory |= report.failed;
+    const int status = interruption ? 1 : results_print(check, strbuf_text(&report));
+    strbuf_fini(&report);
+    if (interruption)
+        raise(interruption);
+    return status;
+}
+
+int command_check(struct console *console, int argc, char **argv)
+{
+    struct check check = {0};
+    int status = 1;
+    arena_init(&check.arena);
+    facts_init(&check.facts);
+    if (plan_read(&check, argc, argv)) {
+        members_list(&check, console);
+        status = check_run(&check);
+    }
+    if (check.lacks_memory)
+        out_say("check: no memory\n");
+    for (size_t i = 0; i < check.count; i++)
+        strbuf_fini(&check.findings[i].records);
+    mem_free(check.findings);
+    facts_fini(&check.facts);
+    arena_fini(&check.arena);
+    return status || check.lacks_memory;
+}

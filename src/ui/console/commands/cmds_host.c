@@ -1,0 +1,393 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Commands about hosts: add, conf, delete, mstat. The layout of what they print is an interface
+ * (CON-7, CON-9, CON-10): scripts read it.
+ */
+#include "console/commands/cmds.h"
+
+#include "base/mem.h"
+#include "base/str.h"
+#include "console/tasks/drain.h"
+#include "console/status/reach.h"
+#include "console/commands/syntax.h"
+#include "console/common/versions.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { HOSTS_PER_ADD_MAX = 4095 };
+
+int command_conf(struct console *console, int argc, char **argv)
+{
+    struct pvmhostinfo *hosts;
+    int host_count;
+    int format_count;
+    const int result = pvm_config(&host_count, &format_count, &hosts);
+    if (result < 0) {
+        out_say("conf: %s\n", pvm_text(result));
+        return 1;
+    }
+    struct versions versions;
+    versions_ask(&versions, console);
+    const bool differ = versions.by_host.count > 0;
+    out_head("%d host%s, %d data format%s\n", host_count, host_count == 1 ? "" : "s", format_count,
+             format_count == 1 ? "" : "s");
+    out_head("%24s %8s %8s%8s %10s%s\n", "HOST", "DTID", "ARCH", "SPEED", "DSIG",
+             differ ? "  VERSION" : "");
+    out_list("hosts");
+    for (int i = 0; i < host_count; i++) {
+        out_row();
+        out_text("host", "%24s", hosts[i].hi_name);
+        out_tid("tid", " %8x", hosts[i].hi_tid);
+        out_text("arch", " %8s", hosts[i].hi_arch);
+        out_number("speed", "%8d", hosts[i].hi_speed);
+        out_number("dsig", " 0x%08x", hosts[i].hi_dsig);
+        if (differ)
+            out_text("version", "  %s", versions_of(&versions, hosts[i].hi_tid));
+        out_row_end();
+    }
+    out_list_end();
+    versions_fini(&versions);
+    return 0;
+}
+
+/* ---- add ---- */
+
+/* The host strings of one add command, with local:N written out. */
+struct host_list {
+    char **names;
+    int *results;
+    size_t count;
+    size_t capacity;
+};
+
+static int list_append(struct host_list *list, const char *name, size_t length)
+{
+    void *names = list->names;
+    if (mem_grow(&names, &list->capacity, list->count + 1, sizeof(*list->names)))
+        return -1;
+    list->names = names;
+    list->names[list->count] = mem_strndup(name, length);
+    return list->names[list->count++] ? 0 : -1;
+}
+
+static void list_fini(struct host_list *list)
+{
+    for (size_t i = 0; i < list->count; i++)
+        mem_free(list->names[i]);
+    mem_free(list->names);
+    mem_free(list->results);
+}
+
+/* How many hosts `local`, `local:N ...`, `slurm` or `slurm:N ...` asks for; 0 for any other name,
+ * -1 for a wrong N. */
+static int local_count(const char *text)
+{
+    const size_t length = strcspn(text, " \t");
+    char number[16];
+    int64_t count;
+    if ((!str_has_prefix(text, "local") && !str_has_prefix(text, "slurm")) ||
+        (text[5] != ':' && length != 5))
+        return 0;
+    if (length == 5)
+        return 1;
+    if (length - 6 >= sizeof(number))
+        return -1;
+    str_format(number, sizeof(number), "%.*s", (int)(length - 6), text + 6);
+    if (str_to_i64(number, &count) || count < 1 || count > HOSTS_PER_ADD_MAX)
+        return -1;
+    return (int)count;
+}
+
+/* One string to the list: `local:3 sp=5` becomes three times `local sp=5`, and so does slurm. */
+static int list_add_word(struct host_list *list, const char *word)
+{
+    word += strspn(word, " \t");
+    const int locals = local_count(word);
+    if (locals < 0) {
+        out_say("add: %s: the number of hosts must be 1 to %d\n", word, HOSTS_PER_ADD_MAX);
+        return -1;
+    }
+    if (locals == 0)
+        return list_append(list, word, strlen(word));
+    const char *options = word + strcspn(word, " \t");
+    char text[1024];
+    const size_t length = str_format(text, sizeof(text), "%.5s%s", word, options);
+    for (int i = 0; i < locals; i++) {
+        if (list_append(list, text, length))
+            return -1;
+    }
+    return 0;
+}
+
+int host_words_join(struct strbuf *host, int count, char **words)
+{
+    int taken = 1;
+    strbuf_addf(host, "%s", words[0]);
+    for (; taken < count && words[taken][strcspn(words[taken], "= \t")] == '='; taken++)
+        strbuf_addf(host, " %s", words[taken]);
+    return taken;
+}
+
+/* Returns how many words it took, or -1. */
+static int list_add_host(struct host_list *list, int count, char **words)
+{
+    struct strbuf host = {0};
+    const int taken = host_words_join(&host, count, words);
+    const bool failed = host.failed || list_add_word(list, strbuf_text(&host)) < 0;
+    strbuf_fini(&host);
+    return failed ? -1 : taken;
+}
+
+/* The daemon names local hosts, so show that name instead of "local". */
+static const char *name_shown(const struct host_list *list, size_t index,
+                              const struct pvmhostinfo *hosts, int host_count)
+{
+    if (local_count(list->names[index]) == 0 || list->results[index] < 0)
+        return list->names[index];
+    const char *name = host_name(hosts, host_count, list->results[index]);
+    return strcmp(name, "-") == 0 ? list->names[index] : name;
+}
+
+/* Removes the line of |reasons| about the host |name|. */
+static void reason_drop(struct strbuf *reasons, const char *name)
+{
+    char start[300];
+    str_format(start, sizeof(start), "host \"%s\"", name);
+    char *line = reasons->text ? strstr(reasons->text, start) : NULL;
+    if (!line)
+        return;
+    const size_t length = strcspn(line, "\n") + (strchr(line, '\n') != NULL);
+    memmove(line, line + length, strlen(line + length) + 1);
+    reasons->length -= length;
+}
+
+/* A host that |paths| showed as lost is a duplicate for the master, but the add has renewed its
+ * login. Gives it the result of that, and returns the number of those that are back. */
+static int lost_hosts_await(const struct console *console, struct host_list *list,
+                            const char *paths, struct strbuf *reasons)
+{
+    int count = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        char word[256], path[PATH_TEXT_BYTES];
+        str_format(word, sizeof(word), "%.*s", (int)strcspn(list->names[i], " \t"), list->names[i]);
+        char *name = strchr(word, '@') ? strrchr(word, '@') + 1 : word;
+        if (list->results[i] != PvmDupHost || !reach_is_lost(paths, name))
+            continue;
+        const int tid = reach_await(console->tid, name, path);
+        list->results[i] = tid ? tid : PvmCantStart;
+        count += tid != 0;
+        reason_drop(reasons, name);
+        if (!tid)
+            strbuf_addf(reasons, "host \"%s\": it is not back yet (%s); make `ssh %s` work without "
+                                 "a prompt, and add it again\n", name, path, name);
+    }
+    return count;
+}
+
+static void added_print(const struct host_list *list, int added, const char *reasons)
+{
+    struct pvmhostinfo *hosts = NULL;
+    int host_count = 0;
+    if (pvm_config(&host_count, NULL, &hosts) < 0)
+        host_count = 0;
+    out_number("successful", "%d successful\n", added);
+    out_head("%24s %8s\n", "HOST", "DTID");
+    out_list("hosts");
+    for (size_t i = 0; i < list->count; i++) {
+        out_row();
+        out_text("host", "%24s ", name_shown(list, i, hosts, host_count));
+        if (list->results[i] < 0)
+            out_text("error", "%s", pvm_text(list->results[i]));
+        else
+            out_tid("tid", "%8x", list->results[i]);
+        out_row_end();
+    }
+    out_list_end();
+    if (*reasons)
+        out_say("%s", reasons);
+}
+
+/* Names the first host that was not found or did not start. */
+static void check_suggest(const struct host_list *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        const char *name = list->names[i];
+        const bool is_unreached = list->results[i] == PvmNoHost || list->results[i] == PvmCantStart;
+        if (is_unreached && local_count(name) == 0 && !strstr(name, " so=")) {
+            out_explain("`pvm check %s` shows which steps work", name);
+            return;
+        }
+    }
+}
+
+int command_add(struct console *console, int argc, char **argv)
+{
+    struct host_list list = {0};
+    int status = 1;
+    int taken = 0;
+    for (int i = 1; i < argc && taken >= 0; i += taken)
+        taken = list_add_host(&list, argc - i, argv + i);
+    if (taken >= 0)
+        list.results = mem_calloc(list.count, sizeof(*list.results));
+    if (list.results) {
+        const int report = pvm_setopt(PvmAutoErr, 0); /* the reasons follow the table */
+        char *paths = reach_paths(console->tid);
+        struct strbuf reasons = {0};
+        int added = pvm_addhosts(list.names, (int)list.count, list.results);
+        pvm_setopt(PvmAutoErr, report);
+        if (added < 0) {
+            out_say("add: %s\n%s", pvm_text(added), reason_lines());
+        } else {
+            strbuf_addf(&reasons, "%s", reason_lines());
+            added += lost_hosts_await(console, &list, paths, &reasons);
+            added_print(&list, added, strbuf_text(&reasons));
+            check_suggest(&list);
+            status = (size_t)added != list.count;
+        }
+        notice_hosts_known(console);
+        strbuf_fini(&reasons);
+        mem_free(paths);
+    }
+    list_fini(&list);
+    return status;
+}
+
+/* ---- delete, mstat ---- */
+
+static void host_status(const char *name, int result, const char *good)
+{
+    out_row();
+    out_text("host", "%24s  ", name);
+    out_text(result < 0 ? "error" : "state", "%s", result < 0 ? pvm_text(result) : good);
+    out_row_end();
+    if (result == PvmNoHost)
+        explain_no_host(name);
+}
+
+/* The first of |names| that is the host of this console; |count| if none is. */
+static int own_host_find(const struct console *console, char **names, int count)
+{
+    struct pvmhostinfo *hosts;
+    int host_count, i = 0;
+    if (pvm_config(&host_count, NULL, &hosts) < 0)
+        return count;
+    const char *own = host_name(hosts, host_count, pvm_tidtohost(console->tid));
+    while (i < count && !str_equal(names[i], own))
+        i++;
+    return i;
+}
+
+/* Returns 0 or an error. On success the daemon sends SIGTERM and disconnects, pvm_delhosts(3). */
+static int own_host_delete(struct console *console, char *name)
+{
+    int result = 0;
+    const int report = pvm_setopt(PvmAutoErr, 0);
+    signals_expect_end(true);
+    const int deleted = pvm_delhosts(&name, 1, &result);
+    pvm_setopt(PvmAutoErr, report);
+    console->leaving = deleted == 1 || (deleted == PvmSysErr && signal_pending());
+    if (console->leaving)
+        return 0;
+    signals_expect_end(false);
+    return deleted < 0 ? deleted : result;
+}
+
+static int other_hosts_delete(char **names, int count, int *results)
+{
+    signals_explain_delay("pvm: delete waits until the tasks there have stopped, which takes about "
+                          "PVM_DEAD_AFTER if a daemon hangs; killing that pvmd shortens it\n");
+    const int deleted = pvm_delhosts(names, count, results);
+    signals_explain_delay(NULL);
+    return deleted;
+}
+
+/* As pvm_delhosts(), but our own host goes last: no result comes back after that. */
+static int hosts_delete(struct console *console, char **names, int count, int *results)
+{
+    const int own = own_host_find(console, names, count);
+    if (own == count)
+        return other_hosts_delete(names, count, results);
+    int deleted = 0;
+    for (int i = 0; i < count; i++) {
+        results[i] = PvmDupHost;
+        const int one =
+            str_equal(names[i], names[own]) ? 0 : other_hosts_delete(names + i, 1, results + i);
+        if (one < 0)
+            return one;
+        deleted += one;
+    }
+    results[own] = own_host_delete(console, names[own]);
+    return deleted + (results[own] == 0);
+}
+
+static void deletion_explain(const char *name, int result)
+{
+    if (result == PvmBadParam && str_equal(name, "."))
+        out_explain("delete does not take \".\"; write the name that `conf` shows");
+    else if (result == PvmBadParam)
+        out_explain("%s is the last host; `halt` ends the virtual machine", name);
+}
+
+static int delete_now(struct console *console, int argc, char **argv)
+{
+    int *results = mem_calloc((size_t)argc, sizeof(*results));
+    if (!results) {
+        out_say("delete: no memory\n");
+        return 1;
+    }
+    const int deleted = hosts_delete(console, argv + 1, argc - 1, results);
+    if (deleted < 0) {
+        out_say("delete: %s\n", pvm_text(deleted));
+    } else {
+        out_number("successful", "%d successful\n", deleted);
+        out_head("%24s  STATUS\n", "HOST");
+        out_list("hosts");
+        for (int i = 1; i < argc; i++) {
+            host_status(argv[i], results[i - 1], "deleted");
+            deletion_explain(argv[i], results[i - 1]);
+            if (results[i - 1] >= 0)
+                notice_host_deleted(console, argv[i]);
+        }
+        out_list_end();
+    }
+    if (console->leaving)
+        out_explain("this console ends with its host; the other hosts go on");
+    mem_free(results);
+    return deleted != argc - 1;
+}
+
+int command_delete(struct console *console, int argc, char **argv)
+{
+    int count = 1;
+    for (int i = 1; i < argc; i++) { /* by swaps, because the words may be owned */
+        char *word = argv[i];
+        if (str_equal(word, "--drain"))
+            continue;
+        argv[i] = argv[count];
+        argv[count++] = word;
+    }
+    if (count == argc)
+        return delete_now(console, argc, argv);
+    if (count == 1)
+        syntax_explain_missing(command_find(argv[0]));
+    struct pvmjobs_drain *drain = count > 1 ? drain_hosts(console, argv + 1, count - 1) : NULL;
+    const int status = drain ? delete_now(console, count, argv) : 1;
+    if (!console->leaving) /* else its daemon is gone */
+        pvmjobs_drain_close(drain);
+    return status;
+}
+
+int command_mstat(struct console *console, int argc, char **argv)
+{
+    int status = 0;
+    out_list("hosts");
+    for (int i = 1; i < argc; i++) {
+        const int result = pvm_mstat(argv[i]);
+        host_status(argv[i], result, "ok");
+        if (result < 0)
+            status = 1;
+    }
+    out_list_end();
+    return status;
+}

@@ -1,0 +1,555 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Commands that query the daemons (core/inquiry.h): status, why, stack, log, nodes and ps -e. */
+#include "console/commands/cmds.h"
+#include "console/common/inquire.h"
+#include "console/common/lastlog.h"
+#include "console/common/facts.h"
+
+#include "base/mem.h"
+#include "base/str.h"
+#include "console/status/overview.h"
+#include "console/status/reach.h"
+#include "console/common/versions.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The original's library has no such function, and this console works with it too. */
+#pragma weak pvm_inquire
+
+/* ---- status ---- */
+
+enum {
+    STATUS_HOSTS_MAX = 16, /* rows, to fit one screen */
+    STATUS_PROGRAMS_MAX = 8,
+    STATUS_FAILURES_MAX = 4,
+    STATUS_ASKS_S = 2, /* for so long it asks waiting tasks */
+    WHY_ASKS_S = 20,
+    HOLDERS_TEXT_BYTES = 160
+};
+
+/* Tables have task ids without the t. */
+static const char *bare_tid(struct facts *facts, const char *name)
+{
+    const char *tid = facts_text(facts, name, "-");
+    return tid + (*tid == 't');
+}
+
+/* The widths of the columns UP and VERSION, which depend on those that follow. */
+struct widths {
+    int up, version;
+};
+
+/* The hosts of |paths| that have not answered. */
+static void absent_show(const char *paths, const char *report, struct widths widths)
+{
+    struct facts facts;
+    char path[PATH_TEXT_BYTES];
+    facts_init(&facts);
+    out_list("paths");
+    while (facts_next(&facts, &paths)) {
+        const char *name = facts_text(&facts, "host", "-");
+        path_describe(&facts, path);
+        if (out_is_json())
+            facts_out(&facts);
+        else if (!reach_lists(report, name))
+            out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %-*s%-*s%s\n", name, "-", "-", "-", "-",
+                     "-", "-", "-", widths.up, "-", widths.version, widths.version ? "-" : "",
+                     path);
+    }
+    out_list_end();
+    facts_fini(&facts);
+}
+
+/* |paths| may be NULL. */
+static void hosts_show(const char *report, const char *paths, int own_host)
+{
+    struct facts facts;
+    char up[DURATION_BYTES], path[PATH_TEXT_BYTES] = "";
+    int rows = 0;
+    facts_init(&facts);
+    struct versions versions;
+    versions_read(&versions, report);
+    const bool has_versions = versions.by_host.count > 0;
+    const struct widths widths = {has_versions || paths ? 13 : 0, has_versions && paths ? 16 : 0};
+    out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %-*s%-*s%s\n", "HOST", "DTID", "ROLE", "LOAD",
+             "CPUS", "TASKS", "ENDED", "QUEUED", widths.up, "UP", widths.version,
+             has_versions ? "VERSION" : "", paths ? "PATH" : "");
+    out_list("hosts");
+    for (const char *at = report; facts_next(&facts, &at);) {
+        const int tid = (int)strtol(bare_tid(&facts, "tid"), NULL, 16);
+        if (paths && tid != own_host)
+            reach_path_of(paths, facts_text(&facts, "host", ""), path);
+        else if (paths)
+            str_copy(path, sizeof(path), "-");
+        if (out_is_json())
+            facts_out(&facts);
+        else if (rows++ < STATUS_HOSTS_MAX)
+            out_head("%24s %8s %7s %6.2f %4.0f %6.0f %7.0f %7.0fK  %-*s%-*s%s\n",
+                     facts_text(&facts, "host", "-"), bare_tid(&facts, "tid"),
+                     facts_text(&facts, "role", "-"), facts_number(&facts, "load", 0),
+                     facts_number(&facts, "cpus", 0), facts_number(&facts, "tasks", 0),
+                     facts_number(&facts, "ended", 0),
+                     facts_number(&facts, "queued_bytes", 0) / 1024, widths.up,
+                     duration_text(facts_number(&facts, "up", 0), up), widths.version,
+                     has_versions ? versions_of(&versions, tid) : "", path);
+    }
+    versions_fini(&versions);
+    out_list_end();
+    if (paths)
+        absent_show(paths, report, widths);
+    if (rows > STATUS_HOSTS_MAX)
+        out_head("%24s and %d more hosts: conf lists them\n", "", rows - STATUS_HOSTS_MAX);
+    facts_fini(&facts);
+}
+
+static void jobs_show(const char *report)
+{
+    struct facts facts;
+    char left[DURATION_BYTES];
+    facts_init(&facts);
+    while (facts_next(&facts, &report)) {
+        const char *job = facts_text(&facts, "job", NULL);
+        const double left_s = facts_number(&facts, "time_left", -1);
+        if (job && left_s >= 0)
+            out_head(TIME_LEFT_FORMAT, duration_text(left_s, left), job);
+    }
+    facts_fini(&facts);
+}
+
+/* Returns false unless the first host of |report| says that the machine is temporary. */
+static bool holders_describe(const char *report, char *text, size_t size_bytes)
+{
+    struct facts facts;
+    facts_init(&facts);
+    const bool is_temporary =
+        report && facts_next(&facts, &report) && facts_number(&facts, "holders", -1) >= 0;
+    if (is_temporary) {
+        const double tasks = facts_number(&facts, "holders", 0);
+        const double away = facts_number(&facts, "holders_away", 0);
+        size_t used = str_format(text, size_bytes, "this console");
+        if (tasks > 1)
+            used += str_format(text + used, size_bytes - used, ", %.0f other task%s", tasks - 1,
+                               tasks > 2 ? "s" : "");
+        if (away > 0)
+            used += str_format(text + used, size_bytes - used, ", %.0f unreachable host%s", away,
+                               away > 1 ? "s" : "");
+        if (facts_number(&facts, "holds_jobs", 0) > 0)
+            str_format(text + used, size_bytes - used, ", Python jobs until pvm.forget()");
+    }
+    facts_fini(&facts);
+    return is_temporary;
+}
+
+static void holders_show(const char *report)
+{
+    char holders[HOLDERS_TEXT_BYTES];
+    if (holders_describe(report, holders, sizeof(holders)))
+        out_head("Temporary: halts when its holders have gone: %s\n", holders);
+}
+
+void temporary_explain(const struct console *console)
+{
+    char topic[] = "host", holders[HOLDERS_TEXT_BYTES], *report = NULL;
+    const int errors = pvm_setopt(PvmAutoErr, 0);
+    const int status =
+        pvm_inquire ? pvm_inquire(topic, pvm_tidtohost(console->tid), 0, &report) : PvmNotImpl;
+    pvm_setopt(PvmAutoErr, errors);
+    if (status >= 0 && holders_describe(report, holders, sizeof(holders)))
+        out_explain("this virtual machine is temporary, and halts when its holders have gone: %s",
+                    holders);
+}
+
+static int names_compare(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static void program_print(const char *name, int task_count, int row)
+{
+    if (row > STATUS_PROGRAMS_MAX && !out_is_json())
+        return;
+    out_row();
+    out_text("name", row == 1 ? "Tasks: %s" : "       %s", *name ? name : "(not spawned)");
+    out_number("tasks", "  x %d", task_count);
+    out_row_end();
+}
+
+/* How many tasks there are of each program, in the order of their names. */
+static void programs_show(const struct map *tasks)
+{
+    int name_count = 0;
+    int rows = 0;
+    const char **names = mem_calloc(tasks->count + 1, sizeof(*names));
+    if (!names)
+        return;
+    for (size_t i = 0; i < tasks->count; i++) {
+        const struct overview_task *task = tasks->entries[i].value;
+        if (task->spawned_as)
+            names[name_count++] = task->spawned_as;
+    }
+    qsort(names, (size_t)name_count, sizeof(*names), names_compare);
+    out_list("programs");
+    for (int i = 0, first = 0; i < name_count; i++) {
+        if (i + 1 < name_count && strcmp(names[i], names[i + 1]) == 0)
+            continue;
+        program_print(names[first], i + 1 - first, ++rows);
+        first = i + 1;
+    }
+    out_list_end();
+    if (rows > STATUS_PROGRAMS_MAX)
+        out_head("       and %d more programs: ps -a lists the tasks\n",
+                 rows - STATUS_PROGRAMS_MAX);
+    mem_free(names);
+}
+
+static void failures_show(const char *report)
+{
+    struct facts facts;
+    char ago[DURATION_BYTES];
+    int rows = 0;
+    facts_init(&facts);
+    out_list("failures");
+    while (facts_next(&facts, &report)) {
+        const char *how = failure_words(&facts);
+        if (!how || (++rows > STATUS_FAILURES_MAX && !out_is_json()))
+            continue;
+        if (out_is_json())
+            facts_out(&facts);
+        else
+            out_head("%s%s \"%s\" on %s: %s, %s ago\n", rows == 1 ? "Failed: " : "        ",
+                     facts_text(&facts, "task", "-"), facts_text(&facts, "name", ""),
+                     facts_text(&facts, "host", "-"), how,
+                     duration_text(facts_number(&facts, "ago", 0), ago));
+    }
+    out_list_end();
+    facts_fini(&facts);
+}
+
+int command_status(struct console *console, int argc, char **argv)
+{
+    (void)argc;
+    struct overview overview;
+    const int own_host = pvm_tidtohost(console->tid);
+    char *paths = reach_paths(own_host);
+    /* Programs take a host without a row for removed. One whose ssh is lost gets a row anyway. */
+    char *report = overview_hosts(argv[0], out_is_json() && !paths);
+    if (report)
+        hosts_show(report, paths, own_host);
+    mem_free(paths);
+    if (!report)
+        return 1;
+    jobs_show(report);
+    holders_show(report);
+    reach_explain_pairs(report);
+    const int status = overview_take(&overview, console, report, STATUS_ASKS_S);
+    if (status == 0) {
+        programs_show(&overview.tasks);
+        failures_show(strbuf_text(&overview.ended));
+        overview_show(&overview);
+    }
+    overview_fini(&overview);
+    mem_free(report);
+    return status;
+}
+
+/* ---- tasks that ended ---- */
+
+int ended_print(int where)
+{
+    struct facts facts;
+    char ago[DURATION_BYTES];
+    const char *report = inquire("ps", "ended", where, 0, "");
+    if (!report)
+        return 1;
+    facts_init(&facts);
+    out_head("%24s %8s %10s %12s %9s %9s %9s COMMAND\n", "HOST", "TID", "HOW", "AGO", "USER s",
+             "SYSTEM s", "KIB");
+    bool lacks_memory = false;
+    out_list("ended");
+    while (facts_next(&facts, &report)) {
+        lacks_memory |= facts_number(&facts, "memory_kib", 0) < 1;
+        if (out_is_json())
+            facts_out(&facts);
+        else
+            out_head("%24s %8s %10s %12s %9.2f %9.2f %9.0f %s\n", facts_text(&facts, "host", "-"),
+                     bare_tid(&facts, "task"), facts_text(&facts, "how", "-"),
+                     duration_text(facts_number(&facts, "ago", 0), ago),
+                     facts_number(&facts, "user", 0), facts_number(&facts, "system", 0),
+                     facts_number(&facts, "memory_kib", 0), facts_text(&facts, "name", "-"));
+    }
+    out_list_end();
+    if (lacks_memory && !out_is_json())
+        out_explain("0 KIB means unknown: the task used no more than its daemon once did");
+    facts_fini(&facts);
+    return 0;
+}
+
+/* ---- why ---- */
+
+enum { GROUP_BYTES = 4097 }; /* the longest name of a group */
+
+/* The first of the |missing| members that waits for one task or in another call of a group, or
+ * 0. */
+static int first_blocked(const char *missing, const char *call)
+{
+    struct facts facts;
+    int tid;
+    facts_init(&facts);
+    while ((tid = facts_next_tid(&missing))) {
+        const char *report = inquire_quietly("wait", tid);
+        if (!facts_next(&facts, &report) || !str_equal(facts_text(&facts, "state", ""), "waits")) {
+            tid = 0; /* each question to a task that runs takes half a second */
+            break;
+        }
+        if (facts_tid(&facts, "from") || !str_equal(facts_text(&facts, "call", call), call))
+            break;
+    }
+    facts_fini(&facts);
+    return tid;
+}
+
+/* Prints the members of |group| that have not reached |call|. If it needs all of them, returns the
+ * only one, or one that is blocked itself. Else returns 0. */
+static int missing_print(const char *command, const char *group, const char *call)
+{
+    struct facts facts;
+    int alone = 0;
+    const char *report = inquire(command, "gates", 0, 0, "");
+    facts_init(&facts);
+    while (report && facts_next(&facts, &report)) {
+        if (strcmp(facts_text(&facts, "group", ""), group) != 0 ||
+            strcmp(facts_text(&facts, "call", ""), call) != 0)
+            continue;
+        const char *missing = facts_text(&facts, "missing", "");
+        const double count = facts_number(&facts, "count", 0);
+        const double came = facts_number(&facts, "came", 0);
+        const double members = facts_number(&facts, "members", 0);
+        if (out_is_json())
+            facts_out(&facts);
+        out_head("    %.0f of %.0f have come%s%s", came, count, *missing ? ", not yet " : "",
+                 missing);
+        if (count > members)
+            out_head("; %.0f more must join", count - members);
+        out_head("\n");
+        if (members == count)
+            alone = came + 1 == count ? tid_parse(missing) : first_blocked(missing, call);
+        break; /* that may have replaced the report */
+    }
+    facts_fini(&facts);
+    return MAX_OF(alone, 0);
+}
+
+static void unread_print(struct facts *facts)
+{
+    const double count = facts_number(facts, "unread", 0);
+    if (count > 0)
+        out_head("; %s wait%s unread", facts_text(facts, "unread_kinds", ""), count > 1 ? "" : "s");
+}
+
+/* Prints the state of |tid|. Returns the one task that it waits for without a time limit, 0 if
+ * there is no such task, or -1 if the inquiry failed. */
+static int wait_print(const char *command, int tid)
+{
+    struct facts facts;
+    char text[512];
+    char since[DURATION_BYTES];
+    char shown[16];
+    int from = 0;
+    char group[GROUP_BYTES] = "", call[32] = "";
+    str_format(shown, sizeof(shown), "t%x", (unsigned)tid);
+    const char *report = inquire(command, "wait", tid, 0, shown);
+    if (!report)
+        return -1;
+    facts_init(&facts);
+    for (int rows = 1; facts_next(&facts, &report); rows++) {
+        const char *sender = facts_text(&facts, "from", NULL);
+        const double seconds = facts_number(&facts, "for", -1);
+        const double left = facts_number(&facts, "left", -1);
+        from = sender && rows == 1 && left < 0 ? tid_parse(sender) : 0;
+        str_copy(group, sizeof(group), facts_text(&facts, "group", ""));
+        str_copy(call, sizeof(call), facts_text(&facts, "call", ""));
+        if (out_is_json()) {
+            facts_out(&facts);
+            continue;
+        }
+        state_describe(&facts, text, sizeof(text));
+        out_head("%s \"%s\" on %s %s", facts_text(&facts, "task", shown),
+                 facts_text(&facts, "name", ""), facts_text(&facts, "host", "-"), text);
+        if (seconds >= 0)
+            out_head(", for %s", duration_text(seconds, since));
+        if (left >= 0)
+            out_head(" and %s more at most", duration_text(left, since));
+        unread_print(&facts);
+        out_head("\n");
+    }
+    facts_fini(&facts);
+    return *group ? missing_print(command, group, call) : from;
+}
+
+enum { CHAIN_MAX = 32 };
+
+/* Follows the chain of waiting tasks until it ends or forms a cycle, which is a deadlock. Each task
+ * is asked separately, so a message may arrive between two answers. */
+static int chain_print(const char *command, int tid)
+{
+    int chain[CHAIN_MAX];
+    int count = 0;
+    while (tid > 0 && count < CHAIN_MAX) {
+        for (int i = 0; i < count; i++) {
+            if (chain[i] == tid) {
+                out_say("These wait for each other: none of them can go on.\n");
+                return 0;
+            }
+        }
+        chain[count++] = tid;
+        tid = wait_print(command, tid);
+        if (tid < 0 && count == 1)
+            return 1;
+    }
+    return 0;
+}
+
+static int machine_explain(const struct console *console, const char *command)
+{
+    struct overview overview;
+    char *hosts = overview_hosts(command, false);
+    if (!hosts)
+        return 1;
+    reach_explain_pairs(hosts);
+    const int status = overview_take(&overview, console, hosts, WHY_ASKS_S);
+    if (status == 0)
+        overview_explain(&overview);
+    overview_fini(&overview);
+    mem_free(hosts);
+    return status;
+}
+
+int command_why(struct console *console, int argc, char **argv)
+{
+    int status = 0;
+    if (argc == 1)
+        return machine_explain(console, argv[0]);
+    reach_explain();
+    out_list("tasks");
+    for (int i = 1; i < argc; i++) {
+        const int tid = tid_read(argv[i]);
+        status |= tid < 0 || chain_print(argv[0], tid);
+    }
+    out_list_end();
+    return status;
+}
+
+/* ---- stack, log ---- */
+
+static void text_out(const char *name, const char *shown, const char *text)
+{
+    out_row();
+    out_text(name, "", shown);
+    out_text("text", "%s", text);
+    if (out_is_json())
+        out_row_end();
+}
+
+int command_stack(struct console *console, int argc, char **argv)
+{
+    int status = 0;
+    (void)console;
+    out_list("tasks");
+    for (int i = 1; i < argc; i++) {
+        const int tid = tid_read(argv[i]);
+        const char *text = tid < 0 ? NULL : inquire(argv[0], "stack", tid, 0, argv[i]);
+        if (text)
+            text_out("task", argv[i], text);
+        status |= !text;
+    }
+    out_list_end();
+    return status;
+}
+
+static int host_tid_of(const struct console *console, const char *name)
+{
+    struct pvmhostinfo *hosts;
+    int count;
+    if (strcmp(name, ".") == 0)
+        return pvm_tidtohost(console->tid);
+    if (pvm_config(&count, NULL, &hosts) < 0)
+        return -1;
+    for (int i = 0; i < count; i++)
+        if (strcmp(hosts[i].hi_name, name) == 0)
+            return hosts[i].hi_tid;
+    return -1;
+}
+
+enum { LOG_LINES = 20 };
+
+/* Without a daemon there is one log, whichever hosts were named. */
+static int last_log_out(uint64_t lines)
+{
+    const char *text = lastlog_text(lines);
+    out_list("hosts");
+    if (text)
+        text_out("host", ".", text);
+    out_list_end();
+    return !text;
+}
+
+int command_log(struct console *console, int argc, char **argv)
+{
+    static char here[] = ".";
+    char *standard[] = {here, NULL};
+    int64_t lines = LOG_LINES;
+    int status = 0;
+    char **names = argv + 1;
+    if (argc > 1 && argv[1][0] == '-') {
+        if (!number_option_read(argv[1], 0, INT32_MAX, &lines))
+            return 1;
+        names++;
+    }
+    if (console->tid <= 0)
+        return last_log_out((uint64_t)lines);
+    out_list("hosts");
+    for (char **name = *names ? names : standard; *name; name++) {
+        const int tid = host_tid_of(console, *name);
+        const char *text = tid < 0 ? NULL : inquire(argv[0], "log", tid, (int)lines, *name);
+        if (tid < 0)
+            explain_no_host(*name);
+        if (text)
+            text_out("host", *name, text);
+        status |= !text;
+    }
+    out_list_end();
+    return status;
+}
+
+/* ---- nodes ---- */
+
+int command_nodes(struct console *console, int argc, char **argv)
+{
+    struct facts facts;
+    int rows = 0;
+    (void)console;
+    (void)argc;
+    const char *report = inquire(argv[0], "nodes", 0, 0, "");
+    if (!report)
+        return 1;
+    facts_init(&facts);
+    out_list("nodes");
+    while (facts_next(&facts, &report)) {
+        if (out_is_json()) {
+            facts_out(&facts);
+            continue;
+        }
+        if (rows++ == 0)
+            out_head("%24s %5s %5s  %-16s %s\n", "HOST", "NODE", "STATE", "NAME", "TASKS");
+        out_head("%24s %5.0f %5s  %-16s %s\n", facts_text(&facts, "host", "-"),
+                 facts_number(&facts, "node", 0), facts_text(&facts, "state", "-"),
+                 facts_text(&facts, "name", "-"), facts_text(&facts, "tasks", ""));
+    }
+    out_list_end();
+    if (!rows)
+        out_head("no compute nodes are held\n");
+    facts_fini(&facts);
+    return 0;
+}

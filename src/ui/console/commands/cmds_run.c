@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The commands run and web, which programs of their own carry out (src/batch/run, src/ui/web). */
+#include "console/commands/cmds.h"
+
+#include "base/mem.h"
+#include "system/self.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Looks beside this program, and then in PATH. Some systems know the path of a program only from
+ * its first word. */
+static void exec_helper(char **words, bool needs_own_path)
+{
+    char self[4096] = "", path[4096];
+    self_program(self, sizeof(self));
+    const char *slash = strrchr(self, '/');
+    char *name = words[0];
+    if (slash) {
+        str_format(path, sizeof(path), "%.*s/%s", (int)(slash - self), self, name);
+        words[0] = needs_own_path ? path : name;
+        execv(path, words);
+    }
+    words[0] = name;
+    execvp(name, words);
+}
+
+static void run_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
+{
+    char **words = mem_calloc((size_t)(2 * daemon_argc + argc + 1), sizeof(*words));
+    if (words) {
+        char **next = words;
+        *next++ = "pvm-run";
+        for (int i = 0; i < daemon_argc; i++) {
+            *next++ = "--daemon-option";
+            *next++ = daemon_argv[i];
+        }
+        memcpy(next, argv + 1, (size_t)(argc - 1) * sizeof(*words));
+        exec_helper(words, false);
+    }
+    out_explain("pvm-run cannot be started: %s; install it beside pvm", strerror(errno));
+    mem_free(words);
+}
+
+static void web_exec(int argc, char **argv)
+{
+    char **words = mem_calloc((size_t)argc + 1, sizeof(*words));
+    if (words) {
+        memcpy(words, argv, (size_t)argc * sizeof(*words));
+        words[0] = "pvmweb";
+        exec_helper(words, true);
+    }
+    out_explain("pvmweb cannot be started: %s; it is built only with libmicrohttpd, so install "
+                "that (Debian: libmicrohttpd-dev) and build PVM again", strerror(errno));
+    mem_free(words);
+}
+
+bool command_is_helper(const struct command *command)
+{
+    return command->function == command_run || command->function == command_web;
+}
+
+void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
+{
+    if (command_find(argv[0])->function == command_web)
+        web_exec(argc, argv);
+    else
+        run_exec(daemon_argc, daemon_argv, argc, argv);
+}
+
+int helper_run(const struct console *console, int argc, char **argv)
+{
+    struct sigaction before;
+    int status = 0;
+    const pid_t pid = fork();
+    if (pid == 0) {
+        if (console->is_interactive && !console->terminal)
+            close(STDIN_FILENO); /* the rest of a script is no list of inputs */
+        helper_exec(0, NULL, argc, argv);
+        _exit(1);
+    }
+    if (pid < 0)
+        out_explain("%s cannot be started: %s; see `ulimit -u`", argv[0], strerror(errno));
+    sigaction(SIGINT, &(struct sigaction){.sa_handler = SIG_IGN}, &before);
+    while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
+        if (signal_pending())
+            kill(pid, signal_pending());
+    sigaction(SIGINT, &before, NULL);
+    if (pid < 0)
+        return 1;
+    return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
+int command_run(struct console *console, int argc, char **argv)
+{
+    return helper_run(console, argc, argv) != 0;
+}
+
+int command_web(struct console *console, int argc, char **argv)
+{
+    return helper_run(console, argc, argv) != 0;
+}

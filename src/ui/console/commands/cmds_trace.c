@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The command trace: sets the event mask, buffer size and level of detail for tasks spawned here
+ * (CON-22). The library stores all three and passes them to children. */
+#include "console/commands/cmds.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/str.h"
+#include "console/tasks/record.h"
+
+#include <pvmtev.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Names by number; part of the library's binary interface, though no header declares it. */
+extern struct Pvmtevinfo pvmtevinfo[];
+
+enum { EVENTS = TEV_MAX + 1, COLUMNS = 4 };
+
+/* The default mask: the events that outline a program, which XPVM draws. */
+static const int usual[] = {
+    TEV_BARRIER,  TEV_BCAST, TEV_JOINGROUP, TEV_LVGROUP, TEV_MYTID,      TEV_PARENT,
+    TEV_SIBLINGS, TEV_SPAWN, TEV_SENDSIG,   TEV_KILL,    TEV_EXIT,       TEV_MCAST,
+    TEV_SEND,     TEV_RECV,  TEV_RECVF,     TEV_NRECV,   TEV_PSEND,      TEV_PRECV,
+    TEV_TRECV,    TEV_PROBE, TEV_ADDMHF,    TEV_DELMHF,  TEV_MHF_INVOKE, TEV_USER_DEFINED,
+};
+
+const char *event_name(int index)
+{
+    return index < EVENTS ? pvmtevinfo[index].name : NULL;
+}
+
+static void mask_change(int event, bool is_on)
+{
+    Pvmtmask mask;
+    pvm_gettmask(PvmTaskChild, mask);
+    if (is_on)
+        TEV_MASK_SET(mask, event);
+    else
+        TEV_MASK_UNSET(mask, event);
+    pvm_settmask(PvmTaskChild, mask);
+}
+
+void trace_usual(void)
+{
+    Pvmtmask mask;
+    TEV_MASK_INIT(mask);
+    pvm_settmask(PvmTaskChild, mask);
+    for (size_t i = 0; i < ARRAY_LEN(usual); i++)
+        mask_change(usual[i], true);
+}
+
+/* ---- showing ---- */
+
+/* These are made by daemons and tools, whatever the mask says. */
+static bool is_hidden(int event)
+{
+    return event == TEV_NEWTASK || event == TEV_ENDTASK || event == TEV_SPNTASK ||
+           event == TEV_TIMING || event == TEV_PROFILING;
+}
+
+static int names_compare(const void *a, const void *b)
+{
+    return strcmp(pvmtevinfo[*(const int *)a].name, pvmtevinfo[*(const int *)b].name);
+}
+
+/* Alphabetically down the columns. */
+static void mask_print(void)
+{
+    int events[EVENTS];
+    int count = 0;
+    Pvmtmask mask;
+    pvm_gettmask(PvmTaskChild, mask);
+    for (int i = 0; i < EVENTS; i++)
+        if (!is_hidden(i))
+            events[count++] = i;
+    qsort(events, (size_t)count, sizeof(events[0]), names_compare);
+    const int rows = (count + COLUMNS - 1) / COLUMNS;
+    for (int i = 0; i < rows * COLUMNS; i++) {
+        const int at = i % COLUMNS * rows + i / COLUMNS;
+        const char *end = i % COLUMNS == COLUMNS - 1 ? "\n" : " ";
+        if (at < count)
+            out_head(" %c %-15s%s", TEV_MASK_CHECK(mask, events[at]) ? '*' : ' ',
+                     pvmtevinfo[events[at]].name, end);
+        else
+            out_head("%s", end);
+    }
+    out_list("events");
+    for (int i = 0; i < count && out_is_json(); i++)
+        if (TEV_MASK_CHECK(mask, events[i]))
+            out_text(NULL, "", pvmtevinfo[events[i]].name);
+    out_list_end();
+}
+
+/* ---- arguments ---- */
+
+static const struct {
+    const char *name;
+    int value;
+} details[] = {{"full", PvmTraceFull}, {"time", PvmTraceTime}, {"count", PvmTraceCount}};
+
+static int detail_set(const char *word)
+{
+    const int now = pvm_getopt(PvmTraceOptions);
+    for (size_t i = 0; i < ARRAY_LEN(details); i++) {
+        if (!word && details[i].value == now)
+            out_text("opt", "\nTrace Options set to \"%s\"\n\n", details[i].name);
+        if (word && strcmp(details[i].name, word) == 0) {
+            pvm_setopt(PvmTraceOptions, details[i].value);
+            return 0;
+        }
+    }
+    if (word)
+        out_say("\nError:  Unknown Trace Option \"%s\"\n\n", word);
+    return word != NULL;
+}
+
+static int buffer_set(const char *word)
+{
+    if (word)
+        return pvm_setopt(PvmTraceBuffer, loose_number(word)) == PvmBadParam;
+    out_number("buf", "\nTrace Buffering set to %d bytes\n\n", pvm_getopt(PvmTraceBuffer));
+    return 0;
+}
+
+/* "send" or "pvm_send"; "*" = all. */
+static int event_set(const char *word, bool is_on)
+{
+    const char *name = str_has_prefix(word, "pvm_") ? word + 4 : word;
+    int found = 0;
+    for (int i = 0; i < EVENTS; i++) {
+        if (strcmp(word, "*") == 0 || strcmp(pvmtevinfo[i].name, name) == 0) {
+            mask_change(i, is_on);
+            found = 1;
+        }
+    }
+    if (!found)
+        out_say("no such event \"%s\"\n", word);
+    return !found;
+}
+
+int command_trace(struct console *console, int argc, char **argv)
+{
+    bool is_on = true;
+    int status = 0;
+    if (record_is_command(argc, argv))
+        return record_run(console, argc, argv);
+    if (argc == 1)
+        mask_print();
+    for (int i = 1; i < argc; i++) {
+        const char *word = argv[i];
+        const bool is_buffer = strcmp(word, "buf") == 0;
+        if (strcmp(word, "+") == 0 || strcmp(word, "-") == 0)
+            is_on = *word == '+';
+        else if (strcmp(word, "xpvm") == 0)
+            trace_usual();
+        else if (is_buffer || strcmp(word, "opt") == 0) {
+            const char *value = argv[i + 1];
+            status |= is_buffer ? buffer_set(value) : detail_set(value);
+            i += value != NULL;
+        } else {
+            status |= event_set(word, is_on);
+        }
+    }
+    return status;
+}

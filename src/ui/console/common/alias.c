@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Stores aliases in a sorted list and expands them. */
+#include "console/common/alias.h"
+
+#include "base/mem.h"
+
+#include <string.h>
+
+void alias_set_init(struct alias_set *set)
+{
+    list_init(&set->list);
+}
+
+static void alias_destroy(struct alias *alias)
+{
+    if (!alias)
+        return;
+    word_list_fini(&alias->words);
+    mem_free(alias->name);
+    mem_free(alias);
+}
+
+void alias_set_fini(struct alias_set *set)
+{
+    LIST_EACH(node, next, &set->list) {
+        list_remove(node);
+        alias_destroy(LIST_ENTRY(node, struct alias, link));
+    }
+}
+
+const struct alias *alias_find(const struct alias_set *set, const char *name)
+{
+    LIST_EACH(node, next, &set->list) {
+        const struct alias *alias = LIST_ENTRY(node, struct alias, link);
+        if (strcmp(alias->name, name) == 0)
+            return alias;
+    }
+    return NULL;
+}
+
+int alias_remove(struct alias_set *set, const char *name)
+{
+    LIST_EACH(node, next, &set->list) {
+        struct alias *alias = LIST_ENTRY(node, struct alias, link);
+        if (strcmp(alias->name, name) == 0) {
+            list_remove(node);
+            alias_destroy(alias);
+            return 0;
+        }
+    }
+    return -1;
+}
+
+static enum alias_result alias_create(const char *name, char *const *words, int count,
+                                      struct alias **created)
+{
+    struct alias *alias = mem_calloc(1, sizeof(*alias));
+    if (!alias)
+        return ALIAS_NO_MEMORY;
+    list_init(&alias->link);
+    alias->name = mem_strdup(name);
+    if (alias->name && word_list_add_all(&alias->words, words, count) == 0) {
+        *created = alias;
+        return ALIAS_OK;
+    }
+    alias_destroy(alias);
+    return ALIAS_NO_MEMORY;
+}
+
+enum alias_result alias_define(struct alias_set *set, const char *name, char *const *words,
+                               int count)
+{
+    CHECK(count >= 1);
+    struct alias *alias;
+    const enum alias_result result = alias_create(name, words, count, &alias);
+    if (result != ALIAS_OK)
+        return result;
+    alias_remove(set, name);
+    struct list *before = &set->list;
+    LIST_EACH(node, next, &set->list) {
+        before = node;
+        if (strcmp(LIST_ENTRY(node, struct alias, link)->name, name) > 0)
+            break;
+        before = &set->list;
+    }
+    list_push_back(before, &alias->link);
+    return ALIAS_OK;
+}
+
+static enum alias_result first_replace(struct word_list *words, const struct alias *alias)
+{
+    struct word_list longer = {0};
+    if (word_list_add_all(&longer, alias->words.words, alias->words.count) < 0 ||
+        word_list_add_all(&longer, words->words + 1, words->count - 1) < 0) {
+        word_list_fini(&longer);
+        return ALIAS_NO_MEMORY;
+    }
+    word_list_fini(words);
+    *words = longer;
+    return ALIAS_OK;
+}
+
+static int set_count(const struct alias_set *set)
+{
+    int count = 0;
+    LIST_EACH(node, next, &set->list)
+        count++;
+    return count;
+}
+
+enum alias_result alias_expand(const struct alias_set *set, struct word_list *words)
+{
+    /* More replacements than there are aliases means that one was met twice. */
+    int left = set_count(set);
+    while (words->count > 0) {
+        const struct alias *alias = alias_find(set, words->words[0]);
+        if (!alias)
+            break;
+        if (left-- == 0)
+            return ALIAS_LOOP;
+        const enum alias_result result = first_replace(words, alias);
+        if (result != ALIAS_OK)
+            return result;
+        if (strcmp(words->words[0], alias->name) == 0)
+            break;
+    }
+    return ALIAS_OK;
+}

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The table of runs, the page of one run, and their JSON. */
+#include "console/common/run_text.h"
+
+#include "base/json.h"
+#include "base/logtext.h"
+#include "base/units.h"
+#include "console/common/out.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+enum { FAILURES_SHOWN_MAX = 10, LINES_SHOWN_MAX = 5 };
+
+static const char *const order_names[] = {"", "pause", "resume", "cancel", "retry"};
+
+static double seconds(uint64_t us)
+{
+    return (double)us / 1e6;
+}
+
+const char *run_state(const struct seen_run *run)
+{
+    static const char *const phases[PHASE_COUNT] = {"running", "paused", "stopping", "finished",
+                                                    "stopped"};
+    const struct run_report *report = &run->report;
+    if (run->contact == CONTACT_FOREIGN)
+        return "foreign";
+    if (run->contact == CONTACT_SILENT)
+        return "silent";
+    if (run->contact == CONTACT_GONE && report->phase < PHASE_FINISHED)
+        return "lost";
+    if (report->phase == PHASE_WORKING && report->done == report->total && !report->is_total_final)
+        return "idle";
+    return phases[report->phase];
+}
+
+const char *run_order_name(enum run_order order)
+{
+    return order_names[order];
+}
+
+enum run_order run_order_parse(const char *name)
+{
+    for (enum run_order order = ORDER_PAUSE; order <= ORDER_RETRY; order++)
+        if (str_equal(name, order_names[order]))
+            return order;
+    return ORDER_NONE;
+}
+
+/* ---- JSON ---- */
+
+static void add_member(struct strbuf *json, const char *name, const char *value)
+{
+    strbuf_addf(json, ",\"%s\":", name);
+    json_add_text(json, value);
+}
+
+void run_job_json(struct strbuf *json, const struct run_job *job)
+{
+    static const char *const outcomes[JOB_OUTCOME_COUNT] = {"running", "succeeded", "failed"};
+    strbuf_addf(json,
+                "{\"job\":%" PRIu64 ",\"serial\":%" PRIu64 ",\"count\":%" PRIu64
+                ",\"outcome\":\"%s\",\"start\":%.3f,\"seconds\":%.3f",
+                job->id, job->serial, job->count, outcomes[job->outcome], seconds(job->start_us),
+                seconds(job->run_us));
+    add_member(json, "host", job->host);
+    add_member(json, "command", job->command);
+    add_member(json, "status", job->status);
+    add_member(json, "last_lines", job->last_lines);
+    strbuf_addf(json, "}");
+}
+
+static void add_jobs(struct strbuf *json, const char *name, const struct run_jobs *jobs)
+{
+    strbuf_addf(json, ",\"%s\":[", name);
+    for (size_t i = 0; i < jobs->count; i++) {
+        strbuf_addf(json, "%s", i ? "," : "");
+        run_job_json(json, &jobs->items[i]);
+    }
+    strbuf_addf(json, "]");
+}
+
+static void add_report(struct strbuf *json, const struct run_report *report)
+{
+    const char *comma = "";
+    add_member(json, "command", report->command);
+    add_member(json, "remark", report->remark);
+    strbuf_addf(json, ",\"orders\":[");
+    for (enum run_order order = ORDER_PAUSE; order <= ORDER_RETRY; order++) {
+        if (report->orders >> order & 1) {
+            strbuf_addf(json, "%s\"%s\"", comma, order_names[order]);
+            comma = ",";
+        }
+    }
+    strbuf_addf(json, "],\"detached\":%s", report->home.is_detached ? "true" : "false");
+    add_member(json, "standby", report->home.standby);
+    add_member(json, "results", report->home.results);
+    strbuf_addf(json,
+                ",\"done\":%" PRIu64 ",\"failed\":%" PRIu64 ",\"running\":%" PRIu64
+                ",\"total\":%" PRIu64 ",\"total_final\":%s,\"slots\":%u,\"elapsed\":%.3f",
+                report->done, report->failed, report->running, report->total,
+                report->is_total_final ? "true" : "false", report->slots,
+                seconds(report->elapsed_us));
+    if (report->rate > 0)
+        strbuf_addf(json, ",\"rate\":%.6g", report->rate);
+    else
+        strbuf_addf(json, ",\"rate\":null");
+    if (report->left_us != RUN_UNKNOWN_US)
+        strbuf_addf(json, ",\"left\":%.3f", seconds(report->left_us));
+    else
+        strbuf_addf(json, ",\"left\":null");
+}
+
+void run_json(struct strbuf *json, const struct seen_run *run, bool with_jobs)
+{
+    strbuf_addf(json, "{\"name\":");
+    json_add_text(json, run->name);
+    strbuf_addf(json, ",\"id\":\"%016" PRIx64 "\"", run->entry.id);
+    add_member(json, "kind", run->entry.kind);
+    strbuf_addf(json, ",\"tid\":\"t%x\"", (unsigned)run->tid);
+    add_member(json, "host", run->host);
+    add_member(json, "state", run_state(run));
+    strbuf_addf(json, ",\"silent\":%.3f", seconds(run->silent_us));
+    if (run->has_report)
+        add_report(json, &run->report);
+    if (run->has_report && with_jobs) {
+        add_jobs(json, "running_jobs", &run->report.running_jobs);
+        add_jobs(json, "recent", &run->report.recent);
+        add_jobs(json, "failures", &run->report.failures);
+    }
+    strbuf_addf(json, "}");
+}
+
+static void print_json(const char *name, const struct seen_run *run, bool with_jobs)
+{
+    struct strbuf json = {0};
+    run_json(&json, run, with_jobs);
+    out_raw(name, json.failed ? "null" : json.text, json.failed ? strlen("null") : json.length);
+    strbuf_fini(&json);
+}
+
+/* ---- the table ---- */
+
+enum column { NAME, KIND, HOST, STATE, DONE, RUNNING, FAILED, RATE, LEFT, COLUMN_COUNT };
+
+static const char *const headings[COLUMN_COUNT] = {"NAME",    "KIND",   "HOST", "STATE", "DONE",
+                                                   "RUNNING", "FAILED", "RATE", "LEFT"};
+
+/* Less than a second for the jobs that are known says nothing of those that are not. */
+static bool knows_time_left(const struct run_report *report)
+{
+    return report->left_us != RUN_UNKNOWN_US &&
+           (report->is_total_final || seconds(report->left_us) >= 1);
+}
+
+/* Replaces |text|. Without |run| the cell is the heading. */
+static const char *cell(const struct seen_run *run, enum column column, struct strbuf *text)
+{
+    if (!run)
+        return headings[column];
+    const char *const words[] = {run->name, run->entry.kind, run->host, run_state(run)};
+    const struct run_report *report = &run->report;
+    strbuf_fini(text);
+    if (column <= STATE)
+        return words[column];
+    if (!run->has_report || (column == RATE && report->rate <= 0) ||
+        (column == LEFT && !knows_time_left(report)))
+        return "-";
+    if (column == DONE) {
+        strbuf_addf(text, "%" PRIu64 "/%" PRIu64 "%s", report->done, report->total,
+                    report->is_total_final ? "" : "+");
+    } else if (column == RATE) {
+        units_add_rate(text, report->rate);
+    } else if (column == LEFT) {
+        strbuf_addf(text, "%s", report->is_total_final ? "" : "over ");
+        units_add_time(text, seconds(report->left_us));
+    } else {
+        strbuf_addf(text, "%" PRIu64, column == RUNNING ? report->running : report->failed);
+    }
+    return strbuf_text(text);
+}
+
+static int width_of(const char *text)
+{
+    int width = 0;
+    for (; *text; text++)
+        width += ((unsigned char)*text & 0xc0) != 0x80;
+    return width;
+}
+
+static void print_table(const struct seen_run *const *runs, size_t count)
+{
+    struct strbuf text = {0};
+    int widths[COLUMN_COUNT] = {0};
+    for (size_t row = 0; row <= count; row++) {
+        for (enum column column = 0; column < COLUMN_COUNT; column++) {
+            const int width = width_of(cell(row ? runs[row - 1] : NULL, column, &text));
+            widths[column] = MAX_OF(widths[column], width);
+        }
+    }
+    for (size_t row = 0; row <= count; row++) {
+        for (enum column column = 0; column < COLUMN_COUNT; column++) {
+            const char *word = cell(row ? runs[row - 1] : NULL, column, &text);
+            const int room = widths[column] - width_of(word);
+            out_head("%*s%s%*s%s", column > STATE ? room : 0, "", word, column > STATE ? 0 : room,
+                     "", column == LEFT ? "\n" : "  ");
+        }
+    }
+    strbuf_fini(&text);
+}
+
+static void print_trouble(const struct seen_run *run)
+{
+    if (run->contact == CONTACT_SILENT)
+        out_head("%s does not answer: it is stopped or its output is not read, or %s is silent\n",
+                 run->name, run->host);
+    else if (run->contact == CONTACT_FOREIGN)
+        out_head("t%x is of another release; the pvm of that release shows it\n",
+                 (unsigned)run->tid);
+    else if (*run->report.remark)
+        out_head("%s: %s\n", run->name, run->report.remark);
+}
+
+void runs_print(const struct viewer *viewer)
+{
+    out_list("runs");
+    for (size_t i = 0; i < viewer->count && out_is_json(); i++)
+        print_json(NULL, viewer->runs[i], false);
+    out_list_end();
+    if (viewer->count > 0)
+        print_table((const struct seen_run *const *)viewer->runs, viewer->count);
+    for (size_t i = 0; i < viewer->count; i++)
+        print_trouble(viewer->runs[i]);
+}
+
+/* ---- one run ---- */
+
+static void print_jobs(const struct run_job *jobs, size_t count)
+{
+    struct strbuf time = {0};
+    int id_width = (int)strlen("JOB"), host_width = (int)strlen("HOST");
+    for (size_t i = 0; i < count; i++) {
+        char id[24];
+        const int digits = (int)str_format(id, sizeof(id), "%" PRIu64, jobs[i].id);
+        id_width = MAX_OF(id_width, digits);
+        host_width = MAX_OF(host_width, (int)strlen(jobs[i].host));
+    }
+    out_head("  %*s  %-*s  %11s  COMMAND\n", id_width, "JOB", host_width, "HOST", "TIME");
+    for (const struct run_job *job = jobs; job < jobs + count; job++) {
+        const char *line = logtext_tail(job->last_lines, strlen(job->last_lines), LINES_SHOWN_MAX);
+        if (job->run_us > 0) /* else it never started, or was lost */
+            units_add_time(&time, seconds(job->run_us));
+        out_head("  %*" PRIu64 "  %-*s  %11s  %s\n", id_width, job->id, host_width, job->host,
+                 strbuf_text(&time), job->command);
+        strbuf_fini(&time);
+        if (*job->status)
+            out_head("  %*s  %s\n", id_width, "", job->status);
+        for (size_t length; *line; line += length + (line[length] == '\n')) {
+            length = strcspn(line, "\n");
+            out_head("  %*s  | %.*s\n", id_width, "", (int)length, line);
+        }
+    }
+}
+
+static void print_home(const struct seen_run *run)
+{
+    const struct run_home *home = &run->report.home;
+    if (home->is_detached)
+        out_head("Detached: its controller is on %s, %s%s\n", run->host,
+                 *home->standby ? "its standby on " : "without a standby", home->standby);
+    if (*home->results)
+        out_head("Results: %s\n", home->results);
+}
+
+void run_print(const struct seen_run *run)
+{
+    const struct run_report *report = &run->report;
+    const struct run_jobs *running = &report->running_jobs, *failures = &report->failures;
+    const size_t shown = MIN_OF(failures->count, FAILURES_SHOWN_MAX);
+    if (out_is_json()) {
+        print_json("run", run, true);
+        return;
+    }
+    print_table(&run, 1);
+    print_trouble(run);
+    if (*report->command)
+        out_head("\nCommand: %s\n", report->command);
+    print_home(run);
+    if (running->count > 0) {
+        out_head("\nRunning");
+        if (running->count < report->running)
+            out_head(", %zu of %" PRIu64, running->count, report->running);
+        out_head(":\n");
+        print_jobs(running->items, running->count);
+    }
+    if (shown > 0) {
+        out_head("\nFailed");
+        if (shown < failures->count)
+            out_head(", the last %zu (--json has the last %zu)", shown, failures->count);
+        out_head(":\n");
+        print_jobs(failures->items + failures->count - shown, shown);
+    }
+}

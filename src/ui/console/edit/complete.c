@@ -1,0 +1,361 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Completes the first word as a command or alias, and later ones by the row of cmds.def. */
+#include "console/edit/complete.h"
+
+#include "console/commands/cmds.h"
+#include "console/commands/daemon_options.h"
+#include "console/tasks/record.h"
+#include "console/commands/runs_verbs.h"
+#include "console/commands/syntax.h"
+
+#include "base/mem.h"
+#include "settings/settings.h"
+
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+
+extern char **environ;
+
+enum { WORD_BYTES_MAX = 256 };
+
+/* ---- kinds of words ---- */
+
+static void commands_add(struct candidates *candidates)
+{
+    for (size_t i = 0; i < command_count; i++) {
+        if (command_table[i].group != GROUP_HIDDEN)
+            candidates_offer(candidates, command_table[i].name);
+    }
+}
+
+static void aliases_add(const struct console *console, struct candidates *candidates)
+{
+    LIST_EACH(node, next, &console->aliases.list)
+        candidates_offer(candidates, LIST_ENTRY(node, struct alias, link)->name);
+}
+
+static void hosts_add(struct candidates *candidates, bool with_archs)
+{
+    struct pvmhostinfo *hosts;
+    int count;
+    if (pvm_config(&count, NULL, &hosts) < 0)
+        return;
+    for (int i = 0; i < count; i++) {
+        candidates_offer(candidates, hosts[i].hi_name);
+        if (with_archs)
+            candidates_offer(candidates, hosts[i].hi_arch);
+    }
+}
+
+static void logins_add(struct candidates *candidates)
+{
+    hosts_add(candidates, false);
+    candidates_logins(candidates);
+    candidates_offer(candidates, "local:");
+    candidates_offer(candidates, "slurm:");
+}
+
+/* Adds the prefix t if the user typed it. */
+static void tasks_add(const struct console *console, struct candidates *candidates)
+{
+    const bool has_prefix = candidates->typed[candidates->lead_length] == 't';
+    struct pvmtaskinfo *tasks;
+    char word[16];
+    int count;
+    if (pvm_tasks(0, &count, &tasks) < 0)
+        return;
+    for (int i = 0; i < count; i++) {
+        if (tasks[i].ti_tid <= 0 || tasks[i].ti_tid == console->tid)
+            continue;
+        str_format(word, sizeof(word), "%s%x", has_prefix ? "t" : "", (unsigned)tasks[i].ti_tid);
+        candidates_offer(candidates, word);
+    }
+}
+
+static void names_add(struct candidates *candidates, const char *(*name_of)(int index))
+{
+    for (int i = 0; name_of(i); i++)
+        candidates_offer(candidates, name_of(i));
+}
+
+static void runs_add(struct candidates *candidates)
+{
+    struct viewer viewer = {0};
+    viewer_look(&viewer, false, 0);
+    for (size_t i = 0; i < viewer.count; i++)
+        candidates_offer(candidates, viewer.runs[i]->name);
+    viewer_close(&viewer);
+}
+
+static void variables_add(struct candidates *candidates)
+{
+    char name[WORD_BYTES_MAX];
+    for (char **variable = environ; *variable; variable++) {
+        str_format(name, sizeof(name), "%.*s", (int)strcspn(*variable, "="), *variable);
+        candidates_offer(candidates, name);
+    }
+}
+
+/* Where daemons look by default, for hosts of any kind. */
+static void spawnable_add(struct candidates *candidates)
+{
+    char pattern[4096];
+    glob_t folders = {0};
+    const char *search = settings_text(SETTING_PVM_PATH), *home = getenv("HOME");
+    str_format(pattern, sizeof(pattern), "%s/pvm3/bin/*", home ? home : "");
+    candidates_programs(candidates, search, false);
+    if (!search && glob(pattern, 0, NULL, &folders) == 0)
+        for (size_t i = 0; i < folders.gl_pathc; i++)
+            candidates_programs(candidates, folders.gl_pathv[i], false);
+    globfree(&folders);
+}
+
+/* Daemons do not search PATH, so for them its programs are written out. */
+static void programs_add(struct candidates *candidates, bool is_for_daemon)
+{
+    const bool is_name = !strchr(candidates->typed, '/');
+    if (is_name && is_for_daemon)
+        spawnable_add(candidates);
+    if (is_name && *candidates->typed && candidates->list.count == 0)
+        candidates_programs(candidates, getenv("PATH"), is_for_daemon);
+    if (candidates->list.count == 0)
+        candidates_files(candidates, FILES_PROGRAMS);
+    else if (!is_for_daemon)
+        candidates_programs(candidates, ".", false);
+}
+
+static void operands_add(const struct console *console, const struct command *command,
+                         const struct syntax_scan *scan, struct candidates *candidates)
+{
+    switch (command->words) {
+    case WORDS_NONE: break;
+    case WORDS_PLAIN:
+        if (command->manner == MANNER_FREE)
+            candidates_files(candidates, FILES_ALL);
+        break;
+    case WORDS_COMMANDS: commands_add(candidates); break;
+    case WORDS_HOSTS: hosts_add(candidates, false); break;
+    case WORDS_LOGINS:
+        logins_add(candidates);
+        if (command->function == command_check && candidates->list.count == 0)
+            candidates_files(candidates, FILES_ALL);
+        break;
+    case WORDS_TASKS: tasks_add(console, candidates); break;
+    case WORDS_SIGNAL:
+        if (scan->operand_count == 0)
+            names_add(candidates, signal_name);
+        else
+            tasks_add(console, candidates);
+        break;
+    case WORDS_VARIABLES:
+        if (command->manner == MANNER_FREE && scan->operand_count > 0)
+            candidates_files(candidates, FILES_ALL);
+        else
+            variables_add(candidates);
+        break;
+    case WORDS_RUNS:
+        if (scan->operand_count == 0)
+            runs_add(candidates);
+        else if (scan->operand_count == 1)
+            names_add(candidates, runs_verb_name);
+        break;
+    case WORDS_OPTIONS: names_add(candidates, option_name); break;
+    case WORDS_EVENTS: names_add(candidates, event_name); break;
+    case WORDS_SETTINGS: names_add(candidates, setting_of_users); break;
+    case WORDS_ALIASES: aliases_add(console, candidates); break;
+    case WORDS_RUN:
+    case WORDS_SPAWN:
+        if (scan->has_program)
+            candidates_files(candidates, FILES_ALL);
+        else
+            programs_add(candidates, command->words == WORDS_SPAWN);
+        break;
+    }
+}
+
+/* ---- options ---- */
+
+/* |value| is its name in the table. */
+static void values_add(const struct console *console, const char *value,
+                       struct candidates *candidates)
+{
+    const char *comma = strrchr(candidates->typed, ',');
+    if (str_equal(value, "FILE") || str_equal(value, "DIR")) {
+        candidates_files(candidates, *value == 'D' ? FILES_FOLDERS : FILES_ALL);
+    } else if (str_equal(value, "HOST")) {
+        hosts_add(candidates, false);
+    } else if (str_equal(value, "TID")) {
+        tasks_add(console, candidates);
+    } else if (str_equal(value, "A,B")) {
+        if (comma)
+            candidates->lead_length = (size_t)(comma + 1 - candidates->typed);
+        logins_add(candidates);
+    }
+}
+
+/* True if the typed word is an option with the beginning of its value. */
+static bool attached_value_add(const struct console *console, const struct syntax_option *option,
+                               struct candidates *candidates)
+{
+    const size_t length = strlen(option->name);
+    const bool is_long = option->name[1] == '-';
+    if (!*option->value || !*option->name || !str_has_prefix(candidates->typed, option->name) ||
+        !candidates->typed[length] || (is_long && candidates->typed[length] != '='))
+        return false;
+    candidates->lead_length = length + is_long;
+    values_add(console, option->value, candidates);
+    return true;
+}
+
+/* The options of one dash: -host, -~ARCH, ->FILE, -@FILE and -:DIR. */
+static void places_add(struct candidates *candidates)
+{
+    const char *typed = candidates->typed, *colon = strchr(typed, ':');
+    const size_t marks = strspn(typed + 1, ">@");
+    if (marks || colon) {
+        candidates->lead_length = marks ? 1 + marks : (size_t)(colon + 1 - typed);
+        candidates_files(candidates, marks ? FILES_ALL : FILES_FOLDERS);
+        return;
+    }
+    candidates->lead_length = typed[1] == '~' ? 2 : 1;
+    hosts_add(candidates, true);
+}
+
+static void options_add(const struct console *console, const struct command *command,
+                        struct candidates *candidates)
+{
+    struct syntax_option option;
+    char word[WORD_BYTES_MAX];
+    const bool is_spawn = command->words == WORDS_SPAWN;
+    for (size_t i = 0; syntax_option(command, i, &option); i++) {
+        if (attached_value_add(console, &option, candidates))
+            return;
+        str_format(word, sizeof(word), "%s%s", option.name, is_spawn && *option.value ? "=" : "");
+        if (option.is_listed)
+            candidates_offer(candidates, word);
+    }
+    candidates_offer(candidates, "--help");
+    if (!command_is_helper(command))
+        candidates_offer(candidates, "--json");
+    if (is_spawn)
+        places_add(candidates);
+}
+
+/* ---- lines ---- */
+
+/* |argv| are the words before the typed one. */
+static void arguments_add(const struct console *console, int argc, char **argv,
+                          struct candidates *candidates)
+{
+    const struct command *command = command_find(argv[0]);
+    if (!command) {
+        candidates_files(candidates, FILES_ALL);
+        return;
+    }
+    const struct syntax_scan scan = syntax_scan(command, argc, argv);
+    if (*scan.value)
+        values_add(console, scan.value, candidates);
+    else if (*candidates->typed == '-' && !scan.has_program && command->manner != MANNER_FREE)
+        options_add(console, command, candidates);
+    else if (record_is_command(argc, argv) && !scan.has_program)
+        programs_add(candidates, true);
+    else if (record_is_command(argc, argv))
+        candidates_files(candidates, FILES_ALL);
+    else if (argc - (syntax_find_json(command, argc, argv) > 0) < command->words_max)
+        operands_add(console, command, &scan, candidates);
+}
+
+/* Handles the options of pvm itself. Returns how many of the |argc| words they are, or -1 if the
+ * typed word is no command. */
+static int own_options_add(int argc, char **argv, struct candidates *candidates)
+{
+    static const char *const options[] = {"--help", "--version", "--slurm", "-np", "--label",
+                                          "--kill-on-bad-exit"};
+    bool is_launch = false;
+    int count = 0;
+    while (count < argc && *argv[count] == '-') {
+        const bool is_count = str_equal(argv[count], "-np");
+        is_launch |= is_count;
+        count += 1 + (is_count || daemon_option_has_value(argv[count]));
+    }
+    const bool is_option = *candidates->typed == '-';
+    if (count != argc || (!is_option && !is_launch))
+        return count > argc || is_launch ? -1 : count;
+    for (size_t i = 0; is_option && i < ARRAY_LEN(options); i++)
+        candidates_offer(candidates, options[i]);
+    if (!is_option)
+        programs_add(candidates, false);
+    return -1;
+}
+
+static void line_complete(const struct console *console, struct word_list *before, bool is_of_shell,
+                          struct candidates *candidates)
+{
+    if (before->count > 0 && alias_expand(&console->aliases, before) != ALIAS_OK)
+        return;
+    const int first = is_of_shell ? own_options_add(before->count, before->words, candidates) : 0;
+    if (first == before->count) {
+        commands_add(candidates);
+        aliases_add(console, candidates);
+    } else if (first >= 0) {
+        arguments_add(console, before->count - first, before->words + first, candidates);
+    }
+}
+
+void complete(const struct console *console, const char *line, bool is_of_shell,
+              struct completion *completion)
+{
+    struct word_list *words = &completion->words, before = {0};
+    *completion = (struct completion){.candidates.has_files = !is_of_shell};
+    if (line_split_typed(line, words, &completion->start) != LINE_OK)
+        return;
+    completion->candidates.typed = words->words[words->count - 1];
+    const int report = pvm_setopt(PvmAutoErr, 0); /* errors would garble the line being typed */
+    if (word_list_add_all(&before, words->words, words->count - 1) == 0)
+        line_complete(console, &before, is_of_shell, &completion->candidates);
+    pvm_setopt(PvmAutoErr, report);
+    word_list_fini(&before);
+    candidates_sort(&completion->candidates);
+}
+
+void completion_fini(struct completion *completion)
+{
+    word_list_fini(&completion->candidates.list);
+    word_list_fini(&completion->words);
+}
+
+bool completion_text(const struct completion *completion, struct strbuf *text)
+{
+    const struct candidates *candidates = &completion->candidates;
+    const size_t common = candidates_common(candidates);
+    char *word = common ? mem_strndup(candidates->list.words[0], common) : NULL;
+    if (!word)
+        return false;
+    /* A candidate may have another folder than was typed, but the name must not get shorter. */
+    const char *slash = strrchr(candidates->typed, '/');
+    const bool is_longer = strstr(word, slash ? slash : candidates->typed) &&
+                           !str_equal(word, candidates->typed);
+    const bool is_only = candidates->list.count == 1;
+    line_quote(text, word);
+    if (is_only && !strchr("/=:", word[common - 1]))
+        strbuf_add(text, " ", 1);
+    mem_free(word);
+    return (is_only || is_longer) && !text->failed;
+}
+
+int command_complete(struct console *console, int argc, char **argv)
+{
+    struct completion completion;
+    struct strbuf line = {0};
+    for (int i = 1; i < argc; i++)
+        strbuf_addf(&line, "%s%s", i > 1 ? " " : "", argv[i]);
+    complete(console, strbuf_text(&line), true, &completion);
+    out_list("words");
+    for (int i = 0; i < completion.candidates.list.count; i++)
+        out_text(NULL, "%s\n", completion.candidates.list.words[i]);
+    out_list_end();
+    completion_fini(&completion);
+    strbuf_fini(&line);
+    return 0;
+}

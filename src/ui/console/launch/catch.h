@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Catches the signals that `pvm PROGRAM` passes on to its tasks. It replaces the handlers of
+ * wait.c, which end the console by themselves. Signals that are ignored stay so.
+ *
+ * A handler only takes a note, and interrupts poll() and write(). After a signal that asks for the
+ * end, SIGALRM interrupts them each second. After the third interrupt it ends the console, whose
+ * daemon may hang. */
+#ifndef CONSOLE_LAUNCH_CATCH_H
+#define CONSOLE_LAUNCH_CATCH_H
+
+#include <stdbool.h>
+
+/* Call before the spawn: SIGUSR1 and SIGUSR2 wait for catch_begin(), since some tasks may run. */
+void catch_prepare(void);
+/* Returns a descriptor that is readable after a signal, or -1. */
+int catch_begin(void);
+/* Afterwards they end the console again, but for SIGTERM. */
+void catch_end(void);
+/* Returns a signal that has come and was not yet returned, or 0. */
+int catch_next(void);
+/* True for SIGINT, SIGTERM and SIGHUP. */
+bool catch_asks_for_end(int number);
+/* Stops this process as SIGTSTP would have, and returns when it goes on. */
+void catch_stop(void);
+
+#endif

@@ -1,0 +1,344 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Waits for the messages, the input and the signals of `pvm PROGRAM`. */
+#include "console/launch/follow.h"
+
+#include "base/owner.h"
+#include "console/launch/catch.h"
+#include "console/common/out.h"
+#include "console/launch/owned.h"
+#include "console/launch/stuck.h"
+#include "libpvm/private.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#pragma weak pvmi_take_arrived /* the original's library lacks it */
+
+enum {
+    PROMPT_MS = 100,     /* of silence, before an unfinished line is shown */
+    TURN_MS = 500,       /* between looks at the terminal and at deadlines */
+    ASK_MS = 2000,       /* of silence, before the tasks are asked whether they are stuck */
+    ASK_MS_MAX = 60000,  /* without a failure they are asked ever more rarely */
+    KILL_MS = 5000,      /* between SIGTERM and SIGKILL; also the patience with a reader then */
+    SCHEDULER_MS = 1000, /* see pass_signal() */
+    REPEAT_MS = 300,     /* timeout(1) sends each signal twice */
+    MESSAGES_PER_TURN = 16,
+    SIGNALS = 32,
+    SOCKETS_MAX = 8
+};
+
+struct stream {
+    struct follower *follower;
+    int fd; /* -1 after a failure */
+};
+
+struct follower {
+    struct owned owned;
+    struct launch *launch;
+    struct stream streams[OWNED_STREAMS];
+    int wake_fd;
+    bool has_input;  /* its end has not come */
+    bool has_failed; /* input or output is incomplete */
+    bool has_seen_repeat;
+    bool was_heard; /* a message has come since the last look for a prompt */
+    int64_t heard_ms, asked_ms;
+    int64_t kill_ms;          /* 0 = no SIGKILL is planned */
+    int64_t came_ms[SIGNALS]; /* when each signal came last */
+    int64_t pass_ms[SIGNALS]; /* when to pass it on; 0 = done */
+};
+
+/* ---- signals ---- */
+
+static void end_tasks(struct follower *follower, int number)
+{
+    if (follower->owned.is_ending && number != SIGKILL)
+        return;
+    follower->owned.is_ending = true;
+    follower->kill_ms = console_now_ms() + KILL_MS;
+    owned_signal(&follower->owned, number);
+}
+
+/* Slurm sends most signals to all processes of a job. Daemons and agents drop ours if they have got
+ * it too (os/child.h), so it must not overtake theirs. */
+static void pass_signal(struct follower *follower, int number, int64_t now_ms)
+{
+    const bool may_be_slurms = getenv("SLURM_JOB_ID") && number != SIGINT;
+    if (!follower->pass_ms[number])
+        follower->pass_ms[number] = now_ms + (may_be_slurms ? SCHEDULER_MS : 0);
+}
+
+static void take_signal(struct follower *follower, int number)
+{
+    const int64_t now_ms = console_now_ms(), before_ms = follower->came_ms[number];
+    follower->came_ms[number] = now_ms;
+    if (number == SIGTSTP) {
+        owned_signal(&follower->owned, SIGSTOP);
+        catch_stop();
+        owned_signal(&follower->owned, SIGCONT);
+    } else if (!catch_asks_for_end(number)) {
+        pass_signal(follower, number, now_ms);
+    } else if (before_ms && now_ms - before_ms < REPEAT_MS && !follower->has_seen_repeat) {
+        follower->has_seen_repeat = true;
+    } else if (before_ms && number == SIGINT) {
+        end_tasks(follower, SIGKILL);
+    } else {
+        follower->launch->end_signal = follower->owned.sent_signal = number;
+        pass_signal(follower, number, now_ms);
+    }
+}
+
+static void serve_signals(struct follower *follower)
+{
+    for (int number; (number = catch_next());)
+        take_signal(follower, number);
+    const int64_t now_ms = console_now_ms();
+    for (int number = 1; number < SIGNALS; number++) {
+        if (follower->pass_ms[number] && follower->pass_ms[number] <= now_ms) {
+            follower->pass_ms[number] = 0;
+            owned_signal(&follower->owned, number);
+        }
+    }
+    if (follower->kill_ms && follower->kill_ms <= now_ms)
+        end_tasks(follower, SIGKILL);
+}
+
+/* ---- output ---- */
+
+static void stream_fail(struct stream *stream, int error)
+{
+    struct follower *follower = stream->follower;
+    const char *name = stream->fd == STDOUT_FILENO ? "output" : "error";
+    stream->fd = -1;
+    follower->has_failed = true;
+    if (error == EPIPE && !follower->launch->end_signal) {
+        follower->launch->end_signal = SIGPIPE;
+        end_tasks(follower, SIGTERM);
+    } else if (!follower->launch->end_signal) {
+        out_explain("standard %s could not be written: %s; if it is a file, make room on its disk",
+                    name, strerror(error));
+    }
+}
+
+/* Blocks, which in the end pauses the tasks. Once a signal has asked for the end, it gives up on a
+ * reader that takes nothing. */
+static void stream_write(void *context, const char *bytes, size_t length)
+{
+    struct stream *stream = context;
+    int64_t give_up_ms = 0;
+    while (length > 0 && stream->fd >= 0) {
+        const ssize_t wrote = write(stream->fd, bytes, length);
+        if (wrote < 0 && errno == EAGAIN)
+            poll(&(struct pollfd){.fd = stream->fd, .events = POLLOUT}, 1, TURN_MS);
+        else if (wrote < 0 && errno != EINTR)
+            stream_fail(stream, errno);
+        if (wrote > 0) {
+            bytes += wrote;
+            length -= (size_t)wrote;
+        }
+        if (length == 0)
+            return;
+        serve_signals(stream->follower);
+        if (wrote > 0 || !give_up_ms || !stream->follower->launch->end_signal)
+            give_up_ms = console_now_ms() + KILL_MS;
+        else if (console_now_ms() > give_up_ms)
+            stream_fail(stream, EAGAIN);
+    }
+}
+
+static void streams_open(struct follower *follower)
+{
+    for (int i = 0; i < OWNED_STREAMS; i++) {
+        struct stat status;
+        struct stream *stream = &follower->streams[i];
+        *stream = (struct stream){follower, STDOUT_FILENO + i};
+        follower->owned.lines[i] = (struct lines){
+            .write = stream_write, .context = stream, .is_terminal = isatty(stream->fd)};
+        follower->owned.is_live[i] = fstat(stream->fd, &status) == 0 && !S_ISREG(status.st_mode);
+    }
+}
+
+/* ---- input ---- */
+
+/* The keyboard is then the shell's. */
+static bool is_in_background(void)
+{
+    const pid_t group = tcgetpgrp(STDIN_FILENO);
+    return group > 0 && group != getpgrp();
+}
+
+static bool wants_input(const struct follower *follower)
+{
+    return follower->has_input && follower->owned.input_room > 0 && !is_in_background();
+}
+
+static void read_input(struct follower *follower)
+{
+    static char bytes[OWNER_PIECE_BYTES];
+    const ssize_t got = read(STDIN_FILENO, bytes, sizeof(bytes));
+    const int error = got < 0 ? errno : 0;
+    if (error == EINTR || error == EAGAIN || (error == EIO && is_in_background()))
+        return;
+    /* nohup leaves one that is not open for reading, and a terminal that has hung up gives EIO. */
+    if (error && error != EBADF && !(error == EIO && follower->came_ms[SIGHUP])) {
+        out_explain("standard input could not be read: %s; the first task finds its end",
+                    strerror(error));
+        follower->has_failed = true;
+    }
+    follower->has_input = got > 0;
+    owned_send_input(&follower->owned, bytes, got > 0 ? (int)got : 0);
+}
+
+/* ---- the loop ---- */
+
+static void take_message(struct follower *follower, int mid)
+{
+    int tag, source;
+    if (pvm_bufinfo(mid, NULL, &tag, &source) >= 0)
+        owned_handle(&follower->owned, tag, source);
+    pvm_freebuf(mid);
+}
+
+/* Returns how many it has handled, or -1 if the daemon is gone. */
+static int take_messages(struct follower *follower)
+{
+    int count = 0, mid = 0;
+    while (count < MESSAGES_PER_TURN && (mid = pvm_nrecv(-1, -1)) > 0) {
+        take_message(follower, mid);
+        count++;
+    }
+    if (count > 0) {
+        follower->heard_ms = console_now_ms();
+        follower->was_heard = true;
+    }
+    return mid < 0 ? -1 : count;
+}
+
+static bool is_over(const struct owned *owned)
+{
+    const bool needs_all = owned->is_ending || owned->launch->ending == LAUNCH_END_AT_ONCE;
+    return (needs_all ? owned->living : owned->awaited) == 0;
+}
+
+static int64_t next_ask_ms(const struct follower *follower)
+{
+    const int64_t silent_ms = MAX_OF(follower->asked_ms - follower->heard_ms, 0);
+    const int64_t pause_ms = follower->owned.culprit_status ? 0 : MIN_OF(silent_ms / 4, ASK_MS_MAX);
+    return follower->heard_ms + silent_ms + MAX_OF(pause_ms, ASK_MS);
+}
+
+/* Returns true if the tasks must be ended. */
+static bool is_hopeless(struct follower *follower)
+{
+    struct owned *owned = &follower->owned;
+    const enum launch_ending ending = follower->launch->ending;
+    if (owned->has_lost) {
+        out_explain("no memory to follow the tasks, so they are ended");
+        return true;
+    }
+    if (!owned->has_seen_end || ending == LAUNCH_END_NEVER)
+        return false;
+    if (owned->culprit_status && ending == LAUNCH_END_AT_ONCE) {
+        out_explain("%s has failed, so all others are ended", owned->culprit);
+        return true;
+    }
+    if (console_now_ms() < next_ask_ms(follower))
+        return false;
+    const bool are_stuck = stuck_explain(owned);
+    follower->asked_ms = console_now_ms();
+    return are_stuck;
+}
+
+static void judge(struct follower *follower)
+{
+    struct owned *owned = &follower->owned;
+    if (follower->was_heard && console_now_ms() >= follower->heard_ms + PROMPT_MS) {
+        follower->was_heard = false;
+        owned_show_prompt(owned);
+    }
+    if (owned->is_ending || is_over(owned) || !is_hopeless(follower))
+        return;
+    if (!owned->status)
+        owned->status = owned->culprit_status ? owned->culprit_status : 1;
+    end_tasks(follower, SIGTERM);
+}
+
+/* Sleeps if it |may|, and reads input that has come. Returns -1 if the daemon is gone. */
+static int look(struct follower *follower, bool may_sleep)
+{
+    struct pollfd polls[2 + SOCKETS_MAX] = {
+        {.fd = follower->wake_fd, .events = POLLIN},
+        {.fd = wants_input(follower) ? STDIN_FILENO : -1, .events = POLLIN}};
+    char bytes[64];
+    int *sockets;
+    const int count = may_sleep ? pvm_getfds(&sockets) : 0;
+    if (count < 0)
+        return -1;
+    for (int i = 0; i < MIN_OF(count, SOCKETS_MAX); i++)
+        polls[2 + i] = (struct pollfd){.fd = sockets[i], .events = POLLIN};
+    const int limit_ms = follower->was_heard ? PROMPT_MS : TURN_MS;
+    if (poll(polls, 2 + (nfds_t)MIN_OF(count, SOCKETS_MAX), may_sleep ? limit_ms : 0) <= 0)
+        return 0;
+    if (polls[0].revents)
+        (void)!read(follower->wake_fd, bytes, sizeof(bytes));
+    if (polls[1].revents)
+        read_input(follower);
+    return 0;
+}
+
+/* After the loss of the daemon. Returns -1 if the ends of tasks are missing. */
+static int take_last_messages(struct follower *follower)
+{
+    for (int mid; pvmi_take_arrived && (mid = pvmi_take_arrived()) > 0;)
+        take_message(follower, mid);
+    return is_over(&follower->owned) ? 0 : -1;
+}
+
+/* Returns -1 if the daemon is gone. */
+static int run(struct follower *follower)
+{
+    while (!is_over(&follower->owned)) {
+        serve_signals(follower);
+        judge(follower);
+        const int count = take_messages(follower);
+        if (count < 0 || look(follower, count == 0) < 0)
+            return take_last_messages(follower);
+    }
+    return 0;
+}
+
+static void explain_halt(bool is_lost)
+{
+    out_explain("pvm_halt() or `pvm halt` has ended the virtual machine, and the tasks by "
+                "SIGTERM%s; for its own exit status a program must end with pvm_exit()",
+                is_lost ? ", so their last output may be missing" : "");
+}
+
+int follow(struct console *console, struct launch *launch, const int *tids, int count)
+{
+    struct follower follower = {.launch = launch, .has_input = true};
+    struct owned *owned = &follower.owned;
+    owned_init(owned, console, launch, tids, count);
+    streams_open(&follower);
+    follower.wake_fd = catch_begin();
+    owned->has_lost |= follower.wake_fd < 0;
+    const bool is_lost = run(&follower) < 0;
+    serve_signals(&follower);
+    owned_fini(owned);
+    catch_end();
+    if (owned->is_halted)
+        explain_halt(is_lost);
+    else if (is_lost && (!launch->end_signal || launch->end_signal == SIGTERM))
+        console_explain_loss();
+    const bool has_lost_output = owned->lines[0].has_lost || owned->lines[1].has_lost;
+    if (has_lost_output)
+        out_explain("output is missing: memory ran out, or TMPDIR could not be read");
+    if (!owned->status && launch->ending == LAUNCH_END_AT_ONCE)
+        owned->status = owned->culprit_status;
+    const bool is_whole = !is_lost && !follower.has_failed && !owned->has_lost && !has_lost_output;
+    return owned->status ? owned->status : !is_whole;
+}

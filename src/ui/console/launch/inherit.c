@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Exports the console's variables, directory and traits. */
+#include "console/launch/inherit.h"
+
+#include "base/environment.h"
+#include "base/owner.h"
+#include "settings/settings.h"
+#include "system/traits.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+extern char **environ;
+
+bool inherit_parts_streams(void)
+{
+    struct stat out, err;
+    return fstat(STDOUT_FILENO, &out) < 0 || fstat(STDERR_FILENO, &err) < 0 ||
+           out.st_dev != err.st_dev || out.st_ino != err.st_ino;
+}
+
+bool inherit_has_input(void)
+{
+    struct stat input, null;
+    return fstat(STDIN_FILENO, &input) == 0 &&
+           (!S_ISCHR(input.st_mode) || stat("/dev/null", &null) < 0 ||
+            input.st_rdev != null.st_rdev);
+}
+
+/* Frees |value|. Returns 0 or -1. */
+static int set(const char *name, struct strbuf *value)
+{
+    const int status = value->failed ? -1 : setenv(name, strbuf_text(value), 1);
+    strbuf_fini(value);
+    return status;
+}
+
+static int set_owner(int tid, const char *directory)
+{
+    struct owner owner = {
+        .tid = (uint32_t)tid, .parts_streams = inherit_parts_streams(), .directory = directory};
+    struct strbuf word = {0}, text = {0};
+    struct traits traits;
+    traits_read(&traits);
+    traits_format(&word, &traits);
+    traits_computer(owner.computer, sizeof(owner.computer));
+    str_copy(owner.traits, sizeof(owner.traits), strbuf_text(&word));
+    owner_format(&text, &owner);
+    text.failed |= word.failed;
+    strbuf_fini(&word);
+    return set(OWNER_VARIABLE, &text);
+}
+
+/* The variables of this host stay out of PVM_EXPORT, so that a program can still export one of
+ * them to all hosts. */
+static int set_lists(void)
+{
+    struct strbuf names = {0}, login = {0};
+    const char *given = settings_text(SETTING_PVM_EXPORT);
+    strbuf_addf(&names, "%s%sPVM_BIND:" OWNER_VARIABLE ":" OWNER_LOGIN ":" OWNER_FIRST,
+                given ? given : "", given ? ":" : "");
+    unsetenv("PVM_EXPORT");
+    for (char **variable = environ; *variable; variable++) {
+        if (!environment_is_of_host(*variable))
+            strbuf_addf(&names, ":%.*s", (int)strcspn(*variable, "="), *variable);
+        else if (!environment_is_of_task(*variable))
+            owner_login_add(&login, *variable);
+    }
+    return set(OWNER_LOGIN, &login) | set("PVM_EXPORT", &names);
+}
+
+int inherit_export(int tid, const char *directory)
+{
+    unsetenv("PVM_INDEX"); /* this console may be a task of another */
+    unsetenv("PVM_COUNT");
+    return set_lists() | set_owner(tid, directory) |
+           setenv(OWNER_FIRST, inherit_has_input() ? "input" : "", 1);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Describes the console's process for the tasks of `pvm PROGRAM`, in the variables of base/owner.h.
+ * The daemon may be older than the script's last `export`, `cd` or `ulimit`. */
+#ifndef CONSOLE_LAUNCH_INHERIT_H
+#define CONSOLE_LAUNCH_INHERIT_H
+
+#include <stdbool.h>
+
+/* Sets these variables and PVM_EXPORT for the next spawn. Returns -1 without memory. */
+int inherit_export(int tid, const char *directory);
+/* False if standard output and error are one file. Tasks then have one pipe for both, which keeps
+ * their order. */
+bool inherit_parts_streams(void);
+/* False if standard input is /dev/null. */
+bool inherit_has_input(void);
+
+#endif

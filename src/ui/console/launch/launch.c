@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reads the command line of `pvm PROGRAM`, checks the program and spawns its tasks. */
+#include "console/launch/launch.h"
+
+#include "base/mem.h"
+#include "base/owner.h"
+#include "console/launch/catch.h"
+#include "console/commands/cmds.h"
+#include "console/common/facts.h"
+#include "console/launch/follow.h"
+#include "console/launch/inherit.h"
+#include "console/common/inquire.h"
+#include "console/launch/linked.h"
+#include "libpvm/private.h"
+#include "tracer/outfile.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- the command line ---- */
+
+static bool take_flag(struct launch *launch, const char *word)
+{
+    if (str_equal(word, "-l") || str_equal(word, "--label"))
+        launch->has_labels = true;
+    else if (str_equal(word, "-K") || str_equal(word, "-K1") ||
+             str_equal(word, "--kill-on-bad-exit") || str_equal(word, "--kill-on-bad-exit=1"))
+        launch->ending = LAUNCH_END_AT_ONCE;
+    else if (str_equal(word, "-K0") || str_equal(word, "--kill-on-bad-exit=0"))
+        launch->ending = LAUNCH_END_NEVER;
+    else
+        return false;
+    return true;
+}
+
+static bool is_digits(const char *text)
+{
+    return !text[strspn(text, "0123456789")];
+}
+
+/* Returns the number in -n 2, -np 2, -n2 or -np2, or NULL. Before anything but a program, these
+ * name the daemon. */
+static const char *count_in(char **words)
+{
+    if (!str_has_prefix(*words, "-n") || !words[1])
+        return NULL;
+    const char *attached = *words + strlen(str_has_prefix(*words, "-np") ? "-np" : "-n");
+    const char *count = *attached ? attached : words[1];
+    return is_digits(count) && (*attached || words[2]) ? count : NULL;
+}
+
+bool launch_name_is_count(const char *name)
+{
+    return is_digits(name + (*name == 'p')) || strpbrk(name, "=,+/") || *name == '-';
+}
+
+bool launch_parse(struct launch *launch, char **words)
+{
+    struct launch read = {0};
+    bool is_certain = false;
+    for (; *words; words++) {
+        if (take_flag(&read, *words)) {
+            is_certain = true;
+        } else if (count_in(words)) {
+            is_certain |= str_equal(*words, "-np");
+            read.count = count_in(words);
+            words += read.count == words[1];
+        } else {
+            break;
+        }
+    }
+    if (!is_certain && !read.count && (**words == '-' || !getenv("SLURM_JOB_ID")))
+        return false;
+    /* A file here that is no program is a hostfile, whatever PATH holds. */
+    const bool is_found = *words && paths_find(*words, read.program);
+    if (!is_certain && (!is_found || command_find(*words) ||
+                        (access(*words, F_OK) == 0 && !file_is_program(*words))))
+        return false;
+    read.argv = words + (*words != NULL);
+    *launch = read;
+    return true;
+}
+
+/* ---- checks ---- */
+
+static bool is_mpi_program(const char *path)
+{
+    struct stat status;
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    const size_t size_bytes = fstat(fd, &status) == 0 ? (size_t)status.st_size : 0;
+    void *bytes = mmap(NULL, size_bytes, PROT_READ, MAP_PRIVATE, fd, 0);
+    close(fd);
+    if (bytes == MAP_FAILED)
+        return false;
+    const bool is_mpi = linked_to_mpi_alone(bytes, size_bytes);
+    munmap(bytes, size_bytes);
+    return is_mpi;
+}
+
+/* Or a socket would take the number. Reading finds the end of file, and writing fails. */
+static void fill_closed_streams(void)
+{
+    for (int fd = 0; fd <= STDERR_FILENO; fd++) {
+        if (fcntl(fd, F_GETFD) < 0)
+            (void)open("/dev/null", O_RDONLY);
+    }
+}
+
+/* mpirun reads a colon as the start of a further program. */
+static void warn_of_colon(const struct launch *launch)
+{
+    for (char **word = launch->argv; *word && word[1]; word++) {
+        if (str_equal(*word, ":") &&
+            (count_in(word + 1) || (strchr(word[1], '/') && file_is_program(word[1])))) {
+            out_explain("only %s is started, with \":\" and the rest as its arguments; let it "
+                        "spawn the other program, or choose by PVM_INDEX in a script",
+                        launch->program);
+            return;
+        }
+    }
+}
+
+static bool is_runnable(const char *path)
+{
+    char found[SPAWN_WHERE_BYTES_MAX];
+    return paths_find(path, found);
+}
+
+static void explain_unfit(const char *path)
+{
+    out_explain("%s is not an executable file; compile it, or allow it with `chmod +x`%s", path,
+                file_is_program(path) ? "" : "; if it is a hostfile, " LAUNCH_HOSTFILE_REMEDY);
+}
+
+void launch_explain_option(const char *word)
+{
+    if (strstr(word, "hostfile") || strstr(word, "machinefile"))
+        out_explain("%s cannot take effect before a program; " LAUNCH_HOSTFILE_REMEDY, word);
+    else
+        out_explain("%s cannot take effect here; `-np N` starts N tasks, and options for the "
+                    "daemon go first: see `pvm --help`",
+                    word);
+}
+
+bool launch_prepare(const struct launch *launch)
+{
+    const char *program = launch->program;
+    const bool has_path = strchr(program, '/');
+    fill_closed_streams();
+    if (!*program)
+        out_explain("the program is missing; name it after the options");
+    else if (*program == '-')
+        launch_explain_option(program);
+    else if (has_path && *program != '/' && access(program, F_OK) != 0)
+        out_explain("there is no such program: %s; check the path", program);
+    else if (has_path && access(program, F_OK) == 0 && !is_runnable(program))
+        explain_unfit(program);
+    else if (has_path && is_mpi_program(program))
+        out_explain("%s is an MPI program, and each copy would run alone; start it with mpirun or "
+                    "srun",
+                    program);
+    else
+        return true;
+    return false;
+}
+
+/* ---- the start ---- */
+
+#pragma weak pvmi_keep_arrived /* the original's library lacks it */
+
+static void keep_arrived(bool is_on)
+{
+    if (pvmi_keep_arrived)
+        pvmi_keep_arrived(is_on);
+}
+
+/* Returns 0 after printing why there is no count. */
+static int count_tasks(const struct console *console, const struct launch *launch)
+{
+    const int host = pvm_tidtohost(console->tid);
+    const char *report = launch->count ? NULL : inquire("pvm", "host", host, 0, "");
+    int64_t count = 0;
+    struct facts facts;
+    facts_init(&facts);
+    if (report && facts_next(&facts, &report))
+        count = (int64_t)facts_number(&facts, "job_tasks", 0);
+    facts_fini(&facts);
+    if ((!launch->count || str_to_i64(launch->count, &count) == 0) && count >= 1 &&
+        count <= SPAWN_COUNT_MAX)
+        return (int)count;
+    out_explain("the number of tasks is unknown; write -np and a number from 1 to %d",
+                SPAWN_COUNT_MAX);
+    return 0;
+}
+
+static int spawn(const struct console *console, struct launch *launch, int count, int *tids)
+{
+    char where[SPAWN_WHERE_BYTES_MAX] = ":", path[2 * SPAWN_WHERE_BYTES_MAX];
+    if (!getcwd(where + 1, sizeof(where) - 1))
+        where[1] = '\0';
+    const bool is_relative = *launch->program != '/' && strchr(launch->program, '/');
+    str_format(path, sizeof(path), "%s/%s", where + 1, launch->program);
+    if (inherit_export(console->tid, where + 1) < 0)
+        return PvmNoMem;
+    pvm_setopt(PvmOutputTid, console->tid);
+    pvm_setopt(PvmOutputContext, 0);
+    pvm_setopt(PvmOutputCode, OWNER_TAG);
+    return pvm_spawn(is_relative ? path : launch->program, launch->argv, PvmNoSpawnParent, where,
+                     count, tids);
+}
+
+int launch_run(struct console *console, struct launch *launch)
+{
+    const int count = count_tasks(console, launch);
+    if (!count)
+        return 1;
+    warn_of_colon(launch);
+    paths_warn_of_hidden(launch->argv[-1]);
+    int *tids = mem_calloc((size_t)count, sizeof(*tids));
+    catch_prepare();
+    keep_arrived(true);
+    const int started = tids ? spawn(console, launch, count, tids) : PvmNoMem;
+    pvm_setopt(PvmAutoErr, 0); /* the daemon may get the same signal as we */
+    int status = 1;
+    if (started == count)
+        status = follow(console, launch, tids, count);
+    else
+        out_explain("%s: %d of %d tasks did not start, so none runs: %s", launch->program,
+                    count - MAX_OF(started, 0), count,
+                    pvm_text(started < 0 ? started : tids[started]));
+    if (started == 0 && !strchr(launch->program, '/') && access(launch->program, F_OK) == 0)
+        explain_unfit(launch->program);
+    for (int i = 0; started != count && i < started; i++)
+        pvm_kill(tids[i]);
+    keep_arrived(false);
+    mem_free(tids);
+    return status;
+}

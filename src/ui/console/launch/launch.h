@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* `pvm [OPTION...] PROGRAM ARGUMENT...`: the form that starts a PVM program in a batch script.
+ *
+ * The console is the owner of the tasks (base/owner.h). Reading order: launch.c starts them,
+ * inherit.c describes their process, follow.c waits, owned.c keeps track of them, lines.c orders
+ * their output, stuck.c finds out whether they wait for good. */
+#ifndef CONSOLE_LAUNCH_LAUNCH_H
+#define CONSOLE_LAUNCH_LAUNCH_H
+
+#include "console/common/console.h"
+#include "console/tasks/paths.h"
+
+#define LAUNCH_HOSTFILE_REMEDY "start its hosts first, with `pvm HOSTFILE </dev/null`"
+
+/* When the tasks are ended after one has failed. */
+enum launch_ending { LAUNCH_END_IF_STUCK, LAUNCH_END_AT_ONCE, LAUNCH_END_NEVER };
+
+struct launch {
+    char program[SPAWN_WHERE_BYTES_MAX];
+    char **argv;       /* after the program; NULL = this form was not used */
+    const char *count; /* NULL = as many as the Slurm job has */
+    bool has_labels;
+    enum launch_ending ending;
+    int end_signal; /* after launch_run(): the signal by which the console must end, or 0 */
+};
+
+/* Returns true and fills |launch| if the NULL-terminated |words| have this form. Outside of a job
+ * it needs an option. */
+bool launch_parse(struct launch *launch, char **words);
+/* True if the daemon's option -n with this |name| was rather meant as a number of tasks. */
+bool launch_name_is_count(const char *name);
+/* Prints that a program takes no option |word|, and what serves instead. */
+void launch_explain_option(const char *word);
+/* Call before a daemon is started. Returns false after printing why the program cannot run. */
+bool launch_prepare(const struct launch *launch);
+/* Starts all tasks or none, and follows them to their end. Returns the exit status. */
+int launch_run(struct console *console, struct launch *launch);
+
+#endif

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Joins the output of several tasks into one stream, without adding a byte or splitting a line.
+ *
+ * The unfinished line of each task is held until its end comes. The caller may have one shown
+ * earlier, such as a prompt; the lines of the others then wait for its end. Bytes beyond
+ * LINES_MEMORY_BYTES go to a temporary file. */
+#ifndef CONSOLE_LAUNCH_LINES_H
+#define CONSOLE_LAUNCH_LINES_H
+
+#include "base/str.h"
+
+#include <stdbool.h>
+
+enum { LINES_MEMORY_BYTES = 65536 };
+
+/* A zeroed one is empty. */
+struct held {
+    uint64_t file_bytes; /* the older ones; if not 0, |fd| is open */
+    int fd;
+    bool lacks_file; /* all further bytes stay in memory */
+    struct strbuf text;
+};
+
+/* Zero it, and set the first three fields. */
+struct lines {
+    void (*write)(void *context, const char *bytes, size_t length);
+    void *context;
+    bool is_terminal;          /* no line waits: a person wants to see it now */
+    const struct held *writer; /* its line was shown in part */
+    struct held waiting;
+    bool has_lost; /* memory ran out, or a temporary file could not be read */
+};
+
+/* Takes bytes of the task whose unfinished line is |held|. Each line gets |label| in front. */
+void lines_add(struct lines *lines, struct held *held, const char *label, const char *bytes,
+               size_t length);
+/* Writes the unfinished line now, unless another one is open. */
+void lines_show(struct lines *lines, struct held *held);
+/* Writes the rest of a task and frees |held|. Only with a |label| is a newline added. */
+void lines_end(struct lines *lines, struct held *held, const char *label);
+
+static inline uint64_t held_bytes(const struct held *held)
+{
+    return held->file_bytes + held->text.length;
+}
+
+#endif

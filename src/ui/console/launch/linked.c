@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Looks for MPI among the needed libraries of an ELF file, or in a static one's text. */
+#include "console/launch/linked.h"
+
+#include "base/elf.h"
+#include "base/str.h"
+
+#include <string.h>
+
+static bool has_at(const struct elf *elf, uint64_t offset, const char *text)
+{
+    return offset <= elf->length - strlen(text) &&
+           memcmp(elf->bytes + offset, text, strlen(text)) == 0;
+}
+
+static bool has_text(const struct elf *elf, const char *text)
+{
+    const uint8_t *end = elf->bytes + elf->length;
+    for (const uint8_t *at = elf->bytes; (at = memchr(at, *text, (size_t)(end - at))); at++) {
+        if (has_at(elf, (uint64_t)(at - elf->bytes), text))
+            return true;
+    }
+    return false;
+}
+
+/* libmpi.so, libmpich.so, libmpifort.so, libmpi_cray.so and so on; libmpir is arithmetic. */
+static bool is_mpi_library(const char *name)
+{
+    return str_has_prefix(name, "libmpi") && !str_has_prefix(name, "libmpir");
+}
+
+static bool has_mpi(const struct elf *elf)
+{
+    bool is_static = true;
+    for (struct elf_name name = {0}; elf_next_name(elf, &name);) {
+        if (name.tag == ELF_NEEDED && is_mpi_library(name.text))
+            return true;
+        is_static &= name.tag != ELF_NEEDED;
+    }
+    return is_static && has_text(elf, "MPI_Init") && has_text(elf, "MPI_COMM_WORLD");
+}
+
+bool linked_to_mpi_alone(const uint8_t *bytes, size_t length)
+{
+    struct elf elf;
+    if (!elf_open(&elf, bytes, length))
+        return false;
+    /* Each of PVM's libraries is named so, and a static one brings the variable's name. */
+    return has_mpi(&elf) && !has_text(&elf, "pvm3.so") && !has_text(&elf, "PVMEPID");
+}

@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Takes the daemons' messages about the owner's tasks, and sends them input and signals. */
+#include "console/launch/owned.h"
+
+#include "base/mem.h"
+#include "base/owner.h"
+#include "console/tasks/ends.h"
+#include "console/launch/inherit.h"
+#include "console/common/out.h"
+#include "console/common/versions.h"
+#include "wire/tid.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+
+enum { LABEL_BYTES = 24, NODE_BYTES = 256, GROUP_SHOWN_BYTES = 256 };
+
+/* ---- the table ---- */
+
+/* Finds or adds it. NULL without memory. */
+static struct owned_task *task_of(struct owned *owned, int tid)
+{
+    struct owned_task *task = map_make(&owned->tasks, (uint32_t)tid, sizeof(*task));
+    owned->has_lost |= !task;
+    if (task && !task->tid) {
+        *task = (struct owned_task){.tid = tid, .index = -1};
+        owned->living++;
+    }
+    return task;
+}
+
+static void await(struct owned *owned, struct owned_task *task)
+{
+    owned->awaited += !task->is_awaited && !task->has_ended;
+    task->is_awaited = true;
+}
+
+static void forget(struct owned *owned, struct owned_task *task)
+{
+    mem_free(task->node);
+    mem_free(map_remove(&owned->tasks, (uint32_t)task->tid));
+}
+
+void owned_init(struct owned *owned, struct console *console, const struct launch *launch,
+                const int *tids, int count)
+{
+    *owned = (struct owned){.console = console,
+                            .launch = launch,
+                            .count = count,
+                            .parts_streams = inherit_parts_streams(),
+                            .first_tid = tids[0]};
+    map_init(&owned->tasks);
+    map_init(&owned->hosts);
+    map_init(&owned->met);
+    for (int i = 0; i < count; i++) {
+        struct owned_task *task = task_of(owned, tids[i]);
+        if (task) {
+            task->index = i;
+            await(owned, task);
+        }
+    }
+}
+
+const char *owned_name(const struct owned *owned, const struct owned_task *task,
+                       char name[OWNED_NAME_BYTES])
+{
+    const char *place = task->node ? task->node : notice_host_name(owned->console, task->tid);
+    const size_t used = str_format(name, OWNED_NAME_BYTES, "task t%x%s%s", (unsigned)task->tid,
+                                   *place ? " on " : "", place);
+    if (task->index >= 0 && owned->count > 1)
+        str_format(name + used, OWNED_NAME_BYTES - used, " (number %d)", task->index);
+    return name;
+}
+
+/* ---- output ---- */
+
+/* As srun's: numbers are aligned. */
+static const char *label_of(const struct owned *owned, const struct owned_task *task,
+                            char label[LABEL_BYTES])
+{
+    if (!owned->launch->has_labels)
+        return "";
+    const int width = (int)str_format(label, LABEL_BYTES, "%d", owned->count - 1);
+    if (task->index >= 0)
+        str_format(label, LABEL_BYTES, "%*d: ", width, task->index);
+    else
+        str_format(label, LABEL_BYTES, "t%x: ", (unsigned)task->tid);
+    return label;
+}
+
+static void got_output(struct owned *owned, struct owned_task *task, int length)
+{
+    static char bytes[OWNER_PIECE_BYTES];
+    char label[LABEL_BYTES];
+    int number = 1;
+    if (length > OWNER_PIECE_BYTES || pvm_upkbyte(bytes, length, 1) < 0) {
+        owned->has_lost = true;
+        return;
+    }
+    const int stream = owned->parts_streams && pvm_upkint(&number, 1, 1) == 0 && number == 2;
+    struct held *held = &task->held[stream];
+    await(owned, task);
+    lines_add(&owned->lines[stream], held, label_of(owned, task, label), bytes, (size_t)length);
+    if (owned->awaited == 1 && !owned->launch->has_labels &&
+        (owned->is_live[stream] || held_bytes(held) >= LINES_MEMORY_BYTES))
+        lines_show(&owned->lines[stream], held);
+}
+
+void owned_show_prompt(struct owned *owned)
+{
+    struct owned_task *first = map_get(&owned->tasks, (uint32_t)owned->first_tid);
+    for (int i = 0; first && i < OWNED_STREAMS; i++) {
+        if (owned->is_live[i])
+            lines_show(&owned->lines[i], &first->held[i]);
+    }
+}
+
+static void flush(struct owned *owned, struct owned_task *task)
+{
+    char label[LABEL_BYTES];
+    for (int i = 0; i < OWNED_STREAMS; i++)
+        lines_end(&owned->lines[i], &task->held[i], label_of(owned, task, label));
+}
+
+void owned_fini(struct owned *owned)
+{
+    for (size_t i = 0; i < owned->tasks.count; i++) {
+        struct owned_task *task = owned->tasks.entries[i].value;
+        flush(owned, task);
+        mem_free(task->node);
+    }
+    map_free_values(&owned->tasks);
+    map_fini(&owned->hosts);
+    map_fini(&owned->met);
+}
+
+/* ---- starts and ends ---- */
+
+static void got_plain_start(struct owned *owned, struct owned_task *task)
+{
+    task->is_plain = true;
+    await(owned, task);
+    if (task->index < 0 || owned->has_told_plain)
+        return;
+    owned->has_told_plain = true;
+    out_explain("host \"%s\" runs an older PVM or a tasker, so its tasks get no standard input, "
+                "PVM_INDEX or limits of yours, and their errors come with their output",
+                notice_host_name(owned->console, task->tid));
+}
+
+static void got_start(struct owned *owned, struct owned_task *task)
+{
+    enum { PARENT, IS_HEARD, TICKET_HIGH, TICKET_LOW, NODE_LENGTH, WORDS };
+    unsigned words[WORDS];
+    char node[NODE_BYTES] = "";
+    const bool is_plain = pvm_upkuint(words, WORDS, 1) < 0;
+    if (!is_plain && words[NODE_LENGTH] < sizeof(node))
+        (void)pvm_upkbyte(node, (int)words[NODE_LENGTH], 1);
+    notice_watch_host(owned->console, task->tid);
+    if (is_plain) {
+        got_plain_start(owned, task);
+        return;
+    }
+    owned->has_lost |= map_put_flags(&owned->hosts, (uint32_t)task->tid & TID_HOST, 1) < 0;
+    if (*node && !task->node)
+        task->node = mem_strdup(node);
+    if (words[IS_HEARD])
+        await(owned, task);
+    if (task->index == 0 && inherit_has_input()) {
+        owned->input_ticket = (uint64_t)words[TICKET_HIGH] << 32 | words[TICKET_LOW];
+        owned->input_room = OWNER_PIECES_MAX;
+    }
+}
+
+static bool is_by_signal(int how, int number)
+{
+    return how >= 0 && WIFSIGNALED(how) && WTERMSIG(how) == number;
+}
+
+static void note_failure(struct owned *owned, const struct owned_task *task, int how)
+{
+    char name[OWNED_NAME_BYTES];
+    if (task->index >= 0 && !owned->status)
+        owned->status = job_exit_status(how);
+    if (is_by_signal(how, owned->sent_signal))
+        return;
+    if (task->is_awaited)
+        ends_explain(owned_name(owned, task, name), how);
+    if (!owned->culprit_status && (task->index >= 0 || !is_by_signal(how, SIGTERM))) {
+        owned->culprit_status = job_exit_status(how);
+        owned_name(owned, task, owned->culprit);
+        if (!task->is_awaited) /* its master has collected its output, and may not know */
+            ends_explain(owned->culprit, how);
+    }
+}
+
+static void task_end(struct owned *owned, struct owned_task *task, int how)
+{
+    if (task->has_ended)
+        return;
+    flush(owned, task);
+    task->has_ended = owned->has_seen_end = true;
+    owned->living--;
+    owned->awaited -= task->is_awaited;
+    if (task->index == 0)
+        owned->input_room = 0;
+    if (job_exit_status(how) != 0 && !owned->is_ending)
+        note_failure(owned, task, how);
+}
+
+static void got_end(struct owned *owned, struct owned_task *task)
+{
+    int how;
+    if (pvm_upkint(&how, 1, 1) < 0) {
+        how = JOB_END_UNKNOWN;
+        versions_explain_no_status(task->tid);
+    }
+    task_end(owned, task, how);
+}
+
+static void got_message(struct owned *owned, int tid, int operation)
+{
+    struct owned_task *task = task_of(owned, tid);
+    if (!task)
+        return;
+    if (operation > 0) {
+        got_output(owned, task, operation);
+    } else if (operation == TO_NEW) {
+        got_start(owned, task);
+    } else if (operation == TO_EOF) {
+        got_end(owned, task);
+    } else if (operation == TO_SPAWN) {
+        task->is_announced = true;
+        await(owned, task);
+        notice_watch_host(owned->console, tid);
+    } else if (operation == OWNER_TAKEN) {
+        owned->input_room++;
+    } else if (operation == OWNER_HALTS) {
+        owned->is_halted = true;
+        owned->sent_signal = SIGTERM;
+    }
+    if (task->has_ended && (task->is_announced || !task->is_awaited))
+        forget(owned, task);
+}
+
+static void got_host_gone(struct owned *owned, int host)
+{
+    for (size_t i = 0; i < owned->tasks.count; i++) {
+        struct owned_task *task = owned->tasks.entries[i].value;
+        if (tid_host_number(task->tid) == tid_host_number(host))
+            task_end(owned, task, JOB_END_HOST_LOST);
+    }
+    map_remove(&owned->hosts, (uint32_t)host & TID_HOST);
+    notice_host_deleted(owned->console, notice_host_name(owned->console, host));
+}
+
+/* No error, because programs may meet in a group on purpose. */
+static void got_met(struct owned *owned)
+{
+    enum { TASK, OWNER, GROUP_LENGTH, WORDS };
+    int words[WORDS];
+    char group[GROUP_SHOWN_BYTES] = "";
+    if (pvm_upkint(words, WORDS, 1) < 0 || map_get(&owned->met, (uint32_t)words[OWNER]))
+        return;
+    (void)map_put_flags(&owned->met, (uint32_t)words[OWNER], 1);
+    (void)pvm_upkbyte(group, MIN_OF(words[GROUP_LENGTH], GROUP_SHOWN_BYTES - 1), 1);
+    const bool is_left = pvm_pstat(words[OWNER]) == PvmNoTask;
+    out_explain("warning: group \"%s\" also has task t%x of %s, so results may be wrong; unless "
+                "they are to meet, %sgive each run its own PVM_VMID",
+                group, (unsigned)words[TASK], is_left ? "a `pvm` that has ended" : "another `pvm`",
+                is_left ? "end such tasks by `pvm kill`, or " : "");
+}
+
+void owned_handle(struct owned *owned, int tag, int source)
+{
+    int words[2];
+    if (source > 0) /* only daemons send these */
+        return;
+    const bool is_of_task = tag == OWNER_TAG && pvm_upkint(words, 2, 1) == 0;
+    if (is_of_task && words[1] == OWNER_MET)
+        got_met(owned);
+    else if (is_of_task)
+        got_message(owned, words[0], words[1]);
+    else if (tag == CONSOLE_TAG_HOST_GONE && pvm_upkint(words, 1, 1) == 0)
+        got_host_gone(owned, words[0]);
+}
+
+/* ---- to the daemons ---- */
+
+static int daemon_of(int tid)
+{
+    return (int)(((uint32_t)tid & TID_HOST) | TID_DAEMON);
+}
+
+void owned_send_input(struct owned *owned, char *bytes, int length)
+{
+    unsigned words[] = {(unsigned)(owned->input_ticket >> 32), (unsigned)owned->input_ticket,
+                        owned->input_pieces++, (unsigned)length};
+    owned->input_room--;
+    if (pvm_initsend(PvmDataDefault) < 0 || pvm_pkuint(words, ARRAY_LEN(words), 1) < 0 ||
+        pvm_pkbyte(bytes, length, 1) < 0 ||
+        pvm_send(daemon_of(owned->first_tid), OWNER_TAG_INPUT) == PvmNoMem)
+        owned->has_lost = true;
+}
+
+void owned_signal(struct owned *owned, int number)
+{
+    pvm_initsend(PvmDataDefault);
+    pvm_pkint(&number, 1, 1);
+    for (size_t i = 0; i < owned->hosts.count; i++)
+        pvm_send(daemon_of((int)owned->hosts.entries[i].key), OWNER_TAG_SIGNAL);
+    for (size_t i = 0; i < owned->tasks.count; i++) {
+        const struct owned_task *task = owned->tasks.entries[i].value;
+        if (!task->has_ended &&
+            (task->is_plain || !map_get(&owned->hosts, (uint32_t)task->tid & TID_HOST)))
+            pvm_sendsig(task->tid, number);
+    }
+}

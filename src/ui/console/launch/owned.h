@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The tasks of `pvm PROGRAM` and their descendants, as the daemons report them (base/owner.h).
+ *
+ * A task is awaited if its output comes here. The daemon announces a new task before its parent's
+ * end, so the count of these does not reach 0 too early. */
+#ifndef CONSOLE_LAUNCH_OWNED_H
+#define CONSOLE_LAUNCH_OWNED_H
+
+#include "base/map.h"
+#include "console/launch/launch.h"
+#include "console/launch/lines.h"
+
+enum { OWNED_STREAMS = 2, OWNED_NAME_BYTES = 400 };
+
+struct owned_task {
+    int tid;
+    int index; /* -1 = a descendant */
+    bool is_awaited;
+    bool is_announced; /* by its parent's daemon, which may be later than its end */
+    bool is_plain;     /* its daemon knows no owners */
+    bool has_ended;
+    char *node; /* NULL = it runs on its host */
+    struct held held[OWNED_STREAMS];
+};
+
+struct owned {
+    struct console *console;
+    const struct launch *launch;
+    int count;
+    struct map tasks;                  /* by tid */
+    struct map hosts;                  /* the daemons that take an owner's messages */
+    struct map met;                    /* other owners that were told of */
+    size_t living, awaited;            /* counts of the tasks that have not ended */
+    struct lines lines[OWNED_STREAMS]; /* the caller sets them up */
+    bool is_live[OWNED_STREAMS];       /* no regular file: somebody may wait for a prompt */
+    bool parts_streams;
+    int first_tid;
+    uint64_t input_ticket;
+    unsigned input_pieces; /* sent so far */
+    int input_room;        /* pieces that the first task may be sent */
+    /* The status of the first that failed among the first tasks. Descendants count only with -K:
+     * masters survive the loss of workers. */
+    int status;
+    int culprit_status; /* of the first failure of any task; 0 = none */
+    char culprit[OWNED_NAME_BYTES];
+    int sent_signal; /* ends by it are not told */
+    bool is_ending;  /* no further end is told or counted */
+    bool has_lost;   /* memory ran out */
+    bool has_seen_end;
+    bool has_told_plain;
+    bool has_told_waits;
+    bool is_halted; /* a halt of the virtual machine ends the tasks */
+};
+
+void owned_init(struct owned *owned, struct console *console, const struct launch *launch,
+                const int *tids, int count);
+/* Writes what is still held. */
+void owned_fini(struct owned *owned);
+/* Handles the message in the active receive buffer. */
+void owned_handle(struct owned *owned, int tag, int source);
+/* Shows an unfinished line of the first task where somebody may wait for it. */
+void owned_show_prompt(struct owned *owned);
+/* Sends a piece of input, or with |length| 0 its end. Call only while there is |input_room|. */
+void owned_send_input(struct owned *owned, char *bytes, int length);
+void owned_signal(struct owned *owned, int number);
+/* "task t60002 on node7". */
+const char *owned_name(const struct owned *owned, const struct owned_task *task,
+                       char name[OWNED_NAME_BYTES]);
+
+#endif

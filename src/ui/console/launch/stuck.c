@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Asks each task what it waits for (core/inquiry.h), and judges the answers. */
+#include "console/launch/stuck.h"
+
+#include "base/owner.h"
+#include "console/common/facts.h"
+#include "console/common/inquire.h"
+#include "console/common/out.h"
+
+#pragma weak pvm_inquire
+
+enum { NAMED_MAX = 8, WAIT_BYTES = 512 };
+
+struct waits {
+    struct strbuf list;    /* a line for each task */
+    char last[WAIT_BYTES]; /* the wait of the task that was asked last */
+    bool is_open;          /* one names no sender, so a new program could end it */
+};
+
+/* Other calls are answered by daemons, so they end by themselves. */
+static bool depends_on_tasks(struct facts *facts)
+{
+    return !facts_text(facts, "call", NULL) || facts_text(facts, "group", NULL) ||
+           facts_text(facts, "mailbox", NULL);
+}
+
+static bool waits_for_stranger(const struct owned *owned, struct facts *facts)
+{
+    const int from = tid_parse(facts_text(facts, "from", ""));
+    return from > 0 && from != owned->console->tid && !map_get(&owned->tasks, (uint32_t)from) &&
+           pvm_pstat(from) == PvmOk;
+}
+
+static bool is_for_good(const struct owned *owned, struct facts *facts, double least_s)
+{
+    return str_equal(facts_text(facts, "state", ""), "waits") &&
+           facts_number(facts, "for", 0) >= least_s && facts_number(facts, "left", -1) < 0 &&
+           facts_number(facts, "notices", 0) < 1 && depends_on_tasks(facts) &&
+           !waits_for_stranger(owned, facts);
+}
+
+/* The report has a record for each thread that waits. */
+static bool is_stuck(const struct owned *owned, const struct owned_task *task, double least_s,
+                     struct waits *waits)
+{
+    char topic[] = "wait", *text = NULL;
+    struct facts facts;
+    bool is = false;
+    if (task->is_plain || !pvm_inquire || pvm_inquire(topic, task->tid, 0, &text) < 0)
+        return false; /* an older daemon does not tell of notices */
+    facts_init(&facts);
+    for (const char *report = text; report && facts_next(&facts, &report);) {
+        is = is_for_good(owned, &facts, least_s);
+        if (!is)
+            break;
+        want_describe(&facts, waits->last, WAIT_BYTES);
+        waits->is_open |= !facts_text(&facts, "from", NULL);
+    }
+    facts_fini(&facts);
+    return is;
+}
+
+/* Returns true if all wait. */
+static bool ask_all(const struct owned *owned, struct waits *waits)
+{
+    char name[OWNED_NAME_BYTES];
+    const int64_t began_ms = console_now_ms();
+    size_t count = 0;
+    for (size_t i = 0; i < owned->tasks.count; i++) {
+        const struct owned_task *task = owned->tasks.entries[i].value;
+        /* All must have waited at the same time. */
+        const double least_s = STUCK_GRACE_S + (double)(console_now_ms() - began_ms) / 1000;
+        if (task->has_ended)
+            continue;
+        if (!is_stuck(owned, task, least_s, waits))
+            return false;
+        if (++count <= NAMED_MAX)
+            strbuf_addf(&waits->list, "\n    %s %s", owned_name(owned, task, name), waits->last);
+    }
+    if (count > NAMED_MAX)
+        strbuf_addf(&waits->list, "\n    and %zu more", count - NAMED_MAX);
+    return count > 0;
+}
+
+/* ---- when none has failed ---- */
+
+static bool is_passive(int tid)
+{
+    int question = OWNER_TAG_PASSIVE, answer = 0;
+    const int context = pvm_setcontext(SYSCTX_TC);
+    const bool is_sent = pvm_initsend(PvmDataDefault) >= 0 && pvm_pkint(&question, 1, 1) == 0 &&
+                         pvm_send(tid, TC_NOOP) == 0;
+    pvm_setcontext(context);
+    if (is_sent && pvm_trecv(tid, OWNER_TAG_PASSIVE, &(struct timeval){.tv_sec = 1}) > 0)
+        (void)pvm_upkint(&answer, 1, 1);
+    return answer == 1;
+}
+
+static bool are_passive(const struct owned *owned)
+{
+    for (size_t i = 0; i < owned->tasks.count; i++) {
+        const struct owned_task *task = owned->tasks.entries[i].value;
+        if (!task->has_ended && !is_passive(task->tid))
+            return false;
+    }
+    return true;
+}
+
+static bool explain_without_failure(struct owned *owned, const struct waits *waits)
+{
+    const bool is_certain = !waits->is_open && are_passive(owned);
+    if (is_certain)
+        out_explain("all tasks that have not ended wait for good, so they are ended; send them "
+                    "what they wait for, or give --kill-on-bad-exit=0 if they are servers%s",
+                    strbuf_text(&waits->list));
+    else if (!owned->has_told_waits)
+        out_explain("all tasks that have not ended wait; they go on, since another program or a "
+                    "thread may wake them; if none will, press Ctrl-C or kill this pvm%s",
+                    strbuf_text(&waits->list));
+    owned->has_told_waits = true;
+    return is_certain;
+}
+
+bool stuck_explain(struct owned *owned)
+{
+    struct waits waits = {0};
+    bool must_end = ask_all(owned, &waits);
+    if (must_end && !owned->culprit_status)
+        must_end = explain_without_failure(owned, &waits);
+    else if (must_end)
+        out_explain("%s has failed, and all others wait for good, so they are ended; call "
+                    "pvm_notify() to survive a loss, or give --kill-on-bad-exit=0%s",
+                    owned->culprit, strbuf_text(&waits.list));
+    strbuf_fini(&waits.list);
+    return must_end;
+}

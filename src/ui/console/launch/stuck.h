@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Finds out whether the tasks that remain after the end of one wait for good. They do if, for
+ * STUCK_GRACE_S, all have been in one call without a time limit, none expects a notice, and none
+ * waits for a task of another program. A task that computes, polls or has not enrolled may still
+ * free the others.
+ *
+ * If none has failed, they may be servers. They are then ended only if all are passive
+ * (base/owner.h) and no other program can free them; else they are named, once. */
+#ifndef CONSOLE_LAUNCH_STUCK_H
+#define CONSOLE_LAUNCH_STUCK_H
+
+#include "console/launch/owned.h"
+
+enum { STUCK_GRACE_S = 5 };
+
+/* Asks the tasks in turn, which blocks for half a second at one that computes. If it returns true
+ * it has printed who failed and who waits, and they must be ended. */
+bool stuck_explain(struct owned *owned);
+
+#endif

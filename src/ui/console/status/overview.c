@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Asks hosts, tasks and runs for what the rules of src/ui/health need. */
+#include "console/status/overview.h"
+
+#include "base/mem.h"
+#include "console/common/console.h"
+#include "console/common/inquire.h"
+#include "console/common/out.h"
+#include "console/status/reach.h"
+#include "health/waits.h"
+#include "health/words.h"
+#include "settings/settings.h"
+
+#include <pthread.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { THREADS_MAX = 32, RUNS_WAIT_US = 1000 * 1000 };
+
+struct gathering {
+    struct overview *overview;
+    int own_tid;
+    size_t host_capacity;
+    bool has_master; /* among the hosts that answer; else a question to it would block */
+    bool has_failed; /* for lack of memory */
+    double deadline_s;
+    pthread_mutex_t lock; /* of the tasks and of |next|, while threads ask */
+    size_t next;
+};
+
+/* It begins far above 0, so that earlier events have a time too. */
+static double now_s(void)
+{
+    return 1e9 + (double)console_now_ms() / 1000;
+}
+
+static char *keep(struct gathering *gathering, const char *text)
+{
+    char *copy = arena_strndup(&gathering->overview->arena, text, strlen(text));
+    gathering->has_failed |= !copy;
+    return copy;
+}
+
+/* ---- tasks ---- */
+
+static struct overview_task *add_task(struct gathering *gathering, int tid, const char *name,
+                                      char *host)
+{
+    struct overview_task *task = map_make(&gathering->overview->tasks, (uint64_t)tid,
+                                          sizeof(*task));
+    if (task)
+        task->seen = (struct seen_task){.tid = tid, .name = keep(gathering, name), .host = host};
+    gathering->has_failed |= !task;
+    return task;
+}
+
+/* The daemon knows without waking them which tasks do not wait, unless it is an old one. */
+static void take_states(struct gathering *gathering, int host_tid)
+{
+    struct facts facts;
+    const char *report = inquire_quietly("tasks", host_tid);
+    for (facts_init(&facts); facts_next(&facts, &report);) {
+        struct overview_task *task = map_get(&gathering->overview->tasks,
+                                             (uint64_t)facts_tid(&facts, "task"));
+        const char *state = facts_text(&facts, "state", "unknown");
+        if (!task)
+            continue;
+        task->seen.name = keep(gathering, facts_text(&facts, "name", ""));
+        task->is_asleep = str_equal(state, "waits");
+        if (facts_number(&facts, "enrolled", 1) < 1)
+            task->state = "not enrolled";
+        else if (!task->is_asleep && !str_equal(state, "unknown"))
+            task->state = keep(gathering, state);
+    }
+    facts_fini(&facts);
+}
+
+static void take_failures(struct gathering *gathering, int host_tid, char *host)
+{
+    struct facts facts;
+    const char *report = inquire_quietly("ended", host_tid);
+    strbuf_add(&gathering->overview->ended, report, strlen(report));
+    gathering->has_failed |= gathering->overview->ended.failed;
+    for (facts_init(&facts); facts_next(&facts, &report);) {
+        const int tid = facts_tid(&facts, "task");
+        const char *how = failure_words(&facts);
+        if (!how || map_get(&gathering->overview->tasks, (uint64_t)tid))
+            continue;
+        struct overview_task *task = add_task(gathering, tid, facts_text(&facts, "name", ""), host);
+        if (!task)
+            break;
+        task->state = task->seen.failure = keep(gathering, how);
+        task->seen.ended_s = now_s() - facts_number(&facts, "ago", 0);
+    }
+    facts_fini(&facts);
+}
+
+static void take_tasks(struct gathering *gathering, int host_tid, char *host)
+{
+    struct pvmtaskinfo *infos;
+    int count;
+    if (pvm_tasks(host_tid, &count, &infos) < 0)
+        return;
+    for (int i = 0; i < count; i++) {
+        if (infos[i].ti_tid <= 0 || infos[i].ti_tid == gathering->own_tid)
+            continue;
+        struct overview_task *task = add_task(gathering, infos[i].ti_tid, infos[i].ti_a_out, host);
+        if (task)
+            task->spawned_as = task->seen.name;
+    }
+    take_states(gathering, host_tid);
+    take_failures(gathering, host_tid, host);
+}
+
+/* ---- hosts ---- */
+
+static void add_host(struct gathering *gathering, struct seen_host host)
+{
+    struct overview *overview = gathering->overview;
+    if (host.name && mem_grow((void **)&overview->hosts, &gathering->host_capacity,
+                              overview->host_count + 1, sizeof(host)) == 0)
+        overview->hosts[overview->host_count++] = host;
+    else
+        gathering->has_failed = true;
+}
+
+static void take_lost_hosts(struct gathering *gathering)
+{
+    struct facts facts;
+    const char *report = inquire_quietly("lost", gathering->own_tid);
+    for (facts_init(&facts); facts_next(&facts, &report);)
+        add_host(gathering,
+                 (struct seen_host){.name = keep(gathering, facts_text(&facts, "host", "-")),
+                                    .state = HOST_LOST,
+                                    .heard_s = now_s() - facts_number(&facts, "ago", 0)});
+    facts_fini(&facts);
+}
+
+static void take_silent_hosts(struct gathering *gathering, const char *report)
+{
+    struct pvmhostinfo *infos;
+    int count;
+    if (pvm_config(&count, NULL, &infos) < 0)
+        return;
+    for (int i = 0; i < count; i++)
+        if (!reach_lists(report, infos[i].hi_name))
+            add_host(gathering, (struct seen_host){.name = keep(gathering, infos[i].hi_name),
+                                                   .state = HOST_SILENT});
+}
+
+/* A host that waits for a majority asks no other, so it cannot call them silent. */
+static void take_hosts(struct gathering *gathering, const char *report)
+{
+    struct facts facts;
+    const int own_host = pvm_tidtohost(gathering->own_tid);
+    bool is_alone = false;
+    take_lost_hosts(gathering);
+    facts_init(&facts);
+    for (const char *at = report; facts_next(&facts, &at);) {
+        char *name = keep(gathering, facts_text(&facts, "host", "-"));
+        const char *role = facts_text(&facts, "role", "");
+        gathering->has_master |= str_equal(role, "master");
+        is_alone |= str_equal(role, "waits") && facts_tid(&facts, "tid") == own_host;
+        add_host(gathering,
+                 (struct seen_host){.name = name,
+                                    .queued_bytes = facts_number(&facts, "queued_bytes", 0)});
+        take_tasks(gathering, facts_tid(&facts, "tid"), name);
+    }
+    facts_fini(&facts);
+    if (!is_alone)
+        take_silent_hosts(gathering, report);
+}
+
+/* ---- waits ---- */
+
+static bool is_due(const struct overview_task *task)
+{
+    return !task->state && (task->seen.wait.asked_s == 0 || task->seen.wait.is_urgent);
+}
+
+static size_t count_due(const struct map *tasks)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < tasks->count; i++)
+        count += is_due(tasks->entries[i].value);
+    return count;
+}
+
+static void *ask_tasks(void *argument)
+{
+    struct gathering *gathering = argument;
+    const struct map *tasks = &gathering->overview->tasks;
+    pthread_mutex_lock(&gathering->lock);
+    while (gathering->next < tasks->count && now_s() < gathering->deadline_s) {
+        struct overview_task *task = tasks->entries[gathering->next++].value;
+        if (!is_due(task))
+            continue;
+        task->seen.wait = (struct seen_wait){.asked_s = now_s()};
+        pthread_mutex_unlock(&gathering->lock);
+        const char *report = inquire_quietly("wait", task->seen.tid);
+        pthread_mutex_lock(&gathering->lock);
+        waits_take(tasks, &task->seen, report, now_s());
+        mem_free(task->report);
+        task->report = mem_strdup(report);
+        gathering->has_failed |= !task->report;
+    }
+    pthread_mutex_unlock(&gathering->lock);
+    return NULL;
+}
+
+static void ask_due_tasks(struct gathering *gathering, double limit_s)
+{
+    pthread_t threads[THREADS_MAX];
+    const size_t wanted = MIN_OF(count_due(&gathering->overview->tasks), (size_t)THREADS_MAX);
+    size_t count = 0;
+    gathering->next = 0;
+    gathering->deadline_s = now_s() + limit_s * settings_get(SETTING_PVM_PATIENCE).number;
+    while (count + 1 < wanted && pthread_create(&threads[count], NULL, ask_tasks, gathering) == 0)
+        count++;
+    ask_tasks(gathering);
+    while (count > 0)
+        pthread_join(threads[--count], NULL);
+}
+
+/* A cycle that has only just formed is asked for once more. */
+static void take_waits(struct gathering *gathering, int limit_s)
+{
+    const struct map *tasks = &gathering->overview->tasks;
+    ask_due_tasks(gathering, limit_s);
+    gathering->overview->unasked = count_due(tasks);
+    waits_find_deadlocks(tasks, now_s() + 2 * WAITS_OVERLAP_S);
+    if (count_due(tasks) == gathering->overview->unasked)
+        return;
+    usleep((useconds_t)(2 * WAITS_OVERLAP_S * 1e6));
+    ask_due_tasks(gathering, 1);
+    gathering->overview->unasked = count_due(tasks);
+}
+
+/* ---- the whole ---- */
+
+char *overview_hosts(const char *command, bool waits_for_all)
+{
+    const int errors = pvm_setopt(PvmAutoErr, 0);
+    const char *report = waits_for_all ? "" : inquire_quietly("versions", 0);
+    pvm_setopt(PvmAutoErr, errors);
+    if (!*report) /* the first release lacks that topic */
+        report = inquire(command, "host", 0, 0, "");
+    char *copy = report ? mem_strdup(report) : NULL;
+    if (report && !copy)
+        out_explain("out of memory; see `ulimit -a`");
+    return copy;
+}
+
+static void judge(struct gathering *gathering)
+{
+    struct overview *overview = gathering->overview;
+    const size_t count = overview->viewer.count;
+    struct surveyed_run *runs = arena_calloc(&overview->arena, count + 1, sizeof(*runs));
+    for (size_t i = 0; runs && i < count; i++)
+        runs[i] = run_surveyed(overview->viewer.runs[i]);
+    const char *barriers = gathering->has_master ? inquire_quietly("gates", 0) : "";
+    const struct survey survey = {.now_s = now_s(),
+                                  .hosts = overview->hosts,
+                                  .host_count = overview->host_count,
+                                  .tasks = &overview->tasks,
+                                  .barriers = barriers,
+                                  .runs = runs,
+                                  .run_count = count};
+    gathering->has_failed |= !runs || problems_find(&survey, &overview->problems) < 0;
+}
+
+int overview_take(struct overview *overview, const struct console *console, const char *hosts,
+                  int limit_s)
+{
+    struct gathering gathering = {
+        .overview = overview, .own_tid = console->tid, .lock = PTHREAD_MUTEX_INITIALIZER};
+    *overview = (struct overview){0};
+    const int errors = pvm_setopt(PvmAutoErr, 0);
+    take_hosts(&gathering, hosts);
+    take_waits(&gathering, limit_s);
+    const int status = gathering.has_master ? viewer_look(&overview->viewer, true, RUNS_WAIT_US)
+                                            : 0;
+    if (!gathering.has_failed)
+        judge(&gathering);
+    pvm_setopt(PvmAutoErr, errors);
+    if (status < 0)
+        out_explain("the runs cannot be listed: %s; try `pvm runs`", pvm_text(status));
+    if (gathering.has_failed)
+        out_explain("out of memory; see `ulimit -a`");
+    return gathering.has_failed;
+}
+
+void overview_fini(struct overview *overview)
+{
+    problems_fini(&overview->problems);
+    viewer_close(&overview->viewer);
+    for (size_t i = 0; i < overview->tasks.count; i++)
+        mem_free(((struct overview_task *)overview->tasks.entries[i].value)->report);
+    map_free_values(&overview->tasks);
+    mem_free(overview->hosts);
+    strbuf_fini(&overview->ended);
+    arena_fini(&overview->arena);
+}

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Prints an overview (console/status/overview.h). */
+#include "console/status/overview.h"
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "console/common/facts.h"
+#include "console/common/out.h"
+#include "console/common/run_text.h"
+#include "health/words.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { STATUS_PROBLEMS_MAX = 8, WHY_PROBLEMS_MAX = 40, MEMBERS_MAX = 8, KINDS_MAX = 20 };
+enum { DOING_BYTES = 512 };
+
+/* ---- tasks ---- */
+
+/* Writes "waits for a message of t40002, tag 7" or the like. Returns for how long, or -1. */
+static double describe(const struct overview_task *task, char text[DOING_BYTES])
+{
+    struct facts facts;
+    const char *report = task->report;
+    facts_init(&facts);
+    if (!report || !facts_next(&facts, &report))
+        str_copy(text, DOING_BYTES, state_words(task->state ? task->state : "has not answered"));
+    else if (task->is_asleep && str_equal(facts_text(&facts, "state", ""), "runs"))
+        str_copy(text, DOING_BYTES, "sleeps outside PVM");
+    else
+        state_describe(&facts, text, DOING_BYTES);
+    const size_t used = strlen(text);
+    if (facts_number(&facts, "unread", 0) > 0)
+        str_format(text + used, DOING_BYTES - used, " (unread: %s)",
+                   facts_text(&facts, "unread_kinds", ""));
+    const double seconds = facts_number(&facts, "for", -1);
+    facts_fini(&facts);
+    return seconds;
+}
+
+static void task_print(const struct overview_task *task, size_t like_it)
+{
+    char doing[DOING_BYTES], since[DURATION_BYTES];
+    const double seconds = describe(task, doing);
+    out_head("    t%x \"%s\" on %s %s", (unsigned)task->seen.tid, task->seen.name, task->seen.host,
+             doing);
+    if (seconds >= 0)
+        out_head(", for %s", duration_text(seconds, since));
+    if (like_it)
+        out_head("; so do%s %zu more", like_it > 1 ? "" : "es", like_it);
+    out_head("\n");
+}
+
+/* Tasks of one program that do the same. */
+struct kind {
+    const struct overview_task *first;
+    size_t count;
+};
+
+static int largest_first(const void *a, const void *b)
+{
+    const struct kind *first = a, *second = b;
+    if (first->count != second->count)
+        return first->count < second->count ? 1 : -1;
+    return first->first->seen.tid - second->first->seen.tid;
+}
+
+/* Returns the number of kinds. Without memory for the index, more tasks stand alone. */
+static size_t sort_into_kinds(const struct map *tasks, struct kind *kinds)
+{
+    struct map index = {0};
+    size_t count = 0;
+    for (size_t i = 0; i < tasks->count; i++) {
+        const struct overview_task *task = tasks->entries[i].value;
+        char doing[DOING_BYTES];
+        if (task->seen.failure || task->seen.wait.is_deadlocked)
+            continue;
+        describe(task, doing);
+        const uint64_t name = hash_bytes(HASH_BEGIN, task->seen.name, strlen(task->seen.name));
+        const uint64_t key = hash_bytes(name, doing, strlen(doing));
+        struct kind *kind = map_get(&index, key);
+        if (!kind) {
+            kind = &kinds[count++];
+            kind->first = task;
+            (void)map_put(&index, key, kind);
+        }
+        kind->count++;
+    }
+    map_fini(&index);
+    qsort(kinds, count, sizeof(*kinds), largest_first);
+    return count;
+}
+
+static void kinds_print(const struct map *tasks)
+{
+    struct kind *kinds = mem_calloc(tasks->count, sizeof(*kinds));
+    if (!kinds) {
+        out_explain("out of memory; see `ulimit -a`");
+        return;
+    }
+    const size_t count = sort_into_kinds(tasks, kinds);
+    if (count)
+        out_head("Tasks:\n");
+    for (size_t i = 0; i < MIN_OF(count, (size_t)KINDS_MAX); i++)
+        task_print(kinds[i].first, kinds[i].count - 1);
+    if (count > KINDS_MAX)
+        out_head("    and %zu more kinds: why --json lists all waits\n", count - KINDS_MAX);
+    mem_free(kinds);
+}
+
+static void waits_out(const struct map *tasks)
+{
+    struct facts facts;
+    facts_init(&facts);
+    out_list("tasks");
+    for (size_t i = 0; i < tasks->count; i++) {
+        const struct overview_task *task = tasks->entries[i].value;
+        for (const char *at = task->report; at && facts_next(&facts, &at);)
+            facts_out(&facts);
+    }
+    out_list_end();
+    facts_fini(&facts);
+}
+
+/* ---- problems ---- */
+
+static void problems_out(const struct overview *overview)
+{
+    struct strbuf json = {0};
+    problems_write(&overview->problems, SIZE_MAX, &json);
+    if (json.failed)
+        out_explain("out of memory; see `ulimit -a`");
+    else
+        out_raw("problems", json.text, json.length);
+    out_number("unasked", "", (int)overview->unasked);
+    strbuf_fini(&json);
+}
+
+static void members_print(const struct overview *overview, const struct problem *problem)
+{
+    for (size_t i = 0; i < MIN_OF(problem->tid_count, (size_t)MEMBERS_MAX); i++) {
+        const struct overview_task *task = map_get(&overview->tasks, (uint64_t)problem->tids[i]);
+        if (task && !task->seen.failure)
+            task_print(task, 0);
+    }
+}
+
+/* `status` has its own lines for failed tasks. */
+static void problems_print(const struct overview *overview, bool is_why)
+{
+    const size_t rows_max = is_why ? WHY_PROBLEMS_MAX : STATUS_PROBLEMS_MAX;
+    size_t rows = 0;
+    for (size_t i = 0; i < overview->problems.count; i++) {
+        const struct problem *problem = &overview->problems.items[i];
+        if ((!is_why && problem->kind == PROBLEM_FAILED_TASKS) || ++rows > rows_max)
+            continue;
+        out_head("Problem: %s. %s\n", strbuf_text(&problem->title), strbuf_text(&problem->text));
+        if (is_why)
+            members_print(overview, problem);
+    }
+    if (rows > rows_max)
+        out_head("         and %zu more problems: why --json lists all\n", rows - rows_max);
+    if (overview->unasked)
+        out_explain("%zu waiting tasks were not asked in time, so a deadlock may be missing; %s",
+                    overview->unasked, is_why ? "`pvm web` goes on asking" : "`why` asks longer");
+}
+
+static void print(const struct overview *overview, bool is_why)
+{
+    if (overview->viewer.count || out_is_json())
+        runs_print(&overview->viewer);
+    if (out_is_json())
+        problems_out(overview);
+    else
+        problems_print(overview, is_why);
+}
+
+void overview_show(const struct overview *overview)
+{
+    print(overview, false);
+}
+
+void overview_explain(const struct overview *overview)
+{
+    print(overview, true);
+    if (out_is_json()) {
+        waits_out(&overview->tasks);
+        return;
+    }
+    if (!overview->problems.count)
+        out_head("No problem was found.\n");
+    kinds_print(&overview->tasks);
+}

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reads and words the paths between hosts. */
+#include "console/status/reach.h"
+
+#include "base/mem.h"
+#include "console/common/inquire.h"
+#include "console/common/out.h"
+
+#include <poll.h>
+#include <pvm3.h>
+#include <string.h>
+
+enum { RETURN_TRIES = 100, RETURN_PAUSE_MS = 100 }; /* as long as a login may take */
+
+/* An older daemon lacks the topic, which is no error here. */
+static char *ask_quietly(const char *topic, int tid)
+{
+    const int errors = pvm_setopt(PvmAutoErr, 0);
+    const char *report = inquire_quietly(topic, tid);
+    pvm_setopt(PvmAutoErr, errors);
+    return *report ? mem_strdup(report) : NULL;
+}
+
+char *reach_paths(int tid)
+{
+    return ask_quietly("paths", pvm_tidtohost(tid));
+}
+
+/* Leaves the record of the host |name| in |facts|. */
+static bool find_host(struct facts *facts, const char *report, const char *name)
+{
+    while (report && facts_next(facts, &report)) {
+        if (str_equal(facts_text(facts, "host", ""), name))
+            return true;
+    }
+    return false;
+}
+
+void reach_path_of(const char *paths, const char *name, char text[PATH_TEXT_BYTES])
+{
+    struct facts facts;
+    facts_init(&facts);
+    if (find_host(&facts, paths, name))
+        path_describe(&facts, text);
+    else
+        str_copy(text, PATH_TEXT_BYTES, "udp");
+    facts_fini(&facts);
+}
+
+bool reach_lists(const char *report, const char *name)
+{
+    struct facts facts;
+    facts_init(&facts);
+    const bool is_listed = find_host(&facts, report, name);
+    facts_fini(&facts);
+    return is_listed;
+}
+
+bool reach_is_lost(const char *paths, const char *name)
+{
+    struct facts facts;
+    facts_init(&facts);
+    const bool is_lost = find_host(&facts, paths, name) && facts_number(&facts, "lost", -1) >= 0;
+    facts_fini(&facts);
+    return is_lost;
+}
+
+static int tid_if_it_answers(char *name)
+{
+    struct pvmhostinfo *hosts;
+    int count = 0;
+    const int errors = pvm_setopt(PvmAutoErr, 0);
+    if (pvm_mstat(name) == PvmOk)
+        pvm_config(&count, NULL, &hosts);
+    pvm_setopt(PvmAutoErr, errors);
+    for (int i = 0; i < count; i++) {
+        if (str_equal(hosts[i].hi_name, name))
+            return hosts[i].hi_tid;
+    }
+    return 0;
+}
+
+int reach_await(int tid, char *name, char text[PATH_TEXT_BYTES])
+{
+    int host = 0;
+    for (int tries = 0; !host && tries < RETURN_TRIES; tries++) {
+        poll(NULL, 0, RETURN_PAUSE_MS);
+        char *paths = reach_paths(tid);
+        reach_path_of(paths, name, text);
+        host = reach_is_lost(paths, name) ? 0 : tid_if_it_answers(name);
+        mem_free(paths);
+    }
+    return host;
+}
+
+void reach_explain_pairs(const char *hosts)
+{
+    struct facts facts;
+    facts_init(&facts);
+    for (const char *at = hosts; facts_next(&facts, &at);) {
+        for (const char *names = facts_text(&facts, "unreached", ""); *names;) {
+            char name[PATH_TEXT_BYTES];
+            const size_t length = strcspn(names, " ");
+            str_format(name, sizeof(name), "%.*s", (int)length, names);
+            names += length + (names[length] == ' ');
+            if (reach_lists(hosts, name))
+                out_explain("%s does not reach %s, directly or through one other host, so its "
+                            "messages wait; open PVM_PORTS between them, or add both from one "
+                            "computer",
+                            facts_text(&facts, "host", "-"), name);
+        }
+    }
+    facts_fini(&facts);
+}
+
+void reach_explain(void)
+{
+    char *hosts = ask_quietly("versions", 0);
+    if (hosts)
+        reach_explain_pairs(hosts);
+    mem_free(hosts);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Messages on stderr about tasks that failed, and about tasks that keep running unwatched. */
+#ifndef CONSOLE_TASKS_ENDS_H
+#define CONSOLE_TASKS_ENDS_H
+
+struct console;
+
+/* Prints |how| (console/common/job.h) task |tid| ended, unless it succeeded. |context| is the
+ * console, so that this can serve as job_set.task_ended. */
+void ends_print(void *context, int tid, int how);
+/* The same for a task that has failed; |task| names it. */
+void ends_explain(const char *task, int how);
+/* After an interrupt: names the tasks of jobs that still run, and how to end them. */
+void ends_print_running(const struct console *console);
+
+#endif
