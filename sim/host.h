@@ -5,7 +5,7 @@
 #ifndef SIM_HOST_H
 #define SIM_HOST_H
 
-#include "core/hosts/answer.h"
+#include "core/tables/answer.h"
 #include "core/node.h"
 #include "link/mesh.h"
 #include "sim/carrier.h"

@@ -3,7 +3,7 @@
 #include "sim/mbox.h"
 
 #include "base/mem.h"
-#include "core/replicated/mbox.h"
+#include "core/tables/mbox.h"
 #include "sim/world.h"
 #include "wire/status.h"
 

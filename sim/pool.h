@@ -4,7 +4,7 @@
 #ifndef SIM_POOL_H
 #define SIM_POOL_H
 
-#include "core/effect.h"
+#include "core/tables/effect.h"
 
 struct sim_host;
 

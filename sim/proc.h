@@ -5,7 +5,7 @@
 #ifndef SIM_PROC_H
 #define SIM_PROC_H
 
-#include "core/effect.h"
+#include "core/tables/effect.h"
 #include "sim/host.h"
 
 #include <stdbool.h>

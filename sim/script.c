@@ -3,7 +3,7 @@
 #include "sim/script.h"
 
 #include "base/mem.h"
-#include "core/replicated/mbox.h"
+#include "core/tables/mbox.h"
 #include "log/log.h"
 #include "sim/attach.h"
 #include "sim/host.h"

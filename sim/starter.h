@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The simulated resolver and host starter, called by shell.c. Command lines and answer lines go
- * through the real code of core/hosts/answer.h. */
+ * through the real code of core/tables/answer.h. */
 #ifndef SIM_STARTER_H
 #define SIM_STARTER_H
 
-#include "core/effect.h"
+#include "core/tables/effect.h"
 #include "sim/host.h"
 
 /* Performers of EFFECT_RESOLVE, EFFECT_HOST_START and EFFECT_HOST_CANCEL. Names that begin with

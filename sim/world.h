@@ -11,7 +11,7 @@
 #include "base/list.h"
 #include "base/rng.h"
 #include "pool/pool.h"
-#include "core/effect.h"
+#include "core/tables/effect.h"
 #include "sim/event.h"
 #include "sim/fault.h"
 #include "sim/net.h"

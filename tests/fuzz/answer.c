@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/ports.h"
-#include "core/hosts/answer.h"
+#include "core/tables/answer.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 
 #include "core/messages/unknown_host.h"
 #include "core/tasks/child.h"
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 enum { MICROSECONDS = 1000000 };
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Queries about hosts and tasks (pvm_config, pvm_tasks, pvm_pstat, pvm_mstat, pvm_hostsync, this
  * host's addresses), and pvm_sendsig. The daemon answers from its own tables, or asks the daemons
- * concerned and collects their answers (core/wait.h).
+ * concerned and collects their answers (core/state/wait.h).
  *
  * A *_request handles a task's message, a *_question that of another daemon, and an *_answer the
  * reply to it. */
 #ifndef CORE_INFO_H
 #define CORE_INFO_H
 
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 void config_request(struct node *node, struct conn *conn, const struct message *message);
 void reach_request(struct node *node, struct conn *conn, const struct message *message);
@@ -27,7 +27,7 @@ void clock_question(struct node *node, uint64_t peer, const struct message *mess
 void clock_answer(struct node *node, uint64_t peer, const struct message *message);
 void signal_message(struct node *node, uint64_t peer, const struct message *message);
 
-/* For the table in core/wait.c. */
+/* For the table in core/state/wait.c. */
 void status_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
 void status_finish(struct node *node, struct wait *wait);
 void tasklist_finish(struct node *node, struct wait *wait);

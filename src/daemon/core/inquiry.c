@@ -3,10 +3,10 @@
 #include "core/inquiry.h"
 
 #include "base/report.h"
-#include "core/hosts/addjob.h"
+#include "core/add/addjob.h"
 #include "core/hosts/losses.h"
 #include "core/tasks/notify.h"
-#include "core/wait.h"
+#include "core/state/wait.h"
 #include "wire/reserved.h"
 
 #include <string.h>

@@ -7,7 +7,7 @@
  *     mixed   whether the hosts' releases may differ
  *     absent  the hosts that are being added or were deleted, and whether this one is suspended
  *     lost    the hosts that were removed without being deleted (core/hosts/losses.h)
- *     added   how far the master has come with each new host (core/hosts/account.h)
+ *     added   how far the master has come with each new host (core/add/account.h)
  *     versions "host", without the hosts that do not answer within 2 s
  *     settings the variables that are set for it, or by its options (base/settings.def)
  *     ended   its recently ended tasks and their resource usage
@@ -26,7 +26,7 @@
 #ifndef CORE_INQUIRY_H
 #define CORE_INQUIRY_H
 
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 void inquire_request(struct node *node, struct conn *conn, const struct message *message);
 /* TM_UNREAD, TM_WANTS. */
@@ -37,7 +37,7 @@ void report_answer(struct node *node, uint64_t peer, const struct message *messa
 /* EVENT_LOOKED. */
 void inquiry_looked(struct node *node, const struct event *event);
 
-/* For the table in core/wait.c. */
+/* For the table in core/state/wait.c. */
 void inquiry_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
 void inquiry_finish(struct node *node, struct wait *wait);
 

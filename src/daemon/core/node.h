@@ -10,8 +10,8 @@
 
 #include "base/log.h"
 #include "base/ports.h"
-#include "core/effect.h"
-#include "core/event.h"
+#include "core/tables/effect.h"
+#include "core/tables/event.h"
 
 #include <stdbool.h>
 #include <stdint.h>

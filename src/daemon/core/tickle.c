@@ -3,7 +3,7 @@
 #include "core/tickle.h"
 
 #include "core/hosts/member.h"
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 enum {
     TICKLE_HEAP = 0,

@@ -4,7 +4,7 @@
 #ifndef CORE_TICKLE_H
 #define CORE_TICKLE_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 void tickle_request(struct node *node, struct conn *conn, const struct message *message);
 

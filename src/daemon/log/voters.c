@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Weighted quorums and joint consensus (sections 3.3 and 4.3). core/hosts/voters.c chooses the
+/* Weighted quorums and joint consensus (sections 3.3 and 4.3). core/tables/voters.c chooses the
  * voters. */
 #include "log/state.h"
 

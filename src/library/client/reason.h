@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Why the last call of a thread failed, in words. Reasons come from the daemon (core/reason.h) and
- * from the library itself. They gather while the call runs; when it reports its result they replace
- * those of the failure before.
+ * Why the last call of a thread failed, in words. Reasons come from the daemon
+ * (core/state/reason.h) and from the library itself. They gather while the call runs; when it
+ * reports its result they replace those of the failure before.
  *
  *     return reason_give(client, CLIENT_PvmNoBuf, "no send buffer: call pvm_initsend() first");
  */

@@ -6,7 +6,7 @@
  * - So does a former member whose part has come. The root first waits for all that it sent.
  * - A lost member without a part is an error, unless the root has been told of the loss.
  *
- * The daemon knows the departures and what barriers have told (core/replicated/roll.h). The client
+ * The daemon knows the departures and what barriers have told (core/tables/roll.h). The client
  * remembers what else the program was told. */
 #ifndef CLIENT_ROLL_H
 #define CLIENT_ROLL_H

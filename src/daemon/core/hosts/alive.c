@@ -5,7 +5,7 @@
 #include "core/hosts/master.h"
 #include "core/hosts/member.h"
 #include "core/hosts/suspend.h"
-#include "core/state.h"
+#include "core/state/state.h"
 #include "core/tasks/start.h"
 
 #include <string.h>

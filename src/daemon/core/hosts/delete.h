@@ -5,7 +5,7 @@
 #ifndef CORE_HOSTS_DELETE_H
 #define CORE_HOSTS_DELETE_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 /* TM_DELHOSTS. */
 void delhosts_request(struct node *node, struct conn *conn, const struct message *message);

@@ -2,7 +2,7 @@
 /* Ends the tasks, coordinates with the other hosts, and stops the daemon. */
 #include "core/hosts/halt.h"
 
-#include "core/hosts/add.h"
+#include "core/add/add.h"
 #include "core/hosts/leave.h"
 #include "core/hosts/member.h"
 #include "core/hosts/rejoin.h"

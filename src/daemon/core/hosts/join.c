@@ -3,7 +3,7 @@
 #include "core/hosts/join.h"
 
 #include "base/mem.h"
-#include "core/hosts/addfile.h"
+#include "core/add/addfile.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/member.h"

@@ -8,7 +8,7 @@
  * is enough.
  *
  * It stops if that takes too long. If the welcomer disappears it waits only briefly: the next
- * master either commits the entry or starts another daemon. See also core/hosts/add.h and
+ * master either commits the entry or starts another daemon. See also core/add/add.h and
  * core/hosts/rejoin.h. */
 #ifndef CORE_HOSTS_JOIN_H
 #define CORE_HOSTS_JOIN_H

@@ -3,12 +3,12 @@
 #include "core/hosts/laptop.h"
 
 #include "base/mem.h"
-#include "core/hosts/addfile.h"
-#include "core/hosts/addhosts.h"
-#include "core/hosts/hostline.h"
+#include "core/add/addfile.h"
+#include "core/add/addhosts.h"
+#include "core/hostfile/hostline.h"
 #include "core/hosts/leave.h"
 #include "core/hosts/member.h"
-#include "core/hosts/voters.h"
+#include "core/tables/voters.h"
 
 enum { HELD_MAX = 64, ERROR_BYTES = 256 };
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Two rules for a virtual machine that was founded on a laptop (docs/decisions/0091).
  *
- * A mobile host holds the tie only while no other voter can (core/hosts/voters.h), so that a single
- * server goes on while the laptop is closed. It tells each master that it is mobile: DM_MOBILE.
+ * A mobile host holds the tie only while no other voter can (core/tables/voters.h), so that a
+ * single server goes on while the laptop is closed. It tells each master that it is mobile:
+ * DM_MOBILE.
  *
  * The founder has the user's keys and ssh configuration, so it starts the hosts that its own tasks
  * ask for. If another host is master, the founder holds such a request back and sends DM_CLAIM. The
@@ -12,7 +13,7 @@
 #define CORE_HOSTS_LAPTOP_H
 
 #include "base/list.h"
-#include "core/timer.h"
+#include "core/state/timer.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/member.h"
-#include "core/state.h"
+#include "core/state/state.h"
 
 #include <string.h>
 

@@ -2,13 +2,13 @@
 /* Tracks which host is master, removes failed hosts and changes the voters. */
 #include "core/hosts/master.h"
 
-#include "core/hosts/add.h"
-#include "core/hosts/addjob.h"
+#include "core/add/add.h"
+#include "core/add/addjob.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/leave.h"
 #include "core/hosts/member.h"
-#include "core/hosts/voters.h"
+#include "core/tables/voters.h"
 #include "core/replicated/all_applied.h"
 #include "core/replicated/replicate.h"
 

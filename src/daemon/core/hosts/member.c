@@ -4,7 +4,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
-#include "core/hosts/add.h"
+#include "core/add/add.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/delete.h"
 #include "core/hosts/halt.h"
@@ -22,7 +22,7 @@
 #include "core/tasks/manager.h"
 #include "core/tasks/notify.h"
 #include "core/tasks/remains.h"
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 #include <string.h>
 

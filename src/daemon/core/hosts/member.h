@@ -7,7 +7,7 @@
 #ifndef CORE_HOSTS_MEMBER_H
 #define CORE_HOSTS_MEMBER_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 enum peer_role {
     PEER_HOST,     /* in the table */
@@ -15,7 +15,7 @@ enum peer_role {
     PEER_WELCOMER, /* we want to join: it may welcome us, or replicate to us */
     PEER_PARTING,  /* deleted; the link stays until its goodbye */
     PEER_TOKEN,    /* the holder of a join token; may send DM_ARRIVED once */
-    PEER_LOST      /* failed, and may ask to rejoin: core/hosts/lost.h */
+    PEER_LOST      /* failed, and may ask to rejoin: core/tables/lost.h */
 };
 
 struct peer {
@@ -66,7 +66,7 @@ int member_compact(struct node *node);
 /* Applies committed entries, acts on them and sends the log's messages. Call at the end of every
  * step. */
 void member_run_log(struct node *node);
-/* Gives a voter one peer for each entry of core/hosts/lost.h, and other hosts none. */
+/* Gives a voter one peer for each entry of core/tables/lost.h, and other hosts none. */
 void member_sync_lost(struct node *node);
 
 /* Events and messages. */

@@ -3,7 +3,7 @@
 #include "core/hosts/negotiate.h"
 
 #include "core/hosts/member.h"
-#include "core/reason.h"
+#include "core/state/reason.h"
 #include "core/replicated/replica.h"
 
 /* ---- on every host ---- */

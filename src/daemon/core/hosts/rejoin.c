@@ -2,7 +2,7 @@
 /* Both sides of DM_REJOIN. */
 #include "core/hosts/rejoin.h"
 
-#include "core/hosts/add.h"
+#include "core/add/add.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/join.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Rejoining (docs/decisions/0046). A live daemon that learns that it was removed as failed
  * (core/hosts/suspend.h) ends its tasks and asks to join as a new host. It knows the old voters,
- * and they authenticate it by its public key (core/hosts/lost.h).
+ * and they authenticate it by its public key (core/tables/lost.h).
  *
  * It sends DM_REJOIN to all of them. The master accepts and welcomes it like any new host; the
  * others name the master or tell it to retry. The request uses the old epoch, and the welcome the
@@ -9,7 +9,7 @@
 #ifndef CORE_HOSTS_REJOIN_H
 #define CORE_HOSTS_REJOIN_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 /* A host of the old table, or a master named in a reply. */
 struct rejoin_host {

@@ -31,7 +31,7 @@
 #define CORE_HOSTS_SUSPEND_H
 
 #include "core/replicated/command.h"
-#include "core/timer.h"
+#include "core/state/timer.h"
 
 struct node;
 struct message;

@@ -3,13 +3,13 @@
 #include "core/messages/conn.h"
 
 #include "base/mem.h"
-#include "core/download.h"
+#include "core/state/download.h"
 #include "core/hosts/member.h"
 #include "core/messages/full.h"
 #include "core/messages/share.h"
 #include "core/tasks/child.h"
 #include "core/tasks/life.h"
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 enum {
     SENT_KEPT_MAX = 4096,      /* a longer conn.sent is freed when it is empty */

@@ -11,8 +11,8 @@
 
 #include "base/list.h"
 #include "base/map.h"
-#include "core/event.h"
-#include "core/messages/backlog.h"
+#include "core/tables/event.h"
+#include "core/tables/backlog.h"
 
 struct node;
 struct task;
@@ -54,8 +54,8 @@ struct conn {
     bool waits_for_queue;    /* paused because node->queued_bytes is too high */
     bool is_paused;          /* as last sent to the shell */
     bool pair_is_paused;     /* the same for its pair in shared memory */
-    struct list group_calls; /* core/replicated/group_call.h */
-    struct map downloads;    /* by wait number: core/download.h */
+    struct list group_calls; /* core/groups/group_call.h */
+    struct map downloads;    /* by wait number: core/state/download.h */
     /* core/messages/share.h */
     uint32_t share_index;    /* 0 = it cannot share memory */
     bool has_fds;            /* its descriptors are with the shell, or at |broker| */

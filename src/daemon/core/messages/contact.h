@@ -10,7 +10,7 @@
 #ifndef CORE_MESSAGES_CONTACT_H
 #define CORE_MESSAGES_CONTACT_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 void contact_note_other(struct node *node, struct task *task, uint32_t tid);
 /* Records that |task| sends to |tid|, or gets something from or about it. */

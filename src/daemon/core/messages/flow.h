@@ -11,7 +11,7 @@
 #ifndef CORE_MESSAGES_FLOW_H
 #define CORE_MESSAGES_FLOW_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 enum flow_kind {
     FLOW_READ,  /* from the daemon, or from a task without shared memory */

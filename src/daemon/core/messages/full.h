@@ -3,7 +3,7 @@
 #ifndef CORE_MESSAGES_FULL_H
 #define CORE_MESSAGES_FULL_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 #define FULL_LOG_EVERY_NS (60 * NODE_SECOND)
 

@@ -9,7 +9,7 @@
 #ifndef CORE_MESSAGES_MCAST_H
 #define CORE_MESSAGES_MCAST_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 #define MCAST_STALL_NS NODE_SECOND
 #define MCAST_IDLE_NS (5 * NODE_SECOND) /* the same while no confirmation is due yet */

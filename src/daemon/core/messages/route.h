@@ -5,7 +5,7 @@
 #ifndef CORE_MESSAGES_ROUTE_H
 #define CORE_MESSAGES_ROUTE_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 /* Routes a data or multicast frame of a task. An invalid frame closes and frees |conn|. */
 void route_from_task(struct node *node, struct conn *conn, const struct frame *frame);

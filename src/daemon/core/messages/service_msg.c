@@ -4,10 +4,10 @@
 
 #include "base/mem.h"
 #include "base/owner.h"
-#include "core/hosts/hoster.h"
+#include "core/add/hoster.h"
 #include "core/messages/route.h"
 #include "core/replicated/service.h"
-#include "core/state.h"
+#include "core/state/state.h"
 #include "core/tasks/manager.h"
 #include "core/tasks/owner.h"
 #include "core/tasks/tasker.h"

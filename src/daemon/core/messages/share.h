@@ -12,7 +12,7 @@
 #ifndef CORE_MESSAGES_SHARE_H
 #define CORE_MESSAGES_SHARE_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 enum share_side {
     SHARE_ASKED_BY_OTHER = 1, /* it has received an offer but not made its own */

@@ -7,7 +7,7 @@
 #ifndef CORE_MESSAGES_UNKNOWN_HOST_H
 #define CORE_MESSAGES_UNKNOWN_HOST_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 struct held_frame {
     struct list link;

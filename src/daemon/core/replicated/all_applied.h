@@ -13,7 +13,7 @@
 #ifndef CORE_REPLICATED_ALL_APPLIED_H
 #define CORE_REPLICATED_ALL_APPLIED_H
 
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 #define ALL_APPLIED_NO_TIMEOUT UINT64_MAX
 
@@ -36,7 +36,7 @@ void all_applied_note_removal(struct node *node, uint64_t index);
 void all_applied_init(struct node *node);
 void all_applied_fini(struct node *node);
 
-/* For the table in core/wait.c. */
+/* For the table in core/state/wait.c. */
 void all_applied_finish(struct node *node, struct wait *wait);
 
 #endif

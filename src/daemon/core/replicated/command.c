@@ -4,12 +4,12 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "core/hosts/addhosts.h"
+#include "core/add/addhosts.h"
 #include "core/hosts/delete.h"
 #include "core/hosts/member.h"
 #include "core/replicated/all_applied.h"
 #include "core/replicated/mbox_request.h"
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 /* The requests that the master accepts. */
 static const struct {

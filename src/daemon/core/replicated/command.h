@@ -4,7 +4,7 @@
  * The requester's daemon keeps the request as a struct command and sends it to the master
  * (DM_PROPOSE). It repeats that for each new master and when the link returns; without a master it
  * waits. The master appends it as CMD_REQUEST, or first works on it and appends the result. Every
- * host applies it once (core/replicated/applied.h), and the requester's daemon then answers the
+ * host applies it once (core/tables/applied.h), and the requester's daemon then answers the
  * task. So masters hand nothing over, and no answer can be lost in transit.
  *
  * A refusal is also a CMD_REQUEST, with no command inside: an earlier master may have appended the
@@ -16,8 +16,8 @@
 #define CORE_REPLICATED_COMMAND_H
 
 #include "base/buf.h"
-#include "core/replicated/applied.h"
-#include "core/timer.h"
+#include "core/tables/applied.h"
+#include "core/state/timer.h"
 
 struct node;
 struct conn;

@@ -21,7 +21,7 @@
 #ifndef CORE_REPLICATED_HOLDERS_H
 #define CORE_REPLICATED_HOLDERS_H
 
-#include "core/timer.h"
+#include "core/state/timer.h"
 #include "wire/msgs.h"
 
 #include <stdbool.h>

@@ -2,9 +2,9 @@
 /* Turns mailbox requests into commands, applies them and builds the answers. */
 #include "core/replicated/mbox_request.h"
 
-#include "core/download.h"
-#include "core/reason.h"
-#include "core/replicated/mbox_state.h"
+#include "core/state/download.h"
+#include "core/state/reason.h"
+#include "core/tables/mbox_state.h"
 
 enum {
     SHORT_ANSWER_BYTES = 64 * 1024, /* longer ones are fetched: one put may serve many tasks */

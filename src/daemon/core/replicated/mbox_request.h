@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Mailbox requests of tasks. Each becomes a log command (core/replicated/command.h), even a read.
- * Applying it changes the tables (core/replicated/mbox.h) on all hosts and answers the local task.
+ * Applying it changes the tables (core/tables/mbox.h) on all hosts and answers the local task.
  *
  * All hosts keep the result of a deleting or waiting read until the reader's daemon sends
  * CMD_MBOX_CONFIRM. A plain read that a snapshot skips is simply repeated. */
 #ifndef CORE_REPLICATED_MBOX_REQUEST_H
 #define CORE_REPLICATED_MBOX_REQUEST_H
 
-#include "core/replicated/mbox.h"
-#include "core/state.h"
+#include "core/tables/mbox.h"
+#include "core/state/state.h"
 
 /* TM_PUTINFO, TM_PUTPIECE, TM_RECVINFO, TM_DELINFO, TM_LISTINFO, TM_RESETINFO. */
 void putinfo_request(struct node *node, struct conn *conn, const struct message *message);

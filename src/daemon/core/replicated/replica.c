@@ -3,11 +3,11 @@
 #include "core/replicated/replica.h"
 
 #include "base/hash.h"
-#include "core/hosts/addhosts.h"
+#include "core/add/addhosts.h"
 #include "core/hosts/suspend.h"
-#include "core/replicated/group_request.h"
+#include "core/groups/group_request.h"
 #include "core/replicated/mbox_request.h"
-#include "core/replicated/mbox_state.h"
+#include "core/tables/mbox_state.h"
 #include "core/replicated/service.h"
 
 /* ---- the level ---- */

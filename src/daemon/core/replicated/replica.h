@@ -6,7 +6,7 @@
 #ifndef CORE_REPLICATED_REPLICA_H
 #define CORE_REPLICATED_REPLICA_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 struct replica_part {
     const char *name;

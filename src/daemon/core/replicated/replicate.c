@@ -3,7 +3,7 @@
 #include "core/replicated/replicate.h"
 
 #include "core/hosts/member.h"
-#include "core/hosts/voters.h"
+#include "core/tables/voters.h"
 #include "log/tree.h"
 
 #include <string.h>

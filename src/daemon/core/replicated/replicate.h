@@ -9,7 +9,7 @@
 #ifndef CORE_REPLICATED_REPLICATE_H
 #define CORE_REPLICATED_REPLICATE_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 /* Updates this host's children. Call when the table or the voters change. */
 void replicate_to_children(struct node *node);

@@ -2,10 +2,10 @@
 /* Registers services in the system mailboxes and announces changes. */
 #include "core/replicated/service.h"
 
-#include "core/hosts/hoster.h"
+#include "core/add/hoster.h"
 #include "core/replicated/mbox_request.h"
 #include "core/tasks/life.h"
-#include "core/tasks/place.h"
+#include "core/tables/place.h"
 #include "core/tasks/start.h"
 #include "wire/packed.h"
 #include "wire/reserved.h"

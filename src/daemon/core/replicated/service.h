@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Registered services: tasks that take over part of the daemons' work.
  *
- *   hoster    starts daemons on hosts that are added        core/hosts/hoster.h
+ *   hoster    starts daemons on hosts that are added        core/add/hoster.h
  *   tasker    starts the processes of its own host          core/tasks/tasker.h
  *   manager   answers for hosts and tasks, and places them  core/tasks/manager.h
  *   tracer    gets the events of tasks                      core/tasks/tracing.h

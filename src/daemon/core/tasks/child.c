@@ -6,7 +6,7 @@
 #include "core/hosts/member.h"
 #include "core/messages/flow.h"
 #include "core/messages/route.h"
-#include "core/reason.h"
+#include "core/state/reason.h"
 #include "core/tasks/life.h"
 #include "core/tasks/owner.h"
 #include "core/tasks/start.h"

@@ -7,7 +7,7 @@
 #ifndef CORE_TASKS_CHILD_H
 #define CORE_TASKS_CHILD_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 #include "wire/reserved.h"
 
 enum {

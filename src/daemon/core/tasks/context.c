@@ -3,7 +3,7 @@
 #include "core/tasks/context.h"
 
 #include "base/mem.h"
-#include "core/state.h"
+#include "core/state/state.h"
 #include "wire/status.h"
 #include "wire/tid.h"
 

@@ -5,7 +5,7 @@
 #define CORE_TASKS_ENDED_H
 
 #include "base/list.h"
-#include "core/event.h"
+#include "core/tables/event.h"
 
 enum { ENDED_KEPT = 256, ENDED_OUTPUT_BYTES = 4096 };
 

@@ -5,7 +5,7 @@
 #ifndef CORE_TASKS_ENROL_H
 #define CORE_TASKS_ENROL_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 void enrol_request(struct node *node, struct conn *conn, const struct message *message);
 void exit_request(struct node *node, struct conn *conn, const struct message *message);

@@ -7,7 +7,7 @@
 #define CORE_TASKS_LAUNCH_H
 
 #include "base/list.h"
-#include "core/timer.h"
+#include "core/state/timer.h"
 
 #include <stdbool.h>
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Creates and ends tasks, and carries each change of state (core/tasks/task.h) to the rest of the
+/* Creates and ends tasks, and carries each change of state (core/state/task.h) to the rest of the
  * node. When a task ends, its unfinished messages are aborted first, then its watchers are notified
  * (promise 1), and only later does its tid retire (core/tasks/retire.h). */
 #ifndef CORE_TASKS_LIFE_H
 #define CORE_TASKS_LIFE_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 /* True if a task or an ended sender has |tid|, or it is retiring. */
 bool life_tid_in_use(const struct node *node, uint32_t tid);

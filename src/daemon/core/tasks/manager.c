@@ -2,9 +2,9 @@
 /* Reads and writes the resource manager's messages. */
 #include "core/tasks/manager.h"
 
-#include "core/hosts/addhosts.h"
+#include "core/add/addhosts.h"
 #include "core/replicated/service.h"
-#include "core/tasks/place.h"
+#include "core/tables/place.h"
 #include "core/tasks/start.h"
 
 #include <string.h>

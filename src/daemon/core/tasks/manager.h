@@ -10,7 +10,7 @@
 #define CORE_TASKS_MANAGER_H
 
 #include "core/messages/service_msg.h"
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 /* SM_EXEC: start these tasks here. SM_ADD: add these hosts. SM_HANDOFF: another task is the manager
  * from now on. */

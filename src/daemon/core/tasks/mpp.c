@@ -4,12 +4,12 @@
 
 #include "base/mem.h"
 #include "base/report.h"
-#include "core/reason.h"
+#include "core/state/reason.h"
 #include "core/tasks/child.h"
 #include "core/tasks/life.h"
-#include "core/tasks/place.h"
+#include "core/tables/place.h"
 #include "core/tasks/start.h"
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 #include <string.h>
 

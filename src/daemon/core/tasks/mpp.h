@@ -8,7 +8,7 @@
 #ifndef CORE_TASKS_MPP_H
 #define CORE_TASKS_MPP_H
 
-#include "core/timer.h"
+#include "core/state/timer.h"
 #include "pool/pool.h"
 
 struct node;

@@ -9,7 +9,7 @@
 #ifndef CORE_TASKS_NOTIFY_H
 #define CORE_TASKS_NOTIFY_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 enum notify_kind {
     NOTIFY_TASK_EXIT = 1,

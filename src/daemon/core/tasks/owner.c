@@ -5,7 +5,7 @@
 #include "base/owner.h"
 #include "core/messages/route.h"
 #include "core/tasks/child.h"
-#include "core/tasks/place.h"
+#include "core/tables/place.h"
 
 #include <string.h>
 

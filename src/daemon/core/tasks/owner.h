@@ -6,7 +6,7 @@
 #define CORE_TASKS_OWNER_H
 
 #include "core/messages/service_msg.h"
-#include "core/state.h"
+#include "core/state/state.h"
 
 /* True if a spawn with these |flags| and variables is an owner's own. */
 bool owner_is_spawning(uint32_t flags, const struct wire_texts *environment);

@@ -5,7 +5,7 @@
 #ifndef CORE_TASKS_REMAINS_H
 #define CORE_TASKS_REMAINS_H
 
-#include "core/state.h"
+#include "core/state/state.h"
 
 /* Answers |question| about tids of host |number|. Drops the remains of the quiet ones, and lists in
  * |held| those that must stay in their step. The list is in node->scratch. Returns 0, or -1 without

@@ -3,7 +3,7 @@
 #include "core/tasks/retire.h"
 
 #include "core/tasks/remains.h"
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 enum {
     TID_DRAINING = 1,

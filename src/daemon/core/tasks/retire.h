@@ -15,7 +15,7 @@
 #define CORE_TASKS_RETIRE_H
 
 #include "base/map.h"
-#include "core/timer.h"
+#include "core/state/timer.h"
 
 #include <stdbool.h>
 

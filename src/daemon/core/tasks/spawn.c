@@ -3,10 +3,10 @@
 #include "core/tasks/spawn.h"
 
 #include "core/hosts/member.h"
-#include "core/reason.h"
+#include "core/state/reason.h"
 #include "core/tasks/child.h"
 #include "core/tasks/owner.h"
-#include "core/tasks/place.h"
+#include "core/tables/place.h"
 #include "core/tasks/start.h"
 
 static void fill(struct wait *wait, uint32_t first, uint32_t count, int32_t result)

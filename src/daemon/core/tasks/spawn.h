@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* pvm_spawn() at the spawner's daemon. It places the tasks (core/tasks/place.h), sends each host
+/* pvm_spawn() at the spawner's daemon. It places the tasks (core/tables/place.h), sends each host
  * its part, and answers when all parts have reported. Each host starts its part in
  * core/tasks/start.h.
  *
@@ -9,7 +9,7 @@
 #ifndef CORE_TASKS_SPAWN_H
 #define CORE_TASKS_SPAWN_H
 
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 enum { SPAWN_COUNT_MAX = 262143 };
 
@@ -22,7 +22,7 @@ void spawn_answer(struct node *node, uint64_t peer, const struct message *messag
 void spawn_part_done(struct node *node, uint32_t wait, uint64_t host, uint32_t first,
                      const struct wire_i32s *tids);
 
-/* For the table in core/wait.c. */
+/* For the table in core/state/wait.c. */
 void spawn_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
 void spawn_finish(struct node *node, struct wait *wait);
 

@@ -3,11 +3,11 @@
 #include "core/tasks/start.h"
 
 #include "base/owner.h"
-#include "core/reason.h"
+#include "core/state/reason.h"
 #include "core/tasks/child.h"
 #include "core/tasks/life.h"
 #include "core/tasks/owner.h"
-#include "core/tasks/place.h"
+#include "core/tables/place.h"
 #include "core/tasks/spawn.h"
 
 #include <inttypes.h>

@@ -5,7 +5,7 @@
 #ifndef CORE_TASKS_START_H
 #define CORE_TASKS_START_H
 
-#include "core/wait.h"
+#include "core/state/wait.h"
 
 /* DM_SPAWN. */
 void start_request(struct node *node, uint64_t peer, const struct message *message);
@@ -28,7 +28,7 @@ void start_process(struct node *node, const struct child *child,
 /* Records a tid or an error for the task at index |part| of the wait's parts. */
 void start_resolved(struct node *node, uint32_t wait, uint32_t part, int32_t result);
 
-/* For the table in core/wait.c. */
+/* For the table in core/state/wait.c. */
 void start_part_lost(struct node *node, struct wait *wait, struct wait_part *part);
 void start_finish(struct node *node, struct wait *wait);
 

@@ -4,7 +4,7 @@
 
 #include "core/messages/route.h"
 #include "core/replicated/service.h"
-#include "core/state.h"
+#include "core/state/state.h"
 #include "core/tasks/child.h"
 #include "wire/trace.h"
 

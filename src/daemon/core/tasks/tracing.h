@@ -5,7 +5,7 @@
 #ifndef CORE_TASKS_TRACING_H
 #define CORE_TASKS_TRACING_H
 
-#include "core/tasks/task.h"
+#include "core/state/task.h"
 
 struct node;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Performs the core's effects for shared-memory barriers (core/replicated/shm_barrier.h). Each
+/* Performs the core's effects for shared-memory barriers (core/groups/shm_barrier.h). Each
  * barrier is a segment and a doorbell, which tasks receive with TM_SHM_BARRIER. Nothing blocks. */
 #ifndef PVMD_BARRIER_H
 #define PVMD_BARRIER_H

@@ -161,7 +161,7 @@ static void add_option(struct strbuf *arguments, const char *option, const char 
     shell_quote(arguments, word);
 }
 
-/* Writes the new daemon's arguments: those of core/hosts/answer.h and the inherited settings. */
+/* Writes the new daemon's arguments: those of core/tables/answer.h and the inherited settings. */
 static void write_arguments(const struct daemon *daemon, const struct host_start *start,
                             struct strbuf *arguments)
 {

@@ -4,7 +4,7 @@
 #ifndef PVMD_HOSTS_OWN_ADDRESSES_H
 #define PVMD_HOSTS_OWN_ADDRESSES_H
 
-#include "core/hosts/answer.h"
+#include "core/tables/answer.h"
 #include "os/netif.h"
 #include "pvmd/state/config.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
-#include "core/hosts/hostfile.h"
+#include "core/hostfile/hostfile.h"
 #include "pvmd/state/token.h"
 #include "settings/settings.h"
 #include "system/rand.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The daemon's settings, read once from its command line (DMN-1, DMN-2, core/hosts/answer.h) and
+/* The daemon's settings, read once from its command line (DMN-1, DMN-2, core/tables/answer.h) and
  * environment (base/settings.def).
  *
  *   pvmd [-dMASK] [-nNAME] [-t] [hostfile]                                   a master
@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/setting.h"
 #include "base/vmname.h"
-#include "core/hosts/answer.h"
+#include "core/tables/answer.h"
 #include "link/seal.h"
 #include "pvmd/state/poolconf.h"
 #include "pvmd/state/token.h"

@@ -7,8 +7,8 @@
  * fills, so no room needs to know one above it.
  *
  * All functions run on the thread of the event loop. perform_x() carries out EFFECT_X
- * (core/effect.h). The x_start() functions return 0, or -1 if memory or descriptors run out. A
- * "turn" is one bounded round of work before the loop polls again. */
+ * (core/tables/effect.h). The x_start() functions return 0, or -1 if memory or descriptors run out.
+ * A "turn" is one bounded round of work before the loop polls again. */
 #ifndef PVMD_DAEMON_H
 #define PVMD_DAEMON_H
 

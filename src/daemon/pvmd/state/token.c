@@ -3,7 +3,7 @@
 #include "pvmd/state/token.h"
 
 #include "base/str.h"
-#include "core/hosts/answer.h"
+#include "core/tables/answer.h"
 #include "crypto/crypto.h"
 #include "os/clock.h"
 #include "system/rand.h"

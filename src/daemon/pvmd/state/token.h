@@ -3,7 +3,7 @@
  * answer line back. The master writes a file. Its holder can run `pvmd -J FILE` anywhere, once,
  * before it expires. A new master writes a new token and does not accept the old one.
  *
- * The file holds the arguments that a starter would pass (core/hosts/answer.h) and a private key
+ * The file holds the arguments that a starter would pass (core/tables/answer.h) and a private key
  * for this one start. With that key the new daemon sends the master its answer (DM_ARRIVED), which
  * names a key of its own. Only that second key is valid afterwards, so a leftover copy of the file
  * cannot take over the host's link. (A shared secret would not do: the responder of Noise IK would
@@ -14,7 +14,7 @@
 #ifndef PVMD_TOKEN_H
 #define PVMD_TOKEN_H
 
-#include "core/effect.h"
+#include "core/tables/effect.h"
 #include "os/dir.h"
 
 #include <stddef.h>

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/report.h"
-#include "core/task_view.h"
+#include "core/tasks/task_view.h"
 #include "os/clock.h"
 #include "pvmd/conns/share.h"
 #include "shm/layout.h"

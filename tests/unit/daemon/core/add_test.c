@@ -3,7 +3,7 @@
 #include "fake.h"
 
 #include "base/str.h"
-#include "core/state.h"
+#include "core/state/state.h"
 #include "fake_inside.h"
 #include "tap.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The addresses that the host table gets for a new host. */
-#include "core/hosts/addresses.h"
+#include "core/tables/addresses.h"
 
-#include "core/hosts/answer.h"
+#include "core/tables/answer.h"
 #include "tap.h"
 
 enum { LIST_MAX = 16, PORT = 4001 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The answer line, the join arguments, addresses as text. */
-#include "core/hosts/answer.h"
+#include "core/tables/answer.h"
 
 #include "tap.h"
 

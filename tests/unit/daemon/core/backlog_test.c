@@ -3,7 +3,7 @@
 #include "fake.h"
 
 #include "base/mem.h"
-#include "core/messages/backlog.h"
+#include "core/tables/backlog.h"
 #include "core/messages/flow.h"
 #include "core/messages/full.h"
 #include "core/messages/unknown_host.h"

@@ -3,7 +3,7 @@
 #include "fake_inside.h"
 
 #include "base/str.h"
-#include "core/hosts/answer.h"
+#include "core/tables/answer.h"
 
 #include <stdio.h>
 #include <stdlib.h>

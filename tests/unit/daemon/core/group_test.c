@@ -3,7 +3,7 @@
  * The replicated state of groups: who has which instance, what an end does, what a frozen group is;
  * then random commands against a model, through snapshots.
  */
-#include "core/replicated/group.h"
+#include "core/tables/group.h"
 
 #include "base/mem.h"
 #include "base/rng.h"

@@ -3,7 +3,7 @@
  * a random run, every live task must have all its answers. */
 #include "drawn.h"
 
-#include "core/state.h"
+#include "core/state/state.h"
 #include "tap.h"
 
 static const uint64_t second = UINT64_C(1000000000);

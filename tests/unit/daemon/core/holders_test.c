@@ -2,7 +2,7 @@
 /* A temporary virtual machine halts when its last holder has gone, and no sooner. */
 #include "fake.h"
 
-#include "core/state.h"
+#include "core/state/state.h"
 #include "tap.h"
 #include "wire/holders.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The host table: commands in, the same table everywhere. */
-#include "core/hosts/host.h"
+#include "core/tables/host.h"
 
 #include "base/mem.h"
 #include "tap.h"

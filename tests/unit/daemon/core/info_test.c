@@ -3,7 +3,7 @@
 #include "fake.h"
 
 #include "base/str.h"
-#include "core/tasks/task.h"
+#include "core/state/task.h"
 #include "tap.h"
 
 static int32_t done(struct fake *fake, struct fake_task *task, struct message request)

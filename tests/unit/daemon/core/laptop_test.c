@@ -2,7 +2,7 @@
 /* Mobile hosts, and additions that the founder asks for while another host is master. */
 #include "fake.h"
 
-#include "core/state.h"
+#include "core/state/state.h"
 #include "tap.h"
 
 static const uint64_t second = UINT64_C(1000000000);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Keys of failed hosts. */
-#include "core/hosts/lost.h"
+#include "core/tables/lost.h"
 
 #include "tap.h"
 

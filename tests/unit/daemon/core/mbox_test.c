@@ -3,11 +3,11 @@
  * Mailboxes as a state: the rules one by one, then random commands against a model so simple that
  * it can be read (an unordered table, looked through each time), through snapshots too.
  */
-#include "core/replicated/mbox.h"
+#include "core/tables/mbox.h"
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "core/replicated/mbox_state.h"
+#include "core/tables/mbox_state.h"
 #include "wire/status.h"
 #include "tap.h"
 

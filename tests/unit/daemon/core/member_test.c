@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Losing hosts, links and the master. */
-#include "core/state.h"
+#include "core/state/state.h"
 #include "fake.h"
 
 #include "tap.h"

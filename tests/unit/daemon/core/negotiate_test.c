@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The level of a virtual machine whose hosts run different releases. */
-#include "core/state.h"
+#include "core/state/state.h"
 #include "fake.h"
 #include "tap.h"
 

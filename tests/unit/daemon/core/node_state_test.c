@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The table of a daemon's states, and the lines that its moves leave in the log. */
-#include "core/state.h"
+#include "core/state/state.h"
 #include "fake.h"
 
 #include "tap.h"

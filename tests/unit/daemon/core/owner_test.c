@@ -3,7 +3,7 @@
 #include "fake.h"
 
 #include "base/owner.h"
-#include "core/tasks/place.h"
+#include "core/tables/place.h"
 #include "tap.h"
 #include "wire/packed.h"
 #include "wire/reserved.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Counting barrier calls at the master: the first count, duplicates and lost members. */
-#include "core/replicated/pending_barrier.h"
+#include "core/tables/pending_barrier.h"
 
 #include "wire/status.h"
 #include "tap.h"

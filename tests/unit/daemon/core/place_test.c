@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Placement: API-28 and API-29. */
-#include "core/tasks/place.h"
+#include "core/tables/place.h"
 
 #include "tap.h"
 

@@ -3,7 +3,7 @@
  * former one, and nothing of it is left. */
 #include "fake.h"
 
-#include "core/state.h"
+#include "core/state/state.h"
 #include "core/tasks/notify.h"
 #include "tap.h"
 

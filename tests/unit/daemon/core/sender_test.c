@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The record of a task's messages. */
-#include "core/messages/sender.h"
+#include "core/tables/sender.h"
 
 #include "tap.h"
 

@@ -4,8 +4,8 @@
 #include "fake.h"
 
 #include "core/messages/service_msg.h"
-#include "core/state.h"
-#include "core/tasks/place.h"
+#include "core/state/state.h"
+#include "core/tables/place.h"
 #include "tap.h"
 
 #include <stdlib.h>

@@ -2,9 +2,9 @@
 /* Spawning: placement, environment, errors, lost hosts. */
 #include "fake.h"
 
-#include "core/state.h"
+#include "core/state/state.h"
 #include "core/tasks/notify.h"
-#include "core/tasks/place.h"
+#include "core/tables/place.h"
 #include "tap.h"
 
 static int on_host(const struct message *answer, uint32_t number)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The table of tasks: tids, the life of a task, flags. */
-#include "core/tasks/task.h"
+#include "core/state/task.h"
 
 #include "core/tasks/child.h"
 #include "wire/status.h"

@@ -4,7 +4,7 @@
 #include "fake.h"
 
 #include "core/replicated/service.h"
-#include "core/state.h"
+#include "core/state/state.h"
 #include "tap.h"
 #include "wire/packed.h"
 #include "wire/trace.h"

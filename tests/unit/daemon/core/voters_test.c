@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The rule for choosing voters. */
-#include "core/hosts/voters.h"
+#include "core/tables/voters.h"
 
 #include "tap.h"
 

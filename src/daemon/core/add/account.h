@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* How far the master has come with each host that it was asked to add. This is the topic "added"
+ * (core/inquiry.h), from which `pvm check` learns the step that failed. Each host has a record:
+ *
+ *     host      its name
+ *     step      "name", "start", "link" or "join" if it failed or still waits there; "added";
+ *               or "known" for a line of a hostfile that names a host of the table
+ *     error     why it failed
+ *     starter   "local", "shell" (ssh or PVM_RSH) or "other"
+ *     resolved  the addresses of its name, if it has any here
+ *     tried     those of its daemon, with that daemon's UDP |port|
+ *
+ * The oldest records give way to one that has only the field |dropped|. */
+#ifndef CORE_ADD_ACCOUNT_H
+#define CORE_ADD_ACCOUNT_H
+
+#include "core/add/addjob.h"
+
+/* The present step of |item|, as a static text. */
+const char *account_step(const struct node *node, const struct add_item *item);
+/* Appends the records of |job|. */
+void account_write(const struct node *node, const struct add_job *job, struct strbuf *report);
+
+#endif

@@ -1,0 +1,681 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Takes each new host from its name to an entry in the host table. */
+#include "core/add/add.h"
+
+#include "base/mem.h"
+#include "core/add/account.h"
+#include "core/add/addfile.h"
+#include "core/add/addjob.h"
+#include "core/tables/addresses.h"
+#include "core/tables/answer.h"
+#include "core/add/hoster.h"
+#include "core/hosts/member.h"
+#include "core/replicated/replicate.h"
+
+#include <string.h>
+
+/* A ready host of a hostfile waits this long for the others, so that prompt hosts are numbered in
+ * the order of the file. */
+#define GATHER_NS (2 * NODE_SECOND)
+/* A daemon that has answered its starter but sends no packet within this time is unreachable. */
+#define FIRST_PACKET_NS (8 * NODE_SECOND)
+/* For the hosts to tell their versions and to change the level. */
+#define NEGOTIATE_NS (5 * NODE_SECOND)
+
+static const char *const state_names[ADD_STATES] = {
+    [ADD_NEW] = "new",           [ADD_RESOLVING] = "resolving", [ADD_STARTING] = "starting",
+    [ADD_WELCOMED] = "welcomed", [ADD_READY] = "ready",         [ADD_PROPOSED] = "proposed",
+    [ADD_DONE] = "done",         [ADD_FAILED] = "failed",       [ADD_ANSWERED] = "answered",
+};
+
+static void set_state(struct node *node, struct add_item *item, enum add_state state)
+{
+    node_log(node, LOG_LEVEL_DEBUG, "host \"%s\": %s", item->name, state_names[state]);
+    item->state = state;
+}
+
+void add_item_fail(struct node *node, struct add_item *item, int32_t status, const char *why)
+{
+    struct add_job *job = item->job;
+    enum add_state before = item->state;
+    if (add_item_is_over(item))
+        return;
+    node_log(node, LOG_LEVEL_WARN, "host \"%s\": not added, %s", item->name, why);
+    if (job->kind == ADD_HOSTFILE)
+        addfile_host_failed(node, item, why);
+    item->failed_step = account_step(node, item);
+    set_state(node, item, ADD_FAILED);
+    timer_stop(node, &item->timer);
+    item->status = status;
+    const char *words = arena_strndup(&job->arena, why, strlen(why));
+    item->error = words ? words : "";
+    if (item->ticket && before >= ADD_STARTING && before <= ADD_WELCOMED)
+        node_effect(node, EFFECT_HOST_CANCEL)->ticket = item->ticket;
+    if (item->token) {
+        peer_remove_later(node, item->token);
+        item->token = 0;
+    }
+    if (item->is_peer) {
+        item->is_peer = false;
+        peer_remove(node, item->epoch, true);
+    }
+}
+
+/* ---- one host, step by step ---- */
+
+static struct add_item *item_by_ticket(const struct node *node, uint64_t ticket,
+                                       enum add_state state)
+{
+    ADD_JOBS_EACH(pos, following, node) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            if (job->items[i].ticket == ticket && job->items[i].state == state)
+                return &job->items[i];
+        }
+    }
+    return NULL;
+}
+
+static struct add_item *item_by_epoch(const struct node *node, uint64_t epoch)
+{
+    ADD_JOBS_EACH(pos, following, node) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            if (job->items[i].epoch == epoch)
+                return &job->items[i];
+        }
+    }
+    return NULL;
+}
+
+/* Counts the hosts in the table and those being started. */
+static size_t hosts_expected(const struct node *node)
+{
+    size_t count = node->hosts.count;
+    ADD_JOBS_EACH(pos, following, node) {
+        const struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++)
+            count += job->items[i].epoch && !add_item_is_over(&job->items[i]);
+    }
+    return count;
+}
+
+void add_item_start(struct node *node, struct add_item *item)
+{
+    const struct node_config *config = &node->config;
+    if (hosts_expected(node) >= HOST_NUMBER_MAX) {
+        add_item_fail(node, item, STATUS_OUT_OF_RES, "all host numbers are in use");
+        return;
+    }
+    item->epoch = node_random(node);
+    item->ticket = node_ticket(node);
+    const uint32_t life_s = host_spec_token_life_s(&item->spec);
+    const bool by_token = life_s > 0;
+    const bool by_hoster = hoster_wants(node, item);
+    const uint64_t limit_ns = by_token    ? life_s * NODE_SECOND
+                              : by_hoster ? HOSTER_ITEM_NS
+                                          : ADD_ITEM_NS;
+    if (by_token)
+        item->token = node_random(node);
+    item->hoster = by_hoster ? service_tid(node, SERVICE_HOSTER) : 0;
+    item->resolved = item->addresses;
+    item->command = NULL;
+    item->service_msg = 0;
+    /* The job may end in this very step, before the shell looks at the effect. */
+    const struct host_spec *spec = host_spec_keep(&node->effects->arena, &item->spec);
+    if (!spec || timer_set(node, &item->timer, node->now_ns + limit_ns) < 0) {
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+        return;
+    }
+    set_state(node, item, ADD_STARTING);
+    struct effect *effect = node_effect(node, EFFECT_HOST_START);
+    effect->ticket = item->ticket;
+    effect->start = (struct host_start){
+        .starter = by_hoster ? HOST_STARTER_HOSTER : host_spec_starter(&item->spec),
+        .spec = spec,
+        .addresses = node_addresses(node, item->addresses.items, item->addresses.count),
+        .address_count = item->addresses.count,
+        .number = hosts_free_number(&node->hosts, node->hosts.last_number),
+        .epoch = item->epoch,
+        .token = item->token,
+        .token_life_s = life_s,
+        .master_epoch = config->epoch,
+        .master_addresses = node_addresses(node, config->addresses, config->address_count),
+        .master_address_count = config->address_count,
+    };
+    memcpy(effect->start.master_key, config->public_key, WIRE_KEY_BYTES);
+}
+
+static void add_item_begin(struct node *node, struct add_item *item)
+{
+    enum host_starter starter = host_spec_starter(&item->spec);
+    const char *port = item->spec.port;
+    item->is_indirect = item->spec.via || (port && !str_equal(port, "22"));
+    /* These starters need no address, and a gateway has names of its own. */
+    if (starter == HOST_STARTER_LOCAL || starter == HOST_STARTER_TOKEN ||
+        starter == HOST_STARTER_SLURM || item->spec.via) {
+        add_item_start(node, item);
+        return;
+    }
+    if (item->spec.options && str_equal(item->spec.options, "pw"))
+        node_log(node, LOG_LEVEL_INFO,
+                 "host \"%s\": so=pw is left to ssh, which asks for no password here: use a key",
+                 item->spec.name);
+    item->ticket = node_ticket(node);
+    set_state(node, item, ADD_RESOLVING);
+    struct effect *effect = node_effect(node, EFFECT_RESOLVE);
+    effect->ticket = item->ticket;
+    effect->text = node_text(node, item->spec.address ? item->spec.address : item->spec.name);
+}
+
+/* True if a host with one of these addresses exists or is being added. */
+static bool is_duplicate(const struct node *node, struct wire_address_list addresses)
+{
+    HOSTS_EACH(pos, following, &node->hosts) {
+        const struct wire_host *info = &HOST_OF(pos)->info;
+        const struct peer *peer = peer_find(node, info->epoch);
+        if (!(peer && peer->is_indirect) && addresses_overlap(addresses, info->addresses))
+            return true;
+    }
+    ADD_JOBS_EACH(pos, following, node) {
+        const struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            const struct add_item *other = &job->items[i];
+            if (!add_item_is_over(other) && !other->is_indirect &&
+                addresses_overlap(addresses, other->addresses))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* For an item with an address of this computer: hostfiles often list the master, under any name. */
+static bool names_the_master(const struct add_item *item)
+{
+    const struct host_spec *spec = &item->spec;
+    return item->job->kind == ADD_HOSTFILE && !spec->duplicate_allowed && !spec->port;
+}
+
+/* A host that only ssh can find has no address yet. */
+void add_resolved(struct node *node, const struct event *event)
+{
+    struct add_item *item = item_by_ticket(node, event->ticket, ADD_RESOLVING);
+    if (!item)
+        return;
+    const struct wire_address_list addresses = {event->address_count, event->addresses};
+    const bool is_own = event->is_own && !item->is_indirect;
+    item->is_indirect |= event->is_indirect;
+    if (event->status < 0)
+        add_item_fail(node, item, STATUS_NO_HOST, event->text ? event->text : "no such host");
+    else if (is_own && names_the_master(item))
+        set_state(node, item, ADD_DONE);
+    else if (!item->spec.duplicate_allowed &&
+             (is_own || (!item->is_indirect && is_duplicate(node, addresses))))
+        add_item_fail(node, item, STATUS_DUP_HOST,
+                      "its address is in the virtual machine already; for a second daemon there, "
+                      "write $ before its name in a hostfile");
+    else if (wire_addresses_copy(&item->job->arena, &item->addresses, event->addresses,
+                                 event->address_count) < 0)
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+    else
+        add_item_start(node, item);
+}
+
+static void welcome(struct node *node, struct add_item *item)
+{
+    struct message message = {.type = DM_WELCOME};
+    struct wire_dm_welcome *text = &message.dm_welcome;
+    *text = (struct wire_dm_welcome){
+        .version = node->level,
+        .majority_wait_ns = node->config.majority_wait_ns,
+        .epoch = item->epoch,
+        .path = item->spec.path,
+        .directory = item->spec.directory,
+        .debugger = item->spec.debugger,
+        .slots = item->spec.slots,
+        .gpus = item->spec.gpus,
+    };
+    if ((text->slots || text->gpus) && !level_has(node->level, RULE_RESOURCES))
+        node_log(node, LOG_LEVEL_WARN, "host \"%s\": slots= and gpus= have no effect while a host "
+                 "runs an older release; update it, or set PVM_HOST_SLOTS and PVM_HOST_GPUS there",
+                 item->name);
+    set_state(node, item, ADD_WELCOMED);
+    node_send(node, item->epoch, &message);
+}
+
+static int keep_answer(struct add_item *item, const struct host_answer *answer)
+{
+    struct arena *arena = &item->job->arena;
+    item->signature = answer->signature;
+    item->arch = arena_strndup(arena, answer->arch, strcspn(answer->arch, " \t"));
+    memcpy(item->public_key.bytes, answer->public_key, WIRE_KEY_BYTES);
+    const struct wire_address_list reported = {answer->address_count, answer->addresses};
+    if (!item->arch)
+        return -1;
+    return reported.count ? addresses_merge(arena, &item->addresses, item->addresses, reported) : 0;
+}
+
+static void begin_link(struct node *node, struct add_item *item)
+{
+    struct wire_host info = {
+        .epoch = item->epoch, .public_key = item->public_key, .addresses = item->addresses};
+    struct peer *peer = peer_add_as(node, PEER_JOINER, &info, 0);
+    if (!peer) {
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+        return;
+    }
+    peer->version = item->version;
+    peer->is_indirect = item->is_indirect;
+    item->is_peer = true;
+    welcome(node, item);
+    replicate_announce_voters(node, item->epoch);
+}
+
+static void set_limit(struct node *node, struct add_item *item, uint64_t limit_ns)
+{
+    if (!add_item_is_over(item) && timer_set(node, &item->timer, node->now_ns + limit_ns) < 0)
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+}
+
+/* Welcomes the daemon of |item| as soon as the level suits it. */
+static void admit(struct node *node, struct add_item *item, bool may_wait)
+{
+    char why[LOG_LINE_BYTES_MAX];
+    const enum admission admission = negotiate_admit(node, item->name, &item->version, why);
+    if (admission == ADMISSION_GRANTED) {
+        begin_link(node, item);
+        set_limit(node, item, item->awaits_link ? FIRST_PACKET_NS : ADD_ITEM_NS);
+    } else if (admission == ADMISSION_REFUSED || !may_wait) {
+        add_item_fail(node, item, STATUS_BAD_VERSION, why);
+    } else if (item->state != ADD_ANSWERED) {
+        set_state(node, item, ADD_ANSWERED);
+        set_limit(node, item, NEGOTIATE_NS);
+    }
+}
+
+static void take_answer(struct node *node, struct add_item *item, const struct host_answer *answer)
+{
+    item->version = version_or_protocol(&answer->version, answer->protocol);
+    item->awaits_link = host_spec_starter(&item->spec) != HOST_STARTER_LOCAL;
+    if (answer->address_count == 0 && version_common(&node->config.version, &item->version))
+        add_item_fail(node, item, STATUS_CANT_START, "its daemon named no address");
+    else if (keep_answer(item, answer) < 0)
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+    else
+        admit(node, item, true);
+}
+
+void add_progressed(struct node *node, const struct event *event)
+{
+    struct add_item *item = item_by_ticket(node, event->ticket, ADD_STARTING);
+    if (item)
+        set_limit(node, item, ADD_ITEM_NS);
+}
+
+void add_started(struct node *node, const struct event *event)
+{
+    struct add_item *item = item_by_ticket(node, event->ticket, ADD_STARTING);
+    if (!item)
+        return;
+    if (event->status < 0) {
+        item->ticket = 0; /* there is nothing left to cancel */
+        add_item_fail(node, item, event->status, event->text ? event->text : "it did not start");
+    } else {
+        take_answer(node, item, &event->answer);
+    }
+}
+
+/* ---- join tokens ---- */
+
+void add_token_made(struct node *node, const struct event *event)
+{
+    struct add_item *item = item_by_ticket(node, event->ticket, ADD_STARTING);
+    if (!item || !item->token || peer_find(node, item->token))
+        return;
+    struct wire_host info = {.epoch = item->token};
+    memcpy(info.public_key.bytes, event->answer.public_key, WIRE_KEY_BYTES);
+    if (!peer_add_as(node, PEER_TOKEN, &info, 0))
+        add_item_fail(node, item, STATUS_NO_MEM, "no memory");
+    else
+        node_log(node, LOG_LEVEL_INFO,
+                 "host \"%s\": can be started within %u s with the token in %s", item->name,
+                 host_spec_token_life_s(&item->spec), event->text ? event->text : "?");
+}
+
+static struct add_item *item_by_token(const struct node *node, uint64_t token)
+{
+    ADD_JOBS_EACH(pos, following, node) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            if (job->items[i].token == token)
+                return &job->items[i];
+        }
+    }
+    return NULL;
+}
+
+static int fill_answer(struct host_answer *answer, const struct wire_dm_arrived *arrived)
+{
+    *answer = (struct host_answer){.protocol = arrived->version,
+                                   .signature = arrived->signature,
+                                   .addresses = arrived->addresses.items,
+                                   .address_count = arrived->addresses.count};
+    memcpy(answer->public_key, arrived->public_key.bytes, WIRE_KEY_BYTES);
+    return *arrived->arch ? str_copy(answer->arch, sizeof(answer->arch), arrived->arch) : -1;
+}
+
+/* A token works once, even if the attempt fails: its file is removed and its key revoked. */
+void arrived_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    const struct wire_dm_arrived *arrived = &message->dm_arrived;
+    struct message answer = {.type = DM_REJOINED};
+    struct add_item *item = item_by_token(node, peer);
+    struct host_answer host;
+    if (!item || item->state != ADD_STARTING)
+        return;
+    if (arrived->epoch != item->epoch || fill_answer(&host, arrived) < 0) {
+        add_item_fail(node, item, STATUS_CANT_START, "its daemon came with a damaged token");
+    } else {
+        node_effect(node, EFFECT_HOST_CANCEL)->ticket = item->ticket;
+        host.version = peer_find(node, peer)->version;
+        take_answer(node, item, &host);
+    }
+    answer.dm_rejoined = (struct wire_dm_rejoined){
+        .status = item->status, .error = item->error, .public_key = arrived->public_key};
+    item->token = 0;
+    node_send(node, peer, &answer);
+    peer_remove_later(node, peer);
+}
+
+void ready_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    const struct wire_dm_ready *ready = &message->dm_ready;
+    struct add_item *item = item_by_epoch(node, peer);
+    if (host_by_epoch(&node->hosts, peer))
+        replicate_announce_parents(node, &peer, 1);
+    if (!item || item->state != ADD_WELCOMED)
+        return; /* DM_READY is repeated */
+    if (ready->status < 0 || !version_speaks(&item->version, ready->version)) {
+        bool says_why = ready->status < 0 && *ready->error;
+        add_item_fail(node, item, ready->status < 0 ? ready->status : STATUS_BAD_VERSION,
+                      says_why ? ready->error : "its daemon speaks another version");
+        return;
+    }
+    set_state(node, item, ADD_READY);
+    timer_stop(node, &item->timer);
+    if (item->job->kind == ADD_HOSTFILE)
+        set_limit(node, item, GATHER_NS);
+}
+
+static bool is_cut_off(const struct node *node, const struct add_item *item)
+{
+    const struct peer *peer = peer_find(node, item->epoch);
+    return item->state == ADD_WELCOMED && item->awaits_link && peer && !peer->was_up;
+}
+
+static void fail_cut_off(struct node *node, struct add_item *item)
+{
+    const struct node_config *config = &node->config;
+    const unsigned port = item->addresses.items[0].port;
+    const unsigned own_port = config->address_count ? config->addresses[0].port : 0;
+    struct strbuf words = {0};
+    strbuf_addf(&words, "its pvmd started, but no UDP packet of it arrived, neither by itself nor "
+                        "in answer to ours. Tried: ");
+    addresses_describe(&words, item->addresses);
+    strbuf_addf(&words,
+                ". Open UDP port %u there or %u on \"%s\" if a firewall lies between, or name "
+                "another address by ip=; to have the same ports every time, set "
+                "PVM_PORTS=FIRST-LAST before the virtual machine starts",
+                port, own_port, config->name);
+    add_item_fail(node, item, STATUS_CANT_START, strbuf_text(&words));
+    strbuf_fini(&words);
+}
+
+void add_peer_down(struct node *node, uint64_t peer)
+{
+    struct add_item *item = item_by_epoch(node, peer);
+    if (item && is_cut_off(node, item))
+        fail_cut_off(node, item);
+    else if (item && item->is_peer && item->state != ADD_PROPOSED)
+        add_item_fail(node, item, STATUS_CANT_START, "the link to its daemon was lost");
+}
+
+/* ---- all hosts of the request ---- */
+
+static struct wire_host_list ready_hosts(struct node *node, const struct add_job *job)
+{
+    struct wire_host *hosts = arena_calloc(&node->scratch, job->count, sizeof(*hosts));
+    size_t count = 0;
+    for (size_t i = 0; hosts && i < job->count; i++) {
+        const struct add_item *item = &job->items[i];
+        if (item->state == ADD_READY)
+            hosts[count++] = (struct wire_host){
+                .epoch = item->epoch, .name = item->name, .arch = item->arch,
+                .speed = item->spec.speed, .signature = item->signature,
+                .public_key = item->public_key, .addresses = item->addresses};
+    }
+    return (struct wire_host_list){.count = count, .items = hosts};
+}
+
+/* For a task's request the entry also carries the answer, even if no host is ready. */
+static uint64_t append(struct node *node, struct add_job *job, struct wire_host_list hosts,
+                       const struct wire_added *results)
+{
+    struct message command = {.type = CMD_HOSTS_ADD};
+    struct message answer = {.type = TM_ADDED};
+    command.cmd_hosts_add.hosts = hosts;
+    if (job->kind != ADD_ASKED)
+        return hosts.count ? member_propose(node, &command) : 0;
+    struct wire_added_list list = {.count = job->asked_count, .items = results};
+    if (hosts.count) {
+        command.cmd_hosts_add.results = list;
+        return command_append(node, &job->id, &command, NULL);
+    }
+    answer.tm_added.hosts = list;
+    return command_append(node, &job->id, NULL, &answer);
+}
+
+/* Abandons |job| without memory or leadership. The requester asks again. */
+static void abandon_job(struct node *node, struct add_job *job);
+
+static void propose(struct node *node, struct add_job *job)
+{
+    struct wire_host_list hosts = ready_hosts(node, job);
+    const struct wire_added *results = addjob_results(job, &node->scratch);
+    for (size_t i = 0; i < job->count; i++) {
+        if (job->items[i].state != ADD_READY)
+            continue;
+        timer_stop(node, &job->items[i].timer);
+        set_state(node, &job->items[i], ADD_PROPOSED);
+    }
+    job->is_due = false;
+    job->is_proposed = true;
+    job->term = log_term(node->log);
+    job->index = hosts.items && results ? append(node, job, hosts, results) : 0;
+    if (!job->index)
+        abandon_job(node, job);
+}
+
+static bool should_propose(const struct add_job *job)
+{
+    bool has_ready = false, has_coming = false;
+    for (size_t i = 0; i < job->count; i++) {
+        has_ready |= job->items[i].state == ADD_READY;
+        has_coming |= job->items[i].state < ADD_READY;
+    }
+    return job->is_begun && !job->is_proposed && (!has_coming || (job->is_due && has_ready));
+}
+
+void add_begin(struct node *node, struct add_job *job)
+{
+    for (size_t i = 0; i < job->count; i++) {
+        if (job->items[i].state == ADD_NEW)
+            add_item_begin(node, &job->items[i]);
+    }
+    job->is_begun = true;
+    master_wake(node);
+}
+
+/* Completes |item|, or fails it if it is not in the table. True if it has just been added. */
+static bool complete_item(struct node *node, struct add_item *item, const char *why)
+{
+    if (!host_by_epoch(&node->hosts, item->epoch))
+        add_item_fail(node, item, STATUS_CANT_START, why);
+    if (add_item_is_over(item))
+        return false;
+    set_state(node, item, ADD_DONE);
+    item->job->added_count++;
+    return true;
+}
+
+static void finish(struct node *node, struct add_job *job, const char *why)
+{
+    for (size_t i = 0; i < job->count; i++)
+        complete_item(node, &job->items[i], why);
+    if (job->kind == ADD_HOSTFILE)
+        addfile_answer(node, &job->asker, job->added_count);
+    addjob_destroy(node, job);
+}
+
+/* The new hosts are in the table, but do not know it yet. */
+static void applied(struct node *node, struct add_job *job)
+{
+    uint64_t *epochs = arena_calloc(&node->scratch, job->count, sizeof(*epochs));
+    size_t count = 0;
+    bool has_more = false;
+    for (size_t i = 0; i < job->count; i++) {
+        struct add_item *item = &job->items[i];
+        if (item->state == ADD_PROPOSED &&
+            complete_item(node, item, "the requester is gone, or the name is in use") && epochs)
+            epochs[count++] = item->epoch;
+        has_more |= !add_item_is_over(item);
+    }
+    replicate_announce_parents(node, epochs, count); /* without memory: at the next DM_READY */
+    job->is_proposed = false;
+    if (has_more && node_is_master(node))
+        master_wake(node);
+    else
+        abandon_job(node, job);
+}
+
+static void abandon_job(struct node *node, struct add_job *job)
+{
+    finish(node, job, "this host is no longer the master");
+}
+
+void add_run(struct node *node)
+{
+    ADD_JOBS_EACH(pos, following, node) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        for (size_t i = 0; i < job->count; i++) {
+            if (job->items[i].state == ADD_ANSWERED)
+                admit(node, &job->items[i], true);
+        }
+        /* A proposal that fails would make the requester start the same daemons again. */
+        if (should_propose(job) && !log_is_transferring(node->log))
+            propose(node, job);
+        else if (job->is_proposed && log_applied_index(node->log) >= job->index)
+            applied(node, job);
+    }
+    hoster_run(node);
+}
+
+/* Proposed jobs stay, because the next master may still commit them. */
+void add_master_ended(struct node *node)
+{
+    ADD_JOBS_EACH(pos, following, node) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        if (!job->is_proposed)
+            abandon_job(node, job);
+    }
+}
+
+void add_term_began(struct node *node)
+{
+    ADD_JOBS_EACH(pos, following, node) {
+        struct add_job *job = ADD_JOB_OF(pos);
+        if (job->is_proposed && job->term < node->master_term)
+            abandon_job(node, job);
+    }
+}
+
+void add_timer(struct node *node, struct timer *timer)
+{
+    struct add_item *item = CONTAINER_OF(timer, struct add_item, timer);
+    if (item->state == ADD_READY) {
+        item->job->is_due = true;
+    } else if (item->state == ADD_ANSWERED) {
+        admit(node, item, false);
+    } else if (is_cut_off(node, item)) {
+        fail_cut_off(node, item);
+    } else if (item->awaits_link) {
+        item->awaits_link = false;
+        set_limit(node, item, ADD_ITEM_NS);
+    } else if (item->token) {
+        add_item_fail(node, item, STATUS_CANT_START, "its join token expired unused");
+    } else {
+        add_item_fail(node, item, STATUS_CANT_START,
+                      item->hoster ? "the hoster did not start it in time"
+                                   : "its daemon did not join in time");
+    }
+}
+
+void add_cancel(struct node *node)
+{
+    ADD_JOBS_EACH(pos, following, node)
+        finish(node, ADD_JOB_OF(pos), "this host is halting");
+}
+
+/* ---- rejoining hosts ---- */
+
+static int fill_rejoined(struct node *node, struct add_job *job,
+                         const struct wire_dm_rejoin *request, const struct wire_key *key)
+{
+    struct host_spec spec;
+    const struct host_spec *known = hostfile_own(master_hostfile(node), request->name);
+    if (host_spec_copy(&spec, known) < 0)
+        return -1;
+    mem_free(spec.name);
+    spec.name = mem_strdup(request->name);
+    spec.local_count = 0;
+    spec.speed = request->speed;
+    int failed = !spec.name || addjob_add_spec(node, job, &spec) < 0;
+    host_spec_fini(&spec);
+    if (failed)
+        return -1;
+    struct add_item *item = &job->items[0];
+    item->epoch = request->epoch;
+    item->signature = request->signature;
+    item->public_key = *key;
+    item->arch = arena_strndup(&job->arena, request->arch, strlen(request->arch));
+    return item->arch ? wire_addresses_copy(&job->arena, &item->addresses,
+                                            request->addresses.items, request->addresses.count)
+                      : -1;
+}
+
+int32_t add_rejoined(struct node *node, const struct wire_dm_rejoin *request,
+                     const struct wire_key *key, const char **why)
+{
+    if (item_by_epoch(node, request->epoch))
+        return STATUS_OK; /* it asked twice */
+    if (host_by_epoch(&node->hosts, request->epoch) || peer_find(node, request->epoch))
+        return STATUS_BAD_PARAM;
+    if (addjob_name_is_taken(node, request->name)) {
+        *why = "another host has its name now";
+        return STATUS_DUP_HOST;
+    }
+    struct add_job *job = addjob_create(node, ADD_REJOIN, NULL);
+    if (!job || fill_rejoined(node, job, request, key) < 0) {
+        if (job)
+            addjob_destroy(node, job);
+        *why = "the master has no memory";
+        return STATUS_NO_MEM;
+    }
+    struct add_item *item = &job->items[0];
+    item->version =
+        version_or_protocol(&peer_find(node, request->old_epoch)->version, request->version);
+    admit(node, item, true);
+    job->is_begun = true;
+    *why = item->error;
+    return item->status;
+}

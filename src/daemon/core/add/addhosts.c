@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Carries pvm_addhosts() to the master and builds its answer. */
+#include "core/add/addhosts.h"
+
+#include "core/add/add.h"
+#include "core/add/addjob.h"
+#include "core/hosts/member.h"
+#include "core/replicated/all_applied.h"
+
+/* ---- at the requester's daemon ---- */
+
+static void refuse(struct node *node, struct conn *conn, uint32_t number, int32_t status)
+{
+    struct message answer = {.type = TM_ADDED, .tm_added = {.wait = number, .status = status}};
+    node_answer(node, conn, &answer);
+}
+
+static bool has_success(const struct wire_added_list *results)
+{
+    for (size_t i = 0; i < results->count; i++) {
+        if (results->items[i].result > 0)
+            return true;
+    }
+    return false;
+}
+
+static void added_finish(struct node *node, struct command *command, struct message *answer)
+{
+    all_applied_answer(node, command, answer,
+                       has_success(&answer->tm_added.hosts) ? ADD_ANSWER_NS : 0);
+}
+
+/* The master may be out of reach for lack of the very login that the user has just repaired. */
+static void tell_wanted(struct node *node, const struct wire_texts *lines)
+{
+    for (size_t i = 0; i < lines->count; i++) {
+        struct host_spec spec;
+        char error[LOG_LINE_BYTES_MAX];
+        if (host_spec_parse(lines->items[i], &spec, error, sizeof(error)) < 0)
+            continue;
+        if (spec.name)
+            node_effect(node, EFFECT_HOST_WANTED)->text = node_text(node, spec.name);
+        host_spec_fini(&spec);
+    }
+}
+
+void addhosts_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    const struct wire_tm_addhosts *request = &message->tm_addhosts;
+    struct command_ask ask = {
+        .conn = conn, .wait = request->wait, .lane = COMMAND_LONG, .finish = added_finish};
+    struct message passed = {.type = DM_ADDHOSTS};
+    passed.dm_addhosts =
+        (struct wire_dm_addhosts){.requester = conn->task->tid, .hosts = request->hosts};
+    tell_wanted(node, &request->hosts);
+    if (request->hosts.count < 1 || request->hosts.count > HOST_NUMBER_MAX)
+        refuse(node, conn, request->wait, STATUS_BAD_PARAM);
+    else if (command_ask(node, &ask, &passed) < 0)
+        refuse(node, conn, request->wait, STATUS_NO_MEM);
+}
+
+/* The agent of a task on a compute node is out of reach. */
+void agent_request(struct node *node, struct conn *conn, const struct message *message)
+{
+    if (!tid_is_node(conn->task->tid))
+        node_effect(node, EFFECT_AGENT)->text = node_text(node, message->tm_agent.socket);
+}
+
+void addhosts_for(struct node *node, uint32_t service, uint32_t wait,
+                  const struct wire_texts *names)
+{
+    struct command_ask ask = {
+        .service = service, .wait = wait, .lane = COMMAND_LONG, .finish = added_finish};
+    struct message passed = {.type = DM_ADDHOSTS};
+    struct message refusal = {.type = TM_ADDED};
+    struct asker asker = {.service = service, .wait = wait};
+    passed.dm_addhosts = (struct wire_dm_addhosts){.requester = service, .hosts = *names};
+    refusal.tm_added.status = STATUS_BAD_PARAM;
+    if (names->count >= 1 && names->count <= HOST_NUMBER_MAX) {
+        if (command_ask(node, &ask, &passed) == 0)
+            return;
+        refusal.tm_added.status = STATUS_NO_MEM;
+    }
+    asker_answer(node, &asker, &refusal);
+}
+
+/* ---- on every host ---- */
+
+int added_answer(struct node *node, struct command_origin *origin,
+                 const struct wire_cmd_hosts_add *add)
+{
+    struct message answer = {.type = TM_ADDED};
+    struct wire_added *results =
+        arena_calloc(&node->scratch, add->results.count, sizeof(*results));
+    if (!origin->id.asker)
+        return 0;
+    for (size_t i = 0; results && i < add->results.count; i++) {
+        results[i] = add->results.items[i];
+        const struct host *host = host_by_name(&node->hosts, results[i].name);
+        if (results[i].result > 0)
+            results[i].result = host ? (int32_t)tid_of_host(host->info.number) : STATUS_DUP_HOST;
+    }
+    answer.tm_added.hosts =
+        (struct wire_added_list){.count = results ? add->results.count : 0, .items = results};
+    return results ? command_answer(node, origin, &answer) : -1;
+}
+
+/* ---- at the master ---- */
+
+static bool is_busy(const struct node *node)
+{
+    ADD_JOBS_EACH(pos, following, node) {
+        if (ADD_JOB_OF(pos)->kind == ADD_ASKED)
+            return true;
+    }
+    return false;
+}
+
+static void answer_status(struct node *node, const struct command_id *id, int32_t status)
+{
+    struct message answer = {.type = TM_ADDED, .tm_added = {.status = status}};
+    command_append(node, id, NULL, &answer);
+}
+
+void addhosts_work(struct node *node, const struct command_id *id, const struct message *request)
+{
+    const struct wire_texts *names = &request->dm_addhosts.hosts;
+    if (is_busy(node)) {
+        answer_status(node, id, STATUS_ALREADY);
+        return;
+    }
+    struct add_job *job = addjob_create(node, ADD_ASKED, id);
+    int failed = !job;
+    for (size_t i = 0; !failed && i < names->count; i++)
+        failed = addjob_add_name(node, job, names->items[i]);
+    if (!failed) {
+        add_begin(node, job);
+        return;
+    }
+    if (job)
+        addjob_destroy(node, job);
+    answer_status(node, id, STATUS_NO_MEM);
+}

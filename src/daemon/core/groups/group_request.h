@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Requests about groups, and the log commands that change them (core/tables/group.h).
+ *
+ * A join or leave is answered only when all hosts have applied it (core/replicated/all_applied.h).
+ * A daemon can therefore answer questions about members from its own copy: it holds every member
+ * that the asking task can know of. Barriers are in core/groups/group_call.h. */
+#ifndef CORE_GROUPS_GROUP_REQUEST_H
+#define CORE_GROUPS_GROUP_REQUEST_H
+
+#include "core/state/wait.h"
+
+/* TM_JOINGROUP, TM_JOIN_VIEWING, TM_LVGROUP, TM_GROUP. */
+void joingroup_request(struct node *node, struct conn *conn, const struct message *message);
+void join_viewing_request(struct node *node, struct conn *conn, const struct message *message);
+void lvgroup_request(struct node *node, struct conn *conn, const struct message *message);
+void group_request(struct node *node, struct conn *conn, const struct message *message);
+/* TM_GIVER_LEAVES, TM_ROLL, TM_ROLL_SETTLED: core/tables/roll.h. */
+void giver_leaves_request(struct node *node, struct conn *conn, const struct message *message);
+void roll_request(struct node *node, struct conn *conn, const struct message *message);
+void roll_settled_request(struct node *node, struct conn *conn, const struct message *message);
+/* DM_GROUPS, DM_GROUPLIST. */
+void groups_question(struct node *node, uint64_t peer, const struct message *message);
+void groups_answer(struct node *node, uint64_t peer, const struct message *message);
+
+/* Fills |info|, which points into |group| and |arena|. Returns 0, or -1 without memory. */
+int group_describe(const struct node *node, const struct group *group, struct arena *arena,
+                   struct wire_group_info *info);
+
+/* Applies a group command and ignores any other. Returns 0, or -1 without memory. */
+int group_apply(struct node *node, struct command_origin *origin, const struct message *command);
+
+/* For the table in core/state/wait.c. */
+void groups_finish(struct node *node, struct wait *wait);
+
+#endif

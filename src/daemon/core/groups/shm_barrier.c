@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Creates and closes the shared-memory barriers of this host, and invites their participants. */
+#include "core/groups/shm_barrier.h"
+
+#include "base/mem.h"
+#include "core/messages/share.h"
+#include "core/state/state.h"
+
+#define SHM_BARRIER_OF(pos) LIST_ENTRY(pos, struct shm_barrier_record, link)
+
+struct shm_barrier_record *shm_barrier_find(const struct node *node, uint64_t group)
+{
+    LIST_EACH(pos, following, &node->shm_barriers) {
+        if (SHM_BARRIER_OF(pos)->group == group)
+            return SHM_BARRIER_OF(pos);
+    }
+    return NULL;
+}
+
+static void destroy(struct node *node, struct shm_barrier_record *shm_barrier)
+{
+    if (node->effects)
+        node_effect(node, EFFECT_SHM_BARRIER_CLOSE)->ticket = shm_barrier->ticket;
+    list_remove(&shm_barrier->link);
+    mem_free(shm_barrier);
+}
+
+void shm_barrier_withdraw(struct node *node, uint64_t group)
+{
+    struct shm_barrier_record *shm_barrier = shm_barrier_find(node, group);
+    if (shm_barrier)
+        destroy(node, shm_barrier);
+}
+
+static struct shm_barrier_record *create(struct node *node, const struct group *group,
+                                         uint32_t seats)
+{
+    struct shm_barrier_record *shm_barrier = mem_calloc(1, sizeof(*shm_barrier));
+    if (!shm_barrier)
+        return NULL;
+    shm_barrier->ticket = node_ticket(node);
+    shm_barrier->group = group->id;
+    shm_barrier->changes = group->changes;
+    list_push_back(&node->shm_barriers, &shm_barrier->link);
+    struct effect *effect = node_effect(node, EFFECT_SHM_BARRIER_MAKE);
+    effect->ticket = shm_barrier->ticket;
+    effect->count = seats;
+    return shm_barrier;
+}
+
+void shm_barriers_close_all(struct node *node)
+{
+    LIST_EACH(pos, following, &node->shm_barriers)
+        destroy(node, SHM_BARRIER_OF(pos));
+}
+
+void shm_barriers_review(struct node *node)
+{
+    LIST_EACH(pos, following, &node->shm_barriers) {
+        struct shm_barrier_record *shm_barrier = SHM_BARRIER_OF(pos);
+        const struct group *group = group_by_id(&node->groups, shm_barrier->group);
+        if (!group || group->changes != shm_barrier->changes)
+            destroy(node, shm_barrier);
+    }
+}
+
+void shm_barrier_open(struct node *node, const struct shm_barrier_record *shm_barrier)
+{
+    struct effect *effect = node_effect(node, EFFECT_SHM_BARRIER_OPEN);
+    effect->ticket = shm_barrier->ticket;
+    effect->count = shm_barrier->generation;
+}
+
+/* The connections of the local members. Sets |*count| to 0 unless all can take part. */
+static struct conn **members_of(struct node *node, const struct group *group,
+                                shm_barrier_member_f member, void *context, uint32_t *count)
+{
+    struct conn **conns = arena_calloc(&node->scratch, group->size, sizeof(struct conn *));
+    *count = 0;
+    for (size_t i = 0; conns && i < group->seat_count; i++) {
+        const uint32_t tid = group->seats[i].tid;
+        if (!tid || !node_is_own_tid(node, tid))
+            continue;
+        conns[*count] = member(context, tid);
+        if (!conns[*count] || !share_is_here(conns[*count])) {
+            *count = 0;
+            return NULL;
+        }
+        ++*count;
+    }
+    return conns;
+}
+
+static void tell_all(struct node *node, struct conn **conns, uint32_t count,
+                     const struct message *message, uint64_t fds_of)
+{
+    struct frame frame = {.kind = FRAME_CONTROL, .source = node_daemon_tid(node)};
+    frame.body = node_encode(message);
+    if (!frame.body.buf)
+        node_fatal(node, "no memory");
+    for (uint32_t i = 0; frame.body.buf && i < count; i++) {
+        frame.destination = conns[i]->task->tid;
+        conn_send_fds(node, conns[i], &frame, fds_of);
+    }
+    frame_drop(&frame);
+}
+
+/* A single member gains too: while its barrier is open it need not ask for the members. But it
+ * costs descriptors, and a barrier in memory tells of no loss (core/tables/roll.h). */
+static bool pays_for_one(const struct node *node, const struct group *group)
+{
+    enum { BARRIERS_MAX = 32 };
+    size_t count = 0;
+    if (group->view.state != VIEW_OPEN || group->size < 2 || group->lost)
+        return false;
+    LIST_EACH(pos, following, &node->shm_barriers)
+        count++;
+    return count < BARRIERS_MAX;
+}
+
+void shm_barrier_offer(struct node *node, const struct group *group, shm_barrier_member_f member,
+                       void *context)
+{
+    if (shm_barrier_find(node, group->id))
+        return;
+    uint32_t count;
+    struct conn **conns = members_of(node, group, member, context, &count);
+    if (count == 0 || count > SHM_BARRIER_SEATS_MAX || (count == 1 && !pays_for_one(node, group)))
+        return;
+    const struct shm_barrier_record *shm_barrier = create(node, group, count);
+    if (!shm_barrier)
+        return;
+    const struct message invitation = {
+        .type = TM_SHM_BARRIER,
+        .tm_shm_barrier = {.name = group->name,
+                           .seats = count,
+                           .size = (uint32_t)group->size,
+                           .fds = SHM_BARRIER_FDS_COUNT}};
+    tell_all(node, conns, count, &invitation, EFFECT_FDS_SHM_BARRIER | shm_barrier->ticket);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The master's part in ending a view (core/tables/view.h).
+ *
+ * The first report of a host that has stopped closes the view, which stops the others. When all its
+ * hosts have reported or were removed, the master knows the last barrier that any has passed. All
+ * had arrived at that one, so the command that ends the view releases those who still wait there.
+ * Hence a barrier succeeds for all surviving members or for none.
+ *
+ * Calls for the barrier after it become a pending barrier at once. They were first, and so set the
+ * count. Nothing here is replicated: hosts report again to each new master. */
+#ifndef CORE_GROUPS_VIEW_END_H
+#define CORE_GROUPS_VIEW_END_H
+
+#include "core/tables/group.h"
+
+struct node;
+
+/* A part of struct group_calls, initially zero. */
+struct view_ends {
+    struct map by_group;    /* id -> struct view_end */
+    uint64_t none_until_ns; /* no view opens before */
+};
+
+/* DM_STOPPED. */
+void stopped_message(struct node *node, uint64_t peer, const struct message *message);
+/* Proposes to close and to end views. Returns false if it must be called again in the next step. */
+bool view_ends_run(struct node *node);
+/* Call when this daemon stops being the master. */
+void view_ends_fini(struct node *node);
+
+/* A level below RULE_VIEWS needs all views ended. This begins to end them, and keeps new ones from
+ * opening for a while. Returns true if all have ended. */
+bool views_end_all(struct node *node);
+bool views_may_open(const struct node *node);
+
+#endif

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Splits a hostfile into lines, and handles defaults and repeated hosts. */
+#include "core/hostfile/hostfile.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/str.h"
+
+#include <string.h>
+
+enum { ERROR_BYTES = 256 };
+
+/* Where the reader is. */
+struct place {
+    const char *name;
+    unsigned line;
+    size_t names; /* read so far */
+    const struct log_sink *log;
+};
+
+void hostfile_init(struct hostfile *hostfile)
+{
+    *hostfile = (struct hostfile){0};
+    host_spec_init(&hostfile->defaults);
+}
+
+void hostfile_fini(struct hostfile *hostfile)
+{
+    for (size_t i = 0; i < hostfile->count; i++)
+        host_spec_fini(&hostfile->specs[i]);
+    mem_free(hostfile->specs);
+    host_spec_fini(&hostfile->defaults);
+    hostfile_init(hostfile);
+}
+
+static void leave_out(struct hostfile *hostfile, const struct place *place, const char *why)
+{
+    hostfile->errors++;
+    log_line(place->log, LOG_LEVEL_WARN, "%s:%u: %s", place->name, place->line, why);
+}
+
+const char *hostfile_fault(const void *bytes, size_t length)
+{
+    const uint8_t *at = bytes;
+    const bool has_mark = length >= 2 && (!memcmp(at, "\xff\xfe", 2) || !memcmp(at, "\xfe\xff", 2));
+    const bool is_wide = length >= 4 && !at[0] != !at[1] && !at[0] == !at[2] && !at[1] == !at[3];
+    if (length > HOSTFILE_BYTES_MAX)
+        return "is longer than 4 MiB";
+    if (has_mark || is_wide)
+        return "is written in UTF-16: save it as UTF-8, or convert it with iconv(1)";
+    return length > 0 && memchr(at, '\0', length) ? "is no text" : NULL;
+}
+
+/* An identical repetition is not an error: batch systems list a host once for each processor. */
+static bool is_named_above(struct hostfile *hostfile, const struct place *place,
+                           const struct host_spec *spec)
+{
+    char why[ERROR_BYTES];
+    if (spec->local_count || hostfile->count == 0)
+        return false;
+    const struct host_spec *above = &hostfile->specs[hostfile->count - 1];
+    if (!str_equal(above->name, spec->name))
+        above = hostfile_find(hostfile, spec->name);
+    if (above && !host_spec_equal(above, spec)) {
+        str_format(why, sizeof(why), "this host is named above, in line %u, with other options: "
+                                     "keep one line for \"%.64s\"", above->line, spec->name);
+        leave_out(hostfile, place, why);
+    }
+    return above != NULL;
+}
+
+static void move_spec(struct host_spec *to, struct host_spec *from)
+{
+    *to = *from;
+    host_spec_init(from);
+}
+
+/* Leaves |spec| empty when it is kept. */
+static int take_spec(struct hostfile *hostfile, const struct place *place, struct host_spec *spec)
+{
+    spec->line = place->line;
+    if (str_equal(spec->name, "*")) {
+        host_spec_fini(&hostfile->defaults);
+        move_spec(&hostfile->defaults, spec);
+        return 0;
+    }
+    if (host_spec_inherit(spec, &hostfile->defaults) < 0 ||
+        mem_grow((void **)&hostfile->specs, &hostfile->capacity, hostfile->count + 1,
+                 sizeof(*hostfile->specs)) < 0)
+        return -1;
+    if (hostfile->count >= HOSTFILE_HOSTS_MAX)
+        leave_out(hostfile, place, "too many hosts");
+    else if (!is_named_above(hostfile, place, spec))
+        move_spec(&hostfile->specs[hostfile->count++], spec);
+    return 0;
+}
+
+static int read_line(struct hostfile *hostfile, struct place *place, const char *text,
+                     size_t length)
+{
+    char copy[HOST_LINE_BYTES_MAX + 2]; /* a line that is too long stays too long */
+    char error[ERROR_BYTES];
+    struct host_line line;
+    int result = 0;
+    str_format(copy, sizeof(copy), "%.*s", (int)length, text);
+    if (host_line_parse(copy, &line, error, sizeof(error)) < 0)
+        leave_out(hostfile, place, error);
+    for (size_t i = 0; result == 0 && i < line.count; i++)
+        result = take_spec(hostfile, place, &line.specs[i]);
+    place->names += line.count;
+    host_line_fini(&line);
+    return result;
+}
+
+int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,
+                  const struct log_sink *log)
+{
+    struct place place = {.name = name && *name ? name : "hostfile", .line = 1, .log = log};
+    while (*text) {
+        size_t length = strcspn(text, "\r\n");
+        if (place.line > HOSTFILE_LINES_MAX || place.names > HOSTFILE_LINES_MAX) {
+            leave_out(hostfile, &place, "too many lines: the rest is left out");
+            break;
+        }
+        if (read_line(hostfile, &place, text, length) < 0) {
+            hostfile_fini(hostfile);
+            return -1;
+        }
+        text += length;
+        text += *text == '\r';
+        text += *text == '\n';
+        place.line++;
+    }
+    return 0;
+}
+
+const struct host_spec *hostfile_find(const struct hostfile *hostfile, const char *name)
+{
+    for (size_t i = 0; i < hostfile->count; i++) {
+        if (str_equal(hostfile->specs[i].name, name))
+            return &hostfile->specs[i];
+    }
+    return NULL;
+}
+
+int hostfile_complete(const struct hostfile *hostfile, struct host_spec *spec)
+{
+    const struct host_spec *known = hostfile_find(hostfile, spec->name);
+    if (known)
+        spec->duplicate_allowed |= known->duplicate_allowed;
+    return host_spec_inherit(spec, known ? known : &hostfile->defaults);
+}
+
+const struct host_spec *hostfile_own(const struct hostfile *hostfile, const char *name)
+{
+    const struct host_spec *own = hostfile_find(hostfile, name);
+    return own ? own : &hostfile->defaults;
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A parsed hostfile (HF-1 to HF-8): the hosts to start, options for hosts added later, and
+ * defaults. The struct owns its specs. core/hostfile/hostline.h parses single lines. */
+#ifndef CORE_HOSTFILE_HOSTFILE_H
+#define CORE_HOSTFILE_HOSTFILE_H
+
+#include "base/log.h"
+#include "core/hostfile/hostline.h"
+
+#include <stddef.h>
+
+enum {
+    HOSTFILE_LINES_MAX = 65536,
+    HOSTFILE_HOSTS_MAX = 4095,
+    HOSTFILE_BYTES_MAX = 4 * 1024 * 1024
+};
+
+struct hostfile {
+    struct host_spec *specs; /* in the order of the file, each with the defaults that held there */
+    size_t count;
+    size_t capacity;
+    struct host_spec defaults; /* of the last line with a `*` */
+    size_t errors;           /* lines left out */
+};
+
+void hostfile_init(struct hostfile *hostfile);
+void hostfile_fini(struct hostfile *hostfile);
+/* A static text that explains why these bytes are not a hostfile, or NULL if they may be one. */
+const char *hostfile_fault(const void *bytes, size_t length);
+/* Parses |text|. Skips each invalid line and logs it as `name:line: why`. Returns 0, or -1 without
+ * memory; |hostfile| is then empty. */
+int hostfile_read(struct hostfile *hostfile, const char *name, const char *text,
+                  const struct log_sink *log);
+/* The entry for |name|, or NULL. */
+const struct host_spec *hostfile_find(const struct hostfile *hostfile, const char *name);
+/* Completes a host that is added later: from its line when it has one, else from the defaults
+ * (HF-3, HF-4). 0, or -1 without memory. */
+int hostfile_complete(const struct hostfile *hostfile, struct host_spec *spec);
+/* The settings of the master itself: its own line, else the defaults (HF-6). */
+const struct host_spec *hostfile_own(const struct hostfile *hostfile, const char *name);
+
+#endif

@@ -1,0 +1,388 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The parser for one line of host names and options. */
+#include "core/hostfile/hostline.h"
+
+#include "base/mem.h"
+#include "base/str.h"
+
+#include <string.h>
+
+enum {
+    SSH_PORT = 22,
+    PROCESSES_MAX = 999 /* MPICH writes host:N for N processes; a greater N is surely a port */
+};
+
+struct reader {
+    const char *at;
+    char word[HOST_LINE_BYTES_MAX + 1];
+    bool follows_comma;       /* a comma precedes |word| */
+    struct host_spec common;  /* prefixes and options: they hold for all names of the line */
+    unsigned option_count;
+    char *error;
+    size_t error_bytes;
+};
+
+static int refuse(struct reader *reader, const char *format, ...) PRINTF_LIKE(2, 3);
+
+static int refuse(struct reader *reader, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    str_format_args(reader->error, reader->error_bytes, format, args);
+    va_end(args);
+    return -1;
+}
+
+/* If an option is given twice, the first value counts (HF-2). */
+static int keep_first(struct reader *reader, char **place, const char *text, size_t length)
+{
+    if (!*place)
+        *place = mem_strndup(text, length);
+    return *place ? 0 : refuse(reader, "no memory");
+}
+
+static bool is_number(const char *text)
+{
+    return *text && !text[strspn(text, "0123456789")];
+}
+
+/* ---- words ---- */
+
+/* The length of the first of |texts| with which |at| begins; 0 = none. */
+static size_t prefix_length(const char *at, const char *const *texts, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (str_has_prefix(at, texts[i]))
+            return strlen(texts[i]);
+    }
+    return 0;
+}
+
+/* Editors and web pages leave invisible characters: DOS's end of file, and in UTF-8 the no-break
+ * space, the zero-width space and the byte order mark. */
+static size_t blank_length(const char *at)
+{
+    static const char *const unseen[] = {"\x1a", "\xc2\xa0", "\xe2\x80\x8b", "\xef\xbb\xbf"};
+    return *at && strchr(" \t\r\n\v\f", *at) ? 1 : prefix_length(at, unseen, ARRAY_LEN(unseen));
+}
+
+/* MPI's other limits on the processes of a host, which have no effect. */
+static bool is_slots(const char *word)
+{
+    static const char *const names[] = {"max_slots=", "max-slots=", "cpu=", "count="};
+    return prefix_length(word, names, ARRAY_LEN(names)) > 0;
+}
+
+static bool is_comma(char c)
+{
+    return c == ',' || c == ';';
+}
+
+/* A value may hold a # or a comma: there a comma separates only when no more of the value follows.
+ */
+static bool ends_word(struct reader *reader, bool in_value)
+{
+    const char *at = reader->at;
+    if (!in_value)
+        return blank_length(at) || is_comma(*at) || *at == '#';
+    if (!is_comma(*at))
+        return blank_length(at);
+    at++;
+    return !*at || blank_length(at) || is_comma(*at) || str_has_prefix(at, "sp=") || is_slots(at) ||
+           host_spec_option(&reader->common, at);
+}
+
+/* Copies the next word without its quotes. Returns 1, 0 at the end or a comment, -1 on error. */
+static int next_word(struct reader *reader)
+{
+    reader->follows_comma = false;
+    while (blank_length(reader->at) || is_comma(*reader->at)) {
+        reader->follows_comma |= is_comma(*reader->at);
+        reader->at += MAX_OF(blank_length(reader->at), 1u);
+    }
+    if (!*reader->at || *reader->at == '#')
+        return 0;
+    char quote = '\0';
+    bool in_value = false;
+    size_t length = 0;
+    for (; *reader->at && (quote || !ends_word(reader, in_value)); reader->at++) {
+        const char c = *reader->at;
+        in_value |= c == '=';
+        if (quote ? c == quote : c == '"' || c == '\'')
+            quote = quote ? '\0' : c;
+        else
+            reader->word[length++] = c;
+    }
+    reader->word[length] = '\0';
+    return quote ? refuse(reader, "an unmatched quote: close it with %c", quote) : 1;
+}
+
+/* ---- options ---- */
+
+static int take_speed(struct reader *reader)
+{
+    int64_t speed;
+    if (reader->common.speed_given)
+        return 0;
+    if (str_to_i64(reader->word + 3, &speed) < 0 || speed < 1 || speed > INT32_MAX)
+        return refuse(reader, "\"%.64s\": sp= takes a positive number", reader->word);
+    reader->common.speed = (int32_t)speed;
+    reader->common.speed_given = true;
+    return 0;
+}
+
+static int refuse_option(struct reader *reader)
+{
+    static const char *const meant[][2] = {
+        {"speed=", "sp"}, {"login=", "lo"}, {"user=", "lo"},   {"username=", "lo"}, {"path=", "ep"},
+        {"dir=", "wd"},   {"cwd=", "wd"},   {"daemon=", "dx"}, {"address=", "ip"},  {"vmid=", "id"},
+        {"gateway=", "via"}, {"gpu=", "gpus"}, {"cpus=", "slots"}, {"cores=", "slots"},
+    };
+    const char *word = reader->word, *value = strchr(word, '=');
+    if (!value)
+        return refuse(reader, "unknown option \"%.64s\": write options without blanks, as in "
+                              "lo=name, commas between hosts, and # before a comment", word);
+    for (size_t i = 0; i < ARRAY_LEN(meant); i++) {
+        if (str_has_prefix(word, meant[i][0]))
+            return refuse(reader, "unknown option \"%.64s\": write %s%.64s", word, meant[i][1],
+                          value);
+    }
+    return refuse(reader, "unknown option \"%.64s\": known are lo= dx= ep= wd= sp= bx= so= ip= id= "
+                          "port= via= slots= gpus=", word);
+}
+
+/* Stores an address without its brackets. */
+static int keep_address(struct reader *reader, char **place, const char *text)
+{
+    const size_t length = strlen(text);
+    const size_t bracket = length > 2 && text[0] == '[' && text[length - 1] == ']';
+    return keep_first(reader, place, text + bracket, length - 2 * bracket);
+}
+
+/* [login@]name[,...]. No word may look like an option of ssh. */
+static bool is_gateway_list(const char *text)
+{
+    for (const char *at = text;; at++) {
+        const size_t length = strcspn(at, "@,");
+        if (length == 0 || *at == '-' || strcspn(at, " \t/") < length)
+            return false;
+        at += length;
+        if (!*at)
+            return true;
+    }
+}
+
+static bool is_count(const char *text, int64_t least, int64_t most)
+{
+    int64_t count;
+    return is_number(text) && (*text != '0' || !text[1]) && str_to_i64(text, &count) == 0 &&
+           count >= least && count <= most;
+}
+
+static int take_option(struct reader *reader)
+{
+    const char *word = reader->word;
+    char **place = host_spec_option(&reader->common, word);
+    if (++reader->option_count >= HOST_WORDS_MAX)
+        return refuse(reader, "more than %d words", HOST_WORDS_MAX);
+    if (str_has_prefix(word, "sp="))
+        return take_speed(reader);
+    if (!place)
+        return is_slots(word) ? 0 : refuse_option(reader);
+    const char *value = strchr(word, '=') + 1;
+    if (place == &reader->common.address)
+        return keep_address(reader, place, value);
+    if (place == &reader->common.via && !is_gateway_list(value))
+        return refuse(reader, "\"%.64s\": write gateways as in via=name or via=login@outer,inner",
+                      word);
+    if (place == &reader->common.slots && !is_count(value, 1, HOST_SLOTS_MAX))
+        return 0; /* such as MPI's slots=0, which releases have accepted */
+    if (place == &reader->common.gpus && !is_count(value, 0, HOST_GPUS_MAX))
+        return refuse(reader, "\"%.64s\": gpus= counts the GPUs, from 0 to %d", word,
+                      HOST_GPUS_MAX);
+    if (keep_first(reader, place, value, strlen(value)) < 0)
+        return -1;
+    if (str_has_prefix(word, "so=tk:") && !host_spec_token_life_s(&reader->common))
+        return refuse(reader, "\"%.64s\": a token lives 1 to %d seconds", word,
+                      HOST_TOKEN_LIFE_MAX_S);
+    return 0;
+}
+
+/* ---- names ---- */
+
+/* `local`, `local:N`, `slurm`, `slurm:N` (not PVM 3 forms: hosts that come without ssh). */
+static int take_local_count(struct reader *reader, struct host_spec *spec)
+{
+    const size_t length = strcspn(spec->name, ":");
+    int64_t count = 1;
+    spec->by_slurm = strncmp(spec->name, "slurm", MAX_OF(length, strlen("slurm"))) == 0;
+    if (!spec->by_slurm && strncmp(spec->name, "local", MAX_OF(length, strlen("local"))) != 0)
+        return 0;
+    if (spec->name[length] && (str_to_i64(spec->name + length + 1, &count) < 0 || count < 1 ||
+                               count > HOST_LOCAL_MAX))
+        return refuse(reader, "\"%.64s\": the number of %s must be 1 to %d", spec->name,
+                      spec->by_slurm ? "nodes" : "local hosts", HOST_LOCAL_MAX);
+    spec->local_count = (uint32_t)count;
+    return 0;
+}
+
+/* [&][$][ssh://][login@]name. A blank may stand between the prefix and the name: `& node7`. */
+static int take_name(struct reader *reader, struct host_line *line)
+{
+    const char *name = reader->word;
+    for (; *name == '&' || *name == '$'; name++) {
+        if (line->count > 0)
+            return refuse(reader, "\"%.64s\": put & and $ at the start of a line", reader->word);
+        reader->common.deferred |= *name == '&';
+        reader->common.duplicate_allowed |= *name == '$';
+    }
+    if (!*name && name != reader->word)
+        return 0;
+    if (mem_grow((void **)&line->specs, &line->capacity, line->count + 1, sizeof(*line->specs)) < 0)
+        return refuse(reader, "no memory");
+    struct host_spec *spec = &line->specs[line->count++];
+    host_spec_init(spec);
+    name += str_has_prefix(name, "ssh://") ? strlen("ssh://") : 0;
+    const char *at = strrchr(name, '@');
+    if (at && keep_first(reader, &spec->login, name, (size_t)(at - name)) < 0)
+        return -1;
+    name = at ? at + 1 : name;
+    if (!*name || strlen(name) > HOST_NAME_BYTES_MAX || strchr(name, '='))
+        return refuse(reader,
+                      "\"%.64s\" is not a host name: begin with a name, or with * for options "
+                      "of all hosts",
+                      reader->word);
+    if (keep_first(reader, &spec->name, name, strlen(name)) < 0)
+        return -1;
+    return take_local_count(reader, spec);
+}
+
+/* 1 to 65535, or 0 for any other text. */
+static int64_t port_of(const char *text)
+{
+    int64_t port;
+    const bool is_decimal = is_number(text) && *text != '0' && str_to_i64(text, &port) == 0;
+    return is_decimal && port <= UINT16_MAX ? port : 0;
+}
+
+/* name:port and [address]:port. More colons without brackets are an IPv6 address. */
+static int split_port(struct reader *reader, struct host_spec *spec)
+{
+    char *name = spec->name, *colon = strrchr(name, ':');
+    if (!colon || colon == name || (colon != strchr(name, ':') && colon[-1] != ']'))
+        return 0;
+    *colon++ = '\0';
+    const int64_t port = port_of(colon);
+    if (port > 0 && port != SSH_PORT && port <= PROCESSES_MAX)
+        return refuse(reader, "\"%.48s:%s\" is not clear: write \"%.48s port=%s\" for a port of "
+                              "ssh, or \"%.48s\" if it counts processes",
+                      name, colon, name, colon, name);
+    mem_free(spec->port);
+    spec->port = NULL;
+    return keep_first(reader, &spec->port, colon, strlen(colon));
+}
+
+/* Without ip= we connect to the name, so it must be a valid address. */
+static int take_as_address(struct reader *reader, struct host_spec *spec)
+{
+    const char *name = spec->name;
+    if (strpbrk(name + 1, "[{"))
+        return refuse(reader,
+                      "\"%.64s\": ranges are not expanded; name each host "
+                      "(`scontrol show hostnames` lists those of Slurm)",
+                      name);
+    if (split_port(reader, spec) < 0)
+        return -1;
+    if (is_number(name) || *name == '-' || strpbrk(name, "/ "))
+        return refuse(reader,
+                      "\"%.64s\" is not a host name: write one as in node7 or "
+                      "login@node7, and # before a comment",
+                      name);
+    if (*name != '[')
+        return 0;
+    if (name[strlen(name) - 1] != ']')
+        return refuse(reader, "\"%.64s\": write an IPv6 address as in [2001:db8::7]", name);
+    return keep_address(reader, &spec->address, name);
+}
+
+static int complete(struct reader *reader, struct host_spec *spec)
+{
+    spec->deferred = reader->common.deferred;
+    spec->duplicate_allowed = reader->common.duplicate_allowed;
+    if (host_spec_inherit(spec, &reader->common) < 0)
+        return refuse(reader, "no memory");
+    const bool is_label = spec->address || spec->local_count || host_spec_token_life_s(spec);
+    if (!is_label && take_as_address(reader, spec) < 0)
+        return -1;
+    if (spec->port && !port_of(spec->port))
+        return refuse(reader, "\"%.64s\" is not a port: write a number from 1 to 65535",
+                      spec->port);
+    return 0;
+}
+
+/* ---- lines ---- */
+
+static int read_line(struct reader *reader, struct host_line *line)
+{
+    int found;
+    if (strlen(reader->at) > HOST_LINE_BYTES_MAX)
+        return refuse(reader, "longer than %d bytes", HOST_LINE_BYTES_MAX);
+    while ((found = next_word(reader)) > 0) {
+        const bool is_listed = reader->follows_comma && !strchr(reader->word, '=');
+        if (reader->follows_comma && line->count == 0)
+            return refuse(reader, "begin the line with a host, and write # before a comment");
+        if (is_listed && reader->option_count > 0)
+            return refuse(reader, "\"%.64s\" comes after options: give it a line of its own",
+                          reader->word);
+        if ((line->count == 0 || is_listed ? take_name(reader, line) : take_option(reader)) < 0)
+            return -1;
+    }
+    for (size_t i = 0; found == 0 && i < line->count; i++)
+        found = complete(reader, &line->specs[i]);
+    if (line->count == 0 && (reader->common.deferred || reader->common.duplicate_allowed))
+        return refuse(reader, "no host name");
+    return found;
+}
+
+int host_line_parse(const char *text, struct host_line *line, char *error, size_t error_bytes)
+{
+    struct reader reader = {.at = text, .error = error, .error_bytes = error_bytes};
+    *line = (struct host_line){0};
+    host_spec_init(&reader.common);
+    const int result = read_line(&reader, line);
+    host_spec_fini(&reader.common);
+    if (result < 0)
+        host_line_fini(line);
+    return result;
+}
+
+void host_line_fini(struct host_line *line)
+{
+    for (size_t i = 0; i < line->count; i++)
+        host_spec_fini(&line->specs[i]);
+    mem_free(line->specs);
+    *line = (struct host_line){0};
+}
+
+static const char *why_not_one(const struct host_line *line)
+{
+    if (line->count != 1)
+        return line->count ? "several hosts in one word: put blanks between them" : "no host name";
+    const struct host_spec *spec = line->specs;
+    const bool has_prefix = spec->deferred || spec->duplicate_allowed || *spec->name == '*';
+    return has_prefix ? "* & $ and # are for host files only" : NULL;
+}
+
+int host_spec_parse(const char *text, struct host_spec *spec, char *error, size_t error_bytes)
+{
+    struct host_line line;
+    if (host_line_parse(text, &line, error, error_bytes) < 0)
+        return -1;
+    const char *wrong = why_not_one(&line);
+    if (wrong)
+        str_copy(error, error_bytes, wrong);
+    else
+        *spec = line.specs[--line.count];
+    host_line_fini(&line);
+    return wrong ? -1 : 0;
+}

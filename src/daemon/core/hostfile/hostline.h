@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * One line of a hostfile, or one string given to pvm_addhosts(): names, then options. It takes the
+ * forms of PVM 3 and those of ssh and MPI whose meaning is clear (pvm_hostfile(5)). For the others
+ * the error shows the right spelling.
+ */
+#ifndef CORE_HOSTFILE_HOSTLINE_H
+#define CORE_HOSTFILE_HOSTLINE_H
+
+#include "core/hostfile/hostspec.h"
+
+#include <stddef.h>
+
+/* The hosts of one line. */
+struct host_line {
+    struct host_spec *specs;
+    size_t count; /* 0: an empty line, or a comment */
+    size_t capacity;
+};
+
+/* Parses a line of a file; free it with host_line_fini(). Returns 0, or -1 with a message in
+ * |error| and |line| empty. */
+int host_line_parse(const char *text, struct host_line *line, char *error, size_t error_bytes);
+void host_line_fini(struct host_line *line);
+/* Parses a string of pvm_addhosts(): exactly one name, without * & $. Free it with
+ * host_spec_fini(). Returns 0, or -1 with a message in |error|. */
+int host_spec_parse(const char *text, struct host_spec *spec, char *error, size_t error_bytes);
+
+#endif

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Copies, compares and interprets host options (HF-1, HF-2). */
+#include "core/hostfile/hostspec.h"
+
+#include "base/mem.h"
+#include "base/str.h"
+
+#include <stddef.h>
+#include <string.h>
+
+enum { HOST_SPEED_DEFAULT = 1000 };
+
+/* The options that are plain strings: written once, used for reading, copying and freeing. */
+static const struct {
+    const char *prefix;
+    size_t offset;
+} text_options[] = {
+    {"lo=", offsetof(struct host_spec, login)},     {"dx=", offsetof(struct host_spec, daemon)},
+    {"ep=", offsetof(struct host_spec, path)},      {"wd=", offsetof(struct host_spec, directory)},
+    {"bx=", offsetof(struct host_spec, debugger)},  {"so=", offsetof(struct host_spec, options)},
+    {"ip=", offsetof(struct host_spec, address)},   {"id=", offsetof(struct host_spec, vmid)},
+    {"port=", offsetof(struct host_spec, port)},    {"via=", offsetof(struct host_spec, via)},
+    {"slots=", offsetof(struct host_spec, slots)},  {"gpus=", offsetof(struct host_spec, gpus)},
+};
+
+static char **host_spec_text(struct host_spec *spec, size_t option)
+{
+    return (char **)(void *)((char *)spec + text_options[option].offset);
+}
+
+void host_spec_init(struct host_spec *spec)
+{
+    *spec = (struct host_spec){.speed = HOST_SPEED_DEFAULT};
+}
+
+void host_spec_fini(struct host_spec *spec)
+{
+    mem_free(spec->name);
+    for (size_t i = 0; i < ARRAY_LEN(text_options); i++)
+        mem_free(*host_spec_text(spec, i));
+    host_spec_init(spec);
+}
+
+int host_spec_copy(struct host_spec *copy, const struct host_spec *spec)
+{
+    *copy = *spec;
+    copy->name = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(text_options); i++)
+        *host_spec_text(copy, i) = NULL;
+    int failed = spec->name && !(copy->name = mem_strdup(spec->name));
+    for (size_t i = 0; i < ARRAY_LEN(text_options) && !failed; i++) {
+        const char *text = *host_spec_text((struct host_spec *)(uintptr_t)spec, i);
+        failed = text && !(*host_spec_text(copy, i) = mem_strdup(text));
+    }
+    if (failed)
+        host_spec_fini(copy);
+    return failed ? -1 : 0;
+}
+
+const struct host_spec *host_spec_keep(struct arena *arena, const struct host_spec *spec)
+{
+    struct host_spec *copy = arena_calloc(arena, 1, sizeof(*copy));
+    if (!copy)
+        return NULL;
+    *copy = *spec;
+    for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
+        char **text = host_spec_text(copy, i);
+        if (*text && !(*text = arena_strndup(arena, *text, strlen(*text))))
+            return NULL;
+    }
+    copy->name = arena_strndup(arena, spec->name, strlen(spec->name));
+    return copy->name ? copy : NULL;
+}
+
+int host_spec_inherit(struct host_spec *spec, const struct host_spec *from)
+{
+    for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
+        char **text = host_spec_text(spec, i);
+        const char *inherited = *host_spec_text((struct host_spec *)(uintptr_t)from, i);
+        if (!*text && inherited && !(*text = mem_strdup(inherited)))
+            return -1;
+    }
+    if (!spec->speed_given && from->speed_given) {
+        spec->speed = from->speed;
+        spec->speed_given = true;
+    }
+    return 0;
+}
+
+uint32_t host_spec_token_life_s(const struct host_spec *spec)
+{
+    int64_t life;
+    if (spec->by_slurm)
+        return HOST_SLURM_LIFE_S;
+    if (!spec->options || !str_has_prefix(spec->options, "tk"))
+        return 0;
+    if (spec->options[2] == '\0')
+        return HOST_TOKEN_LIFE_S;
+    if (spec->options[2] != ':' || str_to_i64(spec->options + 3, &life) < 0 || life < 1 ||
+        life > HOST_TOKEN_LIFE_MAX_S)
+        return 0;
+    return (uint32_t)life;
+}
+
+enum host_starter host_spec_starter(const struct host_spec *spec)
+{
+    if (spec->local_count > 0)
+        return spec->by_slurm ? HOST_STARTER_SLURM : HOST_STARTER_LOCAL;
+    if (spec->options && str_equal(spec->options, "ms"))
+        return HOST_STARTER_MANUAL;
+    if (host_spec_token_life_s(spec))
+        return HOST_STARTER_TOKEN;
+    return HOST_STARTER_SSH;
+}
+
+bool host_spec_equal(const struct host_spec *a, const struct host_spec *b)
+{
+    for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
+        const char *of_a = *host_spec_text((struct host_spec *)(uintptr_t)a, i);
+        const char *of_b = *host_spec_text((struct host_spec *)(uintptr_t)b, i);
+        if (of_a && of_b ? !str_equal(of_a, of_b) : of_a != of_b)
+            return false;
+    }
+    return str_equal(a->name, b->name) && a->speed == b->speed && a->deferred == b->deferred &&
+           a->duplicate_allowed == b->duplicate_allowed;
+}
+
+char **host_spec_option(struct host_spec *spec, const char *word)
+{
+    for (size_t i = 0; i < ARRAY_LEN(text_options); i++) {
+        if (str_has_prefix(word, text_options[i].prefix))
+            return host_spec_text(spec, i);
+    }
+    return NULL;
+}

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Creates effects, encodes and sends messages, and writes log lines. */
+#include "core/state/node_io.h"
+
+#include "base/mem.h"
+#include "core/hosts/member.h"
+#include "core/state/state.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+void node_drop_lost(struct node *node)
+{
+    slice_drop(&node->lost_effect.bytes);
+    frame_drop(&node->lost_effect.frame);
+    memset(&node->lost_effect, 0, sizeof(node->lost_effect));
+}
+
+void node_fatal(struct node *node, const char *why)
+{
+    if (!node->is_broken)
+        node_log(node, LOG_LEVEL_ERROR, "stopping: %s", why);
+    node->is_broken = true;
+}
+
+struct effect *node_effect(struct node *node, enum effect_kind kind)
+{
+    struct effect *effect = node->is_broken ? NULL : effects_add(node->effects, kind);
+    if (effect)
+        return effect;
+    node_fatal(node, "no memory");
+    node_drop_lost(node);
+    return &node->lost_effect;
+}
+
+const char *node_text(struct node *node, const char *text)
+{
+    if (!text || !*text)
+        return "";
+    const char *copy = arena_strndup(&node->effects->arena, text, strlen(text));
+    if (copy)
+        return copy;
+    node_fatal(node, "no memory");
+    return "";
+}
+
+struct wire_address *node_addresses(struct node *node, const struct wire_address *addresses,
+                                    size_t count)
+{
+    struct wire_address_list copy;
+    if (wire_addresses_copy(&node->effects->arena, &copy, addresses, count) == 0)
+        return (struct wire_address *)(uintptr_t)copy.items;
+    node_fatal(node, "no memory");
+    return NULL;
+}
+
+struct slice node_encode(const struct message *message)
+{
+    struct wr wr;
+    struct slice bytes = {0};
+    wr_init(&wr);
+    message_encode(&wr, message);
+    if (!wr.bad)
+        bytes = slice_copy(wr.bytes, wr.length);
+    wr_fini(&wr);
+    return bytes;
+}
+
+struct slice node_encode_at(uint8_t level, const struct message *message)
+{
+    struct message copy = *message;
+    copy.level = level;
+    return node_encode(&copy);
+}
+
+static void send_bytes(struct node *node, uint64_t peer, struct slice bytes)
+{
+    struct effect *effect = node_effect(node, EFFECT_PEER_SEND);
+    effect->peer = peer;
+    effect->bytes = slice_hold(bytes);
+}
+
+void node_send(struct node *node, uint64_t peer, const struct message *message)
+{
+    const struct peer *to = peer_find(node, peer);
+    /* A removed host gets only replies: if it is dead, it would never acknowledge anything. */
+    if (!to || (to->role == PEER_LOST && message->type != DM_REJOINED &&
+                message->type != DM_REMOVED && message->type != DM_HALT))
+        return;
+    if (!level_allows(node->level, message))
+        return;
+    /* A snapshot keeps the level at which it was taken. */
+    struct slice bytes =
+        node_encode_at(message->type == DM_SNAPSHOT ? message->level : node->level, message);
+    if (!bytes.buf)
+        node_fatal(node, "no memory");
+    else
+        send_bytes(node, peer, bytes);
+    slice_drop(&bytes);
+}
+
+void node_answer(struct node *node, struct conn *conn, const struct message *message)
+{
+    if (!conn)
+        return;
+    struct frame frame = {.kind = FRAME_CONTROL, .source = node_daemon_tid(node)};
+    frame.destination = conn->task ? conn->task->tid : 0;
+    frame.body = node_encode(message);
+    if (!frame.body.buf)
+        node_fatal(node, "no memory");
+    else
+        conn_send(node, conn, &frame, NULL);
+    frame_drop(&frame);
+}
+
+void node_answer_done(struct node *node, struct conn *conn, uint32_t wait, int32_t status)
+{
+    struct message done = {.type = TM_DONE, .tm_done = {.wait = wait, .status = status}};
+    node_answer(node, conn, &done);
+}
+
+void node_log(const struct node *node, enum log_level level, const char *format, ...)
+{
+    char line[LOG_LINE_BYTES_MAX];
+    va_list args;
+    if (!node->config.log || level > node->config.log->level)
+        return;
+    va_start(args, format);
+    str_format_args(line, sizeof(line), format, args);
+    va_end(args);
+    log_line(node->config.log, level, "%s", line);
+}
+
+uint64_t node_ticket(struct node *node)
+{
+    return ++node->last_ticket;
+}
+
+uint64_t node_random(struct node *node)
+{
+    uint64_t value = 0;
+    while (value == 0)
+        node->config.random_bytes(node->config.random_context, (uint8_t *)&value, sizeof(value));
+    return value;
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The output of a node: effects, messages to daemons and tasks, and log lines. Messages are encoded
+ * at once, so the caller keeps what it passes. Sending reports no error; without memory it stops
+ * the daemon through node_fatal(). */
+#ifndef CORE_STATE_NODE_IO_H
+#define CORE_STATE_NODE_IO_H
+
+#include "core/node.h"
+
+struct conn;
+
+/* Appends an effect. Never NULL: without memory it calls node_fatal() and returns a dummy. */
+struct effect *node_effect(struct node *node, enum effect_kind kind);
+/* Frees the buffers stored in that dummy. */
+void node_drop_lost(struct node *node);
+/* Logs |why|, discards all further effects, and ends the step with EFFECT_STOP. */
+void node_fatal(struct node *node, const char *why);
+/* Make copies that live as long as the effects of this step. Without memory they call node_fatal()
+ * and return "" or NULL. */
+const char *node_text(struct node *node, const char *text);
+struct wire_address *node_addresses(struct node *node, const struct wire_address *addresses,
+                                    size_t count);
+
+/* Sends |message| to another daemon in the layout of the current level. Does nothing if |peer| is
+ * unknown or the level does not allow the message (wire/levels.def). */
+void node_send(struct node *node, uint64_t peer, const struct message *message);
+/* Send |message|, or a TM_DONE, to the task on |conn|; do nothing if |conn| is NULL. */
+void node_answer(struct node *node, struct conn *conn, const struct message *message);
+void node_answer_done(struct node *node, struct conn *conn, uint32_t wait, int32_t status);
+/* Encodes |message|. The caller drops the slice; its .buf is NULL without memory. */
+struct slice node_encode(const struct message *message);
+struct slice node_encode_at(uint8_t level, const struct message *message);
+void node_log(const struct node *node, enum log_level level, const char *format, ...)
+    PRINTF_LIKE(3, 4);
+
+uint64_t node_ticket(struct node *node); /* never 0, never repeated */
+uint64_t node_random(struct node *node); /* never 0 */
+
+#endif

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Sends the reason for a failure to the requester, through other daemons if necessary. */
+#include "core/state/reason.h"
+
+#include "base/hash.h"
+#include "base/str.h"
+
+enum { REASON_BYTES = 2048 };
+
+void reason_tell(struct node *node, const struct asker *asker, const char *format, ...)
+{
+    char text[REASON_BYTES];
+    va_list args;
+    va_start(args, format);
+    str_format_args(text, sizeof(text), format, args);
+    va_end(args);
+    if (asker->service)
+        return;
+    if (asker->peer == node->config.epoch) {
+        reason_tell_wait(node, asker->wait, "%s", text);
+    } else if (asker->peer) {
+        const struct message reason = {.type = DM_REASON, .dm_reason = {asker->wait, text}};
+        node_send(node, asker->peer, &reason);
+    } else if (asker->wait & WIRE_WAIT_WANTS_REASONS) {
+        const struct message reason = {.type = TM_REASON, .tm_reason = {asker->wait, text}};
+        node_answer(node, asker->conn, &reason);
+    }
+}
+
+void reason_tell_wait(struct node *node, uint32_t number, const char *format, ...)
+{
+    struct wait *wait = map_get(&node->waits.by_number, number);
+    char text[REASON_BYTES];
+    va_list args;
+    va_start(args, format);
+    const size_t length = str_format_args(text, sizeof(text), format, args);
+    va_end(args);
+    const uint64_t hash = hash_bytes(HASH_BEGIN, text, length);
+    if (!wait || wait->reason_hash == hash)
+        return;
+    wait->reason_hash = hash;
+    reason_tell(node, &wait->asker, "%s", text);
+}
+
+void reason_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    const struct wire_dm_reason *reason = &message->dm_reason;
+    const struct wait *wait = map_get(&node->waits.by_number, reason->wait);
+    struct wait_part *part;
+    if (wait && wait_find(node, reason->wait, wait->kind, peer, &part))
+        reason_tell_wait(node, reason->wait, "%s", reason->text);
+}

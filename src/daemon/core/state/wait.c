@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Tracks open requests and ends each exactly once. */
+#include "core/state/wait.h"
+
+#include "base/mem.h"
+#include "core/add/addfile.h"
+#include "core/info.h"
+#include "core/inquiry.h"
+#include "core/replicated/all_applied.h"
+#include "core/groups/group_request.h"
+#include "core/tasks/manager.h"
+#include "core/tasks/retire.h"
+#include "core/tasks/spawn.h"
+#include "core/tasks/start.h"
+
+/* For each kind: how to handle a lost part (NULL = omit it), and how to answer. */
+static const struct {
+    void (*part_lost)(struct node *node, struct wait *wait, struct wait_part *part);
+    void (*finish)(struct node *node, struct wait *wait);
+    bool has_timeout;
+} rules[WAIT_KINDS] = {
+    [WAIT_SPAWN] = {spawn_part_lost, spawn_finish, true},
+    [WAIT_TASKS] = {NULL, tasklist_finish, true},
+    [WAIT_PSTAT] = {status_part_lost, status_finish, true},
+    [WAIT_MSTAT] = {status_part_lost, status_finish, true},
+    [WAIT_CLOCK] = {status_part_lost, clock_finish, true},
+    [WAIT_ALL_APPLIED] = {NULL, all_applied_finish, false},
+    [WAIT_GROUPS] = {status_part_lost, groups_finish, true},
+    [WAIT_INQUIRY] = {inquiry_part_lost, inquiry_finish, false},
+    [WAIT_HOSTFILE] = {status_part_lost, addfile_finish, false},
+    [WAIT_START] = {start_part_lost, start_finish, false},
+    [WAIT_RETIRE] = {NULL, retire_finish, false},
+};
+
+struct wait *wait_create(struct node *node, enum wait_kind kind, struct asker asker)
+{
+    struct wait *wait = mem_calloc(1, sizeof(*wait));
+    if (!wait)
+        return NULL;
+    wait->kind = kind;
+    wait->asker = asker;
+    list_init(&wait->link);
+    arena_init(&wait->arena);
+    timer_init(&wait->timer, TIMER_WAIT);
+    do {
+        wait->number = ++node->waits.last_number;
+    } while (wait->number == 0 || map_get(&node->waits.by_number, wait->number));
+    uint64_t timeout = rules[kind].has_timeout ? node->config.request_timeout_ns : 0;
+    if (map_put(&node->waits.by_number, wait->number, wait) < 0 ||
+        (timeout && timer_set(node, &wait->timer, node->now_ns + timeout) < 0)) {
+        wait_destroy(node, wait);
+        return NULL;
+    }
+    list_push_back(&node->waits.all, &wait->link);
+    node->counters.requests++;
+    return wait;
+}
+
+void wait_destroy(struct node *node, struct wait *wait)
+{
+    if (map_get(&node->waits.by_number, wait->number) == wait)
+        map_remove(&node->waits.by_number, wait->number);
+    list_remove(&wait->link);
+    timer_stop(node, &wait->timer);
+    arena_fini(&wait->arena);
+    mem_free(wait->parts);
+    mem_free(wait);
+}
+
+int wait_keep_request(struct node *node, struct wait *wait)
+{
+    return message_decode(node->current.data, node->current.length, &wait->arena, &wait->request);
+}
+
+struct wait_part *wait_expect(struct node *node, struct wait *wait, uint64_t host, uint32_t first,
+                              uint32_t count)
+{
+    (void)node;
+    if (mem_grow((void **)&wait->parts, &wait->part_capacity, wait->part_count + 1,
+                 sizeof(*wait->parts)) < 0)
+        return NULL;
+    struct wait_part *part = &wait->parts[wait->part_count++];
+    *part = (struct wait_part){.host = host, .first = first, .count = count};
+    wait->parts_open++;
+    return part;
+}
+
+static void finish_if_done(struct node *node, struct wait *wait)
+{
+    if (!wait->is_started || wait->parts_open)
+        return;
+    rules[wait->kind].finish(node, wait);
+    wait_destroy(node, wait);
+}
+
+void wait_start(struct node *node, struct wait *wait)
+{
+    wait->is_started = true;
+    finish_if_done(node, wait);
+}
+
+struct wait *wait_find(const struct node *node, uint32_t number, enum wait_kind kind, uint64_t host,
+                       struct wait_part **part)
+{
+    struct wait *wait = map_get(&node->waits.by_number, number);
+    if (!wait || wait->kind != kind)
+        return NULL;
+    for (size_t i = 0; i < wait->part_count; i++) {
+        if (wait->parts[i].host == host && !wait->parts[i].is_done) {
+            *part = &wait->parts[i];
+            return wait;
+        }
+    }
+    return NULL;
+}
+
+void wait_answered(struct node *node, struct wait *wait, struct wait_part *part)
+{
+    CHECK(!part->is_done);
+    part->is_done = true;
+    wait->parts_open--;
+    finish_if_done(node, wait);
+}
+
+void wait_fail(struct node *node, struct wait *wait, int32_t status)
+{
+    wait->status = status;
+    wait->parts_open = 0;
+    wait_start(node, wait);
+}
+
+/* Closes the parts of |host| (0 = all) as lost. May free the wait. */
+static void lose_parts(struct node *node, struct wait *wait, uint64_t host)
+{
+    bool lost = false;
+    bool was_started = wait->is_started;
+    /* The wait must not end during this loop. */
+    wait->is_started = false;
+    for (size_t i = 0, count = wait->part_count; i < count; i++) {
+        if (wait->parts[i].is_done || (host && wait->parts[i].host != host))
+            continue;
+        wait->parts[i].is_done = true;
+        wait->parts_open--;
+        lost = true;
+        struct wait_part part = wait->parts[i];
+        if (rules[wait->kind].part_lost)
+            rules[wait->kind].part_lost(node, wait, &part);
+    }
+    wait->is_started = was_started;
+    if (lost)
+        finish_if_done(node, wait);
+}
+
+void waits_host_gone(struct node *node, uint64_t host)
+{
+    LIST_EACH(pos, following, &node->waits.all)
+        lose_parts(node, LIST_ENTRY(pos, struct wait, link), host);
+}
+
+void wait_timer(struct node *node, struct timer *timer)
+{
+    struct wait *wait = CONTAINER_OF(timer, struct wait, timer);
+    if (wait->wants_nodes) {
+        mpp_drop(node, wait);
+        return;
+    }
+    if (rules[wait->kind].has_timeout)
+        node_log(node, LOG_LEVEL_WARN, "request %u: no answer in time", wait->number);
+    lose_parts(node, wait, 0);
+}
+
+void waits_forget_conn(struct node *node, const struct conn *conn)
+{
+    LIST_EACH(pos, following, &node->waits.all) {
+        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+        if (wait->asker.conn != conn)
+            continue;
+        if (wait->kind == WAIT_SPAWN && node->effects)
+            mpp_abandon(node, wait);
+        /* Children already started here belong to a spawn that goes on. */
+        if (wait->kind == WAIT_START)
+            wait->asker.conn = NULL;
+        else
+            wait_destroy(node, wait);
+    }
+}
+
+void waits_forget_peer(struct node *node, uint64_t peer)
+{
+    mpp_cancel(node, peer, 0);
+    LIST_EACH(pos, following, &node->waits.all) {
+        struct wait *wait = LIST_ENTRY(pos, struct wait, link);
+        if (wait->asker.peer == peer && wait->kind != WAIT_START)
+            wait_destroy(node, wait);
+    }
+}
+
+void asker_answer(struct node *node, const struct asker *asker, const struct message *message)
+{
+    if (asker->service)
+        manager_answer(node, asker, message);
+    else if (asker->peer)
+        node_send(node, asker->peer, message);
+    else
+        node_answer(node, asker->conn, message);
+}

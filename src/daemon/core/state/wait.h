@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Open requests. A wait records the requester, one part for each answer that is expected, and the
+ * results so far. Use: wait_create(), wait_expect() for each part, wait_start(), then
+ * wait_answered() as answers arrive.
+ *
+ * Each wait ends exactly once (tests/README.md, promise 2): with its last answer, with the
+ * removal of the hosts it waits for, after request_timeout_ns, or silently when the requester ends.
+ * The node owns the wait and frees it then.
+ *
+ * The table in wait.c names two functions for each kind: *_part_lost handles a part that will get
+ * no answer, and *_finish sends the final answer. */
+#ifndef CORE_STATE_WAIT_H
+#define CORE_STATE_WAIT_H
+
+#include "core/state/state.h"
+
+enum wait_kind {
+    WAIT_SPAWN,       /* tasks started by several hosts */
+    WAIT_TASKS,       /* lists of tasks */
+    WAIT_PSTAT,       /* pvm_pstat() */
+    WAIT_MSTAT,       /* pvm_mstat() */
+    WAIT_CLOCK,       /* pvm_hostsync() */
+    WAIT_ALL_APPLIED, /* an answer that waits until all hosts have applied its command */
+    WAIT_GROUPS,      /* the list of all groups */
+    WAIT_INQUIRY,     /* core/inquiry.h */
+    WAIT_HOSTFILE,    /* core/add/addfile.h */
+    WAIT_START,       /* processes of one part of a spawn being started here */
+    WAIT_RETIRE,      /* core/tasks/retire.h */
+    WAIT_KINDS
+};
+
+/* The requester: a local task, a daemon or the resource manager. |wait| is its own number for the
+ * request. */
+struct asker {
+    struct conn *conn;
+    uint64_t peer;    /* 0 = a task */
+    uint32_t wait;
+    uint32_t service; /* the manager's tid, or 0 */
+};
+
+/* One expected answer. */
+struct wait_part {
+    uint64_t host;               /* epoch */
+    const char *host_name;       /* spawn: in the wait's arena */
+    uint32_t first;              /* spawn: index of its first task */
+    uint32_t count;
+    bool is_done;
+    bool is_refused;             /* spawn: the host has started none of it */
+    bool wants_host;             /* inquiry: embed the shell's text in a host report */
+    const char *text;            /* inquiry: the answer, in the wait's arena */
+    struct wire_task_list tasks; /* task list: the answer, in the wait's arena */
+};
+
+struct wait {
+    struct list link;
+    uint32_t number;        /* identifies it in messages to other daemons */
+    enum wait_kind kind;
+    struct asker asker;
+    struct timer timer;
+    struct wait_part *parts;
+    size_t part_count;
+    size_t part_capacity;
+    size_t parts_open;
+    bool is_started;        /* all parts are known, so it may end */
+    bool wants_nodes;       /* start: its tasks wait for compute nodes (core/tasks/mpp.h) */
+    uint64_t index;         /* all applied: log index of the command */
+    struct arena arena;     /* holds the results */
+    struct message request; /* decoded into the arena */
+    struct message answer;  /* under construction, in the arena */
+    int32_t status;         /* of the whole request */
+    uint64_t reason_hash;   /* of the last reason sent (core/state/reason.h) */
+    int32_t *tids;          /* spawn, start: one for each task */
+    size_t tid_count;
+    uint32_t first;         /* start: index of this part's first task in the spawn */
+    int32_t parent;         /* spawn: the task that asked */
+};
+
+/* NULL without memory. */
+struct wait *wait_create(struct node *node, enum wait_kind kind, struct asker asker);
+/* Copies the message being handled into wait->request. Returns 0, or -1 without memory. */
+int wait_keep_request(struct node *node, struct wait *wait);
+/* Adds a part for |host|. The pointer is valid until the next call; NULL without memory. */
+struct wait_part *wait_expect(struct node *node, struct wait *wait, uint64_t host, uint32_t first,
+                              uint32_t count);
+/* Declares the parts complete. If none is open, finishes and frees the wait. */
+void wait_start(struct node *node, struct wait *wait);
+/* Finds wait |number| and its open part for |host|. NULL if the answer is late or unsolicited. */
+struct wait *wait_find(const struct node *node, uint32_t number, enum wait_kind kind, uint64_t host,
+                       struct wait_part **part);
+/* Closes |part|. The last one finishes and frees a started wait. */
+void wait_answered(struct node *node, struct wait *wait, struct wait_part *part);
+/* Finishes the wait with |status| and frees it. */
+void wait_fail(struct node *node, struct wait *wait, int32_t status);
+void wait_destroy(struct node *node, struct wait *wait);
+
+/* Closes all open parts of |host| as lost. */
+void waits_host_gone(struct node *node, uint64_t host);
+/* Drop the waits of a requester that has ended. A WAIT_START continues. */
+void waits_forget_conn(struct node *node, const struct conn *conn);
+void waits_forget_peer(struct node *node, uint64_t peer);
+void wait_timer(struct node *node, struct timer *timer);
+
+/* Sends |message| to the requester. */
+void asker_answer(struct node *node, const struct asker *asker, const struct message *message);
+
+#endif

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Compares, merges and describes lists of addresses. */
+#include "core/tables/addresses.h"
+
+#include "core/tables/answer.h"
+#include "core/tables/host.h"
+
+#include <string.h>
+
+enum { IP_BYTES = 16, RESOLVED_MAX = ANSWER_ADDRESSES_MAX / 2 };
+
+static bool has_ip(struct wire_address_list list, struct wire_bytes ip)
+{
+    for (size_t i = 0; i < list.count; i++) {
+        const struct wire_bytes other = list.items[i].ip;
+        if (other.length == ip.length && memcmp(other.data, ip.data, ip.length) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool is_loopback(struct wire_bytes ip)
+{
+    static const uint8_t ipv4[] = {[10] = 0xff, 0xff, 127};
+    static const uint8_t ipv6[IP_BYTES] = {[IP_BYTES - 1] = 1};
+    return ip.length == IP_BYTES &&
+           (memcmp(ip.data, ipv4, sizeof(ipv4)) == 0 || memcmp(ip.data, ipv6, sizeof(ipv6)) == 0);
+}
+
+bool addresses_overlap(struct wire_address_list a, struct wire_address_list b)
+{
+    for (size_t i = 0; i < a.count; i++) {
+        if (has_ip(b, a.items[i].ip))
+            return true;
+    }
+    return false;
+}
+
+/* A resolved loopback address is a tunnel's near end, and means nothing to other hosts. */
+int addresses_merge(struct arena *arena, struct wire_address_list *merged,
+                    struct wire_address_list resolved, struct wire_address_list reported)
+{
+    struct wire_address items[ANSWER_ADDRESSES_MAX];
+    struct wire_address_list list = {.items = items};
+    for (size_t i = 0; i < resolved.count && list.count < RESOLVED_MAX; i++) {
+        if (is_loopback(resolved.items[i].ip) || has_ip(list, resolved.items[i].ip))
+            continue;
+        items[list.count] = resolved.items[i];
+        items[list.count++].port = reported.items[0].port;
+    }
+    for (size_t i = 0; i < reported.count; i++) {
+        const struct wire_address *address = &reported.items[i];
+        if (has_ip(list, address->ip))
+            continue;
+        if (list.count < ANSWER_ADDRESSES_MAX)
+            items[list.count++] = *address;
+        else if (is_loopback(address->ip) && !is_loopback(items[list.count - 1].ip))
+            items[list.count - 1] = *address;
+    }
+    return wire_addresses_copy(arena, merged, items, list.count);
+}
+
+void addresses_describe(struct strbuf *text, struct wire_address_list addresses)
+{
+    bool is_first = true;
+    for (size_t i = 0; i < addresses.count; i++) {
+        if (!is_first && is_loopback(addresses.items[i].ip))
+            continue;
+        strbuf_addf(text, "%s", is_first ? "" : ", ");
+        address_write_ip(text, &addresses.items[i]);
+        is_first = false;
+    }
+}

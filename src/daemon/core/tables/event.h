@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Events: the only input of a node (core/node.h). A shell, pvmd or the simulator, creates them. The
+ * comment on each kind lists the fields of struct event that it uses.
+ *
+ * The node borrows an event during node_step() and takes its own reference to slices that it keeps.
+ *
+ * A |peer| is the epoch of another daemon, which is also its id in the mesh. A |conn| is the
+ * shell's number for a task's connection and is never reused. A |ticket| is the number that the
+ * node put in the effect that this event answers. */
+#ifndef CORE_TABLES_EVENT_H
+#define CORE_TABLES_EVENT_H
+
+#include "base/buf.h"
+#include "pool/pool.h"
+#include "wire/frame.h"
+#include "wire/level.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum event_kind {
+    EVENT_START,          /* exactly once, before all others */
+    EVENT_PEER_UP,        /* peer: the link is established */
+    EVENT_PEER_DOWN,      /* peer, text: the link timed out or the peer closed it */
+    EVENT_PEER_MESSAGE,   /* peer, bytes: one control message */
+    /* peer, frame with .raw set: from the flow (frame.source, frame.destination). The node later
+     * returns the raw length as credit by EFFECT_PEER_CONSUME */
+    EVENT_PEER_FRAME,
+    EVENT_PEER_ACKED,     /* peer, source, destination, count: bytes acknowledged; extra_bytes */
+    EVENT_PEER_RESET,     /* peer, source, destination: the peer refuses this flow */
+    EVENT_PEER_NOTE,      /* peer, bytes: one note, see EFFECT_PEER_NOTE */
+    EVENT_PEER_DEATH_NOTICE, /* peer: its watchdog reports that it is dead */
+    EVENT_PEER_SESSION,   /* peer: new session keys; our death notice must be sealed again */
+    EVENT_CONN_OPENED,    /* conn, pid, is_far: a process connected; the shell checked its user */
+    /* conn, frame: from the task. fds: how many descriptors of shared memory came with it; the
+     * shell has checked and stored them */
+    EVENT_CONN_FRAME,
+    /* conn, count: bytes of EFFECT_CONN_SEND written in order, headers included. Or conn, ticket:
+     * that one frame was written out of order */
+    EVENT_CONN_TAKEN,
+    EVENT_CONN_CLOSED,    /* conn, text: the task closed, died, or sent an invalid frame */
+    EVENT_SHARE_ATTACHED, /* conn, offer: the daemon's side of a pair, or status */
+    EVENT_CHILD_STARTED,  /* ticket; pid, is_far, or status (PVM error code) and text */
+    EVENT_CHILD_OUTPUT,   /* ticket, bytes, is_errors: its output; length 0 = end of file */
+    EVENT_CHILD_EXITED,   /* ticket, usage, wait_status of waitpid(); after the last output */
+    EVENT_RESOLVED,       /* ticket; addresses, is_own and is_indirect, or status and text */
+    EVENT_HOST_STARTED,   /* ticket; answer, or status and text */
+    /* ticket, answer.public_key of the token, text = its file. With a token, EVENT_HOST_STARTED
+     * reports only failure */
+    EVENT_HOST_TOKEN,
+    EVENT_DEADLINE,       /* node_deadline() has passed */
+    EVENT_STOP,           /* signal: the user wants this daemon to end (SIGTERM, SIGINT) */
+    EVENT_CHILD_FOUND,    /* ticket, text = path; failure comes as EVENT_CHILD_STARTED */
+    EVENT_HOST_COMMAND,   /* ticket, text = the command line for a hoster */
+    EVENT_LOOKED,         /* ticket; text, or status and text */
+    /* count of compute nodes, text = their names separated by blanks, or ""; or status and text */
+    EVENT_POOL_OPENED,
+    EVENT_POOL_ALLOCATED, /* ticket, count; text = their names, "" = the ones asked for; capacities;
+                             or status and text */
+    EVENT_POOL_LOST,      /* ticket, text = the dead node; "" = the whole allocation */
+    EVENT_POOL_QUEUED,    /* ticket, text = its place in the scheduler's queue, for the user */
+    EVENT_JOB_ENDED,      /* the Slurm job that this daemon runs in is over */
+    EVENT_HOST_PROGRESS,  /* ticket: the start advances, so its time limit begins anew */
+    EVENT_SWEPT,          /* no process of a task runs on this machine any more */
+    EVENT_CHILD_FED,      /* ticket: its pipe has taken one EFFECT_CHILD_INPUT */
+    /* Slurm sends SIGTERM to tasks of that job. With signal: also to this daemon; is_missed */
+    EVENT_JOB_ENDING,
+    EVENT_DISOWNED, /* the starter of this virtual machine has started another in its place */
+    EVENT_KINDS
+};
+
+/* The flow that gets credit back for some bytes; peer 0 = none. */
+struct origin {
+    uint64_t peer;
+    uint32_t source;
+    uint32_t destination;
+};
+
+/* Resource usage of a process that has ended. */
+struct usage {
+    uint64_t user_us;
+    uint64_t system_us;
+    uint64_t memory_kib; /* peak; 0 = unknown */
+};
+
+/* Where one side of a pair lies in its owner's segment: shm/pair.h, TM_ATTACH and TM_PEER. */
+struct share_offer {
+    uint64_t ring_offset;
+    uint32_t ring_slots;
+    uint64_t back_offset;
+};
+
+/* The answer line of a new daemon (`ddpro<...> arch<...> ...`), parsed by core/tables/answer.h. */
+struct host_answer {
+    uint32_t protocol;      /* the only one that a master before RULE_NEGOTIATION looks at */
+    struct version version; /* unknown for a daemon before that rule */
+    uint32_t carry;         /* the version of carriers that it takes; 0 = none */
+    char arch[32];
+    uint32_t signature;
+    uint8_t public_key[WIRE_KEY_BYTES];
+    const struct wire_address *addresses;
+    size_t address_count;
+};
+
+struct event {
+    enum event_kind kind;
+    uint64_t now_ns;        /* monotonic; never goes back */
+    uint64_t wall_clock_us; /* for hostsync and traces, nothing else */
+    uint64_t peer;
+    uint64_t conn;
+    uint64_t ticket;
+    uint32_t source;
+    uint32_t destination;
+    uint64_t count;
+    uint32_t extra_bytes; /* by how much the link has widened the flow's window */
+    int32_t status;
+    int32_t signal;
+    int32_t wait_status;
+    uint32_t pid;
+    struct usage usage;
+    uint32_t fds;
+    struct share_offer offer;
+    bool is_own;            /* EVENT_RESOLVED: one of this machine's own addresses */
+    bool is_indirect;       /* EVENT_RESOLVED: ssh goes there by a proxy or an unusual port */
+    bool is_far;            /* on another machine: it shares no memory */
+    bool is_orderly;        /* EVENT_PEER_DOWN: the peer has closed the link */
+    bool is_errors;         /* EVENT_CHILD_OUTPUT: from a standard error that is kept apart */
+    bool is_missed;         /* EVENT_JOB_ENDING: the tasks have not got the signal */
+    const char *text;       /* may be NULL */
+    struct slice bytes;
+    struct frame frame;
+    struct origin origin;
+    struct host_answer answer;
+    const struct pool_capacity *capacities; /* one for each node; may be NULL */
+    const struct wire_address *addresses;
+    size_t address_count;
+};
+
+#endif

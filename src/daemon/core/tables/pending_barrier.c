@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Counts the calls of each barrier and decides its result. */
+#include "core/tables/pending_barrier.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "wire/status.h"
+
+#define MILLISECOND_NS UINT64_C(1000000)
+
+static struct pending_barrier *find(const struct list *pending_barriers, uint64_t group,
+                                    enum group_call_kind kind)
+{
+    LIST_EACH(pos, following, pending_barriers) {
+        struct pending_barrier *pending = PENDING_OF(pos);
+        if (pending->state == PENDING_COUNTING && pending->group == group && pending->kind == kind)
+            return pending;
+    }
+    return NULL;
+}
+
+const struct pending_barrier *pending_barrier_find(const struct list *pending_barriers,
+                                                   uint64_t group, enum group_call_kind kind)
+{
+    return find(pending_barriers, group, kind);
+}
+
+static void destroy(struct pending_barrier *pending)
+{
+    list_remove(&pending->link);
+    map_fini(&pending->known);
+    mem_free(pending->calls);
+    mem_free(pending);
+}
+
+void pending_barriers_fini(struct list *pending_barriers)
+{
+    LIST_EACH(pos, following, pending_barriers)
+        destroy(PENDING_OF(pos));
+}
+
+static struct pending_barrier *create(struct list *pending_barriers,
+                                      const struct wire_dm_barrier *arrived)
+{
+    struct pending_barrier *pending = mem_calloc(1, sizeof(*pending));
+    if (!pending)
+        return NULL;
+    pending->group = arrived->group;
+    pending->kind = (enum group_call_kind)arrived->kind;
+    pending->count = arrived->count;
+    pending->grace_ns = arrived->grace_ms * MILLISECOND_NS;
+    list_push_back(pending_barriers, &pending->link);
+    return pending;
+}
+
+static void decide(struct pending_barrier *pending, int32_t status)
+{
+    pending->state = PENDING_DECIDED;
+    pending->status = status;
+}
+
+/* ---- arriving ---- */
+
+/* True if the caller is still a member and this call is unanswered. */
+static bool is_open(const struct group *group, const struct wire_group_call *call)
+{
+    return call->seat < group->seat_count && group->seats[call->seat].tid &&
+           group_next_call(&group->seats[call->seat]) == call->number;
+}
+
+static bool is_known(const struct list *pending_barriers, uint64_t group,
+                     const struct wire_group_call *call)
+{
+    LIST_EACH(pos, following, pending_barriers) {
+        const struct pending_barrier *pending = PENDING_OF(pos);
+        if (pending->group == group && map_get2(&pending->known, call->seat, call->number))
+            return true;
+    }
+    return false;
+}
+
+/* A call whose count differs from the first caller's fails without affecting the others. */
+static int arrive(struct list *pending_barriers, const struct wire_dm_barrier *arrived,
+                  const struct wire_group_call *call)
+{
+    struct pending_barrier *pending = find(pending_barriers, arrived->group,
+                                           (enum group_call_kind)arrived->kind);
+    const bool is_mismatch = pending && pending->count != arrived->count;
+    if (!pending || is_mismatch)
+        pending = create(pending_barriers, arrived);
+    if (!pending)
+        return -1;
+    if (mem_grow((void **)&pending->calls, &pending->call_capacity, pending->call_count + 1,
+                 sizeof(*pending->calls)) < 0 ||
+        map_put2(&pending->known, call->seat, call->number, pending) < 0) {
+        if (pending->call_count == 0)
+            destroy(pending);
+        return -1;
+    }
+    pending->calls[pending->call_count++] = *call;
+    if (is_mismatch)
+        decide(pending, STATUS_MISMATCH);
+    else if (pending->call_count >= pending->count)
+        decide(pending, pending->kind == GROUP_CALL_FREEZE ? (int32_t)pending->count : STATUS_OK);
+    return 0;
+}
+
+int pending_barriers_arrive(struct list *pending_barriers, const struct group *group,
+                            const struct wire_dm_barrier *arrived)
+{
+    CHECK(group->id == arrived->group && arrived->kind < GROUP_CALL_KINDS);
+    for (size_t i = 0; i < arrived->calls.count; i++) {
+        const struct wire_group_call *call = &arrived->calls.items[i];
+        if (is_open(group, call) && !is_known(pending_barriers, group->id, call) &&
+            arrive(pending_barriers, arrived, call) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* ---- reviewing ---- */
+
+static void drop_closed_calls(struct pending_barrier *pending, const struct group *group)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < pending->call_count; i++) {
+        if (is_open(group, &pending->calls[i]))
+            pending->calls[kept++] = pending->calls[i];
+    }
+    pending->call_count = kept;
+    pending->revision = group->revision;
+}
+
+static void review(struct pending_barrier *pending, const struct group *group, uint64_t now_ns)
+{
+    const bool cannot_fill = group->lost && group->size < pending->count;
+    if (!cannot_fill)
+        pending->fails_at_ns = 0;
+    else if (!pending->fails_at_ns)
+        pending->fails_at_ns = now_ns + pending->grace_ns;
+    if (cannot_fill && pending->fails_at_ns <= now_ns)
+        decide(pending, STATUS_NO_TASK);
+}
+
+/* Callers that get no view by this ask again. */
+static void review_agreement(struct pending_barrier *pending, const struct group *group)
+{
+    if (pending->call_count == group->size || !group_can_agree(group))
+        decide(pending, STATUS_OK);
+}
+
+void pending_barriers_review(struct list *pending_barriers, const struct groups *groups,
+                             uint64_t now_ns)
+{
+    LIST_EACH(pos, following, pending_barriers) {
+        struct pending_barrier *pending = PENDING_OF(pos);
+        const struct group *group = group_by_id(groups, pending->group);
+        if (group && group->state == GROUP_BROKEN)
+            group = NULL; /* the callers' own daemons have answered them */
+        if (group && pending->state != PENDING_DECIDED && pending->revision != group->revision)
+            drop_closed_calls(pending, group);
+        if (!group || pending->call_count == 0)
+            destroy(pending);
+        else if (pending->state == PENDING_COUNTING && pending->kind == GROUP_CALL_AGREE)
+            review_agreement(pending, group);
+        else if (pending->state == PENDING_COUNTING)
+            review(pending, group, now_ns);
+    }
+}
+
+uint64_t pending_barriers_deadline(const struct list *pending_barriers)
+{
+    uint64_t deadline_ns = UINT64_MAX;
+    LIST_EACH(pos, following, pending_barriers) {
+        const struct pending_barrier *pending = PENDING_OF(pos);
+        if (pending->state == PENDING_COUNTING && pending->fails_at_ns &&
+            pending->fails_at_ns < deadline_ns)
+            deadline_ns = pending->fails_at_ns;
+    }
+    return deadline_ns;
+}
