@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "base/ports.h"
+#include "core/state/node_role.h"
 #include "core/tables/effect.h"
 #include "core/tables/event.h"
 
@@ -98,8 +99,6 @@ uint64_t node_deadline(const struct node *node);
 bool node_is_halting(const struct node *node);
 bool node_is_member(const struct node *node); /* it is in the host table */
 uint64_t node_epoch(const struct node *node);
-/* This daemon's tid; 0 before it has joined. */
-uint32_t node_daemon_tid(const struct node *node);
 size_t node_host_count(const struct node *node);
 bool node_knows_host(const struct node *node, uint64_t epoch);
 const char *node_host_name(const struct node *node, uint64_t epoch); /* NULL if it does not */
@@ -118,9 +117,6 @@ uint32_t node_level(const struct node *node);
 uint64_t node_mbox_hash(const struct node *node);
 /* The id of the group |name|, or 0. */
 uint64_t node_group_id(const struct node *node, const char *name);
-/* Whether this daemon is the master; the master's epoch, or 0 if unknown. */
-bool node_is_master(const struct node *node);
-uint64_t node_master(const struct node *node);
 /* True while it has no majority and its tasks are stopped: core/hosts/suspend.h. */
 bool node_is_suspended(const struct node *node);
 size_t node_task_count(const struct node *node);

@@ -28,11 +28,6 @@
 
 /* ---- peers ---- */
 
-struct peer *peer_find(const struct node *node, uint64_t epoch)
-{
-    return map_get(&node->peers, epoch);
-}
-
 static struct peer *peer_create(struct node *node, uint64_t epoch, enum peer_role role)
 {
     struct peer *peer = mem_calloc(1, sizeof(*peer));

@@ -37,8 +37,6 @@ struct peer {
     struct timer timer;         /* TIMER_PEER: parting */
 };
 
-/* NULL if |epoch| is not a peer. */
-struct peer *peer_find(const struct node *node, uint64_t epoch);
 /* Adds a peer whose link does not use the virtual machine's key. It knows us as |self| (0 = our
  * epoch). Returns NULL without memory. */
 struct peer *peer_add_as(struct node *node, enum peer_role role, const struct wire_host *info,

@@ -9,6 +9,11 @@
 #include <stdarg.h>
 #include <string.h>
 
+struct peer *peer_find(const struct node *node, uint64_t epoch)
+{
+    return map_get(&node->peers, epoch);
+}
+
 void node_drop_lost(struct node *node)
 {
     slice_drop(&node->lost_effect.bytes);

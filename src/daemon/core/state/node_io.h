@@ -8,6 +8,7 @@
 #include "core/node.h"
 
 struct conn;
+struct peer;
 
 /* Appends an effect. Never NULL: without memory it calls node_fatal() and returns a dummy. */
 struct effect *node_effect(struct node *node, enum effect_kind kind);
@@ -21,6 +22,8 @@ const char *node_text(struct node *node, const char *text);
 struct wire_address *node_addresses(struct node *node, const struct wire_address *addresses,
                                     size_t count);
 
+/* NULL if |epoch| is not a peer. */
+struct peer *peer_find(const struct node *node, uint64_t epoch);
 /* Sends |message| to another daemon in the layout of the current level. Does nothing if |peer| is
  * unknown or the level does not allow the message (wire/levels.def). */
 void node_send(struct node *node, uint64_t peer, const struct message *message);
