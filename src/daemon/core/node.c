@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/owner.h"
 #include "core/state/download.h"
 #include "core/add/add.h"
 #include "core/add/addfile.h"
@@ -39,6 +40,7 @@
 #include "core/tasks/context.h"
 #include "core/tasks/enrol.h"
 #include "core/tasks/life.h"
+#include "core/tasks/manager.h"
 #include "core/tasks/notify.h"
 #include "core/tasks/owner.h"
 #include "core/tasks/spawn.h"
@@ -239,6 +241,34 @@ static void dispatch_held(struct node *node)
         member_run_log(node);
     }
 }
+
+/* ---- messages of services, and open requests ---- */
+
+static const struct service_rule service_rules[] = {
+    {SM_EXEC, SERVICE_MANAGER, manager_exec},
+    {SM_ADD, SERVICE_MANAGER, manager_add},
+    {SM_HANDOFF, SERVICE_MANAGER, manager_handoff},
+    {SM_STHOSTACK, SERVICE_HOSTER, hoster_answer},
+    {SM_TASKX, SERVICE_COUNT, tasker_task_exited},
+    {OWNER_TAG_INPUT, SERVICE_COUNT, owner_input},
+    {OWNER_TAG_SIGNAL, SERVICE_COUNT, owner_signal},
+    {OWNER_TAG_MEET, SERVICE_COUNT, owner_meet},
+    {0},
+};
+
+static const struct wait_rule wait_rules[WAIT_KINDS] = {
+    [WAIT_SPAWN] = {spawn_part_lost, spawn_finish, true},
+    [WAIT_TASKS] = {NULL, tasklist_finish, true},
+    [WAIT_PSTAT] = {status_part_lost, status_finish, true},
+    [WAIT_MSTAT] = {status_part_lost, status_finish, true},
+    [WAIT_CLOCK] = {status_part_lost, clock_finish, true},
+    [WAIT_ALL_APPLIED] = {NULL, all_applied_finish, false},
+    [WAIT_GROUPS] = {status_part_lost, groups_finish, true},
+    [WAIT_INQUIRY] = {inquiry_part_lost, inquiry_finish, false},
+    [WAIT_HOSTFILE] = {status_part_lost, addfile_finish, false},
+    [WAIT_START] = {start_part_lost, start_finish, false},
+    [WAIT_RETIRE] = {NULL, retire_finish, false},
+};
 
 /* ---- deadlines ---- */
 
@@ -477,6 +507,8 @@ struct node *node_create(const struct node_config *config)
     struct node *node = mem_calloc(1, sizeof(*node));
     if (!node)
         return NULL;
+    node->service_rules = service_rules;
+    node->waits.rules = wait_rules;
     list_init(&node->ended_senders);
     list_init(&node->unknown_host_frames);
     list_init(&node->joining.held);

@@ -3,33 +3,11 @@
 #include "core/messages/service_msg.h"
 
 #include "base/mem.h"
-#include "base/owner.h"
-#include "core/add/hoster.h"
 #include "core/messages/route.h"
 #include "core/replicated/service.h"
 #include "core/state/state.h"
-#include "core/tasks/manager.h"
-#include "core/tasks/owner.h"
-#include "core/tasks/tasker.h"
 
 /* ---- dispatching ---- */
-
-/* The permitted sender and the handler of each tag. SERVICE_COUNT: the handler checks the
- * sender. */
-static const struct {
-    int32_t tag;
-    enum service from;
-    void (*dispatch)(struct node *node, struct service_msg *service_msg);
-} rules[] = {
-    {SM_EXEC, SERVICE_MANAGER, manager_exec},
-    {SM_ADD, SERVICE_MANAGER, manager_add},
-    {SM_HANDOFF, SERVICE_MANAGER, manager_handoff},
-    {SM_STHOSTACK, SERVICE_HOSTER, hoster_answer},
-    {SM_TASKX, SERVICE_COUNT, tasker_task_exited},
-    {OWNER_TAG_INPUT, SERVICE_COUNT, owner_input},
-    {OWNER_TAG_SIGNAL, SERVICE_COUNT, owner_signal},
-    {OWNER_TAG_MEET, SERVICE_COUNT, owner_meet},
-};
 
 static bool may_send(const struct node *node, const struct service_msg *service_msg,
                      enum service from)
@@ -39,10 +17,10 @@ static bool may_send(const struct node *node, const struct service_msg *service_
 
 static void dispatch(struct node *node, struct service_msg *service_msg)
 {
-    for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
-        if (rules[i].tag != service_msg->tag || !may_send(node, service_msg, rules[i].from))
+    for (const struct service_rule *rule = node->service_rules; rule->handle; rule++) {
+        if (rule->tag != service_msg->tag || !may_send(node, service_msg, rule->from))
             continue;
-        rules[i].dispatch(node, service_msg);
+        rule->handle(node, service_msg);
         if (!rd_ok(&service_msg->body))
             node_log(node, LOG_LEVEL_WARN, "task t%x: its message with tag %d to the daemon has "
                      "too few fields", service_msg->source, service_msg->tag);

@@ -7,6 +7,7 @@
 #define CORE_MESSAGES_SERVICE_MSG_H
 
 #include "base/list.h"
+#include "core/replicated/service.h"
 #include "wire/frame.h"
 #include "wire/packed.h"
 #include "wire/reserved.h"
@@ -46,6 +47,13 @@ struct service_msg {
     int32_t tag;
     uint32_t wait_id; /* of the message it answers */
     struct rd body;
+};
+
+/* The permitted sender and the handler of a tag. The table in core/node.c ends with zeros. */
+struct service_rule {
+    int32_t tag;
+    enum service from; /* SERVICE_COUNT: the handler checks the sender */
+    void (*handle)(struct node *node, struct service_msg *service_msg);
 };
 
 /* Takes a frame that |task| sent to a daemon, and handles the message when it is complete. */

@@ -75,6 +75,7 @@ struct waits {
     struct list all;     /* struct wait, oldest first */
     struct map by_number;
     uint32_t last_number;
+    const struct wait_rule *rules; /* by kind */
 };
 
 struct watches {
@@ -163,6 +164,7 @@ struct node {
     struct list shm_barriers; /* struct shm_barrier_record */
     struct contexts contexts; /* of this host */
     struct services services; /* core/replicated/service.h */
+    const struct service_rule *service_rules; /* core/messages/service_msg.h */
     struct holders holders;   /* core/replicated/holders.h */
     struct taskers taskers;   /* core/tasks/tasker.h */
     struct tracing tracing;   /* core/tasks/tracing.h */

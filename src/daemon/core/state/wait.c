@@ -3,34 +3,7 @@
 #include "core/state/wait.h"
 
 #include "base/mem.h"
-#include "core/add/addfile.h"
-#include "core/info.h"
-#include "core/inquiry.h"
-#include "core/replicated/all_applied.h"
-#include "core/groups/group_request.h"
 #include "core/tasks/manager.h"
-#include "core/tasks/retire.h"
-#include "core/tasks/spawn.h"
-#include "core/tasks/start.h"
-
-/* For each kind: how to handle a lost part (NULL = omit it), and how to answer. */
-static const struct {
-    void (*part_lost)(struct node *node, struct wait *wait, struct wait_part *part);
-    void (*finish)(struct node *node, struct wait *wait);
-    bool has_timeout;
-} rules[WAIT_KINDS] = {
-    [WAIT_SPAWN] = {spawn_part_lost, spawn_finish, true},
-    [WAIT_TASKS] = {NULL, tasklist_finish, true},
-    [WAIT_PSTAT] = {status_part_lost, status_finish, true},
-    [WAIT_MSTAT] = {status_part_lost, status_finish, true},
-    [WAIT_CLOCK] = {status_part_lost, clock_finish, true},
-    [WAIT_ALL_APPLIED] = {NULL, all_applied_finish, false},
-    [WAIT_GROUPS] = {status_part_lost, groups_finish, true},
-    [WAIT_INQUIRY] = {inquiry_part_lost, inquiry_finish, false},
-    [WAIT_HOSTFILE] = {status_part_lost, addfile_finish, false},
-    [WAIT_START] = {start_part_lost, start_finish, false},
-    [WAIT_RETIRE] = {NULL, retire_finish, false},
-};
 
 struct wait *wait_create(struct node *node, enum wait_kind kind, struct asker asker)
 {
@@ -45,7 +18,7 @@ struct wait *wait_create(struct node *node, enum wait_kind kind, struct asker as
     do {
         wait->number = ++node->waits.last_number;
     } while (wait->number == 0 || map_get(&node->waits.by_number, wait->number));
-    uint64_t timeout = rules[kind].has_timeout ? node->config.request_timeout_ns : 0;
+    uint64_t timeout = node->waits.rules[kind].has_timeout ? node->config.request_timeout_ns : 0;
     if (map_put(&node->waits.by_number, wait->number, wait) < 0 ||
         (timeout && timer_set(node, &wait->timer, node->now_ns + timeout) < 0)) {
         wait_destroy(node, wait);
@@ -89,7 +62,7 @@ static void finish_if_done(struct node *node, struct wait *wait)
 {
     if (!wait->is_started || wait->parts_open)
         return;
-    rules[wait->kind].finish(node, wait);
+    node->waits.rules[wait->kind].finish(node, wait);
     wait_destroy(node, wait);
 }
 
@@ -143,8 +116,8 @@ static void lose_parts(struct node *node, struct wait *wait, uint64_t host)
         wait->parts_open--;
         lost = true;
         struct wait_part part = wait->parts[i];
-        if (rules[wait->kind].part_lost)
-            rules[wait->kind].part_lost(node, wait, &part);
+        if (node->waits.rules[wait->kind].part_lost)
+            node->waits.rules[wait->kind].part_lost(node, wait, &part);
     }
     wait->is_started = was_started;
     if (lost)
@@ -164,7 +137,7 @@ void wait_timer(struct node *node, struct timer *timer)
         mpp_drop(node, wait);
         return;
     }
-    if (rules[wait->kind].has_timeout)
+    if (node->waits.rules[wait->kind].has_timeout)
         node_log(node, LOG_LEVEL_WARN, "request %u: no answer in time", wait->number);
     lose_parts(node, wait, 0);
 }

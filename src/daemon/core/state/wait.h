@@ -7,8 +7,8 @@
  * removal of the hosts it waits for, after request_timeout_ns, or silently when the requester ends.
  * The node owns the wait and frees it then.
  *
- * The table in wait.c names two functions for each kind: *_part_lost handles a part that will get
- * no answer, and *_finish sends the final answer. */
+ * The table in core/node.c names two functions for each kind: *_part_lost handles a part that will
+ * get no answer, and *_finish sends the final answer. */
 #ifndef CORE_STATE_WAIT_H
 #define CORE_STATE_WAIT_H
 
@@ -73,6 +73,13 @@ struct wait {
     size_t tid_count;
     uint32_t first;         /* start: index of this part's first task in the spawn */
     int32_t parent;         /* spawn: the task that asked */
+};
+
+/* One for each kind. */
+struct wait_rule {
+    void (*part_lost)(struct node *node, struct wait *wait, struct wait_part *part); /* or NULL */
+    void (*finish)(struct node *node, struct wait *wait);
+    bool has_timeout;
 };
 
 /* NULL without memory. */
