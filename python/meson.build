@@ -53,7 +53,8 @@ endforeach
 foreach name : ['common/base/check', 'common/base/mem', 'common/base/str', 'common/wire/rw',
                 'common/system/proctable', 'common/system/rand', 'compute/resources/account',
                 'compute/resources/capacity', 'compute/resources/terms', 'compute/tenant/measure',
-                'compute/tenant/tenant', 'batch/durable/succession', 'batch/run/protocol/seat']
+                'compute/tenant/tenant', 'batch/durable/succession',
+                'batch/run/protocol/leader_lock']
   system_sources += meson.current_source_dir() / pvm_source / 'src' / name + '.c'
 endforeach
 system_lib = static_library('system_layer', system_sources, include_directories: system_inc,

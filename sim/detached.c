@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Stewards, workers and a user, as src/batch/run has them, and the promises to that user. */
+/* Replicas, workers and a user, as src/batch/run has them, and the promises to that user. */
 #include "sim/detached.h"
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "durable/card.h"
-#include "durable/copies.h"
+#include "durable/locator.h"
+#include "durable/replication.h"
 #include "durable/retention.h"
 #include "durable/succession.h"
 #include "jobs/steering.h"
@@ -56,7 +56,7 @@ struct remote {
     struct receipt receipt;
 };
 
-struct steward {
+struct replica {
     int32_t task; /* 0 = none */
     enum { CANDIDATE, SEATED, STANDBY, CONTROLLER } role;
     int32_t leader; /* of a standby */
@@ -64,7 +64,7 @@ struct steward {
     struct wr pending;
     bool has_asked, has_answer; /* a standby; the answer is |pending|, or else |cut| */
     uint64_t cut;
-    struct copies copies;
+    struct replication replication;
     struct succession succession;
     int standby_host;
     int32_t standby;
@@ -77,7 +77,7 @@ struct host {
     char name[4];
     bool is_up, is_full;
     struct wr disk;
-    struct steward steward;
+    struct replica replica;
     struct worker worker;
 };
 
@@ -92,8 +92,8 @@ struct world {
     struct sim_detached_outcome *outcome;
     struct host hosts[HOSTS_MAX];
     int host_count;
-    int32_t last_task, seat;
-    struct card card;
+    int32_t last_task, leader_lock;
+    struct locator locator;
     struct user user;
     struct {
         int32_t worker; /* that has a live or successful attempt */
@@ -125,18 +125,18 @@ static struct mail take_mail(struct mailbox *box)
     return mail;
 }
 
-static struct host *host_of(struct world *world, int32_t steward)
+static struct host *host_of(struct world *world, int32_t replica)
 {
-    for (int i = 0; i < world->host_count && steward; i++)
-        if (world->hosts[i].steward.task == steward)
+    for (int i = 0; i < world->host_count && replica; i++)
+        if (world->hosts[i].replica.task == replica)
             return &world->hosts[i];
     return NULL;
 }
 
 static struct host *leader_of(struct world *world)
 {
-    struct host *host = host_of(world, world->seat);
-    return host && host->steward.role == CONTROLLER ? host : NULL;
+    struct host *host = host_of(world, world->leader_lock);
+    return host && host->replica.role == CONTROLLER ? host : NULL;
 }
 
 /* ---- journals ---- */
@@ -145,28 +145,28 @@ static void scan(struct host *host, uint64_t length)
 {
     struct rd rest = rd_init(host->disk.bytes, (size_t)MIN_OF(length, host->disk.length));
     struct journal_record record;
-    catalog_fini(&host->steward.catalog);
+    catalog_fini(&host->replica.catalog);
     for (host->disk.length = 0; journal_next(&rest, &record) == JOURNAL_WHOLE;
          host->disk.length = (size_t)(rest.at - host->disk.bytes))
-        catalog_apply(&host->steward.catalog, &record, host->disk.length);
+        catalog_apply(&host->replica.catalog, &record, host->disk.length);
 }
 
 /* Frees |one|. */
 static void add(struct host *host, struct wr *one)
 {
-    struct steward *steward = &host->steward;
+    struct replica *replica = &host->replica;
     struct rd bytes = rd_init(one->bytes, one->length);
     struct journal_record record;
     CHECK(journal_next(&bytes, &record) == JOURNAL_WHOLE);
-    if (catalog_apply(&steward->catalog, &record, host->disk.length + steward->pending.length) ==
+    if (catalog_apply(&replica->catalog, &record, host->disk.length + replica->pending.length) ==
         CATALOG_APPLIED)
-        wr_bytes(&steward->pending, one->bytes, one->length);
+        wr_bytes(&replica->pending, one->bytes, one->length);
     wr_fini(one);
 }
 
 static bool flush(struct host *host)
 {
-    struct wr *pending = &host->steward.pending;
+    struct wr *pending = &host->replica.pending;
     if (host->is_full)
         return pending->length == 0;
     wr_bytes(&host->disk, pending->bytes, pending->length);
@@ -187,27 +187,27 @@ static struct rd piece_of(struct world *world, const struct host *host, uint64_t
 
 /* ---- beginnings and ends ---- */
 
-static void steward_start(struct world *world, struct host *host, int32_t leader)
+static void replica_start(struct world *world, struct host *host, int32_t leader)
 {
-    host->steward = (struct steward){
+    host->replica = (struct replica){
         .task = ++world->last_task, .role = leader ? STANDBY : CANDIDATE, .leader = leader};
     scan(host, UINT64_MAX);
 }
 
 /* A write may be torn. */
-static void steward_end(struct world *world, struct host *host)
+static void replica_end(struct world *world, struct host *host)
 {
-    struct steward *steward = &host->steward;
-    if (steward->pending.length > 0 && (steward->role == CONTROLLER || steward->has_answer))
-        wr_bytes(&host->disk, steward->pending.bytes,
-                 (size_t)rng_below(&world->rng, steward->pending.length));
-    if (world->seat == steward->task)
-        world->seat = 0;
-    if (steward->queue)
-        pvmjobs_destroy(steward->queue, NULL);
-    catalog_fini(&steward->catalog);
-    wr_fini(&steward->pending);
-    *steward = (struct steward){0};
+    struct replica *replica = &host->replica;
+    if (replica->pending.length > 0 && (replica->role == CONTROLLER || replica->has_answer))
+        wr_bytes(&host->disk, replica->pending.bytes,
+                 (size_t)rng_below(&world->rng, replica->pending.length));
+    if (world->leader_lock == replica->task)
+        world->leader_lock = 0;
+    if (replica->queue)
+        pvmjobs_destroy(replica->queue, NULL);
+    catalog_fini(&replica->catalog);
+    wr_fini(&replica->pending);
+    *replica = (struct replica){0};
 }
 
 static void worker_end(struct world *world, struct worker *worker)
@@ -223,52 +223,52 @@ static void worker_end(struct world *world, struct worker *worker)
 
 static void revive(struct world *world)
 {
-    for (int i = 0; i < world->host_count && !world->seat; i++) {
+    for (int i = 0; i < world->host_count && !world->leader_lock; i++) {
         struct host *host = &world->hosts[i];
-        if (host->is_up && !host->steward.task && card_is_holder(&world->card, host->name))
-            steward_start(world, host, 0);
+        if (host->is_up && !host->replica.task && locator_is_holder(&world->locator, host->name))
+            replica_start(world, host, 0);
     }
 }
 
 static void name_holders(struct world *world, const struct host *host, const char *standby)
 {
-    str_copy(world->card.holders[0], CARD_HOST_BYTES, host->name);
-    str_copy(world->card.holders[1], CARD_HOST_BYTES, standby);
+    str_copy(world->locator.holders[0], LOCATOR_HOST_BYTES, host->name);
+    str_copy(world->locator.holders[1], LOCATOR_HOST_BYTES, standby);
 }
 
 static void take_over(struct world *world, struct host *host)
 {
-    struct steward *steward = &host->steward;
+    struct replica *replica = &host->replica;
     struct wr term = {0};
     world->outcome->takeovers++;
-    steward->role = CONTROLLER;
-    steward->queue = pvmjobs_create(&(struct pvmjobs_config){0});
+    replica->role = CONTROLLER;
+    replica->queue = pvmjobs_create(&(struct pvmjobs_config){0});
     name_holders(world, host, "");
-    journal_put_term(&term, (uint64_t)steward->task, ++world->card.term, host->name);
+    journal_put_term(&term, (uint64_t)replica->task, ++world->locator.term, host->name);
     add(host, &term);
-    copies_wrote(&steward->copies, host->disk.length);
+    replication_wrote(&replica->replication, host->disk.length);
     for (int i = 0; i < world->host_count; i++) {
         struct worker *worker = &world->hosts[i].worker;
-        steward->remotes[i] = (struct remote){worker->task, .is_old = worker->task != 0};
+        replica->remotes[i] = (struct remote){worker->task, .is_old = worker->task != 0};
         if (worker->task)
-            post(&worker->in, (struct mail){MAIL_ADOPT, .from = steward->task});
+            post(&worker->in, (struct mail){MAIL_ADOPT, .from = replica->task});
     }
 }
 
 static void candidate_step(struct world *world, struct host *host)
 {
-    const bool is_holder = card_is_holder(&world->card, host->name);
-    if (is_holder && host->steward.role == SEATED) {
+    const bool is_holder = locator_is_holder(&world->locator, host->name);
+    if (is_holder && host->replica.role == SEATED) {
         take_over(world, host);
         return;
     }
-    if (is_holder && succession_claim(!world->seat, true) == CLAIM_WON) {
-        demand(world, !world->seat, "two controllers lead at once");
-        world->seat = host->steward.task;
-        host->steward.role = SEATED;
+    if (is_holder && succession_claim(!world->leader_lock, true) == CLAIM_WON) {
+        demand(world, !world->leader_lock, "two controllers lead at once");
+        world->leader_lock = host->replica.task;
+        host->replica.role = SEATED;
         return;
     }
-    steward_end(world, host);
+    replica_end(world, host);
     revive(world);
 }
 
@@ -276,75 +276,75 @@ static void candidate_step(struct world *world, struct host *host)
 
 static void standby_step(struct world *world, struct host *host)
 {
-    struct steward *steward = &host->steward;
+    struct replica *replica = &host->replica;
     struct journal_record record;
-    if (steward->has_answer && steward->pending.length > 0) {
-        struct rd rest = rd_init(steward->pending.bytes, steward->pending.length);
+    if (replica->has_answer && replica->pending.length > 0) {
+        struct rd rest = rd_init(replica->pending.bytes, replica->pending.length);
         for (const uint8_t *start = rest.at; journal_next(&rest, &record) == JOURNAL_WHOLE;
              start = rest.at)
-            catalog_apply(&steward->catalog, &record,
-                          host->disk.length + (uint64_t)(start - steward->pending.bytes));
+            catalog_apply(&replica->catalog, &record,
+                          host->disk.length + (uint64_t)(start - replica->pending.bytes));
         if (!flush(host))
-            steward_end(world, host);
-    } else if (steward->has_answer) {
-        scan(host, steward->cut);
-    } else if (!host_of(world, steward->leader)) {
-        steward->role = CANDIDATE;
+            replica_end(world, host);
+    } else if (replica->has_answer) {
+        scan(host, replica->cut);
+    } else if (!host_of(world, replica->leader)) {
+        replica->role = CANDIDATE;
     } else {
-        steward->has_asked = true;
+        replica->has_asked = true;
     }
-    steward->has_answer = false;
+    replica->has_answer = false;
 }
 
 static void start_standby(struct world *world, struct host *host)
 {
-    struct steward *steward = &host->steward;
+    struct replica *replica = &host->replica;
     struct succession_host hosts[HOSTS_MAX];
     size_t count = 0;
     for (int i = 0; i < world->host_count; i++)
-        if (world->hosts[i].is_up && !world->hosts[i].steward.task)
+        if (world->hosts[i].is_up && !world->hosts[i].replica.task)
             hosts[count++] = (struct succession_host){
-                i, card_burden(&world->card, world->hosts[i].name)};
-    if (succession_choose(&steward->succession, hosts, count, NOBODY) < 0) {
-        succession_forgive(&steward->succession);
+                i, locator_burden(&world->locator, world->hosts[i].name)};
+    if (succession_choose(&replica->succession, hosts, count, NOBODY) < 0) {
+        succession_forgive(&replica->succession);
         return;
     }
-    steward->standby_host = steward->succession.host;
-    steward_start(world, &world->hosts[steward->standby_host], steward->task);
-    steward->standby = world->last_task;
-    succession_started(&steward->succession, steward->standby);
+    replica->standby_host = replica->succession.host;
+    replica_start(world, &world->hosts[replica->standby_host], replica->task);
+    replica->standby = world->last_task;
+    succession_started(&replica->succession, replica->standby);
 }
 
 static void serve_standby(struct world *world, struct host *host)
 {
-    struct steward *steward = &host->steward;
-    struct host *other = &world->hosts[steward->standby_host];
-    struct steward *standby = &other->steward;
-    if (standby->task != steward->standby) {
-        if (succession_is_starting(&steward->succession, steward->standby))
-            succession_refused(&steward->succession, false);
-        steward->standby = 0;
+    struct replica *replica = &host->replica;
+    struct host *other = &world->hosts[replica->standby_host];
+    struct replica *standby = &other->replica;
+    if (standby->task != replica->standby) {
+        if (succession_is_starting(&replica->succession, replica->standby))
+            succession_refused(&replica->succession, false);
+        replica->standby = 0;
         name_holders(world, host, "");
-        copies_parted(&steward->copies);
+        replication_parted(&replica->replication);
         return;
     }
     if (!standby->has_asked)
         return;
     const uint64_t length = other->disk.length;
-    standby->cut = catalog_common(&steward->catalog, host->disk.length,
+    standby->cut = catalog_common(&replica->catalog, host->disk.length,
                                   catalog_last_term(&standby->catalog), length);
     if (standby->cut == length) {
         demand(world, memcmp(host->disk.bytes, other->disk.bytes, length) == 0,
                "a standby goes on from other bytes");
         const struct rd piece = piece_of(world, host, length, host->disk.length);
-        if (copies_confirmed(&steward->copies, length)) {
-            succession_proved(&steward->succession, steward->standby);
+        if (replication_confirmed(&replica->replication, length)) {
+            succession_proved(&replica->succession, replica->standby);
             name_holders(world, host, other->name);
         }
         if (rd_left(&piece) == 0)
             return;
         wr_bytes(&standby->pending, piece.at, rd_left(&piece));
-        copies_sent(&steward->copies, length + rd_left(&piece));
+        replication_sent(&replica->replication, length + rd_left(&piece));
     }
     standby->has_asked = false;
     standby->has_answer = true;
@@ -352,71 +352,71 @@ static void serve_standby(struct world *world, struct host *host)
 
 /* ---- the controller ---- */
 
-static void queue_job(struct steward *steward, uint64_t job)
+static void queue_job(struct replica *replica, uint64_t job)
 {
-    catalog_take(&steward->catalog, job);
-    CHECK(pvmjobs_add(steward->queue, &(struct pvmjobs_job){job, .retries = PVMJOBS_UNLIMITED - 1,
+    catalog_take(&replica->catalog, job);
+    CHECK(pvmjobs_add(replica->queue, &(struct pvmjobs_job){job, .retries = PVMJOBS_UNLIMITED - 1,
                                                             .loss_retries = PVMJOBS_UNLIMITED}) >
           0);
 }
 
-static void take_claim(struct world *world, struct steward *steward, struct mail mail)
+static void take_claim(struct world *world, struct replica *replica, struct mail mail)
 {
-    const struct catalog_job *job = catalog_job(&steward->catalog, mail.number);
+    const struct catalog_job *job = catalog_job(&replica->catalog, mail.number);
     if (job->state != CATALOG_OPEN)
         return;
     if (!job->is_taken)
-        queue_job(steward, mail.number);
+        queue_job(replica, mail.number);
     demand(world,
-           catalog_can_adopt(&steward->catalog, mail.number, (uint32_t)mail.from, mail.value) &&
-               pvmjobs_adopt(steward->queue, (uint64_t)mail.from, mail.number),
+           catalog_can_adopt(&replica->catalog, mail.number, (uint32_t)mail.from, mail.value) &&
+               pvmjobs_adopt(replica->queue, (uint64_t)mail.from, mail.number),
            "a worker has a job that the new controller cannot adopt");
-    steward->positions[mail.number] = mail.value;
+    replica->positions[mail.number] = mail.value;
     world->outcome->adoptions++;
 }
 
 static void take_from_worker(struct world *world, struct host *host, struct remote *remote,
                              struct mail mail)
 {
-    struct steward *steward = &host->steward;
-    const struct pvmjobs_status *status = pvmjobs_find(steward->queue, mail.number);
+    struct replica *replica = &host->replica;
+    const struct pvmjobs_status *status = pvmjobs_find(replica->queue, mail.number);
     const bool is_held = status && status->worker == (uint64_t)mail.from &&
                          status->state != PVMJOBS_WAITING;
     const uint8_t byte = (uint8_t)mail.value;
     struct wr record = {0};
     remote->receipt.count += mail.kind >= MAIL_OUTPUT;
     if (mail.kind == MAIL_ADOPTED) {
-        CHECK(pvmjobs_worker_add(steward->queue, (uint64_t)mail.from, SLOTS, 0) == 0);
+        CHECK(pvmjobs_worker_add(replica->queue, (uint64_t)mail.from, SLOTS, 0) == 0);
         remote->is_old = false;
     } else if (mail.kind == MAIL_CLAIM) {
-        take_claim(world, steward, mail);
+        take_claim(world, replica, mail);
     } else if (mail.kind == MAIL_OUTPUT && is_held) {
         const struct journal_output output = {
-            (uint32_t)mail.from, steward->positions[mail.number]++, .bytes = rd_init(&byte, 1)};
+            (uint32_t)mail.from, replica->positions[mail.number]++, .bytes = rd_init(&byte, 1)};
         journal_put_output(&record, mail.number, &output);
         add(host, &record);
     } else if (is_held) {
-        pvmjobs_result(steward->queue, (uint64_t)mail.from, mail.number, mail.value, 1);
+        pvmjobs_result(replica->queue, (uint64_t)mail.from, mail.number, mail.value, 1);
     }
 }
 
 /* The mail behind MAIL_ADOPTED came in one batch with it. */
 static void serve_worker(struct world *world, struct host *host, int index)
 {
-    struct steward *steward = &host->steward;
+    struct replica *replica = &host->replica;
     struct worker *worker = &world->hosts[index].worker;
-    struct remote *remote = &steward->remotes[index];
+    struct remote *remote = &replica->remotes[index];
     if (remote->task != worker->task) {
-        pvmjobs_worker_remove(steward->queue, (uint64_t)remote->task, true);
+        pvmjobs_worker_remove(replica->queue, (uint64_t)remote->task, true);
         *remote = (struct remote){0};
     } else if (!worker->task && world->hosts[index].is_up) {
         worker->task = remote->task = ++world->last_task;
-        worker->controller = steward->task;
-        CHECK(pvmjobs_worker_add(steward->queue, (uint64_t)worker->task, SLOTS, 0) == 0);
+        worker->controller = replica->task;
+        CHECK(pvmjobs_worker_add(replica->queue, (uint64_t)worker->task, SLOTS, 0) == 0);
     }
     for (bool takes_all = remote->is_old; worker->out.count > 0 && remote->task;) {
         const struct mail mail = take_mail(&worker->out);
-        if (mail.to == steward->task)
+        if (mail.to == replica->task)
             take_from_worker(world, host, remote, mail);
         if (!takes_all && one_in(world, 2))
             break;
@@ -425,53 +425,54 @@ static void serve_worker(struct world *world, struct host *host, int index)
 
 static void dispatch(struct world *world, struct host *host)
 {
-    struct steward *steward = &host->steward;
+    struct replica *replica = &host->replica;
     enum pvmjobs_action action;
     struct pvmjobs_status status;
     bool is_adopting = false;
     for (int i = 0; i < world->host_count; i++)
-        is_adopting |= steward->remotes[i].is_old;
-    while (pvmjobs_count(steward->queue).waiting < SLOTS && catalog_peek(&steward->catalog))
-        queue_job(steward, catalog_peek(&steward->catalog));
-    pvmjobs_pause(steward->queue, is_adopting);
-    while (pvmjobs_next(steward->queue, &action, &status)) {
+        is_adopting |= replica->remotes[i].is_old;
+    while (pvmjobs_count(replica->queue).waiting < SLOTS && catalog_peek(&replica->catalog))
+        queue_job(replica, catalog_peek(&replica->catalog));
+    pvmjobs_pause(replica->queue, is_adopting);
+    while (pvmjobs_next(replica->queue, &action, &status)) {
         struct wr record = {0};
         const uint64_t job = status.job.id;
         if (action == PVMJOBS_DONE) {
             journal_put_result(&record, job,
-                               &(struct journal_result){.output_bytes = steward->positions[job]});
+                               &(struct journal_result){.output_bytes = replica->positions[job]});
             add(host, &record);
         }
-        steward->positions[job] = 0;
+        replica->positions[job] = 0;
         for (int i = 0; i < world->host_count && action == PVMJOBS_ASSIGN; i++)
             if ((uint64_t)world->hosts[i].worker.task == status.worker)
                 post(&world->hosts[i].worker.in,
-                     (struct mail){MAIL_JOB, steward->task, .number = job});
+                     (struct mail){MAIL_JOB, replica->task, .number = job});
     }
     for (int i = 0; i < world->host_count; i++) {
-        struct remote *remote = &steward->remotes[i];
-        const uint64_t count = copies_acknowledge(&steward->copies, &remote->receipt,
-                                                  host->disk.length + steward->pending.length);
+        struct remote *remote = &replica->remotes[i];
+        const uint64_t count = replication_acknowledge(&replica->replication, &remote->receipt,
+                                                       host->disk.length + replica->pending.length);
         if (count && remote->task == world->hosts[i].worker.task)
             post(&world->hosts[i].worker.in,
-                 (struct mail){MAIL_SAFE, steward->task, .number = count});
+                 (struct mail){MAIL_SAFE, replica->task, .number = count});
     }
 }
 
 static void controller_step(struct world *world, struct host *host)
 {
-    struct steward *steward = &host->steward;
+    struct replica *replica = &host->replica;
     const uint64_t choice = rng_below(&world->rng, 4);
     if (choice == 0) {
         const bool is_written = flush(host);
-        copies_wrote(&steward->copies, host->disk.length);
-        if (steward->copies.state == COPIES_PAIRED &&
-            (!is_written || card_burden(&world->card, world->hosts[steward->standby_host].name) <
-                                card_burden(&world->card, host->name))) {
-            steward_end(world, host);
+        replication_wrote(&replica->replication, host->disk.length);
+        if (replica->replication.state == REPLICATION_PAIRED &&
+            (!is_written ||
+             locator_burden(&world->locator, world->hosts[replica->standby_host].name) <
+                 locator_burden(&world->locator, host->name))) {
+            replica_end(world, host);
             return;
         }
-    } else if (choice == 1 && steward->standby) {
+    } else if (choice == 1 && replica->standby) {
         serve_standby(world, host);
     } else if (choice == 1) {
         start_standby(world, host);
@@ -594,12 +595,12 @@ static void user_step(struct world *world)
         revive(world);
         return;
     }
-    if (catalog_common(&host->steward.catalog, host->disk.length, catalog_last_term(&user->catalog),
+    if (catalog_common(&host->replica.catalog, host->disk.length, catalog_last_term(&user->catalog),
                        user->length) < user->length) {
         demand(world, false, "records that the user has read are gone");
         return;
     }
-    struct rd piece = piece_of(world, host, user->length, host->steward.copies.safe);
+    struct rd piece = piece_of(world, host, user->length, host->replica.replication.safe);
     for (; journal_next(&piece, &record) == JOURNAL_WHOLE;
          user->length += JOURNAL_FRAME_BYTES + rd_left(&record.body))
         check_record(world, &record);
@@ -610,10 +611,10 @@ static void user_step(struct world *world)
 /* The promise is for one loss at a time: the other holder must keep its disk. */
 static bool may_lose_disk(const struct world *world, const struct host *host)
 {
-    const struct card *card = &world->card;
-    if (!card_is_holder(card, host->name))
+    const struct locator *locator = &world->locator;
+    if (!locator_is_holder(locator, host->name))
         return true;
-    const char *other = card->holders[str_equal(card->holders[0], host->name)];
+    const char *other = locator->holders[str_equal(locator->holders[0], host->name)];
     return *other && str_equal(world->hosts[other[1] - '0'].name, other);
 }
 
@@ -631,7 +632,7 @@ static void strike(struct world *world, struct host *host)
     } else if (kind == 2) {
         host->is_full = true;
     } else if (kind >= 3) {
-        steward_end(world, host);
+        replica_end(world, host);
     }
     if (kind >= 6) {
         worker_end(world, &host->worker);
@@ -647,7 +648,8 @@ static void strike(struct world *world, struct host *host)
 static void mend(const struct world *world, struct host *host, bool takes_all)
 {
     host->is_full = false;
-    host->is_up |= takes_all || (!world->seat && card_is_holder(&world->card, host->name));
+    host->is_up |= takes_all ||
+                   (!world->leader_lock && locator_is_holder(&world->locator, host->name));
 }
 
 static void step(struct world *world, uint64_t fault_odds)
@@ -663,9 +665,9 @@ static void step(struct world *world, uint64_t fault_odds)
         mend(world, host, fault_odds % 2);
     else if (choice < 6 && leader)
         controller_step(world, leader);
-    else if (choice < 10 && host->steward.task && host->steward.role == STANDBY)
+    else if (choice < 10 && host->replica.task && host->replica.role == STANDBY)
         standby_step(world, host);
-    else if (choice < 10 && host->steward.task && host->steward.role <= SEATED)
+    else if (choice < 10 && host->replica.task && host->replica.role <= SEATED)
         candidate_step(world, host);
     else if (host->worker.task)
         worker_step(world, &host->worker);
@@ -685,7 +687,7 @@ static void submit(struct world *world)
     for (uint64_t i = 0; i < world->outcome->jobs; i++)
         journal_put_text(&jobs, "", 0);
     journal_put_written(&world->hosts[0].disk, JOURNAL_JOBS, 1, &jobs);
-    str_copy(world->card.origin, CARD_HOST_BYTES, "h0");
+    str_copy(world->locator.origin, LOCATOR_HOST_BYTES, "h0");
     name_holders(world, &world->hosts[0], "");
 }
 
@@ -705,7 +707,7 @@ void sim_detached_run(uint64_t seed, struct sim_detached_outcome *outcome)
     outcome->is_stuck = !outcome->violation && world->user.catalog.result_count < outcome->jobs;
     demand(world, !outcome->is_stuck, "the run does not end after the last fault");
     for (int i = 0; i < world->host_count; i++) {
-        steward_end(world, &world->hosts[i]);
+        replica_end(world, &world->hosts[i]);
         worker_end(world, &world->hosts[i].worker);
         wr_fini(&world->hosts[i].disk);
     }

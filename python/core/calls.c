@@ -2,7 +2,7 @@
 /* Makes a Python function of each row of calls.def, and puts it into the dict `calls`. */
 #include "core.h"
 
-#include "run/protocol/seat.h"
+#include "run/protocol/leader_lock.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as a journal and as a card, and any bodies in records whose checksums are right. */
-#include "durable/card.h"
+/* Any bytes as a journal and as a locator, and any bodies in records whose checksums are right. */
+#include "durable/locator.h"
 
 #include "base/check.h"
 #include "run/journal/request.h"
@@ -39,30 +39,30 @@ static void read_journal(struct rd in)
     catalog_fini(&catalog);
 }
 
-static void read_card(struct rd in)
+static void read_locator(struct rd in)
 {
-    struct card card;
+    struct locator locator;
     struct options options = {0};
-    if (card_read(in, &card))
-        spec_read_hosts(&card.hosts, card.id % 2, &options);
+    if (locator_read(in, &locator))
+        spec_read_hosts(&locator.hosts, locator.id % 2, &options);
     options_fini(&options);
-    card_fini(&card);
+    locator_fini(&locator);
 }
 
 /* Each record is given as its type, its number and its length in a byte each, and its body. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct rd in = rd_init(data, size), rest = in;
-    struct wr journal = {0}, card = {0};
+    struct wr journal = {0}, locator = {0};
     struct found found = {0};
-    read_card(in);
+    read_locator(in);
     if (journal_read_header(&rest))
         read_journal(rest);
     found_read(&(struct record){(enum record_type)ANSWER_FOUND, FOUND_LIVE, in}, &found);
     found_fini(&found);
-    journal_put_header(&card);
-    journal_put(&card, JOURNAL_CARD, size, data, size);
-    read_card(rd_init(card.bytes, card.length));
+    journal_put_header(&locator);
+    journal_put(&locator, JOURNAL_LOCATOR, size, data, size);
+    read_locator(rd_init(locator.bytes, locator.length));
     while (rd_left(&in) >= 3) {
         const uint8_t type = rd_u8(&in) % (JOURNAL_HOLDER + 2), number = rd_u8(&in) % 8;
         const size_t wanted = rd_u8(&in), length = MIN_OF(wanted, rd_left(&in));
@@ -70,6 +70,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     read_journal(rd_init(journal.bytes, journal.length));
     wr_fini(&journal);
-    wr_fini(&card);
+    wr_fini(&locator);
     return 0;
 }

@@ -69,19 +69,19 @@ MUTANTS = [
            "    if (are_many)\n        plan_nothing(planner);\n",
            "", "plans", 38),
     # ---- detached runs ----
-    Mutant("detached: safe before the standby has it", "src/batch/durable/copies.c",
+    Mutant("detached: safe before the standby has it", "src/batch/durable/replication.c",
            "    if (copies->state == COPIES_ALONE)\n"
            "        copies->safe = length;",
            "    copies->safe = length;", "detached", 145),
     Mutant("detached: a standby enters the card before it has caught up",
-           "src/batch/durable/copies.c",
+           "src/batch/durable/replication.c",
            "    if (length < copies->safe)\n"
            "        return false;\n",
            "", "detached", 3),
-    Mutant("detached: workers forget what is only written", "src/batch/durable/copies.c",
+    Mutant("detached: workers forget what is only written", "src/batch/durable/replication.c",
            "receipt->marked_length <= copies->safe",
            "receipt->marked_length <= copies->written", "detached", 3),
-    Mutant("detached: a lost standby holds the journal back", "src/batch/durable/copies.c",
+    Mutant("detached: a lost standby holds the journal back", "src/batch/durable/replication.c",
            "    copies->state = COPIES_ALONE;\n"
            "    copies->safe = copies->written;\n",
            "", "detached", 3957),
@@ -103,7 +103,7 @@ MUTANTS = [
     Mutant("detached: released output has no position", "src/batch/durable/retention.c",
            "*position + item->output_bytes : 0",
            "0 : 0", "detached", 5),
-    Mutant("detached: a host without the journal may lead", "src/batch/durable/card.c",
+    Mutant("detached: a host without the journal may lead", "src/batch/durable/locator.c",
            "    return str_equal(card->holders[0], host) || str_equal(card->holders[1], host);",
            "    return true;", "detached", 1),
     Mutant("detached: a claim of a taken seat wins", "src/batch/durable/succession.c",

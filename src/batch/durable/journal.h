@@ -28,7 +28,7 @@ enum journal_type {
     JOURNAL_RETRY,   /* job, or 0 for all that have failed; also ends a stop */
     JOURNAL_NOTE,    /* -; a message for the user */
     JOURNAL_FETCHED, /* how many results the user has */
-    JOURNAL_CARD,    /* the run's id; durable/card.h. It stands alone in its file. */
+    JOURNAL_LOCATOR, /* the run's id; durable/locator.h. It stands alone in its file. */
     JOURNAL_STAMP,   /* of a file or folder, 0 while it is sent; is for all jobs (1), its path */
     JOURNAL_SENT,    /* the files before it take effect */
     JOURNAL_HOLDER   /* -; a host that gets a copy of the journal */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The rules by which work that outlives its user always has one leader: the controller of a
- * detached run, or the leader of a Python job. run/protocol/seat.h applies them to the virtual
- * machine.
+ * detached run, or the leader of a Python job. run/protocol/leader_lock.h applies them to the
+ * virtual machine.
  *
- * The leader is the owner of a mailbox entry, the seat. It starts a standby on another host, which
- * waits for the leader's end and then claims the seat. A spawned task has stopped before its entry
- * goes, so two leaders never act at once.
+ * The leader is the owner of a mailbox entry, the leader lock. It starts a standby on another host,
+ * which waits for the leader's end and then claims the leader lock. A spawned task has stopped
+ * before its entry goes, so two leaders never act at once.
  *
  * The Python package compiles this file too, so it needs nothing else of the tree.
  */

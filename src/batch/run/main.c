@@ -13,9 +13,9 @@
 #include "run/detached/launch.h"
 #include "run/worker/probe.h"
 #include "run/journal/registry.h"
-#include "run/detached/steward.h"
+#include "run/detached/replica.h"
 #include "run/detached/verbs.h"
-#include "run/detached/visit.h"
+#include "run/detached/remote_query.h"
 #include "run/worker/worker.h"
 #include "settings/settings.h"
 
@@ -129,19 +129,19 @@ static int obey(char **argv, struct options *options, struct strbuf *error)
 /* The tasks of a detached run get its name, its id and one more word. -1 for another |role|. */
 static int play_role(const char *role, const char *name, uint64_t id, const char *word)
 {
-    struct card card = {.id = id};
-    str_copy(card.name, sizeof(card.name), name);
-    if (!text_is_listed(role, ROLE_WORKER " " ROLE_CONTROLLER " " ROLE_STANDBY " " ROLE_COURIER
-                                          " " ROLE_VISITOR))
+    struct locator locator = {.id = id};
+    str_copy(locator.name, sizeof(locator.name), name);
+    if (!text_is_listed(role, ROLE_WORKER " " ROLE_CONTROLLER " " ROLE_STANDBY " " ROLE_FETCHER
+                                          " " ROLE_QUERY_TASK))
         return -1;
     ignore_write_signals();
     if (str_equal(role, ROLE_WORKER))
-        return worker_main((int)strtol(word, NULL, 10), false, &card);
-    if (str_equal(role, ROLE_COURIER))
-        return courier_main(name, id);
-    if (str_equal(role, ROLE_VISITOR))
-        return visitor_main(name, id, word);
-    return steward_main(name, id, str_equal(role, ROLE_STANDBY), word);
+        return worker_main((int)strtol(word, NULL, 10), false, &locator);
+    if (str_equal(role, ROLE_FETCHER))
+        return fetcher_main(name, id);
+    if (str_equal(role, ROLE_QUERY_TASK))
+        return query_task_main(name, id, word);
+    return replica_main(name, id, str_equal(role, ROLE_STANDBY), word);
 }
 
 int main(int argc, char **argv)

@@ -4,12 +4,13 @@ run_args = os_args + ['-D_DEFAULT_SOURCE']
 run_folder_lib = static_library('run_folder', 'util/folder.c', 'util/text.c', c_args: run_args,
                                 dependencies: base_dep)
 # The part that the Python package uses too.
-seat_lib = static_library('seat', 'protocol/seat.c', c_args: run_args, include_directories: pub_inc,
+leader_lock_lib = static_library('leader_lock', 'protocol/leader_lock.c', c_args: run_args,
+                                 include_directories: pub_inc,
                           dependencies: durable_dep, pic: true)
-seat_dep = declare_dependency(link_with: seat_lib, dependencies: durable_dep)
+leader_lock_dep = declare_dependency(link_with: leader_lock_lib, dependencies: durable_dep)
 if have_os
   run_deps = [settings_dep, wire_dep, publish_dep, os_dep, pool_dep, task_dep, tenant_dep,
-              seat_dep]
+              leader_lock_dep]
   run_sources = files(
     'util/digest.c', 'util/keyset.c', 'util/median.c', 'util/rewrite.c', 'util/spool.c',
     'util/system.c', 'util/termseq.c', 'util/tree.c',
@@ -20,20 +21,20 @@ if have_os
     'protocol/protocol.c',
     'files/arrival.c', 'files/collect.c', 'files/plan.c', 'files/returned.c', 'files/scratch.c',
     'files/sender.c',
-    'journal/custody.c', 'journal/registry.c', 'journal/request.c', 'journal/spec.c',
-    'journal/stage.c', 'journal/store.c', 'journal/tether.c',
+    'journal/primary.c', 'journal/registry.c', 'journal/request.c', 'journal/spec.c',
+    'journal/stage.c', 'journal/store.c', 'journal/reattach.c',
     'worker/allotment.c', 'worker/census.c', 'worker/guard.c', 'worker/inlet.c', 'worker/probe.c',
     'worker/slot.c', 'worker/time_limit.c', 'worker/worker.c', 'worker/workplace.c',
     'output/escape.c', 'output/joblog.c', 'output/ledger.c', 'output/output.c', 'output/printer.c',
     'output/results.c', 'output/resume.c', 'output/sheet.c',
     'input/command.c', 'input/cutter.c', 'input/descriptor.c', 'input/feed.c', 'input/group.c',
     'input/input.c', 'input/source.c', 'input/splitter.c', 'input/table.c',
-    'controller/absence.c', 'controller/conduct.c', 'controller/controller.c',
+    'controller/absence.c', 'controller/orders.c', 'controller/controller.c',
     'controller/dispatch.c', 'controller/gateway.c', 'controller/health.c', 'controller/offers.c',
     'controller/presence.c', 'controller/publication.c', 'controller/recruit.c',
-    'detached/access.c', 'detached/attendant.c', 'detached/fetch.c', 'detached/launch.c',
-    'detached/line.c', 'detached/rendition.c', 'detached/renewal.c', 'detached/replay.c',
-    'detached/steward.c', 'detached/summary.c', 'detached/verbs.c', 'detached/visit.c')
+    'detached/run_client.c', 'detached/query_server.c', 'detached/fetch.c', 'detached/launch.c',
+    'detached/child_channel.c', 'detached/render.c', 'detached/resend.c', 'detached/replay.c',
+    'detached/replica.c', 'detached/summary.c', 'detached/verbs.c', 'detached/remote_query.c')
   run_lib = static_library('run', run_sources, c_args: run_args, dependencies: run_deps,
                            link_with: run_folder_lib)
   run_dep = declare_dependency(link_with: run_lib, dependencies: run_deps, compile_args: run_args)

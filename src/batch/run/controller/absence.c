@@ -44,7 +44,7 @@ static void begin_to_wait(struct absentee *host)
 static bool may_be_deleted(const struct options *options)
 {
     struct strbuf tids = {0};
-    const bool is_any = options->card && machine_ask("absent", true, "deleted", &tids) &&
+    const bool is_any = options->locator && machine_ask("absent", true, "deleted", &tids) &&
                         strchr(tids.text, 't');
     strbuf_fini(&tids);
     return is_any;
@@ -126,7 +126,7 @@ static void add_due_hosts(struct absence *absence, uint64_t now)
         words_add(&specs, roster->hosts[i].spec.text);
         host->was_tried = true;
         /* A server may lack the user's keys. */
-        const bool is_safe = host->was_there && !absence->machine->options->card;
+        const bool is_safe = host->was_there && !absence->machine->options->locator;
         host->pause_us = MIN_OF(host->pause_us + host->pause_us / 2,
                                 is_safe ? LOST_PAUSE_US_MAX : UNSEEN_PAUSE_US_MAX);
         host->due_us = now + host->pause_us;

@@ -2,8 +2,8 @@
 /* The controller's loop: input, the gateway, signals, and the end of the run. */
 #include "run/controller/controller.h"
 
-#include "run/controller/conduct.h"
-#include "run/journal/custody.h"
+#include "run/controller/orders.h"
+#include "run/journal/primary.h"
 #include "run/controller/dispatch.h"
 #include "run/controller/gateway.h"
 #include "run/controller/publication.h"
@@ -34,7 +34,7 @@ struct controller {
     struct display *display;
     struct strbuf *error;
     struct feed *feed;
-    struct custody *custody; /* NULL unless the run is detached */
+    struct primary *primary; /* NULL unless the run is detached */
     enum input_result input_state;
     struct dispatch dispatch;
     struct publication publication;
@@ -75,7 +75,7 @@ static void gateway_forget(struct controller *run)
 static void gateway_lost(struct controller *run)
 {
     struct dispatch *dispatch = &run->dispatch;
-    if (run->custody)
+    if (run->primary)
         _exit(EXIT_TROUBLE); /* the next controller adopts the workers */
     gateway_forget(run);
     run->suspended_daemon = 0;
@@ -86,7 +86,7 @@ static void gateway_lost(struct controller *run)
     run->entry = run->is_temporary || !dispatch->has_other_computers ? MACHINE_REPLACE
                                                                      : MACHINE_REJOIN;
     if (++run->fruitless_gateways == FRUITLESS_GATEWAYS_MAX ||
-        (run->options->copies && dispatch->has_assigned))
+        (run->options->replication && dispatch->has_assigned))
         text_fail(&run->fatal, "the daemon of this computer is lost; `pvm log` may say why");
     if (run->fatal.length == 0 && !dispatch->is_stopping)
         display_say(run->display, "the connection to the daemon is lost; connecting again");
@@ -119,7 +119,7 @@ static void take_text(struct controller *run, const struct record *record)
     struct strbuf text = record_text(record);
     if (record->type == RECORD_NOTE)
         display_say(run->display, "%s", text.text);
-    else if (record->type == RECORD_FATAL && run->custody)
+    else if (record->type == RECORD_FATAL && run->primary)
         gateway_lost(run);
     else if (record->type == RECORD_FATAL)
         text_fail(&run->fatal, "%s", text.text);
@@ -205,7 +205,7 @@ static void read_jobs(struct controller *run)
         if (run->input_state == INPUT_JOB)
             dispatch_add(&run->dispatch, binding, block);
     }
-    run->publication.has_read_all = run->input_state == INPUT_END || run->custody;
+    run->publication.has_read_all = run->input_state == INPUT_END || run->primary;
 }
 
 static struct progress progress_of(const struct controller *run)
@@ -264,8 +264,8 @@ static uint64_t end_us(struct controller *run)
     if (run->error->length > 0 || run->fatal.length > 0 || signal_to_end() ||
         (run->dispatch.is_halted && run->options->halt.is_now))
         return 0;
-    if (run->custody && !run->dispatch.is_stopping)
-        return catalog_is_over(&run->custody->store.catalog) ? 0 : NEVER;
+    if (run->primary && !run->dispatch.is_stopping)
+        return catalog_is_over(&run->primary->store.catalog) ? 0 : NEVER;
     if (counts.jobs > 0 || has_input(run))
         return NEVER;
     return expects_workers(run) ? run->display->started_us + LATE_HOSTS_US : 0;
@@ -276,8 +276,8 @@ static void wait_for_events(struct controller *run, uint64_t until_us)
     struct pollfd ready[] = {channel_flush(&run->channel),
                              {run->signal_fd, POLLIN, 0},
                              {has_input(run) ? feed_descriptor(run->feed) : -1, POLLIN, 0},
-                             {run->custody ? custody_descriptor() : -1, POLLIN, 0}};
-    until_us = MIN_OF(until_us, run->custody ? run->custody->due_us : NEVER);
+                             {run->primary ? primary_descriptor() : -1, POLLIN, 0}};
+    until_us = MIN_OF(until_us, run->primary ? run->primary->due_us : NEVER);
     until_us = can_read_job(run) ? 0 : MIN_OF(until_us, run->display->due_us);
     until_us = MIN_OF(until_us, run->suspended_daemon ? run->give_up_us : NEVER);
     poll(ready, ARRAY_LEN(ready), ms_until(MIN_OF(until_us, run->dispatch.due_us)));
@@ -297,8 +297,8 @@ static void loop(struct controller *run)
         take_interrupt(run);
         if (run->publication.is_cancelled)
             text_fail(&run->fatal, CANCELLED_REASON);
-        if (run->custody) {
-            conduct_act(&run->publication, run->is_settled);
+        if (run->primary) {
+            orders_act(&run->publication, run->is_settled);
             run->input_state = INPUT_JOB;
         }
         read_jobs(run);
@@ -331,7 +331,7 @@ static void summarise(struct controller *run, struct progress *progress)
     progress->running = 0;
     display_progress(run->display, progress, true);
     resume_summarise(&dispatch->output->resume, run->input_state == INPUT_END);
-    if (progress->done != progress->total && progress->done > 0 && !run->options->copies)
+    if (progress->done != progress->total && progress->done > 0 && !run->options->replication)
         display_say(run->display, "stopped after %" PRIu64 " job%s; %s", progress->done,
                     progress->done == 1 ? "" : "s",
                     run->options->log || run->options->results
@@ -345,19 +345,19 @@ int controller_run(const struct plan *plan, struct feed *feed, struct output *ou
                              .display = output->display,
                              .error = output->error,
                              .feed = feed,
-                             .custody = output->custody,
+                             .primary = output->primary,
                              .signal_fd = signals_watch((int[]){SIGINT, SIGTERM, SIGHUP, 0}),
                              .channel.fd = -1};
     dispatch_init(&run.dispatch, plan, output);
     run.publication =
         (struct publication){.dispatch = &run.dispatch, .feed = feed, .out = &run.channel.out};
-    if (run.custody)
-        conduct_open(&run.publication);
+    if (run.primary)
+        orders_open(&run.publication);
     else
         publication_open(&run.publication);
     loop(&run);
-    if (run.custody)
-        conduct_end(&run.publication, run.fatal.length > 0 ? run.fatal.text : NULL);
+    if (run.primary)
+        orders_end(&run.publication, run.fatal.length > 0 ? run.fatal.text : NULL);
     const int ending_signal = signal_count(SIGINT) ? SIGINT : signal_to_end();
     struct progress progress = progress_of(&run);
     publication_close(&run.publication);
@@ -370,7 +370,7 @@ int controller_run(const struct plan *plan, struct feed *feed, struct output *ou
     strbuf_fini(&run.fatal);
     if (output->printer.is_pipe_closed)
         return -SIGPIPE;
-    if (!run.custody)
+    if (!run.primary)
         summarise(&run, &progress);
     if (ending_signal)
         return -ending_signal;

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "jobs/run_report.h"
 #include "os/clock.h"
-#include "run/journal/custody.h"
+#include "run/journal/primary.h"
 #include "settings/settings.h"
 #include "wire/tid.h"
 
@@ -334,7 +334,7 @@ void dispatch_act(struct dispatch *dispatch, struct strbuf *out)
     struct pvmjobs_status status;
     /* Copies start when all of them can. */
     const bool may_act = dispatch->has_assigned || dispatch->is_stopping ||
-                         pvmjobs_count(dispatch->queue).workers >= options_of(dispatch)->copies;
+                         pvmjobs_count(dispatch->queue).workers >= options_of(dispatch)->replication;
     const uint64_t now = now_us();
     dispatch->due_us = health_review(&dispatch->health, now);
     pvmjobs_pause(dispatch->queue, dispatch->is_paused || dispatch->adopting_count > 0 ||
@@ -359,8 +359,8 @@ void dispatch_act(struct dispatch *dispatch, struct strbuf *out)
         struct strbuf *batch = &remote->site.sender.batch;
         if (remote->state == READY && remote->timeout_us != dispatch->timeout_us)
             record_put(batch, RECORD_TIMEOUT, remote->timeout_us = dispatch->timeout_us, NULL, 0);
-        if (dispatch->output->custody)
-            custody_acknowledge(dispatch->output->custody, &remote->receipt, batch);
+        if (dispatch->output->primary)
+            primary_acknowledge(dispatch->output->primary, &remote->receipt, batch);
         sender_fill(&remote->site.sender, dispatch->output->error);
         if (batch->length > 0)
             record_put(out, RECORD_BATCH, remote->id, batch->text, batch->length);
@@ -410,7 +410,7 @@ static void remote_lost(struct dispatch *dispatch, struct remote *remote)
 {
     const size_t jobs = pvmjobs_worker_jobs(dispatch->queue, remote->id, NULL, 0);
     display_host(dispatch->output->display, "lost", remote->site.name, "jobs", jobs, NULL);
-    if (options_of(dispatch)->copies && !dispatch->has_assigned)
+    if (options_of(dispatch)->replication && !dispatch->has_assigned)
         text_fail(dispatch->output->error, "%s was lost before the copies started; see `pvm log`",
                   remote->site.name);
     else if (jobs > 0 && !options_pin_jobs(options_of(dispatch)) && !dispatch->is_stopping)
@@ -433,7 +433,7 @@ static void remote_unfit(struct dispatch *dispatch, struct remote *remote, struc
     remote_retire(dispatch, remote);
     presence_went(&dispatch->presence, remote->site.entry, false);
     display_host(dispatch->output->display, "unfit", remote->site.name, NULL, 0, problem.text);
-    if (options_of(dispatch)->copies)
+    if (options_of(dispatch)->replication)
         text_fail(dispatch->output->error, "%s: %s", remote->site.name, problem.text);
     else
         display_say(dispatch->output->display, "%s gets no jobs: %s", remote->site.name,
@@ -489,7 +489,7 @@ static void take_hello(struct dispatch *dispatch, struct remote *remote)
     if (remote->is_old)
         return;
     remote->edition = dispatch->edition;
-    if ((!options->copies && is_second_on_node(dispatch, remote)) ||
+    if ((!options->replication && is_second_on_node(dispatch, remote)) ||
         (options->is_nonall && !site->entry))
         remote_retire(dispatch, remote);
     else if (plan_send(dispatch->plan, site, &problem) < 0)
@@ -524,14 +524,14 @@ static void take_adopted(struct dispatch *dispatch, struct remote *remote, uint3
 /* After the loss of both journals a worker may be ahead of an older one, and has to start anew. */
 static void take_claim(struct dispatch *dispatch, struct remote *remote, struct record claim)
 {
-    struct custody *custody = dispatch->output->custody;
-    const struct catalog_job *entry = catalog_job(&custody->store.catalog, claim.number);
+    struct primary *primary = dispatch->output->primary;
+    const struct catalog_job *entry = catalog_job(&primary->store.catalog, claim.number);
     const uint64_t position = rd_u64(&claim.body);
     if (remote->state != READY)
         return;
     if (entry && entry->state == CATALOG_OPEN && !entry->is_taken)
-        dispatch_add(dispatch, custody_take_job(custody, claim.number), NULL);
-    if (catalog_can_adopt(&custody->store.catalog, claim.number, (uint32_t)remote->id, position) &&
+        dispatch_add(dispatch, primary_take_job(primary, claim.number), NULL);
+    if (catalog_can_adopt(&primary->store.catalog, claim.number, (uint32_t)remote->id, position) &&
         pvmjobs_adopt(dispatch->queue, remote->id, claim.number)) {
         struct job *job = pvmjobs_find(dispatch->queue, claim.number)->job.data;
         job_begin(dispatch, remote, job);
@@ -566,7 +566,7 @@ static void take_output(struct dispatch *dispatch, struct remote *remote, struct
         keep_last_output(job, stream, body);
     }
     remote->taken_bytes += rd_left(&body);
-    if (remote->taken_bytes >= WINDOW_BYTES / 4 && !dispatch->output->custody) {
+    if (remote->taken_bytes >= WINDOW_BYTES / 4 && !dispatch->output->primary) {
         record_put(&remote->site.sender.batch, RECORD_ACK, remote->taken_bytes, NULL, 0);
         remote->taken_bytes = 0;
     }

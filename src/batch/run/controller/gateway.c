@@ -9,7 +9,7 @@
 #include "run/controller/absence.h"
 #include "run/controller/recruit.h"
 #include "run/journal/registry.h"
-#include "run/protocol/seat.h"
+#include "run/protocol/leader_lock.h"
 #include "run/util/system.h"
 #include "run/util/termseq.h"
 #include "wire/tid.h"
@@ -64,8 +64,8 @@ static struct host *host_at(const struct gateway *gateway, size_t index)
 
 static bool is_users_host(const struct gateway *gateway, int tid, const char *name)
 {
-    const struct card *card = gateway->options->card;
-    return card ? str_equal(name, card->origin) : tid == pvm_tidtohost(gateway->tid);
+    const struct locator *locator = gateway->options->locator;
+    return locator ? str_equal(name, locator->origin) : tid == pvm_tidtohost(gateway->tid);
 }
 
 static void hosts_update(struct gateway *gateway)
@@ -80,7 +80,7 @@ static void hosts_update(struct gateway *gateway)
         if (host->is_present)
             continue;
         const bool is_own = is_users_host(gateway, list[i].hi_tid, list[i].hi_name);
-        const bool recruits = options->copies ? is_own : !(is_own && options->no_local);
+        const bool recruits = options->replication ? is_own : !(is_own && options->no_local);
         host->tid = list[i].hi_tid;
         host->is_present = true;
         host->failures = 0;
@@ -103,7 +103,7 @@ static void host_gone(struct gateway *gateway, int tid)
 static void host_failed(struct gateway *gateway, struct host *host, const char *reason)
 {
     const int length = (int)strcspn(reason, "\n");
-    if (gateway->options->copies) {
+    if (gateway->options->replication) {
         channel_say(&gateway->channel, RECORD_FATAL, "not all copies start: %.*s", length, reason);
         return;
     }
@@ -220,7 +220,7 @@ static void take_report(struct gateway *gateway)
         member->host = host;
         member->index = (uint32_t)i;
         host->workers++;
-        if (wanted == 1 && tid_is_node((uint32_t)tid) && !gateway->options->copies)
+        if (wanted == 1 && tid_is_node((uint32_t)tid) && !gateway->options->replication)
             host->due_us = 0; /* the number of nodes may not have been known yet */
         pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &tid);
         member_announce(gateway, tid, RECORD_WORKER_NEW);
@@ -242,13 +242,13 @@ static void take_join(struct gateway *gateway, int tid)
     member_announce(gateway, spawned, RECORD_WORKER_NEW);
 }
 
-/* The workers of earlier controllers: run/journal/tether.h. */
+/* The workers of earlier controllers: run/journal/reattach.h. */
 static void workers_adopt(struct gateway *gateway)
 {
     char entry[ENTRY_BYTES];
-    unsigned term = (unsigned)gateway->options->card->term;
+    unsigned term = (unsigned)gateway->options->locator->term;
     const int *tids;
-    const int count = seat_owners(registry_workers(gateway->options->card, entry), &tids);
+    const int count = leader_lock_owners(registry_workers(gateway->options->locator, entry), &tids);
     hosts_update(gateway);
     for (int i = 0; i < count; i++) {
         int tid = tids[i];
@@ -281,7 +281,7 @@ static void take_exit(struct gateway *gateway, int tid)
     } else if (host) {
         set_settled(gateway, false);
         record_put(&gateway->channel.out, RECORD_WORKER_END, (uint64_t)tid, NULL, 0);
-        host->due_us = gateway->options->copies ? NEVER : 0;
+        host->due_us = gateway->options->replication ? NEVER : 0;
     }
     mem_free(member);
 }
@@ -361,7 +361,7 @@ static bool serve(struct gateway *gateway, int signal_fd)
     int *fds;
     gateway->tid = pvm_mytid();
     pvm_notify(PvmHostAdd, TAG_HOST_NEW, -1, NULL);
-    if (gateway->options->card)
+    if (gateway->options->locator)
         workers_adopt(gateway);
     hosts_update(gateway);
     while (pvm_getfds(&fds) > 0 && take_messages(gateway) &&
@@ -406,7 +406,7 @@ static void gateway_main(const struct options *options, enum machine_entry entry
     const int signal_fd = signals_watch((int[]){SIGTERM, SIGCHLD, 0});
     const bool has_joined = machine_join(&machine, entry) == 0;
     absence_init(&gateway.absence, &machine, entry != MACHINE_FIRST);
-    const bool is_over = has_joined && serve(&gateway, signal_fd) && !options->card;
+    const bool is_over = has_joined && serve(&gateway, signal_fd) && !options->locator;
     for (size_t i = 0; i < gateway.hosts.count; i++) {
         const pid_t recruiter = host_at(&gateway, i)->recruiter;
         if (recruiter && kill(recruiter, SIGKILL) == 0)

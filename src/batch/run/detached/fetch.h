@@ -1,37 +1,37 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Brings the results of a detached run to this computer. Calls return 0, or -1 with the error of
- * the access.
+ * the client.
  *
  * For each folder that gets results, a cursor in the run's folder says how many are there, so a
  * later fetch brings only the rest. The job log and a table are written whole each time, which
  * gives each result one line whatever has ended an earlier fetch. The lines that are right stay in
  * place, because another command may have told the user that they are there. Warnings about the
- * files are kept beside the cursor, because the user does not see the courier.
+ * files are kept beside the cursor, because the user does not see the fetcher.
  */
 #ifndef RUN_FETCH_H
 #define RUN_FETCH_H
 
-#include "run/detached/rendition.h"
+#include "run/detached/render.h"
 #include "run/detached/replay.h"
 
 /* Notes that |folder| is the run's own on this computer. 0, or -1 with errno. */
-int fetch_prepare(const struct card *card, const char *folder);
+int fetch_prepare(const struct locator *locator, const char *folder);
 /* True if that was done, or if results were fetched there. */
-bool fetch_knows(const struct card *card, const char *folder);
+bool fetch_knows(const struct locator *locator, const char *folder);
 /* True on the computer where fetch_prepare() was called. */
-bool fetch_is_at_origin(const struct card *card);
+bool fetch_is_at_origin(const struct locator *locator);
 /* Appends the warnings about the files in |folder| to the word list. */
-void fetch_warnings(const struct card *card, const char *folder, struct strbuf *warnings);
+void fetch_warnings(const struct locator *locator, const char *folder, struct strbuf *warnings);
 /* Stores at least the first |count| results in the working directory, which has the name |folder|,
- * or waits until the courier has. */
-int fetch_files(struct access *access, const char *folder, uint64_t count, bool wants_all);
-/* Prints the output so far; with RENDITION_LIVE until the run is over. |only_job| may be 0.
- * |replay| has its access, and is the caller's to end. */
-int fetch_output(struct replay *replay, enum rendition_kind kind, uint64_t only_job);
+ * or waits until the fetcher has. */
+int fetch_files(struct run_client *client, const char *folder, uint64_t count, bool wants_all);
+/* Prints the output so far; with RENDER_LIVE until the run is over. |only_job| may be 0.
+ * |replay| has its client, and is the caller's to end. */
+int fetch_output(struct replay *replay, enum render_kind kind, uint64_t only_job);
 /* Tells the run that the user has |count| results. */
-int fetch_confirm(struct access *access, uint64_t count);
+int fetch_confirm(struct run_client *client, uint64_t count);
 /* The task that fetches to the run's own folder while the run goes on. */
-int courier_main(const char *name, uint64_t id);
+int fetcher_main(const char *name, uint64_t id);
 
 #endif

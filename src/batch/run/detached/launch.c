@@ -4,14 +4,14 @@
 
 #include "os/clock.h"
 #include "os/signals.h"
-#include "run/detached/attendant.h"
+#include "run/detached/query_server.h"
 #include "run/detached/fetch.h"
 #include "run/protocol/machine.h"
 #include "run/controller/publication.h"
 #include "run/journal/registry.h"
-#include "run/protocol/seat.h"
+#include "run/protocol/leader_lock.h"
 #include "run/util/tree.h"
-#include "run/detached/visit.h"
+#include "run/detached/remote_query.h"
 #include "settings/settings.h"
 #include "system/rand.h"
 
@@ -29,7 +29,7 @@ static const char first_source[] = "#first"; /* no host has this name */
 
 struct launch {
     const struct options *options; /* with the hosts */
-    struct card *card;
+    struct locator *locator;
     const char *host;   /* with the journal; "" = this one */
     const char *source; /* its name there */
 };
@@ -44,69 +44,71 @@ static void refuse_name(const char *name, struct strbuf *error)
               name, name);
 }
 
-/* The card also gets the hosts that the machine had before. */
-static void note_hosts(struct card *card, const struct options *options)
+/* The locator also gets the hosts that the machine had before. */
+static void note_hosts(struct locator *locator, const struct options *options)
 {
     struct options all = {0};
     struct pvmhostinfo *hosts;
     int count = 0;
-    spec_put_hosts(&card->hosts, &options->roster);
-    spec_read_hosts(&card->hosts, true, &all);
+    spec_put_hosts(&locator->hosts, &options->roster);
+    spec_read_hosts(&locator->hosts, true, &all);
     pvm_config(&count, NULL, &hosts);
     for (int i = 0; i < count; i++)
-        if (card_burden(card, hosts[i].hi_name) == 0)
+        if (locator_burden(locator, hosts[i].hi_name) == 0)
             roster_add_list(&all.roster, hosts[i].hi_name);
-    text_cut(&card->hosts, 0);
-    spec_put_hosts(&card->hosts, &all.roster);
+    text_cut(&locator->hosts, 0);
+    spec_put_hosts(&locator->hosts, &all.roster);
     options_fini(&all);
 }
 
-static bool await_seat(const struct card *card, int candidate)
+static bool await_lock(const struct locator *locator, int candidate)
 {
-    char seat[ENTRY_BYTES];
-    while (seat_holder(registry_seat(card, seat)) == 0 && pvm_pstat(candidate) == PvmOk)
+    char leader_lock[ENTRY_BYTES];
+    while (leader_lock_holder(registry_lock(locator, leader_lock)) == 0 &&
+           pvm_pstat(candidate) == PvmOk)
         poll(NULL, 0, PAUSE_MS);
-    struct card now;
-    if (!registry_get(card->name, card->id, &now))
+    struct locator now;
+    if (!registry_get(locator->name, locator->id, &now))
         return true; /* it is over */
-    const bool has_begun = now.term > card->term || seat_holder(seat) > 0;
-    card_fini(&now);
+    const bool has_begun = now.term > locator->term || leader_lock_holder(leader_lock) > 0;
+    locator_fini(&now);
     return has_begun;
 }
 
 static void install(const struct launch *launch, struct strbuf *error)
 {
-    struct card *card = launch->card, other;
+    struct locator *locator = launch->locator, other;
     const char *machine = settings_text(SETTING_PVM_VMID);
-    char own[CARD_HOST_BYTES] = "", seat[ENTRY_BYTES];
+    char own[LOCATOR_HOST_BYTES] = "", leader_lock[ENTRY_BYTES];
     registry_own_host(own);
-    if (registry_get(card->name, 0, &other)) {
-        card->term = MAX_OF(card->term, other.term);
-        if (other.id != card->id)
-            refuse_name(card->name, error);
-        card_fini(&other);
-        if (error->length > 0 || seat_holder(registry_seat(card, seat)) > 0)
+    if (registry_get(locator->name, 0, &other)) {
+        locator->term = MAX_OF(locator->term, other.term);
+        if (other.id != locator->id)
+            refuse_name(locator->name, error);
+        locator_fini(&other);
+        if (error->length > 0 || leader_lock_holder(registry_lock(locator, leader_lock)) > 0)
             return;
     }
-    if (!*card->origin) {
-        str_copy(card->origin, sizeof(card->origin), own);
-        note_hosts(card, launch->options);
+    if (!*locator->origin) {
+        str_copy(locator->origin, sizeof(locator->origin), own);
+        note_hosts(locator, launch->options);
     }
     const char *host = *launch->host ? launch->host : own;
-    str_copy(card->machine, sizeof(card->machine), machine ? machine : "");
-    str_copy(card->holders[0], CARD_HOST_BYTES, host);
-    card->holders[1][0] = '\0';
-    const int tid = registry_put(card) ? registry_spawn(card, ROLE_CONTROLLER, host, launch->source)
-                                       : 0;
+    str_copy(locator->machine, sizeof(locator->machine), machine ? machine : "");
+    str_copy(locator->holders[0], LOCATOR_HOST_BYTES, host);
+    locator->holders[1][0] = '\0';
+    const int tid = registry_put(locator)
+                        ? registry_spawn(locator, ROLE_CONTROLLER, host, launch->source)
+                        : 0;
     if (tid > 0)
-        registry_save(card);
-    if (tid > 0 && await_seat(card, tid))
+        registry_save(locator);
+    if (tid > 0 && await_lock(locator, tid))
         return;
     text_fail(error,
               "no controller starts on %s; see `pvm log`, and install this version of PVM "
               "there",
               host);
-    registry_withdraw(card);
+    registry_withdraw(locator);
 }
 
 static bool has_other_computers(const struct roster *roster)
@@ -127,11 +129,11 @@ static void launch_main(struct channel *channel, void *context)
     machine_prepare();
     if (has_other_computers(&launch->options->roster))
         need_memory(setenv("PVM_MOBILE", "1", 0) == 0);
-    if (pvm_mytid() > 0 && !attend_join())
+    if (pvm_mytid() > 0 && !query_server_join())
         machine_take_private_name(&machine);
     if (machine_join(&machine, MACHINE_FIRST) < 0)
         return;
-    while (seat_claim("pvm.run.launch", pvm_initsend(PvmDataDefault)) == 0)
+    while (leader_lock_claim("pvm.run.launch", pvm_initsend(PvmDataDefault)) == 0)
         poll(NULL, 0, PAUSE_MS);
     install(launch, &error);
     if (error.length > 0)
@@ -144,46 +146,46 @@ static void launch_main(struct channel *channel, void *context)
 
 static int start_controller(struct launch *launch, struct strbuf *error)
 {
-    struct line line;
+    struct child_channel line;
     struct record record;
-    line_open(&line, launch_main, launch, error);
-    while (line_next(&line, &record, error))
+    child_channel_open(&line, launch_main, launch, error);
+    while (child_channel_next(&line, &record, error))
         continue;
     if (signal_to_end())
         text_fail(error, "interrupted");
-    line_close(&line, signal_to_end());
+    child_channel_close(&line, signal_to_end());
     return error->length > 0 ? -1 : 0;
 }
 
 /* ---- telling the user ---- */
 
-static void tell_place(const struct access *access)
+static void tell_place(const struct run_client *client)
 {
-    const struct card *card = &access->found.card;
-    const char *controller = card->holders[0], *standby = card->holders[1];
-    printf("%s: %" PRIu64 " job%s; the controller is on %s, %s%s\n", card->name, card->total,
-           card->total == 1 ? "" : "s", controller,
+    const struct locator *locator = &client->found.locator;
+    const char *controller = locator->holders[0], *standby = locator->holders[1];
+    printf("%s: %" PRIu64 " job%s; the controller is on %s, %s%s\n", locator->name, locator->total,
+           locator->total == 1 ? "" : "s", controller,
            *standby ? "its standby on " : "without a standby", standby);
     printf("pvm runs %s [follow | wait | fetch | add | retry | pause | resume | cancel | remove]\n",
-           card->name);
+           locator->name);
     fflush(stdout);
-    if (card_burden(card, controller) > 0)
+    if (locator_burden(locator, controller) > 0)
         fprintf(stderr,
                 "pvm run: the run outlives this terminal, but not this computer; after a reboot "
                 "`pvm runs %s resume` takes it up again\n",
-                card->name);
-    else if (access->found.needs_origin)
+                locator->name);
+    else if (client->found.needs_origin)
         fprintf(stderr,
                 "pvm run: only %s can run the jobs, so the run stands still while that is closed; "
                 "give the servers what they lack, as with --copy and --transfer, and start it "
                 "again after `pvm runs %s remove --force`\n",
-                card->origin, card->name);
-    else if (access->found.is_bridged)
+                locator->origin, locator->name);
+    else if (client->found.is_bridged)
         fprintf(stderr,
                 "pvm run: %s reaches other hosts only through %s, so the run may stand still while "
                 "that is closed; let UDP pass between the servers, as `pvm check` explains\n",
-                controller, card->origin);
-    else if (!*standby || card_burden(card, standby) > 0)
+                controller, locator->origin);
+    else if (!*standby || locator_burden(locator, standby) > 0)
         fprintf(stderr,
                 "pvm run: two hosts have no majority after a loss: the run stands still if %s is "
                 "lost, and also while this computer is closed, unless its daemon has PVM_MOBILE=1, "
@@ -191,31 +193,31 @@ static void tell_place(const struct access *access)
                 controller);
 }
 
-int launch_settle(struct access *access)
+int launch_settle(struct run_client *client)
 {
-    struct replay replay = {.access = access, .brief_until = NEVER};
+    struct replay replay = {.client = client, .brief_until = NEVER};
     const struct catalog *catalog = &replay.catalog;
-    const uint64_t earlier_terms = access->found.term > 2 ? access->found.term - 1 : 0;
+    const uint64_t earlier_terms = client->found.term > 2 ? client->found.term - 1 : 0;
     struct journal_record record;
-    for (bool is_last = false; !is_last && access_refresh(access) == 0;) {
+    for (bool is_last = false; !is_last && run_client_refresh(client) == 0;) {
         enum replay_step step;
-        is_last = access->found.is_settled || access->found.finding != FOUND_LIVE ||
-                  access->found.remark.length > 0;
+        is_last = client->found.is_settled || client->found.finding != FOUND_LIVE ||
+                  client->found.remark.length > 0;
         while ((step = replay_next(&replay, &record)) < REPLAY_CAUGHT_UP)
             if (step == REPLAY_RECORD && record.type == JOURNAL_NOTE &&
                 catalog->term_number >= earlier_terms)
                 fprintf(stderr, "pvm run: %s\n", strbuf_text(&catalog->note));
         poll(NULL, 0, is_last ? 0 : PAUSE_MS);
     }
-    if (access->found.remark.length > 0)
-        fprintf(stderr, "pvm run: %s\n", access->found.remark.text);
-    if (access->error->length == 0 && catalog->is_stopped && catalog->result_count == 0)
-        text_fail(access->error, "%s; then `pvm runs %s resume`, or `pvm runs %s remove`",
-                  strbuf_text(&catalog->reason), access->name, access->name);
-    else if (access->error->length == 0)
-        tell_place(access);
+    if (client->found.remark.length > 0)
+        fprintf(stderr, "pvm run: %s\n", client->found.remark.text);
+    if (client->error->length == 0 && catalog->is_stopped && catalog->result_count == 0)
+        text_fail(client->error, "%s; then `pvm runs %s resume`, or `pvm runs %s remove`",
+                  strbuf_text(&catalog->reason), client->name, client->name);
+    else if (client->error->length == 0)
+        tell_place(client);
     replay_fini(&replay);
-    return access->error->length > 0 ? -1 : 0;
+    return client->error->length > 0 ? -1 : 0;
 }
 
 /* ---- a new run ---- */
@@ -267,7 +269,7 @@ static int write_draft(void *context, struct rd records)
 }
 
 static void write_journal(char *const *argv, const struct plan *plan, struct feed *feed,
-                          struct card *card, struct strbuf *error)
+                          struct locator *locator, struct strbuf *error)
 {
     char path[PATH_BYTES];
     struct draft draft = {.error = error};
@@ -275,39 +277,39 @@ static void write_journal(char *const *argv, const struct plan *plan, struct fee
                               .catalog = &draft.store.catalog};
     struct wr spec = {0};
     struct strbuf common = {0};
-    registry_path(card, first_source, JOURNAL_ENDING, path);
-    if (registry_make_folder(card) < 0 || fetch_prepare(card, plan->folders.text) < 0) {
-        fail_to_write(error, registry_path(card, "", "", path));
+    registry_path(locator, first_source, JOURNAL_ENDING, path);
+    if (registry_make_folder(locator) < 0 || fetch_prepare(locator, plan->folders.text) < 0) {
+        fail_to_write(error, registry_path(locator, "", "", path));
     } else if (store_open(&draft.store, path, STORE_MAKE, error) == STORE_OPEN) {
         spec_put(&spec, argv, plan);
-        journal_put_written(&packing.records, JOURNAL_SPEC, card->id, &spec);
+        journal_put_written(&packing.records, JOURNAL_SPEC, locator->id, &spec);
         spec_list_common_files(plan, &common);
         WORDS_EACH(file, &common)
             stage_pack(&packing, file, true);
         launch_pack_jobs(plan, feed, &packing);
-        card_update(card, &draft.store.catalog);
+        locator_update(locator, &draft.store.catalog);
     }
     store_close(&draft.store);
     strbuf_fini(&common);
 }
 
-static void describe(const struct options *options, struct card *card, struct strbuf *error)
+static void describe(const struct options *options, struct locator *locator, struct strbuf *error)
 {
     struct strbuf command = {0}, chosen = {0};
-    struct card other;
+    struct locator other;
     publication_name(options, &chosen);
     const char *name = chosen.text;
     WORDS_EACH(word, &options->template.words)
         text_addf(&command, "%s%s", command.length > 0 ? " " : "", word);
-    str_copy(card->command, sizeof(card->command), strbuf_text(&command));
-    str_copy(card->name, sizeof(card->name), name);
+    str_copy(locator->command, sizeof(locator->command), strbuf_text(&command));
+    str_copy(locator->name, sizeof(locator->name), name);
     strbuf_fini(&command);
-    if (!card_name_is_valid(name)) {
+    if (!locator_name_is_valid(name)) {
         text_fail(error, "a detached run needs a name of up to 64 letters, digits, '.', '_' and "
                          "'-'; give it one with --name");
     } else if (registry_load(name, 0, &other)) {
         refuse_name(name, error);
-        card_fini(&other);
+        locator_fini(&other);
     }
     strbuf_fini(&chosen);
 }
@@ -316,48 +318,48 @@ int launch_run(char *const *argv, const struct plan *plan, struct feed *feed,
                struct strbuf *input_error, struct strbuf *error)
 {
     char path[PATH_BYTES];
-    struct card card = {.id = clock_wall_us()};
-    struct access access = {.name = card.name, .id = card.id, .error = error};
-    describe(plan->options, &card, error);
+    struct locator locator = {.id = clock_wall_us()};
+    struct run_client client = {.name = locator.name, .id = locator.id, .error = error};
+    describe(plan->options, &locator, error);
     if (error->length > 0)
         return -1;
     signals_watch((int[]){SIGINT, SIGTERM, SIGHUP, 0});
     raise(SIGINT); /* so that the first Ctrl-C ends it */
     WORDS_EACH(warning, &plan->warnings)
         fprintf(stderr, "pvm run: %s\n", warning);
-    write_journal(argv, plan, feed, &card, error);
+    write_journal(argv, plan, feed, &locator, error);
     if (input_error->length > 0)
         text_fail(error, "%s", input_error->text);
-    if (card.total == 0)
+    if (locator.total == 0)
         text_fail(error, "there are no inputs, so no run was started");
-    struct card saved;
+    struct locator saved;
     if (error->length == 0)
-        start_controller(&(struct launch){plan->options, &card, "", first_source}, error);
-    if (error->length > 0 && signal_to_end() && registry_load(card.name, card.id, &saved))
-        card_fini(&saved); /* it runs */
+        start_controller(&(struct launch){plan->options, &locator, "", first_source}, error);
+    if (error->length > 0 && signal_to_end() && registry_load(locator.name, locator.id, &saved))
+        locator_fini(&saved); /* it runs */
     else if (error->length > 0)
-        tree_remove(registry_path(&card, "", "", path));
-    else if (access_find(&access) == 0)
-        launch_settle(&access);
-    access_close(&access);
+        tree_remove(registry_path(&locator, "", "", path));
+    else if (run_client_find(&client) == 0)
+        launch_settle(&client);
+    run_client_close(&client);
     return error->length > 0 ? -1 : 0;
 }
 
 /* ---- an old run ---- */
 
-static void check_alone(const struct access *access, bool is_forced)
+static void check_alone(const struct run_client *client, bool is_forced)
 {
-    const char *missing = access_missing(access);
-    if (access->found.finding == FOUND_BUSY)
-        text_fail(access->error,
+    const char *missing = run_client_missing(client);
+    if (client->found.finding == FOUND_BUSY)
+        text_fail(client->error,
                   "%s still has a controller or standby on %s, which is cut off from most hosts; "
                   "bring these back, or let `pvm runs %s resume --force` halt that virtual machine",
-                  access->name, access_host(access), access->name);
+                  client->name, run_client_host(client), client->name);
     else if (missing && !is_forced)
-        text_fail(access->error,
+        text_fail(client->error,
                   "%s may still run on %s, which is out of reach; if that host is gone, `pvm runs "
                   "%s resume --force` goes on from the journal on %s",
-                  access->name, missing, access->name, access_host(access));
+                  client->name, missing, client->name, run_client_host(client));
 }
 
 static void look_at_hosts(struct channel *channel, void *context)
@@ -372,36 +374,36 @@ static void look_at_hosts(struct channel *channel, void *context)
 /* Hosts without a name would be added to those that a running machine has of them. */
 static bool has_machine_of_several(struct strbuf *error)
 {
-    struct line line;
+    struct child_channel line;
     struct record record;
-    line_open(&line, look_at_hosts, NULL, error);
-    const bool has_several = line_next(&line, &record, error);
-    line_close(&line, false);
+    child_channel_open(&line, look_at_hosts, NULL, error);
+    const bool has_several = child_channel_next(&line, &record, error);
+    child_channel_close(&line, false);
     return has_several;
 }
 
-int launch_again(struct access *access, bool is_forced, bool pauses)
+int launch_again(struct run_client *client, bool is_forced, bool pauses)
 {
     struct options options = {0};
-    if (access_outwait(access, is_forced) < 0)
+    if (run_client_outwait(client, is_forced) < 0)
         return -1;
-    if (access->found.finding == FOUND_LIVE)
+    if (client->found.finding == FOUND_LIVE)
         return 0;
-    check_alone(access, is_forced);
-    if (access->error->length > 0)
+    check_alone(client, is_forced);
+    if (client->error->length > 0)
         return -1;
-    struct found found = access->found;
-    const struct access_point point = access->points[access->best];
-    access->found = (struct found){0};
-    access_close(access);
-    found.card.term = MAX_OF(found.card.term, found.term);
-    found.card.is_paused = pauses;
-    visit_hosts(&found.card, !has_machine_of_several(access->error), &options);
-    if (access->error->length == 0)
-        start_controller(&(struct launch){&options, &found.card, point.host, found.source},
-                         access->error);
+    struct found found = client->found;
+    const struct query_endpoint point = client->points[client->best];
+    client->found = (struct found){0};
+    run_client_close(client);
+    found.locator.term = MAX_OF(found.locator.term, found.term);
+    found.locator.is_paused = pauses;
+    remote_query_hosts(&found.locator, !has_machine_of_several(client->error), &options);
+    if (client->error->length == 0)
+        start_controller(&(struct launch){&options, &found.locator, point.host, found.source},
+                         client->error);
     options_fini(&options);
     found_fini(&found);
-    access->wants_stored = false;
-    return access->error->length > 0 ? -1 : access_find(access);
+    client->wants_stored = false;
+    return client->error->length > 0 ? -1 : run_client_find(client);
 }

@@ -7,7 +7,7 @@
 #ifndef RUN_LAUNCH_H
 #define RUN_LAUNCH_H
 
-#include "run/detached/access.h"
+#include "run/detached/run_client.h"
 #include "run/input/feed.h"
 #include "run/files/plan.h"
 #include "run/journal/stage.h"
@@ -15,13 +15,13 @@
 /* `pvm run --detach`. |argv| are its arguments. Returns when the run has its place. */
 int launch_run(char *const *argv, const struct plan *plan, struct feed *feed,
                struct strbuf *input_error, struct strbuf *error);
-/* Gives the run that |access| has found a controller, unless it has one. Without |is_forced| it
+/* Gives the run that |client| has found a controller, unless it has one. Without |is_forced| it
  * refuses if a newer journal may exist. With |pauses| the new one starts no job until resume. */
-int launch_again(struct access *access, bool is_forced, bool pauses);
+int launch_again(struct run_client *client, bool is_forced, bool pauses);
 /* Reads all inputs, and then packs the files of --transfer and the jobs. Returns their number. */
 uint64_t launch_pack_jobs(const struct plan *plan, struct feed *feed, struct packing *packing);
 /* Waits until the run has its place and workers, prints its messages meanwhile, and says where it
  * is. Fails if it stops before that. */
-int launch_settle(struct access *access);
+int launch_settle(struct run_client *client);
 
 #endif

@@ -16,12 +16,12 @@ static int read_piece(struct replay *replay)
     struct record answer;
     replay->start = MAX_OF(replay->end, JOURNAL_HEADER_BYTES);
     reading_put(&request, replay->start, &reading);
-    if (access_ask(replay->access, &request, &answer) < 0)
+    if (run_client_ask(replay->client, &request, &answer) < 0)
         return -1;
     if (!request_is(&answer, ANSWER_PIECE))
-        return text_fail(replay->access->error,
+        return text_fail(replay->client->error,
                          "%s goes on from an older journal than was read; repeat the command",
-                         replay->access->name);
+                         replay->client->name);
     const uint64_t limit = rd_u64(&answer.body);
     replay->limit = replay->limit ? replay->limit : limit;
     replay->end = answer.number;
@@ -65,21 +65,21 @@ int replay_catch_up(struct replay *replay)
 
 bool replay_goes_on(const struct replay *replay)
 {
-    return replay->access->found.finding == FOUND_LIVE && !catalog_is_over(&replay->catalog);
+    return replay->client->found.finding == FOUND_LIVE && !catalog_is_over(&replay->catalog);
 }
 
 void replay_explain(struct replay *replay)
 {
-    struct access *access = replay->access;
+    struct run_client *client = replay->client;
     if (replay->catalog.is_paused && !replay->has_told_pause)
-        fprintf(stderr, "pvm run: %s is paused; waiting for `pvm runs %s resume`\n", access->name,
-                access->name);
+        fprintf(stderr, "pvm run: %s is paused; waiting for `pvm runs %s resume`\n", client->name,
+                client->name);
     replay->has_told_pause = replay->catalog.is_paused;
-    if (replay->pause_ms < PAUSE_MS_MAX || access_refresh(access) < 0)
+    if (replay->pause_ms < PAUSE_MS_MAX || run_client_refresh(client) < 0)
         return;
-    if (access->found.remark.length > 0 && !replay->has_told_remark)
-        fprintf(stderr, "pvm run: %s\n", access->found.remark.text);
-    replay->has_told_remark = access->found.remark.length > 0;
+    if (client->found.remark.length > 0 && !replay->has_told_remark)
+        fprintf(stderr, "pvm run: %s\n", client->found.remark.text);
+    replay->has_told_remark = client->found.remark.length > 0;
 }
 
 void replay_pause(struct replay *replay)
@@ -88,21 +88,21 @@ void replay_pause(struct replay *replay)
     poll(NULL, 0, replay->pause_ms);
 }
 
-bool replay_has(struct access *access, uint64_t term_id, uint64_t length)
+bool replay_has(struct run_client *client, uint64_t term_id, uint64_t length)
 {
     struct strbuf request = {0};
     struct record answer;
     reading_put(&request, length, &(struct reading){{.id = term_id}, NEVER});
-    return access_ask(access, &request, &answer) == 0 && request_is(&answer, ANSWER_PIECE);
+    return run_client_ask(client, &request, &answer) == 0 && request_is(&answer, ANSWER_PIECE);
 }
 
 void replay_fini(struct replay *replay)
 {
-    struct card *card = &replay->access->found.card;
-    if (card->id && replay->catalog.result_count >= card->results && replay->catalog.count > 0 &&
-        replay->access->error->length == 0) {
-        card_update(card, &replay->catalog);
-        registry_save(card);
+    struct locator *locator = &replay->client->found.locator;
+    if (locator->id && replay->catalog.result_count >= locator->results &&
+        replay->catalog.count > 0 && replay->client->error->length == 0) {
+        locator_update(locator, &replay->catalog);
+        registry_save(locator);
     }
     catalog_fini(&replay->catalog);
     strbuf_fini(&replay->piece);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads the journal of a run from its beginning, wherever it is (run/detached/access.h). */
+/* Reads the journal of a run from its beginning, wherever it is (run/detached/run_client.h). */
 #ifndef RUN_REPLAY_H
 #define RUN_REPLAY_H
 
-#include "run/detached/access.h"
+#include "run/detached/run_client.h"
 
 struct replay {
     /* Set by the caller. */
-    struct access *access;
+    struct run_client *client;
     uint64_t brief_until; /* output before this offset is not wanted; NEVER = none is */
     bool tells_notes;     /* replay_catch_up() prints them */
 
@@ -23,7 +23,7 @@ struct replay {
 enum replay_step { REPLAY_RECORD, REPLAY_PIECE_END, REPLAY_CAUGHT_UP, REPLAY_FAILED };
 
 /* Gives the next record that has an effect on the catalog. After REPLAY_CAUGHT_UP it looks for
- * more. REPLAY_FAILED sets the error of the access. */
+ * more. REPLAY_FAILED sets the error of the client. */
 enum replay_step replay_next(struct replay *replay, struct journal_record *record);
 /* Passes over all records so far. 0 or -1. */
 int replay_catch_up(struct replay *replay);
@@ -34,8 +34,8 @@ void replay_explain(struct replay *replay);
 /* Sleeps, and the longer the less has come. */
 void replay_pause(struct replay *replay);
 /* True if the journal has |length| bytes that end in the term |term_id|. */
-bool replay_has(struct access *access, uint64_t term_id, uint64_t length);
-/* Also brings the card on this computer up to date. */
+bool replay_has(struct run_client *client, uint64_t term_id, uint64_t length);
+/* Also brings the locator on this computer up to date. */
 void replay_fini(struct replay *replay);
 
 #endif

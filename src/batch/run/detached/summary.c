@@ -3,7 +3,7 @@
 #include "run/detached/summary.h"
 
 #include "base/mem.h"
-#include "run/detached/attendant.h"
+#include "run/detached/query_server.h"
 #include "run/detached/fetch.h"
 #include "run/journal/registry.h"
 #include "run/journal/spec.h"
@@ -14,39 +14,40 @@
 
 enum { FAILURES_SHOWN_MAX = 10, LINES_SHOWN_MAX = 5, NOTES_SHOWN_MAX = 5 };
 
-static const char *state_of(const struct card *card, const char *otherwise)
+static const char *state_of(const struct locator *locator, const char *otherwise)
 {
-    if (card->done == card->total)
+    if (locator->done == locator->total)
         return "finished";
-    return card->is_stopped ? "stopped" : card->is_paused ? "paused" : otherwise;
+    return locator->is_stopped ? "stopped" : locator->is_paused ? "paused" : otherwise;
 }
 
 bool summary_list(char *const *others)
 {
     struct strbuf names = {0}, known = {0};
     bool is_first = true;
-    const bool has_machine = attend_join();
+    const bool has_machine = query_server_join();
     registry_list(&names, has_machine);
     for (; *others; others++)
         words_add(&known, *others);
     WORDS_EACH(name, &names) {
-        struct card card;
+        struct locator locator;
         char done[48];
         if (words_have(&known, name) ||
-            !((has_machine && registry_get(name, 0, &card)) || registry_load(name, 0, &card)))
+            !((has_machine && registry_get(name, 0, &locator)) || registry_load(name, 0, &locator)))
             continue;
         if (is_first)
             printf("Detached runs that have ended or are out of sight, as last seen; "
                    "`pvm runs NAME` looks again:\n%-16s %-9s %13s %7s  %s\n",
                    "NAME", "STATE", "DONE", "FAILED", "RESULTS");
         is_first = false;
-        str_format(done, sizeof(done), "%" PRIu64 "/%" PRIu64, card.done, card.total);
-        printf("%-16s %-9s %13s %7" PRIu64 "  %s %s%s%s\n", name, state_of(&card, "unknown"), done,
-               card.failed,
-               card_is_over(&card) && card.fetched == card.results ? "fetched, and kept on"
-                                                                   : "kept on",
-               card.holders[0], *card.holders[1] ? " and " : "", card.holders[1]);
-        card_fini(&card);
+        str_format(done, sizeof(done), "%" PRIu64 "/%" PRIu64, locator.done, locator.total);
+        printf("%-16s %-9s %13s %7" PRIu64 "  %s %s%s%s\n", name, state_of(&locator, "unknown"),
+               done, locator.failed,
+               locator_is_over(&locator) && locator.fetched == locator.results
+                   ? "fetched, and kept on"
+                   : "kept on",
+               locator.holders[0], *locator.holders[1] ? " and " : "", locator.holders[1]);
+        locator_fini(&locator);
     }
     strbuf_fini(&names);
     strbuf_fini(&known);
@@ -120,13 +121,14 @@ static void print_failures(const struct catalog *catalog, const struct spec *spe
         fprintf(stream, "and %" PRIu64 " more\n", catalog->failed_count - shown);
 }
 
-static void print_notes(const struct access *access, const struct spec *spec, struct strbuf *notes)
+static void print_notes(const struct run_client *client, const struct spec *spec,
+                        struct strbuf *notes)
 {
     size_t left = words_count(notes);
     if (left > NOTES_SHOWN_MAX)
         printf("note: %zu earlier ones are left out; `pvm runs %s wait` prints all\n",
-               left - NOTES_SHOWN_MAX, access->name);
-    fetch_warnings(&access->found.card, spec->plan.folders.text, notes);
+               left - NOTES_SHOWN_MAX, client->name);
+    fetch_warnings(&client->found.locator, spec->plan.folders.text, notes);
     WORDS_EACH(note, notes) {
         if (left <= NOTES_SHOWN_MAX)
             printf("note: %s\n", note);
@@ -134,32 +136,34 @@ static void print_notes(const struct access *access, const struct spec *spec, st
     }
 }
 
-static void print_state(const struct access *access, const struct catalog *catalog)
+static void print_state(const struct run_client *client, const struct catalog *catalog)
 {
-    const struct found *found = &access->found;
-    struct card card = found->card;
+    const struct found *found = &client->found;
+    struct locator locator = found->locator;
     const bool is_live = found->finding == FOUND_LIVE;
-    card_update(&card, catalog);
-    card.is_paused &= is_live;
-    printf("%s: %s\n", card.name, card.command);
-    printf(
-        "%s%s%s: %" PRIu64 " of %" PRIu64 " done, %" PRIu64 " failed\n",
-        state_of(&card, is_live ? "running" : "interrupted"), card.is_stopped ? ", because " : "",
-        card.is_stopped ? strbuf_text(&catalog->reason) : "", card.done, card.total, card.failed);
+    locator_update(&locator, catalog);
+    locator.is_paused &= is_live;
+    printf("%s: %s\n", locator.name, locator.command);
+    printf("%s%s%s: %" PRIu64 " of %" PRIu64 " done, %" PRIu64 " failed\n",
+           state_of(&locator, is_live ? "running" : "interrupted"),
+           locator.is_stopped ? ", because " : "",
+           locator.is_stopped ? strbuf_text(&catalog->reason) : "", locator.done, locator.total,
+           locator.failed);
     if (found->remark.length > 0)
         printf("%s\n", found->remark.text);
     if (found->finding == FOUND_BUSY)
         printf("its virtual machine waits for most of its hosts; `pvm runs %s resume --force` "
                "starts a new one\n",
-               card.name);
+               locator.name);
     else if (is_live)
-        printf("the controller is on %s, %s%s\n", card.holders[0],
-               *card.holders[1] ? "its standby on " : "without a standby", card.holders[1]);
-    if (card.done < card.total && found->finding != FOUND_BUSY && (!is_live || card.is_stopped))
-        printf("`pvm runs %s resume` goes on\n", card.name);
-    printf("the results are kept in %s:%s", access_host(access), strbuf_text(&found->path));
-    if (card.fetched < card.results)
-        printf("; `pvm runs %s fetch` brings them", card.name);
+        printf("the controller is on %s, %s%s\n", locator.holders[0],
+               *locator.holders[1] ? "its standby on " : "without a standby", locator.holders[1]);
+    if (locator.done < locator.total && found->finding != FOUND_BUSY &&
+        (!is_live || locator.is_stopped))
+        printf("`pvm runs %s resume` goes on\n", locator.name);
+    printf("the results are kept in %s:%s", run_client_host(client), strbuf_text(&found->path));
+    if (locator.fetched < locator.results)
+        printf("; `pvm runs %s fetch` brings them", locator.name);
     printf("\n");
 }
 
@@ -182,14 +186,14 @@ static void gather(struct replay *replay, struct map *failures, struct strbuf *n
 static int report(struct replay *replay, bool is_whole)
 {
     const struct catalog *catalog = &replay->catalog;
-    struct strbuf notes = {0}, *error = replay->access->error;
+    struct strbuf notes = {0}, *error = replay->client->error;
     struct map failures = {0};
     struct spec spec = {0};
     gather(replay, &failures, &notes);
     if (error->length == 0 && spec_read(&catalog->spec, &spec, error) == 0) {
         if (is_whole) {
-            print_state(replay->access, catalog);
-            print_notes(replay->access, &spec, &notes);
+            print_state(replay->client, catalog);
+            print_notes(replay->client, &spec, &notes);
         }
         print_failures(catalog, &spec, &failures, is_whole ? stdout : stderr);
     }
@@ -206,9 +210,9 @@ int summary_show(struct replay *replay)
     return report(replay, true);
 }
 
-void summary_complain(struct access *access)
+void summary_complain(struct run_client *client)
 {
-    struct replay replay = {.access = access, .brief_until = NEVER};
+    struct replay replay = {.client = client, .brief_until = NEVER};
     report(&replay, false);
     replay_fini(&replay);
 }

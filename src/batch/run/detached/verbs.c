@@ -6,7 +6,7 @@
 #include "run/detached/fetch.h"
 #include "run/detached/launch.h"
 #include "run/journal/registry.h"
-#include "run/detached/renewal.h"
+#include "run/detached/resend.h"
 #include "run/detached/summary.h"
 #include "run/util/tree.h"
 
@@ -20,7 +20,7 @@
 enum { FAILED_STATUS_MAX = 101, END_PAUSE_MS = 100 };
 
 struct session {
-    struct access access;
+    struct run_client client;
     struct replay replay; /* without output */
     struct spec spec;
     char **words; /* behind the verb and its flag */
@@ -31,39 +31,38 @@ struct session {
 
 static int read_state(struct session *session)
 {
-    if (access_find(&session->access) < 0 || replay_catch_up(&session->replay) < 0)
+    if (run_client_find(&session->client) < 0 || replay_catch_up(&session->replay) < 0)
         return -1;
     if (session->job > session->replay.catalog.count)
-        return text_fail(session->access.error, "%s has no job %" PRIu64 "; its last is %zu",
-                         session->access.name, session->job, session->replay.catalog.count);
-    return spec_read(&session->replay.catalog.spec, &session->spec, session->access.error);
+        return text_fail(session->client.error, "%s has no job %" PRIu64 "; its last is %zu",
+                         session->client.name, session->job, session->replay.catalog.count);
+    return spec_read(&session->replay.catalog.spec, &session->spec, session->client.error);
 }
 
 static bool is_live(const struct session *session)
 {
-    return session->access.found.finding == FOUND_LIVE;
+    return session->client.found.finding == FOUND_LIVE;
 }
 
-static struct renewal renewal_of(struct session *session)
+static struct resend resend_of(struct session *session)
 {
-    return (struct renewal){&session->access, &session->replay.catalog,
-                            .plan = &session->spec.plan};
+    return (struct resend){&session->client, &session->replay.catalog, .plan = &session->spec.plan};
 }
 
-static void warn_if_outdated(const struct access *access)
+static void warn_if_outdated(const struct run_client *client)
 {
-    if (access_missing(access))
+    if (run_client_missing(client))
         fprintf(stderr, "pvm run: %s is out of reach, and may have more of %s than %s\n",
-                access_missing(access), access->name, access_host(access));
+                run_client_missing(client), client->name, run_client_host(client));
 }
 
 /* The exit status is that of pvm run. */
 static void judge(struct session *session, const struct catalog *catalog)
 {
-    const char *name = session->access.name;
+    const char *name = session->client.name;
     session->status = (int)MIN_OF(catalog->failed_count, FAILED_STATUS_MAX);
     if (catalog->open_count > 0)
-        text_fail(session->access.error,
+        text_fail(session->client.error,
                   "%s has stopped with %" PRIu64 " job%s left: %s; `pvm runs %s resume` goes on",
                   name, catalog->open_count, catalog->open_count == 1 ? "" : "s",
                   catalog->is_stopped ? strbuf_text(&catalog->reason) : "it has no controller",
@@ -75,26 +74,26 @@ static void judge(struct session *session, const struct catalog *catalog)
 static const char *own_folder(const struct session *session)
 {
     const char *folder = session->spec.plan.folders.text;
-    return fetch_knows(&session->access.found.card, folder) ? folder : NULL;
+    return fetch_knows(&session->client.found.locator, folder) ? folder : NULL;
 }
 
 static int store_in(struct session *session, const char *wanted, bool wants_all,
                     char folder[PATH_BYTES])
 {
     const char *results = session->spec.options.results;
-    const struct card *card = &session->access.found.card;
-    const struct renewal renewal = renewal_of(session);
+    const struct locator *locator = &session->client.found.locator;
+    const struct resend resend = resend_of(session);
     struct strbuf warnings = {0};
     if (tree_make(wanted) < 0 || chdir(wanted) < 0 || !getcwd(folder, PATH_BYTES))
-        return fail_to_write(session->access.error, wanted);
+        return fail_to_write(session->client.error, wanted);
     const bool is_gone = results && !strchr(results, '{') && access(results, F_OK) < 0;
-    const int status = fetch_files(&session->access, folder, session->replay.catalog.result_count,
-                                   wants_all || (is_gone && card->fetched > 0));
-    fetch_warnings(card, folder, &warnings);
+    const int status = fetch_files(&session->client, folder, session->replay.catalog.result_count,
+                                   wants_all || (is_gone && locator->fetched > 0));
+    fetch_warnings(locator, folder, &warnings);
     WORDS_EACH(warning, &warnings)
         fprintf(stderr, "pvm run: %s\n", warning);
     strbuf_fini(&warnings);
-    renewal_warn(&renewal);
+    resend_warn(&resend);
     return status;
 }
 
@@ -102,26 +101,26 @@ static void verb_fetch(struct session *session)
 {
     const struct catalog *catalog = &session->replay.catalog;
     const struct options *options = &session->spec.options;
-    struct access *access = &session->access;
+    struct run_client *client = &session->client;
     char folder[PATH_BYTES] = "";
     session->replay.tells_notes = true;
     if (read_state(session) < 0)
         return;
     const char *wanted = session->words[0] ? session->words[0] : own_folder(session);
-    warn_if_outdated(access);
+    warn_if_outdated(client);
     if (spec_makes_files(options) &&
         store_in(session, wanted ? wanted : ".", session->has_flag, folder) < 0)
         return;
-    struct replay replay = {.access = access};
+    struct replay replay = {.client = client};
     if (!options->results)
-        fetch_output(&replay, RENDITION_PRINT, 0);
+        fetch_output(&replay, RENDER_PRINT, 0);
     replay_fini(&replay);
-    if (access->error->length > 0)
+    if (client->error->length > 0)
         return;
     fprintf(stderr, "pvm run: %s: %" PRIu64 " of %zu jobs have ended, %" PRIu64 " failed%s%s\n",
-            access->name, catalog->count - catalog->open_count, catalog->count,
+            client->name, catalog->count - catalog->open_count, catalog->count,
             catalog->failed_count, *folder ? "; their results are in " : "", folder);
-    fetch_confirm(access, catalog->result_count);
+    fetch_confirm(client, catalog->result_count);
 }
 
 /* At the end of a run: the files go to its own folder, if that is on this computer. */
@@ -131,23 +130,23 @@ static void finish(struct session *session, bool has_printed)
     const struct options *options = &session->spec.options;
     char folder[PATH_BYTES];
     bool has_all = has_printed || options->results || catalog->printed_bytes == 0;
-    warn_if_outdated(&session->access);
+    warn_if_outdated(&session->client);
     if (spec_makes_files(options))
         has_all &= own_folder(session) &&
                    store_in(session, own_folder(session), false, folder) == 0;
     if (has_all)
-        fetch_confirm(&session->access, catalog->result_count);
-    else if (session->access.error->length == 0 && catalog->fetched_count < catalog->result_count)
+        fetch_confirm(&session->client, catalog->result_count);
+    else if (session->client.error->length == 0 && catalog->fetched_count < catalog->result_count)
         fprintf(stderr, "pvm run: the results are kept on %s; `pvm runs %s fetch` brings them\n",
-                access_host(&session->access), session->access.name);
+                run_client_host(&session->client), session->client.name);
     judge(session, catalog);
 }
 
 static void verb_wait(struct session *session)
 {
     const struct catalog *catalog = &session->replay.catalog;
-    const char *name = session->access.name;
-    session->access.is_patient = session->replay.tells_notes = true;
+    const char *name = session->client.name;
+    session->client.is_patient = session->replay.tells_notes = true;
     if (read_state(session) < 0)
         return;
     while (replay_goes_on(&session->replay)) {
@@ -157,7 +156,7 @@ static void verb_wait(struct session *session)
             return;
     }
     if (catalog->failed_count > 0) {
-        summary_complain(&session->access);
+        summary_complain(&session->client);
         fprintf(stderr,
                 "pvm run: %s: %" PRIu64 " of %zu jobs failed; `pvm runs %s retry` repeats them\n",
                 name, catalog->failed_count, catalog->count, name);
@@ -167,9 +166,9 @@ static void verb_wait(struct session *session)
 
 static void verb_follow(struct session *session)
 {
-    struct replay replay = {.access = &session->access};
-    session->access.is_patient = true;
-    if (read_state(session) == 0 && fetch_output(&replay, RENDITION_LIVE, session->job) == 0) {
+    struct replay replay = {.client = &session->client};
+    session->client.is_patient = true;
+    if (read_state(session) == 0 && fetch_output(&replay, RENDER_LIVE, session->job) == 0) {
         const struct catalog_job *job = catalog_job(&replay.catalog, session->job);
         const struct catalog brief = session->replay.catalog;
         session->replay.catalog = replay.catalog;
@@ -190,25 +189,25 @@ static void order(struct session *session, enum journal_type type, const char *t
                   const char *effect)
 {
     const bool was_over = !replay_goes_on(&session->replay);
-    struct renewal renewal = renewal_of(session);
-    renewal.is_forced = type == JOURNAL_RESUME && session->has_flag;
-    renewal.retries = type == JOURNAL_RETRY;
-    renewal.retried = session->job;
-    if (((type == JOURNAL_RESUME || type == JOURNAL_RETRY) && renewal_send(&renewal) < 0) ||
-        launch_again(&session->access, renewal.is_forced, false) < 0 ||
-        access_order(&session->access, type, session->job, text) < 0)
+    struct resend resend = resend_of(session);
+    resend.is_forced = type == JOURNAL_RESUME && session->has_flag;
+    resend.retries = type == JOURNAL_RETRY;
+    resend.retried = session->job;
+    if (((type == JOURNAL_RESUME || type == JOURNAL_RETRY) && resend_changed(&resend) < 0) ||
+        launch_again(&session->client, resend.is_forced, false) < 0 ||
+        run_client_order(&session->client, type, session->job, text) < 0)
         return;
-    printf("%s: %s\n", session->access.name, effect);
+    printf("%s: %s\n", session->client.name, effect);
     if (was_over)
-        launch_settle(&session->access);
+        launch_settle(&session->client);
 }
 
 static bool is_working(struct session *session)
 {
     if (read_state(session) == 0 && !replay_goes_on(&session->replay))
-        text_fail(session->access.error, "%s does not run; `pvm runs %s` shows its state",
-                  session->access.name, session->access.name);
-    return session->access.error->length == 0;
+        text_fail(session->client.error, "%s does not run; `pvm runs %s` shows its state",
+                  session->client.name, session->client.name);
+    return session->client.error->length == 0;
 }
 
 static void verb_pause(struct session *session)
@@ -226,23 +225,24 @@ static void verb_cancel(struct session *session)
     else if (catalog_job(&session->replay.catalog, session->job)->state == CATALOG_OPEN)
         order(session, JOURNAL_CANCEL, "", "the job is cancelled");
     else
-        text_fail(session->access.error, "job %" PRIu64 " has ended already", session->job);
+        text_fail(session->client.error, "job %" PRIu64 " has ended already", session->job);
 }
 
 static void verb_resume(struct session *session)
 {
-    struct access *access = &session->access;
-    if (session->has_flag && access_find(access) < 0 && access->found.finding == FOUND_LEADERLESS) {
-        strbuf_fini(access->error);
-        access->wants_stored = true;
+    struct run_client *client = &session->client;
+    if (session->has_flag && run_client_find(client) < 0 &&
+        client->found.finding == FOUND_LEADERLESS) {
+        strbuf_fini(client->error);
+        client->wants_stored = true;
     }
-    if (access->error->length > 0 || read_state(session) < 0)
+    if (client->error->length > 0 || read_state(session) < 0)
         return;
     if (session->replay.catalog.open_count == 0)
-        text_fail(access->error,
+        text_fail(client->error,
                   "all jobs of %s have ended; `pvm runs %s retry` repeats those "
                   "that failed",
-                  access->name, access->name);
+                  client->name, client->name);
     else
         order(session, JOURNAL_RESUME, "", "the jobs go on");
 }
@@ -260,27 +260,27 @@ static void verb_retry(struct session *session)
     if (count > 0)
         order(session, JOURNAL_RETRY, "", effect);
     else
-        text_fail(session->access.error, "%s; `pvm runs %s` lists the failed jobs",
-                  job ? "that job has not failed" : "no job has failed", session->access.name);
+        text_fail(session->client.error, "%s; `pvm runs %s` lists the failed jobs",
+                  job ? "that job has not failed" : "no job has failed", session->client.name);
 }
 
 static int append(void *context, struct rd records)
 {
     struct session *session = context;
-    const struct renewal renewal = renewal_of(session);
-    if (!session->has_renewed && renewal_send(&renewal) < 0)
+    const struct resend resend = resend_of(session);
+    if (!session->has_renewed && resend_changed(&resend) < 0)
         return -1;
     session->has_renewed = true;
-    if (launch_again(&session->access, false, false) < 0)
+    if (launch_again(&session->client, false, false) < 0)
         return -1;
-    return access_append(&session->access, records);
+    return run_client_append(&session->client, records);
 }
 
 /* The new inputs are read by the run's options. */
 static void verb_add(struct session *session)
 {
     struct options *options = &session->spec.options;
-    struct strbuf words = {0}, *error = session->access.error;
+    struct strbuf words = {0}, *error = session->client.error;
     struct display display;
     struct feed feed = {0};
     if (!session->words[0] && isatty(STDIN_FILENO))
@@ -306,7 +306,7 @@ static void verb_add(struct session *session)
                                ? launch_pack_jobs(&session->spec.plan, &feed, &packing)
                                : 0;
     if (error->length == 0)
-        printf("%s: %" PRIu64 " job%s added%s\n", session->access.name, count,
+        printf("%s: %" PRIu64 " job%s added%s\n", session->client.name, count,
                count == 1 ? " is" : "s are",
                session->replay.catalog.is_stopped || session->replay.catalog.is_paused
                    ? ", and will start after resume"
@@ -321,72 +321,72 @@ static void verb_add(struct session *session)
 
 static void check_removal(struct session *session)
 {
-    const struct access *access = &session->access;
+    const struct run_client *client = &session->client;
     const struct catalog *catalog = &session->replay.catalog;
-    const uint64_t fetched = MAX_OF(catalog->fetched_count, access->found.card.fetched);
-    if (replay_goes_on(&session->replay) || access->found.finding == FOUND_BUSY)
-        text_fail(access->error, "%s still runs; cancel it first, or remove it with --force",
-                  access->name);
+    const uint64_t fetched = MAX_OF(catalog->fetched_count, client->found.locator.fetched);
+    if (replay_goes_on(&session->replay) || client->found.finding == FOUND_BUSY)
+        text_fail(client->error, "%s still runs; cancel it first, or remove it with --force",
+                  client->name);
     else if (fetched < catalog->result_count &&
              (spec_makes_files(&session->spec.options) || catalog->printed_bytes > 0))
-        text_fail(access->error,
+        text_fail(client->error,
                   "%s has results that are not fetched; fetch them first, or remove "
                   "it with --force",
-                  access->name);
+                  client->name);
 }
 
 /* Only when the run has ended are the hosts with its journals visited. */
 static void check_copies(const struct session *session)
 {
-    const struct access *access = &session->access;
-    const char *missing = access_missing_copy(access, &session->replay.catalog);
-    missing = missing ? missing : access_missing(access);
+    const struct run_client *client = &session->client;
+    const char *missing = run_client_missing_copy(client, &session->replay.catalog);
+    missing = missing ? missing : run_client_missing(client);
     if (missing && session->has_flag)
         fprintf(stderr, "pvm run: %s is out of reach, and keeps its journal of %s\n", missing,
-                access->name);
+                client->name);
     else if (missing)
-        text_fail(access->error,
+        text_fail(client->error,
                   "%s has a journal on %s, which is out of reach; --force removes the others",
-                  access->name, missing);
+                  client->name, missing);
 }
 
 static void verb_remove(struct session *session)
 {
-    struct access *access = &session->access;
-    struct card here;
-    const bool has_card = registry_load(access->name, 0, &here);
-    if (read_state(session) == 0 && has_card && here.id == access->id)
-        access->found.card.fetched = MAX_OF(access->found.card.fetched, here.fetched);
-    if (has_card)
-        card_fini(&here);
-    if (access->error->length == 0 && !session->has_flag && access_outwait(access, false) == 0)
+    struct run_client *client = &session->client;
+    struct locator here;
+    const bool has_locator = registry_load(client->name, 0, &here);
+    if (read_state(session) == 0 && has_locator && here.id == client->id)
+        client->found.locator.fetched = MAX_OF(client->found.locator.fetched, here.fetched);
+    if (has_locator)
+        locator_fini(&here);
+    if (client->error->length == 0 && !session->has_flag && run_client_outwait(client, false) == 0)
         check_removal(session);
-    if (access->error->length > 0 && !(session->has_flag && access->found.card.id))
+    if (client->error->length > 0 && !(session->has_flag && client->found.locator.id))
         return;
     while (is_live(session)) {
-        if (access->found.remark.length > 0) {
-            text_fail(access->error, "%s; or end the run by `pvm halt`, and remove it then",
-                      access->found.remark.text);
+        if (client->found.remark.length > 0) {
+            text_fail(client->error, "%s; or end the run by `pvm halt`, and remove it then",
+                      client->found.remark.text);
             return;
         }
-        access_order(access, JOURNAL_STOP, 0, "it was removed");
-        access_order(access, JOURNAL_FETCHED, UINT64_MAX, "");
-        strbuf_fini(access->error);
+        run_client_order(client, JOURNAL_STOP, 0, "it was removed");
+        run_client_order(client, JOURNAL_FETCHED, UINT64_MAX, "");
+        strbuf_fini(client->error);
         poll(NULL, 0, END_PAUSE_MS);
-        access_refresh(access);
+        run_client_refresh(client);
     }
-    access_outwait(access, session->has_flag);
-    strbuf_fini(access->error);
+    run_client_outwait(client, session->has_flag);
+    strbuf_fini(client->error);
     check_copies(session);
-    if (access->error->length == 0)
-        access_erase(access);
+    if (client->error->length == 0)
+        run_client_erase(client);
     catalog_fini(&session->replay.catalog);
 }
 
 static void verb_show(struct session *session)
 {
-    if (access_find(&session->access) == 0 && summary_show(&session->replay) == 0)
-        warn_if_outdated(&session->access);
+    if (run_client_find(&session->client) == 0 && summary_show(&session->replay) == 0)
+        warn_if_outdated(&session->client);
 }
 
 enum words { TAKES_NOTHING, TAKES_JOB, TAKES_JOBS, TAKES_WORD, TAKES_ANY };
@@ -424,20 +424,20 @@ static bool read_words(const struct verb *verb, char **words, struct session *se
 
 static int carry_out(const struct verb *verb, const char *name, char **words, struct strbuf *error)
 {
-    struct session session = {.access = {.name = name, .error = error}};
-    session.replay = (struct replay){.access = &session.access, .brief_until = NEVER};
+    struct session session = {.client = {.name = name, .error = error}};
+    session.replay = (struct replay){.client = &session.client, .brief_until = NEVER};
     if (!read_words(verb, words, &session)) {
         text_fail(error, "usage: pvm runs NAME %s%s", verb->name, verb->usage);
         return EXIT_TROUBLE;
     }
     verb->function(&session);
-    if (!session.access.id && session.access.count > 0) {
+    if (!session.client.id && session.client.count > 0) {
         strbuf_fini(error);
         session.status = VERBS_NO_RUN;
     }
     spec_fini(&session.spec);
     replay_fini(&session.replay);
-    access_close(&session.access);
+    run_client_close(&session.client);
     return session.status;
 }
 
@@ -451,7 +451,7 @@ int verbs_main(char **argv, struct strbuf *error)
     int status = 0;
     while (verb < verbs + ARRAY_LEN(verbs) && !str_equal(verb->name, name))
         verb++;
-    if (verb == verbs + ARRAY_LEN(verbs) || !card_name_is_valid(argv[0]))
+    if (verb == verbs + ARRAY_LEN(verbs) || !locator_name_is_valid(argv[0]))
         return VERBS_NO_RUN;
     if (verb->words != TAKES_JOBS || !*words)
         return carry_out(verb, argv[0], words, error);

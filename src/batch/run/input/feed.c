@@ -2,7 +2,7 @@
 /* Chooses the source of jobs, and numbers them. */
 #include "run/input/feed.h"
 
-#include "run/journal/custody.h"
+#include "run/journal/primary.h"
 
 static bool needs_inputs(const struct options *options)
 {
@@ -39,10 +39,10 @@ enum input_result feed_next(struct feed *feed, struct binding *binding, struct b
     enum input_result result;
     *binding = (struct binding){.number = feed->count + 1};
     *block = NULL;
-    if (feed->custody) {
-        const uint64_t number = custody_next_job(feed->custody);
+    if (feed->primary) {
+        const uint64_t number = primary_next_job(feed->primary);
         if (number)
-            *binding = custody_take_job(feed->custody, number);
+            *binding = primary_take_job(feed->primary, number);
         return number ? INPUT_JOB : INPUT_WAIT;
     }
     if (feed->input)
@@ -75,8 +75,8 @@ void feed_read(struct feed *feed)
 
 uint64_t feed_total(const struct feed *feed)
 {
-    if (feed->custody)
-        return feed->custody->store.catalog.count;
+    if (feed->primary)
+        return feed->primary->store.catalog.count;
     if (feed->input)
         return input_total(feed->input);
     return feed->splitter ? splitter_total(feed->splitter) : feed->resume->failure_count;

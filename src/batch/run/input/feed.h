@@ -14,7 +14,7 @@ struct feed {
     struct input *input;
     struct splitter *splitter;
     struct resume *resume;
-    struct custody *custody;
+    struct primary *primary;
     uint64_t count; /* of the jobs so far */
 };
 

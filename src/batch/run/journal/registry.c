@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Cards in files and in mailboxes. */
+/* Locators in files and in mailboxes. */
 #include "run/journal/registry.h"
 
 #include "run/protocol/machine.h"
@@ -16,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { BOX_BYTES = 32 + CARD_NAME_BYTES };
+enum { BOX_BYTES = 32 + LOCATOR_NAME_BYTES };
 
 /* ---- files ---- */
 
@@ -27,34 +27,34 @@ static const char *top_folder(char path[PATH_BYTES])
     return path;
 }
 
-const char *registry_path(const struct card *card, const char *name, const char *ending,
+const char *registry_path(const struct locator *locator, const char *name, const char *ending,
                           char path[PATH_BYTES])
 {
     const size_t length = strlen(top_folder(path));
-    str_format(path + length, PATH_BYTES - length, "/%s.%016" PRIx64 "/%s%s", card->name, card->id,
-               name, ending);
+    str_format(path + length, PATH_BYTES - length, "/%s.%016" PRIx64 "/%s%s", locator->name,
+               locator->id, name, ending);
     return path;
 }
 
-int registry_make_folder(const struct card *card)
+int registry_make_folder(const struct locator *locator)
 {
     char path[PATH_BYTES];
     if (tree_make(top_folder(path)) < 0)
         return -1;
-    return mkdir(registry_path(card, "", "", path), S_IRWXU) == 0 || errno == EEXIST ? 0 : -1;
+    return mkdir(registry_path(locator, "", "", path), S_IRWXU) == 0 || errno == EEXIST ? 0 : -1;
 }
 
-/* Reads the next entry of the form NAME.ID into these two members of |card|. */
-static bool next_folder(DIR *top, struct card *card)
+/* Reads the next entry of the form NAME.ID into these two members of |locator|. */
+static bool next_folder(DIR *top, struct locator *locator)
 {
     for (const struct dirent *entry; top && (entry = readdir(top));) {
         const char *dot = strrchr(entry->d_name, '.');
         if (!dot || strlen(dot) != ID_BYTES)
             continue;
-        card->id = strtoull(dot + 1, NULL, 16);
-        str_format(card->name, sizeof(card->name), "%.*s", (int)(dot - entry->d_name),
+        locator->id = strtoull(dot + 1, NULL, 16);
+        str_format(locator->name, sizeof(locator->name), "%.*s", (int)(dot - entry->d_name),
                    entry->d_name);
-        if (card->id && card_name_is_valid(card->name))
+        if (locator->id && locator_name_is_valid(locator->name))
             return true;
     }
     if (top)
@@ -62,20 +62,20 @@ static bool next_folder(DIR *top, struct card *card)
     return false;
 }
 
-static bool take_card(struct strbuf *bytes, uint64_t id, struct card *card)
+static bool take_locator(struct strbuf *bytes, uint64_t id, struct locator *locator)
 {
-    const bool is_good = card_read(rd_init(strbuf_text(bytes), bytes->length), card) &&
-                         (!id || card->id == id);
+    const bool is_good = locator_read(rd_init(strbuf_text(bytes), bytes->length), locator) &&
+                         (!id || locator->id == id);
     if (!is_good)
-        card_fini(card);
+        locator_fini(locator);
     strbuf_fini(bytes);
     return is_good;
 }
 
-bool registry_load(const char *name, uint64_t id, struct card *card)
+bool registry_load(const char *name, uint64_t id, struct locator *locator)
 {
     char path[PATH_BYTES];
-    struct card each = {0};
+    struct locator each = {0};
     struct strbuf bytes = {0};
     for (DIR *top = id ? NULL : opendir(top_folder(path)); next_folder(top, &each);)
         if (str_equal(each.name, name) && access(registry_path(&each, "card", "", path), F_OK) == 0)
@@ -83,26 +83,26 @@ bool registry_load(const char *name, uint64_t id, struct card *card)
     each.id = id;
     str_copy(each.name, sizeof(each.name), name);
     read_file(registry_path(&each, "card", "", path), &bytes);
-    return take_card(&bytes, id, card);
+    return take_locator(&bytes, id, locator);
 }
 
-void registry_save(const struct card *card)
+void registry_save(const struct locator *locator)
 {
     char path[PATH_BYTES], draft[PATH_BYTES];
-    struct card old, new = *card;
+    struct locator old, new = *locator;
     struct wr bytes = {0};
-    if (registry_load(card->name, card->id, &old)) {
-        new.fetched = MAX_OF(card->fetched, MIN_OF(old.fetched, card->results));
-        card_fini(&old);
+    if (registry_load(locator->name, locator->id, &old)) {
+        new.fetched = MAX_OF(locator->fetched, MIN_OF(old.fetched, locator->results));
+        locator_fini(&old);
     }
-    card_put(&bytes, &new);
+    locator_put(&bytes, &new);
     need_memory(!bytes.bad);
-    registry_path(card, "card", ".XXXXXX", draft);
-    const int fd = registry_make_folder(card) < 0 ? -1 : mkstemp(draft);
+    registry_path(locator, "card", ".XXXXXX", draft);
+    const int fd = registry_make_folder(locator) < 0 ? -1 : mkstemp(draft);
     if (fd >= 0) {
         const bool is_written = write_all(fd, bytes.bytes, bytes.length) == 0 && fsync(fd) == 0;
         if (close(fd) < 0 || !is_written ||
-            rename(draft, registry_path(card, "card", "", path)) < 0)
+            rename(draft, registry_path(locator, "card", "", path)) < 0)
             unlink(draft);
     }
     wr_fini(&bytes);
@@ -119,7 +119,7 @@ void registry_list(struct strbuf *names, bool has_machine)
         if (str_has_prefix(boxes[i].mi_name, prefix))
             words_add(names, boxes[i].mi_name + strlen(prefix));
     char path[PATH_BYTES];
-    struct card each = {0};
+    struct locator each = {0};
     for (DIR *top = opendir(top_folder(path)); next_folder(top, &each);)
         if (!words_have(names, each.name))
             words_add(names, each.name);
@@ -133,52 +133,53 @@ static char *box_of(const char *name, char box[BOX_BYTES])
     return box;
 }
 
-bool registry_get(const char *name, uint64_t id, struct card *card)
+bool registry_get(const char *name, uint64_t id, struct locator *locator)
 {
     char box[BOX_BYTES];
     struct strbuf bytes = {0};
     if (pvm_recvinfo(box_of(name, box), 0, PvmMboxDefault) > 0)
         batch_unpack(&bytes);
-    return take_card(&bytes, id, card);
+    return take_locator(&bytes, id, locator);
 }
 
-bool registry_put(const struct card *card)
+bool registry_put(const struct locator *locator)
 {
     char box[BOX_BYTES];
     struct wr bytes = {0};
-    card_put(&bytes, card);
+    locator_put(&bytes, locator);
     need_memory(!bytes.bad);
-    const int status = pvm_putinfo(box_of(card->name, box), batch_pack(bytes.bytes, bytes.length),
+    const int status = pvm_putinfo(box_of(locator->name, box),
+                                   batch_pack(bytes.bytes, bytes.length),
                                    PvmMboxPersistent | PvmMboxOverWritable);
     wr_fini(&bytes);
     return status >= 0;
 }
 
-void registry_withdraw(const struct card *card)
+void registry_withdraw(const struct locator *locator)
 {
     char box[BOX_BYTES];
-    pvm_delinfo(box_of(card->name, box), 0, PvmMboxDefault);
+    pvm_delinfo(box_of(locator->name, box), 0, PvmMboxDefault);
 }
 
-const char *registry_seat(const struct card *card, char entry[ENTRY_BYTES])
+const char *registry_lock(const struct locator *locator, char entry[ENTRY_BYTES])
 {
-    str_format(entry, ENTRY_BYTES, "pvm.run.%016" PRIx64 ".controller", card->id);
+    str_format(entry, ENTRY_BYTES, "pvm.run.%016" PRIx64 ".controller", locator->id);
     return entry;
 }
 
-const char *registry_courier(const struct card *card, char entry[ENTRY_BYTES])
+const char *registry_fetcher(const struct locator *locator, char entry[ENTRY_BYTES])
 {
-    str_format(entry, ENTRY_BYTES, "pvm.run.%016" PRIx64 ".courier", card->id);
+    str_format(entry, ENTRY_BYTES, "pvm.run.%016" PRIx64 ".courier", locator->id);
     return entry;
 }
 
-const char *registry_workers(const struct card *card, char entry[ENTRY_BYTES])
+const char *registry_workers(const struct locator *locator, char entry[ENTRY_BYTES])
 {
-    str_format(entry, ENTRY_BYTES, "pvm.run.%016" PRIx64 ".workers", card->id);
+    str_format(entry, ENTRY_BYTES, "pvm.run.%016" PRIx64 ".workers", locator->id);
     return entry;
 }
 
-bool registry_own_host(char name[CARD_HOST_BYTES])
+bool registry_own_host(char name[LOCATOR_HOST_BYTES])
 {
     struct pvmhostinfo *hosts;
     int count = 0;
@@ -186,26 +187,27 @@ bool registry_own_host(char name[CARD_HOST_BYTES])
     pvm_config(&count, NULL, &hosts);
     for (int i = 0; i < count; i++)
         if (hosts[i].hi_tid == own)
-            return str_copy(name, CARD_HOST_BYTES, hosts[i].hi_name) == 0;
+            return str_copy(name, LOCATOR_HOST_BYTES, hosts[i].hi_name) == 0;
     return false;
 }
 
-int registry_spawn(const struct card *card, const char *role, const char *host, const char *word)
+int registry_spawn(const struct locator *locator, const char *role, const char *host,
+                   const char *word)
 {
     char id[ID_BYTES];
-    char *argv[] = {(char *)role, (char *)card->name, id, (char *)word, NULL};
+    char *argv[] = {(char *)role, (char *)locator->name, id, (char *)word, NULL};
     int tid = 0;
-    str_format(id, sizeof(id), "%" PRIx64, card->id);
+    str_format(id, sizeof(id), "%" PRIx64, locator->id);
     const int status = pvm_spawn(WORKER_PROGRAM, argv, PvmTaskHost | PvmMppFront, (char *)host, 1,
                                  &tid);
     return status < 0 ? status : tid;
 }
 
-bool registry_revive(const struct card *card)
+bool registry_revive(const struct locator *locator)
 {
     bool has_any = false;
-    for (size_t i = 0; i < ARRAY_LEN(card->holders); i++)
-        if (*card->holders[i])
-            has_any |= registry_spawn(card, ROLE_CONTROLLER, card->holders[i], "") > 0;
+    for (size_t i = 0; i < ARRAY_LEN(locator->holders); i++)
+        if (*locator->holders[i])
+            has_any |= registry_spawn(locator, ROLE_CONTROLLER, locator->holders[i], "") > 0;
     return has_any;
 }

@@ -28,11 +28,11 @@ void found_put(struct strbuf *batch, const struct found *found)
     journal_put_text(&body, found->path.text, found->path.length);
     journal_put_text(&body, found->remark.text, found->remark.length);
     journal_put_text(&body, found->sources.text, found->sources.length);
-    struct wr card = {0};
-    card_put(&card, &found->card);
-    need_memory(!card.bad);
-    journal_put_text(&body, card.bytes, card.length);
-    wr_fini(&card);
+    struct wr locator = {0};
+    locator_put(&locator, &found->locator);
+    need_memory(!locator.bad);
+    journal_put_text(&body, locator.bytes, locator.length);
+    wr_fini(&locator);
     record_put_written(batch, (enum record_type)ANSWER_FOUND, found->finding, &body);
 }
 
@@ -51,8 +51,8 @@ void found_read(const struct record *record, struct found *found)
         const struct rd text = journal_read_text(&body);
         text_add(texts[i], text.at, rd_left(&text));
     }
-    if (card_read(journal_read_text(&body), &found->card) && request_is(record, ANSWER_FOUND) &&
-        record->number <= FOUND_LIVE)
+    if (locator_read(journal_read_text(&body), &found->locator) &&
+        request_is(record, ANSWER_FOUND) && record->number <= FOUND_LIVE)
         found->finding = (enum finding)record->number;
 }
 
@@ -61,7 +61,7 @@ void found_fini(struct found *found)
     strbuf_fini(&found->path);
     strbuf_fini(&found->remark);
     strbuf_fini(&found->sources);
-    card_fini(&found->card);
+    locator_fini(&found->locator);
     *found = (struct found){0};
 }
 

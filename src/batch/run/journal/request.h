@@ -7,7 +7,7 @@
 #ifndef RUN_REQUEST_H
 #define RUN_REQUEST_H
 
-#include "durable/card.h"
+#include "durable/locator.h"
 #include "run/protocol/protocol.h"
 #include "run/journal/store.h"
 
@@ -32,20 +32,20 @@ enum finding {
     FOUND_NOTHING,
     FOUND_STORED,     /* a journal that nobody writes */
     FOUND_BUSY,       /* one whose writer is out of reach */
-    FOUND_LEADERLESS, /* the card, but no controller can start */
+    FOUND_LEADERLESS, /* the locator, but no controller can start */
     FOUND_LIVE
 };
 
 struct found {
     enum finding finding;
-    uint64_t term, length;        /* of the journal */
-    bool is_settled;              /* the controller has its place, its standby and workers */
-    bool is_bridged;              /* it reaches a host only through the user's */
-    bool needs_origin;            /* no other computer takes jobs */
-    char source[CARD_HOST_BYTES]; /* the host after which the journal is named */
+    uint64_t term, length;           /* of the journal */
+    bool is_settled;                 /* the controller has its place, its standby and workers */
+    bool is_bridged;                 /* it reaches a host only through the user's */
+    bool needs_origin;               /* no other computer takes jobs */
+    char source[LOCATOR_HOST_BYTES]; /* the host after which the journal is named */
     struct strbuf path, remark;
     struct strbuf sources; /* word list: the same for all journals in that folder */
-    struct card card;
+    struct locator locator;
 };
 
 struct reading {

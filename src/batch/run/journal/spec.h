@@ -27,7 +27,7 @@ void spec_list_common_files(const struct plan *plan, struct strbuf *files);
 /* Why the options cannot work detached, with a remedy; or NULL. */
 const char *spec_problem(const struct options *options);
 
-/* The hosts of a card. */
+/* The hosts of a locator. */
 void spec_put_hosts(struct strbuf *hosts, const struct roster *roster);
 /* Appends to the roster of |options| so that run/protocol/machine.h adds them: all, or the named
  * ones. */

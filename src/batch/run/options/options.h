@@ -76,7 +76,7 @@ struct options {
     struct strbuf tag; /* text: a pattern, with the tab that follows it */
     bool tells_starts, prints_commands, wants_progress;
     bool keep_order, is_live, is_tagged, resumes, resumes_failed, retries_failed, is_json, is_quiet;
-    const struct card *card; /* in the controller of a detached run: durable/card.h */
+    const struct locator *locator; /* in the controller of a detached run: durable/locator.h */
     bool detaches, watches;
     bool is_dry, wants_help, wants_version, ignored;
 };

@@ -2,7 +2,7 @@
 /* Prints or stores the result of each job. */
 #include "run/output/output.h"
 
-#include "run/journal/custody.h"
+#include "run/journal/primary.h"
 #include "run/output/results.h"
 #include "run/files/returned.h"
 
@@ -24,8 +24,8 @@ static bool is_printed_live(const struct options *options)
 void output_take(struct output *output, struct job *job, uint32_t stream, const char *bytes,
                  size_t length)
 {
-    if (output->custody) {
-        custody_put_output(output->custody, job, stream, bytes, length);
+    if (output->primary) {
+        primary_put_output(output->primary, job, stream, bytes, length);
         return;
     }
     struct job_stream *kept = &job->streams[stream];
@@ -47,8 +47,8 @@ void output_commit(struct output *output, struct job *job)
     const struct options *options = output->options;
     const bool has_failed = !result_is_success(&job->result);
     struct strbuf command = {0}, shown = {0};
-    if (output->custody) {
-        custody_put_result(output->custody, job);
+    if (output->primary) {
+        primary_put_result(output->primary, job);
         return;
     }
     if (options->log || output->sheet.printer)

@@ -14,7 +14,7 @@ struct output {
     const struct options *options;
     struct display *display;
     struct strbuf *error;
-    struct custody *custody; /* if it is set, all goes to the journal, and nothing is opened */
+    struct primary *primary; /* if it is set, all goes to the journal, and nothing is opened */
     bool rewrites;           /* log and table may have these jobs already: run/util/rewrite.h */
     struct joblog log;
     struct spool_file spools;

@@ -17,7 +17,7 @@
 
 enum { PAUSE_MS = 10, LOCK_TRIES = 1000, JOIN_TRIES = 300, REJOIN_TRIES = 100, START_TRIES = 5 };
 enum { ADDING_PAUSE_MS = 50 };
-enum { VISITOR_TRIES = 20 }; /* a `pvm status` should not keep the machine alive */
+enum { QUERY_TASK_TRIES = 20 }; /* a `pvm status` should not keep the machine alive */
 
 static char lock_box[] = "pvm.run.lock", temporary_box[] = HOLDERS_TEMPORARY;
 static char old_temporary_box[] = "pvm.run.temporary"; /* earlier runs halt such a machine */
@@ -272,7 +272,7 @@ static void add_hosts(struct machine *machine, bool is_new)
 static const char *enter(struct machine *machine, enum machine_entry entry)
 {
     const bool has_hosts = machine->options->hostfile || machine->options->hosts.length > 0;
-    if (machine->options->card) /* which holds the machine */
+    if (machine->options->locator) /* which holds the machine */
         return pvm_mytid() < 0 ? "the daemon is lost" : NULL;
     if (entry != MACHINE_FIRST) {
         unsetenv("PVMSOCK");
@@ -337,7 +337,7 @@ static bool free_hosts(const struct strbuf *added)
     enum users users;
     if ((!ends && added->length == 0) || !lock())
         return false;
-    for (int tries = 0; (users = other_users()) == USERS_TASKS && tries < VISITOR_TRIES; tries++)
+    for (int tries = 0; (users = other_users()) == USERS_TASKS && tries < QUERY_TASK_TRIES; tries++)
         poll(NULL, 0, PAUSE_MS);
     if (users == USERS_TASKS) {
         pvm_delinfo(old_temporary_box, 0, PvmMboxDefault);

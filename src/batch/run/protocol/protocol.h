@@ -33,7 +33,7 @@ enum run_tag {
     TAG_HOST_NEW,   /* notice */
     TAG_HOST_GONE,  /* notice */
     TAG_QUESTION,   /* viewer to gateway: jobs/run_report.h */
-    TAG_ADOPT       /* new gateway to worker: its controller's term; run/journal/tether.h */
+    TAG_ADOPT       /* new gateway to worker: its controller's term; run/journal/reattach.h */
 };
 
 enum record_type {

@@ -9,7 +9,7 @@
 #include "run/worker/census.h"
 #include "run/protocol/machine.h"
 #include "run/worker/slot.h"
-#include "run/journal/tether.h"
+#include "run/journal/reattach.h"
 #include "settings/settings.h"
 #include "system/children.h"
 #include "system/proctable.h"
@@ -40,7 +40,7 @@ struct worker {
     int signal_fd;
     struct workplace place;
     struct hello hello;
-    struct tether tether;
+    struct reattach reattach;
     bool is_ready;
     bool has_said_unfit;
     bool has_rung; /* the doorbell of the allotment */
@@ -195,7 +195,7 @@ static void take_record(struct worker *worker, const struct record *record)
     case RECORD_TIMEOUT: worker->place.setup.timeout_us = record->number; break;
     case RECORD_ACK: worker->outbox.unacknowledged_bytes -= record->number; break;
     case RECORD_SAFE:
-        worker->outbox.unacknowledged_bytes -= tether_release(&worker->tether, record->number);
+        worker->outbox.unacknowledged_bytes -= reattach_release(&worker->reattach, record->number);
         break;
     default: break;
     }
@@ -203,7 +203,7 @@ static void take_record(struct worker *worker, const struct record *record)
 
 static bool can_be_adopted(const struct worker *worker)
 {
-    return worker->tether.card.id && worker->is_ready && !worker->has_said_unfit;
+    return worker->reattach.locator.id && worker->is_ready && !worker->has_said_unfit;
 }
 
 static void take_gateway_end(struct worker *worker)
@@ -212,7 +212,7 @@ static void take_gateway_end(struct worker *worker)
     if (pvm_upkint(&tid, 1, 1) < 0 || tid != worker->gateway)
         return;
     if (can_be_adopted(worker))
-        tether_loosen(&worker->tether);
+        reattach_await(&worker->reattach);
     else
         worker->state = ORPHANED;
 }
@@ -223,7 +223,7 @@ static void take_adoption(struct worker *worker, int gateway)
     struct strbuf *batch = &worker->outbox.batch;
     if (!can_be_adopted(worker))
         worker->state = ORPHANED;
-    if (worker->state != WORKING || !tether_accept(&worker->tether, batch))
+    if (worker->state != WORKING || !reattach_accept(&worker->reattach, batch))
         return;
     worker->gateway = gateway;
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &gateway);
@@ -234,13 +234,13 @@ static void take_adoption(struct worker *worker, int gateway)
     hello_put(batch, RECORD_ADOPTED, worker->place.allotment.job_count, &worker->hello);
     SLOTS_EACH(slot, worker)
         if (slot->job.number)
-            tether_claim(&worker->tether, slot->job.number, batch);
-    tether_replay(&worker->tether, batch);
+            reattach_claim(&worker->reattach, slot->job.number, batch);
+    reattach_replay(&worker->reattach, batch);
     if (batch_send(gateway, batch->text, batch->length) < 0)
         worker->state = DISCONNECTED;
     text_cut(batch, 0);
     worker->send_us = NEVER;
-    worker->outbox.unacknowledged_bytes = worker->tether.retention.output_bytes;
+    worker->outbox.unacknowledged_bytes = worker->reattach.retention.output_bytes;
 }
 
 static void take_messages(struct worker *worker)
@@ -276,7 +276,7 @@ static bool send_if_due(struct worker *worker)
     if (worker->backlog_count > worker->refill_count && batch->length < CHUNK_BYTES &&
         now < worker->send_us && !worker->place.setup.has_blocks)
         return false;
-    tether_keep(&worker->tether, batch);
+    reattach_retain(&worker->reattach, batch);
     if (batch_send(worker->gateway, batch->text, batch->length) < 0)
         worker->state = DISCONNECTED;
     text_cut(batch, 0);
@@ -359,7 +359,7 @@ static void wait_for_events(struct worker *worker, int message_fd)
     static struct slot *owners[SLOTS_MAX], *readers[SLOTS_MAX];
     uint64_t due_us = MIN_OF(worker->send_us, memory_due_us(worker));
     size_t count = 0, reader_count = 0;
-    due_us = MIN_OF(due_us, worker->tether.look_us);
+    due_us = MIN_OF(due_us, worker->reattach.look_us);
     due_us = MIN_OF(due_us, allotment_due_us(&worker->place.allotment));
     ready[0] = (struct pollfd){worker->signal_fd, POLLIN, 0};
     ready[1] = (struct pollfd){message_fd, POLLIN, 0};
@@ -395,7 +395,7 @@ static void wait_for_events(struct worker *worker, int message_fd)
 
 /* ---- start and end ---- */
 
-static int join(int gateway, bool is_of_copy, struct tether *tether)
+static int join(int gateway, bool is_of_copy, struct reattach *reattach)
 {
     char cookie[32] = "";
     int64_t spawned = 0;
@@ -406,7 +406,7 @@ static int join(int gateway, bool is_of_copy, struct tether *tether)
     }
     pvmsettaskname(WORKER_PROGRAM);
     const int tid = pvm_mytid();
-    if (tid < 0 || tether_enter(tether) < 0 ||
+    if (tid < 0 || reattach_register(reattach) < 0 ||
         (is_of_copy && (!spawned || setenv("PVMEPID", cookie, 1) < 0)))
         return -1;
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &gateway);
@@ -460,16 +460,17 @@ static void finish(struct worker *worker)
     allotment_close(&worker->place.allotment);
 }
 
-int worker_main(int gateway, bool is_of_copy, const struct card *card)
+int worker_main(int gateway, bool is_of_copy, const struct locator *locator)
 {
     static struct worker worker;
     int *fds;
     worker = (struct worker){.gateway = gateway, .place.guard = guard_start(), .send_us = NEVER};
     worker.signal_fd = signals_watch((int[]){SIGCHLD, SIGTERM, SIGHUP, 0});
-    worker.tether = (struct tether){.card = card ? *card : (struct card){0}, .look_us = NEVER};
+    worker.reattach = (struct reattach){.locator = locator ? *locator : (struct locator){0},
+                                        .look_us = NEVER};
     list_init(&worker.backlog);
     limits_raise_files();
-    if (!worker.place.guard || join(gateway, is_of_copy, &worker.tether) < 0 ||
+    if (!worker.place.guard || join(gateway, is_of_copy, &worker.reattach) < 0 ||
         pvm_getfds(&fds) < 1) {
         pvm_perror(WORKER_PROGRAM ": the worker cannot start");
         return EXIT_TROUBLE;
@@ -479,8 +480,8 @@ int worker_main(int gateway, bool is_of_copy, const struct card *card)
     take_messages(&worker);
     while (worker.state == WORKING && !signal_to_end()) {
         advance(&worker);
-        const bool looks = worker.tether.look_us != NEVER && worker.tether.look_us <= now_us();
-        if (looks && !tether_look(&worker.tether))
+        const bool looks = worker.reattach.look_us != NEVER && worker.reattach.look_us <= now_us();
+        if (looks && !reattach_look(&worker.reattach))
             worker.state = DISMISSED;
         if (send_if_due(&worker) || looks)
             take_messages(&worker); /* a send may have read some */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A journal's bytes and orders, and the choice of hosts. sim/detached.c has the rest. */
-#include "durable/card.h"
+#include "durable/locator.h"
 #include "durable/succession.h"
 
 #include "tap.h"
@@ -74,10 +74,10 @@ static void records_count_once(void)
 
 static void hosts_are_chosen(void)
 {
-    const struct card card = {.origin = "lap"};
-    const struct succession_host hosts[] = {{1, card_burden(&card, "lap")},
-                                            {2, card_burden(&card, "lap-1")},
-                                            {3, card_burden(&card, "lap-top")}};
+    const struct locator locator = {.origin = "lap"};
+    const struct succession_host hosts[] = {{1, locator_burden(&locator, "lap")},
+                                            {2, locator_burden(&locator, "lap-1")},
+                                            {3, locator_burden(&locator, "lap-top")}};
     struct succession succession = {0};
     OK(succession_choose(&succession, hosts, 3, 0) == 2, "a server comes first");
     succession_refused(&succession, true);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Claims a mailbox entry, and finds its owner. */
-#include "run/protocol/seat.h"
+#include "run/protocol/leader_lock.h"
 
 #include "durable/succession.h"
 
@@ -10,7 +10,7 @@
 
 enum { PAUSE_MS = 10 };
 
-int seat_owners(const char *name, const int **owners)
+int leader_lock_owners(const char *name, const int **owners)
 {
     struct pvmmboxinfo *classes;
     int count = 0;
@@ -24,18 +24,18 @@ int seat_owners(const char *name, const int **owners)
     return status;
 }
 
-int seat_holder(const char *seat)
+int leader_lock_holder(const char *lock)
 {
     const int *owners = NULL;
-    const int count = seat_owners(seat, &owners);
+    const int count = leader_lock_owners(lock, &owners);
     return count > 0 && owners ? owners[0] : count;
 }
 
-int seat_claim(const char *seat, int buffer)
+int leader_lock_claim(const char *lock, int buffer)
 {
     for (;; poll(NULL, 0, PAUSE_MS)) {
-        const int put = pvm_putinfo((char *)seat, buffer, PvmMboxDefault);
-        const int holder = put == PvmDenied ? seat_holder(seat) : put;
+        const int put = pvm_putinfo((char *)lock, buffer, PvmMboxDefault);
+        const int holder = put == PvmDenied ? leader_lock_holder(lock) : put;
         if (holder < 0)
             return holder;
         const enum succession_claim claim = succession_claim(

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The attendant: a process that answers a user's requests (run/journal/request.h) with what one
- * computer has of a detached run. If the run's virtual machine is there, it passes them to the
- * controller, and to the next one after a loss. Else it reads the best journal of the run's folder.
+ * Answers the user's requests (run/journal/request.h) about a detached run, in a process of its own
+ * on one computer. If the run's virtual machine is there, it passes them to the controller, and to
+ * the next one after a loss. Else it reads the best journal of the run's folder.
  *
  * Requests and answers are each in a RECORD_BATCH, whose number comes back.
  */
@@ -14,15 +14,15 @@
 /* The number of a REQUEST_FIND that asks for the files alone. */
 enum { FIND_STORED = 1 };
 
-struct errand {
+struct query {
     const char *name;
     uint64_t id;         /* 0 = the latest run of the name */
     const char *machine; /* a PVM_VMID to try; NULL = that of the environment */
 };
 
-/* Serves |channel| until it ends or brings a RECORD_WORKER_END. |context| is the errand. */
-void attend(struct channel *channel, void *context);
+/* Serves |channel| until it ends or brings a RECORD_WORKER_END. |context| is the query. */
+void query_server_main(struct channel *channel, void *context);
 /* Makes this process a task, if the environment names a machine with a majority. */
-bool attend_join(void);
+bool query_server_join(void);
 
 #endif

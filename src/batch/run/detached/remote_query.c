@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Brings visitors to the hosts of a run. */
-#include "run/detached/visit.h"
+/* Brings query tasks to the hosts of a run. */
+#include "run/detached/remote_query.h"
 
 #include "libpvm/private.h"
 #include "os/signals.h"
-#include "run/detached/attendant.h"
-#include "run/detached/line.h"
+#include "run/detached/query_server.h"
+#include "run/detached/child_channel.h"
 #include "run/protocol/machine.h"
 #include "run/journal/registry.h"
 #include "run/journal/spec.h"
@@ -16,45 +16,45 @@
 #include <string.h>
 #include <unistd.h>
 
-static bool is_elsewhere(const struct card *card, const char *host)
+static bool is_elsewhere(const struct locator *locator, const char *host)
 {
-    return *host && card_burden(card, host) == 0;
+    return *host && locator_burden(locator, host) == 0;
 }
 
-void visit_hosts(const struct card *card, bool wants_all, struct options *options)
+void remote_query_hosts(const struct locator *locator, bool wants_all, struct options *options)
 {
-    spec_read_hosts(&card->hosts, wants_all, options);
-    for (size_t i = 0; i < ARRAY_LEN(card->holders); i++) {
-        if (is_elsewhere(card, card->holders[i])) {
-            roster_add_list(&options->roster, card->holders[i]);
-            words_add(&options->hosts, card->holders[i]);
+    spec_read_hosts(&locator->hosts, wants_all, options);
+    for (size_t i = 0; i < ARRAY_LEN(locator->holders); i++) {
+        if (is_elsewhere(locator, locator->holders[i])) {
+            roster_add_list(&options->roster, locator->holders[i]);
+            words_add(&options->hosts, locator->holders[i]);
         }
     }
 }
 
 /* A machine that runs here spares the logins. */
-static bool has_useful_machine(const struct card *card)
+static bool has_useful_machine(const struct locator *locator)
 {
-    struct card live;
+    struct locator live;
     bool has_holders = true, has_any = false;
-    if (!attend_join())
+    if (!query_server_join())
         return false;
-    if (registry_get(card->name, card->id, &live)) {
-        card_fini(&live);
+    if (registry_get(locator->name, locator->id, &live)) {
+        locator_fini(&live);
         return true;
     }
-    for (size_t i = 0; i < ARRAY_LEN(card->holders); i++) {
-        if (is_elsewhere(card, card->holders[i])) {
+    for (size_t i = 0; i < ARRAY_LEN(locator->holders); i++) {
+        if (is_elsewhere(locator, locator->holders[i])) {
             has_any = true;
-            has_holders &= pvm_mstat((char *)card->holders[i]) == PvmOk;
+            has_holders &= pvm_mstat((char *)locator->holders[i]) == PvmOk;
         }
     }
     return has_any && has_holders;
 }
 
-static void send_visitors(const struct card *card, struct channel *channel)
+static void send_query_tasks(const struct locator *locator, struct channel *channel)
 {
-    char own[CARD_HOST_BYTES] = "";
+    char own[LOCATOR_HOST_BYTES] = "";
     struct strbuf names = {0};
     struct pvmhostinfo *hosts;
     int count = 0;
@@ -64,7 +64,7 @@ static void send_visitors(const struct card *card, struct channel *channel)
         if (!str_equal(hosts[i].hi_name, own))
             words_add(&names, hosts[i].hi_name);
     WORDS_EACH(name, &names) {
-        int tid = registry_spawn(card, ROLE_VISITOR, name, card->machine);
+        int tid = registry_spawn(locator, ROLE_QUERY_TASK, name, locator->machine);
         if (tid > 0 && pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &tid) == 0)
             record_put(&channel->out, RECORD_WORKER_NEW, (uint64_t)tid, name, strlen(name));
     }
@@ -72,26 +72,26 @@ static void send_visitors(const struct card *card, struct channel *channel)
     strbuf_fini(&names);
 }
 
-void visit(struct channel *channel, void *context)
+void remote_query(struct channel *channel, void *context)
 {
-    const struct card *card = context;
+    const struct locator *locator = context;
     struct options options = {0};
     struct machine machine = {.options = &options, .channel = channel, .is_private = true};
     char name[32];
     signal_ignore(SIGTERM);
     machine_prepare();
     pvmsettaskname(WORKER_PROGRAM);
-    const bool is_guest = has_useful_machine(card);
+    const bool is_guest = has_useful_machine(locator);
     if (!is_guest) {
         pvm_exit();
         str_format(name, sizeof(name), "visit-%ld", (long)getpid());
         unsetenv("PVMSOCK");
         need_memory(setenv("PVM_VMID", name, 1) == 0);
-        visit_hosts(card, false, &options);
+        remote_query_hosts(locator, false, &options);
     }
     if (is_guest || machine_join(&machine, MACHINE_FIRST) == 0) {
-        send_visitors(card, channel);
-        line_relay(channel);
+        send_query_tasks(locator, channel);
+        child_channel_relay(channel);
     }
     if (is_guest)
         pvm_exit();
@@ -100,16 +100,16 @@ void visit(struct channel *channel, void *context)
     options_fini(&options);
 }
 
-int visitor_main(const char *name, uint64_t id, const char *machine)
+int query_task_main(const char *name, uint64_t id, const char *machine)
 {
-    struct errand errand = {name, id, machine};
+    struct query query = {name, id, machine};
     struct strbuf error = {0};
-    struct line line;
+    struct child_channel line;
     int parent = pvm_parent();
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &parent);
-    if (line_open(&line, attend, &errand, &error) == 0)
-        line_relay(&line.channel);
-    line_close(&line, true);
+    if (child_channel_open(&line, query_server_main, &query, &error) == 0)
+        child_channel_relay(&line.channel);
+    child_channel_close(&line, true);
     strbuf_fini(&error);
     return 0;
 }

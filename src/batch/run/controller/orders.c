@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* From the catalog to the dispatch and the tally. */
-#include "run/controller/conduct.h"
+#include "run/controller/orders.h"
 
 #include "os/clock.h"
-#include "run/journal/custody.h"
+#include "run/journal/primary.h"
 
-static struct custody *custody_of(const struct publication *publication)
+static struct primary *primary_of(const struct publication *publication)
 {
-    return publication->dispatch->output->custody;
+    return publication->dispatch->output->primary;
 }
 
 /* ---- the tally ---- */
 
 static void list_failure(struct publication *publication, uint64_t number)
 {
-    const struct custody *custody = custody_of(publication);
-    const struct rd values = catalog_values(&custody->store.catalog, number);
+    const struct primary *primary = primary_of(publication);
+    const struct rd values = catalog_values(&primary->store.catalog, number);
     struct strbuf piece = {0}, host = {0}, command = {0}, how = {0}, lines = {0};
     struct binding binding = {.number = number};
     struct journal_result stored;
-    if (custody_read_result(custody, number, &piece, &stored)) {
+    if (primary_read_result(primary, number, &piece, &stored)) {
         struct result result = {.exit_status = stored.exit_status, .signal = stored.signal};
         text_add(&result.reason, stored.reason.at, rd_left(&stored.reason));
         text_add(&host, stored.host.at, rd_left(&stored.host));
@@ -33,8 +33,8 @@ static void list_failure(struct publication *publication, uint64_t number)
                                           .command = command.text,
                                           .failure = how.text,
                                           .last_lines = lines.text};
-        const uint64_t age_us = clock_wall_us() - custody->card.id;
-        const uint64_t end_us = stored.start_us + stored.run_us - custody->card.id;
+        const uint64_t age_us = clock_wall_us() - primary->locator.id;
+        const uint64_t end_us = stored.start_us + stored.run_us - primary->locator.id;
         tally_note(&publication->publisher->tally, &note, SIZE_MAX, MIN_OF(end_us, age_us));
         strbuf_fini(&result.reason);
     }
@@ -45,8 +45,8 @@ static void list_failure(struct publication *publication, uint64_t number)
 
 static void update_publication(struct publication *publication)
 {
-    const struct custody *custody = custody_of(publication);
-    const struct catalog *catalog = &custody->store.catalog;
+    const struct primary *primary = primary_of(publication);
+    const struct catalog *catalog = &primary->store.catalog;
     struct tally *tally = &publication->publisher->tally;
     for (size_t i = tally->failure_count; tally->failed > catalog->failed_count && i-- > 0;)
         if (catalog_job(catalog, tally->failures[i].id)->state != CATALOG_FAILED)
@@ -54,7 +54,7 @@ static void update_publication(struct publication *publication)
     tally->failed = catalog->failed_count;
     tally->done = catalog->count - catalog->open_count;
     publication->feed->count = catalog->count;
-    publication->remark = custody->trouble.length > 0 ? custody->trouble.text : NULL;
+    publication->remark = primary->trouble.length > 0 ? primary->trouble.text : NULL;
     publication->is_cancelled = catalog->is_stopped;
     publication->publisher->is_paused = catalog->is_paused;
 }
@@ -63,8 +63,8 @@ static void update_publication(struct publication *publication)
 
 static const char *obey(struct publication *publication, enum pvmjobs_order order, uint64_t id)
 {
-    struct custody *custody = custody_of(publication);
-    const struct catalog *catalog = &custody->store.catalog;
+    struct primary *primary = primary_of(publication);
+    const struct catalog *catalog = &primary->store.catalog;
     const struct catalog_job *job = catalog_job(catalog, id);
     const bool is_for_all = id == PVMJOBS_ALL;
     if (!is_for_all && !job)
@@ -76,50 +76,50 @@ static const char *obey(struct publication *publication, enum pvmjobs_order orde
     if (order != PVMJOBS_CANCEL && publication->dispatch->is_stopping)
         return "it is stopping, and starts no further job";
     if (order == PVMJOBS_CANCEL && is_for_all)
-        custody_put(custody, JOURNAL_STOP, 0, "it was cancelled");
+        primary_put(primary, JOURNAL_STOP, 0, "it was cancelled");
     else if (order == PVMJOBS_CANCEL || order == PVMJOBS_RETRY)
-        custody_put(custody, order == PVMJOBS_CANCEL ? JOURNAL_CANCEL : JOURNAL_RETRY,
+        primary_put(primary, order == PVMJOBS_CANCEL ? JOURNAL_CANCEL : JOURNAL_RETRY,
                     is_for_all ? 0 : id, "");
     else
-        custody_put(custody, order == PVMJOBS_PAUSE ? JOURNAL_PAUSE : JOURNAL_RESUME, 0, "");
+        primary_put(primary, order == PVMJOBS_PAUSE ? JOURNAL_PAUSE : JOURNAL_RESUME, 0, "");
     update_publication(publication);
     return NULL;
 }
 
-static void cancel_jobs(struct dispatch *dispatch, struct custody *custody)
+static void cancel_jobs(struct dispatch *dispatch, struct primary *primary)
 {
-    const struct catalog *catalog = &custody->store.catalog;
+    const struct catalog *catalog = &primary->store.catalog;
     for (uint64_t id = 1, left = catalog->cancelled_count; left > 0; id++) {
         if (!catalog_job(catalog, id)->is_cancelled)
             continue;
         left--;
         if (!catalog_job(catalog, id)->is_taken)
-            dispatch_add(dispatch, custody_take_job(custody, id), NULL);
+            dispatch_add(dispatch, primary_take_job(primary, id), NULL);
         const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, id);
         if (status && !((const struct job *)status->job.data)->is_given_up)
             dispatch_cancel(dispatch, id);
     }
 }
 
-void conduct_act(struct publication *publication, bool has_listed)
+void orders_act(struct publication *publication, bool has_listed)
 {
     struct dispatch *dispatch = publication->dispatch;
-    struct custody *custody = custody_of(publication);
-    const struct catalog *catalog = &custody->store.catalog;
+    struct primary *primary = primary_of(publication);
+    const struct catalog *catalog = &primary->store.catalog;
     const struct halt *halt = &dispatch->output->options->halt;
     const bool has_adopted = has_listed && dispatch->adopting_count == 0;
-    custody->has_workers = has_listed && dispatch->preparing_count == 0 &&
+    primary->has_workers = has_listed && dispatch->preparing_count == 0 &&
                            pvmjobs_count(dispatch->queue).workers > 0;
-    custody->needs_origin = dispatch_is_only_here(dispatch);
-    custody->is_uploading = dispatch_is_uploading(dispatch);
-    custody_act(custody);
-    dispatch_renew_files(dispatch, custody->staged_edition);
+    primary->needs_origin = dispatch_is_only_here(dispatch);
+    primary->is_uploading = dispatch_is_uploading(dispatch);
+    primary_act(primary);
+    dispatch_renew_files(dispatch, primary->staged_edition);
     update_publication(publication);
     if (has_adopted)
-        cancel_jobs(dispatch, custody);
+        cancel_jobs(dispatch, primary);
     const bool must_halt = halt->count &&
                            catalog->fresh_counts[!halt->counts_successes] >= halt->count;
-    if ((must_halt || custody_holds_back(custody)) != dispatch->is_paused)
+    if ((must_halt || primary_holds_back(primary)) != dispatch->is_paused)
         dispatch_pause(dispatch, !dispatch->is_paused);
     if (must_halt && has_adopted && !dispatch->is_halted) {
         dispatch->is_halted = true;
@@ -129,15 +129,15 @@ void conduct_act(struct publication *publication, bool has_listed)
 
 /* ---- begin and end ---- */
 
-void conduct_open(struct publication *publication)
+void orders_open(struct publication *publication)
 {
-    struct custody *custody = custody_of(publication);
-    const struct catalog *catalog = &custody->store.catalog;
+    struct primary *primary = primary_of(publication);
+    const struct catalog *catalog = &primary->store.catalog;
     uint64_t first = catalog->count + 1;
-    str_format(custody->place, sizeof(custody->place), "%s:%s", custody->host, custody->store.path);
-    publication->id = custody->card.id;
+    str_format(primary->place, sizeof(primary->place), "%s:%s", primary->host, primary->store.path);
+    publication->id = primary->locator.id;
     publication->obey = obey;
-    publication->home = (struct run_home){true, custody->card.holders[1], custody->place};
+    publication->home = (struct run_home){true, primary->locator.holders[1], primary->place};
     publication_open(publication);
     for (size_t count = 0; count < MIN_OF(catalog->failed_count, RUN_FAILURES_MAX);)
         count += catalog_job(catalog, --first)->state == CATALOG_FAILED;
@@ -146,12 +146,12 @@ void conduct_open(struct publication *publication)
             list_failure(publication, first);
     struct publisher *publisher = publication->publisher;
     publisher->tally.rate_done = 0;
-    publisher->start_us -= MIN_OF(publisher->start_us, clock_wall_us() - custody->card.id);
+    publisher->start_us -= MIN_OF(publisher->start_us, clock_wall_us() - primary->locator.id);
 }
 
-void conduct_end(struct publication *publication, const char *failure)
+void orders_end(struct publication *publication, const char *failure)
 {
     if (failure || publication->dispatch->is_halted)
-        custody_put(custody_of(publication), JOURNAL_STOP, 0,
+        primary_put(primary_of(publication), JOURNAL_STOP, 0,
                     failure ? failure : "--halt-on-error has stopped it");
 }

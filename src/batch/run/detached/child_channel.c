@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Starts, reads and ends the child of a line. */
-#include "run/detached/line.h"
+#include "run/detached/child_channel.h"
 
 #include "os/fds.h"
 #include "run/protocol/machine.h"
@@ -16,19 +16,20 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-int line_open(struct line *line, void (*function)(struct channel *channel, void *context),
-              void *context, struct strbuf *error)
+int child_channel_open(struct child_channel *line,
+                       void (*function)(struct channel *channel, void *context), void *context,
+                       struct strbuf *error)
 {
     int ends[2] = {-1, -1};
     const pid_t pid = socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0 ? -1 : fork();
-    *line = (struct line){0};
+    *line = (struct child_channel){0};
     if (pid < 0) {
         text_fail(error, "cannot start a process: %s; see `ulimit -a`", strerror(errno));
         fds_close(ends, ends[0] < 0 ? 0 : ARRAY_LEN(ends));
         return -1;
     }
     close(ends[pid != 0]);
-    *line = (struct line){pid, {.fd = ends[pid == 0]}};
+    *line = (struct child_channel){pid, {.fd = ends[pid == 0]}};
     fd_prepare(line->channel.fd);
     if (pid > 0)
         return 0;
@@ -42,7 +43,7 @@ int line_open(struct line *line, void (*function)(struct channel *channel, void 
     _exit(0);
 }
 
-bool line_next(struct line *line, struct record *record, struct strbuf *error)
+bool child_channel_next(struct child_channel *line, struct record *record, struct strbuf *error)
 {
     while (line->pid) {
         if (!channel_next(&line->channel, record)) {
@@ -63,7 +64,7 @@ bool line_next(struct line *line, struct record *record, struct strbuf *error)
     return false;
 }
 
-void line_close(struct line *line, bool is_urgent)
+void child_channel_close(struct child_channel *line, bool is_urgent)
 {
     if (!line->pid)
         return;
@@ -91,7 +92,7 @@ static bool relay_messages(struct channel *channel)
     return message == 0;
 }
 
-void line_relay(struct channel *channel)
+void child_channel_relay(struct channel *channel)
 {
     const int own = pvm_mytid();
     struct record record;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A line: a child process, and a channel to it. The commands of a detached run are no tasks. They
- * reach each virtual machine by a line, so they can use two and outlive both.
- */
+/* Starts a child process with a channel to it. The commands of a detached run are no tasks. They
+ * reach each virtual machine by such a child, so they can use two and outlive both. */
 #ifndef RUN_LINE_H
 #define RUN_LINE_H
 
@@ -10,21 +8,22 @@
 
 #include <sys/types.h>
 
-struct line {
+struct child_channel {
     pid_t pid; /* 0 = closed */
     struct channel channel;
 };
 
 /* The child calls |function|, which should return when the channel ends. 0, or -1 with |error|. */
-int line_open(struct line *line, void (*function)(struct channel *channel, void *context),
-              void *context, struct strbuf *error);
+int child_channel_open(struct child_channel *line,
+                       void (*function)(struct channel *channel, void *context), void *context,
+                       struct strbuf *error);
 /* Waits for a record, but prints each RECORD_NOTE, and puts a RECORD_FATAL in |error|. False if
  * the child has ended, or after signal_to_end(). */
-bool line_next(struct line *line, struct record *record, struct strbuf *error);
+bool child_channel_next(struct child_channel *line, struct record *record, struct strbuf *error);
 /* Waits for the child's end, after killing it if |is_urgent|. */
-void line_close(struct line *line, bool is_urgent);
+void child_channel_close(struct child_channel *line, bool is_urgent);
 /* For a task: a RECORD_BATCH goes to the task of its number, and that task's answer comes back as
  * one. A task's end comes as RECORD_WORKER_END. Returns when the channel or the daemon has gone. */
-void line_relay(struct channel *channel);
+void child_channel_relay(struct channel *channel);
 
 #endif

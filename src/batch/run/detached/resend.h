@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Compares the files that a detached run has sent with those in its folder, because people mend a
- * script or an input and then go on. Only the computer that has started the run has them.
- */
+/* Sends the files of a detached run again if they have changed in its folder, because people mend a
+ * script or an input and then go on. Only the computer that has started the run has them. */
 #ifndef RUN_RENEWAL_H
 #define RUN_RENEWAL_H
 
-#include "run/detached/access.h"
+#include "run/detached/run_client.h"
 #include "run/files/plan.h"
 
-struct renewal {
-    struct access *access;
+struct resend {
+    struct run_client *client;
     const struct catalog *catalog;
     const struct plan *plan;
     bool is_forced;   /* as for launch_again() */
@@ -19,9 +17,9 @@ struct renewal {
 };
 
 /* Sends the changed files of the jobs that will run, and says so. It starts a controller if that
- * is needed. 0, or -1 with the error of the access. */
-int renewal_send(const struct renewal *renewal);
+ * is needed. 0, or -1 with the error of the client. */
+int resend_changed(const struct resend *resend);
 /* Names the files for all jobs that have changed. */
-void renewal_warn(const struct renewal *renewal);
+void resend_warn(const struct resend *resend);
 
 #endif

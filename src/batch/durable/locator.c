@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Writes and reads a locator. */
+#include "durable/locator.h"
+
+#include <string.h>
+
+#define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+
+void locator_put(struct wr *out, const struct locator *locator)
+{
+    const char *const texts[] = {locator->name,   locator->command,    locator->machine,
+                                 locator->origin, locator->holders[0], locator->holders[1]};
+    const uint64_t numbers[] = {locator->term,   locator->total,   locator->done,
+                                locator->failed, locator->results, locator->fetched};
+    struct wr body = {0};
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+        journal_put_text(&body, texts[i], strlen(texts[i]));
+    journal_put_text(&body, locator->hosts.text, locator->hosts.length);
+    for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
+        wr_u64(&body, numbers[i]);
+    wr_u8(&body, locator->is_paused);
+    wr_u8(&body, locator->is_stopped);
+    journal_put_header(out);
+    journal_put_written(out, JOURNAL_LOCATOR, locator->id, &body);
+}
+
+bool locator_read(struct rd in, struct locator *locator)
+{
+    uint64_t *const numbers[] = {&locator->term,   &locator->total,   &locator->done,
+                                 &locator->failed, &locator->results, &locator->fetched};
+    struct journal_record record;
+    *locator = (struct locator){0};
+    if (journal_read_header(&in) != JOURNAL_VERSION ||
+        journal_next(&in, &record) != JOURNAL_WHOLE || record.type != JOURNAL_LOCATOR)
+        return false;
+    struct rd *body = &record.body;
+    locator->id = record.number;
+    journal_read_string(body, locator->name, sizeof(locator->name));
+    journal_read_string(body, locator->command, sizeof(locator->command));
+    journal_read_string(body, locator->machine, sizeof(locator->machine));
+    journal_read_string(body, locator->origin, sizeof(locator->origin));
+    journal_read_string(body, locator->holders[0], sizeof(locator->holders[0]));
+    journal_read_string(body, locator->holders[1], sizeof(locator->holders[1]));
+    const struct rd hosts = journal_read_text(body);
+    strbuf_add(&locator->hosts, (const char *)hosts.at, rd_left(&hosts));
+    for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
+        *numbers[i] = rd_u64(body);
+    locator->is_paused = rd_u8(body);
+    locator->is_stopped = rd_u8(body);
+    return rd_ok(body) && !locator->hosts.failed && locator_name_is_valid(locator->name);
+}
+
+void locator_fini(struct locator *locator)
+{
+    strbuf_fini(&locator->hosts);
+}
+
+void locator_update(struct locator *locator, const struct catalog *catalog)
+{
+    locator->total = catalog->count;
+    locator->done = catalog->count - catalog->open_count;
+    locator->failed = catalog->failed_count;
+    locator->results = catalog->result_count;
+    locator->fetched = MAX_OF(MIN_OF(locator->fetched, locator->results), catalog->fetched_count);
+    locator->is_paused = catalog->is_paused;
+    locator->is_stopped = catalog->is_stopped;
+}
+
+bool locator_is_over(const struct locator *locator)
+{
+    return locator->is_stopped || locator->done == locator->total;
+}
+
+bool locator_is_holder(const struct locator *locator, const char *host)
+{
+    return str_equal(locator->holders[0], host) || str_equal(locator->holders[1], host);
+}
+
+uint32_t locator_burden(const struct locator *locator, const char *host)
+{
+    if (!str_has_prefix(host, locator->origin))
+        return 0;
+    const char *rest = host + strlen(locator->origin);
+    if (!*rest)
+        return 2;
+    return rest[0] == '-' && rest[1] && !rest[1 + strspn(rest + 1, "0123456789")];
+}
+
+bool locator_name_is_valid(const char *name)
+{
+    const size_t length = strspn(name, ALPHANUMERIC "._-");
+    return strspn(name, ALPHANUMERIC) > 0 && !name[length] && length < LOCATOR_NAME_BYTES;
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Tracks how much of a run's journal the standby has copied. Only these safe bytes are shown to the
+ * user, and only then do workers forget them.
+ *
+ * The locator of a run names the hosts whose copies have all safe bytes, and only these may lead. A
+ * new controller names itself alone. Its standby asks for one piece after another, which confirms
+ * the bytes before. When it has caught up it enters the locator, and from then on a byte is safe
+ * when it has confirmed that. A lost standby leaves the locator before more bytes become safe.
+ */
+#ifndef DURABLE_REPLICATION_H
+#define DURABLE_REPLICATION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum replication_state {
+    REPLICATION_ALONE,
+    REPLICATION_JOINING, /* the standby is getting the last piece, and |safe| waits for it */
+    REPLICATION_PAIRED
+};
+
+/* Begins as zeros. */
+struct replication {
+    enum replication_state state;
+    uint64_t written, safe;
+};
+
+/* The items of one worker (durable/retention.h). Begins as zeros; the caller raises |count|. */
+struct receipt {
+    uint64_t count, told_count;
+    uint64_t marked_count, marked_length; /* so many are safe when the journal is this far */
+};
+
+/* The controller's file has |length| bytes now. */
+void replication_wrote(struct replication *replication, uint64_t length);
+/* The standby has been sent all up to |end|. */
+void replication_sent(struct replication *replication, uint64_t end);
+/* The standby has |length| bytes. True if it is to enter the locator now. */
+bool replication_confirmed(struct replication *replication, uint64_t length);
+/* The standby is gone, and the locator names the controller alone. */
+void replication_parted(struct replication *replication);
+/* The counted items have had their effect on a journal of |length|, written or not. Returns how
+ * many the worker may forget, if that is news; else 0. */
+uint64_t replication_acknowledge(const struct replication *replication, struct receipt *receipt,
+                                 uint64_t length);
+
+#endif

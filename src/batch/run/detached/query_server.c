@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Finds a run on this computer, and answers for it. */
+#include "run/detached/query_server.h"
+
+#include "libpvm/private.h"
+#include "os/signals.h"
+#include "run/protocol/machine.h"
+#include "run/journal/registry.h"
+#include "run/journal/request.h"
+#include "run/protocol/leader_lock.h"
+#include "run/util/tree.h"
+
+#include <pvm3.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A standby needs no help, so a controller is started only after a while. */
+enum { PAUSE_MS = 25, PAUSES_A_REVIVAL = 40, REVIVALS_MAX = 5 };
+
+struct query_server {
+    struct query query;
+    struct locator locator;
+    bool is_live; /* the locator is in the machine of which we are a task */
+    int controller;
+    struct store store; /* else this is read, if it is open */
+};
+
+/* ---- the virtual machine ---- */
+
+bool query_server_join(void)
+{
+    struct strbuf waits = {0};
+    const bool has_majority = pvm_mytid() > 0 && !(machine_ask("absent", true, "waits", &waits) &&
+                                                   strchr(waits.text, '1'));
+    strbuf_fini(&waits);
+    return has_majority;
+}
+
+static bool reload_locator(struct query_server *server)
+{
+    struct locator locator;
+    if (!registry_get(server->query.name, server->query.id, &locator))
+        return false;
+    locator_fini(&server->locator);
+    server->locator = locator;
+    server->query.id = locator.id;
+    return true;
+}
+
+static void choose_machine(const char *machine)
+{
+    if (machine) {
+        unsetenv("PVMSOCK");
+        need_memory((*machine ? setenv("PVM_VMID", machine, 1) : unsetenv("PVM_VMID")) == 0);
+    }
+}
+
+static bool try_machine(struct query_server *server, const char *machine)
+{
+    choose_machine(machine);
+    if (query_server_join() && reload_locator(server))
+        return true;
+    pvm_exit();
+    return false;
+}
+
+/* False if the locator has gone, or if no controller starts. */
+static bool find_controller(struct query_server *server)
+{
+    char leader_lock[ENTRY_BYTES];
+    registry_lock(&server->locator, leader_lock);
+    for (int pauses = 1; pauses < PAUSES_A_REVIVAL * REVIVALS_MAX; pauses++) {
+        const int holder = leader_lock_holder(leader_lock);
+        if (holder > 0) {
+            server->controller = holder;
+            return pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &server->controller) == 0;
+        }
+        server->is_live = holder == 0 && reload_locator(server);
+        if (!server->is_live ||
+            (pauses % PAUSES_A_REVIVAL == 0 && !registry_revive(&server->locator)))
+            return false;
+        poll(NULL, 0, PAUSE_MS);
+    }
+    return false;
+}
+
+static bool ask_controller(struct query_server *server, struct rd request, struct strbuf *answer)
+{
+    const int own = pvm_mytid();
+    while (server->controller || find_controller(server)) {
+        int tag = 0;
+        batch_send(server->controller, request.at, rd_left(&request));
+        if (pvm_bufinfo(pvm_recv(-1, -1), NULL, &tag, NULL) == 0 && tag == TAG_BATCH) {
+            batch_unpack(answer);
+            return true;
+        }
+        server->controller = 0;
+        if (pvm_mytid() != own)
+            return server->is_live = false;
+        poll(NULL, 0, PAUSE_MS);
+    }
+    return false;
+}
+
+/* ---- the folder ---- */
+
+static void consider(struct query_server *server, const char *path, struct found *found)
+{
+    const char *name = strrchr(path, '/') + 1;
+    char source[LOCATOR_HOST_BYTES];
+    struct store store;
+    struct strbuf error = {0};
+    const enum store_opening opening = store_open(&store, path, STORE_READ, &error);
+    const uint64_t term = store.catalog.term_number;
+    str_format(source, sizeof(source), "%.*s", (int)(strlen(name) - strlen(JOURNAL_ENDING)), name);
+    if (opening == STORE_FAILED) {
+        text_fail(&found->remark, "%s", error.text);
+    } else if (store.catalog.id == server->locator.id) {
+        const enum finding finding = opening == STORE_BUSY ? FOUND_BUSY : FOUND_STORED;
+        found->finding = MAX_OF(found->finding, finding);
+        words_add(&found->sources, source);
+        if (term > found->term || (term == found->term && store.length > found->length)) {
+            const struct store worse = server->store;
+            server->store = store;
+            store = worse;
+            found->term = term;
+            found->length = server->store.length;
+            str_copy(found->source, sizeof(found->source), source);
+        }
+    }
+    store_close(&store);
+    strbuf_fini(&error);
+}
+
+static void find_stored(struct query_server *server, struct found *found)
+{
+    char pattern[PATH_BYTES];
+    struct strbuf paths = {0};
+    store_close(&server->store);
+    if (server->locator.id)
+        tree_match(registry_path(&server->locator, "*", JOURNAL_ENDING, pattern), &paths);
+    WORDS_EACH(path, &paths)
+        consider(server, path, found);
+    if (found->finding != FOUND_NOTHING) {
+        text_addf(&found->path, "%s", server->store.path);
+        locator_update(&server->locator, &server->store.catalog);
+    }
+    strbuf_fini(&paths);
+}
+
+/* ---- requests ---- */
+
+static void find_locator(struct query_server *server)
+{
+    struct query *query = &server->query;
+    server->is_live = try_machine(server, query->machine);
+    if (server->is_live)
+        return;
+    locator_fini(&server->locator);
+    if (!registry_load(query->name, query->id, &server->locator)) {
+        server->locator = (struct locator){0};
+        return;
+    }
+    query->id = server->locator.id;
+    server->is_live = try_machine(server, server->locator.machine);
+}
+
+static void answer_find(struct query_server *server, struct rd request, bool wants_stored,
+                        struct strbuf *answer)
+{
+    struct found found = {0};
+    if (!server->is_live)
+        find_locator(server);
+    if (server->is_live && !wants_stored && ask_controller(server, request, answer))
+        return;
+    if (server->is_live && !wants_stored)
+        found.finding = FOUND_LEADERLESS;
+    else
+        find_stored(server, &found);
+    found.locator = server->locator;
+    found_put(answer, &found);
+    found.locator = (struct locator){0};
+    found_fini(&found);
+}
+
+static void erase(struct query_server *server)
+{
+    char path[PATH_BYTES];
+    store_close(&server->store);
+    if (server->is_live && reload_locator(server))
+        registry_withdraw(&server->locator);
+    if (server->locator.id)
+        tree_remove(registry_path(&server->locator, "", "", path));
+}
+
+static void halt_if_waiting(const struct query_server *server)
+{
+    if (server->is_live)
+        return;
+    choose_machine(server->locator.id ? server->locator.machine : server->query.machine);
+    if (pvm_mytid() > 0 && !query_server_join())
+        pvm_halt();
+    pvm_exit();
+}
+
+static void answer_request(struct query_server *server, struct rd bytes, struct strbuf *answer)
+{
+    struct rd rest = bytes;
+    struct record request = {0};
+    record_next(&rest, &request);
+    if (request_is(&request, REQUEST_FIND)) {
+        answer_find(server, bytes, request.number == FIND_STORED, answer);
+    } else if (request_is(&request, REQUEST_ERASE)) {
+        erase(server);
+        request_put(answer, ANSWER_DONE, 0, NULL, 0);
+    } else if (request_is(&request, REQUEST_HALT)) {
+        halt_if_waiting(server);
+        request_put(answer, ANSWER_DONE, 0, NULL, 0);
+    } else if (server->store.fd > 0 && request_is(&request, REQUEST_READ)) {
+        reading_answer(&request, &server->store, server->store.length, answer);
+    } else if (!server->is_live || !ask_controller(server, bytes, answer)) {
+        request_put(answer, ANSWER_GONE, 0, NULL, 0);
+    }
+}
+
+void query_server_main(struct channel *channel, void *context)
+{
+    static struct query_server server;
+    struct record record;
+    struct strbuf answer = {0};
+    bool has_user = true;
+    server.query = *(const struct query *)context;
+    signal_ignore(SIGTERM); /* the machine may halt under us */
+    pvmsettaskname(WORKER_PROGRAM);
+    while (has_user &&
+           (poll(&(struct pollfd){channel->fd, POLLIN, 0}, 1, -1) <= 0 || channel_read(channel))) {
+        while (channel_next(channel, &record) && (has_user = record.type == RECORD_BATCH)) {
+            text_cut(&answer, 0);
+            answer_request(&server, record.body, &answer);
+            record_put(&channel->out, RECORD_BATCH, record.number, answer.text, answer.length);
+            channel_finish(channel);
+        }
+    }
+    strbuf_fini(&answer);
+    pvm_exit();
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reaches a detached run from a computer that is not in its virtual machine, or after that has
+ * ended. A private virtual machine adds the hosts of the locator, by the same logins as ever, and
+ * starts a task on each that relays to a query server there (run/detached/query_server.h). */
+#ifndef RUN_VISIT_H
+#define RUN_VISIT_H
+
+#include "durable/locator.h"
+#include "run/protocol/channel.h"
+#include "run/options/options.h"
+
+/* Appends the hosts of the locator to the roster; with |wants_all| also those without a name. */
+void remote_query_hosts(const struct locator *locator, bool wants_all, struct options *options);
+/* The function of a line, with a locator. Sends a RECORD_WORKER_NEW with the tid and the host of
+ * each query task, then RECORD_SETTLED, and then relays. */
+void remote_query(struct channel *channel, void *context);
+int query_task_main(const char *name, uint64_t id, const char *machine);
+
+#endif

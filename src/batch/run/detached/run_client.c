@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Looks for a run, and sends it requests. */
+#include "run/detached/run_client.h"
+
+#include "base/mem.h"
+#include "run/detached/query_server.h"
+#include "run/journal/registry.h"
+#include "run/detached/remote_query.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { PATIENCE_MS = 2000, END_PAUSE_MS = 100, END_TRIES = 30 };
+
+static bool exchange(struct run_client *client, const struct query_endpoint *point,
+                     const struct strbuf *request, struct record *answer)
+{
+    struct record record;
+    record_put(&point->line->channel.out, RECORD_BATCH, point->number, request->text,
+               request->length);
+    while (child_channel_next(point->line, &record, client->error)) {
+        if (record.number != point->number)
+            continue;
+        if (record.type != RECORD_BATCH)
+            return false;
+        text_cut(&client->answer, 0);
+        text_add(&client->answer, record.body.at, rd_left(&record.body));
+        struct rd rest = rd_init(client->answer.text, client->answer.length);
+        return record_next(&rest, answer);
+    }
+    return false;
+}
+
+/* ---- finding ---- */
+
+static bool is_better(const struct found *a, const struct found *b)
+{
+    if (a->finding != b->finding)
+        return a->finding > b->finding;
+    if (a->term != b->term)
+        return a->term > b->term;
+    return a->length > b->length || !b->locator.id;
+}
+
+static void probe(struct run_client *client, size_t index)
+{
+    struct strbuf request = {0};
+    struct record answer;
+    struct found found = {0};
+    request_put(&request, REQUEST_FIND, client->wants_stored ? FIND_STORED : 0, NULL, 0);
+    if (exchange(client, &client->points[index], &request, &answer))
+        found_read(&answer, &found);
+    text_add(&client->sources, found.sources.text, found.sources.length);
+    if (found.locator.id && is_better(&found, &client->found)) {
+        const struct found worse = client->found;
+        client->found = found;
+        client->best = index;
+        found = worse;
+    }
+    found_fini(&found);
+    strbuf_fini(&request);
+}
+
+static void add_point(struct run_client *client, struct child_channel *line, uint64_t number,
+                      struct rd host)
+{
+    void *points = client->points;
+    need_memory(mem_grow(&points, &client->capacity, client->count + 1, sizeof(*client->points)) ==
+                0);
+    client->points = points;
+    struct query_endpoint *point = &client->points[client->count++];
+    *point = (struct query_endpoint){.line = line, .number = number};
+    str_format(point->host, sizeof(point->host), "%.*s", (int)rd_left(&host),
+               (const char *)host.at);
+}
+
+static void remote_query_all(struct run_client *client)
+{
+    struct options options = {0};
+    struct record record;
+    remote_query_hosts(&client->found.locator, false, &options);
+    if (options.roster.count > 0)
+        child_channel_open(&client->far, remote_query, &client->found.locator, client->error);
+    options_fini(&options);
+    while (child_channel_next(&client->far, &record, client->error) &&
+           record.type != RECORD_SETTLED)
+        if (record.type == RECORD_WORKER_NEW)
+            add_point(client, &client->far, record.number, record.body);
+    for (size_t i = 1; i < client->count && client->found.finding != FOUND_LIVE; i++)
+        probe(client, i);
+}
+
+static void forget(struct run_client *client)
+{
+    child_channel_close(&client->near, true);
+    child_channel_close(&client->far, false);
+    found_fini(&client->found);
+    strbuf_fini(&client->sources);
+    client->count = client->best = 0;
+}
+
+static void search(struct run_client *client)
+{
+    struct query query = {client->name, client->id, NULL};
+    forget(client);
+    if (child_channel_open(&client->near, query_server_main, &query, client->error) < 0)
+        return;
+    add_point(client, &client->near, 0, rd_init("", 0));
+    probe(client, 0);
+    client->id = client->found.locator.id ? client->found.locator.id : client->id;
+    if (client->found.locator.id && client->found.finding < FOUND_LEADERLESS && !client->is_local)
+        remote_query_all(client);
+}
+
+static void explain(const struct run_client *client, struct strbuf *text)
+{
+    const struct found *found = &client->found;
+    const char *first = found->locator.holders[0], *second = found->locator.holders[1];
+    if (signal_to_end())
+        text_fail(text, "interrupted; `pvm runs` shows whether %s goes on", client->name);
+    else if (found->finding == FOUND_LEADERLESS)
+        text_fail(text,
+                  "%s has no controller, because its journal is on %s%s%s, where none can start; "
+                  "`pvm add %s` brings the host back, and `pvm runs %s resume --force` goes on "
+                  "from an older journal",
+                  client->name, first, *second ? " and " : "", second, first, client->name);
+    else if (found->remark.length > 0)
+        text_fail(text, "%s", found->remark.text);
+    else if (found->locator.id)
+        text_fail(text,
+                  "no journal of %s is within reach; it was last on %s%s%s, so check that host, or "
+                  "forget the run by `pvm runs %s remove --force`",
+                  client->name, first, *second ? " and " : "", second, client->name);
+    else
+        text_fail(text, "there is no detached run \"%s\"; `pvm runs` lists them", client->name);
+}
+
+int run_client_find(struct run_client *client)
+{
+    struct strbuf text = {0};
+    for (search(client); client->found.finding == FOUND_LEADERLESS && client->is_patient &&
+                         client->error->length == 0;
+         search(client)) {
+        if (text.length == 0) {
+            explain(client, &text);
+            fprintf(stderr, "pvm run: %s; waiting\n", text.text);
+        }
+        poll(NULL, 0, PATIENCE_MS);
+    }
+    strbuf_fini(&text);
+    if (client->found.finding == FOUND_NOTHING || client->found.finding == FOUND_LEADERLESS)
+        explain(client, client->error);
+    else
+        registry_save(&client->found.locator);
+    return client->error->length > 0 ? -1 : 0;
+}
+
+int run_client_refresh(struct run_client *client)
+{
+    found_fini(&client->found);
+    probe(client, client->best);
+    return client->found.finding == FOUND_LIVE ? 0 : run_client_find(client);
+}
+
+void run_client_close(struct run_client *client)
+{
+    forget(client);
+    mem_free(client->points);
+    strbuf_fini(&client->answer);
+    client->points = NULL;
+    client->capacity = 0;
+}
+
+const char *run_client_host(const struct run_client *client)
+{
+    const char *host = client->points[client->best].host;
+    return *host && client->found.finding != FOUND_LIVE ? host : client->found.source;
+}
+
+const char *run_client_missing(const struct run_client *client)
+{
+    const struct locator *locator = &client->found.locator;
+    for (size_t i = 0; i < ARRAY_LEN(locator->holders) && client->found.finding != FOUND_LIVE; i++)
+        if (*locator->holders[i] && !words_have(&client->sources, locator->holders[i]))
+            return locator->holders[i];
+    return NULL;
+}
+
+static bool has_reached(const struct run_client *client, const char *host)
+{
+    for (size_t i = 0; i < client->count; i++)
+        if (str_equal(client->points[i].host, host))
+            return true;
+    return words_have(&client->sources, host);
+}
+
+const char *run_client_missing_copy(const struct run_client *client, const struct catalog *catalog)
+{
+    WORDS_EACH(host, &catalog->holders)
+        if (locator_burden(&client->found.locator, host) == 0 && !has_reached(client, host))
+            return host;
+    return NULL;
+}
+
+/* ---- requests ---- */
+
+int run_client_ask(struct run_client *client, struct strbuf *request, struct record *answer)
+{
+    const bool needs_controller = (uint8_t)request->text[0] == REQUEST_APPEND;
+    while (client->error->length == 0 &&
+           (!exchange(client, &client->points[client->best], request, answer) ||
+            request_is(answer, ANSWER_GONE))) {
+        if (run_client_find(client) == 0 && needs_controller && client->found.finding != FOUND_LIVE)
+            text_fail(client->error, "%s has ended meanwhile; repeat the command", client->name);
+    }
+    strbuf_fini(request);
+    if (client->error->length == 0 && request_is(answer, ANSWER_FAILED))
+        text_fail(client->error, "%s: %.*s", run_client_host(client), (int)rd_left(&answer->body),
+                  (const char *)answer->body.at);
+    return client->error->length > 0 ? -1 : 0;
+}
+
+int run_client_append(void *context, struct rd records)
+{
+    struct strbuf request = {0};
+    struct record answer;
+    request_put(&request, REQUEST_APPEND, 0, records.at, rd_left(&records));
+    return run_client_ask(context, &request, &answer);
+}
+
+int run_client_order(struct run_client *client, enum journal_type type, uint64_t number,
+                     const char *text)
+{
+    struct wr record = {0};
+    journal_put(&record, type, number, text, strlen(text));
+    need_memory(!record.bad);
+    const int status = run_client_append(client, rd_init(record.bytes, record.length));
+    wr_fini(&record);
+    return status;
+}
+
+static void ask_all(struct run_client *client, enum request_type type)
+{
+    struct strbuf request = {0};
+    struct record answer;
+    request_put(&request, type, 0, NULL, 0);
+    for (size_t i = client->count; i-- > 0;)
+        exchange(client, &client->points[i], &request, &answer);
+    strbuf_fini(&request);
+}
+
+void run_client_erase(struct run_client *client)
+{
+    ask_all(client, REQUEST_ERASE);
+}
+
+/* A standby also has its journal for a moment after the end of the run. */
+int run_client_outwait(struct run_client *client, bool halts)
+{
+    if (halts && client->found.finding == FOUND_BUSY)
+        ask_all(client, REQUEST_HALT);
+    for (int tries = 0; client->found.finding == FOUND_BUSY && tries < END_TRIES; tries++) {
+        poll(NULL, 0, END_PAUSE_MS);
+        found_fini(&client->found);
+        for (size_t i = 0; i < client->count && client->found.finding != FOUND_LIVE; i++)
+            probe(client, i);
+    }
+    return client->found.finding == FOUND_NOTHING ? run_client_find(client) : 0;
+}

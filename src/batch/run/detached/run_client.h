@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Finds a detached run and sends it the user's requests: to its controller if it has one, else to
+ * its best journal. It asks this computer first, and then the hosts of the locator
+ * (run/detached/remote_query.h). When the run moves, it looks again. Calls return 0, or -1 with
+ * |error| set. */
+#ifndef RUN_ACCESS_H
+#define RUN_ACCESS_H
+
+#include "run/detached/child_channel.h"
+#include "run/journal/request.h"
+
+struct query_endpoint {
+    struct child_channel *line;
+    uint64_t number;
+    char host[LOCATOR_HOST_BYTES]; /* "" = this computer */
+};
+
+struct run_client {
+    /* Set by the caller. */
+    const char *name;
+    uint64_t id; /* 0 = the latest run of the name, until one is found */
+    struct strbuf *error;
+    bool is_local;     /* no other host is visited */
+    bool is_patient;   /* a run that cannot get a controller is awaited */
+    bool wants_stored; /* the journals are read even if the locator is in a machine */
+
+    struct child_channel near, far;
+    struct query_endpoint *points;
+    size_t count, capacity;
+    size_t best;
+    struct found found;    /* there */
+    struct strbuf sources; /* word list: the hosts whose journals were seen */
+    struct strbuf answer;
+};
+
+/* Finds the run, and notes its locator on this computer. After a failure |found| may have a
+ * locator. */
+int run_client_find(struct run_client *client);
+void run_client_close(struct run_client *client);
+/* Asks the same point for the run's state again. */
+int run_client_refresh(struct run_client *client);
+/* Sends the |request|, and frees it. |answer| is valid until the next call. */
+int run_client_ask(struct run_client *client, struct strbuf *request, struct record *answer);
+/* Appends records to the journal, and waits until they are safe. The context is the client. */
+int run_client_append(void *context, struct rd records);
+/* The same for one record. */
+int run_client_order(struct run_client *client, enum journal_type type, uint64_t number,
+                     const char *text);
+/* Gives a writer that is out of reach some seconds to end. With |halts| its daemons are halted
+ * first, if they wait for a majority. */
+int run_client_outwait(struct run_client *client, bool halts);
+/* Removes the run's folder on all hosts that were reached. */
+void run_client_erase(struct run_client *client);
+/* The host with the journal that is read. */
+const char *run_client_host(const struct run_client *client);
+/* A holder of the locator whose journal was not seen, and so may be newer; or NULL. */
+const char *run_client_missing(const struct run_client *client);
+/* The same among all other computers that ever had a copy, by the |catalog|. */
+const char *run_client_missing_copy(const struct run_client *client, const struct catalog *catalog);
+
+#endif

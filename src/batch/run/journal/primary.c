@@ -1,0 +1,521 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The journal, the standby, the fetcher and the requests of a detached run. */
+#include "run/journal/primary.h"
+
+#include "base/mem.h"
+#include "run/protocol/machine.h"
+#include "run/journal/registry.h"
+#include "run/protocol/leader_lock.h"
+#include "run/journal/stage.h"
+#include "run/util/tree.h"
+#include "settings/settings.h"
+#include "system/rand.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <pvm3.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    FORGIVE_US = 60 *
+                 US_PER_S,    /* then hosts on which a supervised task has failed are tried again */
+    DISK_US = US_PER_S,       /* between attempts to write to a full one */
+    SAVE_US = 10 * US_PER_S,  /* the locator's file is this fresh */
+    LINGER_US = US_PER_S,     /* the end waits for a user who has read so lately */
+    STANDBY_DEAD_AFTERS = 3,  /* then it is taken to hang */
+    LAG_BYTES_MAX = 16 << 20, /* that are not safe, while jobs start */
+    DISMISS_PAUSE_MS = 20
+};
+
+static struct catalog *catalog_of(struct primary *primary)
+{
+    return &primary->store.catalog;
+}
+
+static uint64_t length_of(const struct primary *primary)
+{
+    return primary->store.length + primary->store.pending.length;
+}
+
+/* ---- the journal ---- */
+
+static void add(struct primary *primary, struct wr *records)
+{
+    need_memory(!records->bad);
+    store_add(&primary->store, rd_init(records->bytes, records->length));
+    wr_fini(records);
+    primary->due_us = 0;
+}
+
+void primary_put(struct primary *primary, enum journal_type type, uint64_t number, const char *text)
+{
+    struct wr record = {0};
+    journal_put(&record, type, number, text, strlen(text));
+    add(primary, &record);
+}
+
+struct binding primary_take_job(struct primary *primary, uint64_t number)
+{
+    const struct rd values = catalog_values(catalog_of(primary), number);
+    const struct catalog_job *job = catalog_job(catalog_of(primary), number);
+    struct binding binding = {.number = number, .attempt = job->worker || job->result_offset};
+    text_add(&binding.values, values.at, rd_left(&values));
+    catalog_take(catalog_of(primary), number);
+    return binding;
+}
+
+static bool has_files(const struct primary *primary)
+{
+    return primary->store.catalog.sent_offset <= primary->staged_length;
+}
+
+uint64_t primary_next_job(struct primary *primary)
+{
+    struct catalog *catalog = catalog_of(primary);
+    return has_files(primary) && !catalog->is_stopped ? catalog_peek(catalog) : 0;
+}
+
+void primary_put_output(struct primary *primary, struct job *job, uint32_t stream,
+                        const char *bytes, size_t length)
+{
+    const struct journal_output output = {job->worker, job->position, (uint8_t)stream,
+                                          rd_init(bytes, length)};
+    struct wr record = {0};
+    journal_put_output(&record, job->binding.number, &output);
+    add(primary, &record);
+    job->position += length;
+}
+
+static struct rd last_lines_of(const struct job *job)
+{
+    return rd_init(job->last_output.text,
+                   result_is_success(&job->result) ? 0 : job->last_output.length);
+}
+
+void primary_put_result(struct primary *primary, const struct job *job)
+{
+    const struct catalog_job *entry = catalog_job(catalog_of(primary), job->binding.number);
+    const struct result *got = &job->result;
+    const char *host = job->host ? job->host : "";
+    struct journal_result result = {.output_bytes = job->position,
+                                    .sent_bytes = job->sent_bytes,
+                                    .start_us = got->start_us,
+                                    .run_us = got->run_us,
+                                    .exit_status = got->exit_status,
+                                    .signal = got->signal,
+                                    .slot = got->slot,
+                                    .host = rd_init(host, strlen(host)),
+                                    .reason = rd_init(got->reason.text, got->reason.length),
+                                    .last_lines = last_lines_of(job)};
+    struct wr record = {0};
+    if (job->position > 0)
+        memcpy(result.printed_bytes, entry->printed_bytes, sizeof(result.printed_bytes));
+    journal_put_result(&record, job->binding.number, &result);
+    add(primary, &record);
+}
+
+bool primary_read_result(const struct primary *primary, uint64_t number, struct strbuf *piece,
+                         struct journal_result *result)
+{
+    const uint64_t offset = catalog_job(&primary->store.catalog, number)->result_offset;
+    struct journal_record record;
+    if (store_read(&primary->store, offset, primary->store.length, piece) < 0)
+        return false;
+    struct rd rest = rd_init(piece->text, piece->length);
+    return journal_next(&rest, &record) == JOURNAL_WHOLE &&
+           journal_read_result(record.body, result);
+}
+
+void primary_acknowledge(const struct primary *primary, struct receipt *receipt,
+                         struct strbuf *batch)
+{
+    const uint64_t count = replication_acknowledge(&primary->replication, receipt,
+                                                   length_of(primary));
+    if (count)
+        record_put(batch, RECORD_SAFE, count, NULL, 0);
+}
+
+static void write_journal(struct primary *primary)
+{
+    struct store *store = &primary->store;
+    struct strbuf error = {0};
+    text_cut(&primary->trouble, 0);
+    if (store_flush(store) < 0) {
+        fail_to_write(&error, store->path);
+        text_addf(&primary->trouble, "the jobs wait, because %s %s", primary->host, error.text);
+    } else if (!has_files(primary) && !primary->is_uploading && !store->catalog.is_stopped) {
+        if (stage_unpack(store, primary->staged_length, primary->root, &error) == 0) {
+            primary->staged_length = store->catalog.sent_offset;
+            primary->staged_edition = store->catalog.edition;
+        } else {
+            primary_put(primary, JOURNAL_STOP, 0, error.text);
+        }
+    }
+    replication_wrote(&primary->replication, store->length);
+    strbuf_fini(&error);
+}
+
+/* ---- the locator ---- */
+
+static void save_locator(struct primary *primary)
+{
+    locator_update(&primary->locator, catalog_of(primary));
+    registry_save(&primary->locator);
+    primary->save_us = NEVER;
+    if (pvm_mytid() != primary->tid || !registry_put(&primary->locator))
+        _exit(EXIT_TROUBLE);
+}
+
+static void name_holders(struct primary *primary, const char *standby)
+{
+    str_copy(primary->locator.holders[0], LOCATOR_HOST_BYTES, primary->host);
+    str_copy(primary->locator.holders[1], LOCATOR_HOST_BYTES, standby);
+    save_locator(primary);
+}
+
+/* ---- deputies ---- */
+
+/* The standby is on any other host, and the fetcher on the user's. */
+static void supervised_start(struct primary *primary, struct supervised_task *supervised_task)
+{
+    const bool is_standby = supervised_task == &primary->standby;
+    struct pvmhostinfo *table;
+    int count = 0;
+    size_t fit = 0;
+    pvm_config(&count, NULL, &table);
+    struct succession_host *hosts = allocate((size_t)count + 1, sizeof(*hosts));
+    for (int i = 0; i < count; i++)
+        if (is_standby ? !str_equal(table[i].hi_name, primary->host)
+                       : str_equal(table[i].hi_name, primary->locator.origin))
+            hosts[fit++] = (struct succession_host){
+                table[i].hi_tid, locator_burden(&primary->locator, table[i].hi_name)};
+    const int index = succession_choose(&supervised_task->succession, hosts, fit, 0);
+    mem_free(hosts);
+    if (index < 0) {
+        succession_forgive(&supervised_task->succession);
+        supervised_task->due_us = now_us() + FORGIVE_US;
+        return;
+    }
+    for (int i = 0; i < count; i++)
+        if (table[i].hi_tid == supervised_task->succession.host)
+            str_copy(supervised_task->host, sizeof(supervised_task->host), table[i].hi_name);
+    const int tid = registry_spawn(&primary->locator, is_standby ? ROLE_STANDBY : ROLE_FETCHER,
+                                   supervised_task->host, "");
+    if (tid <= 0) {
+        succession_refused(&supervised_task->succession, false);
+        return;
+    }
+    if (is_standby)
+        primary_put(primary, JOURNAL_HOLDER, 0, supervised_task->host);
+    succession_started(&supervised_task->succession, tid);
+    supervised_task->tid = tid;
+    supervised_task->due_us = NEVER;
+    pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &supervised_task->tid);
+}
+
+static void supervised_ended(struct supervised_task *supervised_task)
+{
+    if (succession_is_starting(&supervised_task->succession, supervised_task->tid))
+        succession_refused(&supervised_task->succession, false);
+    supervised_task->tid = 0;
+    supervised_task->due_us = 0;
+}
+
+static void take_exit(struct primary *primary, int tid)
+{
+    if (tid == primary->fetcher.tid)
+        supervised_ended(&primary->fetcher);
+    if (tid != primary->standby.tid)
+        return;
+    supervised_ended(&primary->standby);
+    text_cut(&primary->standby_request, 0);
+    primary->standby_deadline_us = NEVER;
+    name_holders(primary, "");
+    replication_parted(&primary->replication);
+}
+
+/* Its request confirms the bytes before the offset, if they are ours. */
+static void serve_standby(struct primary *primary)
+{
+    struct strbuf *waiting = &primary->standby_request, answer = {0};
+    struct rd rest = rd_init(waiting->text, waiting->length);
+    struct record request;
+    if (!record_next(&rest, &request))
+        return;
+    const uint64_t end = reading_answer(&request, &primary->store, primary->store.length, &answer);
+    if (end && replication_confirmed(&primary->replication, request.number)) {
+        succession_proved(&primary->standby.succession, primary->standby.tid);
+        name_holders(primary, primary->standby.host);
+    }
+    primary->standby_deadline_us = NEVER;
+    if (end != request.number) {
+        const double dead_after_s = settings_get(SETTING_PVM_DEAD_AFTER).number;
+        replication_sent(&primary->replication, end);
+        batch_send(primary->standby.tid, answer.text, answer.length);
+        text_cut(waiting, 0);
+        primary->standby_deadline_us = now_us() +
+                                       (uint64_t)(dead_after_s * STANDBY_DEAD_AFTERS * US_PER_S);
+    }
+    strbuf_fini(&answer);
+}
+
+static bool should_hand_over(const struct primary *primary)
+{
+    const struct locator *locator = &primary->locator;
+    return primary->replication.state == REPLICATION_PAIRED &&
+           (primary->trouble.length > 0 || locator_burden(locator, primary->standby.host) <
+                                               locator_burden(locator, primary->host));
+}
+
+/* ---- requests ---- */
+
+static bool is_bridged(const struct primary *primary)
+{
+    char word[LOCATOR_HOST_BYTES + 2];
+    struct strbuf relays = {0};
+    str_format(word, sizeof(word), " %s ", primary->locator.origin);
+    const bool is_any = machine_ask("paths", true, "relay", &relays) && strstr(relays.text, word);
+    strbuf_fini(&relays);
+    return is_any;
+}
+
+/* The user reads only what is safe, and has to see why hosts are unfit or the run has stopped. */
+static bool has_outcome(struct primary *primary)
+{
+    if (catalog_is_over(catalog_of(primary)))
+        return primary->replication.safe == length_of(primary);
+    if (!primary->has_workers)
+        primary->settled_length = 0;
+    else if (!primary->settled_length)
+        primary->settled_length = length_of(primary);
+    return primary->has_workers && primary->replication.safe >= primary->settled_length;
+}
+
+static void answer_find(struct primary *primary, struct strbuf *answer)
+{
+    const bool has_standby = primary->replication.state == REPLICATION_PAIRED ||
+                             (!primary->standby.tid && primary->standby.due_us > now_us());
+    struct found found = {.finding = FOUND_LIVE,
+                          .term = primary->locator.term,
+                          .length = primary->replication.safe,
+                          .is_settled = has_standby && !should_hand_over(primary) &&
+                                        has_outcome(primary),
+                          .needs_origin = primary->has_workers && primary->needs_origin,
+                          .remark = primary->trouble,
+                          .locator = primary->locator};
+    found.is_bridged = found.is_settled && is_bridged(primary);
+    locator_update(&found.locator, catalog_of(primary));
+    str_copy(found.source, sizeof(found.source), primary->host);
+    text_addf(&found.path, "%s", primary->store.path);
+    found_put(answer, &found);
+    strbuf_fini(&found.path);
+}
+
+static void take_request(struct primary *primary, int source)
+{
+    struct strbuf batch = {0}, answer = {0};
+    struct record request = {0};
+    batch_unpack(&batch);
+    struct rd rest = rd_init(batch.text, batch.length);
+    record_next(&rest, &request);
+    if (request_is(&request, REQUEST_READ) && source == primary->standby.tid) {
+        text_add(&primary->standby_request, batch.text, batch.length);
+    } else if (request_is(&request, REQUEST_READ)) {
+        reading_answer(&request, &primary->store, primary->replication.safe, &answer);
+        primary->read_us = now_us();
+    } else if (request_is(&request, REQUEST_FIND)) {
+        answer_find(primary, &answer);
+    } else if (request_is(&request, REQUEST_APPEND)) {
+        const uint64_t before = length_of(primary);
+        store_add(&primary->store, request.body);
+        if (length_of(primary) > before) /* more may follow, also when the run is over */
+            primary->read_us = now_us();
+        uint64_t *length = entry_make(&primary->appenders, (uint64_t)source, sizeof(*length));
+        *length = length_of(primary);
+    } else {
+        static const char reason[] = "the controller is of another release; use that one here";
+        request_put(&answer, ANSWER_FAILED, 0, reason, strlen(reason));
+    }
+    if (answer.length > 0)
+        batch_send(source, answer.text, answer.length);
+    strbuf_fini(&batch);
+    strbuf_fini(&answer);
+}
+
+static void refuse_append(const struct primary *primary, struct strbuf *answer)
+{
+    struct strbuf text = {0};
+    text_addf(&text, "the order is not stored yet: %s", primary->trouble.text);
+    request_put(answer, ANSWER_FAILED, 0, text.text, text.length);
+    strbuf_fini(&text);
+}
+
+static void answer_appenders(struct primary *primary)
+{
+    for (size_t i = primary->appenders.count; i-- > 0;) {
+        const struct map_entry entry = primary->appenders.entries[i];
+        struct strbuf answer = {0};
+        if (*(const uint64_t *)entry.value <= primary->replication.safe)
+            request_put(&answer, ANSWER_DONE, 0, NULL, 0);
+        else if (primary->trouble.length > 0 && !should_hand_over(primary))
+            refuse_append(primary, &answer);
+        else
+            continue;
+        batch_send((int)entry.key, answer.text, answer.length);
+        strbuf_fini(&answer);
+        mem_free(map_remove(&primary->appenders, entry.key));
+    }
+}
+
+static void take_messages(struct primary *primary)
+{
+    int message, tag, source, tid = 0;
+    while ((message = pvm_nrecv(-1, -1)) > 0 && pvm_bufinfo(message, NULL, &tag, &source) == 0) {
+        if (tag == TAG_BATCH) {
+            take_request(primary, source);
+        } else if (tag == TAG_TASK_EXIT && pvm_upkint(&tid, 1, 1) == 0) {
+            take_exit(primary, tid);
+        } else if (tag == TAG_HOST_NEW) {
+            primary->standby.due_us = primary->standby.tid ? NEVER : 0;
+            primary->fetcher.due_us = primary->fetcher.tid || !primary->makes_files ? NEVER : 0;
+        }
+    }
+    if (message < 0 || pvm_mytid() != primary->tid)
+        _exit(EXIT_TROUBLE);
+}
+
+/* ---- the loop ---- */
+
+int primary_descriptor(void)
+{
+    int *fds;
+    return pvm_getfds(&fds) > 0 ? fds[0] : -1;
+}
+
+/* True if the run is over, and the user has all that it has made. */
+static bool is_delivered(const struct primary *primary)
+{
+    const struct catalog *catalog = &primary->store.catalog;
+    return catalog_is_over(catalog) && primary->replication.safe == length_of(primary) &&
+           (catalog->fetched_count == catalog->result_count ||
+            (!primary->makes_files && catalog->printed_bytes == 0));
+}
+
+bool primary_is_done(const struct primary *primary)
+{
+    return is_delivered(primary) && now_us() >= primary->read_us + LINGER_US;
+}
+
+bool primary_holds_back(const struct primary *primary)
+{
+    return primary->store.catalog.is_paused || primary->trouble.length > 0 || !has_files(primary) ||
+           length_of(primary) - primary->replication.safe > LAG_BYTES_MAX;
+}
+
+static uint64_t next_due_us(const struct primary *primary)
+{
+    if (pvm_probe(-1, -1) != 0) /* a send or a request has read it */
+        return 0;
+    uint64_t due_us = MIN_OF(primary->standby_deadline_us, primary->save_us);
+    due_us = MIN_OF(due_us,
+                    primary->trouble.length > 0 ? now_us() + DISK_US : primary->store.sync_us);
+    due_us = MIN_OF(due_us, primary->standby.due_us);
+    if (primary->trouble.length == 0 && primary->store.pending.length > 0)
+        return 0;
+    return MIN_OF(due_us,
+                  is_delivered(primary) ? primary->read_us + LINGER_US : primary->fetcher.due_us);
+}
+
+void primary_act(struct primary *primary)
+{
+    const uint64_t length = primary->store.length;
+    take_messages(primary);
+    write_journal(primary);
+    serve_standby(primary);
+    answer_appenders(primary);
+    if (should_hand_over(primary) || signal_to_end())
+        _exit(0);
+    const uint64_t now = now_us();
+    if (primary->standby.due_us <= now)
+        supervised_start(primary, &primary->standby);
+    if (primary->fetcher.due_us <= now && !is_delivered(primary))
+        supervised_start(primary, &primary->fetcher);
+    if (primary->standby_deadline_us <= now) {
+        primary->standby_deadline_us = NEVER;
+        pvm_sendsig(primary->standby.tid, SIGKILL);
+    }
+    if (primary->save_us <= now ||
+        catalog_is_over(catalog_of(primary)) != locator_is_over(&primary->locator))
+        save_locator(primary);
+    else if (primary->store.length > length)
+        primary->save_us = MIN_OF(primary->save_us, now + SAVE_US);
+    primary->due_us = next_due_us(primary);
+}
+
+void primary_dismiss_workers(struct primary *primary)
+{
+    char entry[ENTRY_BYTES];
+    struct map told = {0};
+    const int *workers;
+    for (int count;
+         (count = leader_lock_owners(registry_workers(&primary->locator, entry), &workers)) > 0;) {
+        for (int i = 0; i < count; i++) {
+            if (!map_get_flags(&told, (uint64_t)workers[i]))
+                pvm_kill(workers[i]);
+            need_memory(map_put_flags(&told, (uint64_t)workers[i], 1) == 0);
+        }
+        poll(NULL, 0, DISMISS_PAUSE_MS);
+        primary_act(primary);
+    }
+    map_fini(&told);
+}
+
+/* ---- begin and end ---- */
+
+void primary_begin(struct primary *primary)
+{
+    struct store *store = &primary->store;
+    struct wr term = {0};
+    char note[2 * PATH_BYTES], entry[ENTRY_BYTES];
+    primary->tid = pvm_mytid();
+    primary->standby_deadline_us = NEVER;
+    primary->fetcher.due_us = primary->makes_files ? 0 : NEVER;
+    primary->staged_length = JOURNAL_HEADER_BYTES;
+    primary->read_us = now_us();
+    primary->locator.term = MAX_OF(primary->locator.term, store->catalog.term_number) + 1;
+    tree_remove(registry_path(&primary->locator, primary->host, ".files", primary->root));
+    name_holders(primary, "");
+    journal_put_term(&term, rand_u64() | 1, primary->locator.term, primary->host);
+    add(primary, &term);
+    primary_put(primary, JOURNAL_HOLDER, 0, primary->host);
+    if (primary->begins_paused)
+        primary_put(primary, JOURNAL_PAUSE, 0, "");
+    if (store->damaged_bytes > 0) {
+        str_format(note, sizeof(note),
+                   "%s:%s was damaged at byte %" PRIu64 "; the %" PRIu64 " bytes from there on are "
+                   "dropped, and their jobs run again; check that disk",
+                   primary->host, store->path, store->length, store->damaged_bytes);
+        primary_put(primary, JOURNAL_NOTE, 0, note);
+    }
+    primary->fetcher.tid = leader_lock_holder(registry_fetcher(&primary->locator, entry));
+    if (primary->fetcher.tid > 0 &&
+        pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &primary->fetcher.tid) == 0)
+        primary->fetcher.due_us = NEVER;
+    pvm_notify(PvmHostAdd, TAG_HOST_NEW, -1, NULL);
+    primary_act(primary);
+}
+
+void primary_end(struct primary *primary)
+{
+    locator_update(&primary->locator, catalog_of(primary));
+    primary->locator.fetched = primary->locator.results;
+    registry_save(&primary->locator);
+    tree_remove(primary->root);
+    store_close(&primary->store);
+    registry_withdraw(&primary->locator);
+    map_free_values(&primary->appenders);
+    strbuf_fini(&primary->standby_request);
+    strbuf_fini(&primary->trouble);
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Writes the journal of a detached run, in its controller. It also keeps a standby that copies the
+ * journal (durable/replication.h), answers requests (run/journal/request.h), and keeps a task on
+ * the user's host that fetches the results.
+ *
+ * It ends the process when the standby is in a better place, or has room on its disk while this
+ * host has none, and when the daemon is lost. The standby then takes over as after a crash.
+ */
+#ifndef RUN_CUSTODY_H
+#define RUN_CUSTODY_H
+
+#include "durable/replication.h"
+#include "durable/succession.h"
+#include "run/protocol/job.h"
+#include "run/journal/request.h"
+
+struct supervised_task {
+    int tid; /* 0 = none */
+    char host[LOCATOR_HOST_BYTES];
+    struct succession succession;
+    uint64_t due_us; /* of the next attempt to start one */
+};
+
+struct primary {
+    /* Set by the caller. */
+    struct locator locator;
+    struct store store;
+    char host[LOCATOR_HOST_BYTES];
+    bool makes_files; /* of results, which a fetcher can deliver */
+    bool begins_paused;
+    bool has_workers;
+    bool needs_origin; /* all of them are on the user's computer */
+    bool is_uploading; /* to a worker, so the unpacked files must stay as they are */
+
+    int tid;
+    struct replication replication;
+    struct supervised_task standby, fetcher;
+    struct strbuf standby_request; /* that waits for new bytes */
+    uint64_t standby_deadline_us;  /* for its next request */
+    struct map appenders;          /* tid -> the length that must be safe before its answer */
+    char root[PATH_BYTES];         /* of the unpacked files: run/journal/stage.h */
+    uint64_t staged_length, staged_edition;
+    uint64_t settled_length;                     /* when the run got workers; 0 = it has none */
+    char place[LOCATOR_HOST_BYTES + PATH_BYTES]; /* of the journal, for reports */
+    struct strbuf trouble;                       /* with the disk */
+    uint64_t read_us;                            /* when a user last read */
+    uint64_t save_us;                            /* when the locator's file is due */
+    uint64_t due_us;                             /* of the next primary_act() */
+};
+
+/* This task has won the leader lock, and begins a term. */
+void primary_begin(struct primary *primary);
+/* The run is over and fetched: withdraws the locator. */
+void primary_end(struct primary *primary);
+/* Readable when primary_act() has something to do. */
+int primary_descriptor(void);
+void primary_act(struct primary *primary);
+/* True if the controller has nothing left to do. */
+bool primary_is_done(const struct primary *primary);
+/* True while no job should start: the run is paused, its journal cannot be written, or new files
+ * are not unpacked yet. */
+bool primary_holds_back(const struct primary *primary);
+/* Ends all workers, and waits for that. */
+void primary_dismiss_workers(struct primary *primary);
+
+/* ---- the journal ---- */
+
+void primary_put(struct primary *primary, enum journal_type type, uint64_t number,
+                 const char *text);
+/* Gives the job |number|, which must be open, with values that the caller owns. */
+struct binding primary_take_job(struct primary *primary, uint64_t number);
+/* The job that is to be taken next; 0 = none now. */
+uint64_t primary_next_job(struct primary *primary);
+/* Moves the job's position on. */
+void primary_put_output(struct primary *primary, struct job *job, uint32_t stream,
+                        const char *bytes, size_t length);
+void primary_put_result(struct primary *primary, const struct job *job);
+/* Reads the result of a job that has one back from the file; it points into |piece|. */
+bool primary_read_result(const struct primary *primary, uint64_t number, struct strbuf *piece,
+                         struct journal_result *result);
+/* After the counted records have had their effect: tells the worker which of them are safe. */
+void primary_acknowledge(const struct primary *primary, struct receipt *receipt,
+                         struct strbuf *batch);
+
+#endif
