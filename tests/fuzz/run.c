@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "run/input/cutter.h"
 #include "run/output/joblog.h"
-#include "run/output/ledger.h"
+#include "run/output/joblog_index.h"
 #include "run/options/options.h"
 #include "run/input/table.h"
 #include "run/util/termseq.h"
@@ -107,16 +107,16 @@ static void try_words(const struct strbuf *words)
 
 static void try_hosts(const uint8_t *data, size_t size)
 {
-    struct roster roster = {0};
+    struct host_list host_list = {0};
     struct strbuf text = {0};
     struct termseq sequence;
     text_add(&text, data, size);
     termseq_parse(text.text, &sequence);
-    roster_add_list(&roster, text.text);
-    roster_add_file(&roster, "file", text.text);
-    size_t line = roster.line_count + 1;
-    CHECK(str_equal(roster_origin(&roster, &line), "file"));
-    roster_fini(&roster);
+    host_list_add_list(&host_list, text.text);
+    host_list_add_file(&host_list, "file", text.text);
+    size_t line = host_list.line_count + 1;
+    CHECK(str_equal(host_list_origin(&host_list, &line), "file"));
+    host_list_fini(&host_list);
     strbuf_fini(&text);
 }
 

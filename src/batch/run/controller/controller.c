@@ -6,7 +6,7 @@
 #include "run/journal/primary.h"
 #include "run/controller/dispatch.h"
 #include "run/controller/gateway.h"
-#include "run/controller/publication.h"
+#include "run/controller/run_status.h"
 #include "run/util/termseq.h"
 #include "settings/settings.h"
 
@@ -37,7 +37,7 @@ struct controller {
     struct primary *primary; /* NULL unless the run is detached */
     enum input_result input_state;
     struct dispatch dispatch;
-    struct publication publication;
+    struct run_status run_status;
     int signal_fd;
 
     pid_t gateway; /* 0 = none */
@@ -145,9 +145,9 @@ static bool take_records(struct controller *run)
             run->has_started_machine |= run->stage == STARTING;
             run->stage = CONNECTED;
             run->is_temporary = record.number;
-            publication_announce(&run->publication);
+            run_status_announce(&run->run_status);
             break;
-        case RECORD_QUESTION: publication_take(&run->publication, &record); break;
+        case RECORD_QUESTION: run_status_take(&run->run_status, &record); break;
         case RECORD_SETTLED: run->is_settled = record.number; break;
         case RECORD_CUT_OFF: take_cut_off(run, (pid_t)record.number); break;
         case RECORD_NOTE:
@@ -173,7 +173,7 @@ static void gateway_close(struct controller *run)
         machine_abandon();
         return;
     }
-    while (run->stage == CONNECTED && run->publication.was_watched &&
+    while (run->stage == CONNECTED && run->run_status.was_watched &&
            channel_flush(&run->channel).events & POLLOUT &&
            poll(&(struct pollfd){run->channel.fd, POLLOUT, 0}, 1, LAST_REPORT_MS) > 0)
         continue;
@@ -205,7 +205,7 @@ static void read_jobs(struct controller *run)
         if (run->input_state == INPUT_JOB)
             dispatch_add(&run->dispatch, binding, block);
     }
-    run->publication.has_read_all = run->input_state == INPUT_END || run->primary;
+    run->run_status.has_read_all = run->input_state == INPUT_END || run->primary;
 }
 
 static struct progress progress_of(const struct controller *run)
@@ -245,7 +245,7 @@ static void check_hosts(struct controller *run)
     if (!run->gateway || counts.waiting == 0 || counts.workers + counts.running > 0 ||
         expects_workers(run))
         return;
-    const char *awaited = presence_awaited(&run->dispatch.presence);
+    const char *awaited = host_states_awaited(&run->dispatch.host_states);
     if (!awaited)
         misfits_refuse(&run->dispatch.misfits, &run->options->needs, &run->fatal);
     if (!awaited)
@@ -295,10 +295,10 @@ static void loop(struct controller *run)
 {
     for (;;) {
         take_interrupt(run);
-        if (run->publication.is_cancelled)
+        if (run->run_status.is_cancelled)
             text_fail(&run->fatal, CANCELLED_REASON);
         if (run->primary) {
-            orders_act(&run->publication, run->is_settled);
+            orders_act(&run->run_status, run->is_settled);
             run->input_state = INPUT_JOB;
         }
         read_jobs(run);
@@ -349,18 +349,18 @@ int controller_run(const struct plan *plan, struct feed *feed, struct output *ou
                              .signal_fd = signals_watch((int[]){SIGINT, SIGTERM, SIGHUP, 0}),
                              .channel.fd = -1};
     dispatch_init(&run.dispatch, plan, output);
-    run.publication =
-        (struct publication){.dispatch = &run.dispatch, .feed = feed, .out = &run.channel.out};
+    run.run_status =
+        (struct run_status){.dispatch = &run.dispatch, .feed = feed, .out = &run.channel.out};
     if (run.primary)
-        orders_open(&run.publication);
+        orders_open(&run.run_status);
     else
-        publication_open(&run.publication);
+        run_status_open(&run.run_status);
     loop(&run);
     if (run.primary)
-        orders_end(&run.publication, run.fatal.length > 0 ? run.fatal.text : NULL);
+        orders_end(&run.run_status, run.fatal.length > 0 ? run.fatal.text : NULL);
     const int ending_signal = signal_count(SIGINT) ? SIGINT : signal_to_end();
     struct progress progress = progress_of(&run);
-    publication_close(&run.publication);
+    run_status_close(&run.run_status);
     dispatch_stop(&run.dispatch);
     if (run.gateway)
         gateway_close(&run);

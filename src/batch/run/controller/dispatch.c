@@ -398,7 +398,7 @@ static void remote_remove(struct dispatch *dispatch, struct remote *remote, bool
     dispatch->preparing_count -= remote->state == PREPARING;
     dispatch->adopting_count -= remote->is_old;
     if (remote->state != UNFIT)
-        presence_went(&dispatch->presence, remote->site.entry,
+        host_states_went(&dispatch->host_states, remote->site.entry,
                       !options_pin_jobs(options_of(dispatch)));
     health_remove(&dispatch->health, remote->id);
     pvmjobs_worker_remove(dispatch->queue, remote->id, is_loss);
@@ -431,7 +431,7 @@ static void remote_retire(struct dispatch *dispatch, struct remote *remote)
 static void remote_unfit(struct dispatch *dispatch, struct remote *remote, struct strbuf problem)
 {
     remote_retire(dispatch, remote);
-    presence_went(&dispatch->presence, remote->site.entry, false);
+    host_states_went(&dispatch->host_states, remote->site.entry, false);
     display_host(dispatch->output->display, "unfit", remote->site.name, NULL, 0, problem.text);
     if (options_of(dispatch)->replication)
         text_fail(dispatch->output->error, "%s: %s", remote->site.name, problem.text);
@@ -452,7 +452,7 @@ static void remote_misfit(struct dispatch *dispatch, struct remote *remote, stru
         return;
     }
     remote_retire(dispatch, remote);
-    presence_went(&dispatch->presence, remote->site.entry, false);
+    host_states_went(&dispatch->host_states, remote->site.entry, false);
     display_host(dispatch->output->display, "unfit", remote->site.name, NULL, 0, problem.text);
     strbuf_fini(&problem);
 }
@@ -481,7 +481,7 @@ static void take_hello(struct dispatch *dispatch, struct remote *remote)
     const bool is_here = site->hello.computer == dispatch->plan->computer;
     struct strbuf problem = {0};
     dispatch->has_other_computers |= site->hello.node || !is_here;
-    site->entry = presence_came(&dispatch->presence, site->name, site->is_own, is_here);
+    site->entry = host_states_came(&dispatch->host_states, site->name, site->is_own, is_here);
     const uint32_t given = site->entry ? site->entry->processors : 0;
     site->slots = options_slots(options, given ? given : site->hello.processors);
     if (site->hello.node)
@@ -503,7 +503,7 @@ static void take_ready(struct dispatch *dispatch, struct remote *remote)
     remote->state = READY;
     dispatch->preparing_count--;
     if (options->is_nonall)
-        remote->site.index = (uint32_t)(remote->site.entry - options->roster.hosts);
+        remote->site.index = (uint32_t)(remote->site.entry - options->host_list.hosts);
     need_memory(pvmjobs_worker_add(dispatch->queue, remote->id, slots,
                                    options_pin_jobs(options) ? remote->site.index + 1 : 0) == 0);
     /* Copies belong to their hosts, and a halt must not wait for a verdict. */
@@ -635,7 +635,7 @@ void dispatch_take(struct dispatch *dispatch, struct record *record)
     struct remote *remote = map_get(&dispatch->workers, record->number);
     struct record inner;
     if (record->type == RECORD_DELETED)
-        dispatch->presence.states[record->number] = HOST_DELETED;
+        dispatch->host_states.states[record->number] = HOST_DELETED;
     else if (!remote && (record->type == RECORD_WORKER_NEW || record->type == RECORD_WORKER_OLD))
         remote_add(dispatch, record);
     else if (remote && record->type == RECORD_WORKER_END)
@@ -708,13 +708,13 @@ uint64_t dispatch_oldest_us(const struct dispatch *dispatch)
 void dispatch_give_up_hosts(struct dispatch *dispatch)
 {
     const struct options *options = options_of(dispatch);
-    for (size_t i = 0; options->is_nonall && i < options->roster.count; i++) {
+    for (size_t i = 0; options->is_nonall && i < options->host_list.count; i++) {
         const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, i + 1);
-        if (dispatch->presence.states[i] == HOST_WORKS || !status ||
+        if (dispatch->host_states.states[i] == HOST_WORKS || !status ||
             status->state != PVMJOBS_WAITING)
             continue;
         struct job *job = status->job.data;
-        job->host = options->roster.hosts[i].name.text;
+        job->host = options->host_list.hosts[i].name.text;
         give_up(dispatch, job, "the host is missing or unfit");
     }
 }
@@ -742,7 +742,7 @@ void dispatch_init(struct dispatch *dispatch, const struct plan *plan, struct ou
     need_memory(dispatch->queue != NULL);
     dispatch->health = (struct health){.queue = dispatch->queue, .tell = tell_health,
                                        .context = dispatch};
-    presence_init(&dispatch->presence, &options->roster);
+    host_states_init(&dispatch->host_states, &options->host_list);
     arena_init(&dispatch->names);
     WORDS_EACH(warning, &plan->warnings)
         display_say(output->display, "%s", warning);
@@ -756,7 +756,7 @@ void dispatch_fini(struct dispatch *dispatch)
     health_fini(&dispatch->health);
     pvmjobs_destroy(dispatch->queue, NULL);
     map_fini(&dispatch->workers);
-    presence_fini(&dispatch->presence);
+    host_states_fini(&dispatch->host_states);
     strbuf_fini(&dispatch->misfits.text);
     arena_fini(&dispatch->names);
 }

@@ -12,7 +12,7 @@
 #include "run/controller/offers.h"
 #include "run/output/output.h"
 #include "run/files/plan.h"
-#include "run/controller/presence.h"
+#include "run/controller/host_states.h"
 
 struct dispatch {
     const struct plan *plan;
@@ -28,7 +28,7 @@ struct dispatch {
     uint64_t start_us;    /* with --delay, of the next job at the earliest */
     uint64_t due_us;      /* of the next dispatch_act() */
     struct map workers;
-    struct presence presence;
+    struct host_states host_states;
     struct arena names;
     size_t preparing_count; /* workers that are neither ready nor unfit yet */
     size_t adopting_count;  /* those among them that have jobs from an earlier controller */

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "os/fds.h"
 #include "publish/post.h"
-#include "run/controller/absence.h"
+#include "run/controller/readd_hosts.h"
 #include "run/controller/recruit.h"
 #include "run/journal/registry.h"
 #include "run/protocol/leader_lock.h"
@@ -49,7 +49,7 @@ struct gateway {
     struct map hosts;    /* by tid; they stay when they leave */
     struct map starting; /* members by spawned tid */
     struct map workers;  /* tid -> the host whose recruiter spawned it */
-    struct absence absence;
+    struct readd_hosts readd;
     int recruiters;
     bool is_settled; /* as last sent */
     struct strbuf batch;
@@ -86,7 +86,7 @@ static void hosts_update(struct gateway *gateway)
         host->failures = 0;
         host->due_us = recruits ? 0 : NEVER;
         str_copy(host->name, sizeof(host->name), list[i].hi_name);
-        absence_came(&gateway->absence, host->name, host->tid);
+        readd_came(&gateway->readd, host->name, host->tid);
         pvm_notify(PvmHostDelete, TAG_HOST_GONE, 1, &host->tid);
     }
 }
@@ -96,7 +96,7 @@ static void host_gone(struct gateway *gateway, int tid)
     struct host *host = map_get(&gateway->hosts, (uint64_t)tid);
     if (host)
         host->is_present = false;
-    absence_went(&gateway->absence, tid);
+    readd_went(&gateway->readd, tid);
     hosts_update(gateway); /* a new host may have its number already */
 }
 
@@ -369,14 +369,14 @@ static bool serve(struct gateway *gateway, int signal_fd)
         const uint64_t next_us = hosts_recruit(gateway);
         struct pollfd ready[] = {
             channel_flush(&gateway->channel), {signal_fd, POLLIN, 0}, {fds[0], POLLIN, 0}};
-        poll(ready, ARRAY_LEN(ready), ms_until(MIN_OF(next_us, gateway->absence.look_us)));
+        poll(ready, ARRAY_LEN(ready), ms_until(MIN_OF(next_us, gateway->readd.look_us)));
         if (ready[0].revents && !take_records(gateway))
             return true;
         if (ready[1].revents) {
             signals_drain();
             recruiters_reap(gateway);
         }
-        absence_act(&gateway->absence);
+        readd_act(&gateway->readd);
     }
     if (signal_count(SIGTERM) == terminations)
         return false;
@@ -405,7 +405,7 @@ static void gateway_main(const struct options *options, enum machine_entry entry
     struct machine machine = {.options = options, .channel = &gateway.channel};
     const int signal_fd = signals_watch((int[]){SIGTERM, SIGCHLD, 0});
     const bool has_joined = machine_join(&machine, entry) == 0;
-    absence_init(&gateway.absence, &machine, entry != MACHINE_FIRST);
+    readd_init(&gateway.readd, &machine, entry != MACHINE_FIRST);
     const bool is_over = has_joined && serve(&gateway, signal_fd) && !options->locator;
     for (size_t i = 0; i < gateway.hosts.count; i++) {
         const pid_t recruiter = host_at(&gateway, i)->recruiter;
@@ -415,8 +415,8 @@ static void gateway_main(const struct options *options, enum machine_entry entry
     if (is_over)
         workers_dismiss(&gateway);
     if (is_over && machine.is_private && entry != MACHINE_FIRST)
-        absence_call_last(&gateway.absence);
-    absence_fini(&gateway.absence);
+        readd_call_last(&gateway.readd);
+    readd_fini(&gateway.readd);
     if (is_over)
         machine_leave(&machine);
     channel_finish(&gateway.channel);

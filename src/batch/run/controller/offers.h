@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The controller's side of run/worker/allotment.h: in the queue, a worker has a slot for each job
+/* The controller's side of run/worker/grants.h: in the queue, a worker has a slot for each job
  * that it runs and for each that it has offered to run. All begins as zeros. No I/O. */
 #ifndef RUN_CONTROLLER_OFFERS_H
 #define RUN_CONTROLLER_OFFERS_H

@@ -5,16 +5,16 @@
 #include "os/clock.h"
 #include "run/journal/primary.h"
 
-static struct primary *primary_of(const struct publication *publication)
+static struct primary *primary_of(const struct run_status *run_status)
 {
-    return publication->dispatch->output->primary;
+    return run_status->dispatch->output->primary;
 }
 
 /* ---- the tally ---- */
 
-static void list_failure(struct publication *publication, uint64_t number)
+static void list_failure(struct run_status *run_status, uint64_t number)
 {
-    const struct primary *primary = primary_of(publication);
+    const struct primary *primary = primary_of(run_status);
     const struct rd values = catalog_values(&primary->store.catalog, number);
     struct strbuf piece = {0}, host = {0}, command = {0}, how = {0}, lines = {0};
     struct binding binding = {.number = number};
@@ -25,7 +25,7 @@ static void list_failure(struct publication *publication, uint64_t number)
         text_add(&host, stored.host.at, rd_left(&stored.host));
         text_add(&lines, stored.last_lines.at, rd_left(&stored.last_lines));
         text_add(&binding.values, values.at, rd_left(&values));
-        template_show(&publication->dispatch->output->options->template, &binding, &command);
+        template_show(&run_status->dispatch->output->options->template, &binding, &command);
         result_describe(&result, &how);
         const struct pvmjobs_note note = {.id = number,
                                           .run_us = stored.run_us,
@@ -35,7 +35,7 @@ static void list_failure(struct publication *publication, uint64_t number)
                                           .last_lines = lines.text};
         const uint64_t age_us = clock_wall_us() - primary->locator.id;
         const uint64_t end_us = stored.start_us + stored.run_us - primary->locator.id;
-        tally_note(&publication->publisher->tally, &note, SIZE_MAX, MIN_OF(end_us, age_us));
+        tally_note(&run_status->publisher->tally, &note, SIZE_MAX, MIN_OF(end_us, age_us));
         strbuf_fini(&result.reason);
     }
     struct strbuf *const texts[] = {&piece, &host, &command, &how, &lines, &binding.values};
@@ -43,27 +43,27 @@ static void list_failure(struct publication *publication, uint64_t number)
         strbuf_fini(texts[i]);
 }
 
-static void update_publication(struct publication *publication)
+static void update_run_status(struct run_status *run_status)
 {
-    const struct primary *primary = primary_of(publication);
+    const struct primary *primary = primary_of(run_status);
     const struct catalog *catalog = &primary->store.catalog;
-    struct tally *tally = &publication->publisher->tally;
+    struct tally *tally = &run_status->publisher->tally;
     for (size_t i = tally->failure_count; tally->failed > catalog->failed_count && i-- > 0;)
         if (catalog_job(catalog, tally->failures[i].id)->state != CATALOG_FAILED)
             tally_retried(tally, tally->failures[i].id);
     tally->failed = catalog->failed_count;
     tally->done = catalog->count - catalog->open_count;
-    publication->feed->count = catalog->count;
-    publication->remark = primary->trouble.length > 0 ? primary->trouble.text : NULL;
-    publication->is_cancelled = catalog->is_stopped;
-    publication->publisher->is_paused = catalog->is_paused;
+    run_status->feed->count = catalog->count;
+    run_status->remark = primary->trouble.length > 0 ? primary->trouble.text : NULL;
+    run_status->is_cancelled = catalog->is_stopped;
+    run_status->publisher->is_paused = catalog->is_paused;
 }
 
 /* ---- orders ---- */
 
-static const char *obey(struct publication *publication, enum pvmjobs_order order, uint64_t id)
+static const char *obey(struct run_status *run_status, enum pvmjobs_order order, uint64_t id)
 {
-    struct primary *primary = primary_of(publication);
+    struct primary *primary = primary_of(run_status);
     const struct catalog *catalog = &primary->store.catalog;
     const struct catalog_job *job = catalog_job(catalog, id);
     const bool is_for_all = id == PVMJOBS_ALL;
@@ -73,7 +73,7 @@ static const char *obey(struct publication *publication, enum pvmjobs_order orde
         return "that job has ended already";
     if (order == PVMJOBS_RETRY && (job ? job->state != CATALOG_FAILED : !catalog->failed_count))
         return job ? "that job has not failed" : "no job has failed";
-    if (order != PVMJOBS_CANCEL && publication->dispatch->is_stopping)
+    if (order != PVMJOBS_CANCEL && run_status->dispatch->is_stopping)
         return "it is stopping, and starts no further job";
     if (order == PVMJOBS_CANCEL && is_for_all)
         primary_put(primary, JOURNAL_STOP, 0, "it was cancelled");
@@ -82,7 +82,7 @@ static const char *obey(struct publication *publication, enum pvmjobs_order orde
                     is_for_all ? 0 : id, "");
     else
         primary_put(primary, order == PVMJOBS_PAUSE ? JOURNAL_PAUSE : JOURNAL_RESUME, 0, "");
-    update_publication(publication);
+    update_run_status(run_status);
     return NULL;
 }
 
@@ -101,10 +101,10 @@ static void cancel_jobs(struct dispatch *dispatch, struct primary *primary)
     }
 }
 
-void orders_act(struct publication *publication, bool has_listed)
+void orders_act(struct run_status *run_status, bool has_listed)
 {
-    struct dispatch *dispatch = publication->dispatch;
-    struct primary *primary = primary_of(publication);
+    struct dispatch *dispatch = run_status->dispatch;
+    struct primary *primary = primary_of(run_status);
     const struct catalog *catalog = &primary->store.catalog;
     const struct halt *halt = &dispatch->output->options->halt;
     const bool has_adopted = has_listed && dispatch->adopting_count == 0;
@@ -114,7 +114,7 @@ void orders_act(struct publication *publication, bool has_listed)
     primary->is_uploading = dispatch_is_uploading(dispatch);
     primary_act(primary);
     dispatch_renew_files(dispatch, primary->staged_edition);
-    update_publication(publication);
+    update_run_status(run_status);
     if (has_adopted)
         cancel_jobs(dispatch, primary);
     const bool must_halt = halt->count &&
@@ -129,29 +129,29 @@ void orders_act(struct publication *publication, bool has_listed)
 
 /* ---- begin and end ---- */
 
-void orders_open(struct publication *publication)
+void orders_open(struct run_status *run_status)
 {
-    struct primary *primary = primary_of(publication);
+    struct primary *primary = primary_of(run_status);
     const struct catalog *catalog = &primary->store.catalog;
     uint64_t first = catalog->count + 1;
     str_format(primary->place, sizeof(primary->place), "%s:%s", primary->host, primary->store.path);
-    publication->id = primary->locator.id;
-    publication->obey = obey;
-    publication->home = (struct run_home){true, primary->locator.holders[1], primary->place};
-    publication_open(publication);
+    run_status->id = primary->locator.id;
+    run_status->obey = obey;
+    run_status->home = (struct run_home){true, primary->locator.holders[1], primary->place};
+    run_status_open(run_status);
     for (size_t count = 0; count < MIN_OF(catalog->failed_count, RUN_FAILURES_MAX);)
         count += catalog_job(catalog, --first)->state == CATALOG_FAILED;
     for (; first <= catalog->count; first++)
         if (catalog_job(catalog, first)->state == CATALOG_FAILED)
-            list_failure(publication, first);
-    struct publisher *publisher = publication->publisher;
+            list_failure(run_status, first);
+    struct publisher *publisher = run_status->publisher;
     publisher->tally.rate_done = 0;
     publisher->start_us -= MIN_OF(publisher->start_us, clock_wall_us() - primary->locator.id);
 }
 
-void orders_end(struct publication *publication, const char *failure)
+void orders_end(struct run_status *run_status, const char *failure)
 {
-    if (failure || publication->dispatch->is_halted)
-        primary_put(primary_of(publication), JOURNAL_STOP, 0,
+    if (failure || run_status->dispatch->is_halted)
+        primary_put(primary_of(run_status), JOURNAL_STOP, 0,
                     failure ? failure : "--halt-on-error has stopped it");
 }

@@ -5,13 +5,13 @@
 #ifndef RUN_CONDUCT_H
 #define RUN_CONDUCT_H
 
-#include "run/controller/publication.h"
+#include "run/controller/run_status.h"
 
-/* In place of publication_open(). */
-void orders_open(struct publication *publication);
+/* In place of run_status_open(). */
+void orders_open(struct run_status *run_status);
 /* Once in each turn of the controller. |has_listed| when the gateway has told of old workers. */
-void orders_act(struct publication *publication, bool has_listed);
+void orders_act(struct run_status *run_status, bool has_listed);
 /* The jobs end, because of |failure| unless that is NULL. */
-void orders_end(struct publication *publication, const char *failure);
+void orders_end(struct run_status *run_status, const char *failure);
 
 #endif

@@ -7,7 +7,7 @@
 #include "run/detached/query_server.h"
 #include "run/detached/fetch.h"
 #include "run/protocol/machine.h"
-#include "run/controller/publication.h"
+#include "run/controller/run_status.h"
 #include "run/journal/registry.h"
 #include "run/protocol/leader_lock.h"
 #include "run/util/tree.h"
@@ -50,14 +50,14 @@ static void note_hosts(struct locator *locator, const struct options *options)
     struct options all = {0};
     struct pvmhostinfo *hosts;
     int count = 0;
-    spec_put_hosts(&locator->hosts, &options->roster);
+    spec_put_hosts(&locator->hosts, &options->host_list);
     spec_read_hosts(&locator->hosts, true, &all);
     pvm_config(&count, NULL, &hosts);
     for (int i = 0; i < count; i++)
         if (locator_burden(locator, hosts[i].hi_name) == 0)
-            roster_add_list(&all.roster, hosts[i].hi_name);
+            host_list_add_list(&all.host_list, hosts[i].hi_name);
     text_cut(&locator->hosts, 0);
-    spec_put_hosts(&locator->hosts, &all.roster);
+    spec_put_hosts(&locator->hosts, &all.host_list);
     options_fini(&all);
 }
 
@@ -111,10 +111,10 @@ static void install(const struct launch *launch, struct strbuf *error)
     registry_withdraw(locator);
 }
 
-static bool has_other_computers(const struct roster *roster)
+static bool has_other_computers(const struct host_list *host_list)
 {
-    for (size_t i = 0; i < roster->count; i++)
-        if (roster->hosts[i].kind == ROSTER_NAMED)
+    for (size_t i = 0; i < host_list->count; i++)
+        if (host_list->hosts[i].kind == LISTED_NAMED)
             return true;
     return false;
 }
@@ -127,7 +127,7 @@ static void launch_main(struct channel *channel, void *context)
     struct strbuf error = {0};
     signal_ignore(SIGTERM);
     machine_prepare();
-    if (has_other_computers(&launch->options->roster))
+    if (has_other_computers(&launch->options->host_list))
         need_memory(setenv("PVM_MOBILE", "1", 0) == 0);
     if (pvm_mytid() > 0 && !query_server_join())
         machine_take_private_name(&machine);
@@ -297,7 +297,7 @@ static void describe(const struct options *options, struct locator *locator, str
 {
     struct strbuf command = {0}, chosen = {0};
     struct locator other;
-    publication_name(options, &chosen);
+    run_status_name(options, &chosen);
     const char *name = chosen.text;
     WORDS_EACH(word, &options->template.words)
         text_addf(&command, "%s%s", command.length > 0 ? " " : "", word);

@@ -26,7 +26,7 @@ void remote_query_hosts(const struct locator *locator, bool wants_all, struct op
     spec_read_hosts(&locator->hosts, wants_all, options);
     for (size_t i = 0; i < ARRAY_LEN(locator->holders); i++) {
         if (is_elsewhere(locator, locator->holders[i])) {
-            roster_add_list(&options->roster, locator->holders[i]);
+            host_list_add_list(&options->host_list, locator->holders[i]);
             words_add(&options->hosts, locator->holders[i]);
         }
     }

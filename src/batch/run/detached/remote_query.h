@@ -9,7 +9,7 @@
 #include "run/protocol/channel.h"
 #include "run/options/options.h"
 
-/* Appends the hosts of the locator to the roster; with |wants_all| also those without a name. */
+/* Appends the hosts of the locator to the host list; with |wants_all| also those without a name. */
 void remote_query_hosts(const struct locator *locator, bool wants_all, struct options *options);
 /* The function of a line, with a locator. Sends a RECORD_WORKER_NEW with the tid and the host of
  * each query task, then RECORD_SETTLED, and then relays. */

@@ -79,7 +79,7 @@ static void remote_query_all(struct run_client *client)
     struct options options = {0};
     struct record record;
     remote_query_hosts(&client->found.locator, false, &options);
-    if (options.roster.count > 0)
+    if (options.host_list.count > 0)
         child_channel_open(&client->far, remote_query, &client->found.locator, client->error);
     options_fini(&options);
     while (child_channel_next(&client->far, &record, client->error) &&

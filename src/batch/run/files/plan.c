@@ -251,7 +251,7 @@ static void add_named_variables(const struct plan *plan, const struct site *site
                                 struct strbuf *list)
 {
     const char *host = site->is_own && !site->hello.node ? ":" : site->name;
-    const bool is_named = site->entry && site->entry->kind == ROSTER_NAMED && !site->hello.node;
+    const bool is_named = site->entry && site->entry->kind == LISTED_NAMED && !site->hello.node;
     text_addf(list, "PARALLEL_PID=%ld%c", (long)getpid(), 0);
     text_addf(list, "PARALLEL_SSHLOGIN=%s%c", is_named ? site->entry->login.text : host, 0);
     text_addf(list, "PARALLEL_SSHHOST=%s%c", host, 0);

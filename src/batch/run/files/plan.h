@@ -29,7 +29,7 @@ struct plan {
 struct site {
     struct hello hello;
     const char *name; /* of its host */
-    const struct roster_host *entry; /* NULL if the options do not name it */
+    const struct listed_host *entry; /* NULL if the options do not name it */
     bool is_own;      /* the gateway is on that host */
     uint32_t index;   /* with -n, of its copy */
     uint32_t slots;

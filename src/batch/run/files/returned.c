@@ -4,7 +4,7 @@
 
 #include "base/hash.h"
 #include "os/clock.h"
-#include "run/files/arrival.h"
+#include "run/files/file_receiver.h"
 #include "run/util/keyset.h"
 #include "run/util/tree.h"
 
@@ -33,7 +33,7 @@ struct unpacking {
     struct display *display;
     struct strbuf *error;
     struct strbuf rest; /* the beginning of a record */
-    struct arrival arrival;
+    struct file_receiver receiver;
     struct stat ours, theirs; /* the file that has the name here, and the draft */
     uint64_t began_us;        /* the start of the run, by the clock of their disk */
     uint64_t skew_us;         /* from our clock to that */
@@ -49,7 +49,7 @@ static void tell_sideline(const struct unpacking *unpacking, enum sideline sidel
         return;
     display_say(unpacking->display,
                 "job %" PRIu64 " wrote %s on %s, but %s, so it is stored as %s%s",
-                unpacking->job->binding.number, unpacking->arrival.path.text, unpacking->job->host,
+                unpacking->job->binding.number, unpacking->receiver.path.text, unpacking->job->host,
                 sidelines[sideline].cause, other, sidelines[sideline].remedy);
     if (counts[sideline] == TOLD_MAX)
         display_say(unpacking->display, "further files are stored so without a word");
@@ -58,23 +58,23 @@ static void tell_sideline(const struct unpacking *unpacking, enum sideline sidel
 static int displace(struct unpacking *unpacking)
 {
     static uint64_t count;
-    struct arrival *arrival = &unpacking->arrival;
+    struct file_receiver *receiver = &unpacking->receiver;
     const uint64_t job = unpacking->job->binding.number;
     char other[PATH_BYTES];
     struct stat status;
     unsigned turn = 0;
-    if (arrival_is_there(arrival, false))
+    if (file_receiver_is_there(receiver, false))
         return 0;
     do
-        str_format(other, sizeof(other), "%s.earlier%u", arrival->path.text, ++turn);
+        str_format(other, sizeof(other), "%s.earlier%u", receiver->path.text, ++turn);
     while (lstat(other, &status) == 0);
-    if (rename(arrival->path.text, other) < 0 || arrival_replace(arrival) < 0)
+    if (rename(receiver->path.text, other) < 0 || file_receiver_replace(receiver) < 0)
         return -1;
     if (++count <= TOLD_MAX)
         display_say(unpacking->display,
                     "job %" PRIu64 " wrote %s on %s; what a lost attempt or another job had "
                     "written under that name is now %s",
-                    job, arrival->path.text, unpacking->job->host, other);
+                    job, receiver->path.text, unpacking->job->host, other);
     if (count == TOLD_MAX)
         display_say(unpacking->display, "further files are moved so without a word");
     return 0;
@@ -91,18 +91,18 @@ static bool may_displace(const struct unpacking *unpacking)
 
 static int store_beside(struct unpacking *unpacking, enum sideline sideline)
 {
-    struct arrival *arrival = &unpacking->arrival;
+    struct file_receiver *receiver = &unpacking->receiver;
     struct strbuf other = {0};
     int status = -1;
     if (may_displace(unpacking))
         return displace(unpacking);
     for (unsigned turn = 1; turn == 1 || (status < 0 && errno == EEXIST); turn++) {
         text_cut(&other, 0);
-        text_addf(&other, "%s.%s%" PRIu64, arrival->path.text, sidelines[sideline].suffix,
+        text_addf(&other, "%s.%s%" PRIu64, receiver->path.text, sidelines[sideline].suffix,
                   unpacking->job->binding.number);
         if (turn > 1)
             text_addf(&other, "-%u", turn);
-        status = arrival_offer(arrival, other.text);
+        status = file_receiver_offer(receiver, other.text);
     }
     if (status >= 0)
         tell_sideline(unpacking, sideline, other.text);
@@ -115,9 +115,10 @@ static int store_beside(struct unpacking *unpacking, enum sideline sideline)
 /* Completes the draft, whose ctime shows how far the clock of a file server is from ours. */
 static int end_draft(struct unpacking *unpacking)
 {
-    struct arrival *arrival = &unpacking->arrival;
+    struct file_receiver *receiver = &unpacking->receiver;
     const uint64_t before_us = clock_wall_us();
-    if (arrival_end(arrival) < 0 || lstat(strbuf_text(&arrival->draft), &unpacking->theirs) < 0)
+    if (file_receiver_end(receiver) < 0 ||
+        lstat(strbuf_text(&receiver->draft), &unpacking->theirs) < 0)
         return -1;
     const uint64_t run_us = now_us() - unpacking->display->started_us, after_us = clock_wall_us();
     const uint64_t disk_us = file_ctime_ns(&unpacking->theirs) / NS_PER_US;
@@ -130,25 +131,25 @@ static int end_draft(struct unpacking *unpacking)
 static bool is_of_this_run(const struct unpacking *unpacking)
 {
     return file_ctime_ns(&unpacking->ours) / NS_PER_US >= unpacking->began_us ||
-           (unpacking->is_resumed && unpacking->arrival.note.is_common);
+           (unpacking->is_resumed && unpacking->receiver.note.is_common);
 }
 
 static uint64_t source_key(const struct unpacking *unpacking, const struct stat *status)
 {
     const uint64_t host = path_key(unpacking->job->host);
-    return hash_number(hash_number(host, unpacking->arrival.note.source), file_stamp(status));
+    return hash_number(hash_number(host, unpacking->receiver.note.source), file_stamp(status));
 }
 
 static bool has_same_source(const struct unpacking *unpacking)
 {
-    return unpacking->arrival.note.source &&
+    return unpacking->receiver.note.source &&
            keyset_has(&sources, source_key(unpacking, &unpacking->ours));
 }
 
 /* True if the job was sent our file as it is, and has changed it. */
 static bool is_successor(const struct unpacking *unpacking)
 {
-    const struct file_note *note = &unpacking->arrival.note;
+    const struct file_note *note = &unpacking->receiver.note;
     return note->sent_mtime_ns == file_mtime_ns(&unpacking->ours) &&
            note->sent_mtime_ns != note->mtime_ns;
 }
@@ -157,39 +158,41 @@ static bool is_successor(const struct unpacking *unpacking)
  * share. True if ours is that very file, in the same or a later state. */
 static bool is_outdated(const struct unpacking *unpacking)
 {
-    const struct arrival *arrival = &unpacking->arrival;
+    const struct file_receiver *receiver = &unpacking->receiver;
     const struct stat *ours = &unpacking->ours, *theirs = &unpacking->theirs;
     const bool is_as_old = file_mtime_ns(ours) == file_mtime_ns(theirs);
-    if (!arrival->note.source || file_mtime_ns(ours) < file_mtime_ns(theirs))
+    if (!receiver->note.source || file_mtime_ns(ours) < file_mtime_ns(theirs))
         return false;
     if (has_same_source(unpacking))
-        return !is_as_old || arrival_is_there(arrival, true);
-    if (ours->st_ino == arrival->note.inode)
-        return arrival_is_there(arrival, true);
-    return is_as_old && arrival->note.role == FILE_MATCHED && arrival_is_there(arrival, false);
+        return !is_as_old || file_receiver_is_there(receiver, true);
+    if (ours->st_ino == receiver->note.inode)
+        return file_receiver_is_there(receiver, true);
+    return is_as_old && receiver->note.role == FILE_MATCHED &&
+           file_receiver_is_there(receiver, false);
 }
 
 static bool brings_nothing(const struct unpacking *unpacking)
 {
-    const struct arrival *arrival = &unpacking->arrival;
-    if (arrival->note.role == FILE_UNCHANGED)
-        return is_of_this_run(unpacking) || arrival_is_there(arrival, false);
-    return S_ISLNK(arrival->note.mode) ? arrival_is_there(arrival, false) : is_outdated(unpacking);
+    const struct file_receiver *receiver = &unpacking->receiver;
+    if (receiver->note.role == FILE_UNCHANGED)
+        return is_of_this_run(unpacking) || file_receiver_is_there(receiver, false);
+    return S_ISLNK(receiver->note.mode) ? file_receiver_is_there(receiver, false)
+                                        : is_outdated(unpacking);
 }
 
 /* ---- in its place ---- */
 
 static int store_named(struct unpacking *unpacking, bool is_taken)
 {
-    struct arrival *arrival = &unpacking->arrival;
+    struct file_receiver *receiver = &unpacking->receiver;
     if (is_taken && is_of_this_run(unpacking) && !is_successor(unpacking) &&
         !has_same_source(unpacking))
         return store_beside(unpacking, SIDELINE_SHARED);
-    if (arrival->note.source)
+    if (receiver->note.source)
         keyset_add(&sources, source_key(unpacking, &unpacking->theirs));
     if (is_taken)
-        return arrival_replace(arrival);
-    const int status = arrival_offer(arrival, arrival->path.text);
+        return file_receiver_replace(receiver);
+    const int status = file_receiver_offer(receiver, receiver->path.text);
     const bool is_overtaken = status == 1 || (status < 0 && errno == EEXIST);
     return is_overtaken ? store_beside(unpacking, SIDELINE_SHARED) : status;
 }
@@ -197,26 +200,26 @@ static int store_named(struct unpacking *unpacking, bool is_taken)
 /* An equal file from before the run counts as this job's from here on. */
 static int store_new(struct unpacking *unpacking, bool is_taken)
 {
-    struct arrival *arrival = &unpacking->arrival;
+    struct file_receiver *receiver = &unpacking->receiver;
     if (is_taken && is_of_this_run(unpacking))
         return store_beside(unpacking, SIDELINE_SHARED);
-    const int status = arrival_offer(arrival, arrival->path.text);
+    const int status = file_receiver_offer(receiver, receiver->path.text);
     if (status == 1)
-        arrival_touch(arrival);
+        file_receiver_touch(receiver);
     return status < 0 && errno == EEXIST ? store_beside(unpacking, SIDELINE_TAKEN) : status;
 }
 
 static int store(struct unpacking *unpacking)
 {
-    struct arrival *arrival = &unpacking->arrival;
-    if (S_ISDIR(arrival->note.mode))
+    struct file_receiver *receiver = &unpacking->receiver;
+    if (S_ISDIR(receiver->note.mode))
         return 0;
     if (end_draft(unpacking) < 0)
         return -1;
-    const bool is_taken = lstat(arrival->path.text, &unpacking->ours) == 0;
+    const bool is_taken = lstat(receiver->path.text, &unpacking->ours) == 0;
     if (is_taken && brings_nothing(unpacking))
         return 0;
-    if (arrival->note.role != FILE_NEW)
+    if (receiver->note.role != FILE_NEW)
         return store_named(unpacking, is_taken);
     return result_is_success(&unpacking->job->result) ? store_new(unpacking, is_taken)
                                                       : store_beside(unpacking, SIDELINE_FAILED);
@@ -226,18 +229,18 @@ static int store(struct unpacking *unpacking)
 
 static int take_record(struct unpacking *unpacking, const struct record *record)
 {
-    struct arrival *arrival = &unpacking->arrival;
+    struct file_receiver *receiver = &unpacking->receiver;
     if (record->type == RECORD_FILE_BEGIN) {
-        arrival_fini(arrival);
-        if (!file_note_read(record->body, &arrival->note))
+        file_receiver_fini(receiver);
+        if (!file_note_read(record->body, &receiver->note))
             return 0;
-        return arrival_begin(arrival, arrival->note.name.text);
+        return file_receiver_begin(receiver, receiver->note.name.text);
     }
-    if (arrival->path.length == 0)
+    if (receiver->path.length == 0)
         return 0;
     if (record->type == RECORD_FILE_END)
         return store(unpacking);
-    return arrival_add(arrival, record->body.at, rd_left(&record->body));
+    return file_receiver_add(receiver, record->body.at, rd_left(&record->body));
 }
 
 static int take_piece(void *context, const char *bytes, size_t length)
@@ -248,7 +251,7 @@ static int take_piece(void *context, const char *bytes, size_t length)
     struct rd records = rd_init(unpacking->rest.text, unpacking->rest.length);
     while (record_next(&records, &record))
         if (take_record(unpacking, &record) < 0)
-            return fail_to_write(unpacking->error, unpacking->arrival.path.text);
+            return fail_to_write(unpacking->error, unpacking->receiver.path.text);
     text_drop(&unpacking->rest, unpacking->rest.length - rd_left(&records));
     return 0;
 }
@@ -264,6 +267,6 @@ void returned_store(const struct spool_file *spools, const struct job *job, bool
     if (error->length == 0 &&
         spool_read(spools, &job->streams[STREAM_FILES].spool, take_piece, &unpacking) < 0)
         spool_fail_to_read(error);
-    arrival_fini(&unpacking.arrival);
+    file_receiver_fini(&unpacking.receiver);
     strbuf_fini(&unpacking.rest);
 }

@@ -165,12 +165,12 @@ static bool is_edited(struct scratch *scratch, const char *path)
 /* A detached run sends a file for all jobs again when the user has changed it. */
 static int offer(struct scratch *scratch, const char *path)
 {
-    const int outcome = arrival_offer(&scratch->arrival, path);
-    if (outcome >= 0 || errno != EEXIST || scratch->arrival_job ||
+    const int outcome = file_receiver_offer(&scratch->receiver, path);
+    if (outcome >= 0 || errno != EEXIST || scratch->file_receiver_job ||
         !map_get(&scratch->lent, path_key(path)))
         return outcome;
     if (!is_edited(scratch, path))
-        return arrival_replace(&scratch->arrival);
+        return file_receiver_replace(&scratch->receiver);
     errno = EEXIST;
     return -1;
 }
@@ -178,13 +178,13 @@ static int offer(struct scratch *scratch, const char *path)
 /* A file that is there with the sender's inode is on a disk that both share. */
 static int lend(struct scratch *scratch)
 {
-    const struct file_note *note = &scratch->arrival.note;
-    const char *path = scratch->arrival.path.text;
+    const struct file_note *note = &scratch->receiver.note;
+    const char *path = scratch->receiver.path.text;
     const int outcome = offer(scratch, path);
     struct stat status;
     if (outcome < 0 || S_ISDIR(note->mode) || lstat(path, &status) < 0)
         return outcome;
-    struct loan *loan = entry_make(&scratch->jobs, scratch->arrival_job, sizeof(*loan));
+    struct loan *loan = entry_make(&scratch->jobs, scratch->file_receiver_job, sizeof(*loan));
     if (outcome == 0 || status.st_ino != note->inode)
         note_folder(loan, path);
     if (outcome == 1 && !map_get(&scratch->lent, path_key(path)))
@@ -334,38 +334,38 @@ bool scratch_find_left(struct scratch *scratch, uint64_t job, uint64_t start_us,
 
 static bool is_lent(const struct scratch *scratch)
 {
-    const struct file_note *note = &scratch->arrival.note;
+    const struct file_note *note = &scratch->receiver.note;
     return note->role != FILE_PROGRAM && (!scratch->folder || *strbuf_text(&note->name) == '/');
 }
 
 static int file_begin(struct scratch *scratch)
 {
-    const struct file_note *note = &scratch->arrival.note;
+    const struct file_note *note = &scratch->receiver.note;
     const char *name = strbuf_text(&note->name);
     char top[PATH_BYTES], path[2 * PATH_BYTES];
     if (is_lent(scratch)) {
         lend_folders(scratch, name, S_ISDIR(note->mode));
-        return arrival_begin(&scratch->arrival, name);
+        return file_receiver_begin(&scratch->receiver, name);
     }
     if (note->role == FILE_PROGRAM)
         str_format(path, sizeof(path), "%s/%s", scratch_path(scratch, "bin", top), name);
     else
-        str_format(path, sizeof(path), "%s%s/%s", scratch_tree(scratch, scratch->arrival_job, top),
-                   scratch->folder, name);
-    return arrival_begin(&scratch->arrival, path);
+        str_format(path, sizeof(path), "%s%s/%s",
+                   scratch_tree(scratch, scratch->file_receiver_job, top), scratch->folder, name);
+    return file_receiver_begin(&scratch->receiver, path);
 }
 
 static int file_end(struct scratch *scratch)
 {
-    if (arrival_end(&scratch->arrival) < 0)
+    if (file_receiver_end(&scratch->receiver) < 0)
         return -1;
-    return is_lent(scratch) ? lend(scratch) : arrival_replace(&scratch->arrival);
+    return is_lent(scratch) ? lend(scratch) : file_receiver_replace(&scratch->receiver);
 }
 
 static void file_failed(struct scratch *scratch)
 {
-    const char *path = strbuf_text(&scratch->arrival.path);
-    if (scratch->arrival.note.role == FILE_SPARE)
+    const char *path = strbuf_text(&scratch->receiver.path);
+    if (scratch->receiver.note.role == FILE_SPARE)
         return;
     if (errno == EEXIST)
         text_fail(scratch->problem,
@@ -378,19 +378,19 @@ static void file_failed(struct scratch *scratch)
 
 void scratch_take(struct scratch *scratch, const struct record *record)
 {
-    struct arrival *arrival = &scratch->arrival;
+    struct file_receiver *receiver = &scratch->receiver;
     int status = 0;
     if (record->type == RECORD_FILE_BEGIN) {
-        arrival_fini(arrival);
-        scratch->arrival_job = record->number;
-        status = file_note_read(record->body, &arrival->note) ? file_begin(scratch) : -1;
-    } else if (arrival->path.length > 0) {
+        file_receiver_fini(receiver);
+        scratch->file_receiver_job = record->number;
+        status = file_note_read(record->body, &receiver->note) ? file_begin(scratch) : -1;
+    } else if (receiver->path.length > 0) {
         status = record->type == RECORD_FILE_END
                      ? file_end(scratch)
-                     : arrival_add(arrival, record->body.at, rd_left(&record->body));
+                     : file_receiver_add(receiver, record->body.at, rd_left(&record->body));
     }
     if (status < 0)
         file_failed(scratch);
     if (status < 0 || record->type == RECORD_FILE_END)
-        arrival_fini(arrival);
+        file_receiver_fini(receiver);
 }

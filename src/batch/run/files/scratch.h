@@ -15,7 +15,7 @@
 #define RUN_FILES_SCRATCH_H
 
 #include "base/map.h"
-#include "run/files/arrival.h"
+#include "run/files/file_receiver.h"
 #include "run/util/digest.h"
 #include "run/util/system.h"
 
@@ -23,8 +23,8 @@ struct scratch {
     char *path;         /* of PATH_BYTES; "" until the folder is needed */
     const char *folder; /* of the run; NULL if jobs run outside, and all files are lent */
     struct strbuf *problem;
-    struct arrival arrival;
-    uint64_t arrival_job;
+    struct file_receiver receiver;
+    uint64_t file_receiver_job;
     struct map lent; /* hash of a path -> struct lent */
     struct map jobs; /* job -> struct loan */
     struct map ways; /* stamps of the folders that lead to lent files */

@@ -210,8 +210,8 @@ static void check_names(struct input *input, const char *word)
 static size_t slots_expected(const struct options *options)
 {
     size_t hosts = !options->no_local + options->slurm_nodes;
-    for (size_t i = 0; i < options->roster.count; i++)
-        hosts += options->roster.hosts[i].kind != ROSTER_HERE;
+    for (size_t i = 0; i < options->host_list.count; i++)
+        hosts += options->host_list.hosts[i].kind != LISTED_HERE;
     return MAX_OF(hosts, 1) * options_slots(options, workplace_processors());
 }
 

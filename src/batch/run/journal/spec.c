@@ -137,15 +137,15 @@ const char *spec_problem(const struct options *options)
     return NULL;
 }
 
-void spec_put_hosts(struct strbuf *hosts, const struct roster *roster)
+void spec_put_hosts(struct strbuf *hosts, const struct host_list *host_list)
 {
     struct wr out = {0};
-    for (size_t i = 0; i < roster->count; i++) {
-        wr_u8(&out, (uint8_t)roster->hosts[i].kind);
-        wr_u32(&out, roster->hosts[i].processors);
-        put_text(&out, &roster->hosts[i].name);
-        put_text(&out, &roster->hosts[i].login);
-        put_text(&out, &roster->hosts[i].spec);
+    for (size_t i = 0; i < host_list->count; i++) {
+        wr_u8(&out, (uint8_t)host_list->hosts[i].kind);
+        wr_u32(&out, host_list->hosts[i].processors);
+        put_text(&out, &host_list->hosts[i].name);
+        put_text(&out, &host_list->hosts[i].login);
+        put_text(&out, &host_list->hosts[i].spec);
     }
     need_memory(!out.bad);
     text_add(hosts, out.bytes, out.length);
@@ -154,12 +154,12 @@ void spec_put_hosts(struct strbuf *hosts, const struct roster *roster)
 
 void spec_read_hosts(const struct strbuf *hosts, bool wants_all, struct options *options)
 {
-    struct roster *roster = &options->roster;
+    struct host_list *host_list = &options->host_list;
     for (struct rd in = rd_init(strbuf_text(hosts), hosts->length); rd_left(&in) > 0;) {
         const uint8_t kind = rd_u8(&in);
-        struct roster_host host = {MIN_OF(kind, ROSTER_NAMED), .processors = rd_u32(&in)};
+        struct listed_host host = {MIN_OF(kind, LISTED_NAMED), .processors = rd_u32(&in)};
         struct strbuf *const texts[] = {&host.name, &host.login, &host.spec};
-        const bool is_wanted = wants_all || host.kind == ROSTER_NAMED;
+        const bool is_wanted = wants_all || host.kind == LISTED_NAMED;
         for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
             const struct rd text = journal_read_text(&in);
             if (is_wanted)
@@ -167,11 +167,12 @@ void spec_read_hosts(const struct strbuf *hosts, bool wants_all, struct options 
         }
         if (!is_wanted)
             continue;
-        void *items = roster->hosts;
-        need_memory(mem_grow(&items, &roster->capacity, roster->count + 1, sizeof(host)) == 0);
+        void *items = host_list->hosts;
+        need_memory(mem_grow(&items, &host_list->capacity, host_list->count + 1, sizeof(host)) ==
+                    0);
         host.is_of_file = host.spec.length == 0; /* nothing can bring it */
-        roster->hosts = items;
-        roster->hosts[roster->count++] = host;
+        host_list->hosts = items;
+        host_list->hosts[host_list->count++] = host;
         words_add(&options->hosts, host.name.text);
     }
 }

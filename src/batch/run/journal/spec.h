@@ -28,8 +28,8 @@ void spec_list_common_files(const struct plan *plan, struct strbuf *files);
 const char *spec_problem(const struct options *options);
 
 /* The hosts of a locator. */
-void spec_put_hosts(struct strbuf *hosts, const struct roster *roster);
-/* Appends to the roster of |options| so that run/protocol/machine.h adds them: all, or the named
+void spec_put_hosts(struct strbuf *hosts, const struct host_list *host_list);
+/* Appends to the host list of |options| so that run/protocol/machine.h adds them: all, or the named
  * ones. */
 void spec_read_hosts(const struct strbuf *hosts, bool wants_all, struct options *options);
 

@@ -22,7 +22,7 @@ static const char *find(const char *name, char path[PATH_BYTES])
     return path;
 }
 
-static void read_hosts(struct hostfiles *files, const char *name, struct roster *roster,
+static void read_hosts(struct hostfiles *files, const char *name, struct host_list *host_list,
                        struct strbuf *error)
 {
     const char *path = find(name, files->path);
@@ -33,8 +33,8 @@ static void read_hosts(struct hostfiles *files, const char *name, struct roster 
     } else if (strlen(strbuf_text(&text)) < text.length) {
         text_fail(error, "hostfile %s is not plain text, perhaps UTF-16; save it as UTF-8", path);
     } else {
-        roster_add_file(roster, path, strbuf_text(&text));
-        roster->is_rewritten |= !S_ISREG(status.st_mode) || str_has_prefix(path, "/dev/");
+        host_list_add_file(host_list, path, strbuf_text(&text));
+        host_list->is_rewritten |= !S_ISREG(status.st_mode) || str_has_prefix(path, "/dev/");
     }
     strbuf_fini(&text);
 }
@@ -51,18 +51,18 @@ static void write_hosts(struct hostfiles *files, const struct strbuf *text, stru
 static void make_inputs(struct hostfiles *files, struct options *options, struct strbuf *error)
 {
     static char mark[] = ":::";
-    struct roster *roster = &options->roster;
+    struct host_list *host_list = &options->host_list;
     if (*options->sources || options->arg_files.length > 0 || options->copies ||
         options->template.words.length == 0 || options_group_inputs(options) ||
         options_have_blocks(options) || options->resumes)
         text_fail(error, "--nonall runs a command once on each host of -S and -H; give it a "
                          "command, and no inputs, -n or --resume");
-    if (roster->count == 0)
-        roster_add_list(roster, ":");
-    files->inputs = allocate(roster->count + 2, sizeof(*files->inputs));
+    if (host_list->count == 0)
+        host_list_add_list(host_list, ":");
+    files->inputs = allocate(host_list->count + 2, sizeof(*files->inputs));
     files->inputs[0] = mark;
-    for (size_t i = 0; i < roster->count; i++)
-        files->inputs[i + 1] = roster->hosts[i].login.text;
+    for (size_t i = 0; i < host_list->count; i++)
+        files->inputs[i + 1] = host_list->hosts[i].login.text;
     options->sources = files->inputs;
     options->shuffles = false;
 }
@@ -71,25 +71,25 @@ static void make_inputs(struct hostfiles *files, struct options *options, struct
 static void decide_on_local(struct options *options)
 {
     bool lacks_local = options->has_logins;
-    for (size_t i = 0; i < options->roster.count; i++)
-        lacks_local &= options->roster.hosts[i].kind == ROSTER_NAMED;
+    for (size_t i = 0; i < options->host_list.count; i++)
+        lacks_local &= options->host_list.hosts[i].kind == LISTED_NAMED;
     options->no_local |= lacks_local && options->is_gnu;
     options->adds_local = lacks_local && !options->no_local && !options->is_nonall;
 }
 
 int hostfiles_open(struct hostfiles *files, struct options *options, struct strbuf *error)
 {
-    struct roster *roster = &options->roster;
+    struct host_list *host_list = &options->host_list;
     WORDS_EACH(name, &options->hostfiles)
-        read_hosts(files, name, roster, error);
+        read_hosts(files, name, host_list, error);
     WORDS_EACH(name, &options->hosts) {
         if (str_equal(name, "..") || str_equal(name, "-"))
-            read_hosts(files, name, roster, error);
+            read_hosts(files, name, host_list, error);
         else
-            roster_add_list(roster, name);
+            host_list_add_list(host_list, name);
     }
-    if (roster->is_rewritten && error->length == 0)
-        write_hosts(files, &roster->text, error);
+    if (host_list->is_rewritten && error->length == 0)
+        write_hosts(files, &host_list->text, error);
     options->hostfile = *files->path ? files->path : NULL;
     decide_on_local(options);
     if (options->is_nonall)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads the hosts of -S and -H into the roster, before the first input. */
+/* Reads the hosts of -S and -H into the host list, before the first input. */
 #ifndef RUN_OPTIONS_HOSTFILES_H
 #define RUN_OPTIONS_HOSTFILES_H
 
@@ -12,7 +12,7 @@ struct hostfiles {
     char **inputs;
 };
 
-/* Completes |options|: the roster, the hostfile, and for --nonall the hosts as the inputs. These
+/* Completes |options|: the host list, the hostfile, and for --nonall the hosts as the inputs. These
  * are valid until hostfiles_close(). |files| begins as zeros. 0, or -1 with |error|. */
 int hostfiles_open(struct hostfiles *files, struct options *options, struct strbuf *error);
 void hostfiles_close(struct hostfiles *files);

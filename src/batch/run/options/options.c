@@ -3,7 +3,7 @@
 #include "run/options/options.h"
 
 #include "jobs/run_report.h"
-#include "run/options/foreign.h"
+#include "run/options/unsupported.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -296,7 +296,7 @@ static int option_apply(struct parser *parser, const struct option *option, cons
 /* An abbreviation is refused too: a later option could make it ambiguous. */
 static int refuse_option(struct parser *parser, const char *dashes, const char *name)
 {
-    const char *remedy = foreign_remedy(name);
+    const char *remedy = unsupported_remedy(name);
     if (remedy)
         return text_fail(parser->error, "unknown option %s%s, which GNU parallel has; %s",
                          dashes, name, remedy);
@@ -486,7 +486,7 @@ void options_fini(struct options *options)
             table[i].parse == parse_escapes)
             strbuf_fini((void *)((char *)options + table[i].offset));
     template_fini(&options->template);
-    roster_fini(&options->roster);
+    host_list_fini(&options->host_list);
 }
 
 struct limit options_inputs_a_job(const struct options *options)

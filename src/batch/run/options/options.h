@@ -4,7 +4,7 @@
 #define RUN_OPTIONS_OPTIONS_H
 
 #include "resources/capacity.h"
-#include "run/options/roster.h"
+#include "run/options/host_list.h"
 #include "run/options/template.h"
 
 enum { SLOTS_MAX = 4096 };
@@ -57,7 +57,7 @@ struct options {
 
     struct slots slots;
     struct needs needs;
-    struct roster roster; /* run/options/hostfiles.h sets it, */
+    struct host_list host_list; /* run/options/hostfiles.h sets it, */
     const char *hostfile; /* and this file for the daemon */
     struct strbuf hostfiles, hosts, daemon_words, variables;
     uint32_t slurm_nodes;

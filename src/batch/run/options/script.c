@@ -145,7 +145,7 @@ static struct place *places_of(const struct script *script)
     struct place *places = allocate(script->value_count + 1, sizeof(*places)), *place = places;
     WORDS_EACH(value, &script->values)
         (place++)->value = value;
-    shell_survey(&script->cells, places, script->value_count);
+    shell_all(&script->cells, places, script->value_count);
     return places;
 }
 

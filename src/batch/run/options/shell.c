@@ -16,7 +16,7 @@ struct document {
 };
 
 struct scanner {
-    struct survey *survey;
+    struct placeholders *placeholders;
     const uint32_t *at;
     bool is_inner;                            /* the script is an argument of another shell */
     bool is_test;                             /* between [[ and ]] */
@@ -44,7 +44,7 @@ bool shell_is_named(const char *program)
 
 static struct place *place_of(const struct scanner *scanner, uint32_t cell)
 {
-    return cell >= CELL_VALUE ? &scanner->survey->places[cell - CELL_VALUE] : NULL;
+    return cell >= CELL_VALUE ? &scanner->placeholders->places[cell - CELL_VALUE] : NULL;
 }
 
 /* ---- quotes and expansions ---- */
@@ -54,7 +54,7 @@ static void take(struct scanner *scanner, struct cells *word, enum quoting quoti
 {
     struct place *place = place_of(scanner, *scanner->at);
     if (place && place->depth == LAYERS_MAX)
-        scanner->survey->is_lost = true;
+        scanner->placeholders->is_lost = true;
     else if (place)
         place->layers[place->depth++] = (uint8_t)quoting;
     cells_add(word, *scanner->at++);
@@ -69,7 +69,7 @@ static bool skip(struct scanner *scanner, uint32_t cell)
 
 static void expect(struct scanner *scanner, uint32_t cell)
 {
-    scanner->survey->is_lost |= !skip(scanner, cell);
+    scanner->placeholders->is_lost |= !skip(scanner, cell);
 }
 
 /* At a backslash, which quotes the bytes in |quoted|, or all if that is NULL. */
@@ -113,7 +113,7 @@ static void scan_text(struct scanner *scanner, struct cells *word, const uint32_
             take(scanner, word, end ? QUOTING_DOCUMENT : QUOTING_DOUBLE);
     }
     if (end)
-        scanner->survey->is_lost |= scanner->at != end;
+        scanner->placeholders->is_lost |= scanner->at != end;
     else
         expect(scanner, '"');
 }
@@ -128,7 +128,8 @@ static void scan_word(struct scanner *scanner, struct cells *word, const char *e
         } else if (*scanner->at == '\'') {
             scan_single_quotes(scanner, word, QUOTING_SINGLE);
             if (is_quoted)
-                survey_demand_no_code(scanner->survey, cells_begin(word) + start, false);
+                placeholders_demand_no_code(scanner->placeholders, cells_begin(word) + start,
+                                            false);
         } else if (skip(scanner, '"')) {
             scan_text(scanner, word, NULL);
         } else if (cell_is_among(*scanner->at, "$`")) {
@@ -159,9 +160,9 @@ static void scan_arithmetic(struct scanner *scanner, bool is_subscript)
     scan_text(scanner, &text, end);
     expect(scanner, *end ? *end : ')');
     if (is_subscript)
-        survey_demand_keys(scanner->survey, cells_begin(&text));
+        placeholders_demand_keys(scanner->placeholders, cells_begin(&text));
     else
-        survey_demand_numbers(scanner->survey, cells_begin(&text));
+        placeholders_demand_numbers(scanner->placeholders, cells_begin(&text));
     mem_free(text.at);
 }
 
@@ -195,7 +196,7 @@ static void scan_name(struct scanner *scanner, struct cells *word, bool has_valu
 static void scan_parameter(struct scanner *scanner, struct cells *word, bool is_quoted)
 {
     struct cells rest = {0};
-    scanner->survey->has_arithmetic |= *scanner->at == '!';
+    scanner->placeholders->has_arithmetic |= *scanner->at == '!';
     scanner->at += cell_is_among(*scanner->at, "!#@*?$-");
     scan_name(scanner, word, true);
     if (*scanner->at == '[')
@@ -204,13 +205,13 @@ static void scan_parameter(struct scanner *scanner, struct cells *word, bool is_
     scan_word(scanner, &rest, "}", is_quoted);
     expect(scanner, '}');
     if (is_range)
-        survey_demand_numbers(scanner->survey, cells_begin(&rest));
+        placeholders_demand_numbers(scanner->placeholders, cells_begin(&rest));
     mem_free(rest.at);
 }
 
-static void scan_script(struct survey *survey, const uint32_t *script, bool is_inner)
+static void scan_script(struct placeholders *placeholders, const uint32_t *script, bool is_inner)
 {
-    struct scanner scanner = {.survey = survey, .at = script, .is_inner = is_inner};
+    struct scanner scanner = {.placeholders = placeholders, .at = script, .is_inner = is_inner};
     scan_commands(&scanner, false, false);
     for (size_t i = 0; i < scanner.document_count; i++)
         mem_free(scanner.documents[i].delimiter.at);
@@ -226,7 +227,7 @@ static void scan_backticks(struct scanner *scanner, bool is_quoted)
             take(scanner, &script, QUOTING_BACKTICKS);
     }
     expect(scanner, '`');
-    scan_script(scanner->survey, cells_begin(&script), scanner->is_inner);
+    scan_script(scanner->placeholders, cells_begin(&script), scanner->is_inner);
     mem_free(script.at);
 }
 
@@ -256,9 +257,9 @@ static void scan_dollar(struct scanner *scanner, struct cells *word, bool is_quo
 /* False, and the rest of the script is passed over, if it is nested too deeply. */
 static bool descend(struct scanner *scanner)
 {
-    if (++scanner->survey->nesting <= NESTING_MAX)
+    if (++scanner->placeholders->nesting <= NESTING_MAX)
         return true;
-    scanner->survey->is_lost = true;
+    scanner->placeholders->is_lost = true;
     scanner->at = word_after(scanner->at) - 1;
     return false;
 }
@@ -275,7 +276,7 @@ static void scan_expansion(struct scanner *scanner, struct cells *word, bool is_
             cells_add(word, CELL_RESULT);
         }
     }
-    scanner->survey->nesting--;
+    scanner->placeholders->nesting--;
 }
 
 /* ---- here-documents ---- */
@@ -336,13 +337,13 @@ static void scan_document(struct scanner *scanner, const struct document *docume
     struct cells body = {0};
     while (*end && !ends_document(scanner, document, end))
         end = line_after(end);
-    scanner->survey->is_lost |= !*end;
+    scanner->placeholders->is_lost |= !*end;
     while (document->is_verbatim && scanner->at < end)
         take(scanner, &body, QUOTING_VERBATIM);
     scan_text(scanner, &body, end);
     demand_one_line(scanner, document, start, end);
     if (document->is_script)
-        survey_demand_no_code(scanner->survey, cells_begin(&body), false);
+        placeholders_demand_no_code(scanner->placeholders, cells_begin(&body), false);
     scanner->at = line_after(MAX_OF(scanner->at, end));
     mem_free(body.at);
 }
@@ -374,11 +375,11 @@ static void scan_delimiter(struct scanner *scanner)
     scan_word(scanner, &document.delimiter, word_ends, false);
     for (; start < scanner->at; start++)
         document.is_verbatim |= cell_is_among(*start, "'\"\\");
-    survey_demand_no_code(scanner->survey, cells_begin(&document.delimiter), false);
+    placeholders_demand_no_code(scanner->placeholders, cells_begin(&document.delimiter), false);
     if (scanner->document_count < DOCUMENTS_MAX) {
         scanner->documents[scanner->document_count++] = document;
     } else {
-        scanner->survey->is_lost = true;
+        scanner->placeholders->is_lost = true;
         mem_free(document.delimiter.at);
     }
 }
@@ -400,15 +401,15 @@ static void scan_redirection(struct scanner *scanner, struct command *command)
         skip_blanks(scanner);
         scan_word(scanner, is_double ? &command->input : &target, word_ends, false);
         if (is_copy) /* bash expands the word after >& twice */
-            survey_demand_no_code(scanner->survey, cells_begin(&target), false);
+            placeholders_demand_no_code(scanner->placeholders, cells_begin(&target), false);
     }
     mem_free(target.at);
 }
 
 static void scan_inner_script(struct scanner *scanner, const uint32_t *word)
 {
-    survey_note_variables(scanner->survey, word);
-    scan_script(scanner->survey, word, true);
+    placeholders_note_variables(scanner->placeholders, word);
+    scan_script(scanner->placeholders, word, true);
 }
 
 /* After an option, as in useradd -s /bin/sh, a shell is started only by these programs. */
@@ -449,7 +450,7 @@ static void follow_shell(struct scanner *scanner, const struct command *command,
     if (has_script && word < end) {
         scan_inner_script(scanner, word);
     } else if (reads_input || word == end) {
-        survey_demand_no_code(scanner->survey, cells_begin(&command->input), true);
+        placeholders_demand_no_code(scanner->placeholders, cells_begin(&command->input), true);
         for (size_t i = command->first_document; i < scanner->document_count; i++)
             scanner->documents[i].is_script = true;
     }
@@ -461,14 +462,15 @@ static void command_end(struct scanner *scanner, struct command *command)
     const uint32_t *first = cells_begin(&command->words), *end = first + command->words.count;
     const bool is_eval = word_is(first, "eval trap alias"), is_let = word_is(first, "let");
     const bool may_name = word_is(first, "printf test [ [[");
-    scanner->survey->has_arithmetic |= word_is(
+    scanner->placeholders->has_arithmetic |= word_is(
         first, "declare typeset local readonly export read unset mapfile readarray getopts wait");
     for (const uint32_t *word = first, *before = first; word < end; word = word_after(word)) {
-        scanner->survey->has_arithmetic |= (may_name || scanner->is_test) && word_is(word, "-v");
+        scanner->placeholders->has_arithmetic |= (may_name || scanner->is_test) &&
+                                                 word_is(word, "-v");
         if (is_eval) {
-            survey_demand_no_code(scanner->survey, word, word == word_after(first));
+            placeholders_demand_no_code(scanner->placeholders, word, word == word_after(first));
         } else if (is_let) {
-            survey_demand_numbers(scanner->survey, word);
+            placeholders_demand_numbers(scanner->placeholders, word);
         } else if (is_remote_script(command, word)) {
             scan_inner_script(scanner, word);
         } else if (starts_shell(first, before, word)) {
@@ -511,9 +513,9 @@ static void follow_test(struct scanner *scanner, const struct command *command,
     static const char comparisons[] = "-eq -ne -lt -le -gt -ge";
     const uint32_t *before = cells_begin(&command->words) + command->last;
     if (word_is(word, comparisons))
-        survey_demand_numbers(scanner->survey, before);
+        placeholders_demand_numbers(scanner->placeholders, before);
     else if (word_is(before, comparisons))
-        survey_demand_numbers(scanner->survey, word);
+        placeholders_demand_numbers(scanner->placeholders, word);
     scanner->is_test = !word_is(word, "]]");
 }
 
@@ -595,13 +597,13 @@ static void scan_commands(struct scanner *scanner, bool is_enclosed, bool is_lis
         }
     }
     command_end(scanner, &command);
-    scanner->survey->is_lost |= skip(scanner, ')') != is_enclosed;
-    scanner->survey->nesting--;
+    scanner->placeholders->is_lost |= skip(scanner, ')') != is_enclosed;
+    scanner->placeholders->nesting--;
 }
 
-void shell_survey(const struct cells *script, struct place *places, size_t count)
+void shell_all(const struct cells *script, struct place *places, size_t count)
 {
-    struct survey survey = {.places = places};
-    scan_script(&survey, cells_begin(script), false);
-    survey_conclude(&survey, count);
+    struct placeholders placeholders = {.places = places};
+    scan_script(&placeholders, cells_begin(script), false);
+    placeholders_conclude(&placeholders, count);
 }

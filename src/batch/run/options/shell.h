@@ -8,10 +8,10 @@
 #ifndef RUN_OPTIONS_SHELL_H
 #define RUN_OPTIONS_SHELL_H
 
-#include "run/options/survey.h"
+#include "run/options/placeholders.h"
 
 /* Completes the |places|, of which only the values are set. */
-void shell_survey(const struct cells *script, struct place *places, size_t count);
+void shell_all(const struct cells *script, struct place *places, size_t count);
 /* True for sh, /bin/bash and their like. */
 bool shell_is_named(const char *program);
 

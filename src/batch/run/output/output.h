@@ -8,7 +8,7 @@
 #define RUN_OUTPUT_OUTPUT_H
 
 #include "run/output/resume.h"
-#include "run/output/sheet.h"
+#include "run/output/results_table.h"
 
 struct output {
     const struct options *options;
@@ -19,7 +19,7 @@ struct output {
     struct joblog log;
     struct spool_file spools;
     struct printer printer;
-    struct sheet sheet;
+    struct results_table results_table;
     struct resume resume;
 };
 

@@ -20,7 +20,7 @@ enum {
 
 struct loan {
     struct loan *next; /* of another line with the same number */
-    struct ledger_entry *entry;
+    struct joblog_entry *entry;
     struct binding borrower;
     bool has_run; /* to repeat a failure */
 };
@@ -91,15 +91,15 @@ static void keep_failure(struct resume *resume, const struct joblog_line *line, 
 static void take_line(void *context, const struct joblog_line *line)
 {
     struct resume *resume = context;
-    uint64_t key = ledger_key(line->command);
+    uint64_t key = joblog_index_key(line->command);
     if (options_have_blocks(resume->options) && !strstr(line->command, BLOCK_MARK))
         key = hash_number(key, line->sent_bytes);
     if (line->lacks_end) {
-        resume->last = ledger_entry_of(key, line->number, line->output_bytes, line->has_failed);
+        resume->last = joblog_entry_of(key, line->number, line->output_bytes, line->has_failed);
         return;
     }
-    ledger_add(&resume->ledger,
-               ledger_entry_of(key, line->number, line->output_bytes, line->has_failed));
+    joblog_index_add(&resume->index,
+                     joblog_entry_of(key, line->number, line->output_bytes, line->has_failed));
     if (line->has_failed && resume->options->retries_failed)
         keep_failure(resume, line, key);
 }
@@ -157,12 +157,12 @@ static void choose_failures(struct resume *resume)
         qsort(resume->failures, resume->failure_count, sizeof(struct failure), compare_failures);
     for (size_t i = 0; i < resume->failure_count; i++) {
         struct failure failure = resume->failures[i];
-        struct ledger_entry *entry = ledger_find(&resume->ledger, failure.key, failure.number);
+        struct joblog_entry *entry = joblog_index_find(&resume->index, failure.key, failure.number);
         if (!entry->has_failed || entry->is_taken) {
             strbuf_fini(&failure.command);
             continue;
         }
-        ledger_take(&resume->ledger, entry);
+        joblog_index_take(&resume->index, entry);
         resume->failures[kept++] = failure;
         doubtful = !doubtful && may_hide_line_end(&failure) ? failure.number : doubtful;
         if (failure.had_input)
@@ -204,18 +204,18 @@ static uint64_t key_of(const struct resume *resume, struct binding binding,
     binding.slot = slot;
     template_command(&resume->options->template, &binding, &command);
     add_mark(resume->options, &binding, block, &command);
-    const uint64_t key = ledger_key(strbuf_text(&command));
+    const uint64_t key = joblog_index_key(strbuf_text(&command));
     strbuf_fini(&command);
     return key;
 }
 
-static struct ledger_entry *find_key(struct resume *resume, uint64_t key, uint64_t number)
+static struct joblog_entry *find_key(struct resume *resume, uint64_t key, uint64_t number)
 {
-    struct ledger_entry *entry = ledger_find(&resume->ledger, key, number);
+    struct joblog_entry *entry = joblog_index_find(&resume->index, key, number);
     if (resume->last.number != number || resume->last.key != key || !joblog_restore(resume->log))
         return entry;
     if (entry)
-        ledger_take(&resume->ledger, entry);
+        joblog_index_take(&resume->index, entry);
     return &resume->last;
 }
 
@@ -227,21 +227,21 @@ static uint64_t foreign_key_of(const struct resume *resume, struct binding bindi
     struct strbuf command = {0};
     binding.slot = slot;
     template_show(&resume->options->template, &binding, &command);
-    const uint64_t key = ledger_key(strbuf_text(&command));
+    const uint64_t key = joblog_index_key(strbuf_text(&command));
     strbuf_fini(&command);
     return block ? hash_number(key, block_sent_bytes(block)) : key;
 }
 
 /* As such a line says less, it counts only under the job's own number. */
-static struct ledger_entry *find_foreign(struct resume *resume, const struct binding *binding,
+static struct joblog_entry *find_foreign(struct resume *resume, const struct binding *binding,
                                          const struct block *block, const struct keys *keys)
 {
-    struct ledger_entry *entry = NULL;
+    struct joblog_entry *entry = NULL;
     for (uint32_t i = 0; i < keys->count && !entry; i++) {
         const uint64_t key = foreign_key_of(resume, *binding, block, i + 1);
         if (key == keys->items[i])
             break;
-        entry = ledger_find(&resume->ledger, key, binding->number);
+        entry = joblog_index_find(&resume->index, key, binding->number);
     }
     if (!entry || entry->is_taken)
         return NULL;
@@ -254,7 +254,7 @@ static struct ledger_entry *find_foreign(struct resume *resume, const struct bin
 }
 
 /* The line with the job's command and number, taken or not. If there is none, |keys| is whole. */
-static struct ledger_entry *find_own(struct resume *resume, const struct binding *binding,
+static struct joblog_entry *find_own(struct resume *resume, const struct binding *binding,
                                      const struct block *block, struct keys *keys)
 {
     const uint32_t slots = options_use(resume->options).slot
@@ -262,7 +262,7 @@ static struct ledger_entry *find_own(struct resume *resume, const struct binding
                                : 1;
     for (keys->count = 0; keys->count < slots;) {
         const uint64_t key = key_of(resume, *binding, block, keys->count + 1);
-        struct ledger_entry *entry = find_key(resume, key, binding->number);
+        struct joblog_entry *entry = find_key(resume, key, binding->number);
         keys->items[keys->count++] = key;
         if (entry) {
             resume->highest_slot = MAX_OF(resume->highest_slot, keys->count);
@@ -272,13 +272,13 @@ static struct ledger_entry *find_own(struct resume *resume, const struct binding
     return find_foreign(resume, binding, block, keys);
 }
 
-static struct ledger_entry *find_moved(struct resume *resume, uint64_t number,
+static struct joblog_entry *find_moved(struct resume *resume, uint64_t number,
                                        const struct keys *keys)
 {
     const uint64_t failures_until = resume->options->resumes_failed ? number : UINT64_MAX;
     for (uint32_t i = 0; i < keys->count; i++) {
-        struct ledger_entry *entry = ledger_find_free(&resume->ledger, keys->items[i],
-                                                      failures_until);
+        struct joblog_entry *entry = joblog_index_find_free(&resume->index, keys->items[i],
+                                                            failures_until);
         if (entry) {
             resume->highest_slot = MAX_OF(resume->highest_slot, i + 1);
             return entry;
@@ -289,7 +289,7 @@ static struct ledger_entry *find_moved(struct resume *resume, uint64_t number,
 
 /* ---- loans ---- */
 
-static void lend(struct resume *resume, struct ledger_entry *entry, const struct binding *borrower,
+static void lend(struct resume *resume, struct joblog_entry *entry, const struct binding *borrower,
                  bool has_run)
 {
     struct loan *loan = allocate(1, sizeof(*loan));
@@ -310,7 +310,7 @@ static void loans_free(struct loan *loan)
 
 /* Ends the loans of the job's number. True if its |own| line was lent and spares it, and |binding|
  * has become the borrower's. */
-static bool reclaim(struct resume *resume, struct binding *binding, const struct ledger_entry *own)
+static bool reclaim(struct resume *resume, struct binding *binding, const struct joblog_entry *own)
 {
     struct loan *loans = map_remove(&resume->loans, binding->number), *loan = loans;
     while (loan && loan->entry != own)
@@ -331,7 +331,7 @@ static bool reclaim(struct resume *resume, struct binding *binding, const struct
 /* ---- deciding ---- */
 
 /* After a power failure a file can be shorter than it was written. */
-static bool has_output(const struct resume *resume, const struct ledger_entry *entry,
+static bool has_output(const struct resume *resume, const struct joblog_entry *entry,
                        const struct binding *binding)
 {
     return !resume->has_folder ||
@@ -339,7 +339,7 @@ static bool has_output(const struct resume *resume, const struct ledger_entry *e
 }
 
 /* Takes |entry| for the job. True if it spares the job. */
-static bool use_entry(struct resume *resume, struct ledger_entry *entry,
+static bool use_entry(struct resume *resume, struct joblog_entry *entry,
                       const struct binding *binding)
 {
     const bool is_repeated = entry->has_failed && resume->options->resumes_failed;
@@ -348,7 +348,7 @@ static bool use_entry(struct resume *resume, struct ledger_entry *entry,
     if (is_ahead && !is_repeated && !is_spared)
         return false;
     if (entry != &resume->last)
-        ledger_take(&resume->ledger, entry);
+        joblog_index_take(&resume->index, entry);
     if (is_ahead)
         lend(resume, entry, binding, is_repeated);
     if (!is_spared)
@@ -361,8 +361,8 @@ static bool use_entry(struct resume *resume, struct ledger_entry *entry,
 /* A changed command repeats the whole run, which the user should hear before its end. */
 static void tell_if_changed(struct resume *resume, uint64_t number)
 {
-    if (number <= EARLY_JOBS && resume->ledger.taken_count == 0 &&
-        ledger_has_number(&resume->ledger, number) && ++resume->changed_count == 2)
+    if (number <= EARLY_JOBS && resume->index.taken_count == 0 &&
+        joblog_index_has_number(&resume->index, number) && ++resume->changed_count == 2)
         display_say(resume->display,
                     "%s has other commands than the first jobs, which therefore run; the command "
                     "or the inputs have changed",
@@ -372,11 +372,11 @@ static void tell_if_changed(struct resume *resume, uint64_t number)
 static bool is_in_log(struct resume *resume, struct binding *binding, const struct block *block)
 {
     static struct keys keys;
-    const struct ledger *ledger = &resume->ledger;
-    if (ledger->taken_count == ledger->count && resume->loans.count == 0 &&
+    const struct joblog_index *index = &resume->index;
+    if (index->taken_count == index->count && resume->loans.count == 0 &&
         resume->last.number != binding->number)
         return false;
-    struct ledger_entry *entry = find_own(resume, binding, block, &keys);
+    struct joblog_entry *entry = find_own(resume, binding, block, &keys);
     if (reclaim(resume, binding, entry))
         entry = find_own(resume, binding, block, &keys);
     if (!entry && !(resume->has_folder && results_are_numbered(resume->options, binding)))
@@ -407,8 +407,8 @@ int resume_open(struct resume *resume)
     resume->log->context = resume;
     if (joblog_open(resume->log, options->is_dry) < 0)
         return -1;
-    ledger_seal(&resume->ledger);
-    if (options->retries_failed && resume->ledger.count == 0)
+    joblog_index_seal(&resume->index);
+    if (options->retries_failed && resume->index.count == 0)
         text_fail(resume->log->error, "%s has no jobs to retry; name the log of the earlier run",
                   resume->log->path);
     else if (options->retries_failed)
@@ -418,13 +418,13 @@ int resume_open(struct resume *resume)
 
 bool resume_goes_on(const struct resume *resume)
 {
-    return resume->ledger.count > 0 || (resume->last.number && resume->log->last_line.length > 0);
+    return resume->index.count > 0 || (resume->last.number && resume->log->last_line.length > 0);
 }
 
 void resume_summarise(const struct resume *resume, bool has_read_all)
 {
     const char *path = resume->log->path;
-    const size_t unknown = resume->ledger.count - resume->ledger.taken_count;
+    const size_t unknown = resume->index.count - resume->index.taken_count;
     if (resume->failed_count > 0)
         display_say(resume->display, "%" PRIu64 " of the skipped jobs had failed; %s",
                     resume->failed_count,
@@ -450,5 +450,5 @@ void resume_close(struct resume *resume)
     map_fini(&resume->loans);
     map_free_values(&resume->log_numbers);
     mem_free(resume->failures);
-    ledger_fini(&resume->ledger);
+    joblog_index_fini(&resume->index);
 }

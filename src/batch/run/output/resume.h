@@ -14,7 +14,7 @@
 #include "base/map.h"
 #include "run/protocol/display.h"
 #include "run/output/joblog.h"
-#include "run/output/ledger.h"
+#include "run/output/joblog_index.h"
 
 struct resume {
     /* Set by resume_open(). */
@@ -23,8 +23,8 @@ struct resume {
     struct joblog *log;
     bool has_folder; /* of --results */
 
-    struct ledger ledger;
-    struct ledger_entry last; /* of a last line without its end; number 0 = none */
+    struct joblog_index index;
+    struct joblog_entry last; /* of a last line without its end; number 0 = none */
     struct map loans;         /* by the number of the line that is borrowed */
     struct map log_numbers;   /* of jobs whose failure is logged under another number */
     uint32_t highest_slot;

@@ -3,7 +3,7 @@
  * The standard input of one job of --pipe or --pipepart. The controller keeps it until the job has
  * its result, so any host can repeat the job: in a spool, or as ranges of the user's file.
  *
- * The worker asks for the bytes as the job reads them (run/worker/inlet.h). A worker on this
+ * The worker asks for the bytes as the job reads them (run/worker/stdin_pipe.h). A worker on this
  * computer is told where they are instead, and reads the controller's open file.
  */
 #ifndef RUN_PROTOCOL_BLOCK_H

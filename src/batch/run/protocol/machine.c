@@ -94,14 +94,14 @@ static void say_reason(struct machine *machine, const char *line, const char *en
 {
     const struct options *options = machine->options;
     const size_t length = options->hostfile ? strlen(options->hostfile) : 0;
-    if (!options->roster.is_rewritten || !str_has_prefix(line, options->hostfile) ||
+    if (!options->host_list.is_rewritten || !str_has_prefix(line, options->hostfile) ||
         line[length] != ':') {
         channel_say(machine->channel, RECORD_NOTE, "%.*s", (int)(end - line), line);
         return;
     }
     char *rest;
     size_t number = strtoul(line + length + 1, &rest, 10);
-    const char *file = roster_origin(&options->roster, &number);
+    const char *file = host_list_origin(&options->host_list, &number);
     channel_say(machine->channel, RECORD_NOTE, "%s:%zu%.*s", file, number, (int)(end - rest), rest);
 }
 
@@ -205,11 +205,11 @@ static void list_hosts(struct strbuf *names, const struct strbuf *known)
 static void add_named_hosts(struct machine *machine)
 {
     struct strbuf names = {0};
-    const struct roster *roster = &machine->options->roster;
-    for (size_t i = 0; i < roster->count; i++) {
-        const struct roster_host *host = &roster->hosts[i];
-        if (!host->is_of_file && host->kind != ROSTER_HERE &&
-            (host->kind == ROSTER_NAMELESS || pvm_mstat(host->name.text) != PvmOk))
+    const struct host_list *host_list = &machine->options->host_list;
+    for (size_t i = 0; i < host_list->count; i++) {
+        const struct listed_host *host = &host_list->hosts[i];
+        if (!host->is_of_file && host->kind != LISTED_HERE &&
+            (host->kind == LISTED_NAMELESS || pvm_mstat(host->name.text) != PvmOk))
             words_add(&names, host->spec.text);
     }
     char **array = words_array(&names);
@@ -221,14 +221,14 @@ static void add_named_hosts(struct machine *machine)
     strbuf_fini(&names);
 }
 
-/* True while hosts of the roster are being added. Each enters the word list |names| once. */
-static bool list_coming(const struct roster *roster, struct strbuf *names)
+/* True while hosts of the host list are being added. Each enters the word list |names| once. */
+static bool list_coming(const struct host_list *host_list, struct strbuf *names)
 {
     struct strbuf coming = {0}, word = {0};
     bool is_any = false;
     machine_ask("absent", false, "adding", &coming);
-    for (size_t i = 0; i < roster->count; i++) {
-        const char *name = roster->hosts[i].name.text;
+    for (size_t i = 0; i < host_list->count; i++) {
+        const char *name = host_list->hosts[i].name.text;
         text_cut(&word, 0);
         text_addf(&word, " %s ", name);
         if (!strstr(strbuf_text(&coming), word.text))
@@ -246,7 +246,7 @@ static bool list_coming(const struct roster *roster, struct strbuf *names)
 static void await_hosts(struct machine *machine)
 {
     struct strbuf names = {0};
-    while (list_coming(&machine->options->roster, &names))
+    while (list_coming(&machine->options->host_list, &names))
         poll(NULL, 0, ADDING_PAUSE_MS);
     WORDS_EACH(name, &names)
         if (pvm_mstat((char *)name) != PvmOk)

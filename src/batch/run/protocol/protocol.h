@@ -49,7 +49,7 @@ enum record_type {
     RECORD_TIMEOUT,   /* microseconds that a job may run from now on */
     RECORD_BLOCK,     /* job; struct delivery of run/protocol/block.h */
     RECORD_CANCEL,    /* job, which is returned or ended */
-    RECORD_DEMAND,    /* offers that are declined; whether jobs wait (1): run/worker/allotment.h */
+    RECORD_DEMAND,    /* offers that are declined; whether jobs wait (1): run/worker/grants.h */
     RECORD_SAFE,      /* how many OUTPUT and RESULT records a detached run has stored */
     /* Worker to controller. */
     RECORD_HELLO,    /* -; struct hello */
@@ -73,7 +73,7 @@ enum record_type {
     RECORD_WORKER_OLD, /* the same for a worker of an earlier controller */
     RECORD_WORKER_END, /* worker */
     RECORD_SETTLED,    /* 1 if no worker is being started, else 0 */
-    RECORD_DELETED,    /* the place in the roster of a host that is not added again */
+    RECORD_DELETED,    /* the place in the host list of a host that is not added again */
     RECORD_CUT_OFF,    /* the pid of this host's daemon while that is suspended, then 0 */
     RECORD_ANNOUNCE,   /* the id of the run; its name, for the mailbox of jobs/run_report.h */
     RECORD_QUESTION,   /* viewer; its question */

@@ -41,7 +41,7 @@ static void pipes_close(struct slot *slot)
 {
     for (int i = 0; i < 4; i++)
         end_close(&slot->pipes[i / 2][i % 2]);
-    inlet_close(&slot->inlet);
+    stdin_pipe_close(&slot->stdin_pipe);
 }
 
 static bool is_text_file(const char *path)
@@ -57,15 +57,15 @@ static bool is_text_file(const char *path)
 static int execute(struct slot *slot, char *path, char **words)
 {
     const struct setup *setup = &slot->place->setup;
-    struct allotment *allotment = &slot->place->allotment;
-    const int block_fd = setup->has_blocks ? inlet_open(&slot->inlet, setup->slots) : -1;
+    struct grants *grants = &slot->place->grants;
+    const int block_fd = setup->has_blocks ? stdin_pipe_open(&slot->stdin_pipe, setup->slots) : -1;
     int failure = setup->has_blocks && block_fd < 0 ? errno : 0;
     for (int i = 0; i < 2 && !failure; i++)
         failure = spawn_pipe(&slot->pipes[i][0], &slot->pipes[i][1]);
     struct spawn_plan plan = {
         .path = path,
         .argv = words + 1,
-        .environment = allotment_enter(allotment, setup, slot->job.slot, slot->place->environment),
+        .environment = grants_enter(grants, setup, slot->job.slot, slot->place->environment),
         .directory = slot->collection.folder.text,
         .stdin_fd = block_fd,
         .stdout_fd = slot->pipes[STREAM_OUT][1],
@@ -81,13 +81,13 @@ static int execute(struct slot *slot, char *path, char **words)
         plan.argv = words;
         failure = spawn_process(&plan, &slot->pid);
     }
-    allotment_leave(allotment, slot->job.slot, slot->pid);
+    grants_leave(grants, slot->job.slot, slot->pid);
     if (block_fd >= 0)
         close(block_fd);
     if (failure)
         pipes_close(slot);
     else if (setup->has_blocks)
-        inlet_start(&slot->inlet, slot->job.number, &slot->outbox->batch);
+        stdin_pipe_start(&slot->stdin_pipe, slot->job.number, &slot->outbox->batch);
     return failure;
 }
 
@@ -209,9 +209,9 @@ bool slot_read(struct slot *slot, int stream)
 void slot_feed(struct slot *slot, const struct record *record)
 {
     if (record)
-        inlet_take(&slot->inlet, record, &slot->result.reason);
+        stdin_pipe_take(&slot->stdin_pipe, record, &slot->result.reason);
     else
-        inlet_write(&slot->inlet, &slot->result.reason);
+        stdin_pipe_write(&slot->stdin_pipe, &slot->result.reason);
     if (slot->result.reason.length > 0)
         slot->result.exit_status = -1;
 }
@@ -237,7 +237,7 @@ static void terminate(struct slot *slot)
     slot->round_end_us = now_us() + step->wait_us + DYING_US;
 }
 
-static bool exceeds_memory(struct slot *slot, struct census_memory used)
+static bool exceeds_memory(struct slot *slot, struct job_processes_memory used)
 {
     static const char repeats[] = "; this system counts a shared page for each process, so raise "
                                   "the limit if they share much";
@@ -252,11 +252,12 @@ static bool exceeds_memory(struct slot *slot, struct census_memory used)
 }
 
 /* A job that grows gets no time unless the user has asked for it. */
-void slot_check_memory(struct slot *slot, struct census_marks *marks)
+void slot_check_memory(struct slot *slot, struct job_processes_marks *marks)
 {
     const struct workplace *place = slot->place;
     if (slot->resident_bytes <= place->setup.memory_bytes || slot->signal_count > 0 ||
-        !exceeds_memory(slot, census_memory(marks, place->guard, slot->session, slot->job.number)))
+        !exceeds_memory(slot, job_processes_memory(marks, place->guard, slot->session,
+                                                   slot->job.number)))
         return;
     slot->signal_count = place->setup.term_seq.length > 0 ? 0 : place->termseq.count - 1;
     terminate(slot);
@@ -300,7 +301,7 @@ static void round_begin(struct slot *slot)
 void slot_ended(struct slot *slot, int wait_status, const struct rusage *usage)
 {
     struct result *result = &slot->result;
-    exceeds_memory(slot, (struct census_memory){.bytes = proctable_peak_kib(usage) * 1024});
+    exceeds_memory(slot, (struct job_processes_memory){.bytes = proctable_peak_kib(usage) * 1024});
     result->run_us = now_us() - slot->started_us;
     result->signal = WIFSIGNALED(wait_status) ? (uint32_t)WTERMSIG(wait_status) : 0;
     result->exit_status = result->reason.length ? -1 : WEXITSTATUS(wait_status);
@@ -317,7 +318,7 @@ void slot_ended(struct slot *slot, int wait_status, const struct rusage *usage)
 
 bool slot_has_processes(const struct slot *slot)
 {
-    return slot->session && (slot->pid || census_take(slot->session).count > 0);
+    return slot->session && (slot->pid || job_processes_count(slot->session).count > 0);
 }
 
 static void note(struct slot *slot, struct strbuf *text)
@@ -353,9 +354,9 @@ static void conclude(struct slot *slot)
     gather_files(slot);
 }
 
-static void give_up(struct slot *slot, const struct census *census, bool is_detached)
+static void give_up(struct slot *slot, const struct job_processes *processes, bool is_detached)
 {
-    const char *name = *census->name ? census->name : "a process";
+    const char *name = *processes->name ? processes->name : "a process";
     struct strbuf text = {0};
     pipes_drain(slot);
     if (is_detached)
@@ -376,7 +377,7 @@ static pid_t detached_session(const struct slot *slot)
     for (uint32_t i = 0; i < slot->place->setup.slots; i++)
         if (guard->sessions[i] && guard->sessions[i] != slot->session)
             return 0;
-    return slot->outbox->has_given_up ? 0 : census_detached_session(guard);
+    return slot->outbox->has_given_up ? 0 : job_processes_detached_session(guard);
 }
 
 static void linger(struct slot *slot, bool has_backlog)
@@ -391,10 +392,10 @@ static void linger(struct slot *slot, bool has_backlog)
         return;
     }
     if (now >= slot->round_end_us) {
-        const struct census census = census_take(detached ? detached : slot->session);
-        const bool is_at_work = census.count > 0 && (census.is_busy || slot->has_written);
+        const struct job_processes processes = job_processes_count(detached ? detached : slot->session);
+        const bool is_at_work = processes.count > 0 && (processes.is_busy || slot->has_written);
         if (!is_at_work || slot->round_count >= LINGER_ROUNDS_MAX) {
-            give_up(slot, &census, detached != 0);
+            give_up(slot, &processes, detached != 0);
             return;
         }
         round_begin(slot);
@@ -425,7 +426,7 @@ static void send_result(struct slot *slot)
 {
     result_put(&slot->outbox->batch, slot->job.number, &slot->result);
     scratch_release(&slot->place->scratch, slot->job.number);
-    allotment_release(&slot->place->allotment, slot->job.slot);
+    grants_release(&slot->place->grants, slot->job.slot);
     collection_fini(&slot->collection);
     strbuf_fini(&slot->result.reason);
     strbuf_fini(&slot->job.values);

@@ -12,9 +12,9 @@
 #ifndef RUN_WORKER_SLOT_H
 #define RUN_WORKER_SLOT_H
 
-#include "run/worker/census.h"
+#include "run/worker/job_processes.h"
 #include "run/files/collect.h"
-#include "run/worker/inlet.h"
+#include "run/worker/stdin_pipe.h"
 #include "run/worker/workplace.h"
 
 #include <sys/resource.h>
@@ -34,7 +34,7 @@ struct slot {
     pid_t session;      /* 0 once the job is over */
     /* By stream; 0 = closed. The write ends stay open while |pid| runs, which saves wake-ups. */
     int pipes[2][2];
-    struct inlet inlet;
+    struct stdin_pipe stdin_pipe;
     uint64_t started_us;
     uint64_t look_us;      /* when to see whether the job is over, or to go on with its result */
     uint64_t round_end_us; /* of --linger */
@@ -55,7 +55,7 @@ bool slot_read(struct slot *slot, int stream);
 /* Writes more of the job's block, after taking |record| unless that is NULL. */
 void slot_feed(struct slot *slot, const struct record *record);
 /* |resident_bytes| is the sum over the job's processes, which may count a page many times. */
-void slot_check_memory(struct slot *slot, struct census_marks *marks);
+void slot_check_memory(struct slot *slot, struct job_processes_marks *marks);
 /* Ends the job as a timeout does, unless it is over or being ended. */
 void slot_cancel(struct slot *slot);
 void slot_ended(struct slot *slot, int wait_status, const struct rusage *usage);

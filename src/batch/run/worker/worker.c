@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "libpvm/private.h"
 #include "os/limits.h"
-#include "run/worker/census.h"
+#include "run/worker/job_processes.h"
 #include "run/protocol/machine.h"
 #include "run/worker/slot.h"
 #include "run/journal/reattach.h"
@@ -52,7 +52,7 @@ struct worker {
     size_t refill_count; /* with no more than this in the backlog, results are sent at once */
     struct strbuf inbox;
     struct outbox outbox;
-    struct census_marks marks;
+    struct job_processes_marks marks;
     uint64_t send_us, memory_check_us;
 };
 
@@ -88,7 +88,7 @@ static void backlog_return(struct worker *worker, uint64_t job)
             continue;
         record_put(&worker->outbox.batch, RECORD_RETURNED, waiting->job.number, NULL, 0);
         scratch_release(&worker->place.scratch, waiting->job.number);
-        allotment_release(&worker->place.allotment, 0);
+        grants_release(&worker->place.grants, 0);
         strbuf_fini(&waiting->job.values);
         backlog_remove(worker, waiting);
         worker->send_us = 0;
@@ -144,7 +144,7 @@ static void take_setup(struct worker *worker, const struct record *record)
     workplace_prepare(&worker->place);
     warn_without_table(worker);
     struct workplace *place = &worker->place;
-    if (!allotment_open(&place->allotment, &place->setup, place->environment, place->guard->mark,
+    if (!grants_open(&place->grants, &place->setup, place->environment, place->guard->mark,
                         &place->problem)) {
         record_put(&worker->outbox.batch, RECORD_MISFIT, 0, place->problem.text,
                    place->problem.length);
@@ -175,7 +175,7 @@ static void take_record(struct worker *worker, const struct record *record)
         workplace_check(&worker->place);
         worker->is_ready = worker->place.problem.length == 0;
         if (worker->is_ready)
-            record_put(answers, RECORD_READY, worker->place.allotment.job_count, NULL, 0);
+            record_put(answers, RECORD_READY, worker->place.grants.job_count, NULL, 0);
         break;
     case RECORD_BLOCK:
         SLOTS_EACH(slot, worker)
@@ -184,7 +184,7 @@ static void take_record(struct worker *worker, const struct record *record)
         break;
     case RECORD_ATTEMPT: worker->next_attempt = (uint32_t)record->number; break;
     case RECORD_JOB: backlog_add(worker, record); break;
-    case RECORD_DEMAND: allotment_take_demand(&worker->place.allotment, record); break;
+    case RECORD_DEMAND: grants_take_demand(&worker->place.grants, record); break;
     case RECORD_RECALL: backlog_return(worker, record->number); break;
     case RECORD_CANCEL:
         backlog_return(worker, record->number);
@@ -228,10 +228,10 @@ static void take_adoption(struct worker *worker, int gateway)
     worker->gateway = gateway;
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &gateway);
     backlog_return(worker, 0);
-    allotment_take_demand(&worker->place.allotment, &(struct record){.number = UINT64_MAX});
-    arrival_fini(&worker->place.scratch.arrival);
+    grants_take_demand(&worker->place.grants, &(struct record){.number = UINT64_MAX});
+    file_receiver_fini(&worker->place.scratch.receiver);
     text_cut(batch, 0);
-    hello_put(batch, RECORD_ADOPTED, worker->place.allotment.job_count, &worker->hello);
+    hello_put(batch, RECORD_ADOPTED, worker->place.grants.job_count, &worker->hello);
     SLOTS_EACH(slot, worker)
         if (slot->job.number)
             reattach_claim(&worker->reattach, slot->job.number, batch);
@@ -304,7 +304,7 @@ static struct slot *slot_of_process(struct worker *worker, pid_t pid)
     SLOTS_EACH(slot, worker)
         if (slot->session && slot->session == session)
             return slot;
-    const uint64_t job = census_marked_job(&worker->marks, worker->place.guard, pid);
+    const uint64_t job = job_processes_marked_job(&worker->marks, worker->place.guard, pid);
     SLOTS_EACH(slot, worker)
         if (slot->session && slot->job.number == job)
             return slot;
@@ -347,7 +347,7 @@ static void advance(struct worker *worker)
             worker->busy_count -= slot_advance(slot, worker->backlog_count > 0);
     if (memory_due_us(worker) <= now)
         check_memory(worker);
-    allotment_settle(&worker->place.allotment, worker->has_rung, &worker->outbox.batch,
+    grants_settle(&worker->place.grants, worker->has_rung, &worker->outbox.batch,
                      &worker->place.problem);
     worker->has_rung = false;
     backlog_start(worker);
@@ -360,10 +360,10 @@ static void wait_for_events(struct worker *worker, int message_fd)
     uint64_t due_us = MIN_OF(worker->send_us, memory_due_us(worker));
     size_t count = 0, reader_count = 0;
     due_us = MIN_OF(due_us, worker->reattach.look_us);
-    due_us = MIN_OF(due_us, allotment_due_us(&worker->place.allotment));
+    due_us = MIN_OF(due_us, grants_due_us(&worker->place.grants));
     ready[0] = (struct pollfd){worker->signal_fd, POLLIN, 0};
     ready[1] = (struct pollfd){message_fd, POLLIN, 0};
-    ready[2] = (struct pollfd){allotment_doorbell(&worker->place.allotment), POLLIN, 0};
+    ready[2] = (struct pollfd){grants_doorbell(&worker->place.grants), POLLIN, 0};
     SLOTS_EACH(slot, worker) {
         due_us = MIN_OF(due_us, slot_due_us(slot, !has_window(worker)));
         for (int stream = 0; stream < 2 && slot->session && has_window(worker); stream++) {
@@ -372,16 +372,17 @@ static void wait_for_events(struct worker *worker, int message_fd)
             ready[OWN_FDS + count++] = (struct pollfd){fd ? fd : -1, POLLIN, 0};
         }
     }
-    struct pollfd *inlets = ready + OWN_FDS + count;
+    struct pollfd *stdin_pipes = ready + OWN_FDS + count;
     SLOTS_EACH(slot, worker) {
-        if (inlet_descriptor(&slot->inlet) < 0)
+        if (stdin_pipe_descriptor(&slot->stdin_pipe) < 0)
             continue;
         readers[reader_count] = slot;
-        inlets[reader_count++] = (struct pollfd){inlet_descriptor(&slot->inlet), POLLOUT, 0};
+        stdin_pipes[reader_count++] = (struct pollfd){stdin_pipe_descriptor(&slot->stdin_pipe),
+                                                      POLLOUT, 0};
     }
     const bool was_interrupted = poll(ready, OWN_FDS + count + reader_count, ms_until(due_us)) < 0;
     for (size_t i = 0; i < reader_count; i++)
-        if (inlets[i].revents)
+        if (stdin_pipes[i].revents)
             slot_feed(readers[i], NULL);
     for (size_t i = 0; i < count; i++)
         if (ready[OWN_FDS + i].revents)
@@ -455,9 +456,9 @@ static void finish(struct worker *worker)
 {
     if (worker->state == WORKING || worker->state == DISMISSED)
         terminate_jobs(worker);
-    arrival_fini(&worker->place.scratch.arrival);
+    file_receiver_fini(&worker->place.scratch.receiver);
     guard_clean(worker->place.guard);
-    allotment_close(&worker->place.allotment);
+    grants_close(&worker->place.grants);
 }
 
 int worker_main(int gateway, bool is_of_copy, const struct locator *locator)

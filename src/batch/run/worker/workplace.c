@@ -19,7 +19,7 @@ extern char **environ;
 uint32_t workplace_processors(void)
 {
     struct capacity capacity;
-    allotment_measure(&capacity, 0, environ);
+    grants_measure(&capacity, 0, environ);
     return capacity.slots;
 }
 

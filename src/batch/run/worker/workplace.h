@@ -7,7 +7,7 @@
 #ifndef RUN_WORKER_WORKPLACE_H
 #define RUN_WORKER_WORKPLACE_H
 
-#include "run/worker/allotment.h"
+#include "run/worker/grants.h"
 #include "run/worker/guard.h"
 #include "run/files/scratch.h"
 #include "run/util/termseq.h"
@@ -25,7 +25,7 @@ struct workplace {
     struct strbuf folders; /* of the RECORD_PROBE */
     bool has_folder;
     struct scratch scratch;
-    struct allotment allotment;
+    struct grants grants;
     char here[PATH_BYTES];    /* the worker's working directory */
     char program[PATH_BYTES]; /* that every job executes; "" = each job names its own */
     char shell[PATH_BYTES];   /* for scripts, also for files without #! */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A table of other programs' options. */
-#include "run/options/foreign.h"
+#include "run/options/unsupported.h"
 
 #include "base/str.h"
 
@@ -60,7 +60,7 @@ bool option_names_match(const char *a, const char *b)
     }
 }
 
-const char *foreign_remedy(const char *name)
+const char *unsupported_remedy(const char *name)
 {
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         for (const char *at = table[i].names; *at; at += *at == ' ') {

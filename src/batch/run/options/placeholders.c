@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The rules that refuse a value. */
-#include "run/options/survey.h"
+#include "run/options/placeholders.h"
 
 #include <ctype.h>
 #include <string.h>
 
-static struct place *place_of(const struct survey *survey, uint32_t cell)
+static struct place *place_of(const struct placeholders *all, uint32_t cell)
 {
-    return &survey->places[cell - CELL_VALUE];
+    return &all->places[cell - CELL_VALUE];
 }
 
 void place_demand_harmless(struct place *place, const char *problem)
@@ -40,37 +40,37 @@ static bool is_arithmetic(const char *value)
     return has_number && open == 0;
 }
 
-void survey_demand_numbers(struct survey *survey, const uint32_t *word)
+void placeholders_demand_numbers(struct placeholders *all, const uint32_t *word)
 {
-    survey->has_arithmetic = true;
+    all->has_arithmetic = true;
     for (; *word; word++)
-        if (*word >= CELL_VALUE && !is_arithmetic(place_of(survey, *word)->value))
-            place_of(survey, *word)->problem = "in arithmetic, which takes only numbers";
+        if (*word >= CELL_VALUE && !is_arithmetic(place_of(all, *word)->value))
+            place_of(all, *word)->problem = "in arithmetic, which takes only numbers";
 }
 
-void survey_demand_keys(struct survey *survey, const uint32_t *word)
+void placeholders_demand_keys(struct placeholders *all, const uint32_t *word)
 {
-    survey->has_arithmetic = true;
+    all->has_arithmetic = true;
     for (; *word; word++)
-        if (*word >= CELL_VALUE && !is_arithmetic(place_of(survey, *word)->value))
-            place_demand_harmless(place_of(survey, *word), "in a subscript, which is arithmetic");
+        if (*word >= CELL_VALUE && !is_arithmetic(place_of(all, *word)->value))
+            place_demand_harmless(place_of(all, *word), "in a subscript, which is arithmetic");
 }
 
-void survey_note_variables(struct survey *survey, const uint32_t *word)
+void placeholders_note_variables(struct placeholders *all, const uint32_t *word)
 {
     for (; *word; word++)
         if (*word == CELL_VARIABLE)
-            need_memory(map_put(&survey->run_variables, word_name_hash(word + 1), survey) == 0);
+            need_memory(map_put(&all->run_variables, word_name_hash(word + 1), all) == 0);
 }
 
-void survey_demand_no_code(struct survey *survey, const uint32_t *word, bool is_first)
+void placeholders_demand_no_code(struct placeholders *all, const uint32_t *word, bool is_first)
 {
     if (is_first && word_is_value(word))
         return;
-    survey_note_variables(survey, word);
+    placeholders_note_variables(all, word);
     for (; *word; word++)
         if (*word >= CELL_VALUE)
-            place_demand_harmless(place_of(survey, *word),
+            place_demand_harmless(place_of(all, *word),
                                   "where a shell reads it as code, as after eval");
 }
 
@@ -82,15 +82,15 @@ static bool hides_command(const char *value)
                     strstr(open, "<(") || strstr(open, ">("));
 }
 
-void survey_conclude(struct survey *survey, size_t count)
+void placeholders_conclude(struct placeholders *all, size_t count)
 {
-    for (struct place *place = survey->places; place < survey->places + count; place++) {
-        if (survey->is_lost)
+    for (struct place *place = all->places; place < all->places + count; place++) {
+        if (all->is_lost)
             place_demand_harmless(place, "in a script whose quotes or brackets do not pair up");
-        else if (map_get(&survey->run_variables, place->variable))
+        else if (map_get(&all->run_variables, place->variable))
             place_demand_harmless(place, "in a variable that a shell reads as code");
-        else if (survey->has_arithmetic && !place->problem && hides_command(place->value))
+        else if (all->has_arithmetic && !place->problem && hides_command(place->value))
             place->problem = "in a script with arithmetic or subscripts, which could run it";
     }
-    map_fini(&survey->run_variables);
+    map_fini(&all->run_variables);
 }

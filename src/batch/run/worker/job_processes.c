@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Looks at the processes of jobs. */
-#include "run/worker/census.h"
+#include "run/worker/job_processes.h"
 
 #include "base/str.h"
 #include "system/proctable.h"
@@ -12,7 +12,7 @@
 struct count {
     pid_t session;
     bool has_table;
-    struct census census;
+    struct job_processes processes;
 };
 
 static void count_process(void *context, pid_t pid)
@@ -22,18 +22,18 @@ static void count_process(void *context, pid_t pid)
     count->has_table = true;
     if (getsid(pid) != count->session || !proctable_read(pid, &process) || process.state == 'Z')
         return;
-    count->census.count++;
-    count->census.is_busy |= process.state == 'R' || process.state == 'D';
-    str_copy(count->census.name, sizeof(count->census.name), process.name);
+    count->processes.count++;
+    count->processes.is_busy |= process.state == 'R' || process.state == 'D';
+    str_copy(count->processes.name, sizeof(count->processes.name), process.name);
 }
 
-struct census census_take(pid_t session)
+struct job_processes job_processes_count(pid_t session)
 {
     struct count count = {.session = session};
     proctable_each(count_process, &count);
     if (!count.has_table)
-        count.census.count = kill(-session, 0) == 0;
-    return count.census;
+        count.processes.count = kill(-session, 0) == 0;
+    return count.processes;
 }
 
 /* ---- outside of the session ---- */
@@ -58,7 +58,7 @@ static void look_at_child(void *context, pid_t pid)
         take_session(context, pid);
 }
 
-pid_t census_detached_session(const struct guard *guard)
+pid_t job_processes_detached_session(const struct guard *guard)
 {
     struct search search = {.self = getpid(), .except = guard->pid};
     if (guard->adopts_orphans)
@@ -68,7 +68,8 @@ pid_t census_detached_session(const struct guard *guard)
     return MAX_OF(search.session, 0);
 }
 
-uint64_t census_marked_job(struct census_marks *marks, const struct guard *guard, pid_t pid)
+uint64_t job_processes_marked_job(struct job_processes_marks *marks, const struct guard *guard,
+                                  pid_t pid)
 {
     const char *const wanted[] = {guard->mark, "PVM_JOB="};
     char number[24];
@@ -89,7 +90,7 @@ uint64_t census_marked_job(struct census_marks *marks, const struct guard *guard
 /* ---- memory ---- */
 
 struct sum {
-    struct census_marks *marks;
+    struct job_processes_marks *marks;
     const struct guard *guard;
     pid_t session;
     uint64_t job, bytes;
@@ -100,7 +101,8 @@ static void add_memory(void *context, pid_t pid)
 {
     struct sum *sum = context;
     struct process process;
-    if (getsid(pid) != sum->session && census_marked_job(sum->marks, sum->guard, pid) != sum->job)
+    if (getsid(pid) != sum->session &&
+        job_processes_marked_job(sum->marks, sum->guard, pid) != sum->job)
         return;
     const int64_t bytes = proctable_proportional_bytes(pid);
     if (bytes >= 0) {
@@ -112,13 +114,14 @@ static void add_memory(void *context, pid_t pid)
 }
 
 /* A fork or an exit during the count makes it too high, so it is taken twice. */
-struct census_memory census_memory(struct census_marks *marks, const struct guard *guard,
-                                   pid_t session, uint64_t job)
+struct job_processes_memory job_processes_memory(struct job_processes_marks *marks,
+                                                 const struct guard *guard, pid_t session,
+                                                 uint64_t job)
 {
     struct sum first = {.marks = marks, .guard = guard, .session = session, .job = job};
     struct sum second = first;
     proctable_each(add_memory, &first);
     proctable_each(add_memory, &second);
     const struct sum *lower = first.bytes < second.bytes ? &first : &second;
-    return (struct census_memory){lower->bytes, lower->undivided_count > 1};
+    return (struct job_processes_memory){lower->bytes, lower->undivided_count > 1};
 }

@@ -6,15 +6,15 @@
  * A failure that is set aside (run/controller/health.h) counts at once, until the job runs again.
  * For a retry it keeps the inputs of failed jobs, up to KEPT_BYTES_MAX.
  */
-#ifndef RUN_CONTROLLER_PUBLICATION_H
-#define RUN_CONTROLLER_PUBLICATION_H
+#ifndef RUN_CONTROLLER_RUN_STATUS_H
+#define RUN_CONTROLLER_RUN_STATUS_H
 
 #include "jobs/publisher.h"
 #include "run/controller/dispatch.h"
 #include "run/input/feed.h"
 
-struct publication {
-    /* The caller sets these before publication_open(). */
+struct run_status {
+    /* The caller sets these before run_status_open(). */
     struct dispatch *dispatch;
     struct feed *feed;
     struct strbuf *out; /* for records to the gateway */
@@ -24,10 +24,10 @@ struct publication {
     struct run_home home;
     const char *remark; /* NULL = none */
     /* If it is set, it takes the orders, and the inputs of failed jobs are not kept. */
-    const char *(*obey)(struct publication *publication, enum pvmjobs_order order, uint64_t id);
+    const char *(*obey)(struct run_status *run_status, enum pvmjobs_order order, uint64_t id);
 
     bool is_cancelled;           /* by an order: the caller ends the run */
-    bool was_watched;            /* after publication_close(): last reports are among the records */
+    bool was_watched;            /* after run_status_close(): last reports are among the records */
     struct publisher *publisher; /* NULL then */
     size_t aside_count;          /* among the failures */
     struct binding *kept;
@@ -36,14 +36,14 @@ struct publication {
 };
 
 /* Appends the name of --name, or else one from the command. */
-void publication_name(const struct options *options, struct strbuf *name);
+void run_status_name(const struct options *options, struct strbuf *name);
 
-void publication_open(struct publication *publication);
+void run_status_open(struct run_status *run_status);
 /* Has a gateway that has connected list the run. */
-void publication_announce(const struct publication *publication);
+void run_status_announce(const struct run_status *run_status);
 /* Takes a RECORD_QUESTION. */
-void publication_take(struct publication *publication, const struct record *record);
+void run_status_take(struct run_status *run_status, const struct record *record);
 /* Gives the last report to those who watch, and frees all. */
-void publication_close(struct publication *publication);
+void run_status_close(struct run_status *run_status);
 
 #endif

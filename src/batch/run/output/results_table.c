@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Writes rows of CSV, TSV and JSON. */
-#include "run/output/sheet.h"
+#include "run/output/results_table.h"
 
 #include "base/json.h"
 #include "run/output/escape.h"
@@ -18,7 +18,7 @@ enum { HOST_COLUMN = 1, COMMAND_COLUMN = 8 };
 
 /* ---- the file ---- */
 
-static bool is_table(struct sheet *sheet, const struct options *options)
+static bool is_table(struct results_table *table, const struct options *options)
 {
     const char *ending = options->results ? strrchr(options->results, '.') : NULL;
     struct template_use use = {0};
@@ -27,20 +27,20 @@ static bool is_table(struct sheet *sheet, const struct options *options)
         return false;
     template_scan(&options->template, options->results, &use);
     if (strcasecmp(ending, ".csv") == 0)
-        sheet->separator = ',';
+        table->separator = ',';
     if (strcasecmp(ending, ".tsv") == 0)
-        sheet->separator = '\t';
-    return !use.any && (sheet->separator || strcasecmp(ending, ".json") == 0);
+        table->separator = '\t';
+    return !use.any && (table->separator || strcasecmp(ending, ".json") == 0);
 }
 
-void sheet_open(struct sheet *sheet, struct printer *printer)
+void results_table_open(struct results_table *table, struct printer *printer)
 {
     const struct options *options = printer->options;
     const char *path = options->results;
-    if (!is_table(sheet, options))
+    if (!is_table(table, options))
         return;
-    sheet->printer = printer;
-    sheet->path = path;
+    table->printer = printer;
+    table->path = path;
     const bool is_printed = *path == '-' && strrchr(path, '.') == path + 1;
     if (options->resumes && !options->log)
         text_fail(printer->error, "a table cannot be resumed without a log; add --log FILE");
@@ -49,49 +49,49 @@ void sheet_open(struct sheet *sheet, struct printer *printer)
                   path);
     if (options->is_dry || printer->error->length > 0)
         return;
-    const int mode = sheet->rewrites ? O_RDWR : O_WRONLY;
+    const int mode = table->rewrites ? O_RDWR : O_WRONLY;
     if (is_printed)
-        sheet->fd = STDOUT_FILENO;
+        table->fd = STDOUT_FILENO;
     else if (make_parents(path) < 0 ||
-             (sheet->fd = open(path, mode | O_CREAT | O_APPEND | O_CLOEXEC, 0666)) < 0)
+             (table->fd = open(path, mode | O_CREAT | O_APPEND | O_CLOEXEC, 0666)) < 0)
         fail_to_write(printer->error, path);
 }
 
-void sheet_begin(struct sheet *sheet, bool goes_on)
+void results_table_begin(struct results_table *table, bool goes_on)
 {
     struct stat status;
-    if (sheet->fd <= 0 || fstat(sheet->fd, &status) < 0 || !S_ISREG(status.st_mode))
+    if (table->fd <= 0 || fstat(table->fd, &status) < 0 || !S_ISREG(status.st_mode))
         return;
-    sheet->has_rows = goes_on && status.st_size > 0;
-    if (sheet->fd == STDOUT_FILENO)
+    table->has_rows = goes_on && status.st_size > 0;
+    if (table->fd == STDOUT_FILENO)
         return;
-    if (goes_on && !sheet->has_rows)
-        text_fail(sheet->printer->error,
+    if (goes_on && !table->has_rows)
+        text_fail(table->printer->error,
                   "%s lacks the rows of the jobs in %s; put the table back, or remove the log to "
                   "run all jobs",
-                  sheet->path, sheet->printer->log->path);
-    else if (sheet->rewrites)
-        sheet->rewrite.is_comparing = true;
-    else if (!goes_on && ftruncate(sheet->fd, 0) < 0)
-        fail_to_write(sheet->printer->error, sheet->path);
+                  table->path, table->printer->log->path);
+    else if (table->rewrites)
+        table->rewrite.is_comparing = true;
+    else if (!goes_on && ftruncate(table->fd, 0) < 0)
+        fail_to_write(table->printer->error, table->path);
 }
 
-void sheet_close(struct sheet *sheet)
+void results_table_close(struct results_table *table)
 {
-    if (sheet->fd > STDERR_FILENO && close(sheet->fd) < 0)
-        fail_to_write(sheet->printer->error, sheet->path);
+    if (table->fd > STDERR_FILENO && close(table->fd) < 0)
+        fail_to_write(table->printer->error, table->path);
 }
 
 static int write_piece(void *context, const char *bytes, size_t length)
 {
-    struct sheet *sheet = context;
-    struct printer *printer = sheet->printer;
-    if (sheet->fd == STDOUT_FILENO)
+    struct results_table *table = context;
+    struct printer *printer = table->printer;
+    if (table->fd == STDOUT_FILENO)
         return printer_write(printer, STREAM_OUT, bytes, length);
     if (printer->error->length > 0 || joblog_announce_output(printer->log, length) < 0)
         return -1;
-    if (rewrite_add(&sheet->rewrite, sheet->fd, bytes, length) < 0)
-        return fail_to_write(printer->error, sheet->path);
+    if (rewrite_add(&table->rewrite, table->fd, bytes, length) < 0)
+        return fail_to_write(printer->error, table->path);
     return 0;
 }
 
@@ -106,19 +106,19 @@ static void add_cell(struct escaper *row, const char *text, char separator)
     strbuf_fini(&cell.tail);
 }
 
-static void add_header(const struct sheet *sheet, struct escaper *row, size_t value_count)
+static void add_header(const struct results_table *table, struct escaper *row, size_t value_count)
 {
-    const struct strbuf *names = &sheet->printer->options->template.names;
+    const struct strbuf *names = &table->printer->options->template.names;
     for (size_t i = 0; i < ARRAY_LEN(log_columns); i++)
-        add_cell(row, log_columns[i], sheet->separator);
+        add_cell(row, log_columns[i], table->separator);
     for (size_t i = 0; i < value_count; i++) {
         const char *name = words_at(names, i);
         if (name)
-            add_cell(row, name, sheet->separator);
+            add_cell(row, name, table->separator);
         else
-            text_addf(&row->text, "V%zu%c", i + 1, sheet->separator);
+            text_addf(&row->text, "V%zu%c", i + 1, table->separator);
     }
-    text_addf(&row->text, "Stdout%cStderr\n", sheet->separator);
+    text_addf(&row->text, "Stdout%cStderr\n", table->separator);
 }
 
 static void add_row(struct escaper *row, const struct strbuf *cells, const struct job *job,
@@ -172,19 +172,19 @@ static struct strbuf cells_of(const struct job *job, const char *command)
     return cells;
 }
 
-void sheet_add(struct sheet *sheet, const struct job *job, const char *command)
+void results_table_add(struct results_table *table, const struct job *job, const char *command)
 {
-    struct escaper row = {.spools = sheet->printer->spools, .write = write_piece, .context = sheet};
+    struct escaper row = {.spools = table->printer->spools, .write = write_piece, .context = table};
     struct strbuf cells = cells_of(job, command);
-    if (sheet->separator && !sheet->has_rows)
-        add_header(sheet, &row, words_count(&job->binding.values));
-    sheet->has_rows = true;
-    if (sheet->separator)
-        add_row(&row, &cells, job, sheet->separator);
+    if (table->separator && !table->has_rows)
+        add_header(table, &row, words_count(&job->binding.values));
+    table->has_rows = true;
+    if (table->separator)
+        add_row(&row, &cells, job, table->separator);
     else
         add_object(&row, &cells, job);
     text_addf(&row.text, "\n");
     if (escaper_finish(&row) < 0)
-        spool_fail_to_read(sheet->printer->error);
+        spool_fail_to_read(table->printer->error);
     strbuf_fini(&cells);
 }

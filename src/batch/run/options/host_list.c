@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Finds the names in lines of hosts. */
-#include "run/options/roster.h"
+#include "run/options/host_list.h"
 
 #include "base/mem.h"
 
@@ -12,7 +12,7 @@ enum { NAMELESS_MAX = 4095, PROCESSORS_MAX = 1000000 };
 static const char blanks[] = " \t";
 
 struct reader {
-    struct roster *roster;
+    struct host_list *list;
     bool is_file;
     struct strbuf defaults; /* the options of the last line with * */
     /* Of one line. */
@@ -26,15 +26,15 @@ static bool has_option(const struct reader *reader, const char *option)
     return strstr(reader->options, option) || strstr(strbuf_text(&reader->defaults), option);
 }
 
-static bool is_known(const struct roster *roster, const struct roster_host *host)
+static bool is_known(const struct host_list *list, const struct listed_host *host)
 {
-    for (size_t i = 0; i < roster->count && host->kind != ROSTER_NAMELESS; i++)
-        if (str_equal(roster->hosts[i].name.text, host->name.text))
+    for (size_t i = 0; i < list->count && host->kind != LISTED_NAMELESS; i++)
+        if (str_equal(list->hosts[i].name.text, host->name.text))
             return true;
     return false;
 }
 
-static void host_fini(struct roster_host *host)
+static void host_fini(struct listed_host *host)
 {
     strbuf_fini(&host->name);
     strbuf_fini(&host->login);
@@ -53,25 +53,25 @@ static void add_name(const struct reader *reader, const char *word, struct strbu
     text_add(name, word, has_port && !is_label ? (size_t)(colon - word) : strlen(word));
 }
 
-static void add_host(struct reader *reader, enum roster_kind kind, const char *word,
+static void add_host(struct reader *reader, enum listed_kind kind, const char *word,
                      uint32_t processors)
 {
-    struct roster *roster = reader->roster;
-    struct roster_host host = {kind, .processors = processors, .is_of_file = reader->is_file};
+    struct host_list *list = reader->host_list;
+    struct listed_host host = {kind, .processors = processors, .is_of_file = reader->is_file};
     const bool needs_person = has_option(reader, "so=ms") || has_option(reader, "so=tk");
     text_addf(&host.login, "%s", word);
-    add_name(reader, kind == ROSTER_HERE ? ":" : word, &host.name);
-    if (kind != ROSTER_HERE && !(reader->is_file && (reader->is_second || needs_person)))
+    add_name(reader, kind == LISTED_HERE ? ":" : word, &host.name);
+    if (kind != LISTED_HERE && !(reader->is_file && (reader->is_second || needs_person)))
         text_addf(&host.spec, "%s%s%s%s%s", word, *reader->options ? " " : "", reader->options,
                   reader->defaults.length ? " " : "", strbuf_text(&reader->defaults));
-    if (is_known(roster, &host)) {
+    if (is_known(list, &host)) {
         host_fini(&host);
         return;
     }
-    void *items = roster->hosts;
-    need_memory(mem_grow(&items, &roster->capacity, roster->count + 1, sizeof(host)) == 0);
-    roster->hosts = items;
-    roster->hosts[roster->count++] = host;
+    void *items = list->hosts;
+    need_memory(mem_grow(&items, &list->capacity, list->count + 1, sizeof(host)) == 0);
+    list->hosts = items;
+    list->hosts[list->count++] = host;
 }
 
 /* How many hosts local:N or slurm:N stands for; 0 for other words. */
@@ -113,9 +113,9 @@ static void take_name(struct reader *reader, const char *word, struct strbuf *na
     const long count = nameless_count(name, &kind);
     reader->is_changed |= name != word || is_here;
     for (long i = 0; i < count; i++)
-        add_host(reader, ROSTER_NAMELESS, kind, processors);
+        add_host(reader, LISTED_NAMELESS, kind, processors);
     if (count == 0)
-        add_host(reader, is_here ? ROSTER_HERE : ROSTER_NAMED, name, processors);
+        add_host(reader, is_here ? LISTED_HERE : LISTED_NAMED, name, processors);
     if (!is_here || strstr(reader->options, "slots=") || strstr(reader->options, "gpus="))
         text_addf(names, "%s%s", names->length > 0 ? "," : "", is_here ? "localhost" : name);
 }
@@ -196,23 +196,23 @@ static void take_line(struct reader *reader, const char *line, size_t length)
         WORDS_EACH(word, &words)
             take_name(reader, word, &names);
     }
-    struct strbuf *file = &reader->roster->text;
+    struct strbuf *file = &reader->host_list->text;
     if (reader->is_file && !reader->is_changed)
         text_add(file, line, length);
     else if (reader->is_file && names.length > 0)
         text_addf(file, "%s%s %s", reader->is_second ? "$" : "", names.text, reader->options);
     text_add(file, "\n", reader->is_file);
-    reader->roster->line_count += reader->is_file;
-    reader->roster->is_rewritten |= reader->is_file && reader->is_changed;
+    reader->host_list->line_count += reader->is_file;
+    reader->host_list->is_rewritten |= reader->is_file && reader->is_changed;
     strbuf_fini(&text);
     strbuf_fini(&words);
     strbuf_fini(&names);
 }
 
-static void take_text(struct roster *roster, const char *text, bool is_file)
+static void take_text(struct host_list *list, const char *text, bool is_file)
 {
     static const char order_mark[] = "\xef\xbb\xbf";
-    struct reader reader = {.roster = roster, .is_file = is_file};
+    struct reader reader = {.host_list = list, .is_file = is_file};
     text += str_has_prefix(text, order_mark) ? strlen(order_mark) : 0;
     while (*text) {
         const size_t length = strcspn(text, "\r\n");
@@ -222,34 +222,34 @@ static void take_text(struct roster *roster, const char *text, bool is_file)
     strbuf_fini(&reader.defaults);
 }
 
-void roster_add_list(struct roster *roster, const char *text)
+void host_list_add_list(struct host_list *list, const char *text)
 {
-    take_text(roster, text, false);
+    take_text(list, text, false);
 }
 
 /* A line with * keeps the defaults of one file from the next. */
-void roster_add_file(struct roster *roster, const char *name, const char *text)
+void host_list_add_file(struct host_list *list, const char *name, const char *text)
 {
-    if (roster->origins.length > 0) {
-        text_addf(&roster->text, "*\n");
-        roster->line_count++;
-        roster->is_rewritten = true;
+    if (list->origins.length > 0) {
+        text_addf(&list->text, "*\n");
+        list->line_count++;
+        list->is_rewritten = true;
     }
-    text_addf(&roster->origins, "%s%c%zu%c", name, 0, roster->line_count + 1, 0);
-    take_text(roster, text, true);
+    text_addf(&list->origins, "%s%c%zu%c", name, 0, list->line_count + 1, 0);
+    take_text(list, text, true);
 }
 
-bool roster_can_return(const struct roster_host *host)
+bool host_list_can_return(const struct listed_host *host)
 {
-    return host->kind == ROSTER_NAMED && host->spec.length > 0;
+    return host->kind == LISTED_NAMED && host->spec.length > 0;
 }
 
-const char *roster_origin(const struct roster *roster, size_t *line)
+const char *host_list_origin(const struct host_list *list, size_t *line)
 {
     const char *origin = "";
     size_t start = 1;
-    for (const char *name = NULL; (name = words_next(&roster->origins, name));) {
-        const char *number = words_next(&roster->origins, name);
+    for (const char *name = NULL; (name = words_next(&list->origins, name));) {
+        const char *number = words_next(&list->origins, name);
         if (strtoul(number, NULL, 10) <= *line) {
             origin = name;
             start = strtoul(number, NULL, 10);
@@ -260,11 +260,11 @@ const char *roster_origin(const struct roster *roster, size_t *line)
     return origin;
 }
 
-void roster_fini(struct roster *roster)
+void host_list_fini(struct host_list *list)
 {
-    for (size_t i = 0; i < roster->count; i++)
-        host_fini(&roster->hosts[i]);
-    mem_free(roster->hosts);
-    strbuf_fini(&roster->text);
-    strbuf_fini(&roster->origins);
+    for (size_t i = 0; i < list->count; i++)
+        host_fini(&list->hosts[i]);
+    mem_free(list->hosts);
+    strbuf_fini(&list->text);
+    strbuf_fini(&list->origins);
 }

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The table of --results, as GNU parallel writes it: a row for each job with the columns of the
- * log, the values and the output. Failures are put in the error of the printer.
- */
-#ifndef RUN_OUTPUT_SHEET_H
-#define RUN_OUTPUT_SHEET_H
+/* Writes the table of --results as GNU parallel does: a row for each job with the columns of the
+ * log, the values and the output. Failures are put in the error of the printer. */
+#ifndef RUN_OUTPUT_RESULTS_TABLE_H
+#define RUN_OUTPUT_RESULTS_TABLE_H
 
 #include "run/output/printer.h"
 #include "run/util/rewrite.h"
 
-struct sheet {
+struct results_table {
     struct printer *printer; /* NULL = the run writes no table */
     const char *path;
     char separator; /* 0 = a row is an object of JSON */
@@ -21,10 +19,10 @@ struct sheet {
 
 /* Opens the table, if --results names one: by the ending .csv, .tsv or .json, where there is no
  * replacement string and no such folder. "-" before the ending is standard output. */
-void sheet_open(struct sheet *sheet, struct printer *printer);
+void results_table_open(struct results_table *table, struct printer *printer);
 /* Empties the table, unless the run |goes_on| from earlier ones, whose rows must be there. */
-void sheet_begin(struct sheet *sheet, bool goes_on);
-void sheet_add(struct sheet *sheet, const struct job *job, const char *command);
-void sheet_close(struct sheet *sheet);
+void results_table_begin(struct results_table *table, bool goes_on);
+void results_table_add(struct results_table *table, const struct job *job, const char *command);
+void results_table_close(struct results_table *table);
 
 #endif

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The places of the values in a script, and which values each takes. A harmless value has only
- * letters, digits and -_./+=,:@%. No I/O.
- */
-#ifndef RUN_OPTIONS_SURVEY_H
-#define RUN_OPTIONS_SURVEY_H
+/* Records where each {} stands in the user's shell command, inside which quotes, and which values
+ * are safe there. A harmless value has only letters, digits and -_./+=,:@%. No I/O. */
+#ifndef RUN_OPTIONS_PLACEHOLDERS_H
+#define RUN_OPTIONS_PLACEHOLDERS_H
 
 #include "base/map.h"
 #include "run/options/cells.h"
@@ -33,7 +31,7 @@ struct place {
     bool is_glued;     /* to a < or >, which would take digits for a descriptor */
 };
 
-struct survey {
+struct placeholders {
     struct place *places;
     unsigned nesting;
     bool is_lost;        /* the script could not be followed */
@@ -44,13 +42,13 @@ struct survey {
 void place_demand_harmless(struct place *place, const char *problem);
 /* Each is about the values in |word|. A subscript may be the key of a table, so it takes harmless
  * values as well as numbers. */
-void survey_demand_numbers(struct survey *survey, const uint32_t *word);
-void survey_demand_keys(struct survey *survey, const uint32_t *word);
+void placeholders_demand_numbers(struct placeholders *all, const uint32_t *word);
+void placeholders_demand_keys(struct placeholders *all, const uint32_t *word);
 /* A shell will read |word| again. A value that is all of its first word is meant as a command. */
-void survey_demand_no_code(struct survey *survey, const uint32_t *word, bool is_first);
+void placeholders_demand_no_code(struct placeholders *all, const uint32_t *word, bool is_first);
 /* A shell will read the variables in |word| as code. */
-void survey_note_variables(struct survey *survey, const uint32_t *word);
+void placeholders_note_variables(struct placeholders *all, const uint32_t *word);
 /* Applies what holds for the whole script to its |count| places, and frees the rest. */
-void survey_conclude(struct survey *survey, size_t count);
+void placeholders_conclude(struct placeholders *all, size_t count);
 
 #endif

@@ -2,13 +2,13 @@
 /* Counts the living processes of jobs, which run/worker/guard.h says how to recognise. Each call
  * reads the whole process table; without one, only a job's process group is seen, and only that it
  * exists. */
-#ifndef RUN_WORKER_CENSUS_H
-#define RUN_WORKER_CENSUS_H
+#ifndef RUN_WORKER_JOB_PROCESSES_H
+#define RUN_WORKER_JOB_PROCESSES_H
 
 #include "base/map.h"
 #include "run/worker/guard.h"
 
-struct census {
+struct job_processes {
     size_t count;
     bool is_busy;  /* one of them computes or waits for a disk */
     char name[16]; /* of one of them */
@@ -16,25 +16,27 @@ struct census {
 
 /* Remembers for a second the jobs of the processes outside of all jobs' sessions, because their
  * environments are slow to read. Zeroed at first. */
-struct census_marks {
+struct job_processes_marks {
     struct map jobs; /* by pid */
     uint64_t stale_us;
 };
 
-struct census_memory {
+struct job_processes_memory {
     uint64_t bytes;
     bool repeats_pages; /* this system does not tell which are shared */
 };
 
 /* Of one session. */
-struct census census_take(pid_t session);
+struct job_processes job_processes_count(pid_t session);
 /* The session of a process that a job has left, or 0. No job's first process may be running. Mostly
  * one read if the worker adopts orphans. */
-pid_t census_detached_session(const struct guard *guard);
+pid_t job_processes_detached_session(const struct guard *guard);
 /* The job that the environment of |pid| names, or 0. */
-uint64_t census_marked_job(struct census_marks *marks, const struct guard *guard, pid_t pid);
+uint64_t job_processes_marked_job(struct job_processes_marks *marks, const struct guard *guard,
+                                  pid_t pid);
 /* The resident memory of |job|. A page that several processes share is divided among them. */
-struct census_memory census_memory(struct census_marks *marks, const struct guard *guard,
-                                   pid_t session, uint64_t job);
+struct job_processes_memory job_processes_memory(struct job_processes_marks *marks,
+                                                 const struct guard *guard, pid_t session,
+                                                 uint64_t job);
 
 #endif

@@ -3,13 +3,13 @@
  * Writes a block (run/protocol/block.h) into the standard input of a job, as fast as the job reads.
  * That is always a pipe, as programs treat files differently. A job need not read it all.
  */
-#ifndef RUN_WORKER_INLET_H
-#define RUN_WORKER_INLET_H
+#ifndef RUN_WORKER_STDIN_PIPE_H
+#define RUN_WORKER_STDIN_PIPE_H
 
 #include "run/protocol/block.h"
 
 /* Begins as zeros, which is closed. */
-struct inlet {
+struct stdin_pipe {
     uint64_t job;
     struct strbuf *batch; /* for the controller */
     uint32_t window_bytes;
@@ -23,16 +23,17 @@ struct inlet {
 };
 
 /* Returns the job's end of the pipe, which the caller closes; or -1 with errno. The worker has
- * |slots| inlets at most. */
-int inlet_open(struct inlet *inlet, uint32_t slots);
+ * |slots| pipes at most. */
+int stdin_pipe_open(struct stdin_pipe *stdin_pipe, uint32_t slots);
 /* The job has started: asks for its block by records in |batch|. */
-void inlet_start(struct inlet *inlet, uint64_t job, struct strbuf *batch);
-void inlet_close(struct inlet *inlet);
-/* The descriptor whose POLLOUT calls for inlet_write(); -1 = none. */
-int inlet_descriptor(const struct inlet *inlet);
+void stdin_pipe_start(struct stdin_pipe *stdin_pipe, uint64_t job, struct strbuf *batch);
+void stdin_pipe_close(struct stdin_pipe *stdin_pipe);
+/* The descriptor whose POLLOUT calls for stdin_pipe_write(); -1 = none. */
+int stdin_pipe_descriptor(const struct stdin_pipe *stdin_pipe);
 /* If the block cannot be read, these two close the pipe early and set |problem|: the job must not
  * count as a success. */
-void inlet_take(struct inlet *inlet, const struct record *record, struct strbuf *problem);
-void inlet_write(struct inlet *inlet, struct strbuf *problem);
+void stdin_pipe_take(struct stdin_pipe *stdin_pipe, const struct record *record,
+                     struct strbuf *problem);
+void stdin_pipe_write(struct stdin_pipe *stdin_pipe, struct strbuf *problem);
 
 #endif

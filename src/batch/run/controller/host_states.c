@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Matches workers with the entries of the host list. */
+#include "run/controller/host_states.h"
+
+#include "base/mem.h"
+
+void host_states_init(struct host_states *host_states, const struct host_list *host_list)
+{
+    *host_states = (struct host_states){
+        host_list, allocate(host_list->count + 1, sizeof(*host_states->states))};
+}
+
+void host_states_fini(struct host_states *host_states)
+{
+    mem_free(host_states->states);
+}
+
+static bool names_host(const struct listed_host *entry, const char *name, bool is_own)
+{
+    if (is_own && (entry->kind == LISTED_HERE || str_equal(entry->name.text, "localhost")))
+        return true;
+    return entry->kind == LISTED_NAMED && str_equal(entry->name.text, name);
+}
+
+const struct listed_host *host_states_came(struct host_states *host_states, const char *name,
+                                           bool is_own, bool is_on_this_computer)
+{
+    const struct host_list *host_list = host_states->host_list;
+    size_t found = 0;
+    while (found < host_list->count && !names_host(&host_list->hosts[found], name, is_own))
+        found++;
+    for (size_t i = 0; i < host_list->count && found == host_list->count && !is_own; i++)
+        if (host_list->hosts[i].kind == LISTED_NAMELESS && host_states->states[i] != HOST_WORKS &&
+            (is_on_this_computer || str_has_prefix(name, host_list->hosts[i].name.text)))
+            found = i;
+    if (found == host_list->count)
+        return NULL;
+    host_states->states[found] = HOST_WORKS;
+    return &host_list->hosts[found];
+}
+
+void host_states_went(struct host_states *host_states, const struct listed_host *entry,
+                      bool is_lost)
+{
+    enum host_state *state = entry ? &host_states->states[entry - host_states->host_list->hosts]
+                                   : NULL;
+    if (state && *state == HOST_WORKS)
+        *state = is_lost && host_list_can_return(entry) ? HOST_AWAITED : HOST_WITHOUT_WORKER;
+}
+
+const char *host_states_awaited(const struct host_states *host_states)
+{
+    for (size_t i = 0; i < host_states->host_list->count; i++)
+        if (host_states->states[i] == HOST_AWAITED)
+            return host_states->host_list->hosts[i].name.text;
+    return NULL;
+}

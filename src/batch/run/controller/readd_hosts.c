@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Adds missing hosts again, and watches for a suspension of this one. */
+#include "run/controller/readd_hosts.h"
+
+#include "base/mem.h"
+#include "run/controller/recruit.h"
+#include "run/util/system.h"
+
+#include <pvm3.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+/* A host that never came may be misspelt, or refuse the login; many tries could get us banned. */
+enum {
+    LOST_PAUSE_US = US_PER_S,
+    LOST_PAUSE_US_MAX = 20 * US_PER_S,
+    UNSEEN_PAUSE_US = 10 * US_PER_S,
+    UNSEEN_PAUSE_US_MAX = 600 * US_PER_S,
+    LOOK_US = US_PER_S,
+    LAST_CALL_US = 10 * US_PER_S,
+    LAST_CALL_POLL_MS = 20
+};
+
+struct missing_host {
+    int tid; /* 0 = missing */
+    bool was_there, was_tried, has_come;
+    uint64_t pause_us, due_us;
+};
+
+static const struct host_list *host_list_of(const struct readd_hosts *readd)
+{
+    return &readd->machine->options->host_list;
+}
+
+static void begin_to_wait(struct missing_host *host)
+{
+    host->pause_us = host->was_there ? LOST_PAUSE_US : UNSEEN_PAUSE_US;
+    host->due_us = now_us() + host->pause_us;
+}
+
+/* The controller of a detached run does not know which hosts went before its time, and why. */
+static bool may_be_deleted(const struct options *options)
+{
+    struct strbuf tids = {0};
+    const bool is_any = options->locator && machine_ask("absent", true, "deleted", &tids) &&
+                        strchr(tids.text, 't');
+    strbuf_fini(&tids);
+    return is_any;
+}
+
+void readd_init(struct readd_hosts *readd, struct machine *machine, bool were_there)
+{
+    const struct host_list *host_list = &machine->options->host_list;
+    const bool waits = !may_be_deleted(machine->options);
+    *readd = (struct readd_hosts){.machine = machine, .look_us = NEVER};
+    readd->hosts = allocate(host_list->count + 1, sizeof(*readd->hosts));
+    for (size_t i = 0; i < host_list->count; i++) {
+        readd->hosts[i] = (struct missing_host){.was_there = were_there, .due_us = NEVER};
+        if (host_list_can_return(&host_list->hosts[i]) && !options_pin_jobs(machine->options)) {
+            if (waits)
+                begin_to_wait(&readd->hosts[i]);
+            readd->look_us = now_us() + LOOK_US;
+        }
+    }
+}
+
+void readd_fini(struct readd_hosts *readd)
+{
+    if (readd->adder && kill(readd->adder, SIGKILL) == 0)
+        waitpid(readd->adder, NULL, 0);
+    mem_free(readd->hosts);
+}
+
+void readd_came(struct readd_hosts *readd, const char *name, int tid)
+{
+    const struct host_list *host_list = host_list_of(readd);
+    for (size_t i = 0; i < host_list->count && readd->look_us != NEVER; i++) {
+        struct missing_host *host = &readd->hosts[i];
+        if (!host_list_can_return(&host_list->hosts[i]) ||
+            !str_equal(host_list->hosts[i].name.text, name))
+            continue;
+        if (host->was_tried)
+            channel_say(readd->machine->channel, RECORD_NOTE, "%s is %s", name,
+                        host->was_there ? "back" : "there now");
+        if (host->was_tried && !host->was_there)
+            words_add(&readd->machine->added, name);
+        *host = (struct missing_host){
+            .tid = tid, .was_there = true, .has_come = true, .due_us = NEVER};
+    }
+}
+
+/* A daemon that cannot tell is taken to say yes. */
+static bool was_deleted(int tid)
+{
+    char word[16];
+    struct strbuf tids = {0};
+    str_format(word, sizeof(word), " t%x ", (unsigned)tid);
+    const bool is_deleted = !machine_ask("absent", true, "deleted", &tids) ||
+                            strstr(tids.text, word);
+    strbuf_fini(&tids);
+    return is_deleted;
+}
+
+void readd_went(struct readd_hosts *readd, int tid)
+{
+    for (size_t i = 0; i < host_list_of(readd)->count; i++) {
+        struct missing_host *host = &readd->hosts[i];
+        if (host->tid != tid)
+            continue;
+        host->tid = 0;
+        if (was_deleted(tid))
+            record_put(&readd->machine->channel->out, RECORD_DELETED, i, NULL, 0);
+        else
+            begin_to_wait(host);
+    }
+}
+
+static void add_due_hosts(struct readd_hosts *readd, uint64_t now)
+{
+    const struct host_list *host_list = host_list_of(readd);
+    struct strbuf specs = {0};
+    for (size_t i = 0; i < host_list->count; i++) {
+        struct missing_host *host = &readd->hosts[i];
+        if (host->due_us > now)
+            continue;
+        words_add(&specs, host_list->hosts[i].spec.text);
+        host->was_tried = true;
+        /* A server may lack the user's keys. */
+        const bool is_safe = host->was_there && !readd->machine->options->locator;
+        host->pause_us = MIN_OF(host->pause_us + host->pause_us / 2,
+                                is_safe ? LOST_PAUSE_US_MAX : UNSEEN_PAUSE_US_MAX);
+        host->due_us = now + host->pause_us;
+    }
+    if (specs.length > 0)
+        readd->adder = recruit_hosts(&specs, readd->machine->channel->fd);
+    readd->adder = MAX_OF(readd->adder, 0);
+    strbuf_fini(&specs);
+}
+
+static void await_adder(struct readd_hosts *readd, uint64_t until_us)
+{
+    while (readd->adder && now_us() < until_us) {
+        if (waitpid(readd->adder, NULL, WNOHANG) != 0)
+            readd->adder = 0;
+        else
+            poll(NULL, 0, LAST_CALL_POLL_MS);
+    }
+}
+
+/* The table is asked, since the notices of new hosts are not read any more. */
+static bool is_missed(const struct readd_hosts *readd, size_t index)
+{
+    struct pvmhostinfo *hosts;
+    int count = 0;
+    if (readd->hosts[index].has_come || readd->hosts[index].due_us == NEVER ||
+        pvm_config(&count, NULL, &hosts) < 0)
+        return false;
+    for (int i = 0; i < count; i++)
+        if (str_equal(hosts[i].hi_name, host_list_of(readd)->hosts[index].name.text))
+            return false;
+    return true;
+}
+
+void readd_call_last(struct readd_hosts *readd)
+{
+    const struct host_list *host_list = host_list_of(readd);
+    const uint64_t until_us = now_us() + LAST_CALL_US;
+    await_adder(readd, until_us);
+    for (size_t i = 0; i < host_list->count; i++)
+        readd->hosts[i].due_us = is_missed(readd, i) ? 0 : NEVER;
+    if (!readd->adder)
+        add_due_hosts(readd, now_us());
+    await_adder(readd, until_us);
+    for (size_t i = 0; i < host_list->count; i++)
+        if (is_missed(readd, i))
+            channel_say(readd->machine->channel, RECORD_NOTE,
+                        "%s does not answer; a pvmd of this run may wait there for a day, and "
+                        "`pvm add` then says how to end it",
+                        host_list->hosts[i].name.text);
+}
+
+static void look(struct readd_hosts *readd)
+{
+    struct strbuf value = {0};
+    const bool is_cut_off = machine_ask("absent", true, "waits", &value) && strchr(value.text, '1');
+    const bool has_pid = is_cut_off && machine_ask("host", true, "pid", &value);
+    if (is_cut_off != readd->is_cut_off)
+        record_put(&readd->machine->channel->out, RECORD_CUT_OFF,
+                   has_pid ? strtoul(value.text, NULL, 10) : 0, NULL, 0);
+    readd->is_cut_off = is_cut_off;
+    strbuf_fini(&value);
+}
+
+void readd_act(struct readd_hosts *readd)
+{
+    if (readd->look_us == NEVER)
+        return;
+    const uint64_t now = now_us();
+    if (readd->adder && waitpid(readd->adder, NULL, WNOHANG) != 0)
+        readd->adder = 0;
+    /* The end of a suspension wakes the gateway, and the controller may be about to give up. */
+    if (now < readd->look_us && !readd->is_cut_off)
+        return;
+    readd->look_us = now + LOOK_US;
+    look(readd);
+    if (!readd->adder && !readd->is_cut_off)
+        add_due_hosts(readd, now);
+}

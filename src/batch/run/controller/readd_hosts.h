@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Adds the named hosts of a run again while they are missing from the virtual machine, unless
+ * somebody has deleted them. The gateway does this from a child process, with growing pauses. It
+ * also tells the controller while this host is cut off from the others. */
+#ifndef RUN_CONTROLLER_READD_HOSTS_H
+#define RUN_CONTROLLER_READD_HOSTS_H
+
+#include "run/protocol/machine.h"
+
+#include <sys/types.h>
+
+struct readd_hosts {
+    struct machine *machine;
+    struct missing_host *hosts; /* by their place in the host list */
+    pid_t adder;                /* 0 = none */
+    uint64_t look_us;           /* when readd_act() is due */
+    bool is_cut_off;
+};
+
+/* All hosts count as missing until readd_came(). |were_there| under an earlier gateway. */
+void readd_init(struct readd_hosts *readd, struct machine *machine, bool were_there);
+/* Ends the child. */
+void readd_fini(struct readd_hosts *readd);
+void readd_came(struct readd_hosts *readd, const char *name, int tid);
+void readd_went(struct readd_hosts *readd, int tid);
+/* At the end of a run that has lost a machine: tries briefly to add the hosts that have not come to
+ * the new one, because that ends their old daemons. Names those that do not answer. */
+void readd_call_last(struct readd_hosts *readd);
+/* Does what is due; messages may have come meanwhile. */
+void readd_act(struct readd_hosts *readd);
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Writes a file, folder or link that arrives from another host. It gets a hidden name beside its
+ * place first, and so appears whole or not at all. Calls return 0, or -1 with errno. */
+#ifndef RUN_FILES_FILE_RECEIVER_H
+#define RUN_FILES_FILE_RECEIVER_H
+
+#include "run/protocol/protocol.h"
+
+struct file_receiver {
+    struct file_note note; /* the caller sets it before file_receiver_begin() */
+    struct strbuf path, draft;
+    struct strbuf target; /* of a link */
+    int fd;               /* 0 = none */
+};
+
+/* Makes the folders that lead to |path|. A folder is complete with this call. */
+int file_receiver_begin(struct file_receiver *receiver, const char *path);
+int file_receiver_add(struct file_receiver *receiver, const void *bytes, size_t length);
+int file_receiver_end(struct file_receiver *receiver);
+/* After the end: puts it in its place, instead of any file that is there. */
+int file_receiver_replace(struct file_receiver *receiver);
+/* After the end: puts it at |path| unless a file is there. Returns 1 if that file has the same
+ * content, and fails with EEXIST if it has another. */
+int file_receiver_offer(struct file_receiver *receiver, const char *path);
+/* After the end: true if the file at its place has the same content, or with |may_be_longer| begins
+ * with it. */
+bool file_receiver_is_there(const struct file_receiver *receiver, bool may_be_longer);
+/* After the end: gives its time to the file at its place. */
+void file_receiver_touch(const struct file_receiver *receiver);
+/* Removes the draft, and leaves |receiver| ready for the next. */
+void file_receiver_fini(struct file_receiver *receiver);
+
+#endif

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Reserves processors, GPUs and memory for a worker's jobs (--cpus, --gpus, --needs-memory). The
+ * worker gets a grant from the account of its computer first, and only then asks for a job, so that
+ * no job waits on a busy host while another is free:
+ *
+ *     controller: RECORD_DEMAND   jobs wait, or none do; so many offers are declined
+ *     worker:     RECORD_OFFER    it has so many more grants
+ *     controller: RECORD_JOB      takes up one offer
+ *
+ * The end or the return of a job frees its grant. A struct of zeros is that of a run which
+ * needs nothing, and all calls but grants_open() then return at once.
+ */
+#ifndef RUN_WORKER_GRANTS_H
+#define RUN_WORKER_GRANTS_H
+
+#include "resources/terms.h"
+#include "run/options/options.h"
+#include "run/protocol/protocol.h"
+#include "tenant/tenant.h"
+
+struct grants {
+    bool is_open;
+    uint32_t job_count; /* that fit at a time, up to the slots */
+    uint32_t threads;
+    struct tenant tenant;
+    uint64_t by_slot[SLOTS_MAX]; /* from 0 */
+    uint8_t own_cpus[CPUS_MAX / 8];
+    /* Between grants_enter() and grants_leave(). */
+    struct terms terms;
+    char **environment;
+};
+
+/* With the settings of the daemon, unless |processors| is not 0. */
+void grants_measure(struct capacity *capacity, uint32_t processors, char *const *environment);
+/* |environment| is that of the jobs. False if one does not fit: then |problem| is what the host
+ * has. With another problem it returns true. */
+bool grants_open(struct grants *grants, const struct setup *setup, char *const *environment,
+                 const char *mark, struct strbuf *problem);
+void grants_close(struct grants *grants);
+
+void grants_take_demand(struct grants *grants, const struct record *record);
+/* Updates the account if that is due or it |has_rung|, and appends the offers to |batch|. */
+void grants_settle(struct grants *grants, bool has_rung, struct strbuf *batch,
+                   struct strbuf *problem);
+uint64_t grants_due_us(const struct grants *grants);
+/* -1 if there is none. */
+int grants_doorbell(const struct grants *grants);
+
+/* Call these around the start of a job in |slot|, from 1. The first binds this process, and returns
+ * the job's form of |environment|. |pid| is 0 if the job did not start. */
+char **grants_enter(struct grants *grants, const struct setup *setup, uint32_t slot,
+                    char **environment);
+void grants_leave(struct grants *grants, uint32_t slot, pid_t pid);
+/* A job has ended in |slot|, or goes back unstarted with a |slot| of 0. */
+void grants_release(struct grants *grants, uint32_t slot);
+
+#endif
