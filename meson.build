@@ -109,7 +109,7 @@ have_python = (python_dep.found() and get_option('b_sanitize') == 'none' and
                cc.check_header('Python.h', dependencies: python_dep))
 if have_python
   python_core_deps = [python_dep.partial_dependency(compile_args: true), gpvm3_dep, pvm3_dep,
-                      publish_dep, system_dep, tenant_dep, leader_lock_dep,
+                      publish_dep, system_dep, accounting_dep, leader_lock_dep,
                       declare_dependency(link_args: '-Wl,-rpath,' + origin / '../../stage/lib')]
   python_core_needs = []
   subdir('python/pvm')

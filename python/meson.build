@@ -52,8 +52,9 @@ foreach name : ['affinity', 'gpus', 'machine', 'memfile', 'proctable', 'self']
 endforeach
 foreach name : ['common/base/check', 'common/base/mem', 'common/base/str', 'common/wire/rw',
                 'common/system/proctable', 'common/system/rand', 'compute/resources/account',
-                'compute/resources/capacity', 'compute/resources/terms', 'compute/tenant/measure',
-                'compute/tenant/tenant', 'batch/durable/succession',
+                'compute/resources/capacity', 'compute/resources/job_environment',
+                'compute/accounting/measure',
+                'compute/accounting/account_client', 'batch/durable/succession',
                 'batch/run/protocol/leader_lock']
   system_sources += meson.current_source_dir() / pvm_source / 'src' / name + '.c'
 endforeach

@@ -116,7 +116,7 @@ int message_init(PyObject *module);
 int process_init(PyObject *module);
 int queue_init(PyObject *module);
 int run_init(PyObject *module);
-int tenant_init(PyObject *module);
+int account_client_init(PyObject *module);
 int succession_init(PyObject *module);
 
 #endif

@@ -75,9 +75,9 @@ def exit_on_message(context: int, tag: int, interval_ms: int, /) -> None:
 def describe_needs(needs: tuple[int, float, int], /) -> str:
     """Processors, GPUs and bytes in words. ValueError if they are invalid."""
 
-class Tenant:
-    """src/compute/tenant/tenant.h, for one grant. Raises OSError. It lasts as long as the
-    process."""
+class AccountClient:
+    """src/compute/accounting/account_client.h, for one grant. Raises OSError. It lasts as long as
+    the process."""
     def __init__(self, needs: tuple[int, float, int], slots: int, gpus: int, /) -> None:
         """Measures this host; -1 for a size that is not given."""
     def room(self) -> tuple[int, int, str]:

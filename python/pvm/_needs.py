@@ -74,19 +74,19 @@ class Tenancy:
 
     def __init__(self, needs: Needs, channel: p.Channel, parent: int, client_pid: int) -> None:
         self._channel, self._parent = channel, parent
-        self._tenant = _core.Tenant(needs, int(_core.setting("PVM_HOST_SLOTS") or -1),
+        self._account = _core.AccountClient(needs, int(_core.setting("PVM_HOST_SLOTS") or -1),
                                     int(_core.setting("PVM_HOST_GPUS") or -1))
-        room, slots, amounts = self._tenant.room()
+        room, slots, amounts = self._account.room()
         channel.watch(parent)
         try:
-            doorbell = self._tenant.open(os.fsencode(_core.setting("PVM_TMP")), _process.mark(),
+            doorbell = self._account.open(os.fsencode(_core.setting("PVM_TMP")), _process.mark(),
                                          hash((client_pid, parent, channel.context)) % 2**64)
             channel.send(parent, p.PARKED, (room, slots, amounts))
             self._await_grant(doorbell)
             channel.send(parent, p.GRANTED)
         except OSError as error:
             sys.exit(str(error))
-        to_set, to_unset = self._tenant.take_terms(min(room, slots))
+        to_set, to_unset = self._account.take_terms(min(room, slots))
         for name in to_unset:
             os.environb.pop(name, None)
         os.environb.update(variable.partition(b"=")[::2] for variable in to_set)
@@ -104,7 +104,7 @@ class Tenancy:
         waiter.register(doorbell, select.POLLIN)
         is_wanted = False
         while True:
-            has_grant, wait_ms = self._tenant.ask(is_wanted)
+            has_grant, wait_ms = self._account.ask(is_wanted)
             if has_grant and wait_ms < 0:
                 return
             if wait_ms < 0:
@@ -128,6 +128,6 @@ class Tenancy:
         self._look = max(self._look, time.monotonic() + LOOK_S)
         with suppress(OSError):  # without the account it cannot know, and a new worker says why
             self._is_leaving = True
-            self._is_leaving = self._tenant.offer_back(is_idle)
+            self._is_leaving = self._account.offer_back(is_idle)
         if self._is_leaving:
             self._channel.send(self._parent, p.LEAVING)

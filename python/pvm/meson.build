@@ -23,7 +23,7 @@ own_runtime = declare_dependency(link_args: '-Wl,-rpath,' + origin / '_runtime/l
 # Meson 1.0 has no limited_api, so the file gets its name by hand.
 python_targets = [shared_module('_core', '../core/calls.c', '../core/environment.c',
   '../core/items.c', '../core/message.c', '../core/module.c', '../core/parts.c',
-  '../core/process.c', '../core/queue.c', '../core/run.c', '../core/tenant.c',
+  '../core/process.c', '../core/queue.c', '../core/run.c', '../core/account_client.c',
   '../core/succession.c',
   name_prefix: '', name_suffix: get_variable('python_core_suffix', 'abi3.so'),
   gnu_symbol_visibility: 'hidden',

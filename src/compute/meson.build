@@ -1,4 +1,4 @@
 compute_inc = include_directories('.', '../common')
 subdir('resources')
-subdir('tenant')
+subdir('accounting')
 subdir('pool')

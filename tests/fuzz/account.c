@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Any bytes as the file of an account, and as the lists of GPUs in the makers' variables. */
-#include "resources/terms.h"
+#include "resources/job_environment.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

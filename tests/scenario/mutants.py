@@ -290,7 +290,7 @@ MUTANTS = [
     Mutant("a tid is free before its contacts have answered", "src/daemon/core/messages/contact.c",
            "map_put_flags(held, tid, 1) < 0", "false", "calm",
            seed=14),
-    Mutant("a daemon keeps its counts for a retired tid", "src/daemon/core/tasks/remains.c",
+    Mutant("a daemon keeps its counts for a retired tid", "src/daemon/core/tasks/cleanup.c",
            "        sender_forget_gone(node->senders.entries[i].value, is_quiet, search);",
            "        ;", "calm",
            rare=True),

@@ -9,7 +9,7 @@ leader_lock_lib = static_library('leader_lock', 'protocol/leader_lock.c', c_args
                           dependencies: durable_dep, pic: true)
 leader_lock_dep = declare_dependency(link_with: leader_lock_lib, dependencies: durable_dep)
 if have_os
-  run_deps = [settings_dep, wire_dep, publish_dep, os_dep, pool_dep, task_dep, tenant_dep,
+  run_deps = [settings_dep, wire_dep, publish_dep, os_dep, pool_dep, task_dep, accounting_dep,
               leader_lock_dep]
   run_sources = files(
     'util/digest.c', 'util/keyset.c', 'util/median.c', 'util/rewrite.c', 'util/spool.c',

@@ -73,7 +73,7 @@ struct children {
     bool needs_sessions;
     bool needs_groups; /* the watchdog finds the descendants of a child by its process group */
     uint64_t echo_until_ns[32]; /* by signal */
-    struct strbuf told;         /* for manner_tell_once() */
+    struct strbuf told;         /* for attributes_tell_once() */
 };
 
 static void finish_resumed(void *context);
@@ -400,12 +400,12 @@ static char **argv_make(const struct child_request *request, const char *path)
 /* Returns 0 or an errno value. */
 static int plan_open_pipes(struct spawn_plan *plan, struct child *child)
 {
-    const unsigned flags = plan->manner ? plan->manner->flags : 0;
+    const unsigned flags = plan->attributes ? plan->attributes->flags : 0;
     int failure = spawn_pipe(&child->streams[OUTPUT].fd, &plan->stdout_fd);
     plan->stderr_fd = plan->stdout_fd;
-    if (!failure && flags & MANNER_ERRORS)
+    if (!failure && flags & ATTRIBUTES_ERRORS)
         failure = spawn_pipe(&child->streams[ERRORS].fd, &plan->stderr_fd);
-    if (!failure && flags & MANNER_INPUT) {
+    if (!failure && flags & ATTRIBUTES_INPUT) {
         child->inlet = inlet_open(child->children->loop, &plan->stdin_fd, input_taken, child);
         failure = child->inlet ? 0 : errno;
     }
@@ -417,18 +417,19 @@ static int plan_init(struct spawn_plan *plan, struct child *child,
                      const struct child_request *request, const char *path)
 {
     const char *const *lists[] = {request->environment};
-    const char *variable = manner_find(request->environment);
-    struct manner *manner = variable ? mem_alloc(sizeof(*manner)) : NULL;
-    if (manner) {
-        manner_parse(manner, variable);
-        manner_tell_once(manner, request->environment, request->directory, &child->children->told);
+    const char *variable = attributes_find(request->environment);
+    struct process_attributes *attributes = variable ? mem_alloc(sizeof(*attributes)) : NULL;
+    if (attributes) {
+        attributes_parse(attributes, variable);
+        attributes_tell_once(attributes, request->environment, request->directory,
+                             &child->children->told);
     }
-    child->awaits_output = manner != NULL;
+    child->awaits_output = attributes != NULL;
     *plan = (struct spawn_plan){
         .argv = argv_make(request, path),
-        .environment = manner ? manner_environment(manner, request->environment)
+        .environment = attributes ? attributes_environment(attributes, request->environment)
                               : spawn_environment(environ, lists, 1, NULL),
-        .manner = manner,
+        .attributes = attributes,
         .directory = request->directory,
         .stdin_fd = request->input ? request->input : -1,
         .stdout_fd = -1,
@@ -437,7 +438,7 @@ static int plan_init(struct spawn_plan *plan, struct child *child,
         .new_group = child->children->needs_groups,
         .dies_with_us = request->dies_with_us,
         .exec_failure_is_exit = true};
-    if (!plan->argv || !plan->environment || (variable && !manner))
+    if (!plan->argv || !plan->environment || (variable && !attributes))
         return ENOMEM;
     plan->path = plan->argv[0];
     return plan_open_pipes(plan, child);
@@ -449,9 +450,9 @@ static void plan_fini(const struct spawn_plan *plan)
         close(plan->stdout_fd);
     if (plan->stderr_fd != plan->stdout_fd)
         close(plan->stderr_fd);
-    if (plan->manner && plan->stdin_fd >= 0)
+    if (plan->attributes && plan->stdin_fd >= 0)
         close(plan->stdin_fd);
-    mem_free((void *)(uintptr_t)plan->manner);
+    mem_free((void *)(uintptr_t)plan->attributes);
     mem_free((void *)(uintptr_t)plan->argv);
     mem_free((void *)(uintptr_t)plan->environment);
 }

@@ -2,9 +2,10 @@
 /* Starts the processes of tasks and reports their output and exit (API-30, API-31, DMN-22).
  * Callbacks about a running child come from the event loop.
  *
- * A child's stdout and stderr share one pipe, unless its variables say otherwise (os/manner.h). Its
- * exit is reported after the last of its output. Later output of its background processes is not
- * read, unless it has a manner: then the report waits as os/linger.h says.
+ * A child's stdout and stderr share one pipe, unless its variables say otherwise
+ * (os/process_attributes.h). Its exit is reported after the last of its output. Later output of its
+ * background processes is not read, unless it has a manner: then the report waits as os/linger.h
+ * says.
  *
  * While memory is short (os/limits.h), output stays in the pipes. That of a child that has ended is
  * replaced by a line that tells of the loss, because only its exit frees memory. */
@@ -34,9 +35,9 @@ struct child_handler {
     const struct log_sink *log;
     /* Length 0 = end of file. The slice is borrowed. Never from inside child_start(). */
     void (*output)(void *context, uint64_t ticket, struct slice bytes);
-    /* For MANNER_ERRORS, likewise; the end of file comes only by output(). */
+    /* For ATTRIBUTES_ERRORS, likewise; the end of file comes only by output(). */
     void (*errors)(void *context, uint64_t ticket, struct slice bytes);
-    /* For MANNER_INPUT: the pipe has taken one piece of child_send_input(). */
+    /* For ATTRIBUTES_INPUT: the pipe has taken one piece of child_send_input(). */
     void (*fed)(void *context, uint64_t ticket);
     /* The last callback for |ticket|. */
     void (*exited)(void *context, uint64_t ticket, const struct child_end *end);

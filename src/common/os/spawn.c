@@ -95,8 +95,8 @@ static const char *exec_remedy(int failure)
 static void child_enter_directory(const struct spawn_plan *plan)
 {
     /* API-28: the default directory is used silently. */
-    if (!plan->directory || !plan->directory[0] || chdir(plan->directory) == 0 || !plan->manner ||
-        !(plan->manner->flags & MANNER_TELLS_DIRECTORY))
+    if (!plan->directory || !plan->directory[0] || chdir(plan->directory) == 0 || !plan->attributes ||
+        !(plan->attributes->flags & ATTRIBUTES_TELLS_DIRECTORY))
         return;
     struct utsname host;
     child_print("pvm: host ");
@@ -106,10 +106,10 @@ static void child_enter_directory(const struct spawn_plan *plan)
     child_print(", so tasks there use the files of its default one; create it there\n");
 }
 
-static void child_take_manner(const struct manner *manner)
+static void child_take_attributes(const struct process_attributes *attributes)
 {
-    const char *refused = traits_apply(&manner->traits);
-    if (!refused || !(manner->flags & MANNER_TELLS_TRAITS))
+    const char *refused = traits_apply(&attributes->traits);
+    if (!refused || !(attributes->flags & ATTRIBUTES_TELLS_TRAITS))
         return;
     child_print("pvm: the daemon was started with less, so it cannot give tasks your ");
     child_print(refused);
@@ -124,7 +124,7 @@ static int child_exec(const struct start *start)
         children_die_with_parent();
     if (plan->new_session)
         setsid();
-    else if (plan->new_group || plan->manner)
+    else if (plan->new_group || plan->attributes)
         setpgid(0, 0);
     if (plan->noted_pid)
         *plan->noted_pid = getpid();
@@ -132,8 +132,8 @@ static int child_exec(const struct start *start)
         return errno;
     child_enter_directory(plan);
     limits_restore_files();
-    if (plan->manner)
-        child_take_manner(plan->manner);
+    if (plan->attributes)
+        child_take_attributes(plan->attributes);
     child_reset_signals(launch);
     execve(plan->path, plan->argv, plan->environment);
     int failure = errno;

@@ -4,7 +4,7 @@
 #define OS_SPAWN_H
 
 #include "base/log.h"
-#include "os/manner.h"
+#include "os/process_attributes.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -29,7 +29,7 @@ struct spawn_plan {
      * with 127. E2BIG remains a failure of the start. */
     bool exec_failure_is_exit;
     /* Not NULL: the child takes on these traits, and leads a process group. */
-    const struct manner *manner;
+    const struct process_attributes *attributes;
 };
 
 /* Starts a process and blocks until its exec. Returns 0 and sets *pid, or returns an errno value.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The account of one computer: which job has which processors, GPUs and memory, and whose turn is
- * next. tenant/tenant.h keeps it in a file; decision 110 has the reasons.
+ * next. accounting/account_client.h keeps it in a file; decision 110 has the reasons.
  *
  * A bidder is a worker. It waits while it has fewer grants than its limit, and a grant is for one
  * job. The rules:

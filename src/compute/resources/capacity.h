@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The processors, memory and GPUs that a host has for jobs: its hardware, less what cgroups, Slurm
- * and the makers' variables withhold, or else as slots= and gpus= say. tenant/measure.h asks the
- * system and applies these rules.
+ * and the makers' variables withhold, or else as slots= and gpus= say. accounting/measure.h asks
+ * the system and applies these rules.
  *
  * A variable such as CUDA_VISIBLE_DEVICES may list numbers, UUIDs, MIG instances or tiles, and jobs
  * get these very words. It is believed where no GPU was found. In a Slurm job, GPUs that neither

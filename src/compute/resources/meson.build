@@ -1,3 +1,3 @@
-resources_lib = static_library('resources', files('account.c', 'capacity.c', 'terms.c'),
+resources_lib = static_library('resources', files('account.c', 'capacity.c', 'job_environment.c'),
   include_directories: compute_inc, pic: true, gnu_symbol_visibility: 'hidden')
 resources_dep = declare_dependency(link_with: resources_lib, dependencies: [base_dep, wire_dep])

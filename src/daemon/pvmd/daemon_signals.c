@@ -3,7 +3,7 @@
 #include "pvmd/daemon_signals.h"
 
 #include "os/signals.h"
-#include "pvmd/common/decoy.h"
+#include "pvmd/common/signal_probe.h"
 #include "pvmd/succession.h"
 
 #include <stdlib.h>
@@ -32,7 +32,7 @@ static void job_signalled(void *context, int number)
     if (number == SIGTERM)
         daemon_event(daemon, &(struct event){.kind = EVENT_JOB_ENDING});
     children_note_signal(daemon->children, number);
-    decoy_ask(daemon->decoy, number);
+    signal_probe_ask(daemon->signal_probe, number);
 }
 
 static void pass_on(void *context, int number, bool is_missed)
@@ -48,11 +48,11 @@ static void pass_on(void *context, int number, bool is_missed)
 static int watch_for_job(struct daemon *daemon)
 {
     static const int numbers[] = {SIGTERM, SIGUSR1, SIGUSR2};
-    daemon->decoy = decoy_open(daemon->loop, daemon->pids, pass_on, daemon);
-    for (size_t i = 0; daemon->decoy && i < ARRAY_LEN(numbers); i++)
+    daemon->signal_probe = signal_probe_open(daemon->loop, daemon->pids, pass_on, daemon);
+    for (size_t i = 0; daemon->signal_probe && i < ARRAY_LEN(numbers); i++)
         if (loop_signal(daemon->loop, numbers[i], job_signalled, daemon) < 0)
             return -1;
-    return daemon->decoy ? 0 : -1;
+    return daemon->signal_probe ? 0 : -1;
 }
 
 int daemon_signals_start(struct daemon *daemon)
@@ -76,6 +76,6 @@ int daemon_signals_start(struct daemon *daemon)
 void daemon_signals_destroy(struct daemon *daemon)
 {
     signals_hold(); /* the handlers end with the loop, and the files are removed after that */
-    decoy_close(daemon->decoy);
-    daemon->decoy = NULL;
+    signal_probe_close(daemon->signal_probe);
+    daemon->signal_probe = NULL;
 }

@@ -1,7 +1,7 @@
 have_pvmd = have_os and have_crypto
 if have_pvmd
   pvmd_sources = files(
-    'common/arch.c', 'common/bound_child.c', 'common/decoy.c', 'common/node_channel.c',
+    'common/arch.c', 'common/bound_child.c', 'common/signal_probe.c', 'common/node_channel.c',
     'common/proxy.c', 'common/tunnel.c',
     'watchdog/watchdog.c', 'watchdog/watchdog_process.c',
     'agent/fd_broker.c', 'agent/node_agent.c', 'agent/node_dial.c',
@@ -22,7 +22,7 @@ if have_pvmd
     'daemon_signals.c', 'loop.c', 'names.c', 'profile.c', 'rejoin.c', 'succession.c')
   pvmd_args = os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE'])
   pvmd_deps = [base_dep, wire_dep, link_dep, carry_dep, log_dep, core_dep, crypto_dep, os_dep,
-               direct_dep, deploy_dep, settings_dep, share_dep, tenant_dep]
+               direct_dep, deploy_dep, settings_dep, share_dep, accounting_dep]
   configure_file(input: 'root.h.in', output: 'root.h',
                  configuration: {'root': get_option('pvm_root'), 'libdir': get_option('libdir')})
   pvmd_lib = static_library('pvmd', pvmd_sources, c_args: pvmd_args,

@@ -4,7 +4,7 @@
 
 #include "base/hints.h"
 #include "libgpvm/all.h"
-#include "libgpvm/meeting.h"
+#include "libgpvm/participants.h"
 #include "libgpvm/planned.h"
 #include "libgpvm/refusal.h"
 #include "libpvm/api/error.h"

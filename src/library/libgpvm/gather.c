@@ -6,7 +6,7 @@
 #include "base/bulk_copy.h"
 #include "base/check.h"
 #include "base/hints.h"
-#include "libgpvm/meeting.h"
+#include "libgpvm/participants.h"
 #include "libgpvm/refusal.h"
 #include "libpvm/api/error.h"
 
@@ -50,19 +50,19 @@ static NOINLINE int scatter_lent(const struct transfer *transfer, const struct p
 
 /* Scatters or gathers between the root's |whole| and each member's |mine|. The root serves all
  * members even after an error. */
-static int exchange(const struct transfer *transfer, const struct meeting *meeting, bool is_scatter,
-                    char *whole, char *mine)
+static int exchange(const struct transfer *transfer, const struct participants *participants,
+                    bool is_scatter, char *whole, char *mine)
 {
     int status = 0;
-    if (meeting->group.self != meeting->root)
-        return is_scatter ? part_take(transfer, meeting->root, mine)
-                          : part_give(transfer, meeting->root, 0, mine);
+    if (participants->group.self != participants->root)
+        return is_scatter ? part_take(transfer, participants->root, mine)
+                          : part_give(transfer, participants->root, 0, mine);
     if (transfer->is_lent)
-        return scatter_lent(transfer, &meeting->group, whole, mine);
-    for (int i = 0; i < meeting->group.count; i++, whole += transfer->bytes) {
-        const int tid = meeting->group.tids[i];
+        return scatter_lent(transfer, &participants->group, whole, mine);
+    for (int i = 0; i < participants->group.count; i++, whole += transfer->bytes) {
+        const int tid = participants->group.tids[i];
         int done = 0;
-        if (tid == meeting->group.self)
+        if (tid == participants->group.self)
             memmove(is_scatter ? mine : whole, is_scatter ? whole : mine, transfer->bytes);
         else
             done = is_scatter ? part_give(transfer, tid, 0, whole)
@@ -75,14 +75,14 @@ static int exchange(const struct transfer *transfer, const struct meeting *meeti
 
 /* Ends an exchange with the error |status|. Its messages still go, so that nobody waits for one and
  * none is left for the next call. */
-static COLD int call_off(const struct transfer *transfer, const struct meeting *meeting,
+static COLD int call_off(const struct transfer *transfer, const struct participants *participants,
                          bool is_scatter, int status)
 {
-    const struct pvmi_group *group = &meeting->group;
-    const bool is_root = group->self == meeting->root;
+    const struct pvmi_group *group = &participants->group;
+    const bool is_root = group->self == participants->root;
     for (int i = 0; i < group->count; i++) {
         const int tid = group->tids[i];
-        if (!tid || tid == group->self || (!is_root && tid != meeting->root))
+        if (!tid || tid == group->self || (!is_root && tid != participants->root))
             continue;
         if (is_root == is_scatter)
             part_send(transfer, tid, status, NULL);
@@ -93,15 +93,16 @@ static COLD int call_off(const struct transfer *transfer, const struct meeting *
 }
 
 /* The root's side of a gather whose result covers |mine|, which it gets back after an error. */
-static NOINLINE int gather_in_place(const struct transfer *transfer, const struct meeting *meeting,
-                                    char *whole, char *mine)
+static NOINLINE int gather_in_place(const struct transfer *transfer,
+                                    const struct participants *participants, char *whole,
+                                    char *mine)
 {
     char few[FEW_BYTES];
     char *kept = transfer->bytes > sizeof(few) ? malloc(transfer->bytes) : few;
     if (!kept)
-        return call_off(transfer, meeting, false, PvmNoMem);
+        return call_off(transfer, participants, false, PvmNoMem);
     memmove(kept, mine, transfer->bytes);
-    const int status = exchange(transfer, meeting, false, whole, kept);
+    const int status = exchange(transfer, participants, false, whole, kept);
     if (status < 0 || transfer->failure->status < 0)
         memmove(mine, kept, transfer->bytes);
     if (kept != few)
@@ -111,60 +112,62 @@ static NOINLINE int gather_in_place(const struct transfer *transfer, const struc
 
 /* Instances index the data, so they must have no gap. If a loss has made one, other members may not
  * know it yet. The root's memory may have no room for the part of a former member. */
-static int exchange_in_order(const struct transfer *transfer, struct meeting *meeting,
+static int exchange_in_order(const struct transfer *transfer, struct participants *participants,
                              const char *name, bool is_scatter, void *whole, void *mine)
 {
-    const struct roll_call *call = meeting->call;
-    if (meeting->place->size < 0) {
+    const struct roll_call *call = participants->call;
+    if (participants->place->size < 0) {
         const bool has_lost = call && call->roll.has_lost;
-        explain_gap(meeting, name, has_lost);
+        explain_gap(participants, name, has_lost);
         transfer->failure->sees_gap = true;
-        return has_lost ? call_off(transfer, meeting, is_scatter, PvmNoInst) : PvmNoInst;
+        return has_lost ? call_off(transfer, participants, is_scatter, PvmNoInst) : PvmNoInst;
     }
-    if (meeting->group.self == meeting->root && !whole)
+    if (participants->group.self == participants->root && !whole)
         return PvmBadParam;
     if (call && call->former) {
-        call_off(transfer, meeting, is_scatter, PvmNoTask);
+        call_off(transfer, participants, is_scatter, PvmNoTask);
         explain_member(PvmNoTask, call->former, name, "left before the root gathered its part",
                        "let all members call pvm_barrier() before they leave");
         return PvmNoTask;
     }
-    meeting->group.count = meeting->place->size;
-    if (!is_scatter && meeting->group.self == meeting->root &&
-        items_overlap(mine, transfer->bytes, whole, (size_t)meeting->group.count * transfer->bytes))
-        return gather_in_place(transfer, meeting, whole, mine);
-    return exchange(transfer, meeting, is_scatter, whole, mine);
+    participants->group.count = participants->place->size;
+    if (!is_scatter && participants->group.self == participants->root &&
+        items_overlap(mine, transfer->bytes, whole,
+                      (size_t)participants->group.count * transfer->bytes))
+        return gather_in_place(transfer, participants, whole, mine);
+    return exchange(transfer, participants, is_scatter, whole, mine);
 }
 
 static FLATTEN int meet_and_exchange(struct transfer transfer, const char *group, int root,
                                      bool is_scatter, void *whole, void *mine)
 {
-    struct meeting meeting;
+    struct participants participants;
     struct roll_call call;
     const enum pvmi_role role = is_scatter ? PVMI_GIVING_ROOT : PVMI_TAKING_ROOT;
-    int status = mine ? meeting_open(&meeting, group, root, transfer.count, transfer.type)
+    int status = mine ? participants_open(&participants, group, root, transfer.count, transfer.type)
                       : PvmBadParam;
-    if (status == 0 && meeting.place->plain_root != meeting.root)
-        status = meeting_prepare(&meeting, &call, group, role, transfer.tag);
-    if (status == 0 && meeting.place->size < 0 && !meeting.call && !meeting.group.is_frozen)
-        status = meeting_call_roll(&meeting, &call, group,
-                                   meeting.group.self == meeting.root ? role : PVMI_NO_ROOT,
-                                   transfer.tag);
+    if (status == 0 && participants.place->plain_root != participants.root)
+        status = participants_prepare(&participants, &call, group, role, transfer.tag);
+    if (status == 0 && participants.place->size < 0 && !participants.call &&
+        !participants.group.is_frozen)
+        status = participants_call_roll(
+            &participants, &call, group,
+            participants.group.self == participants.root ? role : PVMI_NO_ROOT, transfer.tag);
     if (status != 0)
         return MIN_OF(status, 0);
     struct surroundings around = {0};
-    struct failure failure = meeting_failure(&meeting);
+    struct failure failure = participants_failure(&participants);
     transfer.failure = &failure;
-    transfer.group = meeting.group.id;
+    transfer.group = participants.group.id;
     transfer.bytes = (size_t)transfer.count * items_size(transfer.type);
     transfer.around = &around;
     transfer.is_lent = is_scatter && transfer.bytes >= LENT_BYTES_MIN && transfer.tag >= 0;
-    status = exchange_in_order(&transfer, &meeting, group, is_scatter, whole, mine);
+    status = exchange_in_order(&transfer, &participants, group, is_scatter, whole, mine);
     buffers_restore(&around);
-    if (meeting.call)
-        status = meeting_adjourn(&meeting, status);
+    if (participants.call)
+        status = participants_close(&participants, status);
     if (status < 0)
-        explain_failure(&meeting, group, &failure, status);
+        explain_failure(&participants, group, &failure, status);
     return status;
 }
 

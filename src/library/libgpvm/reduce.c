@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/hints.h"
 #include "libgpvm/longs.h"
-#include "libgpvm/meeting.h"
+#include "libgpvm/participants.h"
 #include "libgpvm/planned.h"
 #include "libgpvm/refusal.h"
 #include "libgpvm/relay.h"
@@ -27,21 +27,21 @@ enum { LONG_BYTES_MIN = 64 * 1024, LONG_PARTS_MIN = 4 };
 /* ---- the tree of a reduction ---- */
 
 /* An open group counts as one host. */
-static int host_of(const struct meeting *meeting, int tid)
+static int host_of(const struct participants *participants, int tid)
 {
-    return meeting->group.is_frozen ? tid & (int)TID_HOST : 0;
+    return participants->group.is_frozen ? tid & (int)TID_HOST : 0;
 }
 
 /* Lists one leader for each host and returns their number: first the root, then the lowest tid of
  * each other host (GRP-6). */
-static int line_up_leaders(const struct meeting *meeting, int *line)
+static int line_up_leaders(const struct participants *participants, int *line)
 {
     int count = 1;
-    line[0] = meeting->root;
-    for (int i = 0; i < meeting->group.count; i++) {
-        const int tid = meeting->group.tids[i];
+    line[0] = participants->root;
+    for (int i = 0; i < participants->group.count; i++) {
+        const int tid = participants->group.tids[i];
         int at = 0;
-        while (tid && at < count && host_of(meeting, line[at]) != host_of(meeting, tid))
+        while (tid && at < count && host_of(participants, line[at]) != host_of(participants, tid))
             at++;
         if (tid && at == count)
             line[count++] = tid;
@@ -52,13 +52,13 @@ static int line_up_leaders(const struct meeting *meeting, int *line)
 }
 
 /* Lists |leader| and then the other members of its host, by instance. Returns their number. */
-static int line_up_members(const struct meeting *meeting, int leader, int *line)
+static int line_up_members(const struct participants *participants, int leader, int *line)
 {
     int count = 1;
     line[0] = leader;
-    for (int i = 0; i < meeting->group.count; i++) {
-        const int tid = meeting->group.tids[i];
-        if (tid && tid != leader && host_of(meeting, tid) == host_of(meeting, leader))
+    for (int i = 0; i < participants->group.count; i++) {
+        const int tid = participants->group.tids[i];
+        if (tid && tid != leader && host_of(participants, tid) == host_of(participants, leader))
             line[count++] = tid;
     }
     return count;
@@ -72,11 +72,12 @@ struct branch {
 };
 
 /* Adds this task's parent and children in the tree over |line|, whose root is line[0]. */
-static void grow(struct branch *branch, const struct meeting *meeting, const int *line, int count)
+static void grow(struct branch *branch, const struct participants *participants, const int *line,
+                 int count)
 {
-    const int fan = meeting->group.is_frozen ? TREE_FAN : count;
+    const int fan = participants->group.is_frozen ? TREE_FAN : count;
     int at = 0;
-    while (line[at] != meeting->group.self)
+    while (line[at] != participants->group.self)
         at++;
     if (at > 0)
         branch->parent = line[(at - 1) / fan];
@@ -90,12 +91,12 @@ static void drop_branch(struct branch *branch)
         free(branch->children);
 }
 
-static NOINLINE int compute_branch(struct branch *branch, const struct meeting *meeting)
+static NOINLINE int compute_branch(struct branch *branch, const struct participants *participants)
 {
-    const size_t most = (size_t)meeting->group.count;
+    const size_t most = (size_t)participants->group.count;
     branch->parent = branch->child_count = 0;
-    if (!meeting->group.is_frozen && meeting->group.self != meeting->root) {
-        branch->parent = meeting->root;
+    if (!participants->group.is_frozen && participants->group.self != participants->root) {
+        branch->parent = participants->root;
         branch->children = branch->few;
         return 0;
     }
@@ -103,30 +104,30 @@ static NOINLINE int compute_branch(struct branch *branch, const struct meeting *
     if (!branch->children)
         return PvmNoMem;
     int *leaders = branch->children + most, *members = leaders + most;
-    const int leader_count = line_up_leaders(meeting, leaders);
+    const int leader_count = line_up_leaders(participants, leaders);
     int mine = 0;
-    while (host_of(meeting, leaders[mine]) != host_of(meeting, meeting->group.self))
+    while (host_of(participants, leaders[mine]) != host_of(participants, participants->group.self))
         mine++;
-    grow(branch, meeting, members, line_up_members(meeting, leaders[mine], members));
-    if (leaders[mine] == meeting->group.self)
-        grow(branch, meeting, leaders, leader_count);
+    grow(branch, participants, members, line_up_members(participants, leaders[mine], members));
+    if (leaders[mine] == participants->group.self)
+        grow(branch, participants, leaders, leader_count);
     return 0;
 }
 
 /* Returns PvmNoMem, or 0 and a branch for drop_branch(). Only the root of a large open group has
  * too many children for the cache. */
-static int find_branch(struct branch *branch, const struct meeting *meeting)
+static int find_branch(struct branch *branch, const struct participants *participants)
 {
-    struct place *place = meeting->place;
-    if (place->tree_root == meeting->root) {
+    struct place *place = participants->place;
+    if (place->tree_root == participants->root) {
         branch->parent = place->parent;
         branch->child_count = place->child_count;
         branch->children = memcpy(branch->few, place->children, sizeof(place->children));
         return 0;
     }
-    const int status = compute_branch(branch, meeting);
+    const int status = compute_branch(branch, participants);
     if (status == 0 && branch->child_count <= CHILDREN_MAX) {
-        place->tree_root = meeting->root;
+        place->tree_root = participants->root;
         place->parent = branch->parent;
         place->child_count = branch->child_count;
         memcpy(place->children, branch->children, (size_t)branch->child_count * sizeof(int));
@@ -154,13 +155,13 @@ static int combine(const struct transfer *transfer, const struct branch *branch,
 }
 
 /* A root that fails gets its |data| back, so that it can repeat the call. */
-static int reduce(const struct transfer *transfer, const struct meeting *meeting,
+static int reduce(const struct transfer *transfer, const struct participants *participants,
                   operator_f operator, void * data)
 {
     struct branch branch;
     double few[2 * FEW];
     const size_t bytes = transfer->bytes;
-    int status = find_branch(&branch, meeting);
+    int status = find_branch(&branch, participants);
     if (status < 0)
         return status;
     const bool is_kept = !branch.parent && branch.child_count;
@@ -182,25 +183,26 @@ static int reduce(const struct transfer *transfer, const struct meeting *meeting
 
 /* A member on the way must not wrap a sum that the root's longs can hold. Only libraries that know
  * views can read its wide part. */
-static COLD int reduce_narrow_longs(const struct transfer *transfer, const struct meeting *meeting,
-                                    const char *name, operator_f operator, void * data)
+static COLD int reduce_narrow_longs(const struct transfer *transfer,
+                                    const struct participants *participants, const char *name,
+                                    operator_f operator, void * data)
 {
     struct pvmi_view view;
     struct branch branch;
-    if (meeting->group.self == meeting->root || !wide_operator_number(operator) ||
-        find_branch(&branch, meeting) < 0)
-        return reduce(transfer, meeting, operator, data);
+    if (participants->group.self == participants->root || !wide_operator_number(operator) ||
+        find_branch(&branch, participants) < 0)
+        return reduce(transfer, participants, operator, data);
     drop_branch(&branch);
     const size_t count = (size_t)transfer->count;
     const bool widens = branch.child_count > 0 && pvmi_group_view(name, &view) > 0;
     int64_t *items = widens ? calloc(count, sizeof(*items)) : NULL;
     if (!items)
-        return reduce(transfer, meeting, operator, data);
+        return reduce(transfer, participants, operator, data);
     struct transfer wide = *transfer;
     wide.type = PVM_INT64;
     wide.bytes = count * sizeof(*items);
     items_convert(items, count, PVM_INT64, data, PVM_LONG);
-    const int status = reduce(&wide, meeting, operator, items);
+    const int status = reduce(&wide, participants, operator, items);
     free(items);
     return status;
 }
@@ -236,28 +238,28 @@ static int lead_relay(const struct transfer *transfer, const struct branch *loca
 }
 
 /* All members of the frozen group try, but only leaders have a part in the relay. */
-static NOINLINE int reduce_by_relay(const struct transfer *transfer, struct meeting *meeting,
-                                    const struct call *call)
+static NOINLINE int reduce_by_relay(const struct transfer *transfer,
+                                    struct participants *participants, const struct call *call)
 {
     struct relay relay = {0};
     struct branch branch;
     struct pvmi_view view;
-    int *leaders = calloc((size_t)meeting->group.count, sizeof(int));
+    int *leaders = calloc((size_t)participants->group.count, sizeof(int));
     if (!leaders)
         return PvmNoMem;
-    const int count = line_up_leaders(meeting, leaders);
+    const int count = line_up_leaders(participants, leaders);
     for (int i = 0; i < count; i++) {
-        if (leaders[i] == meeting->group.self)
+        if (leaders[i] == participants->group.self)
             relay_init(&relay, leaders, count, i);
     }
     free(leaders);
     if (count < LONG_PARTS_MIN)
-        return reduce(transfer, meeting, call->function, call->result);
+        return reduce(transfer, participants, call->function, call->result);
     relay.is_on = try_together(call, &view) > 0;
-    int status = meeting_open(meeting, call->name, call->root, call->count, call->type);
+    int status = participants_open(participants, call->name, call->root, call->count, call->type);
     if (status == 0 && relay.own.count == 0)
-        return reduce(transfer, meeting, call->function, call->result);
-    if (status < 0 || (status = find_branch(&branch, meeting)) < 0)
+        return reduce(transfer, participants, call->function, call->result);
+    if (status < 0 || (status = find_branch(&branch, participants)) < 0)
         return status;
     branch.child_count -= relay.own.count - 1;
     status = lead_relay(transfer, &branch, &relay, call->function, call->result);
@@ -265,15 +267,16 @@ static NOINLINE int reduce_by_relay(const struct transfer *transfer, struct meet
     return status;
 }
 
-static int sign_in(const struct call *call, const struct meeting *meeting, struct failure *failure)
+static int sign_in(const struct call *call, const struct participants *participants,
+                   struct failure *failure)
 {
     struct surroundings around = {0};
-    const struct pvmi_group *group = &meeting->group;
+    const struct pvmi_group *group = &participants->group;
     const struct transfer transfer = {
         .group = group->id, .tag = call->tag, .around = &around, .failure = failure};
-    const int status = meeting->root == group->self
+    const int status = participants->root == group->self
                            ? part_sign_in(&transfer, 0, group->tids, group->count)
-                           : part_sign_in(&transfer, meeting->root, NULL, 0);
+                           : part_sign_in(&transfer, participants->root, NULL, 0);
     buffers_restore(&around);
     return status;
 }
@@ -285,70 +288,70 @@ static int follow_plan(const struct call *call, const struct pvmi_group *view)
     struct failure failure = {0};
     if (call->root >= view->count || !view->tids[call->root])
         return PvmNoInst;
-    struct meeting meeting = {.group = *view, .root = view->tids[call->root]};
+    struct participants participants = {.group = *view, .root = view->tids[call->root]};
     int status = circle_make(&circle, view, call->root);
     if (status == 0) {
-        meeting.group.tids = circle.tids;
-        failure.status = sign_in(call, &meeting, &failure);
+        participants.group.tids = circle.tids;
+        failure.status = sign_in(call, &participants, &failure);
         planned_run(call, &circle, circle.group, RUN_MISMATCH, &failure);
         status = failure.status;
     }
     if (run_is_loss(status) && failure.tid)
         pvmi_group_tell(failure.tid);
-    explain_failure(&meeting, call->name, &failure, status);
+    explain_failure(&participants, call->name, &failure, status);
     circle_free(&circle);
     return status < 0 ? status : 1;
 }
 
-/* Returns 1 if it has made the call, 0 with |meeting| renewed if not, or an error. A free instance
- * may stand for a former member whose parts still count. */
-static NOINLINE int reduce_by_plan(struct meeting *meeting, const struct call *call)
+/* Returns 1 if it has made the call, 0 with |participants| renewed if not, or an error. A free
+ * instance may stand for a former member whose parts still count. */
+static NOINLINE int reduce_by_plan(struct participants *participants, const struct call *call)
 {
     struct pvmi_view view;
-    const int size = meeting->place->size;
-    if (!is_worth_a_barrier(call) || size < LONG_PARTS_MIN || size != meeting->group.count)
+    const int size = participants->place->size;
+    if (!is_worth_a_barrier(call) || size < LONG_PARTS_MIN || size != participants->group.count)
         return 0;
     const int status = try_together(call, &view);
     if (status == 0)
-        return meeting_open(meeting, call->name, call->root, call->count, call->type);
+        return participants_open(participants, call->name, call->root, call->count, call->type);
     return status < 0 ? status : follow_plan(call, &view.group);
 }
 
 FLATTEN int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), void *data, int count,
                        int type, int tag, char *group, int root)
 {
-    struct meeting meeting;
+    struct participants participants;
     struct roll_call roll;
     const struct call call = {PLAN_REDUCE, function, NULL, data, count, type, tag, group, root};
-    int status = data ? meeting_open(&meeting, group, root, count, type) : PvmBadParam;
-    const bool has_sites = status == 0 && meeting.place->has_sites;
-    if (has_sites && !meeting.group.is_frozen)
-        status = reduce_by_plan(&meeting, &call);
-    else if (status == 0 && !has_sites && !meeting.place->has_room)
-        meeting.place->has_room = !pvmi_group_expect(meeting.group.count);
-    if (status == 0 && meeting.place->plain_root != meeting.root)
-        status = meeting_prepare(&meeting, &roll, group, PVMI_TAKING_ROOT, tag);
+    int status = data ? participants_open(&participants, group, root, count, type) : PvmBadParam;
+    const bool has_sites = status == 0 && participants.place->has_sites;
+    if (has_sites && !participants.group.is_frozen)
+        status = reduce_by_plan(&participants, &call);
+    else if (status == 0 && !has_sites && !participants.place->has_room)
+        participants.place->has_room = !pvmi_group_expect(participants.group.count);
+    if (status == 0 && participants.place->plain_root != participants.root)
+        status = participants_prepare(&participants, &roll, group, PVMI_TAKING_ROOT, tag);
     if (status == 0) {
         struct surroundings around = {0};
-        struct failure failure = meeting_failure(&meeting);
+        struct failure failure = participants_failure(&participants);
         const size_t bytes = (size_t)count * items_size(type);
-        const struct transfer transfer = {meeting.group.id, tag,   count,   type, bytes,
-                                          &around,          false, &failure};
-        const bool has_leaders = has_sites && meeting.group.is_frozen;
+        const struct transfer transfer = {
+            participants.group.id, tag, count, type, bytes, &around, false, &failure};
+        const bool has_leaders = has_sites && participants.group.is_frozen;
         const bool relays = has_leaders && is_worth_a_barrier(&call) && !longs_are_narrow(type);
         if (has_leaders && !relays)
             pvmi_group_skip(group);
         if (relays)
-            status = reduce_by_relay(&transfer, &meeting, &call);
+            status = reduce_by_relay(&transfer, &participants, &call);
         else if (longs_are_narrow(type))
-            status = reduce_narrow_longs(&transfer, &meeting, group, function, data);
+            status = reduce_narrow_longs(&transfer, &participants, group, function, data);
         else
-            status = reduce(&transfer, &meeting, function, data);
+            status = reduce(&transfer, &participants, function, data);
         buffers_restore(&around);
-        if (meeting.call)
-            status = meeting_adjourn(&meeting, status);
+        if (participants.call)
+            status = participants_close(&participants, status);
         if (status < 0)
-            explain_failure(&meeting, group, &failure, status);
+            explain_failure(&participants, group, &failure, status);
     }
     if (status == PvmBadParam)
         explain_refusal(&call);

@@ -8,7 +8,7 @@
 #ifndef LIBGPVM_RELAY_H
 #define LIBGPVM_RELAY_H
 
-#include "libgpvm/meeting.h"
+#include "libgpvm/participants.h"
 #include "libgpvm/planned.h"
 
 /* A leader, and then its children in the tree of width TREE_FAN. */

@@ -5,7 +5,7 @@ console_sources = files(
   'tasks/drain.c', 'tasks/ends.c', 'tasks/events.c', 'tasks/notice.c', 'tasks/record.c',
   'tasks/unqueue.c', 'tasks/wait.c',
   'status/overview.c', 'status/overview_text.c', 'status/own_job.c', 'status/reach.c',
-  'check/examine.c', 'check/trial.c', 'check/verdict.c',
+  'check/check_facts.c', 'check/check_hosts.c', 'check/check_text.c',
   'commands/cmds.c', 'commands/cmds_check.c', 'commands/cmds_env.c', 'commands/cmds_help.c',
   'commands/cmds_host.c', 'commands/cmds_look.c', 'commands/cmds_mbox.c', 'commands/cmds_run.c',
   'commands/cmds_runs.c', 'commands/cmds_settings.c', 'commands/cmds_spawn.c',

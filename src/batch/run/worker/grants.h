@@ -14,20 +14,20 @@
 #ifndef RUN_WORKER_GRANTS_H
 #define RUN_WORKER_GRANTS_H
 
-#include "resources/terms.h"
+#include "resources/job_environment.h"
 #include "run/options/options.h"
 #include "run/protocol/protocol.h"
-#include "tenant/tenant.h"
+#include "accounting/account_client.h"
 
 struct grants {
     bool is_open;
     uint32_t job_count; /* that fit at a time, up to the slots */
     uint32_t threads;
-    struct tenant tenant;
+    struct account_client account_client;
     uint64_t by_slot[SLOTS_MAX]; /* from 0 */
     uint8_t own_cpus[CPUS_MAX / 8];
     /* Between grants_enter() and grants_leave(). */
-    struct terms terms;
+    struct job_environment job_environment;
     char **environment;
 };
 

@@ -3,7 +3,7 @@
 #include "core/add/add.h"
 
 #include "base/mem.h"
-#include "core/add/account.h"
+#include "core/add/add_progress.h"
 #include "core/add/addfile.h"
 #include "core/add/addjob.h"
 #include "core/tables/addresses.h"
@@ -43,7 +43,7 @@ void add_item_fail(struct node *node, struct add_item *item, int32_t status, con
     node_log(node, LOG_LEVEL_WARN, "host \"%s\": not added, %s", item->name, why);
     if (job->kind == ADD_HOSTFILE)
         addfile_host_failed(node, item, why);
-    item->failed_step = account_step(node, item);
+    item->failed_step = add_progress_step(node, item);
     set_state(node, item, ADD_FAILED);
     timer_stop(node, &item->timer);
     item->status = status;

@@ -4,12 +4,12 @@
 
 #include "base/mem.h"
 #include "base/report.h"
-#include "core/add/account.h"
+#include "core/add/add_progress.h"
 #include "core/add/add.h"
 
 #include <string.h>
 
-enum { ERROR_BYTES = 256, ACCOUNT_BYTES_MAX = 128 * 1024 };
+enum { ERROR_BYTES = 256, ADD_PROGRESS_BYTES_MAX = 128 * 1024 };
 
 struct add_job *addjob_create(struct node *node, enum add_kind kind, const struct command_id *id)
 {
@@ -24,15 +24,15 @@ struct add_job *addjob_create(struct node *node, enum add_kind kind, const struc
     return job;
 }
 
-static void account_keep(struct node *node, const struct add_job *job)
+static void add_progress_keep(struct node *node, const struct add_job *job)
 {
     struct strbuf *account = &node->adding.account;
-    if (account->failed || account->length > ACCOUNT_BYTES_MAX) {
+    if (account->failed || account->length > ADD_PROGRESS_BYTES_MAX) {
         strbuf_fini(account);
         report_number(account, "dropped", 1);
         report_end(account);
     }
-    account_write(node, job, account);
+    add_progress_write(node, job, account);
 }
 
 void addjobs_report(const struct node *node, struct strbuf *report)
@@ -40,13 +40,13 @@ void addjobs_report(const struct node *node, struct strbuf *report)
     strbuf_addf(report, "%s", strbuf_text(&node->adding.account));
     report->failed |= node->adding.account.failed;
     ADD_JOBS_EACH(pos, following, node)
-        account_write(node, ADD_JOB_OF(pos), report);
+        add_progress_write(node, ADD_JOB_OF(pos), report);
 }
 
 void addjob_destroy(struct node *node, struct add_job *job)
 {
     if (job->is_begun)
-        account_keep(node, job);
+        add_progress_keep(node, job);
     list_remove(&job->link);
     for (size_t i = 0; i < job->count; i++) {
         timer_stop(node, &job->items[i].timer);

@@ -29,7 +29,7 @@ struct add_item {
     size_t asked;                       /* index of its name in the request */
     int32_t status;                     /* an error, or 0 */
     const char *error;
-    const char *failed_step;            /* core/add/account.h */
+    const char *failed_step;            /* core/add/add_progress.h */
     uint64_t ticket;
     uint64_t epoch;
     uint64_t token;                     /* peer id of its join token; 0 = none */
@@ -97,7 +97,7 @@ void addjobs_fini(struct node *node);
 bool addjobs_are_idle(const struct node *node);
 /* Appends the names of the hosts that are being added, between blanks. */
 void addjob_list_open(const struct node *node, struct strbuf *names);
-/* Appends the topic "added" (core/add/account.h): ended jobs, then open ones. */
+/* Appends the topic "added" (core/add/add_progress.h): ended jobs, then open ones. */
 void addjobs_report(const struct node *node, struct strbuf *report);
 
 #endif

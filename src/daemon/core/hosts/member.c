@@ -21,7 +21,7 @@
 #include "core/replicated/replica.h"
 #include "core/tasks/manager.h"
 #include "core/tasks/notify.h"
-#include "core/tasks/remains.h"
+#include "core/tasks/cleanup.h"
 #include "core/state/wait.h"
 
 #include <string.h>
@@ -242,7 +242,7 @@ static void host_added(struct node *node, const struct wire_host *info)
     node_log(node, LOG_LEVEL_INFO, "host \"%s\": added, number %u, %s", info->name, info->number,
              info->arch);
     losses_forget(&node->losses, info->name);
-    remains_host_added(node, info->number);
+    cleanup_host_added(node, info->number);
     if (info->epoch == node->config.epoch)
         join_done(node, info);
 }

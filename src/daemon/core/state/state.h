@@ -88,7 +88,7 @@ struct watches {
 struct adding {
     struct list jobs;      /* struct add_job */
     struct strbuf reasons; /* about the founder's hostfile, until a task fetches them */
-    struct strbuf account; /* core/add/account.h: of the jobs that have ended */
+    struct strbuf account; /* core/add/add_progress.h: of the jobs that have ended */
 };
 
 struct leaving {

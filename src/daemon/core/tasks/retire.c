@@ -2,7 +2,7 @@
 /* Asks all hosts about the retiring tids of this host, and frees those that nobody holds. */
 #include "core/tasks/retire.h"
 
-#include "core/tasks/remains.h"
+#include "core/tasks/cleanup.h"
 #include "core/state/wait.h"
 
 enum {
@@ -131,7 +131,7 @@ static int ask(struct node *node, struct wait *wait)
                         retiring->tids.count > (size_t)node->tasks.tid_count / 4 * 3;
     if (list_step(node, TID_DRAINING, &retire->draining) < 0 ||
         list_step(node, TID_QUIET, &retire->quiet) < 0 ||
-        remains_release(node, node->config.number, retire, &held) < 0)
+        cleanup_release(node, node->config.number, retire, &held) < 0)
         return -1;
     take_held(node, &held);
     return ask_hosts(node, wait, &question);
@@ -179,7 +179,7 @@ void retire_question(struct node *node, uint64_t peer, const struct message *mes
     const struct host *host = host_by_epoch(&node->hosts, peer);
     struct message answer = {.type = DM_RETIRED, .dm_retired = {.wait = message->dm_retire.wait}};
     if (host &&
-        remains_release(node, host->info.number, &message->dm_retire, &answer.dm_retired.held) < 0)
+        cleanup_release(node, host->info.number, &message->dm_retire, &answer.dm_retired.held) < 0)
         node_fatal(node, "no memory for an ended task");
     else
         node_send(node, peer, &answer);

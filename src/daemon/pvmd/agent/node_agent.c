@@ -15,7 +15,7 @@
 #include "pvmd/agent/fd_broker.h"
 #include "pvmd/agent/node_dial.h"
 #include "pvmd/common/bound_child.h"
-#include "pvmd/common/decoy.h"
+#include "pvmd/common/signal_probe.h"
 #include "pvmd/common/node_channel.h"
 #include "settings/settings.h"
 #include "wire/status.h"
@@ -62,7 +62,7 @@ static struct {
     struct map tasks;          /* by ticket */
     struct map tunnels;        /* tunnel -> its task */
     struct loop_timer *report_timer, *lease_timer, *orphan_timer;
-    struct decoy *decoy;
+    struct signal_probe *signal_probe;
     struct freezer *freezer;
     uint64_t lease_until_ns;
     uint32_t cpus_per_task, gpus_per_task;
@@ -396,7 +396,7 @@ static void scheduler_signalled(void *context, int number)
 {
     (void)context;
     children_note_signal(agent.children, number);
-    decoy_ask(agent.decoy, number);
+    signal_probe_ask(agent.signal_probe, number);
     if (number != SIGTERM)
         return;
     agent.is_ending = true;
@@ -445,8 +445,8 @@ static int open_loop(void)
     agent.report_timer = loop_timer_open(agent.loop, report_exits, NULL);
     agent.lease_timer = loop_timer_open(agent.loop, enforce_lease, NULL);
     agent.orphan_timer = loop_timer_open(agent.loop, give_up, NULL);
-    agent.decoy = decoy_open(agent.loop, agent.pids, pass_on, NULL);
-    if (!agent.orphan_timer || !agent.decoy)
+    agent.signal_probe = signal_probe_open(agent.loop, agent.pids, pass_on, NULL);
+    if (!agent.orphan_timer || !agent.signal_probe)
         return -1;
     agent.freezer = calloc(1, sizeof(*agent.freezer)); /* pages are touched only when used */
     return agent.children && agent.report_timer && agent.lease_timer && agent.freezer ? 0 : -1;
@@ -507,7 +507,7 @@ int agent_main(void)
     }
     if (agent.freezer)
         freezer_release(agent.freezer, SIGKILL);
-    decoy_close(agent.decoy);
+    signal_probe_close(agent.signal_probe);
     broker_close(agent.broker);
     if (agent.dir.lock_fd >= 0) {
         dir_remove(&agent.dir, false);

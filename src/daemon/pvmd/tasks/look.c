@@ -13,7 +13,7 @@
 #include "settings/settings.h"
 #include "system/machine.h"
 #include "system/paths.h"
-#include "tenant/measure.h"
+#include "accounting/measure.h"
 #include "wire/status.h"
 
 #include <errno.h>

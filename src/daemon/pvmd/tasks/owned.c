@@ -4,7 +4,7 @@
 
 #include "base/environment.h"
 #include "base/owner.h"
-#include "os/manner.h"
+#include "os/process_attributes.h"
 #include "pvmd/nodes/pool.h"
 
 #include <string.h>
@@ -162,11 +162,11 @@ static unsigned choose_flags(const struct child_start *child, const struct owner
     const bool is_here = is_own_computer(owner);
     const bool is_whole = is_here && value_of(child->environment, OWNER_LOGIN "=");
     const bool speaks_for_all = child->owned.is_first && child->owned.index == 0;
-    return (child->owned.has_input ? MANNER_INPUT : 0) |
-           (child->is_heard && owner->parts_streams ? MANNER_ERRORS : 0) |
-           (is_whole ? MANNER_ONLY_GIVEN : 0) | (is_far ? MANNER_ON_NODE : 0) |
-           MANNER_TELLS_DIRECTORY |
-           (speaks_for_all && is_here && !is_far ? MANNER_TELLS_TRAITS : 0);
+    return (child->owned.has_input ? ATTRIBUTES_INPUT : 0) |
+           (child->is_heard && owner->parts_streams ? ATTRIBUTES_ERRORS : 0) |
+           (is_whole ? ATTRIBUTES_ONLY_GIVEN : 0) | (is_far ? ATTRIBUTES_ON_NODE : 0) |
+           ATTRIBUTES_TELLS_DIRECTORY |
+           (speaks_for_all && is_here && !is_far ? ATTRIBUTES_TELLS_TRAITS : 0);
 }
 
 int owned_prepare(struct daemon *daemon, struct child_start *child)
@@ -180,8 +180,8 @@ int owned_prepare(struct daemon *daemon, struct child_start *child)
         return -1;
     const bool is_far = child->compute_node && pool_is_far(daemon);
     const char *login = value_of(given, OWNER_LOGIN "=");
-    struct manner manner = {.flags = choose_flags(child, &owner, is_far)};
-    choose_traits(daemon, child, &owner, &manner.traits);
+    struct process_attributes attributes = {.flags = choose_flags(child, &owner, is_far)};
+    choose_traits(daemon, child, &owner, &attributes.traits);
     if (login && !is_own_computer(&owner))
         add_for_other_computer(&daemon->effects.arena, &variables, given);
     else
@@ -190,7 +190,7 @@ int owned_prepare(struct daemon *daemon, struct child_start *child)
         add_slurm_numbers(&variables, child);
     if (*child->directory == '/' && access(child->directory, X_OK) == 0)
         strbuf_addf(&variables, "PWD=%s%c", child->directory, 0);
-    manner_format(&variables, &manner);
+    attributes_format(&variables, &attributes);
     strbuf_add(&variables, "", 1);
     child->environment = to_list(&daemon->effects.arena, &variables);
     return child->environment ? 0 : -1;

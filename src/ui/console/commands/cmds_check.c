@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The command check: its words, and the order of its output. console/check/trial.h does the work,
- * and console/check/verdict.h words the lines. */
+/* The command check: its words, and the order of its output. console/check/check_hosts.h does the
+ * work, and console/check/check_text.h words the lines. */
 #include "console/commands/cmds.h"
 
 #include "base/mem.h"
 #include "console/commands/syntax.h"
-#include "console/check/trial.h"
-#include "console/check/verdict.h"
+#include "console/check/check_hosts.h"
+#include "console/check/check_text.h"
 #include "settings/settings.h"
 
 #include <signal.h>
@@ -24,7 +24,7 @@ struct finding {
 
 struct check {
     struct arena arena;
-    struct trial_plan plan;
+    struct check_plan plan;
     const char **members; /* of the user's virtual machine */
     int member_count;
     struct finding *findings;
@@ -52,7 +52,7 @@ static bool is_hostfile(const char *word)
 /* Takes the first of |words|, with its options. Returns how many it took, or -1 after a message. */
 static int word_take(struct check *check, int count, char **words)
 {
-    struct trial_plan *plan = &check->plan;
+    struct check_plan *plan = &check->plan;
     struct strbuf host = {0};
     int64_t seconds;
     if (**words == '-') {
@@ -75,7 +75,7 @@ static int word_take(struct check *check, int count, char **words)
 /* PVMHOSTFILE has the options of the named hosts, or is itself checked if nothing is named. */
 static bool plan_complete(struct check *check, int argc, char **argv)
 {
-    struct trial_plan *plan = &check->plan;
+    struct check_plan *plan = &check->plan;
     const char *usual = settings_text(SETTING_PVMHOSTFILE);
     usual = usual && *usual ? keep(check, usual) : NULL;
     if (plan->host_count > 0) {
@@ -91,7 +91,7 @@ static bool plan_complete(struct check *check, int argc, char **argv)
 
 static bool plan_read(struct check *check, int argc, char **argv)
 {
-    struct trial_plan *plan = &check->plan;
+    struct check_plan *plan = &check->plan;
     int taken = 0;
     plan->limit_s = LIMIT_S;
     plan->hostfiles = arena_calloc(&check->arena, (size_t)argc, sizeof(char *));
@@ -177,15 +177,15 @@ static const char *carry_refusal(void)
 /* Returns how many hosts have passed. */
 static size_t findings_print(struct check *check)
 {
-    struct verdict verdict = {.facts = &check->facts, .carry_refusal = carry_refusal()};
+    struct check_text check_text = {.facts = &check->facts, .carry_refusal = carry_refusal()};
     size_t passed = 0;
     for (size_t i = 0; i < check->count; i++)
-        verdict.name_width = MAX_OF(verdict.name_width, (int)strlen(check->findings[i].name));
+        check_text.name_width = MAX_OF(check_text.name_width, (int)strlen(check->findings[i].name));
     out_list("steps");
     for (size_t i = 0; i < check->count; i++) {
         const char *records = strbuf_text(&check->findings[i].records);
-        verdict.is_member = is_member(check, check->findings[i].name);
-        passed += facts_next(&check->facts, &records) && verdict_print(&verdict);
+        check_text.is_member = is_member(check, check->findings[i].name);
+        passed += facts_next(&check->facts, &records) && check_text_print(&check_text);
     }
     out_list_end();
     return passed;
@@ -222,7 +222,7 @@ static int check_run(struct check *check)
 {
     struct strbuf report = {0};
     signals_explain_delay(isatty(STDERR_FILENO) ? "pvm: check waits for the hosts\n" : NULL);
-    const int interruption = trial_run(&check->plan, &report);
+    const int interruption = check_hosts_run(&check->plan, &report);
     signals_explain_delay(NULL);
     check->lacks_memory |= report.failed;
     const int status = interruption ? 1 : results_print(check, strbuf_text(&report));

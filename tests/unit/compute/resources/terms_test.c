@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The variables and processors that a grant gives a job. */
-#include "resources/terms.h"
+#include "resources/job_environment.h"
 
 #include "tap.h"
 
 #define WITH(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 static struct capacity capacity;
-static struct terms terms;
+static struct job_environment job_environment;
 
 /* The job has the second and third GPU, and the third of four slots on two processors. */
 static void make(enum gpu_maker maker, const char *const *environment)
@@ -17,19 +17,21 @@ static void make(enum gpu_maker maker, const char *const *environment)
     struct grant grant = {.gpus = 6};
     capacity_make(&capacity, &hardware, (struct overrides){4, 3}, environment);
     grant.cpus[capacity.cpus[2] / 8] = (uint8_t)(1u << capacity.cpus[2] % 8);
-    terms_fini(&terms);
-    terms_make(&terms, &capacity, &needs, &grant, 4, environment);
+    job_environment_fini(&job_environment);
+    job_environment_make(&job_environment, &capacity, &needs, &grant, 4, environment);
 }
 
 /* "-" if the variable is removed, and "" if it is left alone. */
 static const char *value(const char *name)
 {
-    for (size_t at = 0; at < terms.unset.length; at += strlen(terms.unset.text + at) + 1)
-        if (str_equal(terms.unset.text + at, name))
+    for (size_t at = 0; at < job_environment.unset.length;
+         at += strlen(job_environment.unset.text + at) + 1)
+        if (str_equal(job_environment.unset.text + at, name))
             return "-";
-    for (size_t at = 0; at < terms.set.length; at += strlen(terms.set.text + at) + 1)
-        if (variable_value(WITH(terms.set.text + at), name))
-            return variable_value(WITH(terms.set.text + at), name);
+    for (size_t at = 0; at < job_environment.set.length;
+         at += strlen(job_environment.set.text + at) + 1)
+        if (variable_value(WITH(job_environment.set.text + at), name))
+            return variable_value(WITH(job_environment.set.text + at), name);
     return "";
 }
 
@@ -66,7 +68,7 @@ static void processors(void)
 {
     make(GPU_UNKNOWN,
          WITH("MKL_NUM_THREADS=64", "BLIS_NUM_THREADS=2", "HYDRA_RMK=pbs", "SLURM_JOB_ID=1"));
-    EQUAL(terms.cpus[0], 1 << 6, "a slot beyond the processors stands for one of them");
+    EQUAL(job_environment.cpus[0], 1 << 6, "a slot beyond the processors stands for one of them");
     SAME_TEXT(value("OMP_NUM_THREADS"), "4", "threads");
     SAME_TEXT(value("MKL_NUM_THREADS"), "4", "not more");
     SAME_TEXT(value("BLIS_NUM_THREADS"), "2", "but fewer");
@@ -74,9 +76,11 @@ static void processors(void)
     SAME_TEXT(value("HYDRA_RMK"), "", "unless the user says otherwise");
     make(GPU_UNKNOWN, WITH("OMP_NUM_THREADS=1"));
     SAME_TEXT(value("OPENBLAS_NUM_THREADS"), "1", "BLAS follows the user's OMP_NUM_THREADS");
-    EQUAL(terms_threads(&capacity, &(struct needs){0, 1, 0}, 2, "x"), 2, "equal parts of the host");
-    EQUAL(terms_threads(&capacity, &(struct needs){4, 0, 0}, 1, "/usr/bin/mpiexec"), 1, "ranks");
-    terms_fini(&terms);
+    EQUAL(job_environment_threads(&capacity, &(struct needs){0, 1, 0}, 2, "x"), 2,
+          "equal parts of the host");
+    EQUAL(job_environment_threads(&capacity, &(struct needs){4, 0, 0}, 1, "/usr/bin/mpiexec"), 1,
+          "ranks");
+    job_environment_fini(&job_environment);
 }
 
 int main(void)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Finds and drops the remains of ended tasks. */
-#include "core/tasks/remains.h"
+#include "core/tasks/cleanup.h"
 
 #include "core/messages/contact.h"
 #include "core/messages/flow.h"
@@ -126,7 +126,7 @@ static void drop_quiet(struct node *node, struct search *search, bool is_urgent)
     }
 }
 
-int remains_release(struct node *node, uint32_t number, const struct wire_dm_retire *question,
+int cleanup_release(struct node *node, uint32_t number, const struct wire_dm_retire *question,
                     struct wire_u32s *held)
 {
     struct search search = {.number = number};
@@ -152,7 +152,7 @@ static bool is_of_host(void *number, uint32_t tid)
     return tid_host_number(tid) == *(const uint32_t *)number;
 }
 
-void remains_host_added(struct node *node, uint32_t number)
+void cleanup_host_added(struct node *node, uint32_t number)
 {
     rolls_retire(&node->groups.rolls, is_of_host, &number);
     for (size_t i = 0; i < MCASTS_DONE; i++) {

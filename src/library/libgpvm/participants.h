@@ -2,8 +2,8 @@
 /* Finds who takes part in an operation with a root, and explains its errors. In an open group two
  * members may have different lists of the members. So the root's list counts, and a roll call
  * (client/roll.h) tells it what to do about members that have gone. */
-#ifndef LIBGPVM_MEETING_H
-#define LIBGPVM_MEETING_H
+#ifndef LIBGPVM_PARTICIPANTS_H
+#define LIBGPVM_PARTICIPANTS_H
 
 #include "libgpvm/part.h"
 #include "libpvm/private.h"
@@ -25,7 +25,7 @@ struct place {
     int children[CHILDREN_MAX];
 };
 
-struct meeting {
+struct participants {
     struct pvmi_group group;
     struct place *place;    /* valid until the first message, whose handler may use another group */
     int root;               /* tid */
@@ -40,24 +40,25 @@ struct roll_call {
 };
 
 /* The checks that all operations share, in the order of the original. Returns 0 or an error. */
-int meeting_open(struct meeting *meeting, const char *name, int root, int count, int type);
-/* Returns an error, or 0. If it has set |meeting->call|, meeting_adjourn() must follow. */
-int meeting_call_roll(struct meeting *meeting, struct roll_call *call, const char *name,
-                      enum pvmi_role role, int tag);
-/* Prepares the first operation of a view with this root. Returns as meeting_call_roll(). */
-int meeting_prepare(struct meeting *meeting, struct roll_call *call, const char *name,
-                    enum pvmi_role role, int tag);
+int participants_open(struct participants *participants, const char *name, int root, int count,
+                      int type);
+/* Returns an error, or 0. If it has set |participants->call|, participants_close() must follow. */
+int participants_call_roll(struct participants *participants, struct roll_call *call,
+                           const char *name, enum pvmi_role role, int tag);
+/* Prepares the first operation of a view with this root. Returns as participants_call_roll(). */
+int participants_prepare(struct participants *participants, struct roll_call *call,
+                         const char *name, enum pvmi_role role, int tag);
 /* The error with which an operation begins. */
-struct failure meeting_failure(const struct meeting *meeting);
+struct failure participants_failure(const struct participants *participants);
 /* Returns the result of an operation that has ended with |status|. */
-int meeting_adjourn(const struct meeting *meeting, int status);
+int participants_close(const struct participants *participants, int status);
 
 /* Explains |status| by the member |tid|, which may be unknown, and what happened. */
 void explain_member(int status, int tid, const char *name, const char *what, const char *remedy);
 /* Explains the error |status| of an operation, if |failure| is its cause. */
-void explain_failure(const struct meeting *meeting, const char *name, const struct failure *failure,
-                     int status);
+void explain_failure(const struct participants *participants, const char *name,
+                     const struct failure *failure, int status);
 /* Explains the error of a gather or scatter by the first free instance. */
-void explain_gap(const struct meeting *meeting, const char *name, bool has_lost);
+void explain_gap(const struct participants *participants, const char *name, bool has_lost);
 
 #endif

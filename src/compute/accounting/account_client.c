@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The account's file and FIFOs, and the search for what dead workers have left. */
-#include "tenant/tenant.h"
+#include "accounting/account_client.h"
 
 #include "base/hash.h"
 #include "base/mem.h"
@@ -25,21 +25,21 @@ enum {
     LOCK_PAUSE_NS = 250000,
     HEAD_BYTES = 8, /* where the account is in its file, and its length */
     ACCOUNT_BYTES_MAX = 64 << 20,
-    FILE_PATH_BYTES = TENANT_PATH_BYTES + 32
+    FILE_PATH_BYTES = ACCOUNT_CLIENT_PATH_BYTES + 32
 };
 
 enum question { ASK_NOTHING, ASK_AS_BUSY, ASK_AS_IDLE };
 
-static int fail(struct tenant *tenant, const char *why, const char *remedy)
+static int fail(struct account_client *client, const char *why, const char *remedy)
 {
-    str_format(tenant->error, sizeof(tenant->error), "cannot keep the account in %s: %s; %s",
-               tenant->folder, why, remedy);
+    str_format(client->error, sizeof(client->error), "cannot keep the account in %s: %s; %s",
+               client->folder, why, remedy);
     return -1;
 }
 
-static int fail_by_errno(struct tenant *tenant)
+static int fail_by_errno(struct account_client *client)
 {
-    return fail(tenant, strerror(errno), "check that folder and its disk, or set PVM_TMP");
+    return fail(client, strerror(errno), "check that folder and its disk, or set PVM_TMP");
 }
 
 static uint64_t now_ms(void)
@@ -51,27 +51,28 @@ static uint64_t now_ms(void)
 
 /* ---- other workers ---- */
 
-static const char *fifo_path(const struct tenant *tenant, uint64_t id, char path[FILE_PATH_BYTES])
+static const char *fifo_path(const struct account_client *client, uint64_t id,
+                             char path[FILE_PATH_BYTES])
 {
-    str_format(path, FILE_PATH_BYTES, "%s/%016" PRIx64, tenant->folder, id);
+    str_format(path, FILE_PATH_BYTES, "%s/%016" PRIx64, client->folder, id);
     return path;
 }
 
 /* Opening it to read too keeps SIGPIPE away, should the worker die now. */
-static void ring(const struct tenant *tenant, uint64_t id)
+static void ring(const struct account_client *client, uint64_t id)
 {
     char path[FILE_PATH_BYTES];
-    const int fd = open(fifo_path(tenant, id, path), O_RDWR | O_NONBLOCK | O_CLOEXEC);
+    const int fd = open(fifo_path(client, id, path), O_RDWR | O_NONBLOCK | O_CLOEXEC);
     if (fd >= 0) {
         (void)!write(fd, "", 1);
         close(fd);
     }
 }
 
-static bool is_alive(const struct tenant *tenant, uint64_t id)
+static bool is_alive(const struct account_client *client, uint64_t id)
 {
     char path[FILE_PATH_BYTES];
-    const int fd = open(fifo_path(tenant, id, path), O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+    const int fd = open(fifo_path(client, id, path), O_WRONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return errno != ENXIO && errno != ENOENT;
     close(fd);
@@ -122,19 +123,19 @@ static bool has_processes(const struct bidder *bidder)
     return search.has_found;
 }
 
-static void audit(struct tenant *tenant, struct account *account)
+static void audit(struct account_client *client, struct account *account)
 {
     char path[FILE_PATH_BYTES];
     for (size_t i = account->count; i-- > 0;) {
         struct bidder *bidder = account->bidders[i];
-        if (is_alive(tenant, bidder->id))
+        if (is_alive(client, bidder->id))
             continue;
-        unlink(fifo_path(tenant, bidder->id, path));
+        unlink(fifo_path(client, bidder->id, path));
         bidder->limit = 0;
         if (bidder->grant_count == 0 || !has_processes(bidder))
             account_remove(account, bidder);
     }
-    tenant->audit_ms = now_ms() + AUDIT_MS;
+    client->audit_ms = now_ms() + AUDIT_MS;
 }
 
 /* ---- the file ---- */
@@ -199,77 +200,77 @@ static bool file_write(const struct file *file, const struct account *account)
 
 /* ---- our bidder ---- */
 
-static void put_changes(const struct tenant *tenant, struct bidder *bidder)
+static void put_changes(const struct account_client *client, struct bidder *bidder)
 {
-    memcpy(bidder->mark, tenant->mark, sizeof(bidder->mark));
-    bidder->limit = tenant->own.limit;
+    memcpy(bidder->mark, client->mark, sizeof(bidder->mark));
+    bidder->limit = client->own.limit;
     for (size_t i = bidder->grant_count; i-- > 0;) {
-        const struct grant *own = bidder_grant(&tenant->own, bidder->grants[i].number);
+        const struct grant *own = bidder_grant(&client->own, bidder->grants[i].number);
         if (own)
             bidder->grants[i] = *own;
-        else if (bidder->grants[i].number <= tenant->last_number || tenant->doorbell_fd < 0)
+        else if (bidder->grants[i].number <= client->last_number || client->doorbell_fd < 0)
             bidder_release(bidder, bidder->grants[i].number);
     }
 }
 
 /* Exchanges the lists of grants, since the account is freed next. */
-static void take_bidder(struct tenant *tenant, struct bidder *bidder)
+static void take_bidder(struct account_client *client, struct bidder *bidder)
 {
-    struct grant *old = tenant->own.grants;
-    tenant->own = *bidder;
+    struct grant *old = client->own.grants;
+    client->own = *bidder;
     bidder->grants = old;
-    if (tenant->own.grant_count > 0)
-        tenant->last_number = MAX_OF(tenant->last_number,
-                                     tenant->own.grants[tenant->own.grant_count - 1].number);
-    tenant->is_entered = true;
-    tenant->is_changed = false;
+    if (client->own.grant_count > 0)
+        client->last_number = MAX_OF(client->last_number,
+                                     client->own.grants[client->own.grant_count - 1].number);
+    client->is_entered = true;
+    client->is_changed = false;
 }
 
-static int change(struct tenant *tenant, struct file *file, struct account *account,
+static int change(struct account_client *client, struct file *file, struct account *account,
                   enum question question)
 {
-    const uint64_t id = tenant->own.id;
+    const uint64_t id = client->own.id;
     if (!file_read(file, account))
-        return fail(tenant, "it is damaged, or of another release",
+        return fail(client, "it is damaged, or of another release",
                     "let the other runs end, and remove that folder");
     struct bidder *bidder = account_find(account, id);
-    if (!bidder && tenant->is_entered)
-        return fail(tenant, "it was removed", "start the run again");
+    if (!bidder && client->is_entered)
+        return fail(client, "it was removed", "start the run again");
     if (!bidder)
-        bidder = account_enter(account, id, tenant->run, &tenant->needs, &tenant->capacity);
+        bidder = account_enter(account, id, client->run, &client->needs, &client->capacity);
     if (bidder)
-        put_changes(tenant, bidder);
-    if (now_ms() >= tenant->audit_ms)
-        audit(tenant, account);
+        put_changes(client, bidder);
+    if (now_ms() >= client->audit_ms)
+        audit(client, account);
     if (!bidder || account_serve(account) < 0)
-        return fail(tenant, "no memory", "see `ulimit -a`");
+        return fail(client, "no memory", "see `ulimit -a`");
     bidder = account_find(account, id); /* the audit may have removed one that closes */
     if (bidder && question != ASK_NOTHING && !bidder->is_leaving)
         bidder->is_leaving = account_wants_back(account, bidder, question == ASK_AS_IDLE);
     if (!file_write(file, account))
-        return fail_by_errno(tenant);
+        return fail_by_errno(client);
     for (size_t i = 0; i < account->count; i++)
         if (account->bidders[i]->is_served && account->bidders[i] != bidder)
-            ring(tenant, account->bidders[i]->id);
+            ring(client, account->bidders[i]->id);
     if (bidder)
-        take_bidder(tenant, bidder);
+        take_bidder(client, bidder);
     return 0;
 }
 
 /* The lock is given up by name, because another thread may have forked meanwhile. */
-static int settle(struct tenant *tenant, enum question question)
+static int settle(struct account_client *client, enum question question)
 {
     char path[FILE_PATH_BYTES];
     struct account account = {0};
-    (void)!read(tenant->doorbell_fd, path, sizeof(path));
-    str_format(path, sizeof(path), "%s/account", tenant->folder);
+    (void)!read(client->doorbell_fd, path, sizeof(path));
+    str_format(path, sizeof(path), "%s/account", client->folder);
     struct file file = {.fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)};
     if (file.fd < 0)
-        return fail_by_errno(tenant);
-    tenant->is_locked_out = !file_lock(&file);
-    const int result = !tenant->is_locked_out ? change(tenant, &file, &account, question)
+        return fail_by_errno(client);
+    client->is_locked_out = !file_lock(&file);
+    const int result = !client->is_locked_out ? change(client, &file, &account, question)
                        : errno == EWOULDBLOCK ? 0
-                                              : fail_by_errno(tenant);
+                                              : fail_by_errno(client);
     flock(file.fd, LOCK_UN);
     close(file.fd);
     mem_free(file.bytes);
@@ -277,59 +278,59 @@ static int settle(struct tenant *tenant, enum question question)
     return result;
 }
 
-int tenant_settle(struct tenant *tenant)
+int account_client_settle(struct account_client *client)
 {
-    return settle(tenant, ASK_NOTHING);
+    return settle(client, ASK_NOTHING);
 }
 
-int tenant_offer_back(struct tenant *tenant, bool is_idle)
+int account_client_offer_back(struct account_client *client, bool is_idle)
 {
-    return settle(tenant, is_idle ? ASK_AS_IDLE : ASK_AS_BUSY);
+    return settle(client, is_idle ? ASK_AS_IDLE : ASK_AS_BUSY);
 }
 
-int tenant_wait_ms(const struct tenant *tenant)
+int account_client_wait_ms(const struct account_client *client)
 {
-    if (tenant->is_changed || tenant->is_locked_out)
+    if (client->is_changed || client->is_locked_out)
         return 0;
-    if (tenant->own.grant_count >= tenant->own.limit)
+    if (client->own.grant_count >= client->own.limit)
         return -1;
     const uint64_t now = now_ms();
-    return now < tenant->audit_ms ? (int)(tenant->audit_ms - now) : 0;
+    return now < client->audit_ms ? (int)(client->audit_ms - now) : 0;
 }
 
-void tenant_set_limit(struct tenant *tenant, uint32_t limit)
+void account_client_set_limit(struct account_client *client, uint32_t limit)
 {
-    tenant->is_changed |= limit != tenant->own.limit;
-    tenant->own.limit = MIN_OF(limit, (uint32_t)GRANTS_MAX);
+    client->is_changed |= limit != client->own.limit;
+    client->own.limit = MIN_OF(limit, (uint32_t)GRANTS_MAX);
 }
 
-void tenant_set_leader(struct tenant *tenant, uint64_t number, pid_t leader)
+void account_client_set_leader(struct account_client *client, uint64_t number, pid_t leader)
 {
-    struct grant *grant = bidder_grant(&tenant->own, number);
+    struct grant *grant = bidder_grant(&client->own, number);
     struct process process = {0};
     if (!grant)
         return;
     proctable_read(leader, &process);
     grant->leader = (uint32_t)leader;
     grant->leader_start_ticks = process.started_ticks;
-    tenant->is_changed = true;
+    client->is_changed = true;
 }
 
-void tenant_release(struct tenant *tenant, uint64_t number)
+void account_client_release(struct account_client *client, uint64_t number)
 {
-    bidder_release(&tenant->own, number);
-    tenant->is_changed = true;
+    bidder_release(&client->own, number);
+    client->is_changed = true;
 }
 
 /* ---- begin and end ---- */
 
-static int make_private(struct tenant *tenant)
+static int make_private(struct account_client *client)
 {
     struct stat status;
-    if ((mkdir(tenant->folder, 0700) < 0 && errno != EEXIST) || lstat(tenant->folder, &status) < 0)
-        return fail_by_errno(tenant);
+    if ((mkdir(client->folder, 0700) < 0 && errno != EEXIST) || lstat(client->folder, &status) < 0)
+        return fail_by_errno(client);
     if (!S_ISDIR(status.st_mode) || status.st_uid != geteuid() || status.st_mode & 077)
-        return fail(tenant, "it is no private folder of this user", "remove it, or set PVM_TMP");
+        return fail(client, "it is no private folder of this user", "remove it, or set PVM_TMP");
     return 0;
 }
 
@@ -345,41 +346,41 @@ static uint64_t computer_key(void)
     return hash_bytes(hash_bytes(hash, boot, strlen(boot) + 1), job, job ? strlen(job) : 0);
 }
 
-int tenant_open(struct tenant *tenant, const char *tmp)
+int account_client_open(struct account_client *client, const char *tmp)
 {
     char path[FILE_PATH_BYTES];
-    tenant->doorbell_fd = tenant->writer_fd = -1;
-    const size_t length = str_format(tenant->folder, sizeof(tenant->folder), "%s/pvm-%lu", tmp,
+    client->doorbell_fd = client->writer_fd = -1;
+    const size_t length = str_format(client->folder, sizeof(client->folder), "%s/pvm-%lu", tmp,
                                      (unsigned long)geteuid());
-    if (make_private(tenant) < 0)
+    if (make_private(client) < 0)
         return -1;
-    str_format(tenant->folder + length, sizeof(tenant->folder) - length, "/.account-%016" PRIx64,
+    str_format(client->folder + length, sizeof(client->folder) - length, "/.account-%016" PRIx64,
                computer_key());
-    if (make_private(tenant) < 0)
+    if (make_private(client) < 0)
         return -1;
-    if (rand_fill(&tenant->own.id, sizeof(tenant->own.id)) < 0 ||
-        mkfifo(fifo_path(tenant, tenant->own.id, path), 0600) < 0)
-        return fail_by_errno(tenant);
-    tenant->doorbell_fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    tenant->writer_fd = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
-    tenant->is_changed = true;
-    return tenant->doorbell_fd < 0 || tenant->writer_fd < 0 ? fail_by_errno(tenant) : 0;
+    if (rand_fill(&client->own.id, sizeof(client->own.id)) < 0 ||
+        mkfifo(fifo_path(client, client->own.id, path), 0600) < 0)
+        return fail_by_errno(client);
+    client->doorbell_fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    client->writer_fd = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+    client->is_changed = true;
+    return client->doorbell_fd < 0 || client->writer_fd < 0 ? fail_by_errno(client) : 0;
 }
 
 /* Without our FIFO we count as dead, also to ourselves. */
-void tenant_close(struct tenant *tenant)
+void account_client_close(struct account_client *client)
 {
     char path[FILE_PATH_BYTES];
-    if (tenant->doorbell_fd >= 0) {
-        unlink(fifo_path(tenant, tenant->own.id, path));
-        close(tenant->doorbell_fd);
-        close(tenant->writer_fd);
+    if (client->doorbell_fd >= 0) {
+        unlink(fifo_path(client, client->own.id, path));
+        close(client->doorbell_fd);
+        close(client->writer_fd);
     }
-    tenant->doorbell_fd = tenant->writer_fd = -1;
-    tenant->audit_ms = 0;
-    if (tenant->is_entered)
-        tenant_settle(tenant);
-    mem_free(tenant->own.grants);
-    tenant->own = (struct bidder){0};
-    tenant->is_entered = false;
+    client->doorbell_fd = client->writer_fd = -1;
+    client->audit_ms = 0;
+    if (client->is_entered)
+        account_client_settle(client);
+    mem_free(client->own.grants);
+    client->own = (struct bidder){0};
+    client->is_entered = false;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Writes the records of the topic "added". */
-#include "core/add/account.h"
+#include "core/add/add_progress.h"
 
 #include "base/report.h"
 #include "core/tables/addresses.h"
 #include "core/hosts/member.h"
 
-const char *account_step(const struct node *node, const struct add_item *item)
+const char *add_progress_step(const struct node *node, const struct add_item *item)
 {
     const struct peer *peer = item->is_peer ? peer_find(node, item->epoch) : NULL;
     switch (item->state) {
@@ -45,12 +45,12 @@ static const char *starter_of(const struct add_item *item)
     return starter == HOST_STARTER_SSH && !item->hoster ? "shell" : "other";
 }
 
-void account_write(const struct node *node, const struct add_job *job, struct strbuf *report)
+void add_progress_write(const struct node *node, const struct add_job *job, struct strbuf *report)
 {
     for (size_t i = 0; i < job->count && job->kind != ADD_REJOIN; i++) {
         const struct add_item *item = &job->items[i];
         report_text(report, "host", item->name);
-        report_text(report, "step", account_step(node, item));
+        report_text(report, "step", add_progress_step(node, item));
         if (item->state == ADD_FAILED)
             report_text(report, "error", item->error);
         report_text(report, "starter", starter_of(item));

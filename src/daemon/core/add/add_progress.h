@@ -11,14 +11,14 @@
  *     tried     those of its daemon, with that daemon's UDP |port|
  *
  * The oldest records give way to one that has only the field |dropped|. */
-#ifndef CORE_ADD_ACCOUNT_H
-#define CORE_ADD_ACCOUNT_H
+#ifndef CORE_ADD_ADD_PROGRESS_H
+#define CORE_ADD_ADD_PROGRESS_H
 
 #include "core/add/addjob.h"
 
 /* The present step of |item|, as a static text. */
-const char *account_step(const struct node *node, const struct add_item *item);
+const char *add_progress_step(const struct node *node, const struct add_item *item);
 /* Appends the records of |job|. */
-void account_write(const struct node *node, const struct add_job *job, struct strbuf *report);
+void add_progress_write(const struct node *node, const struct add_job *job, struct strbuf *report);
 
 #endif

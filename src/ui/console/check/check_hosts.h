@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Really adds hosts, to a private virtual machine that then halts; the work behind `pvm check`.
+/*
+ * Tries hosts for `pvm check`, by adding them to a private virtual machine that then halts.
  *
  * Library calls may block, and the console may be a task of the user's machine. So three children
  * make the calls, and the console only reads their reports (base/report.h) until a deadline:
  *
  *     holder    starts the machine, and halts it when the console closes a pipe or dies
  *     adder     adds the hosts
- *     examiner  asks the daemons and the probes (console/check/examine.h) */
-#ifndef CONSOLE_CHECK_TRIAL_H
-#define CONSOLE_CHECK_TRIAL_H
+ *     examiner  asks the daemons and the probes (console/check/check_facts.h) */
+#ifndef CONSOLE_CHECK_CHECK_HOSTS_H
+#define CONSOLE_CHECK_CHECK_HOSTS_H
 
 #include "base/str.h"
 
-struct trial_plan {
+struct check_plan {
     const char **hostfiles;
     int hostfile_count;
     char **hosts; /* as for pvm_addhosts() */
@@ -24,6 +25,6 @@ struct trial_plan {
 /* Appends the records of the examiner to |report|, and some with only the field |problem| for what
  * concerns no single host. Returns 0, or the signal that has interrupted it; the caller raises it.
  * Either way the private machine has ended. */
-int trial_run(const struct trial_plan *plan, struct strbuf *report);
+int check_hosts_run(const struct check_plan *plan, struct strbuf *report);
 
 #endif

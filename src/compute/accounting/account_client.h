@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A worker's place in the account of its computer (resources/account.h).
+ * Lets a worker reserve processors, GPUs and memory in the account that all workers of its computer
+ * share (resources/account.h).
  *
  * All workers of a user on one computer, or in one Slurm job there, have one folder, whichever host
  * or virtual machine they belong to:
@@ -21,10 +22,11 @@
 
 #include <sys/types.h>
 
-enum { TENANT_PATH_BYTES = 4096 };
+enum { ACCOUNT_CLIENT_PATH_BYTES = 4096 };
 
-struct tenant {
-    /* The caller sets these before tenant_open(). A job with |needs| must fit |capacity|. */
+struct account_client {
+    /* The caller sets these before account_client_open(). A job with |needs| must fit
+     * |capacity|. */
     struct capacity capacity;
     struct needs needs;
     uint64_t run;
@@ -32,11 +34,12 @@ struct tenant {
 
     /* Our bidder as it is to be, with the grants that have come. The caller may read it. */
     struct bidder own;
-    /* Call tenant_settle() when this descriptor is readable, or after tenant_wait_ms(). */
+    /* Call account_client_settle() when this descriptor is readable, or after
+     * account_client_wait_ms(). */
     int doorbell_fd;
-    char error[TENANT_PATH_BYTES + 256];
+    char error[ACCOUNT_CLIENT_PATH_BYTES + 256];
 
-    char folder[TENANT_PATH_BYTES];
+    char folder[ACCOUNT_CLIENT_PATH_BYTES];
     int writer_fd;        /* keeps the FIFO from reporting its end */
     uint64_t last_number; /* of the newest grant that has come */
     uint64_t audit_ms;    /* when to look for dead workers again */
@@ -44,21 +47,22 @@ struct tenant {
 };
 
 /* |tmp| is PVM_TMP. */
-int tenant_open(struct tenant *tenant, const char *tmp);
+int account_client_open(struct account_client *client, const char *tmp);
 /* Gives up the place in the line. The grants go once the processes of the jobs have ended. */
-void tenant_close(struct tenant *tenant);
+void account_client_close(struct account_client *client);
 
-/* These three take effect with the next tenant_settle(). A lower limit takes no grant away. */
-void tenant_set_limit(struct tenant *tenant, uint32_t limit);
-void tenant_set_leader(struct tenant *tenant, uint64_t number, pid_t leader);
-void tenant_release(struct tenant *tenant, uint64_t number);
+/* These three take effect with the next account_client_settle(). A lower limit takes no grant
+ * away. */
+void account_client_set_limit(struct account_client *client, uint32_t limit);
+void account_client_set_leader(struct account_client *client, uint64_t number, pid_t leader);
+void account_client_release(struct account_client *client, uint64_t number);
 
 /* For poll(): 0 after a change, and -1 while we wait for nothing. */
-int tenant_wait_ms(const struct tenant *tenant);
+int account_client_wait_ms(const struct account_client *client);
 /* Enters our changes, and appends new grants to |own|. If a stopped process has the lock, it
  * returns after a few milliseconds without either. */
-int tenant_settle(struct tenant *tenant);
+int account_client_settle(struct account_client *client);
 /* The same. Then it asks account_wants_back(), and if so sets |own.is_leaving|. */
-int tenant_offer_back(struct tenant *tenant, bool is_idle);
+int account_client_offer_back(struct account_client *client, bool is_idle);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include "base/hints.h"
 #include "collective/line.h"
-#include "libgpvm/meeting.h"
+#include "libgpvm/participants.h"
 
 #include "pvm3.h"
 
@@ -24,32 +24,33 @@ static NOINLINE void find_place(struct place *place, const struct pvmi_group *gr
     }
 }
 
-int meeting_open(struct meeting *meeting, const char *name, int root, int count, int type)
+int participants_open(struct participants *participants, const char *name, int root, int count,
+                      int type)
 {
     static _Thread_local struct place place;
     if (count <= 0 || type < PVM_STR || type > PVM_LONG)
         return PvmBadParam;
-    const int version = pvmi_group_members(name, &meeting->group);
+    const int version = pvmi_group_members(name, &participants->group);
     if (version < 0)
         return version;
-    const struct pvmi_group *group = &meeting->group;
+    const struct pvmi_group *group = &participants->group;
     if (root < 0 || root >= group->count || !group->tids[root])
         return PvmNoInst;
-    meeting->root = group->tids[root];
-    meeting->place = &place;
-    meeting->call = NULL;
-    if (version != meeting->place->version)
-        find_place(meeting->place, group, version);
-    return meeting->place->is_member ? 0 : PvmNotInGroup;
+    participants->root = group->tids[root];
+    participants->place = &place;
+    participants->call = NULL;
+    if (version != participants->place->version)
+        find_place(participants->place, group, version);
+    return participants->place->is_member ? 0 : PvmNotInGroup;
 }
 
 /* ---- members that have gone ---- */
 
 /* The place counts only the members, but former ones are among the tids. */
-static void follow_roll(struct meeting *meeting, struct roll_call *call)
+static void follow_roll(struct participants *participants, struct roll_call *call)
 {
     int *tids = call->roll.tids;
-    struct pvmi_group members = meeting->group;
+    struct pvmi_group members = participants->group;
     members.tids = tids;
     members.count = call->roll.count;
     find_place(&call->place, &members, 0);
@@ -58,46 +59,48 @@ static void follow_roll(struct meeting *meeting, struct roll_call *call)
         if (tids[i] < 0)
             call->former = tids[i] = -tids[i];
     }
-    *meeting = (struct meeting){members, &call->place, meeting->root, call};
+    *participants = (struct participants){members, &call->place, participants->root, call};
 }
 
-int meeting_call_roll(struct meeting *meeting, struct roll_call *call, const char *name,
-                      enum pvmi_role role, int tag)
+int participants_call_roll(struct participants *participants, struct roll_call *call,
+                           const char *name, enum pvmi_role role, int tag)
 {
-    struct place *place = meeting->place;
+    struct place *place = participants->place;
     const int version = place->version;
-    const int status = pvmi_group_roll(name, &meeting->group, role, tag, &call->roll);
+    const int status = pvmi_group_roll(name, &participants->group, role, tag, &call->roll);
     if (status < 0)
         return status;
     if (role != PVMI_NO_ROOT && (status == 0 || call->roll.is_settled) && place->version == version)
-        place->plain_root = meeting->root;
+        place->plain_root = participants->root;
     if (status > 0)
-        follow_roll(meeting, call);
+        follow_roll(participants, call);
     return 0;
 }
 
-NOINLINE int meeting_prepare(struct meeting *meeting, struct roll_call *call, const char *name,
-                             enum pvmi_role role, int tag)
+NOINLINE int participants_prepare(struct participants *participants, struct roll_call *call,
+                                  const char *name, enum pvmi_role role, int tag)
 {
-    if (!meeting->group.is_frozen && meeting->group.self == meeting->root)
-        return meeting_call_roll(meeting, call, name, role, tag);
-    const int status = meeting->group.is_frozen ? 0 : pvmi_group_will_give(name, meeting->root);
+    if (!participants->group.is_frozen && participants->group.self == participants->root)
+        return participants_call_roll(participants, call, name, role, tag);
+    const int status = participants->group.is_frozen
+                           ? 0
+                           : pvmi_group_will_give(name, participants->root);
     if (status == 0)
-        meeting->place->plain_root = meeting->root;
+        participants->place->plain_root = participants->root;
     return status;
 }
 
-struct failure meeting_failure(const struct meeting *meeting)
+struct failure participants_failure(const struct participants *participants)
 {
-    const struct roll_call *call = meeting->call;
+    const struct roll_call *call = participants->call;
     return call ? (struct failure){.status = call->roll.status, .tid = call->roll.missing}
                 : (struct failure){0};
 }
 
-NOINLINE int meeting_adjourn(const struct meeting *meeting, int status)
+NOINLINE int participants_close(const struct participants *participants, int status)
 {
-    free(meeting->call->roll.tids);
-    return meeting->call->roll.status < 0 ? meeting->call->roll.status : status;
+    free(participants->call->roll.tids);
+    return participants->call->roll.status < 0 ? participants->call->roll.status : status;
 }
 
 /* ---- reasons ---- */
@@ -112,24 +115,24 @@ COLD void explain_member(int status, int tid, const char *name, const char *what
     pvmi_group_explain(status, text);
 }
 
-static const char *remedy_for_loss(const struct meeting *meeting, int tid)
+static const char *remedy_for_loss(const struct participants *participants, int tid)
 {
-    if (meeting->group.is_frozen)
+    if (participants->group.is_frozen)
         return "a frozen group cannot go on without it, so the survivors must join a new one";
-    if (tid == meeting->root)
+    if (tid == participants->root)
         return "it was the root, so the survivors must choose another";
     return "the parts of this call are used up, so all survivors must repeat it, also those that "
            "got no error";
 }
 
-COLD void explain_failure(const struct meeting *meeting, const char *name,
+COLD void explain_failure(const struct participants *participants, const char *name,
                           const struct failure *failure, int status)
 {
     if (failure->status != status)
         return;
     if (status == PvmNoTask || status == PvmHostFail)
         explain_member(status, failure->tid, name, "was lost or has ended before its turn",
-                       remedy_for_loss(meeting, failure->tid));
+                       remedy_for_loss(participants, failure->tid));
     else if (status == PvmNoData)
         explain_member(status, failure->tid, name, "sent a part that is too short",
                        "all members must pass the same type and count");
@@ -144,17 +147,17 @@ COLD void explain_failure(const struct meeting *meeting, const char *name,
                        "let another task join in its place");
 }
 
-COLD void explain_gap(const struct meeting *meeting, const char *name, bool has_lost)
+COLD void explain_gap(const struct participants *participants, const char *name, bool has_lost)
 {
-    const struct pvmi_group *group = &meeting->group;
-    const int lost = meeting_failure(meeting).status;
+    const struct pvmi_group *group = &participants->group;
+    const int lost = participants_failure(participants).status;
     const char *remedy = group->is_frozen ? "fill it before pvm_freezegroup()"
                          : has_lost       ? "let another task join in its place"
                                           : "let another task join in its place, and use a new tag";
     char text[REASON_BYTES];
     int instance = 0;
     while (instance < group->count && group->tids[instance] &&
-           !(meeting->call && group->tids[instance] == meeting->call->former))
+           !(participants->call && group->tids[instance] == participants->call->former))
         instance++;
     snprintf(text, sizeof(text),
              "instance %d of group \"%.200s\" is free because a member %s, and a gather or scatter "

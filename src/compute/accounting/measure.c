@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Asks the system for its hardware. */
-#include "tenant/measure.h"
+#include "accounting/measure.h"
 
 #include "system/affinity.h"
 #include "system/gpus.h"

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Gathers the facts for `pvm check`, as a task of its private virtual machine. */
-#ifndef CONSOLE_CHECK_EXAMINE_H
-#define CONSOLE_CHECK_EXAMINE_H
+#ifndef CONSOLE_CHECK_CHECK_FACTS_H
+#define CONSOLE_CHECK_CHECK_FACTS_H
 
 #include <stdio.h>
 
 /* For so long a host may lack UDP or a direct route. A link tries UDP again every 5 s. */
-enum { EXAMINE_PATIENCE_S = 6 };
+enum { CHECK_FACTS_PATIENCE_S = 6 };
 
 /* Writes records (base/report.h) as soon as it has them, each with the name of its |host|: those of
  * the topics "added" and "versions", and then one for each new host with
@@ -18,6 +18,6 @@ enum { EXAMINE_PATIENCE_S = 6 };
  *     shared    1 if its folder has the identity of ours
  *
  * The names are those of the virtual machines. Returns 0 or a PVM error. */
-int examine(const char *private_name, const char *usual_name, FILE *output);
+int check_facts_gather(const char *private_name, const char *usual_name, FILE *output);
 
 #endif

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Runs the children of a trial, and ends them. */
-#include "console/check/trial.h"
+/* Runs the children of a check, and ends them. */
+#include "console/check/check_hosts.h"
 
 #include "base/mem.h"
 #include "base/owner.h"
 #include "base/report.h"
 #include "base/vmname.h"
 #include "console/common/console.h"
-#include "console/check/examine.h"
+#include "console/check/check_facts.h"
 #include "libpvm/private.h"
 #include "settings/settings.h"
 #include "system/descriptors.h"
@@ -26,10 +26,10 @@
 #pragma weak pvmi_start_temporary
 #pragma weak pvmi_hold
 
-enum { START_S = 40, EXAMINE_S = 40, HALT_S = 40, POLL_MS = 100, CHUNK_BYTES = 4096 };
+enum { START_S = 40, CHECK_FACTS_S = 40, HALT_S = 40, POLL_MS = 100, CHUNK_BYTES = 4096 };
 
-struct trial {
-    const struct trial_plan *plan;
+struct check_hosts {
+    const struct check_plan *plan;
     char private_name[VM_NAME_BYTES], usual_name[VM_NAME_BYTES];
     int lifeline[2]; /* only the console keeps the end for writing */
     struct strbuf *report;
@@ -72,8 +72,8 @@ static void problems_tell(FILE *output, const char *subject, int status, const c
     strbuf_fini(&report);
 }
 
-/* Leaves out what would tie the trial to the user's machine, or start more than its hosts. */
-static int environment_set(const struct trial *trial)
+/* Leaves out what would tie the check to the user's machine, or start more than its hosts. */
+static int environment_set(const struct check_hosts *check)
 {
     static const enum setting dropped[] = {
         SETTING_PVMSOCK,  SETTING_PVMEPID,      SETTING_PVMHOSTFILE, SETTING_PVMDDEBUG,
@@ -82,7 +82,7 @@ static int environment_set(const struct trial *trial)
     for (size_t i = 0; i < ARRAY_LEN(dropped); i++)
         unsetenv(setting_name(dropped[i]));
     unsetenv(OWNER_VARIABLE);
-    return setenv("PVM_VMID", trial->private_name, 1);
+    return setenv("PVM_VMID", check->private_name, 1);
 }
 
 /* Other lines have only blanks, which need not be ASCII, before their end or a * or #. */
@@ -145,11 +145,11 @@ static int start_with_options(const char *path, struct strbuf *reasons)
 }
 
 /* The machine is temporary, and so ends by itself if even the holder is killed. */
-static void holder_main(const struct trial *trial, FILE *output)
+static void holder_main(const struct check_hosts *check, FILE *output)
 {
     char byte;
     struct strbuf of_file = {0};
-    const char *file = trial->plan->options_file;
+    const char *file = check->plan->options_file;
     int status = !pvmi_start_temporary ? PvmNotImpl
                  : file                ? start_with_options(file, &of_file)
                                        : pvmi_start_temporary(0, NULL);
@@ -161,7 +161,7 @@ static void holder_main(const struct trial *trial, FILE *output)
     } else {
         fputs("\n", output);
         fflush(output);
-        while (read(trial->lifeline[0], &byte, 1) < 0 && errno == EINTR)
+        while (read(check->lifeline[0], &byte, 1) < 0 && errno == EINTR)
             continue;
         problems_tell(output, "", 0, strbuf_text(&of_file));
         pvm_halt();
@@ -169,9 +169,9 @@ static void holder_main(const struct trial *trial, FILE *output)
     strbuf_fini(&of_file);
 }
 
-static void adder_main(const struct trial *trial, FILE *output)
+static void adder_main(const struct check_hosts *check, FILE *output)
 {
-    const struct trial_plan *plan = trial->plan;
+    const struct check_plan *plan = check->plan;
     for (int i = 0; i < plan->hostfile_count; i++) {
         const int status = pvmi_hostfile(plan->hostfiles[i]);
         problems_tell(output, plan->hostfiles[i], status, reason_lines());
@@ -181,9 +181,9 @@ static void adder_main(const struct trial *trial, FILE *output)
         problems_tell(output, "no host was tried", status, reason_lines());
 }
 
-static void examiner_main(const struct trial *trial, FILE *output)
+static void examiner_main(const struct check_hosts *check, FILE *output)
 {
-    const int status = examine(trial->private_name, trial->usual_name, output);
+    const int status = check_facts_gather(check->private_name, check->usual_name, output);
     if (status < 0)
         problems_tell(output, "the check broke off", status, reason_lines());
 }
@@ -206,30 +206,30 @@ static void signals_take(struct sigaction before[ARRAY_LEN(ending_signals)])
     }
 }
 
-static void problem_of_system(const struct trial *trial)
+static void problem_of_system(const struct check_hosts *check)
 {
     char line[CHUNK_BYTES];
     str_format(line, sizeof(line), "no process can be started: %s; see `ulimit -a`",
                strerror(errno));
-    problems_add(trial->report, line);
+    problems_add(check->report, line);
 }
 
-static struct child child_start(const struct trial *trial,
-                                void (*work)(const struct trial *trial, FILE *output))
+static struct child child_start(const struct check_hosts *check,
+                                void (*work)(const struct check_hosts *check, FILE *output))
 {
     int ends[2] = {-1, -1};
     const pid_t pid = descriptors_pipe(ends) == 0 ? fork() : -1;
     if (pid == 0) {
         FILE *output = fdopen(ends[1], "w");
         close(ends[0]);
-        close(trial->lifeline[1]);
+        close(check->lifeline[1]);
         pvm_setopt(PvmAutoErr, 0);
-        if (output && environment_set(trial) == 0)
-            work(trial, output);
+        if (output && environment_set(check) == 0)
+            work(check, output);
         _exit(0);
     }
     if (pid < 0) {
-        problem_of_system(trial);
+        problem_of_system(check);
         close(ends[0]);
     }
     close(ends[1]);
@@ -240,7 +240,7 @@ enum until { UNTIL_READY, UNTIL_DONE, UNTIL_GONE /* despite signals */ };
 
 /* Reads the report of |child|, which is ready when it sends an empty one. False if the wait has
  * ended in another way. */
-static bool child_await(const struct trial *trial, struct child child, enum until until,
+static bool child_await(const struct check_hosts *check, struct child child, enum until until,
                         int limit_s)
 {
     const int64_t deadline_ms = console_now_ms() + (int64_t)limit_s * 1000;
@@ -254,7 +254,7 @@ static bool child_await(const struct trial *trial, struct child child, enum unti
         if (length == 1 && until == UNTIL_READY && *bytes == '\n')
             return true;
         if (length > 0)
-            strbuf_add(trial->report, bytes, (size_t)length);
+            strbuf_add(check->report, bytes, (size_t)length);
     }
     return false;
 }
@@ -270,53 +270,53 @@ static void child_end(struct child child)
 }
 
 /* A late adder lives on meanwhile, so that the master still knows where its hosts are stuck. */
-static void hosts_try(const struct trial *trial)
+static void hosts_try(const struct check_hosts *check)
 {
-    const struct child adder = child_start(trial, adder_main);
-    const bool is_late = !child_await(trial, adder, UNTIL_DONE, trial->plan->limit_s);
+    const struct child adder = child_start(check, adder_main);
+    const bool is_late = !child_await(check, adder, UNTIL_DONE, check->plan->limit_s);
     if (!interruption) {
-        const struct child examiner = child_start(trial, examiner_main);
-        (void)child_await(trial, examiner, UNTIL_DONE, EXAMINE_S);
+        const struct child examiner = child_start(check, examiner_main);
+        (void)child_await(check, examiner, UNTIL_DONE, CHECK_FACTS_S);
         child_end(examiner);
-        report_end(trial->report);
+        report_end(check->report);
     }
     child_end(adder);
     if (is_late && adder.pid)
-        problems_add(trial->report, "the time for adding ran out; `pvm check -SECONDS` gives more");
+        problems_add(check->report, "the time for adding ran out; `pvm check -SECONDS` gives more");
 }
 
-static void machine_run(const struct trial *trial)
+static void machine_run(const struct check_hosts *check)
 {
     char line[CHUNK_BYTES];
-    const struct child holder = child_start(trial, holder_main);
-    if (child_await(trial, holder, UNTIL_READY, START_S))
-        hosts_try(trial);
-    close(trial->lifeline[0]);
-    close(trial->lifeline[1]);
+    const struct child holder = child_start(check, holder_main);
+    if (child_await(check, holder, UNTIL_READY, START_S))
+        hosts_try(check);
+    close(check->lifeline[0]);
+    close(check->lifeline[1]);
     str_format(line, sizeof(line),
                "the private virtual machine has not ended; "
                "try `PVM_VMID=%s pvm halt`",
-               trial->private_name);
-    if (holder.pid && !child_await(trial, holder, UNTIL_GONE, HALT_S))
-        problems_add(trial->report, line);
+               check->private_name);
+    if (holder.pid && !child_await(check, holder, UNTIL_GONE, HALT_S))
+        problems_add(check->report, line);
     child_end(holder);
 }
 
-int trial_run(const struct trial_plan *plan, struct strbuf *report)
+int check_hosts_run(const struct check_plan *plan, struct strbuf *report)
 {
-    struct trial trial = {.plan = plan, .report = report};
+    struct check_hosts check = {.plan = plan, .report = report};
     struct sigaction before[ARRAY_LEN(ending_signals)];
     /* The process id alone may be that of a check from another computer. */
-    str_format(trial.private_name, sizeof(trial.private_name), "check-%ld-%x", (long)getpid(),
+    str_format(check.private_name, sizeof(check.private_name), "check-%ld-%x", (long)getpid(),
                (unsigned)console_now_ms() & 0xffff);
-    vm_name(trial.usual_name, settings_text(SETTING_PVM_VMID), getenv);
-    if (descriptors_pipe(trial.lifeline) < 0) {
-        problem_of_system(&trial);
+    vm_name(check.usual_name, settings_text(SETTING_PVM_VMID), getenv);
+    if (descriptors_pipe(check.lifeline) < 0) {
+        problem_of_system(&check);
         return 0;
     }
     fflush(NULL);
     signals_take(before);
-    machine_run(&trial);
+    machine_run(&check);
     for (size_t i = 0; i < ARRAY_LEN(ending_signals); i++)
         sigaction(ending_signals[i], &before[i], NULL);
     return interruption;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Asks the probes of all hosts in rounds, until nothing better is to be expected of each. */
-#include "console/check/examine.h"
+#include "console/check/check_facts.h"
 
 #include "base/mem.h"
 #include "console/common/console.h"
@@ -16,7 +16,7 @@
 #pragma weak pvm_inquire
 
 /* The patience counts rounds, so that a slow host loses none of it. */
-enum { ROUND_MS = 100, ROUNDS_MIN = 3, ROUNDS_MAX = EXAMINE_PATIENCE_S * 1000 / ROUND_MS };
+enum { ROUND_MS = 100, ROUNDS_MIN = 3, ROUNDS_MAX = CHECK_FACTS_PATIENCE_S * 1000 / ROUND_MS };
 
 struct subject {
     struct strbuf name;
@@ -208,8 +208,8 @@ static int subjects_list(struct examination *examination)
     return status;
 }
 
-static int subjects_examine(struct examination *examination, const char *private_name,
-                            const char *usual_name)
+static int subjects_check_facts(struct examination *examination, const char *private_name,
+                                const char *usual_name)
 {
     int status = subjects_list(examination);
     for (int i = 0; i < examination->count; i++)
@@ -224,7 +224,7 @@ static int subjects_examine(struct examination *examination, const char *private
     return status;
 }
 
-int examine(const char *private_name, const char *usual_name, FILE *output)
+int check_facts_gather(const char *private_name, const char *usual_name, FILE *output)
 {
     struct examination examination = {.output = output};
     facts_init(&examination.facts);
@@ -233,7 +233,7 @@ int examine(const char *private_name, const char *usual_name, FILE *output)
     if (status >= 0)
         status = topic_copy(output, "versions");
     if (status >= 0)
-        status = subjects_examine(&examination, private_name, usual_name);
+        status = subjects_check_facts(&examination, private_name, usual_name);
     for (int i = 0; i < examination.count; i++) {
         strbuf_fini(&examination.subjects[i].name);
         strbuf_fini(&examination.subjects[i].unprobed);

@@ -13,17 +13,17 @@
 
 #include <stdbool.h>
 
-struct decoy;
+struct signal_probe;
 
 /* |is_missed| means that the children have not got the signal |number|. */
-typedef void (*decoy_answer_f)(void *context, int number, bool is_missed);
+typedef void (*signal_probe_answer_f)(void *context, int number, bool is_missed);
 
 /* Returns NULL if out of memory. Outside of a Slurm job it needs no process. */
-struct decoy *decoy_open(struct loop *loop, struct pid_watcher *pids, decoy_answer_f answer,
-                         void *context);
+struct signal_probe *signal_probe_open(struct loop *loop, struct pid_watcher *pids,
+                                       signal_probe_answer_f answer, void *context);
 /* This process has got the signal |number|, which is below 32. The answer follows shortly. */
-void decoy_ask(struct decoy *decoy, int number);
+void signal_probe_ask(struct signal_probe *probe, int number);
 /* Accepts NULL. */
-void decoy_close(struct decoy *decoy);
+void signal_probe_close(struct signal_probe *probe);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Writes and reads PVMMANNER, and chooses the variables that it asks for. */
-#include "os/manner.h"
+#include "os/process_attributes.h"
 
 #include "base/environment.h"
 #include "base/mem.h"
@@ -15,27 +15,27 @@
 
 extern char **environ;
 
-void manner_format(struct strbuf *variable, const struct manner *manner)
+void attributes_format(struct strbuf *variable, const struct process_attributes *attributes)
 {
-    strbuf_addf(variable, MANNER "%u,", manner->flags);
-    traits_format(variable, &manner->traits);
+    strbuf_addf(variable, MANNER "%u,", attributes->flags);
+    traits_format(variable, &attributes->traits);
 }
 
-const char *manner_find(const char *const *given)
+const char *attributes_find(const char *const *given)
 {
     while (given && *given && !str_has_prefix(*given, MANNER))
         given++;
     return given ? *given : NULL;
 }
 
-void manner_parse(struct manner *manner, const char *variable)
+void attributes_parse(struct process_attributes *attributes, const char *variable)
 {
-    manner->flags = (unsigned)strtoul(variable + strlen(MANNER), NULL, 10);
-    traits_parse(&manner->traits, variable);
+    attributes->flags = (unsigned)strtoul(variable + strlen(MANNER), NULL, 10);
+    traits_parse(&attributes->traits, variable);
 }
 
-void manner_tell_once(struct manner *manner, const char *const *given, const char *directory,
-                      struct strbuf *told)
+void attributes_tell_once(struct process_attributes *attributes, const char *const *given,
+                          const char *directory, struct strbuf *told)
 {
     struct strbuf key = {0};
     if (!directory || !*directory || access(directory, X_OK) == 0)
@@ -44,18 +44,18 @@ void manner_tell_once(struct manner *manner, const char *const *given, const cha
         given++;
     strbuf_addf(&key, "%s %s", *given ? *given : "", directory);
     if (!key.failed && str_equal(strbuf_text(&key), strbuf_text(told)))
-        manner->flags &= ~(unsigned)MANNER_TELLS_DIRECTORY;
+        attributes->flags &= ~(unsigned)ATTRIBUTES_TELLS_DIRECTORY;
     strbuf_fini(told);
     *told = key;
 }
 
-static bool is_kept(const struct manner *manner, const char *variable)
+static bool is_kept(const struct process_attributes *attributes, const char *variable)
 {
-    return !(manner->flags & MANNER_ONLY_GIVEN) || environment_is_of_task(variable) ||
-           (manner->flags & MANNER_ON_NODE && environment_is_of_node(variable));
+    return !(attributes->flags & ATTRIBUTES_ONLY_GIVEN) || environment_is_of_task(variable) ||
+           (attributes->flags & ATTRIBUTES_ON_NODE && environment_is_of_node(variable));
 }
 
-char **manner_environment(const struct manner *manner, const char *const *given)
+char **attributes_environment(const struct process_attributes *attributes, const char *const *given)
 {
     size_t count = 0;
     while (environ[count])
@@ -65,7 +65,7 @@ char **manner_environment(const struct manner *manner, const char *const *given)
         return NULL;
     count = 0;
     for (char **next = environ; *next; next++) {
-        if (is_kept(manner, *next))
+        if (is_kept(attributes, *next))
             own[count++] = *next;
     }
     char **all = spawn_environment(own, &given, 1, NULL);

@@ -1,52 +1,52 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The variables of the makers of GPUs, of libraries with threads, and of MPI. */
-#include "resources/terms.h"
+#include "resources/job_environment.h"
 
 #include <string.h>
 
-static void set(struct terms *terms, const char *name, const char *value)
+static void set(struct job_environment *job, const char *name, const char *value)
 {
-    strbuf_addf(&terms->set, "%s=%s%c", name, value, 0);
+    strbuf_addf(&job->set, "%s=%s%c", name, value, 0);
 }
 
-static void set_default(struct terms *terms, const char *const *environment, const char *name,
-                        const char *value)
+static void set_default(struct job_environment *job, const char *const *environment,
+                        const char *name, const char *value)
 {
     if (!variable_value(environment, name))
-        set(terms, name, value);
+        set(job, name, value);
 }
 
-static void unset(struct terms *terms, const char *name)
+static void unset(struct job_environment *job, const char *name)
 {
-    strbuf_add(&terms->unset, name, strlen(name) + 1);
+    strbuf_add(&job->unset, name, strlen(name) + 1);
 }
 
 /* AMD's runtime applies ROCR_VISIBLE_DEVICES first, and the variables of HIP, CUDA and OpenCL count
  * within the rest. So only one level may choose. Only CUDA and that outer variable know UUIDs, and
  * only Intel's knows tiles. */
-static void name_gpus(struct terms *terms, enum gpu_maker maker, const char *names,
+static void name_gpus(struct job_environment *job, enum gpu_maker maker, const char *names,
                       const char *places)
 {
     const bool is_plain = !names[strspn(names, "0123456789,")];
     const char *inner = maker == GPU_AMD ? places : is_plain ? names : NULL;
     if (maker == GPU_AMD)
-        set(terms, "ROCR_VISIBLE_DEVICES", names);
+        set(job, "ROCR_VISIBLE_DEVICES", names);
     else
-        unset(terms, "ROCR_VISIBLE_DEVICES");
+        unset(job, "ROCR_VISIBLE_DEVICES");
     if (inner) {
-        set(terms, "HIP_VISIBLE_DEVICES", inner);
-        set(terms, "GPU_DEVICE_ORDINAL", inner);
+        set(job, "HIP_VISIBLE_DEVICES", inner);
+        set(job, "GPU_DEVICE_ORDINAL", inner);
     } else {
-        unset(terms, "HIP_VISIBLE_DEVICES");
-        unset(terms, "GPU_DEVICE_ORDINAL");
+        unset(job, "HIP_VISIBLE_DEVICES");
+        unset(job, "GPU_DEVICE_ORDINAL");
     }
     if (inner || maker != GPU_INTEL)
-        set(terms, "CUDA_VISIBLE_DEVICES", inner ? inner : names);
+        set(job, "CUDA_VISIBLE_DEVICES", inner ? inner : names);
     if (is_plain || maker == GPU_INTEL)
-        set(terms, "ZE_AFFINITY_MASK", names);
+        set(job, "ZE_AFFINITY_MASK", names);
 }
 
-static void add_gpus(struct terms *terms, const struct capacity *capacity, uint64_t gpus,
+static void add_gpus(struct job_environment *job, const struct capacity *capacity, uint64_t gpus,
                      const char *const *environment)
 {
     char names[GPUS_MAX * GPU_NAME_BYTES] = "", places[GPUS_MAX * 4] = "";
@@ -60,16 +60,17 @@ static void add_gpus(struct terms *terms, const struct capacity *capacity, uint6
         place_length += str_format(places + place_length, sizeof(places) - place_length, "%s%u",
                                    comma, count++);
     }
-    set(terms, "PVM_GPUS", names);
-    name_gpus(terms, capacity->maker, names, places);
+    set(job, "PVM_GPUS", names);
+    name_gpus(job, capacity->maker, names, places);
     /* Else CUDA would count from the fastest device, and Intel the tiles of its cards. */
-    set(terms, "CUDA_DEVICE_ORDER", "PCI_BUS_ID");
+    set(job, "CUDA_DEVICE_ORDER", "PCI_BUS_ID");
     if (capacity->maker == GPU_INTEL && !capacity->is_listed)
-        set_default(terms, environment, "ZE_FLAT_DEVICE_HIERARCHY", "COMPOSITE");
+        set_default(job, environment, "ZE_FLAT_DEVICE_HIERARCHY", "COMPOSITE");
 }
 
 /* BLAS libraries and most others follow OMP_NUM_THREADS unless their own variable is set. */
-static void add_threads(struct terms *terms, uint32_t threads, const char *const *environment)
+static void add_threads(struct job_environment *job, uint32_t threads,
+                        const char *const *environment)
 {
     static const char *const names[] = {
         "OMP_NUM_THREADS",        "OPENBLAS_NUM_THREADS", "MKL_NUM_THREADS",  "BLIS_NUM_THREADS",
@@ -80,64 +81,65 @@ static void add_threads(struct terms *terms, uint32_t threads, const char *const
         const uint64_t own = variable_number(environment, names[i]);
         const uint64_t wanted = own ? own : general ? general : threads;
         str_format(text, sizeof(text), "%u", (unsigned)MIN_OF(wanted, threads));
-        set(terms, names[i], text);
+        set(job, names[i], text);
     }
 }
 
 /* Open MPI would bind the ranks of every job to the first cores of the computer, and count its
  * cores as slots. PRRTE starts the ranks of its version 5. In a Slurm job it and MPICH's Hydra
  * would spread over all nodes. */
-static void add_mpi(struct terms *terms, const char *count, const char *const *environment)
+static void add_mpi(struct job_environment *job, const char *count, const char *const *environment)
 {
-    set_default(terms, environment, "OMPI_MCA_hwloc_base_binding_policy", "none");
-    set_default(terms, environment, "PRTE_MCA_hwloc_default_binding_policy", "none");
-    set_default(terms, environment, "OMPI_MCA_orte_set_default_slots", count);
-    set_default(terms, environment, "PRTE_MCA_prte_set_default_slots", count);
+    set_default(job, environment, "OMPI_MCA_hwloc_base_binding_policy", "none");
+    set_default(job, environment, "PRTE_MCA_hwloc_default_binding_policy", "none");
+    set_default(job, environment, "OMPI_MCA_orte_set_default_slots", count);
+    set_default(job, environment, "PRTE_MCA_prte_set_default_slots", count);
     if (!variable_value(environment, "SLURM_JOB_ID"))
         return;
-    set_default(terms, environment, "OMPI_MCA_ras", "^slurm");
-    set_default(terms, environment, "PRTE_MCA_ras", "^slurm");
-    set_default(terms, environment, "OMPI_MCA_plm", "^slurm");
-    set_default(terms, environment, "PRTE_MCA_plm", "^slurm");
-    set_default(terms, environment, "HYDRA_RMK", "user");
-    set_default(terms, environment, "HYDRA_LAUNCHER", "fork");
+    set_default(job, environment, "OMPI_MCA_ras", "^slurm");
+    set_default(job, environment, "PRTE_MCA_ras", "^slurm");
+    set_default(job, environment, "OMPI_MCA_plm", "^slurm");
+    set_default(job, environment, "PRTE_MCA_plm", "^slurm");
+    set_default(job, environment, "HYDRA_RMK", "user");
+    set_default(job, environment, "HYDRA_LAUNCHER", "fork");
 }
 
-static void add_cpus(struct terms *terms, const struct capacity *capacity,
+static void add_cpus(struct job_environment *job, const struct capacity *capacity,
                      const struct grant *grant)
 {
     for (uint32_t i = 0; i < capacity->cpu_count && capacity->real_count > 0; i++) {
         const uint16_t real = capacity->cpus[i % capacity->real_count];
         if (grant_has_cpu(grant, capacity->cpus[i]))
-            terms->cpus[real / 8] |= (uint8_t)(1u << real % 8);
+            job->cpus[real / 8] |= (uint8_t)(1u << real % 8);
     }
 }
 
-void terms_make(struct terms *terms, const struct capacity *capacity, const struct needs *needs,
-                const struct grant *grant, uint32_t threads, const char *const *environment)
+void job_environment_make(struct job_environment *job, const struct capacity *capacity,
+                          const struct needs *needs, const struct grant *grant, uint32_t threads,
+                          const char *const *environment)
 {
     char count[16];
-    *terms = (struct terms){0};
-    add_threads(terms, threads, environment);
+    *job = (struct job_environment){0};
+    add_threads(job, threads, environment);
     if (needs->gpu_parts)
-        add_gpus(terms, capacity, grant->gpus, environment);
+        add_gpus(job, capacity, grant->gpus, environment);
     if (!needs->cpus)
         return;
     str_format(count, sizeof(count), "%u", needs->cpus);
-    set(terms, "PVM_CPUS", count);
-    add_mpi(terms, count, environment);
-    add_cpus(terms, capacity, grant);
+    set(job, "PVM_CPUS", count);
+    add_mpi(job, count, environment);
+    add_cpus(job, capacity, grant);
 }
 
-void terms_fini(struct terms *terms)
+void job_environment_fini(struct job_environment *job)
 {
-    strbuf_fini(&terms->set);
-    strbuf_fini(&terms->unset);
+    strbuf_fini(&job->set);
+    strbuf_fini(&job->unset);
 }
 
 /* The ranks of an MPI job fill its processors. */
-uint32_t terms_threads(const struct capacity *capacity, const struct needs *needs,
-                       uint32_t job_count, const char *program)
+uint32_t job_environment_threads(const struct capacity *capacity, const struct needs *needs,
+                                 uint32_t job_count, const char *program)
 {
     const char *name = strrchr(program, '/') ? strrchr(program, '/') + 1 : program;
     if (str_has_prefix(name, "mpirun") || str_has_prefix(name, "mpiexec"))

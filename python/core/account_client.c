@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The class AccountClient: src/compute/accounting/account_client.h for a worker that keeps one
+ * grant to its end. */
+#include "core.h"
+
+#include "resources/job_environment.h"
+#include "system/affinity.h"
+#include "accounting/measure.h"
+#include "accounting/account_client.h"
+
+#include <unistd.h>
+
+extern char **environ;
+
+struct object {
+    PyObject ob_base;
+    struct account_client account_client;
+};
+
+#define TENANT(self) (&((struct object *)(self))->account_client)
+
+/* A converter for the tuple (cpus, gpus, memory). */
+static int to_needs(PyObject *tuple, void *result)
+{
+    struct needs *needs = result;
+    unsigned long long memory_bytes;
+    double gpus;
+    if (!PyArg_ParseTuple(tuple, "IdK", &needs->cpus, &gpus, &memory_bytes))
+        return 0;
+    needs->memory_bytes = memory_bytes;
+    if (needs_set_gpus(needs, gpus) && needs_are_valid(needs))
+        return 1;
+    PyErr_SetString(PyExc_ValueError, "invalid needs");
+    return 0;
+}
+
+/* Frees |text|. */
+static PyObject *string_of(struct strbuf *text)
+{
+    PyObject *string = text->failed ? PyErr_NoMemory() : PyUnicode_FromString(strbuf_text(text));
+    strbuf_fini(text);
+    return string;
+}
+
+static PyObject *core_describe_needs(PyObject *module, PyObject *tuple)
+{
+    struct needs needs;
+    struct strbuf text = {0};
+    if (!to_needs(tuple, &needs))
+        return NULL;
+    needs_describe(&needs, &text);
+    return string_of(&text);
+}
+
+static PyObject *account_client_new(PyTypeObject *type, PyObject *args, PyObject *named)
+{
+    struct needs needs;
+    struct overrides overrides;
+    if (!PyArg_ParseTuple(args, "O&ii", to_needs, &needs, &overrides.slots, &overrides.gpus))
+        return NULL;
+    PyObject *self = PyType_GenericAlloc(type, 0);
+    if (self) {
+        TENANT(self)->needs = needs;
+        measure_capacity(&TENANT(self)->capacity, overrides, (const char *const *)environ);
+    }
+    return self;
+}
+
+static PyObject *method_room(PyObject *self, PyObject *unused)
+{
+    const struct account_client *account_client = TENANT(self);
+    struct strbuf text = {0};
+    capacity_describe(&account_client->capacity, &account_client->needs, &text);
+    return Py_BuildValue("IIN", capacity_room(&account_client->capacity, &account_client->needs),
+                         account_client->capacity.slots, string_of(&text));
+}
+
+static PyObject *failure(const struct account_client *account_client)
+{
+    return PyErr_Format(PyExc_OSError, "%s", account_client->error);
+}
+
+static PyObject *method_open(PyObject *self, PyObject *args)
+{
+    struct account_client *account_client = TENANT(self);
+    const char *tmp, *mark;
+    unsigned long long run;
+    if (!PyArg_ParseTuple(args, "ysK", &tmp, &mark, &run))
+        return NULL;
+    account_client->run = run;
+    str_copy(account_client->mark, sizeof(account_client->mark), mark);
+    return account_client_open(account_client, tmp) < 0
+               ? failure(account_client)
+               : PyLong_FromLong(account_client->doorbell_fd);
+}
+
+static PyObject *method_ask(PyObject *self, PyObject *is_wanted)
+{
+    struct account_client *account_client = TENANT(self);
+    account_client_set_limit(account_client,
+                             is_wanted == Py_True || account_client->own.grant_count > 0);
+    if (account_client_settle(account_client) < 0)
+        return failure(account_client);
+    if (account_client->own.grant_count > 0 && !account_client->own.grants[0].leader)
+        account_client_set_leader(account_client, account_client->own.grants[0].number, getpid());
+    return Py_BuildValue("Ni", PyBool_FromLong(account_client->own.grant_count > 0),
+                         account_client_wait_ms(account_client));
+}
+
+static PyObject *method_take_job(PyObject *self, PyObject *args)
+{
+    const struct account_client *account_client = TENANT(self);
+    struct job_environment job_environment;
+    unsigned worker_count;
+    if (!PyArg_ParseTuple(args, "I", &worker_count))
+        return NULL;
+    if (account_client->own.grant_count == 0)
+        return PyErr_Format(PyExc_ValueError, "there is no grant");
+    job_environment_make(&job_environment, &account_client->capacity, &account_client->needs,
+                         account_client->own.grants,
+                         job_environment_threads(&account_client->capacity, &account_client->needs,
+                                                 worker_count, ""),
+                         (const char *const *)environ);
+    affinity_set_bits(job_environment.cpus);
+    PyObject *lists = job_environment.set.failed || job_environment.unset.failed
+                          ? PyErr_NoMemory()
+                          : Py_BuildValue(
+                                "NN",
+                                list_of(job_environment.set.text, (long)job_environment.set.length),
+                                list_of(job_environment.unset.text,
+                                        (long)job_environment.unset.length));
+    job_environment_fini(&job_environment);
+    return lists;
+}
+
+static PyObject *method_offer_back(PyObject *self, PyObject *is_idle)
+{
+    struct account_client *account_client = TENANT(self);
+    if (account_client_offer_back(account_client, is_idle == Py_True) < 0)
+        return failure(account_client);
+    return PyBool_FromLong(account_client->own.is_leaving);
+}
+
+int account_client_init(PyObject *module)
+{
+    static PyMethodDef functions[] = {{"describe_needs", core_describe_needs, METH_O, NULL}, {0}};
+    static PyMethodDef methods[] = {{"room", method_room, METH_NOARGS, NULL},
+                                    {"open", method_open, METH_VARARGS, NULL},
+                                    {"ask", method_ask, METH_O, NULL},
+                                    {"take_terms", method_take_job, METH_VARARGS, NULL},
+                                    {"offer_back", method_offer_back, METH_O, NULL},
+                                    {0}};
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): a slot is an object pointer */
+    PyType_Slot slots[] = {{Py_tp_new, SLOT(account_client_new)}, {Py_tp_methods, methods}, {0}};
+    PyType_Spec spec = {"pvm._core.AccountClient", sizeof(struct object), 0, Py_TPFLAGS_DEFAULT,
+                        slots};
+    return PyModule_AddFunctions(module, functions) < 0 ? -1 : add_type(module, &spec);
+}

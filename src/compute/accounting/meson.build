@@ -1,0 +1,6 @@
+# python/meson.build compiles these files too, with all that they need.
+accounting_lib = static_library('accounting', files('measure.c', 'account_client.c'),
+                            include_directories: compute_inc,
+  pic: true, gnu_symbol_visibility: 'hidden', c_args: os_args + ['-D_DEFAULT_SOURCE'])
+accounting_dep = declare_dependency(link_with: accounting_lib, dependencies: [resources_dep,
+                                                                              system_dep])

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Tells a job which resources it has got: by the processors to which it is bound, and by its
+ * environment variables.
+ *
+ * Those for GPUs leave exactly its devices to programs of any maker. Those for threads keep a
+ * smaller number that the user has set, and those for MPI any value.
+ */
+#ifndef RESOURCES_JOB_ENVIRONMENT_H
+#define RESOURCES_JOB_ENVIRONMENT_H
+
+#include "resources/account.h"
+
+struct job_environment {
+    uint8_t cpus[CPUS_MAX / 8]; /* a bit for each processor; none = it is not bound */
+    struct strbuf set, unset;   /* NAME=value, and NAME; each ends with NUL */
+};
+
+/* |environment| is the job's so far. The caller frees the texts, and tests them for |failed|. */
+void job_environment_make(struct job_environment *job, const struct capacity *capacity,
+                          const struct needs *needs, const struct grant *grant, uint32_t threads,
+                          const char *const *environment);
+void job_environment_fini(struct job_environment *job);
+/* The threads for each of |job_count| jobs at a time. |program| may be "". */
+uint32_t job_environment_threads(const struct capacity *capacity, const struct needs *needs,
+                                 uint32_t job_count, const char *program);
+
+#endif

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Keeps a `cat` waiting on a pipe, and notes the signal that ends it. */
+#include "pvmd/common/signal_probe.h"
+
+#include "base/mem.h"
+#include "os/clock.h"
+#include "os/command.h"
+#include "os/spawn.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define ANSWER_NS UINT64_C(250000000) /* Slurm signals one process after the other */
+
+enum { SIGNALS = 32 };
+
+extern char **environ;
+
+struct signal_probe {
+    struct loop *loop;
+    struct pid_watcher *pids;
+    signal_probe_answer_f answer;
+    void *context;
+    struct loop_timer *timer;
+    struct command *command; /* NULL = it does not run */
+    int input;               /* its end ends the process; -1 = closed */
+    int died_of;             /* since the last answers; 0 = nothing */
+    bool is_asked[SIGNALS];
+};
+
+static void printed(void *context, enum command_stream stream, const char *line)
+{
+    (void)context;
+    (void)stream;
+    (void)line;
+}
+
+static void ended(void *context, int wait_status, bool timed_out)
+{
+    struct signal_probe *probe = context;
+    (void)timed_out;
+    probe->command = NULL;
+    if (!WIFSIGNALED(wait_status))
+        return;
+    probe->died_of = WTERMSIG(wait_status);
+    loop_timer_set(probe->timer, clock_now_ns() + ANSWER_NS);
+}
+
+static void close_input(struct signal_probe *probe)
+{
+    if (probe->input >= 0)
+        close(probe->input);
+    probe->input = -1;
+}
+
+static void start(struct signal_probe *probe)
+{
+    static char cat[] = "cat";
+    char *const argv[] = {cat, NULL};
+    const struct command_handler handler = {probe, printed, ended};
+    int input, failure;
+    close_input(probe);
+    if (!getenv("SLURMD_NODENAME") || spawn_pipe(&input, &probe->input) != 0)
+        return;
+    fcntl(input, F_SETFL, 0);
+    probe->command = command_start(probe->loop, probe->pids, argv, environ, input, 0, &handler,
+                                   &failure);
+    close(input);
+}
+
+static void give_answers(void *context)
+{
+    struct signal_probe *probe = context;
+    const int died_of = probe->died_of;
+    probe->died_of = 0;
+    if (!probe->command)
+        start(probe);
+    for (int number = 1; number < SIGNALS; number++) {
+        if (!probe->is_asked[number])
+            continue;
+        probe->is_asked[number] = false;
+        probe->answer(probe->context, number, number != died_of);
+    }
+}
+
+struct signal_probe *signal_probe_open(struct loop *loop, struct pid_watcher *pids,
+                                       signal_probe_answer_f answer, void *context)
+{
+    struct signal_probe *probe = mem_alloc(sizeof(*probe));
+    struct loop_timer *timer = probe ? loop_timer_open(loop, give_answers, probe) : NULL;
+    if (!timer) {
+        mem_free(probe);
+        return NULL;
+    }
+    *probe = (struct signal_probe){.loop = loop,
+                                   .pids = pids,
+                                   .answer = answer,
+                                   .context = context,
+                                   .timer = timer,
+                                   .input = -1};
+    loop_timer_set(timer, 0); /* the process would inherit signals that are blocked until then */
+    return probe;
+}
+
+void signal_probe_ask(struct signal_probe *probe, int number)
+{
+    if (probe->is_asked[number])
+        return;
+    probe->is_asked[number] = true;
+    loop_timer_set(probe->timer, probe->command || probe->died_of ? clock_now_ns() + ANSWER_NS : 0);
+}
+
+void signal_probe_close(struct signal_probe *probe)
+{
+    if (!probe)
+        return;
+    command_destroy(probe->command);
+    close_input(probe);
+    loop_timer_close(probe->timer);
+    mem_free(probe);
+}

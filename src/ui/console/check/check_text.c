@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The steps of `pvm check`, in their order. Each returns whether the next can be judged. */
+#include "console/check/check_text.h"
+
+#include "console/check/check_facts.h"
+#include "console/common/inquire.h"
+#include "console/common/out.h"
+
+#include <string.h>
+
+#define OPEN_PORTS "set PVM_PORTS=FIRST-LAST and open these ports"
+#define CLOCK_SLACK_S 1.0
+
+enum result { RESULT_OK, RESULT_NOTE, RESULT_UNNEEDED, RESULT_FAILED };
+enum { LINE_BYTES = 8192 };
+
+static bool line(const struct check_text *text, const char *step, enum result result,
+                 const char *format, ...) PRINTF_LIKE(4, 5);
+
+static const char *text_of(const struct check_text *text, const char *name)
+{
+    return facts_text(text->facts, name, "");
+}
+
+static bool is(const struct check_text *text, const char *name, const char *value)
+{
+    return str_equal(text_of(text, name), value);
+}
+
+static double number_of(const struct check_text *text, const char *name)
+{
+    return facts_number(text->facts, name, 0);
+}
+
+/* Returns false for a failure. */
+static bool line(const struct check_text *text, const char *step, enum result result,
+                 const char *format, ...)
+{
+    static const char *const results[] = {"ok", "note", "-", "FAILED"};
+    char text[LINE_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    str_format_args(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    const char *host = text_of(text, "host");
+    out_row();
+    out_text("host", "%s", host);
+    out_head("%*s", text->name_width - (int)strlen(host), "");
+    out_text("step", "  %-6s", step);
+    out_text("result", "  %-6s", results[result]);
+    out_text("text", "  %s", text);
+    out_row_end();
+    return result != RESULT_FAILED;
+}
+
+/* The master has given up at this step, or was still waiting. */
+static bool stopped(const struct check_text *text, const char *step)
+{
+    return line(text, step, RESULT_FAILED, "%s",
+                facts_text(text->facts, "error", "no answer had come when the time ran out"));
+}
+
+/* ---- the steps of adding ---- */
+
+static bool name_judge(const struct check_text *text)
+{
+    if (is(text, "step", "name"))
+        return stopped(text, "name");
+    if (is(text, "starter", "local"))
+        return line(text, "name", RESULT_UNNEEDED, "another host on this computer");
+    if (is(text, "resolved", ""))
+        return line(text, "name", RESULT_UNNEEDED, "no address here; the login must find it");
+    return line(text, "name", RESULT_OK, "%s", text_of(text, "resolved"));
+}
+
+/* True unless |error| shows that a command ran on the host. It begins with the remote shell and its
+ * fate (os/starter.c), or else tells of a later step. ssh keeps 255 for its own failures. Of other
+ * programs we know only the two statuses with which a shell refuses a command. */
+static bool login_has_failed(const char *error)
+{
+    const char *fate = error + strcspn(error, " ");
+    const bool is_ssh = fate - error >= 3 && str_has_prefix(fate - 3, "ssh ");
+    if (!str_has_prefix(fate, " exited with "))
+        return !*error || str_has_prefix(fate, " gave no answer") ||
+               str_has_prefix(fate, " cannot be started") || str_has_prefix(fate, " was ended");
+    const char *status = fate + strlen(" exited with ");
+    return is_ssh ? str_has_prefix(status, "255")
+                  : !str_has_prefix(status, "126") && !str_has_prefix(status, "127");
+}
+
+static bool login_judge(const struct check_text *text)
+{
+    if (!is(text, "starter", "shell"))
+        return line(text, "login", RESULT_UNNEEDED, "its daemon is started in another way");
+    if (is(text, "step", "start") && login_has_failed(text_of(text, "error")))
+        return stopped(text, "login");
+    return line(text, "login", RESULT_OK, "works without a prompt");
+}
+
+static bool daemon_judge(const struct check_text *text)
+{
+    const char *program = text_of(text, "program");
+    const bool is_taken = number_of(text, "taken") > 0 && !is(text, "starter", "local");
+    if (is(text, "step", "start") || is(text, "step", "join"))
+        return stopped(text, "daemon");
+    if (is_taken && !text->is_member)
+        return line(text, "daemon", RESULT_FAILED,
+                    "it starts, but one of another virtual machine runs there under the same name; "
+                    "write id=NAME behind the host's name, or end that one with `pvm halt` there, "
+                    "which also ends its jobs, detached runs and tasks");
+    if (!*program)
+        return line(text, "daemon", RESULT_OK, "started");
+    return line(text, "daemon", RESULT_OK, "PVM %s, %s%s", text_of(text, "version"), program,
+                is_taken ? "; the host is in your virtual machine already" : "");
+}
+
+static bool link_fail(const struct check_text *text)
+{
+    stopped(text, "udp");
+    if (!is(text, "starter", "shell"))
+        return line(text, "ssh", RESULT_FAILED, "no login of ours can take the place of UDP");
+    if (text->carry_refusal)
+        return line(text, "ssh", RESULT_FAILED, "not tried, because %s forbids it",
+                    text->carry_refusal);
+    return line(text, "ssh", RESULT_FAILED,
+                "no packet came through the login either; that needs an ssh or PVM_RSH that passes "
+                "its input on (no -n), and a pvmd there that is as new as this one");
+}
+
+static bool link_judge(const struct check_text *text)
+{
+    if (is(text, "step", "link"))
+        return link_fail(text);
+    if (is(text, "path", ""))
+        return line(text, "udp", RESULT_FAILED, "the host joined, but then gave no answer");
+    if (is(text, "path", "udp")) {
+        line(text, "udp", RESULT_OK, "passes both ways");
+        return line(text, "ssh", RESULT_UNNEEDED, "not needed for the traffic");
+    }
+    line(text, "udp", RESULT_NOTE, "no exchange with port %d of %s in %d s; for more speed, %s",
+         (int)number_of(text, "port"), text_of(text, "tried"), CHECK_FACTS_PATIENCE_S,
+         OPEN_PORTS " for UDP");
+    if (is(text, "path", "ssh"))
+        return line(text, "ssh", RESULT_OK, "carries the traffic");
+    return line(text, "ssh", RESULT_NOTE, "not in use; %s relays the traffic",
+                text_of(text, "relay"));
+}
+
+/* ---- the steps of the probe, which keep no host out ---- */
+
+static void direct_judge(const struct check_text *text)
+{
+    const double trip_ms = number_of(text, "trip") * 1000;
+    if (number_of(text, "direct") > 0)
+        line(text, "direct", RESULT_OK, "tasks connect by TCP; a round trip takes %.1f ms",
+             trip_ms);
+    else
+        line(text, "direct", RESULT_NOTE,
+             "no TCP connection to a task there in %d s, so messages go through the daemons "
+             "(round trip %.1f ms); for more speed, %s",
+             CHECK_FACTS_PATIENCE_S, trip_ms, OPEN_PORTS " for TCP");
+}
+
+static void clock_judge(const struct check_text *text)
+{
+    char duration[DURATION_BYTES];
+    const double ahead = number_of(text, "ahead"), apart = ahead < 0 ? -ahead : ahead;
+    const double slack = CLOCK_SLACK_S + number_of(text, "trip") / 2;
+    if (apart <= slack)
+        line(text, "clock", RESULT_OK, "within %.0f s of ours", slack);
+    else
+        line(text, "clock", RESULT_NOTE,
+             "%s %s ours, and so are the times in its logs and files; run NTP on both",
+             duration_text(apart, duration), ahead < 0 ? "behind" : "ahead of");
+}
+
+static void folder_judge(const struct check_text *text)
+{
+    const char *folder = text_of(text, "folder");
+    if (!*folder)
+        line(text, "folder", RESULT_NOTE,
+             "the current folder is not there; copy your files, as `pvm run --copy` does");
+    else if (number_of(text, "shared") > 0)
+        line(text, "folder", RESULT_OK, "%s is shared: it has the same inode and time", folder);
+    else
+        line(text, "folder", RESULT_NOTE,
+             "%s is there, with another inode or time; if it is not shared, copy your files, as "
+             "`pvm run --copy` does",
+             folder);
+}
+
+static void probe_judge(const struct check_text *text)
+{
+    static const char *const steps[] = {"direct", "clock", "folder"};
+    if (is(text, "unprobed", "")) {
+        direct_judge(text);
+        clock_judge(text);
+        folder_judge(text);
+        return;
+    }
+    line(text, steps[0], RESULT_NOTE,
+         "not tried: pvm-run gave no answer there (%s); install this version of PVM there",
+         text_of(text, "unprobed"));
+    for (size_t i = 1; i < ARRAY_LEN(steps); i++)
+        line(text, steps[i], RESULT_NOTE, "not tried either");
+}
+
+bool check_text_print(const struct check_text *text)
+{
+    if (is(text, "step", "known"))
+        return line(text, "name", RESULT_UNNEEDED, "this computer, or a host named before");
+    if (!name_judge(text) || !login_judge(text) || !daemon_judge(text) || !link_judge(text))
+        return false;
+    probe_judge(text);
+    return true;
+}
