@@ -14,10 +14,10 @@ extern char **environ;
 
 struct object {
     PyObject ob_base;
-    struct account_client account_client;
+    struct account_client client;
 };
 
-#define TENANT(self) (&((struct object *)(self))->account_client)
+#define CLIENT(self) (&((struct object *)(self))->client)
 
 /* A converter for the tuple (cpus, gpus, memory). */
 static int to_needs(PyObject *tuple, void *result)
@@ -60,67 +60,64 @@ static PyObject *account_client_new(PyTypeObject *type, PyObject *args, PyObject
         return NULL;
     PyObject *self = PyType_GenericAlloc(type, 0);
     if (self) {
-        TENANT(self)->needs = needs;
-        measure_capacity(&TENANT(self)->capacity, overrides, (const char *const *)environ);
+        CLIENT(self)->needs = needs;
+        measure_capacity(&CLIENT(self)->capacity, overrides, (const char *const *)environ);
     }
     return self;
 }
 
 static PyObject *method_room(PyObject *self, PyObject *unused)
 {
-    const struct account_client *account_client = TENANT(self);
+    const struct account_client *client = CLIENT(self);
     struct strbuf text = {0};
-    capacity_describe(&account_client->capacity, &account_client->needs, &text);
-    return Py_BuildValue("IIN", capacity_room(&account_client->capacity, &account_client->needs),
-                         account_client->capacity.slots, string_of(&text));
+    capacity_describe(&client->capacity, &client->needs, &text);
+    return Py_BuildValue("IIN", capacity_room(&client->capacity, &client->needs),
+                         client->capacity.slots, string_of(&text));
 }
 
-static PyObject *failure(const struct account_client *account_client)
+static PyObject *failure(const struct account_client *client)
 {
-    return PyErr_Format(PyExc_OSError, "%s", account_client->error);
+    return PyErr_Format(PyExc_OSError, "%s", client->error);
 }
 
 static PyObject *method_open(PyObject *self, PyObject *args)
 {
-    struct account_client *account_client = TENANT(self);
+    struct account_client *client = CLIENT(self);
     const char *tmp, *mark;
     unsigned long long run;
     if (!PyArg_ParseTuple(args, "ysK", &tmp, &mark, &run))
         return NULL;
-    account_client->run = run;
-    str_copy(account_client->mark, sizeof(account_client->mark), mark);
-    return account_client_open(account_client, tmp) < 0
-               ? failure(account_client)
-               : PyLong_FromLong(account_client->doorbell_fd);
+    client->run = run;
+    str_copy(client->mark, sizeof(client->mark), mark);
+    return account_client_open(client, tmp) < 0 ? failure(client)
+                                                : PyLong_FromLong(client->doorbell_fd);
 }
 
 static PyObject *method_ask(PyObject *self, PyObject *is_wanted)
 {
-    struct account_client *account_client = TENANT(self);
-    account_client_set_limit(account_client,
-                             is_wanted == Py_True || account_client->own.grant_count > 0);
-    if (account_client_settle(account_client) < 0)
-        return failure(account_client);
-    if (account_client->own.grant_count > 0 && !account_client->own.grants[0].leader)
-        account_client_set_leader(account_client, account_client->own.grants[0].number, getpid());
-    return Py_BuildValue("Ni", PyBool_FromLong(account_client->own.grant_count > 0),
-                         account_client_wait_ms(account_client));
+    struct account_client *client = CLIENT(self);
+    account_client_set_limit(client, is_wanted == Py_True || client->own.grant_count > 0);
+    if (account_client_settle(client) < 0)
+        return failure(client);
+    if (client->own.grant_count > 0 && !client->own.grants[0].leader)
+        account_client_set_leader(client, client->own.grants[0].number, getpid());
+    return Py_BuildValue("Ni", PyBool_FromLong(client->own.grant_count > 0),
+                         account_client_wait_ms(client));
 }
 
 static PyObject *method_take_job(PyObject *self, PyObject *args)
 {
-    const struct account_client *account_client = TENANT(self);
+    const struct account_client *client = CLIENT(self);
     struct job_environment job_environment;
     unsigned worker_count;
     if (!PyArg_ParseTuple(args, "I", &worker_count))
         return NULL;
-    if (account_client->own.grant_count == 0)
+    if (client->own.grant_count == 0)
         return PyErr_Format(PyExc_ValueError, "there is no grant");
-    job_environment_make(&job_environment, &account_client->capacity, &account_client->needs,
-                         account_client->own.grants,
-                         job_environment_threads(&account_client->capacity, &account_client->needs,
-                                                 worker_count, ""),
-                         (const char *const *)environ);
+    job_environment_make(
+        &job_environment, &client->capacity, &client->needs, client->own.grants,
+        job_environment_threads(&client->capacity, &client->needs, worker_count, ""),
+        (const char *const *)environ);
     affinity_set_bits(job_environment.cpus);
     PyObject *lists = job_environment.set.failed || job_environment.unset.failed
                           ? PyErr_NoMemory()
@@ -135,10 +132,10 @@ static PyObject *method_take_job(PyObject *self, PyObject *args)
 
 static PyObject *method_offer_back(PyObject *self, PyObject *is_idle)
 {
-    struct account_client *account_client = TENANT(self);
-    if (account_client_offer_back(account_client, is_idle == Py_True) < 0)
-        return failure(account_client);
-    return PyBool_FromLong(account_client->own.is_leaving);
+    struct account_client *client = CLIENT(self);
+    if (account_client_offer_back(client, is_idle == Py_True) < 0)
+        return failure(client);
+    return PyBool_FromLong(client->own.is_leaving);
 }
 
 int account_client_init(PyObject *module)

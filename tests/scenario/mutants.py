@@ -70,20 +70,20 @@ MUTANTS = [
            "", "plans", 38),
     # ---- detached runs ----
     Mutant("detached: safe before the standby has it", "src/batch/durable/replication.c",
-           "    if (copies->state == COPIES_ALONE)\n"
-           "        copies->safe = length;",
-           "    copies->safe = length;", "detached", 145),
-    Mutant("detached: a standby enters the card before it has caught up",
+           "    if (replication->state == REPLICATION_ALONE)\n"
+           "        replication->safe = length;",
+           "    replication->safe = length;", "detached", 145),
+    Mutant("detached: a standby enters the locator before it has caught up",
            "src/batch/durable/replication.c",
-           "    if (length < copies->safe)\n"
+           "    if (length < replication->safe)\n"
            "        return false;\n",
            "", "detached", 3),
     Mutant("detached: workers forget what is only written", "src/batch/durable/replication.c",
-           "receipt->marked_length <= copies->safe",
-           "receipt->marked_length <= copies->written", "detached", 3),
+           "receipt->marked_length <= replication->safe",
+           "receipt->marked_length <= replication->written", "detached", 3),
     Mutant("detached: a lost standby holds the journal back", "src/batch/durable/replication.c",
-           "    copies->state = COPIES_ALONE;\n"
-           "    copies->safe = copies->written;\n",
+           "    replication->state = REPLICATION_ALONE;\n"
+           "    replication->safe = replication->written;\n",
            "", "detached", 3957),
     Mutant("detached: copies of different terms pass for equal", "src/batch/durable/catalog.c",
            "            return MIN_OF(end, length);",
@@ -104,9 +104,9 @@ MUTANTS = [
            "*position + item->output_bytes : 0",
            "0 : 0", "detached", 5),
     Mutant("detached: a host without the journal may lead", "src/batch/durable/locator.c",
-           "    return str_equal(card->holders[0], host) || str_equal(card->holders[1], host);",
-           "    return true;", "detached", 1),
-    Mutant("detached: a claim of a taken seat wins", "src/batch/durable/succession.c",
+           "str_equal(locator->holders[0], host) || str_equal(locator->holders[1], host);",
+           "true;", "detached", 1),
+    Mutant("detached: a claim of a taken lock wins", "src/batch/durable/succession.c",
            "    if (is_put)\n",
            "    if (true)\n", "detached", 22),
     # ---- collective operations ----

@@ -2,7 +2,7 @@
 /*
  * pvm-run, the program behind `pvm run`: as the controller of a run, or spawned as a worker.
  * Reading order: protocol.h, controller.h, dispatch.h, gateway.h, worker.h.
- * For --detach then: launch.h, steward.h, custody.h, tether.h, access.h, fetch.h.
+ * For --detach then: launch.h, replica.h, primary.h, reattach.h, run_client.h, fetch.h.
  */
 #include "base/version.h"
 #include "os/signals.h"

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "os/clock.h"
-#include "os/inlet.h"
+#include "os/child_input.h"
 #include "os/limits.h"
 #include "os/linger.h"
 #include "os/session.h"
@@ -50,7 +50,7 @@ struct child {
     pid_t pid;
     uint64_t inherited_kib; /* our peak memory at its start */
     struct child_stream streams[STREAMS];
-    struct inlet *inlet; /* NULL = its input is not ours */
+    struct child_input *child_input; /* NULL = its input is not ours */
     struct pid_watch *end_watch; /* NULL once reaped */
     bool paused;
     bool is_starved; /* its output waits for memory */
@@ -111,7 +111,7 @@ static void child_close_pipes(struct child *child)
 {
     for (int i = 0; i < STREAMS; i++)
         stream_close(&child->streams[i]);
-    inlet_close(child->inlet);
+    child_input_close(child->child_input);
 }
 
 static bool child_has_output(const struct child *child)
@@ -284,7 +284,8 @@ static void input_taken(void *context)
 void child_send_input(struct children *children, uint64_t ticket, const void *bytes, size_t length)
 {
     const struct child *child = map_get(&children->by_ticket, ticket);
-    if (child && child->inlet && !child->ended && inlet_add(child->inlet, bytes, length) < 0)
+    if (child && child->child_input && !child->ended && child_input_add(child->child_input, bytes,
+                                                                        length) < 0)
         kill(-child->pid, SIGKILL);
 }
 
@@ -406,8 +407,9 @@ static int plan_open_pipes(struct spawn_plan *plan, struct child *child)
     if (!failure && flags & ATTRIBUTES_ERRORS)
         failure = spawn_pipe(&child->streams[ERRORS].fd, &plan->stderr_fd);
     if (!failure && flags & ATTRIBUTES_INPUT) {
-        child->inlet = inlet_open(child->children->loop, &plan->stdin_fd, input_taken, child);
-        failure = child->inlet ? 0 : errno;
+        child->child_input = child_input_open(child->children->loop, &plan->stdin_fd, input_taken,
+                                              child);
+        failure = child->child_input ? 0 : errno;
     }
     return failure;
 }

@@ -95,8 +95,8 @@ static const char *exec_remedy(int failure)
 static void child_enter_directory(const struct spawn_plan *plan)
 {
     /* API-28: the default directory is used silently. */
-    if (!plan->directory || !plan->directory[0] || chdir(plan->directory) == 0 || !plan->attributes ||
-        !(plan->attributes->flags & ATTRIBUTES_TELLS_DIRECTORY))
+    if (!plan->directory || !plan->directory[0] || chdir(plan->directory) == 0 ||
+        !plan->attributes || !(plan->attributes->flags & ATTRIBUTES_TELLS_DIRECTORY))
         return;
     struct utsname host;
     child_print("pvm: host ");

@@ -5,7 +5,7 @@
 #include "os/clock.h"
 #include "os/presence.h"
 #include "os/unixsock.h"
-#include "pvmd/carry/arrival.h"
+#include "pvmd/carry/incoming.h"
 #include "pvmd/conns/conns.h"
 #include "pvmd/state/supervise.h"
 

@@ -32,7 +32,7 @@ struct participants {
     struct roll_call *call; /* or NULL */
 };
 
-/* Replaces the view of a meeting. */
+/* Replaces the view of the participants. */
 struct roll_call {
     struct pvmi_roll roll;
     struct place place;

@@ -86,7 +86,7 @@ static void gateway_lost(struct controller *run)
     run->entry = run->is_temporary || !dispatch->has_other_computers ? MACHINE_REPLACE
                                                                      : MACHINE_REJOIN;
     if (++run->fruitless_gateways == FRUITLESS_GATEWAYS_MAX ||
-        (run->options->replication && dispatch->has_assigned))
+        (run->options->copies && dispatch->has_assigned))
         text_fail(&run->fatal, "the daemon of this computer is lost; `pvm log` may say why");
     if (run->fatal.length == 0 && !dispatch->is_stopping)
         display_say(run->display, "the connection to the daemon is lost; connecting again");
@@ -331,7 +331,7 @@ static void summarise(struct controller *run, struct progress *progress)
     progress->running = 0;
     display_progress(run->display, progress, true);
     resume_summarise(&dispatch->output->resume, run->input_state == INPUT_END);
-    if (progress->done != progress->total && progress->done > 0 && !run->options->replication)
+    if (progress->done != progress->total && progress->done > 0 && !run->options->copies)
         display_say(run->display, "stopped after %" PRIu64 " job%s; %s", progress->done,
                     progress->done == 1 ? "" : "s",
                     run->options->log || run->options->results

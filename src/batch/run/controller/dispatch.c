@@ -334,7 +334,7 @@ void dispatch_act(struct dispatch *dispatch, struct strbuf *out)
     struct pvmjobs_status status;
     /* Copies start when all of them can. */
     const bool may_act = dispatch->has_assigned || dispatch->is_stopping ||
-                         pvmjobs_count(dispatch->queue).workers >= options_of(dispatch)->replication;
+                         pvmjobs_count(dispatch->queue).workers >= options_of(dispatch)->copies;
     const uint64_t now = now_us();
     dispatch->due_us = health_review(&dispatch->health, now);
     pvmjobs_pause(dispatch->queue, dispatch->is_paused || dispatch->adopting_count > 0 ||
@@ -410,7 +410,7 @@ static void remote_lost(struct dispatch *dispatch, struct remote *remote)
 {
     const size_t jobs = pvmjobs_worker_jobs(dispatch->queue, remote->id, NULL, 0);
     display_host(dispatch->output->display, "lost", remote->site.name, "jobs", jobs, NULL);
-    if (options_of(dispatch)->replication && !dispatch->has_assigned)
+    if (options_of(dispatch)->copies && !dispatch->has_assigned)
         text_fail(dispatch->output->error, "%s was lost before the copies started; see `pvm log`",
                   remote->site.name);
     else if (jobs > 0 && !options_pin_jobs(options_of(dispatch)) && !dispatch->is_stopping)
@@ -433,7 +433,7 @@ static void remote_unfit(struct dispatch *dispatch, struct remote *remote, struc
     remote_retire(dispatch, remote);
     host_states_went(&dispatch->host_states, remote->site.entry, false);
     display_host(dispatch->output->display, "unfit", remote->site.name, NULL, 0, problem.text);
-    if (options_of(dispatch)->replication)
+    if (options_of(dispatch)->copies)
         text_fail(dispatch->output->error, "%s: %s", remote->site.name, problem.text);
     else
         display_say(dispatch->output->display, "%s gets no jobs: %s", remote->site.name,
@@ -489,7 +489,7 @@ static void take_hello(struct dispatch *dispatch, struct remote *remote)
     if (remote->is_old)
         return;
     remote->edition = dispatch->edition;
-    if ((!options->replication && is_second_on_node(dispatch, remote)) ||
+    if ((!options->copies && is_second_on_node(dispatch, remote)) ||
         (options->is_nonall && !site->entry))
         remote_retire(dispatch, remote);
     else if (plan_send(dispatch->plan, site, &problem) < 0)

@@ -80,7 +80,7 @@ static void hosts_update(struct gateway *gateway)
         if (host->is_present)
             continue;
         const bool is_own = is_users_host(gateway, list[i].hi_tid, list[i].hi_name);
-        const bool recruits = options->replication ? is_own : !(is_own && options->no_local);
+        const bool recruits = options->copies ? is_own : !(is_own && options->no_local);
         host->tid = list[i].hi_tid;
         host->is_present = true;
         host->failures = 0;
@@ -103,7 +103,7 @@ static void host_gone(struct gateway *gateway, int tid)
 static void host_failed(struct gateway *gateway, struct host *host, const char *reason)
 {
     const int length = (int)strcspn(reason, "\n");
-    if (gateway->options->replication) {
+    if (gateway->options->copies) {
         channel_say(&gateway->channel, RECORD_FATAL, "not all copies start: %.*s", length, reason);
         return;
     }
@@ -220,7 +220,7 @@ static void take_report(struct gateway *gateway)
         member->host = host;
         member->index = (uint32_t)i;
         host->workers++;
-        if (wanted == 1 && tid_is_node((uint32_t)tid) && !gateway->options->replication)
+        if (wanted == 1 && tid_is_node((uint32_t)tid) && !gateway->options->copies)
             host->due_us = 0; /* the number of nodes may not have been known yet */
         pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &tid);
         member_announce(gateway, tid, RECORD_WORKER_NEW);
@@ -281,7 +281,7 @@ static void take_exit(struct gateway *gateway, int tid)
     } else if (host) {
         set_settled(gateway, false);
         record_put(&gateway->channel.out, RECORD_WORKER_END, (uint64_t)tid, NULL, 0);
-        host->due_us = gateway->options->replication ? NEVER : 0;
+        host->due_us = gateway->options->copies ? NEVER : 0;
     }
     mem_free(member);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* From the catalog to the dispatch and the tally. */
+/* Makes the queue and the counts follow the journal's catalog. */
 #include "run/controller/orders.h"
 
 #include "os/clock.h"

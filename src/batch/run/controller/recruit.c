@@ -46,14 +46,14 @@ static int spawn(const struct options *options, int gateway, const char *name, i
 {
     char address[16];
     char id[ID_BYTES];
-    char *plain[] = {options->replication ? "--worker-of-copy" : "--worker", address, NULL};
+    char *plain[] = {options->copies ? "--worker-of-copy" : "--worker", address, NULL};
     char *of_run[] = {ROLE_WORKER, options->locator ? (char *)options->locator->name : "", id,
                       address,
                       NULL};
     char **argv = options->locator ? of_run : plain;
     str_format(id, sizeof(id), "%" PRIx64, options->locator ? options->locator->id : 0);
     str_format(address, sizeof(address), "%d", gateway);
-    if (!options->replication) {
+    if (!options->copies) {
         export("PVM_BIND", "none"); /* a worker uses all processors of its node */
         return pvm_spawn(WORKER_PROGRAM, argv, PvmTaskHost, (char *)name, count, tids);
     }
@@ -66,7 +66,7 @@ static int spawn_and_report(const struct options *options, int gateway, int host
                             int present)
 {
     char reason[RECRUIT_REASON_BYTES] = "";
-    const int missing = options->replication ? (int)options->replication : workers_of_host(host) - present;
+    const int missing = options->copies ? (int)options->copies : workers_of_host(host) - present;
     const int wanted = MAX_OF(missing, 0);
     int *tids = allocate((size_t)wanted + 1, sizeof(*tids));
     const int status = wanted ? spawn(options, gateway, name, wanted, tids) : 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Starts, reads and ends the child of a line. */
+/* Starts, reads and ends the child. */
 #include "run/detached/child_channel.h"
 
 #include "os/fds.h"
@@ -16,21 +16,21 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-int child_channel_open(struct child_channel *line,
+int child_channel_open(struct child_channel *child,
                        void (*function)(struct channel *channel, void *context), void *context,
                        struct strbuf *error)
 {
     int ends[2] = {-1, -1};
     const pid_t pid = socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0 ? -1 : fork();
-    *line = (struct child_channel){0};
+    *child = (struct child_channel){0};
     if (pid < 0) {
         text_fail(error, "cannot start a process: %s; see `ulimit -a`", strerror(errno));
         fds_close(ends, ends[0] < 0 ? 0 : ARRAY_LEN(ends));
         return -1;
     }
     close(ends[pid != 0]);
-    *line = (struct child_channel){pid, {.fd = ends[pid == 0]}};
-    fd_prepare(line->channel.fd);
+    *child = (struct child_channel){pid, {.fd = ends[pid == 0]}};
+    fd_prepare(child->channel.fd);
     if (pid > 0)
         return 0;
     const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -38,18 +38,18 @@ int child_channel_open(struct child_channel *line,
     dup2(null, STDIN_FILENO);
     dup2(null, STDOUT_FILENO);
     unsetenv("PVMEPID");
-    function(&line->channel, context);
-    channel_finish(&line->channel);
+    function(&child->channel, context);
+    channel_finish(&child->channel);
     _exit(0);
 }
 
-bool child_channel_next(struct child_channel *line, struct record *record, struct strbuf *error)
+bool child_channel_next(struct child_channel *child, struct record *record, struct strbuf *error)
 {
-    while (line->pid) {
-        if (!channel_next(&line->channel, record)) {
-            struct pollfd ready = channel_flush(&line->channel);
+    while (child->pid) {
+        if (!channel_next(&child->channel, record)) {
+            struct pollfd ready = channel_flush(&child->channel);
             poll(&ready, 1, -1);
-            if (signal_to_end() || !channel_read(&line->channel))
+            if (signal_to_end() || !channel_read(&child->channel))
                 return false;
             continue;
         }
@@ -64,16 +64,16 @@ bool child_channel_next(struct child_channel *line, struct record *record, struc
     return false;
 }
 
-void child_channel_close(struct child_channel *line, bool is_urgent)
+void child_channel_close(struct child_channel *child, bool is_urgent)
 {
-    if (!line->pid)
+    if (!child->pid)
         return;
     if (is_urgent)
-        kill(line->pid, SIGKILL);
-    shutdown(line->channel.fd, SHUT_RDWR); /* later children have it too */
-    channel_close(&line->channel);
-    waitpid(line->pid, NULL, 0);
-    line->pid = 0;
+        kill(child->pid, SIGKILL);
+    shutdown(child->channel.fd, SHUT_RDWR); /* later children have it too */
+    channel_close(&child->channel);
+    waitpid(child->pid, NULL, 0);
+    child->pid = 0;
 }
 
 static bool relay_messages(struct channel *channel)

@@ -14,14 +14,14 @@ struct child_channel {
 };
 
 /* The child calls |function|, which should return when the channel ends. 0, or -1 with |error|. */
-int child_channel_open(struct child_channel *line,
+int child_channel_open(struct child_channel *child,
                        void (*function)(struct channel *channel, void *context), void *context,
                        struct strbuf *error);
 /* Waits for a record, but prints each RECORD_NOTE, and puts a RECORD_FATAL in |error|. False if
  * the child has ended, or after signal_to_end(). */
-bool child_channel_next(struct child_channel *line, struct record *record, struct strbuf *error);
+bool child_channel_next(struct child_channel *child, struct record *record, struct strbuf *error);
 /* Waits for the child's end, after killing it if |is_urgent|. */
-void child_channel_close(struct child_channel *line, bool is_urgent);
+void child_channel_close(struct child_channel *child, bool is_urgent);
 /* For a task: a RECORD_BATCH goes to the task of its number, and that task's answer comes back as
  * one. A task's end comes as RECORD_WORKER_END. Returns when the channel or the daemon has gone. */
 void child_channel_relay(struct channel *channel);

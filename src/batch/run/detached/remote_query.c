@@ -104,12 +104,12 @@ int query_task_main(const char *name, uint64_t id, const char *machine)
 {
     struct query query = {name, id, machine};
     struct strbuf error = {0};
-    struct child_channel line;
+    struct child_channel child;
     int parent = pvm_parent();
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &parent);
-    if (child_channel_open(&line, query_server_main, &query, &error) == 0)
-        child_channel_relay(&line.channel);
-    child_channel_close(&line, true);
+    if (child_channel_open(&child, query_server_main, &query, &error) == 0)
+        child_channel_relay(&child.channel);
+    child_channel_close(&child, true);
     strbuf_fini(&error);
     return 0;
 }

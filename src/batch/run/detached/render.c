@@ -150,7 +150,7 @@ uint64_t render_needs(const struct renderer *renderer, uint64_t end)
 {
     for (size_t i = 0; i < renderer->attempts.count; i++)
         end = MIN_OF(end, ((const struct assembly *)renderer->attempts.entries[i].value)->offset);
-    return renderer->output.results_table.printer ? 0 : end;
+    return renderer->output.table.printer ? 0 : end;
 }
 
 /* ---- begin and end ---- */
@@ -180,7 +180,7 @@ int render_open(struct renderer *renderer)
     if (output_open(output) < 0)
         return -1;
     output->printer.tags_after_cr = options->is_live;
-    options->keep_order &= renderer->kind != RENDER_FILES || output->results_table.printer;
+    options->keep_order &= renderer->kind != RENDER_FILES || output->table.printer;
     return 0;
 }
 

@@ -16,9 +16,9 @@ static bool exchange(struct run_client *client, const struct query_endpoint *poi
                      const struct strbuf *request, struct record *answer)
 {
     struct record record;
-    record_put(&point->line->channel.out, RECORD_BATCH, point->number, request->text,
+    record_put(&point->child->channel.out, RECORD_BATCH, point->number, request->text,
                request->length);
-    while (child_channel_next(point->line, &record, client->error)) {
+    while (child_channel_next(point->child, &record, client->error)) {
         if (record.number != point->number)
             continue;
         if (record.type != RECORD_BATCH)
@@ -61,7 +61,7 @@ static void probe(struct run_client *client, size_t index)
     strbuf_fini(&request);
 }
 
-static void add_point(struct run_client *client, struct child_channel *line, uint64_t number,
+static void add_point(struct run_client *client, struct child_channel *child, uint64_t number,
                       struct rd host)
 {
     void *points = client->points;
@@ -69,7 +69,7 @@ static void add_point(struct run_client *client, struct child_channel *line, uin
                 0);
     client->points = points;
     struct query_endpoint *point = &client->points[client->count++];
-    *point = (struct query_endpoint){.line = line, .number = number};
+    *point = (struct query_endpoint){.child = child, .number = number};
     str_format(point->host, sizeof(point->host), "%.*s", (int)rd_left(&host),
                (const char *)host.at);
 }

@@ -10,7 +10,7 @@
 #include "run/journal/request.h"
 
 struct query_endpoint {
-    struct child_channel *line;
+    struct child_channel *child;
     uint64_t number;
     char host[LOCATOR_HOST_BYTES]; /* "" = this computer */
 };

@@ -95,13 +95,13 @@ void spec_fini(struct spec *spec)
 
 bool spec_makes_files(const struct options *options)
 {
-    return options->results || options->log || options->workdir || options->replication_program ||
+    return options->results || options->log || options->workdir || options->copies_program ||
            options->returns.length + options->transfers.length + options->basefiles.length > 0;
 }
 
 void spec_list_common_files(const struct plan *plan, struct strbuf *files)
 {
-    if (plan->options->replication_program)
+    if (plan->options->copies_program)
         words_add(files, plan->program_path);
     WORDS_EACH(basefile, &plan->basefiles)
         words_add(files, basefile);
@@ -117,7 +117,7 @@ const char *spec_problem(const struct options *options)
     if (options_have_blocks(options))
         return "the blocks of --pipe and --pipepart need this computer until the end; cut the "
                "input with split(1), and send the parts with --transfer";
-    if (options->replication)
+    if (options->copies)
         return "the copies of -n cannot start again one by one; `pvm spawn` starts programs that "
                "outlive the terminal";
     if (options->watches)

@@ -51,7 +51,7 @@ void output_commit(struct output *output, struct job *job)
         primary_put_result(output->primary, job);
         return;
     }
-    if (options->log || output->results_table.printer)
+    if (options->log || output->table.printer)
         template_command(&options->template, &job->binding, &command);
     if (has_failed || options->is_json)
         template_show(&options->template, &job->binding, &shown);
@@ -60,8 +60,8 @@ void output_commit(struct output *output, struct job *job)
                    output->display, output->error);
     if (output->resume.has_folder)
         results_store(options, &output->spools, job, output->error);
-    if (output->results_table.printer)
-        results_table_add(&output->results_table, job, command.text);
+    if (output->table.printer)
+        results_table_add(&output->table, job, command.text);
     if (options->is_json)
         printer_event(&output->printer, job, shown.text);
     for (int stream = 0; stream < STREAM_FILES && !options->is_json; stream++) {
@@ -98,21 +98,21 @@ int output_open(struct output *output)
                                        .log = &output->log,
                                        .spools = &output->spools,
                                        .error = output->error};
-    output->results_table.rewrites = output->rewrites;
-    results_table_open(&output->results_table, &output->printer);
+    output->table.rewrites = output->rewrites;
+    results_table_open(&output->table, &output->printer);
     output->log = (struct joblog){
         .path = options->log, .error = output->error, .rewrites = output->rewrites};
     output->printer.tags_after_cr = output->display->is_terminal[STREAM_OUT] && options->is_live;
-    if (!options->is_live || output->results_table.printer)
-        output->log.output_fd = output->results_table.printer ? output->results_table.fd : STDOUT_FILENO;
+    if (!options->is_live || output->table.printer)
+        output->log.output_fd = output->table.printer ? output->table.fd : STDOUT_FILENO;
     output->resume = (struct resume){.options = options,
                                      .display = output->display,
                                      .log = &output->log,
-                                     .has_folder = options->results && !output->results_table.printer};
+                                     .has_folder = options->results && !output->table.printer};
     if (output->resume.has_folder && !options->is_dry)
         results_check(options, output->error);
     if (output->error->length == 0 && resume_open(&output->resume) == 0)
-        results_table_begin(&output->results_table, resume_goes_on(&output->resume));
+        results_table_begin(&output->table, resume_goes_on(&output->resume));
     return output->error->length > 0 ? -1 : 0;
 }
 
@@ -120,14 +120,14 @@ void output_cut_rest(struct output *output)
 {
     if (rewrite_cut(&output->log.rewrite, output->log.fd) < 0)
         fail_to_write(output->error, output->log.path);
-    if (rewrite_cut(&output->results_table.rewrite, output->results_table.fd) < 0)
-        fail_to_write(output->error, output->results_table.path);
+    if (rewrite_cut(&output->table.rewrite, output->table.fd) < 0)
+        fail_to_write(output->error, output->table.path);
 }
 
 void output_close(struct output *output)
 {
     joblog_close(&output->log);
-    results_table_close(&output->results_table);
+    results_table_close(&output->table);
     resume_close(&output->resume);
     spool_file_close(&output->spools);
 }

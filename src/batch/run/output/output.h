@@ -19,7 +19,7 @@ struct output {
     struct joblog log;
     struct spool_file spools;
     struct printer printer;
-    struct results_table results_table;
+    struct results_table table;
     struct resume resume;
 };
 

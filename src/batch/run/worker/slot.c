@@ -392,7 +392,8 @@ static void linger(struct slot *slot, bool has_backlog)
         return;
     }
     if (now >= slot->round_end_us) {
-        const struct job_processes processes = job_processes_count(detached ? detached : slot->session);
+        const struct job_processes processes =
+            job_processes_count(detached ? detached : slot->session);
         const bool is_at_work = processes.count > 0 && (processes.is_busy || slot->has_written);
         if (!is_at_work || slot->round_count >= LINGER_ROUNDS_MAX) {
             give_up(slot, &processes, detached != 0);

@@ -43,7 +43,7 @@ struct worker {
     struct reattach reattach;
     bool is_ready;
     bool has_said_unfit;
-    bool has_rung; /* the doorbell of the allotment */
+    bool has_rung; /* the doorbell of the grants */
     struct slot *slots;
     uint32_t slot_count, busy_count;
     struct list backlog;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Finds and drops the remains of ended tasks. */
+/* Finds and drops what is kept under the tids of ended tasks. */
 #include "core/tasks/cleanup.h"
 
 #include "core/messages/contact.h"

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "os/clock.h"
 #include "os/fds.h"
-#include "pvmd/carry/arrival.h"
+#include "pvmd/carry/incoming.h"
 #include "pvmd/carry/login.h"
 #include "settings/settings.h"
 

@@ -94,7 +94,7 @@ struct daemon {
     struct loop *loop;
     struct loop_timer *timer;
     struct pid_watcher *pids;
-    struct signal_probe *signal_probe; /* decoy.h; NULL but on a node of a Slurm job */
+    struct signal_probe *signal_probe; /* NULL but on a node of a Slurm job */
 
     struct node *node;
     uint64_t epoch;

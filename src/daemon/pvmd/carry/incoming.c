@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Reads the greeting of a new stream, and answers it. */
-#include "pvmd/carry/arrival.h"
+#include "pvmd/carry/incoming.h"
 
 #include "base/mem.h"
 #include "carry/record.h"
@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-struct arrival {
+struct incoming {
     struct carrier carrier;
     struct list link; /* in carriers.arrivals until it has greeted */
     /* The connection of `pvmd -carry`, which keeps the login alive while it is open. -1 for the
@@ -25,7 +25,7 @@ struct arrival {
     char line[CARRY_GREETING_BYTES];
 };
 
-static void arrival_free(struct arrival *arrival)
+static void incoming_free(struct incoming *arrival)
 {
     carrier_finish(&arrival->carrier);
     record_stream_destroy(arrival->carrier.records);
@@ -39,23 +39,23 @@ static void arrival_free(struct arrival *arrival)
     mem_free(arrival);
 }
 
-static void arrival_close(struct carrier *carrier, bool is_sound)
+static void incoming_close(struct carrier *carrier, bool is_sound)
 {
     (void)is_sound;
-    arrival_free(CONTAINER_OF(carrier, struct arrival, carrier));
+    incoming_free(CONTAINER_OF(carrier, struct incoming, carrier));
 }
 
-static void arrival_ended(struct carrier *carrier, bool is_invalid)
+static void incoming_ended(struct carrier *carrier, bool is_invalid)
 {
     struct daemon *daemon = carrier->daemon;
     if (is_invalid)
         log_line(daemon->log, LOG_LEVEL_WARN, "a login brought bytes that are no record; closed");
     carry_ended(daemon->carriers->rules, carrier->number, CARRY_BROKEN, "", "", clock_now_ns());
-    arrival_close(carrier, false);
+    incoming_close(carrier, false);
 }
 
 /* The reply begins with a newline, which ends a banner that has none. */
-static void arrival_reply(struct arrival *arrival)
+static void incoming_reply(struct incoming *arrival)
 {
     static const char reply[] = "\n" CARRY_REPLY "\n";
     struct carrier *carrier = &arrival->carrier;
@@ -69,18 +69,18 @@ static void arrival_reply(struct arrival *arrival)
         memcmp(greeting.called, mesh_public_key(daemon->mesh), SEAL_KEY_BYTES) == 0)
         number = carry_accept(daemon->carriers->rules, greeting.caller, clock_now_ns());
     if (!number || carrier_open(carrier, number) < 0) {
-        arrival_ended(carrier, false);
+        incoming_ended(carrier, false);
         return;
     }
     arrival->fd_count = 0;
     if (carrier_begin(carrier, arrival->fds[0], arrival->fds[1]) < 0 ||
         write(arrival->fds[1], reply, strlen(reply)) != (ssize_t)strlen(reply))
-        arrival_ended(carrier, false);
+        incoming_ended(carrier, false);
 }
 
-static void arrival_ready(void *context, int events)
+static void incoming_ready(void *context, int events)
 {
-    struct arrival *arrival = context;
+    struct incoming *arrival = context;
     char *const at = arrival->line + arrival->length;
     const size_t room = sizeof(arrival->line) - arrival->length;
     (void)events;
@@ -90,49 +90,49 @@ static void arrival_ready(void *context, int events)
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (got <= 0) {
-        arrival_free(arrival);
+        incoming_free(arrival);
         return;
     }
     arrival->length += (size_t)got;
     if (arrival->length == sizeof(arrival->line))
-        arrival_reply(arrival);
+        incoming_reply(arrival);
 }
 
 /* Takes over |connection|, or the |fd_count| descriptors of the channel. */
-static void arrival_create(struct daemon *daemon, int connection, const int *fds, size_t fd_count)
+static void incoming_create(struct daemon *daemon, int connection, const int *fds, size_t fd_count)
 {
-    struct arrival *arrival = mem_calloc(1, sizeof(*arrival));
+    struct incoming *arrival = mem_calloc(1, sizeof(*arrival));
     if (!arrival) {
         fds_close(fd_count ? fds : &connection, fd_count ? fd_count : 1);
         return;
     }
     arrival->carrier = (struct carrier){
-        .daemon = daemon, .close = arrival_close, .ended = arrival_ended};
+        .daemon = daemon, .close = incoming_close, .ended = incoming_ended};
     arrival->connection = connection;
     for (; arrival->fd_count < fd_count; arrival->fd_count++)
         arrival->fds[arrival->fd_count] = fds[arrival->fd_count];
     daemon->uses_channel |= connection < 0;
     list_push_back(&daemon->carriers->arrivals, &arrival->link);
-    arrival->watch = loop_watch_open(daemon->loop, fd_count ? fds[0] : connection, arrival_ready,
+    arrival->watch = loop_watch_open(daemon->loop, fd_count ? fds[0] : connection, incoming_ready,
                                      arrival);
     if (arrival->watch)
         loop_watch_set(arrival->watch, LOOP_READABLE);
     else
-        arrival_free(arrival);
+        incoming_free(arrival);
 }
 
 void arrivals_take_channel(struct daemon *daemon, int input, int output)
 {
     fd_prepare(input);
-    arrival_create(daemon, -1, (const int[]){input, output}, 2);
+    incoming_create(daemon, -1, (const int[]){input, output}, 2);
 }
 
 void arrivals_drop_silent_channel(struct daemon *daemon)
 {
     LIST_EACH(pos, following, &daemon->carriers->arrivals) {
-        struct arrival *arrival = LIST_ENTRY(pos, struct arrival, link);
+        struct incoming *arrival = LIST_ENTRY(pos, struct incoming, link);
         if (arrival->connection < 0)
-            arrival_free(arrival);
+            incoming_free(arrival);
     }
 }
 
@@ -158,7 +158,7 @@ static void listener_ready(void *context, int events)
     const enum unixsock_result result = unixsock_accept(daemon->carriers->listener, &fd, &pid,
                                                         &uid);
     if (result == UNIXSOCK_ACCEPTED)
-        arrival_create(daemon, fd, NULL, 0);
+        incoming_create(daemon, fd, NULL, 0);
     else if (result == UNIXSOCK_EXHAUSTED)
         listen_anew(daemon); /* this refuses the waiting logins, which come again later */
 }
@@ -191,6 +191,6 @@ void arrivals_listen(struct daemon *daemon)
 void arrivals_destroy(struct daemon *daemon)
 {
     LIST_EACH(pos, following, &daemon->carriers->arrivals)
-        arrival_free(LIST_ENTRY(pos, struct arrival, link));
+        incoming_free(LIST_ENTRY(pos, struct incoming, link));
     stop_listening(daemon->carriers);
 }

@@ -2,8 +2,8 @@
 /* The side of a carrier that was logged in to. Its streams are the input and output with which the
  * daemon was started, and those that `pvmd -carry` (handover.h) passes through a socket in the
  * daemon's directory. */
-#ifndef PVMD_CARRY_ARRIVAL_H
-#define PVMD_CARRY_ARRIVAL_H
+#ifndef PVMD_CARRY_INCOMING_H
+#define PVMD_CARRY_INCOMING_H
 
 #include "pvmd/carry/carrier.h"
 

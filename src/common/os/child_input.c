@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Writes queued pieces into a pipe as it gets room. */
-#include "os/inlet.h"
+#include "os/child_input.h"
 
 #include "base/list.h"
 #include "base/mem.h"
@@ -17,7 +17,7 @@ struct piece {
     char bytes[];
 };
 
-struct inlet {
+struct child_input {
     int fd; /* -1 once it has ended */
     struct loop_watch *watch;
     struct list pieces;
@@ -31,66 +31,66 @@ static void piece_free(struct piece *piece)
     mem_free(piece);
 }
 
-static void inlet_end(struct inlet *inlet)
+static void child_input_end(struct child_input *input)
 {
-    LIST_EACH(pos, following, &inlet->pieces)
+    LIST_EACH(pos, following, &input->pieces)
         piece_free(LIST_ENTRY(pos, struct piece, link));
-    loop_watch_close(inlet->watch);
-    inlet->watch = NULL;
-    if (inlet->fd >= 0)
-        close(inlet->fd);
-    inlet->fd = -1;
+    loop_watch_close(input->watch);
+    input->watch = NULL;
+    if (input->fd >= 0)
+        close(input->fd);
+    input->fd = -1;
 }
 
 static void has_room(void *context, int events)
 {
-    struct inlet *inlet = context;
+    struct child_input *input = context;
     (void)events;
-    LIST_EACH(pos, following, &inlet->pieces) {
+    LIST_EACH(pos, following, &input->pieces) {
         struct piece *piece = LIST_ENTRY(pos, struct piece, link);
-        const ssize_t wrote = write(inlet->fd, piece->bytes + piece->written,
+        const ssize_t wrote = write(input->fd, piece->bytes + piece->written,
                                     piece->length - piece->written);
         if (piece->length == 0 || (wrote < 0 && errno != EAGAIN && errno != EINTR)) {
-            inlet_end(inlet);
+            child_input_end(input);
             return;
         }
         piece->written += wrote > 0 ? (size_t)wrote : 0;
         if (piece->written < piece->length)
             return;
         piece_free(piece);
-        inlet->taken(inlet->context);
+        input->taken(input->context);
     }
-    if (list_is_empty(&inlet->pieces))
-        loop_watch_set(inlet->watch, 0);
+    if (list_is_empty(&input->pieces))
+        loop_watch_set(input->watch, 0);
 }
 
-struct inlet *inlet_open(struct loop *loop, int *read_fd, void (*taken)(void *context),
-                         void *context)
+struct child_input *child_input_open(struct loop *loop, int *read_fd, void (*taken)(void *context),
+                                     void *context)
 {
     int ends[2];
     const int failure = spawn_pipe(&ends[0], &ends[1]);
-    struct inlet *inlet = failure ? NULL : mem_calloc(1, sizeof(*inlet));
-    if (inlet) {
-        *inlet = (struct inlet){.fd = ends[1], .taken = taken, .context = context};
-        list_init(&inlet->pieces);
-        inlet->watch = loop_watch_open(loop, inlet->fd, has_room, inlet);
+    struct child_input *input = failure ? NULL : mem_calloc(1, sizeof(*input));
+    if (input) {
+        *input = (struct child_input){.fd = ends[1], .taken = taken, .context = context};
+        list_init(&input->pieces);
+        input->watch = loop_watch_open(loop, input->fd, has_room, input);
     }
-    if (inlet && inlet->watch) {
+    if (input && input->watch) {
         fcntl(ends[0], F_SETFL, 0);
         fcntl(ends[1], F_SETFL, O_NONBLOCK);
         *read_fd = ends[0];
-        return inlet;
+        return input;
     }
     for (int i = 0; !failure && i < 2; i++)
         close(ends[i]);
-    mem_free(inlet);
+    mem_free(input);
     errno = failure ? failure : ENOMEM;
     return NULL;
 }
 
-int inlet_add(struct inlet *inlet, const void *bytes, size_t length)
+int child_input_add(struct child_input *input, const void *bytes, size_t length)
 {
-    if (inlet->fd < 0)
+    if (input->fd < 0)
         return 0;
     struct piece *piece = mem_alloc(sizeof(*piece) + length);
     if (!piece)
@@ -98,14 +98,14 @@ int inlet_add(struct inlet *inlet, const void *bytes, size_t length)
     *piece = (struct piece){.length = length};
     if (length > 0)
         memcpy(piece->bytes, bytes, length);
-    list_push_back(&inlet->pieces, &piece->link);
-    loop_watch_set(inlet->watch, LOOP_WRITABLE);
+    list_push_back(&input->pieces, &piece->link);
+    loop_watch_set(input->watch, LOOP_WRITABLE);
     return 0;
 }
 
-void inlet_close(struct inlet *inlet)
+void child_input_close(struct child_input *input)
 {
-    if (inlet)
-        inlet_end(inlet);
-    mem_free(inlet);
+    if (input)
+        child_input_end(input);
+    mem_free(input);
 }
