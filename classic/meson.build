@@ -1,7 +1,7 @@
 # The layout that old makefiles expect in PVM_ROOT: $prefix/lib/pvm3, filled with links to the
 # installed files. Its lib has only archives, because those makefiles set no rpath.
 arch = cc.get_define('ARCH_NAME', include_directories: src_inc,
-                     prefix: '#include "../src/daemon/pvmd/common/arch.c"').strip('"')
+                     prefix: '#include "pvmd/common/arch.c"').strip('"')
 pvmgetarch = executable('pvmgetarch', 'pvmgetarch.c', '../src/daemon/pvmd/common/arch.c',
                         include_directories: src_inc, kwargs: program_options)
 programs += pvmgetarch

@@ -212,3 +212,17 @@ def test_a_job_that_an_earlier_release_began(box):
     box.write("go", "")
     assert box.python(OLD_JOB) == "True\nTrue ZeroDivisionError 10\n"
     assert len(work.runs("ran0")) == 1
+
+
+@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the store has code of Python 3.11")
+def test_the_store_that_cb905f9f_has_left(box):
+    """Its pickles name private modules of that release."""
+    stored = pathlib.Path(__file__).with_name("stored")
+    shutil.copytree(stored / "cb905f9f", "store")
+    shutil.copy(stored / "sweep.py", ".")
+    box.write("go", "")
+    outcome = box.run([sys.executable, "sweep.py"], 120)
+    assert [line.split(",")[0].split("('")[0] for line in outcome.out.splitlines()] == [
+        "Case(number=-18", "ZeroDivisionError", "Case(number=18", "Case(number=9",
+        "Case(number=6"], outcome
+    assert pathlib.Path("ran").read_text() == "3\n4\n" and not outcome.err
