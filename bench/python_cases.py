@@ -103,7 +103,7 @@ def start(name: str) -> Figures:
 def master(name: str) -> Figures:
     """The master is the client's own daemon too, which is the worst case."""
     with pool_class(name)(4, hosts="local:2") as pool:
-        return {"master": delay_s(pool, import_module("pvm._session").state.daemon_pid)}
+        return {"master": delay_s(pool, import_module("pvm._base._session").state.daemon_pid)}
 
 
 def idle(name: str) -> Figures:

@@ -13,7 +13,7 @@ COPIES = {"CHANGELOG.md": "## %s", "docs/install.md": "pvm-%s-",
           "packaging/clusters/*.eb": "version = '%s'", "packaging/clusters/*.py": 'version("%s"',
           "packaging/conda/recipe.yaml": "version: %s\n", "packaging/debian/changelog": "pvm (%s-",
           "packaging/rpm/pvm.spec": "Version: %s\n", "python/meson.build": "version: '%s'",
-          "python/pvm/_launch.py": 'VERSION = "%s"'}
+          "python/pvm/_base/_launch.py": 'VERSION = "%s"'}
 
 
 def main() -> int:

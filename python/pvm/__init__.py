@@ -29,10 +29,11 @@ except ImportError as error:
 if os.path.isdir(__path__[0] + "/_runtime/site-packages"):  # this copy has travelled: _shipment.py
     sys.path.insert(1, __path__[0] + "/_runtime/site-packages")  # the first entry may go soon
     for _folder in os.path.dirname(__path__[0]), sys.prefix:
-        import_module("._cache", __name__).hold(_folder)
+        import_module("._deploy._cache", __name__).hold(_folder)
 
-from . import _sources, lib  # noqa: F401 (it notes the modules as they are imported)
-from ._launch import VERSION as __version__
+from . import _former_names, lib  # noqa: F401
+from ._serialize import _sources  # noqa: F401 (it notes the modules as they are imported)
+from ._base._launch import VERSION as __version__
 from .ends import Event, watch, watch_hosts
 from .errors import (Error, HostLost, MachineHalted, NoDaemon, NoProgram, RemoteError, TaskEnded,
                      WorkerLost)
@@ -44,14 +45,15 @@ from .task import Task, attempt, me, parent, spawn, worker_index
 from .typed import pack
 
 if TYPE_CHECKING:
-    from ._cargo import Ref
+    from ._serialize._cargo import Ref
     from .actors import Actor, actor
     from .executor import Executor
     from .job import forget
 else:
     def __getattr__(name):
         """Imports these on first use, so that workers start faster."""
-        module = {"Executor": ".executor", "forget": ".job", "Ref": "._cargo", "Actor": ".actors",
+        module = {"Executor": ".executor", "forget": ".job", "Ref": "._serialize._cargo",
+                  "Actor": ".actors",
                   "actor": ".actors"}.get(name)
         if module is None:
             raise AttributeError(f"module 'pvm' has no attribute {name!r}")

@@ -21,8 +21,10 @@ from functools import partial
 from numbers import Number
 from typing import Any, NoReturn
 
-from . import _blob, _porter, errors
-from ._cargo import Cargo, Reduced
+from . import errors
+from ._base import _blob
+from ._objects import _porter
+from ._serialize._cargo import Cargo, Reduced
 
 Batch = list[tuple[Any, ...]]  # for each task: key, (task, inputs), and dask's helpers
 

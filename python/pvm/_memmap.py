@@ -9,9 +9,11 @@ import os
 import sys
 from typing import Any, NamedTuple
 
-from . import _porter, _memory, errors
-from ._blob import Blob
-from ._cargo import bytes_of
+from . import errors
+from ._base import _memory
+from ._base._blob import Blob
+from ._objects import _porter
+from ._serialize._cargo import bytes_of
 
 
 class Span(NamedTuple):

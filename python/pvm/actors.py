@@ -11,11 +11,12 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, NoReturn
 
-from . import _core, _instance, errors
-from ._call import Call
-from ._engine import Engine
-from ._lane import Lane
-from ._pool import State, Worker
+from . import _core, errors
+from ._pool._call import Call
+from ._pool._engine import Engine
+from ._pool._lane import Lane
+from ._pool._pool import State, Worker
+from ._worker import _instance
 from .executor import Executor, _at_least, _shipped
 from .task import Ended, how_ended
 

@@ -3,7 +3,8 @@
 from collections.abc import Iterable, Sequence
 from typing import Literal, NamedTuple
 
-from . import _core, _session, lib
+from . import _core, lib
+from ._base import _session
 from .task import Task
 
 NOTICE_TAG = 0x7ffffff0

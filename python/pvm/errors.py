@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The exceptions. Each is a pvm.Error, and the fitting built-in exception too."""
-from . import _constants as c
+from ._base import _constants as c
 
 
 class Error(Exception):

@@ -14,19 +14,23 @@ from concurrent.futures import Future
 from functools import partial
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
-from . import _code, _core, _dask, _logs, _loop, _origin, _sources, errors
-from ._call import Call, Options
-from ._cargo import Cargo, Ref
-from ._engine import Engine
-from ._map import Map, Progress, Results
-from ._needs import needs_of
-from ._protocol import Setup
-from ._publication import check_name
-from ._supply import Supply
+from . import _core, _dask, errors
+from ._api._protocol import Setup
+from ._base import _logs
+from ._deploy._supply import Supply
+from ._pool import _loop
+from ._pool._call import Call, Options
+from ._pool._engine import Engine
+from ._pool._map import Map, Progress, Results
+from ._pool._publication import check_name
+from ._serialize import _code, _sources
+from ._serialize._cargo import Cargo, Ref
+from ._worker import _origin
+from ._worker._needs import needs_of
 from .job import Client
 
 if TYPE_CHECKING:
-    from ._shipment import Environment
+    from ._deploy._shipment import Environment
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -55,7 +59,7 @@ def _check_context(context: Any) -> None:
 def _environment(ship: "bool | Environment") -> "Environment | None":
     if ship is False:
         return None
-    from ._shipment import Environment
+    from ._deploy._shipment import Environment
     if not isinstance(ship, (bool, Environment)):
         raise errors.BadType(f"ship must be True or False, not {ship!r}", "Executor")
     try:

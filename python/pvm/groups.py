@@ -11,7 +11,8 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any
 
-from . import _core, _lifetime, _session, errors, lib, messages
+from . import _core, errors, lib, messages
+from ._base import _lifetime, _session
 from .task import Task
 
 FAILURE_CHECK_S = 1.0

@@ -14,18 +14,20 @@ from concurrent.futures import CancelledError
 from contextlib import suppress
 from typing import Any
 
-from . import _code, _launch, _lifetime, _session, errors
-from . import _protocol as p
-from ._call import Call, Options
-from ._digest import digest
-from ._failure import exception_of
-from ._leader import POLL_S, Candidates, is_foreign
-from ._loop import Broken, Loop, log
-from ._modules import folder_of, may_read_neighbours, read_neighbours, read_package
-from ._origin import Origin
-from ._sources import Source
-from ._store import CALLS, RESULTS, Batch, Result, open_store
-from ._supply import Supply
+from . import errors
+from ._api import _protocol as p
+from ._api._digest import digest
+from ._api._failure import exception_of
+from ._base import _launch, _lifetime, _session
+from ._deploy._supply import Supply
+from ._job._leader import POLL_S, Candidates, is_foreign
+from ._job._store import CALLS, RESULTS, Batch, Result, open_store
+from ._pool._call import Call, Options
+from ._pool._loop import Broken, Loop, log
+from ._serialize import _code
+from ._serialize._modules import folder_of, may_read_neighbours, read_neighbours, read_package
+from ._serialize._sources import Source
+from ._worker._origin import Origin
 from .messages import Message
 
 SAMPLE_ITEMS = 10_000  # of a batch, in which it looks for the user's code
@@ -43,7 +45,7 @@ class Client(Loop):
         self._store = open_store(job, folder)
         self._max_workers, self._setup, self._origin = max_workers, setup, origin
         self._submit_lock = threading.Lock()
-        from ._helpers import Code  # with cloudpickle
+        from ._serialize._helpers import Code  # with cloudpickle
         self._code = Code(initializer, initargs)
         self._changed_values: set[str] = set()  # of which the user has been told
         self._count = 0

@@ -23,13 +23,13 @@ from joblib._parallel_backends import (AutoBatchingMixin, FallbackToBackend,  # 
                                        ParallelBackendBase, SequentialBackend)
 
 from . import _core, _memmap, errors
-from ._blob import Blob
-from ._call import Call
-from ._cargo import LARGE_BYTES, Cargo, Copies, array_from
-from ._code import Packer, name_of
-from ._digest import digest
-from ._engine import Engine
-from ._lane import Lane
+from ._api._digest import digest
+from ._base._blob import Blob
+from ._pool._call import Call
+from ._pool._engine import Engine
+from ._pool._lane import Lane
+from ._serialize._cargo import LARGE_BYTES, Cargo, Copies, array_from
+from ._serialize._code import Packer, name_of
 from .executor import Executor
 from .task import me
 

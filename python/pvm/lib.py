@@ -25,11 +25,12 @@ from collections import namedtuple
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import IO, Any, Protocol
 
-from . import _arrays, _core
-from ._arrays import TYPES, Array
-from ._constants import *  # noqa: F401, F403
-from ._constants import PvmHostDelete, PvmMboxDirectIndexShift, PvmMboxMaxDirectIndex
-from ._constants import PvmNotifyCancel, PvmRouteDelete, PvmTaskExit
+from . import _core
+from ._base import _arrays
+from ._base._arrays import TYPES, Array
+from ._base._constants import *  # noqa: F401, F403
+from ._base._constants import (PvmHostDelete, PvmMboxDirectIndexShift, PvmMboxMaxDirectIndex,
+                               PvmNotifyCancel, PvmRouteDelete, PvmTaskExit)
 from .errors import BadParam, NoData
 
 _any = _core.calls

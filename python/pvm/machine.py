@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterable
 from contextlib import ExitStack, closing, suppress
 from typing import NamedTuple, TypeVar
 
-from . import _core, _lifetime, _session, errors, lib
+from . import _core, errors, lib
+from ._base import _lifetime, _session
 from .task import Task, attempt
 
 

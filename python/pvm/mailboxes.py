@@ -6,7 +6,8 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from . import _core, _lifetime, _session, errors, lib, typed
+from . import _core, errors, lib, typed
+from ._base import _lifetime, _session
 
 MIB = 1 << 20
 ENTRY_MIB = 256

@@ -2,20 +2,9 @@
 # the build folder for tests and benches. They set origin, python_core_deps, python_core_needs
 # and, to install it, python_package_dir.
 python_modules = [
-  '__init__.py', '__main__.py', '_adoption.py', '_arrays.py', '_belongings.py',
-  '_blob.py', '_by_value.py', '_cache.py', '_call.py', '_cargo.py',
-  '_check.py', '_children.py', '_code.py', '_constants.py', '_core.pyi', '_dask.py', '_depot.py',
-  '_digest.py', '_directory.py', '_engine.py', '_failure.py', '_helpers.py', '_imported.py',
-  '_importer.py', '_instance.py', '_items.py', '_lacks.py', '_lane.py', '_launch.py', '_leader.py',
-  '_lifetime.py', '_logs.py', '_loop.py', '_map.py', '_memmap.py', '_memory.py', '_mirror.py',
-  '_modules.py', '_needs.py', '_origin.py',
-  '_pickling.py', '_pool.py', '_porter.py', '_process.py',
-  '_protocol.py', '_publication.py',
-  '_reducers.py', '_runner.py', '_script.py', '_session.py', '_sharing.py',
-  '_shipment.py', '_sources.py', '_spread.py', '_starts.py', '_store.py', '_supply.py',
-  'actors.py', 'ends.py', 'errors.py', 'executor.py', 'groups.py',
-  'job.py', 'joblib.py', 'lib.py', 'machine.py', 'mailboxes.py', 'messages.py', 'py.typed',
-  'task.py', 'typed.py', 'worker.py']
+  '__init__.py', '__main__.py', '_core.pyi', '_dask.py', '_former_names.py', '_memmap.py',
+  'actors.py', 'ends.py', 'errors.py', 'executor.py', 'groups.py', 'job.py', 'joblib.py', 'lib.py',
+  'machine.py', 'mailboxes.py', 'messages.py', 'py.typed', 'task.py', 'typed.py', 'worker.py']
 python_installs = is_variable('python_package_dir')
 # The complete wheel has libpvm3 there, and so has a copy that has travelled (_shipment.py).
 own_runtime = declare_dependency(link_args: '-Wl,-rpath,' + origin / '_runtime/lib')
@@ -37,3 +26,7 @@ else
     python_targets += fs.copyfile(name)
   endforeach
 endif
+foreach subpackage : ['_base', '_api', '_deploy', '_objects', '_serialize', '_worker', '_pool',
+                      '_job']
+  subdir(subpackage)
+endforeach

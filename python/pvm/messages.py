@@ -6,7 +6,8 @@ from array import array
 from collections.abc import Iterable
 from typing import Any, NamedTuple, NoReturn
 
-from . import _arrays, _core, _session, ends, errors, lib, typed
+from . import _core, ends, errors, lib, typed
+from ._base import _arrays, _session
 from .task import Task
 
 

@@ -4,8 +4,10 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from . import _arrays, _core, _pickling, errors, lib
-from ._arrays import TYPES
+from . import _core, errors, lib
+from ._api import _pickling
+from ._base import _arrays
+from ._base._arrays import TYPES
 
 _SCALARS = (int, TYPES["int"]), (float, TYPES["double"]), (complex, TYPES["dcplx"])
 

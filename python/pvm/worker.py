@@ -12,12 +12,14 @@ from functools import partial
 from time import perf_counter_ns
 from typing import Any
 
-from . import _children, _core, _imported, _launch, _logs, _origin, _process, _session, errors, lib
-from . import _protocol as p
-from ._failure import Failure
-from ._needs import IDLE_S, Tenancy
-from ._pickling import Parts
-from ._runner import Runner
+from . import _core, errors, lib
+from ._api import _protocol as p
+from ._api._failure import Failure
+from ._api._pickling import Parts
+from ._base import _imported, _launch, _logs, _process, _session
+from ._worker import _children, _origin
+from ._worker._needs import IDLE_S, Tenancy
+from ._worker._runner import Runner
 
 LONG_CALL_MS = 50
 PARENT_CHECK_MS = 250

@@ -11,7 +11,7 @@ import pytest
 import pvm
 import pvmtest
 from helpers import Sandbox
-from pvm import _lifetime, _session
+from pvm._base import _lifetime, _session
 
 LIMIT_S = int(os.environ.get("PVM_TEST_LIMIT_S", 300))
 

@@ -62,7 +62,7 @@ def test_dask_shuffles_whole_while_a_host_is_killed(apart):
         left = pandas.DataFrame({"key": numpy.arange(3000) % 700, "a": range(3000)})
         right = pandas.DataFrame({"key": range(0, 900, 2), "b": range(450)})
         with pvm.Executor(3, hosts=["node1", "node2"]) as ex:
-            daemon_pid = pvm._session.inquire("host", pvm.hosts()[1].tid)[0]["pid"]
+            daemon_pid = pvm._base._session.inquire("host", pvm.hosts()[1].tid)[0]["pid"]
             frame = dask.dataframe.from_pandas(left, 6).map_partitions(on_all_hosts, meta=left[:0])
             merged = frame.merge(dask.dataframe.from_pandas(right, 4), on="key", broadcast=False)
             rows = merged.compute(scheduler=ex).sort_values("a").values.tolist()

@@ -12,7 +12,8 @@ import pytest
 import pvm
 from bare_hosts import bare, shipments
 from helpers import need
-from pvm import _protocol, _supply
+from pvm._api import _protocol
+from pvm._deploy import _supply
 from pvmtest import wait_until
 
 
@@ -105,7 +106,7 @@ def test_check_promises_a_copy_where_the_daemon_is_of_pvm_3_4(box):
 
 
 def test_check_finds_the_python_of_a_profile(tmp_path):
-    from pvm import _check
+    from pvm._deploy import _check
     (tmp_path / "python3").write_text("#!/bin/sh\necho of the profile")
     (tmp_path / "python3").chmod(0o755)
     command = _check._same_or("/nonexistent", "python3", "-V")

@@ -30,7 +30,7 @@ def test_calls_have_their_own_copies(ex, monkeypatch, caplog):
     total, firsts = ex.submit(np.sum, array), ex.map(bump, rows)
     scaled = ex.map(abs, (i * factor for i in range(300)))
     refilled = ex.map(sum, (tally.__setitem__(0, i) or tally for i in range(300)))
-    monkeypatch.setattr("pvm._items.AT_CALL_BYTES", 2000)
+    monkeypatch.setattr("pvm._pool._items.AT_CALL_BYTES", 2000)
     many = ex.map(bump, rows), ex.map(owner.has, itertools.repeat(tally), range(300))
     assert not caplog.text
     late = ex.map(abs, iter(range(300)))

@@ -14,7 +14,7 @@ import pytest
 import pvm
 import pvmtest
 import work
-from pvm import _depot
+from pvm._objects import _depot
 from pvmtest import wait_until
 
 
@@ -112,7 +112,7 @@ def test_data_outlive_the_clients_daemon(box):
         late = [ex.submit(lambda x, _: x.sum(), ref, gate) for _ in range(9)]
         held = ex.submit(work.hold, "a", "go")
         wait_until(lambda: work.runs("a"), "it runs")
-        os.kill(pvm._session.state.daemon_pid, signal.SIGKILL)
+        os.kill(pvm._base._session.state.daemon_pid, signal.SIGKILL)
         wait_until(lambda: len(work.runs("a")) == 2, "it runs again")
         gate.set_result(box.write("go", ""))
         assert {future.result(60) for future in late} == {100_000} and held.result(60)

@@ -11,8 +11,8 @@ import pytest
 
 import pvm
 import pvmtest
-from pvm import _blob, _memory
-from pvm._directory import FETCHES_PER_SOURCE, Directory
+from pvm._base import _blob, _memory
+from pvm._objects._directory import FETCHES_PER_SOURCE, Directory
 
 
 class World:

@@ -48,6 +48,6 @@ def test_the_other_snippets(box):
 
 def test_doctests(vm):
     names = [f"pvm.{path.stem}".removesuffix(".__init__")
-             for path in SOURCE.glob("python/pvm/*.py") if ">>>" in path.read_text()]
+             for path in SOURCE.glob("python/pvm/**/*.py") if ">>>" in path.read_text()]
     results = [doctest.testmod(importlib.import_module(name)) for name in names]
     assert results and all(tried and not failed for failed, tried in results)

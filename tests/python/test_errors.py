@@ -93,8 +93,8 @@ def test_another_python(box):
 
 
 def test_another_revision_of_the_package(vm, monkeypatch):
-    own = pvm._launch.DIALECT
-    monkeypatch.setattr(pvm._launch, "DIALECT", "4.0.0")  # as the first revision calls itself
+    own = pvm._base._launch.DIALECT
+    monkeypatch.setattr(pvm._base._launch, "DIALECT", "4.0.0")  # as the first revision calls itself
     with refused(pvm.Error, f"h0 has pvm {own}, this is 4.0.0; install it there or leave h0 out"):
         pvm.Executor(1)
 

@@ -10,7 +10,7 @@ import urllib.error
 import pytest
 
 import pvm
-from pvm._failure import exception_of, failure_of
+from pvm._api._failure import exception_of, failure_of
 
 
 class Stalled(Exception):

@@ -55,7 +55,7 @@ def test_functions_of_main_see_the_present_values(box):
                 table[0] = factor
                 assert ex.submit(outer, 3).result() == 3 * factor
                 assert ex.submit(lookup).result() == Point(factor)
-                assert len({ex._functions.get(pvm._code.Packer(ex._functions, outer))
+                assert len({ex._functions.get(pvm._serialize._code.Packer(ex._functions, outer))
                             for _ in "ab"}) == 1
             assert ex.submit(lambda: (model, state)).result() == ("big", {"name": "big"})
     """)
@@ -63,7 +63,7 @@ def test_functions_of_main_see_the_present_values(box):
 
 def test_arrays_are_writable_and_workers_are_lean(ex):
     assert not ex.submit(lambda: "numpy" in sys.modules).result()
-    cpus = pvm._session.inquire("host", 0)[0]["cpus"]
+    cpus = pvm._base._session.inquire("host", 0)[0]["cpus"]
     assert ex.submit(os.getenv, "OMP_NUM_THREADS").result() == str(max(cpus // 2, 1))
     assert ex.submit(lambda a: a.__iadd__(1), np.ones(10**6)).result().sum() == 2e6
 
@@ -179,7 +179,7 @@ def test_retries_count_for_the_guilty_item_of_a_chunk(ex, retries):
 
 @pytest.mark.parametrize("buffersize, ahead", [(None, 32), (3, 3)])
 def test_map_reads_little_ahead(ex, buffersize, ahead, monkeypatch):
-    monkeypatch.setattr("pvm._map.PATIENCE_S", 3600)  # no item counts as slow
+    monkeypatch.setattr("pvm._pool._map.PATIENCE_S", 3600)  # no item counts as slow
     read = []
     results = ex.map(abs, (read.append(i) or i for i in itertools.count()), buffersize=buffersize)
     for taken, value in zip(range(1000), results):
@@ -263,4 +263,4 @@ def test_a_forked_child_forgets_the_executors(box):
 def test_a_dropped_executor_finishes_and_ends(box):
     assert list(pvm.Executor(1).map(abs, range(99))) == list(range(99))
     assert pvm.Executor(1).submit(abs, -1).result() == 1
-    wait_until(lambda: not pvm._loop.running, "both end")
+    wait_until(lambda: not pvm._pool._loop.running, "both end")

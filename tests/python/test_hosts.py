@@ -141,7 +141,7 @@ def test_a_new_machine_gets_the_same_hosts(box, hosts):
         names = [host.name for host in pvm.hosts()]
         future = ex.submit(work.hold, "a", "go")
         wait_until(lambda: work.runs("a"), "it runs")
-        os.kill(pvm._session.state.daemon_pid, signal.SIGKILL)
+        os.kill(pvm._base._session.state.daemon_pid, signal.SIGKILL)
         wait_until(lambda: len(work.runs("a")) == 2, "it runs again")
         box.write("go", "")
         assert future.result() == "a" and [host.name for host in pvm.hosts()] == names

@@ -9,7 +9,9 @@ import pytest
 
 import pvm
 import work
-from pvm import _launch, _leader, _protocol, _session, _starts
+from pvm._api import _protocol, _starts
+from pvm._base import _launch, _session
+from pvm._job import _leader
 from pvmtest import end_pid, wait_until
 
 SCRIPT = """
@@ -111,7 +113,7 @@ def test_a_reset_removes_results_that_the_client_has_just_read_again(vm):
 
 
 def test_stores_that_do_not_work(vm, monkeypatch):
-    monkeypatch.setattr("pvm._store.MAILBOX_MIB", 1)
+    monkeypatch.setattr("pvm._job._store.MAILBOX_MIB", 1)
     vm.write("damaged/j/calls.0", "text")
     for options, words in [(dict(job="j"), "does not fit the mailboxes.*give store="),
                            (dict(job="j", store=vm.write("file", "")), "cannot write to"),
@@ -126,7 +128,7 @@ def test_a_leader_of_another_revision_is_awaited(vm, caplog):
         import pvm
         pvm.mailboxes.write("pvm.job.j.leader", int(pvm.me()), pvm.lib.PvmMboxDefault)
         pvm.parent().send("leading")
-        with pvm._session.in_context(pvm._session.JOB_CONTEXT):
+        with pvm._base._session.in_context(pvm._base._session.JOB_CONTEXT):
             pvm.recv()
         open("spoken to", "w")
     """))

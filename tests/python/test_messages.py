@@ -286,11 +286,11 @@ def test_a_halt_spares_a_script_that_just_enrols_but_other_signals_do_not(vm, co
         pytest.skip("only Linux tells a signal handler the name of the sender")
     process, lines = vm.background("""
         import os, pvm
-        def wait(*arguments, inquire=pvm._session.inquire):
+        def wait(*arguments, inquire=pvm._base._session.inquire):
             print("enrolled")
             os.read(0, 1)
             return inquire(*arguments)
-        pvm._session.inquire = wait
+        pvm._base._session.inquire = wait
         try:
             pvm.me()
         except pvm.Error:

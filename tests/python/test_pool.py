@@ -6,7 +6,7 @@ import random
 import types
 
 import pvmtest
-from pvm._pool import Pool
+from pvm._pool._pool import Pool
 
 NAMES = "a", "b", "c"
 

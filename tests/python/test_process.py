@@ -213,7 +213,7 @@ def test_programs_end_with_a_killed_call_and_only_then(vm):
 
 def test_a_thread_that_never_ends_is_named(vm, capsys):
     def leave_thread():
-        pvm._process.THREADS_LIMIT_S = 0.05
+        pvm._base._process.THREADS_LIMIT_S = 0.05
         sys.unclosed = open("file", "w")
         sys.unclosed.write("written")
         threading.Thread(target=threading.Event().wait, name="poller").start()

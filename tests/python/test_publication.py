@@ -71,7 +71,7 @@ def test_orders(box, vm):
 
 
 def test_names(box, vm):
-    assert "sweep.py" in box.run([pvm._launch.interpreter(), box.write("sweep.py", f"""
+    assert "sweep.py" in box.run([pvm._base._launch.interpreter(), box.write("sweep.py", f"""
         import pvm, subprocess
         with pvm.Executor(1) as ex, pvm.actor(list):
             ex.submit(abs, 1).result()

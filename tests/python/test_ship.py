@@ -16,7 +16,7 @@ import pytest
 import pvm
 import pvmtest
 from bare_hosts import SHIPS, SITE, bare, environments, make_venv, ship, shipments
-from pvm import _cache, _shipment
+from pvm._deploy import _cache, _shipment
 from pvmtest import wait_until
 
 
@@ -122,7 +122,7 @@ def test_ship_refuses(box, monkeypatch):
 # The client stops itself in the middle of its first copy of the environment.
 PAUSES = """
     import os, signal
-    from pvm import _shipment
+    from pvm._deploy import _shipment
     pieces = _shipment.Environment.pieces
     def pausing(self):
         _shipment.Environment.pieces = pieces
@@ -239,10 +239,10 @@ def test_expiry(box):
 def test_a_copy_outside_of_the_home_is_not_looked_for_on_other_hosts(box, monkeypatch):
     for cache, is_named in (".cache/pvm", True), ("pvm-0/agent", False):
         folder = str(box.write(f"{cache}/python/0/{_cache.DIGEST}", "").parent)
-        monkeypatch.setattr(pvm._launch, "home", lambda: folder)
+        monkeypatch.setattr(pvm._base._launch, "home", lambda: folder)
         monkeypatch.setattr(sys, "prefix", folder)
-        assert (folder in pvm._launch.python_arguments("a")) == is_named
-        assert (pvm._launch.interpreter() == sys.executable) == is_named
+        assert (folder in pvm._base._launch.python_arguments("a")) == is_named
+        assert (pvm._base._launch.interpreter() == sys.executable) == is_named
 
 
 def test_a_folder_in_tmp_that_others_can_write_is_refused(box):

@@ -84,13 +84,13 @@ def inode_of(array):
 
 
 def set_computer(name):
-    from pvm import _memory
+    from pvm._base import _memory
     _memory.computer = lambda: name
 
 
 def close_proc():
     """Lets this process open no file of another, as where there is no /proc."""
-    from pvm import _memory
+    from pvm._base import _memory
     _memory._open = lambda place: os.dup(place.descriptor if place.pid == os.getpid() else -1)
 
 

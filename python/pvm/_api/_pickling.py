@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Pickles with plain pickle where that works in another process, and else with cloudpickle."""
+import io
+import pickle
+import sys
+from collections import ChainMap
+from collections.abc import Callable
+from functools import cache
+from operator import attrgetter
+from types import FunctionType
+from typing import Any
+
+from .. import _core
+
+__name__ = "pvm._pickling"  # as tasks of all releases find it in messages: _former_names.py
+
+Parts = tuple[Any, ...]  # buffers: a pickle, then its out-of-band data
+PROTOCOL = 5
+HUGE_BYTES = 4 << 20
+ATOMS = frozenset({int, float, complex, bool, str, bytes, type(None)})  # a copy is as good
+CACHED: Any = type(cache(abs))
+
+# Classes that came in a message from the sender's __main__, or in an old job's store, with their
+# names there. A worker returns them by name: a copy would be another class in a job's second run.
+main_classes: dict[type, str] = {}
+
+
+class _PlainArray:
+    """Pickles a numpy array without its dtype object, which takes most of the time."""
+
+    def __init__(self, array: Any) -> None:
+        self.array = array
+
+    @staticmethod
+    def fits(obj: Any) -> bool:
+        return bool(type(obj) is getattr(sys.modules.get("numpy"), "ndarray", None) and
+                    obj.nbytes > _core.IN_BAND_BYTES and obj.flags.carray and
+                    obj.dtype.isbuiltin == 1 and obj.dtype.kind in "biufc")
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        array = self.array
+        return type(array), (array.shape, array.dtype.str, pickle.PickleBuffer(array))
+
+
+def reduce_file(file: object) -> object:
+    """cloudpickle would read a whole file, and send a copy of its text."""
+    for name in "stdout", "stderr":
+        if file is getattr(sys, name):
+            return getattr, (sys, name)
+    raise TypeError("cannot pickle '_io.TextIOWrapper' object")
+
+
+def _from_main(name: str) -> object:
+    return attrgetter(name)(sys.modules["__main__"])
+
+
+def _make_main_class(name: str, make: Callable[..., type], args: tuple[object, ...]) -> type:
+    kind = make(*args)
+    main_classes[kind] = name
+    return kind
+
+
+def _is_at(module: object, obj: Any) -> bool:
+    try:
+        return attrgetter(obj.__qualname__)(module) is obj
+    except Exception:
+        return False
+
+
+def script_name(obj: Any) -> str:
+    """The name under which the script has a function or class, if that is its own."""
+    is_definition = type(obj) in (FunctionType, CACHED) or issubclass(type(obj), type)
+    if is_definition and obj.__module__ == "__main__" and _is_at(sys.modules["__main__"], obj):
+        return str(obj.__qualname__)
+    return ""
+
+
+def is_importable(obj: Any) -> bool:
+    name = getattr(obj, "__module__", None)
+    return isinstance(name, str) and name != "__main__" and _is_at(sys.modules.get(name), obj)
+
+
+@cache
+def _message_pickler() -> Any:
+    """Its functions bring copies of their globals, so any task can use them."""
+    base = __import__("cloudpickle").CloudPickler
+
+    def reducer_override(self: object, obj: object) -> Any:
+        reduced = base.reducer_override(self, obj)
+        if isinstance(obj, type) and script_name(obj):
+            return _make_main_class, (obj.__qualname__, *reduced[:2]), *reduced[2:]
+        return reduced
+
+    table = ChainMap({io.TextIOWrapper: reduce_file}, *base.dispatch_table.maps)
+    return type("Pickler", (base,), dict(dispatch_table=table, reducer_override=reducer_override))
+
+
+class Copies(list[Any]):
+    """Collects copies of the large buffers of a pickle."""
+
+    def keep(self, buffer: pickle.PickleBuffer) -> bool:
+        view = buffer.raw()
+        if view.nbytes <= _core.IN_BAND_BYTES:
+            return True
+        numpy = view.nbytes > HUGE_BYTES and sys.modules.get("numpy")  # it asks for huge pages
+        self.append(numpy.frombuffer(view, "u1").copy().data if numpy else view.tobytes())
+        return False
+
+
+def plain(obj: object, keep: Any, may_name_main: bool = False) -> bytes | None:
+    """None if pickle alone does not do."""
+    try:
+        data = pickle.dumps(obj, PROTOCOL, buffer_callback=keep)
+    except (pickle.PicklingError, AttributeError, TypeError):
+        return None
+    return data if may_name_main or b"__main__" not in data else None
+
+
+def dumps(obj: object, copy: bool = False, to_client: bool = False) -> Parts:
+    """Unless `copy` is set, the parts refer to the memory of large buffers and of a lone array.
+    With `to_client`, the script's functions and classes go by their names, and arrays arrive
+    writable."""
+    if type(obj) in ATOMS:
+        return pickle.dumps(obj, PROTOCOL),
+    buffers: list[memoryview | bytes] = []
+    has_read_only = False
+    if not copy and _PlainArray.fits(obj):
+        return pickle.dumps(_PlainArray(obj), PROTOCOL,
+                            buffer_callback=lambda buffer: buffers.append(buffer.raw())), *buffers
+
+    def is_in_band(buffer: pickle.PickleBuffer) -> bool:
+        nonlocal has_read_only
+        view = buffer.raw()
+        has_read_only |= view.readonly
+        if copy or view.nbytes <= _core.IN_BAND_BYTES:
+            return True
+        buffers.append(view if view.nbytes > _core.LARGE_BYTES else view.tobytes())
+        return False
+
+    data = plain(obj, is_in_band, to_client)
+    if data is not None and not (to_client and has_read_only):
+        return data, *buffers
+    buffers.clear()
+    file = io.BytesIO()
+    if to_client:
+        from .._serialize._by_value import ToClient
+        ToClient(file, is_in_band).dump(obj)
+    else:
+        _message_pickler()(file, PROTOCOL, buffer_callback=is_in_band).dump(obj)
+    return file.getvalue(), *buffers
+
+
+def flat(obj: object, to_client: bool = False) -> bytes:
+    return bytes(dumps(obj, True, to_client)[0])
+
+
+_core.register(dumps=dumps, pickle_dumps=pickle.dumps, pickle_loads=pickle.loads)

@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The messages between an executor, its workers and a job's leader. All are Python objects.
+
+A release that changes any of them raises _launch.REVISION.
+"""
+import math
+import struct
+from functools import partial
+from typing import NamedTuple
+
+from .. import _core, errors, lib
+from .._base import _session
+from ..messages import Message
+
+WAKE = _session.WAKE_TAG
+# To a worker.
+SETUP = 1  # its host's name, its index, its number of threads, Setup, Origin
+FUNCTION = 2  # (key, epoch of its modules, keys to forget), the pickle
+ITEM = 3  # ITEM_HEAD, then (args, kwargs[, callable]); JOINT has a list of args, CHUNK of items
+GO = 5  # end now
+# From a worker; READY, FAILED, RECORD and TEXT also from a leader.
+READY = 6
+FAILED = 7  # a Failure that ends the executor
+BEGUN = 8  # the number of an item with TIMED
+RESULT = 9  # RESULT_HEAD, then the value or a Failure; with CHUNK (values, Failure or None)
+RETURNED = 10  # the numbers of the items that waited behind a long one
+WANT = 11  # (context and tag for the answer, a question to _modules.Modules)
+RECORD = 12  # the Content of _logs.py
+TEXT = 13  # (descriptor, bytes)
+CUT = 30  # a chunk has a long item: (number, the values so far, how many items it drops)
+# From daemons, packed by type.
+OUTPUT, TASK_END, HOST_END, HOSTS_ADDED = range(14, 18)
+# Between a job's clients and its leader.
+HELLO = 18  # (the client's context, its DIALECT): it has written calls, and wants news
+BYE = 19
+NEWS = 20  # the ledger has grown: the number of the first page of this leader, or None
+KILL = 21  # an item's number
+FORGET = 22
+ORIGIN = 40  # the Origin for the workers, to a leader or a standby that has just been spawned
+# About a module that a host lacks: _lacks.py.
+LACKS = 41  # from a worker: its name
+SEEK = 42  # to other workers: its name
+SOUGHT = 43  # their answer: (name, whether the host has it)
+VERDICT = 44  # to the first: whether it is to end without a result
+# From a worker: a context. To it, there: the Tracker of _children.py, or None.
+TRACKER = 45
+# About processors, GPUs and memory: _needs.py.
+PARKED = 46  # from a worker: how many fit its host, its processors, and its resources in words
+DEMAND = 47  # to a parked one: whether calls wait
+LEAVING = 48  # from a worker: it has to give way to another run
+GRANTED = 49  # from a parked one: it has its resources, and gets ready
+# About shared data: _depot.py and _porter.py.
+WANT_DATA = 50  # from a worker: a Want
+DATA = 51  # to it: bytes, a Location, an error, None to ask again, or a context to begin keeping
+KEEPING = 52  # from a porter: (place, its context)
+FETCH = 53  # to a porter: (key, size, the source's task and context)
+FETCHED = 54  # from it: (place, key, a Location, an error, or None if the source has failed)
+DROP = 55  # to a porter: a key
+READ = 56  # to a source: (key, offset, context)
+PIECE = 57  # from it, there: the bytes alone
+# Between _supply.py and the same file on a host.
+WANT_SHIPMENT = 60  # one more piece
+SHIPMENT = 61  # its bytes
+# From `pvm runs` and `pvm web`: bytes for _publication.py.
+QUESTION = 90
+
+ITEM_HEAD = struct.Struct("<QQBI")  # number, function's key, flags, attempt
+RESULT_HEAD = struct.Struct("<QQ?")  # number, microseconds, succeeded
+TIMED, CHUNK, JOINT = 1, 2, 4
+
+
+class Setup(NamedTuple):
+    path: list[str]  # the user's own entries of sys.path
+    log_levels: dict[str, int]
+    output: bool
+    initializer: bytes | None
+    max_tasks: int | None = None  # for each worker
+
+
+class Channel:
+    """A context of one enrolment. When that has ended, every use raises NoDaemon."""
+
+    def __init__(self, context: int | None = None) -> None:
+        self.tid = lib.mytid()
+        self.enrolment = _core.enrolment()
+        self.context = lib.newcontext() if context is None else context
+        self.send_parts = partial(_core.send_parts, self.enrolment, self.context)
+
+    def check(self) -> None:
+        if _core.enrolment() != self.enrolment or _session.was_halted(self.enrolment):
+            raise errors.NoDaemon("the daemon is gone")
+
+    def send(self, tid: int, tag: int, obj: object = None, context: int | None = None) -> None:
+        _core.send_parts(self.enrolment, context or self.context, tid, tag, _core.dumps(obj))
+
+    def receive(self, tid: int = -1, tag: int = -1, timeout: float = math.inf,
+                limit: int = 256) -> list[Message]:
+        """Waits for a message. Returns it, and those that have come behind it."""
+        messages: list[Message] = []
+        try:
+            _core.receive(self.enrolment, self.context, tid, tag, timeout, limit, messages)
+        except (errors.TaskEnded, errors.HostLost):
+            if tid > 0:  # else a sender ended within a split object, and its notice follows
+                raise
+        return messages
+
+    def notify(self, what: int, tag: int, tids: list[int]) -> None:
+        self.check()
+        with _session.in_context(self.context):
+            lib.notify(what, tag, -1 if what == lib.PvmHostAdd else len(tids), tids)
+
+    def watch(self, tid: int) -> None:
+        self.notify(lib.PvmTaskExit, TASK_END, [tid])
+
+    def kill(self, tid: int) -> None:
+        self.check()
+        lib.sendsig(tid, 9)

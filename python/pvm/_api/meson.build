@@ -1,0 +1,8 @@
+foreach name : ['__init__.py', '_digest.py', '_failure.py', '_pickling.py', '_protocol.py',
+                '_starts.py']
+  if python_installs
+    install_data(name, install_dir: python_package_dir / subpackage)
+  else
+    python_targets += fs.copyfile(name)
+  endif
+endforeach

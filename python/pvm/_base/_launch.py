@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Spawns programs and Python processes, and routes their output."""
+import os
+import re
+import sys
+from array import array
+from collections.abc import Sequence
+from threading import Lock
+
+from .. import _core, errors, lib
+
+VERSION = "4.0.0"
+REVISION = 4  # of _protocol.py; the first one does not name itself
+DIALECT = f"{VERSION}+r{REVISION}"  # a worker or a leader must have the client's
+PYTHON = "%d.%d" % sys.version_info[:2]
+
+# Any Python can run this far. It prefers this copy of the package, if the host sees it.
+_BOOTSTRAP = """import os, sys
+_, module, folder, home, wanted = sys.argv[:5]
+del sys.argv[:5]
+if wanted not in ("", "%d.%d" % sys.version_info[:2]):
+    sys.exit("this is Python %d.%d" % sys.version_info[:2])
+if os.access(folder, os.X_OK):
+    os.chdir(folder)
+sys.path[:] = [home] + [entry for entry in sys.path if entry]
+__import__("pvm")
+del sys.path[0]
+__import__(module, fromlist=["main"]).main(*sys.argv)
+"""
+
+SCRIPT_VARIABLE = b"PVM_SCRIPT"  # its text, for a host that lacks the file
+_ABSENT = os.devnull + "/python"
+_OUTPUT_OPTIONS = lib.PvmOutputTid, lib.PvmOutputContext, lib.PvmOutputCode
+_options_lock = Lock()  # the options hold for all threads
+os.register_at_fork(after_in_child=lambda: globals().update(_options_lock=Lock()))
+
+Sink = tuple[int, int]  # context and tag of the messages that bring a task's output
+
+
+def current_folder() -> str:
+    try:
+        return os.getcwd()
+    except OSError:
+        return ""
+
+
+def home() -> str:
+    return os.path.abspath(__file__).rsplit(os.sep, 3)[0]
+
+
+def _is_safe_elsewhere(folder: str) -> bool:
+    """A shipment outside of the home has a path that another user may own on another host."""
+    return "/.cache/pvm/" in folder or not os.path.exists(folder + "/.pvm-digest")
+
+
+def _home_elsewhere() -> str:
+    return home() if _is_safe_elsewhere(home()) else _ABSENT
+
+
+def interpreter() -> str:
+    """This one, as spawn() may try it on any host."""
+    return sys.executable if _is_safe_elsewhere(sys.prefix) else _ABSENT
+
+
+def python_arguments(module: str, *args: str, python: str = PYTHON, folder: str | None = None,
+                     home: str | None = None) -> list[str]:
+    """The arguments with which an interpreter calls main(*args) of `module`.
+
+    `home` is the host's folder with the package, if that has travelled.
+    """
+    return ["-c", _BOOTSTRAP, module, current_folder() if folder is None else folder,
+            home or _home_elsewhere(), python, *args]
+
+
+def with_own_home(command: list[str]) -> list[str]:
+    """Has a command of python_arguments() use this copy of the package, whatever its path."""
+    place = command.index(_BOOTSTRAP) + 3
+    return [*command[:place], home(), *command[place + 1:]]
+
+
+def _spawn_some(program: str, args: Sequence[str], host: str | None, count: int, sink: Sink | None,
+                variables: list[bytes] | None) -> tuple[list[int], errors.Error | None]:
+    tids = array("i", [0] * count)
+    with _options_lock:
+        values = (lib.mytid(), *sink) if sink else ()
+        previous = [lib.setopt(*pair) for pair in zip(_OUTPUT_OPTIONS, values)]
+        try:
+            words = program, list(args), lib.PvmTaskHost if host else 0, host, count, tids
+            started = (_core.calls["spawn_with"](*words, variables) if variables
+                       else lib.spawn(*words))
+            reason = lib.reason().strip()
+        finally:
+            for pair in zip(_OUTPUT_OPTIONS, previous):
+                lib.setopt(*pair)
+    reason = reason or f"{program} did not start on {host or 'a host'}: error {tids[-1]}"
+    error = errors.from_code(reason, "spawn", tids[-1]) if started < count else None
+    return list(tids[:started]), error
+
+
+def spawn(program: str, args: Sequence[str], host: str | None = None, count: int = 1,
+          sink: Sink | None = None, variables: list[bytes] | None = None) -> list[int]:
+    """Starts all tasks or none. A host that lacks this interpreter uses python3 of its PATH."""
+    tids, error = _spawn_some(program, args, host, count, sink, variables)
+    if program in (sys.executable, _ABSENT) and isinstance(error, errors.NoProgram):
+        more, error = _spawn_some("/usr/bin/env", ["python3", *args], host, count - len(tids), sink,
+                                  variables)
+        tids += more
+    if error:
+        for tid in tids:
+            lib.kill(tid)
+        raise error
+    return tids
+
+
+def read_output() -> tuple[int, bytes | None]:
+    """Reads task and text from an output message in the active buffer. None marks the end."""
+    head = array("i", [0, 0])
+    lib.upkint(head)
+    text = bytearray(max(head[1], 0))
+    lib.upkbyte(text)
+    return head[0], bytes(text) if head[1] else None
+
+
+def require_version(version: str) -> None:
+    if version != DIALECT:
+        sys.exit(f"this is pvm {DIALECT}")
+
+
+def lacks_package(output: str) -> bool:
+    return "No module named 'pvm" in output
+
+
+def explain_failure(host: str, output: str) -> str:
+    """Why a Python process on `host` ended at its start, judging by its output."""
+    remedy = f"install it there or leave {host} out"
+    if found := re.search(r"^this is (Python|pvm) (\S+)$", output, re.M):
+        own = DIALECT if found[1] == "pvm" else PYTHON
+        return f"{host} has {found[1]} {found[2]}, this is {own}; {remedy}"
+    if found := re.search(r"version .(GLIBC_[\w.]+). not found", output):
+        return (f"{host} has an older C library, which lacks {found[1]}; install the Python "
+                f"package pvm there or leave {host} out")
+    if lacks_package(output):
+        return f"{host} lacks the Python package pvm; {remedy}"
+    if re.search(r"env: .*python3", output):
+        return f"{host} has neither {sys.executable} nor a python3; {remedy}"
+    last_line = output.strip().rpartition("\n")[2]
+    return f"Python ends at its start on {host}: {last_line or 'see `pvm ps -e`'}"
+
+
+def main(script: str, *args: str) -> None:
+    """Runs a script that pvm.spawn() has started."""
+    import runpy
+    source = os.environb.pop(SCRIPT_VARIABLE, None)
+    sys.stdout = open(1, "w", buffering=1, encoding="utf-8", closefd=False)
+    sys.path.insert(0, os.path.dirname(script))
+    if source is None or os.path.exists(script):
+        runpy.run_path(script, run_name="__main__")
+        return
+    import linecache
+    from importlib.util import decode_source
+    linecache.cache[script] = len(source), None, decode_source(source).splitlines(True), script
+    module = sys.modules["__main__"] = type(sys)("__main__")
+    module.__file__ = script
+    exec(compile(source, script, "exec"), vars(module))

@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Makes this process a holder of its virtual machine, and starts a temporary one where none runs.
+
+The daemons halt a temporary machine when its last holder has gone. Mailboxes whose names begin with
+JOBS hold it too.
+"""
+import atexit
+import os
+import threading
+import time
+from contextlib import suppress
+
+from .. import _core, errors, lib
+from . import _session
+
+PREFIX = "pvm."
+TEMPORARY, JOBS = PREFIX + "temporary", PREFIX + "job."
+START_ATTEMPTS = 5
+REJOIN_S = 60  # for a daemon that runs but takes no tasks, because it joins its machine again
+POLL_S = 0.02
+
+
+class _State:
+    def __init__(self) -> None:
+        self.lock = threading.RLock()
+        self.holds = 0
+        self.holds_until_exit = False
+        self.enrolment = 0  # that holds
+        self.hold = 0
+        self.starter = os.urandom(8).hex()  # HOLDERS_STARTER of src/common/wire/holders.h
+
+
+_state = _State()
+os.register_at_fork(after_in_child=lambda: _State.__init__(_state))
+
+
+def _join_or_start() -> bool:
+    with suppress(errors.NoDaemon):
+        _session.join()
+        return False
+    if os.geteuid() == 0 and _core.setting("PVM_ALLOW_ROOT") == "off":
+        raise errors.Denied("PVM does not run as root unless PVM_ALLOW_ROOT=1 is set; "
+                            "in a container that is fine", "start")
+    os.environ.pop("PVMSOCK", None)  # it names a daemon that is gone
+    with _session.state.lock:
+        _core.enrolment()  # notes the end of the last one
+        os.putenv("PVM_STARTER", _state.starter)
+        try:
+            _core.calls["start_temporary"]()
+        finally:
+            os.unsetenv("PVM_STARTER")
+        _session.join()
+    return True
+
+
+def _register() -> bool:
+    is_new = _join_or_start()
+    enrolment = _core.enrolment()
+    if _state.enrolment != enrolment:
+        _state.hold = _core.calls["hold"]()
+        _state.enrolment = enrolment
+    return is_new
+
+
+def renew() -> bool:
+    """Makes this process a holder of a running machine. True if it had to start one."""
+    with _state.lock:
+        failures, deadline = 0, time.monotonic() + REJOIN_S
+        while True:
+            try:
+                return _register()
+            except errors.Error as error:  # another process starts or halts one just now
+                failures += error.code != lib.PvmDupHost
+                if (error.code not in (lib.PvmSysErr, lib.PvmDupHost, lib.PvmCantStart)
+                        or failures == START_ATTEMPTS or time.monotonic() > deadline):
+                    raise
+            time.sleep((failures + 1) * POLL_S)
+
+
+def hold() -> None:
+    with _state.lock:
+        _state.holds += 1
+        try:
+            renew()
+        except BaseException:
+            release()
+            raise
+
+
+def hold_until_exit(unless_held: bool = False) -> None:
+    with _state.lock:
+        if _state.holds_until_exit or (unless_held and _state.holds):
+            renew()
+        elif "PVMEPID" not in os.environ:  # a spawned task does not keep the machine alive
+            hold()
+            _state.holds_until_exit = True
+
+
+def _let_go() -> None:
+    if _session.was_halted(_state.enrolment):
+        return
+    _session.join()
+    if _state.enrolment != _core.enrolment():
+        _state.hold = _core.calls["hold"]()  # the machine waits for us to come back
+    _session.survive_halt()  # the program may have set its own handler meanwhile
+    if _core.calls["release"](_state.hold):
+        _core.enrolment()  # notes its end
+        _session.release_socket()
+
+
+def release() -> None:
+    with _state.lock:
+        _state.holds -= 1
+        if _state.holds:
+            return
+        for _ in range(2):  # the daemon may have died unnoticed, while another lives here
+            with suppress(errors.NoDaemon, errors.NotFound):
+                _let_go()
+                break
+        _state.enrolment = 0
+
+
+@atexit.register
+def _release_at_exit() -> None:
+    if _state.holds_until_exit:
+        release()
+
+
+def make_permanent() -> None:
+    with suppress(errors.NotFound):
+        lib.delinfo(TEMPORARY, 0, 0)
+
+
+def halt() -> None:
+    _session.join()
+    _session.survive_halt()  # the program may have set its own handler meanwhile
+    lib.halt()
+    _session.release_socket()

@@ -1,0 +1,216 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""python -m pvm check: tries on each host what an executor needs there. It starts no daemon."""
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+from .. import _core, errors
+from .._base import _launch, _session
+from . import _cache, _shipment
+
+LIMIT_S = 30
+# Workers get their PATH from the daemon, which reads this file.
+_PROFILE = 'found=$(. "$HOME/.pvmprofile" </dev/null >/dev/null 2>&1; echo "$PATH"); ' \
+           'PATH=${found:-$PATH}; '
+# Prints what _cache.py makes of the host: its kind, why it has no folder, and the free bytes.
+_SURVEY = """
+import json, shutil
+try:
+    folder = _choose()
+    print(json.dumps([kind(), "", folder, shutil.disk_usage(folder).free]))
+except Unfit as unfit:
+    print(json.dumps([kind(), str(unfit), "", 0]))
+"""
+# Prints the process that holds the lock of a virtual machine's host (src/common/os/dir.h).
+_OWNER = """
+with open("/".join([_user_folder(), *sys.argv[1:], "lock"]), "r+") as lock:
+    try:
+        fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except BlockingIOError:
+        print("pvm-owner", lock.read().strip())
+"""
+
+
+def _ssh(host: str, command: str, text: str = "") -> tuple[bool, str]:
+    words = shlex.split(_core.setting("PVM_RSH") or "ssh -o BatchMode=yes -o ConnectTimeout=10")
+    found = re.fullmatch(r"(?:(.+)@)?([^-].*?)(?::(\d+))?", host)
+    if not found:
+        return False, "Could not resolve"
+    words += [found[2], *(["-l", found[1]] if found[1] else []),
+              *(["-p", found[3]] if found[3] else [])]
+    try:
+        run = subprocess.run([*(["sh", "-c"] if found[2] == "local" else words), command],
+                             input=text, stdout=subprocess.PIPE, errors="replace",
+                             stderr=subprocess.STDOUT, timeout=LIMIT_S)
+    except subprocess.TimeoutExpired:
+        return False, f"no answer within {LIMIT_S} s"
+    except OSError as error:
+        return False, f"{words[0]}: {error.strerror}"
+    return run.returncode == 0, run.stdout.strip()
+
+
+def _same_or(path: str, fallback: str, *args: str) -> str:
+    """A command that prefers the same path as here, as daemons and executors do."""
+    profile = _PROFILE if fallback == "python3" else ""
+    script = f'test -x "$0" && exec "$0" "$@"; {profile}exec env {fallback} "$@"'
+    return shlex.join(["sh", "-c", script, path, *args])
+
+
+def _ask_cache(host: str, code: str, *args: str) -> tuple[bool, str]:
+    """Runs `code` behind the text of _cache.py."""
+    with open(_cache.__file__, encoding="utf-8") as file:
+        text = f"__name__ = ''\n{file.read()}{code}"
+    return _ssh(host, _same_or(sys.executable, "python3", "-P", "-", *args), text)
+
+
+def _own_daemon() -> str:
+    folder = os.path.dirname(os.path.realpath(_core.library_path()))
+    paths = (os.path.normpath(f"{folder}/{place}/pvmd") for place in ("../bin", "../../bin"))
+    return next(filter(os.path.isfile, paths), "pvmd")
+
+
+def _lacking_version(host: str, files: bytes) -> str:
+    """The version of glibc that `files` need, if the host's is older or no glibc."""
+    def numbers(text: str) -> list[int]:
+        return list(map(int, text.split(".")))
+
+    versions = (version.decode() for version in re.findall(rb"\0GLIBC_(\d+\.\d+)", files))
+    needed = max(versions, key=numbers, default="")
+    found = re.search(r"^glibc (\d+\.\d+)", _ssh(host, "getconf GNU_LIBC_VERSION")[1], re.M)
+    return "" if not needed or found and numbers(found[1]) >= numbers(needed) else needed
+
+
+def _copied_daemon(host: str) -> tuple[bool, str]:
+    """For a host without a daemon."""
+    daemon, machine = _own_daemon(), _ssh(host, "uname -sm")[1].rpartition("\n")[2]
+    remedy = (f"install PVM there, with its pvmd as {_core.setting('PVM_DPATH') or daemon} or in "
+              "the PATH that ssh gives")
+    is_forbidden = _core.setting("PVM_COPY") == "off"
+    if _core.setting("PVM_DPATH") or is_forbidden:
+        return False, f"{host}: no pvmd of this PVM; {remedy}"
+    processor = machine.removeprefix("Linux ")
+    bundle = subprocess.run(["env", daemon, "-bundle", processor], capture_output=True).stdout
+    if not bundle:
+        return False, f"{host}: no pvmd, and this installation has none for a {machine}; {remedy}"
+    is_static = os.path.exists(f"{os.path.dirname(daemon)}/../lib/pvm3/agent/pvmd-{processor}")
+    if not is_static and (version := _lacking_version(host, bundle)):
+        return False, f"{host}: no pvmd, and this installation's needs glibc {version}; {remedy}"
+    return True, f"{host}: pvmd will be copied"
+
+
+def _sent_package(host: str, environment: _shipment.Environment | None) -> tuple[bool, str]:
+    """For a host with the right Python."""
+    works, text = _ask_cache(host, _SURVEY)
+    if not works:
+        return False, _launch.explain_failure(host, text)
+    kind, problem, folder, free = json.loads(text.rpartition("\n")[2])
+    remedy = "install the Python package pvm there"
+    binaries = b"".join(entry.source for entry in _shipment.binaries()
+                        if isinstance(entry.source, bytes))
+    if kind != _cache.kind():
+        return False, f"{host} is a {kind}, and this package is for {_cache.kind()}; {remedy}"
+    if version := _lacking_version(host, binaries):
+        return False, f"{host} lacks glibc {version}, which this package needs; {remedy}"
+    if problem:
+        return False, f"{host} {problem}"
+    sent = "pvm and cloudpickle"
+    if environment:
+        sent = f"pvm and {environment.title} ({environment.size // 10**6 + 1:,} MB)"
+    if free < (environment or _shipment.package([])).size:
+        return False, f"{host} has too little space in {folder} for {sent}; make room there"
+    return True, f"{host}: Python {_launch.PYTHON}; {sent} will be sent to {folder}"
+
+
+def _missing_packages(host: str) -> Iterator[tuple[bool, str]]:
+    """For a host that gets the package."""
+    there = _ssh(host, _same_or(sys.executable, "python3", "-c", "from importlib import metadata; "
+                                "print(metadata.version('numpy'))"))
+    version, own = f"numpy {there[1].split()[-1]}" if there[0] else "no numpy", _version("numpy")
+    if own not in (version, "no numpy"):
+        yield False, (f"{host} has {version}, this has {own}; if calls need it, install the same "
+                      "there, or send your environment by ship=True")
+
+
+def _other_machine(host: str, members: set[str]) -> Iterator[tuple[bool, str]]:
+    """A new daemon could not take the name that one of another virtual machine has there."""
+    name = re.sub(r"^([^:]+):\d+$", r"\1", host.rpartition("@")[2])
+    if name in members or name == "local":
+        return
+    text = _ask_cache(host, _OWNER, _core.setting("PVM_VMID") or "default", name)[1]
+    if found := re.search(r"^pvm-owner (\d+)$", text, re.M):
+        yield False, (f"{host} is in another virtual machine, perhaps with a job, a detached run "
+                      "or tasks. To go on with that work, run your script on that host; to begin "
+                      f'anew beside it, write "{host} id=NAME". You lose that work and its stored '
+                      f"results by `kill {found[1]}` on that host, which ends that pvmd")
+
+
+def _members() -> set[str]:
+    """The hosts of the virtual machine that an executor would join."""
+    try:
+        return {host.hi_name for host in _session.host_table()}
+    except errors.NoDaemon:
+        return set()
+
+
+def _steps(host: str, environment: _shipment.Environment | None,
+           members: set[str]) -> Iterator[tuple[bool, str]]:
+    works, text = _ssh(host, "true")
+    if not works:
+        words = text.rpartition("\n")[2].rpartition(": ")[2].rstrip(".")
+        yield False, (f"{host}: no such host" if "Could not resolve" in text
+                      else f'{host}: ssh says "{words}"; try: ssh {host} pvmd -t')
+        return
+    yield True, f"{host}: ssh"
+    named = _core.setting("PVM_DPATH")
+    query = "-s", "--version"  # without the first, the daemon of PVM 3.4 would start
+    text = _ssh(host, " ".join([named, *query]) if named
+                else _same_or(_own_daemon(), "pvmd", *query))[1].rpartition("\n")[2]
+    yield (True, f"{host}: {text}") if "compatible with PVM" in text else _copied_daemon(host)
+    yield from _other_machine(host, members)
+    works, text = _ssh(host, _same_or(sys.executable, "python3",
+                                      *_launch.python_arguments("pvm._check", _launch.DIALECT)))
+    if _launch.lacks_package(text) or environment and (works or "this is pvm" in text):
+        yield _sent_package(host, environment)
+        yield from () if environment else _missing_packages(host)
+        return
+    if not works:
+        yield False, _launch.explain_failure(host, text)
+        return
+    yield True, f"{host}: Python {_launch.PYTHON}, pvm {_launch.VERSION}"
+    there, here = text.rpartition("\n")[2], _versions()
+    yield there == here, (f"{host}: {here}" if there == here else
+                          f"{host} has {there}, this has {here}; install the same there")
+
+
+def _version(package: str) -> str:
+    from importlib import metadata
+    try:
+        return f"{package} {metadata.version(package)}"
+    except metadata.PackageNotFoundError:
+        return f"no {package}"
+
+
+def _versions() -> str:
+    return " and ".join(map(_version, ("cloudpickle", "numpy")))
+
+
+def check_hosts(hosts: list[str], ships: bool = False) -> int:
+    environment = _shipment.Environment() if ships else None
+    failures, members = 0, _members()
+    with ThreadPoolExecutor(16) as threads:
+        for steps in threads.map(lambda host: list(_steps(host, environment, members)), hosts):
+            for works, line in steps:
+                print("ok    " if works else "FAILED", line, flush=True)
+                failures += not works
+    return 1 if failures else 0
+
+
+def main(version: str) -> None:
+    """Runs on the host."""
+    _launch.require_version(version)
+    print(_versions())

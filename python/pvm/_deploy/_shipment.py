@@ -1,0 +1,222 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The trees of files that travel to a host: this package, and the client's environment.
+
+A shipment is a stream of zlib. Each entry is a line of JSON, [kind, path, size or target], and then
+a file's bytes. Its digest is the SHA-256 of the inflated stream, so times and owners do not count.
+Only one folder's names at each depth are in memory. _cache.py is the other side.
+"""
+import hashlib
+import json
+import os
+import re
+import stat
+import struct
+import sys
+import sysconfig
+import threading
+import zlib
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from importlib.machinery import PathFinder
+from itertools import chain
+from typing import NamedTuple
+
+from .. import _core, errors
+from ._cache import DIGEST, END, FILE, FOLDER, LINK, PIECE_BYTES, PROGRAM
+
+BYTES_MAX = 16 * 10**9
+HERE = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+LIBRARIES, MODULES = "_runtime/lib", "_runtime/site-packages"  # of a copy that has travelled
+# With the modules that they require. Not every installation has the metadata that would tell.
+COMPANIONS: dict[str, list[str]] = {
+    "joblib": [],
+    "dask": ["click", "fsspec", "importlib_metadata", "locket", "packaging",
+             "partd", "tlz", "toolz", "yaml", "zipp"]}
+
+
+class Entry(NamedTuple):
+    kind: int
+    path: str
+    value: int | str = 0
+    source: str | bytes = b""  # a file, or the content
+
+
+class Shipment:
+    def __init__(self, title: str, entries: Callable[[], Iterator[Entry]],
+                 digest: str = "") -> None:
+        """A shipment that is passed on keeps its `digest`, though its scripts have been adapted."""
+        self.title, self._entries, self._digest = title, entries, digest
+        self._is_passed_on = bool(digest)
+        self._lock = threading.Lock()
+        self.size = sum(entry.value for entry in entries() if isinstance(entry.value, int))
+
+    def _changed(self) -> errors.Error:
+        return errors.BadParam(f"{self.title} has changed meanwhile; make a new executor")
+
+    def _stream(self) -> Iterator[bytes]:
+        for entry in self._entries():
+            yield json.dumps(entry[:3]).encode() + b"\n"
+            if isinstance(entry.source, bytes):
+                yield entry.source
+                continue
+            with open(entry.source, "rb") as file:
+                yield from iter(lambda: file.read(PIECE_BYTES), b"")
+                if file.tell() != entry.value:
+                    raise self._changed()
+
+    def digest(self, check: Callable[[], None] = lambda: None) -> str:
+        """Reads all files, once. An exception of `check` ends that."""
+        with self._lock:
+            if not self._digest:
+                digest = hashlib.sha256()
+                for data in self._stream():
+                    check()
+                    digest.update(data)
+                self._digest = digest.hexdigest()
+            return self._digest
+
+    def pieces(self) -> Iterator[bytes]:
+        """Ends the stream only if it has had the shipment's digest."""
+        digest, deflater, piece = hashlib.sha256(), zlib.compressobj(1), bytearray()
+        for data in self._stream():
+            digest.update(data)
+            piece += deflater.compress(data)
+            if len(piece) >= PIECE_BYTES:
+                yield bytes(piece)
+                piece.clear()
+        if not self._is_passed_on and digest.hexdigest() != self.digest():
+            raise self._changed()
+        yield bytes(piece) + deflater.compress(b'[%d, "", 0]\n' % END) + deflater.flush()
+
+
+def _tree(root: str, base: str, is_left_out: Callable[[str], object], name: str = "",
+          above: tuple[str, ...] = ()) -> Iterator[Entry]:
+    """The file or folder `name` below the real path `root`, as it is to lie below `base`.
+
+    A link stays one if it leads to another place of the tree. Otherwise its target travels.
+    """
+    source, path = f"{root}/{name}".rstrip("/"), f"{base}/{name}".strip("/")
+    if is_left_out(name) or name.rpartition("/")[2] == "__pycache__":
+        return
+    facts = os.lstat(source)
+    if stat.S_ISLNK(facts.st_mode):
+        real = os.path.realpath(source)
+        if not os.path.exists(real) or real in above:
+            return
+        if real.startswith(root + "/") and not is_left_out(real[len(root) + 1:]):
+            yield Entry(LINK, path, os.path.relpath(real, os.path.dirname(source)))
+            return
+        facts = os.stat(real)
+    if stat.S_ISREG(facts.st_mode):
+        yield Entry(PROGRAM if facts.st_mode & 0o100 else FILE, path, facts.st_size, source)
+    elif stat.S_ISDIR(facts.st_mode):
+        if path:
+            yield Entry(FOLDER, path)
+        above += os.path.realpath(source),
+        for inner in sorted(os.listdir(source)):
+            yield from _tree(root, base, is_left_out, f"{name}/{inner}".lstrip("/"), above)
+
+
+# ---- this package ----
+
+def _stripped(path: str, source: str) -> Entry:
+    """An ELF file without what the loader does not map: symbols and debugging information."""
+    with open(source, "rb") as file:
+        data = bytearray(file.read())
+    if data.startswith(b"\x7fELF"):
+        order, word = "<>"[data[5] == 2], "Q" if data[4] == 2 else "I"
+        header = struct.Struct(f"{order}24x3{word}I6H")
+        entry, table, _, flags, own, step, count, *_ = header.unpack_from(data)
+        segments = (struct.unpack_from(f"{order}5{word}", data, table + step * number)
+                    for number in range(count))
+        del data[max(segment[1] + segment[4] for segment in segments):]
+        data[24:header.size] = header.pack(entry, table, 0, flags, own, step, count, 0, 0, 0)[24:]
+    return Entry(PROGRAM, path, len(data), bytes(data))
+
+
+def binaries() -> list[Entry]:
+    """The extension, and the libraries of PVM where its run path finds them."""
+    loaded = os.path.dirname(_core.library_path())
+    entries = [_stripped("pvm/" + os.path.basename(_core.__file__), _core.__file__)]
+    suffix = ".3.dylib" if sys.platform == "darwin" else ".so.3"
+    for name in "libgpvm3" + suffix, "libpvm3" + suffix:
+        paths = [f"{folder}/{name}" for folder in (f"{HERE}/{LIBRARIES}", loaded)]
+        entries.append(_stripped(f"pvm/{LIBRARIES}/{name}",
+                                 next(filter(os.path.exists, paths), paths[1])))
+    return entries
+
+
+def _module(name: str) -> Iterator[Entry]:
+    if (spec := PathFinder.find_spec(name)) and spec.origin and os.path.isfile(spec.origin):
+        place = os.path.dirname(spec.origin) if spec.submodule_search_locations else spec.origin
+        yield from _tree(os.path.realpath(place), f"pvm/{MODULES}/{os.path.basename(place)}",
+                         re.compile(r"(.*/)?tests?(/.*)?").fullmatch)
+
+
+def companions() -> list[str]:
+    """The modules that calls of joblib and dask need, if this process or its client uses those."""
+    return sorted({name for user, names in COMPANIONS.items() for name in (user, *names)
+                   if user in sys.modules or os.path.isdir(f"{HERE}/{MODULES}/{user}")})
+
+
+def package(modules: list[str]) -> Shipment:
+    """With cloudpickle and `modules`. The same whether or not this copy has travelled itself."""
+    compiled = binaries()
+    folders = [Entry(FOLDER, "pvm/" + name) for name in ("_runtime", LIBRARIES, MODULES)]
+    is_other = re.compile(r"_runtime|.*\.(so|so\.p|pyi|build)").fullmatch
+    return Shipment("the package pvm", lambda: chain(
+        _tree(os.path.realpath(HERE), "pvm", is_other), folders, compiled,
+        chain.from_iterable(map(_module, ["cloudpickle", *modules]))))
+
+
+# ---- the environment ----
+
+class Mark(NamedTuple):
+    """Tells whether a host sees the client's very environment."""
+
+    prefix: str
+    packages: str
+    identity: list[int]
+
+    def is_here(self) -> bool:
+        with suppress(OSError):
+            return (_identity(self.packages) == self.identity and
+                    os.access(self.prefix + "/bin/python", os.X_OK))
+        return False
+
+
+def _identity(folder: str) -> list[int]:
+    facts = os.stat(folder)
+    return [facts.st_ino, facts.st_ctime_ns]
+
+
+class Environment(Shipment):
+    """This interpreter's venv, without the interpreter, or its whole conda environment.
+
+    A job's leader gives the `mark` of its client.
+    """
+
+    def __init__(self, mark: Mark | None = None) -> None:
+        title, digest, self.venv = f"the environment {sys.prefix}", "", ""
+        if os.path.isfile(sys.prefix + "/pyvenv.cfg"):
+            with open(sys.prefix + "/pyvenv.cfg", "rb") as file:
+                has_system = re.search(rb"(?mi)^include-system-site-packages *= *true", file.read())
+            self.venv = f"include-system-site-packages = {'true' if has_system else 'false'}"
+            left_out = r"pyvenv\.cfg|bin/python[\d.]*t?"
+        elif os.path.isdir(sys.prefix + "/conda-meta"):
+            left_out = r"(pkgs|envs|conda-bld)(/.*)?"
+        else:
+            raise errors.BadParam(
+                f"ship=True sends a venv or a conda environment, and {sys.executable} is in none; "
+                "make one by `python3 -m venv`, or install the packages on the hosts", "Executor")
+        with suppress(FileNotFoundError), open(f"{sys.prefix}/{DIGEST}", "rb") as file:
+            digest = file.read().decode()
+        is_left_out = re.compile(left_out + r"|\.pvm-\w+").fullmatch
+        root = os.path.realpath(sys.prefix)
+        super().__init__(title, lambda: _tree(root, "", is_left_out), digest)
+        if self.size > BYTES_MAX:
+            raise errors.BadParam(
+                f"{title} has {self.size / 10**9:.1f} GB, and ship=True sends at most "
+                f"{BYTES_MAX // 10**9}; make a smaller one, or install it on the hosts", "Executor")
+        packages = sysconfig.get_path("purelib")
+        self.mark = mark or Mark(sys.prefix, packages, _identity(packages))

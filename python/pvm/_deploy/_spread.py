@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Spawns a script, also on hosts that lack the file or this package.
+
+A script cannot be started again when it turns out that the package is missing, because its caller
+has the task ids by then. So each host of another computer is asked once, before its first script.
+"""
+import os
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from itertools import count as numbers
+
+from .. import _core, errors, lib
+from .._base import _launch, _session
+from ._supply import VARIABLE_BYTES, Place, Supply, is_local
+
+SURVEYS_AT_ONCE_MAX = 16
+
+_supply = Supply()
+_surveyed: set[tuple[int, int]] = set()  # our enrolment, and the host's tid
+_turns = numbers()
+os.register_at_fork(after_in_child=lambda: globals().update(_supply=Supply(), _surveyed=set()))
+
+
+def _survey(host: lib.HostInfo) -> None:
+    """A host that fails here fails the spawn too, which says why. One with compute nodes is left
+    out, because a task would have to wait for a node."""
+    _supply.forget(host.hi_name)
+    with suppress(errors.Error):
+        if not any("nodes" in record for record in _session.inquire("host", host.hi_tid)):
+            _supply.survey(host.hi_name)
+        _surveyed.add((_core.enrolment(), host.hi_tid))
+
+
+def _has_bare_host(hosts: list[lib.HostInfo]) -> bool:
+    remote = [host for host in hosts if not is_local(host.hi_name)]
+    if new := [host for host in remote if (_core.enrolment(), host.hi_tid) not in _surveyed]:
+        with ThreadPoolExecutor(SURVEYS_AT_ONCE_MAX) as threads:
+            list(threads.map(_survey, new))
+    return any(_supply.lacks_package(host.hi_name) for host in remote)
+
+
+def _variables(script: str) -> list[bytes]:
+    """A script that does not fit into one must be on the hosts."""
+    with suppress(OSError), open(script, "rb") as file:
+        text = file.read(VARIABLE_BYTES + 1)
+        if len(text) <= VARIABLE_BYTES and b"\0" not in text:
+            return [_launch.SCRIPT_VARIABLE + b"=" + text]
+    return []
+
+
+def spawn_script(script: str, args: list[str], where: str | None, count: int,
+                 sink: _launch.Sink | None) -> list[int]:
+    """Starts all tasks or none."""
+    def spawn(place: Place, host: str | None, share: int) -> list[int]:
+        words = _launch.python_arguments("pvm._launch", script, *args, python="",
+                                         home=place.home)
+        return _launch.spawn(place.python, words, host, share, sink, variables)
+
+    hosts = [host for host in _session.host_table() if not where or host.hi_name == where or
+             where.startswith(host.hi_name + ":")]
+    variables = [] if all(is_local(host.hi_name) for host in hosts) else _variables(script)
+    if not _has_bare_host(hosts):
+        return spawn(Place(_launch.interpreter()), where, count)
+    shares = Counter(hosts[next(_turns) % len(hosts)].hi_name for _ in range(count))
+    places = {name: _supply.place(name) or _supply.provide(name) for name in shares}
+    tids: list[int] = []
+    try:
+        for name, share in shares.items():
+            tids += spawn(places[name], where or name, share)
+    except errors.Error:
+        for tid in tids:
+            with suppress(errors.Error):
+                lib.kill(tid)
+        raise
+    return tids

@@ -1,0 +1,295 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Brings a host the shipments (_shipment.py) that Python processes need there.
+
+The package travels only after a process has missed it, and an environment before the first. All
+goes through the virtual machine, so it does not matter how the host has joined:
+
+1. `python3 -c` runs _cache.py, which looks for the package. If it is absent, a second spawn brings
+   it in variables.
+2. With that package a task runs main(), which asks for the pieces of a larger shipment: the
+   environment, or the package with joblib or dask.
+"""
+import base64
+import json
+import logging
+import os
+import re
+import signal
+import sys
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from typing import TYPE_CHECKING, NamedTuple
+
+from .. import errors, lib
+from .._api import _protocol as p
+from .._api._starts import Starts
+from .._base import _launch, _session
+
+if TYPE_CHECKING:
+    from ._shipment import Environment, Shipment
+
+COPIES_AT_ONCE_MAX = 4
+PIECES_AHEAD = 16
+VARIABLE_BYTES = 96 * 1024 - 48  # encoded, it stays below the 128 KiB that Linux allows
+TOLD_BYTES = 50 * 10**6  # the user hears of a larger copy, which takes a while
+POLL_S = 0.1
+
+# Any Python can run this far.
+_FIRST = """import os, sys
+if sys.argv.pop(1) != "%d.%d" % sys.version_info[:2]:
+    sys.exit("this is Python %d.%d" % sys.version_info[:2])
+sys.path[:] = [entry for entry in sys.path if entry]
+exec(os.environ["PVM_SHIPMENT"])
+"""
+
+log = logging.getLogger("pvm")
+IsWanted = Callable[[], object]
+MODULE = "pvm._supply"  # _former_names.py
+
+
+class Unfit(errors.Error):
+    """Another attempt would fail too."""
+
+
+class Place(NamedTuple):
+    """How Python starts on a host."""
+
+    python: str
+    home: str | None = None  # the folder that has the package, if that is known
+    prefix: str = ""  # that of the client's environment
+
+
+class Supply:
+    """Any thread may call."""
+
+    def __init__(self, environment: "Environment | None" = None) -> None:
+        self.environment = environment
+        self._places: dict[str, Place] = {}
+        self._lacking: set[str] = set()
+        self._locks: dict[str, threading.Lock] = {}
+        self._room = threading.Semaphore(COPIES_AT_ONCE_MAX)
+        self._is_stopped = False
+
+    def place(self, host: str) -> Place | None:
+        """None if provide() must come first."""
+        if place := self._places.get(host):
+            return place
+        if host in self._lacking:
+            return None
+        if is_local(host):
+            return Place(sys.executable, _launch.home())
+        return None if self.environment else Place(_launch.interpreter())
+
+    def note_failure(self, host: str, output: str) -> bool:
+        """A process has not started. True if that is no fault, since the package is yet to come."""
+        if not _launch.lacks_package(output):
+            return False
+        is_new = host not in self._lacking
+        self._lacking.add(host)
+        return is_new
+
+    def survey(self, host: str) -> None:
+        """Blocks. Finds out whether `host` lacks the package, without a process that needs it."""
+        self.note_failure(host, _Visit(host, lambda: True).try_package())
+
+    def lacks_package(self, host: str) -> bool:
+        return host in self._lacking
+
+    def doubt(self, host: str, place: Place) -> None:
+        """A process has failed in `place`, so its files may have gone."""
+        if self._places.get(host) is place:
+            self._places.pop(host, None)
+
+    def forget(self, host: str) -> None:
+        self._places.pop(host, None)
+        self._lacking.discard(host)
+
+    def advice(self, host: str) -> str:
+        """Ends the sentence about a module that `host` lacks."""
+        return ", or send your environment by ship=True" if host in self._lacking else ""
+
+    def stop(self) -> None:
+        """Fails all copies."""
+        self._is_stopped = True
+
+    def variables(self, variables: list[bytes], place: Place) -> list[bytes]:
+        """The client's, with the host's folder of the environment in PATH and the like."""
+        if not self.environment or not place.prefix:
+            return variables
+        old = re.compile(rb"(?<=[=:])%s(?![^/:])" %
+                         re.escape(os.fsencode(self.environment.mark.prefix)))
+        return [old.sub(lambda _: os.fsencode(place.prefix), variable) for variable in variables]
+
+    def provide(self, host: str, is_wanted: IsWanted = lambda: True) -> Place:
+        """Blocks. Raises Unfit, or another Error if the copy was interrupted or is not wanted."""
+        visit = _Visit(host, lambda: not self._is_stopped and is_wanted())
+        with self._locks.setdefault(host, threading.Lock()):
+            if place := self.place(host):
+                return place
+            try:
+                with self._room:
+                    place = self._places[host] = self._bring(visit)
+            except errors.BadParam as error:
+                raise Unfit(f"{host} cannot be supplied: {error}", "spawn") from error
+            except OSError as error:
+                if isinstance(error, errors.Error):
+                    raise
+                raise Unfit(f"{error.filename} cannot be sent to {host}: {error.strerror}; repair "
+                            "or remove it", "spawn") from error
+            return place
+
+    def _bring(self, visit: "_Visit") -> Place:
+        from . import _shipment
+        home = visit.bring_first(_shipment.package([]))
+        if environment := self.environment:
+            prefix = (visit.look_for(home, environment) or
+                      visit.bring(home, environment, sys.prefix, environment.venv))
+            return Place(prefix + "/bin/python", home, prefix)
+        if modules := _shipment.companions():
+            home = visit.bring(home, _shipment.package(modules))
+        return Place(_launch.interpreter(), home)
+
+
+def is_local(host: str) -> bool:
+    return host == _session.state.host_names.get(_session.state.host) or (
+        host in _session.local_sockets())
+
+
+class _Visit:
+    def __init__(self, host: str, is_wanted: IsWanted) -> None:
+        self._host, self._is_wanted = host, is_wanted
+
+    def bring_first(self, shipment: "Shipment") -> str:
+        """Returns its folder on the host, as does bring()."""
+        from . import _cache
+        with open(_cache.__file__, "rb") as file:
+            variables = [b"PVM_SHIPMENT=" + file.read()]
+        words = ["-c", _FIRST, _launch.PYTHON, _cache.kind(), *self._describe(shipment)]
+        if folder := self._run(shipment, words, variables):
+            return folder
+        data = b"".join(self._pieces(shipment))
+        for number, start in enumerate(range(0, len(data), VARIABLE_BYTES)):
+            variables.append(f"{_cache.PIECE_VARIABLE % number}=".encode() +
+                             base64.b64encode(data[start:start + VARIABLE_BYTES]))
+        return self._run(shipment, words, variables)
+
+    def bring(self, home: str, shipment: "Shipment", *more: str) -> str:
+        return self._run(shipment, _launch.python_arguments(
+            MODULE, "obtain", *self._describe(shipment), *more, folder="/", home=home))
+
+    def look_for(self, home: str, environment: "Environment") -> str:
+        """The client's own folder if the host sees it. This spares reading all its files."""
+        return self._run(environment, _launch.python_arguments(
+            MODULE, "look", json.dumps(environment.mark), folder="/", home=home))
+
+    def try_package(self) -> str:
+        """The output of a process that only imports it."""
+        words = _launch.python_arguments(MODULE, "exit", python="", folder="/")
+        with self._receiver(words, None) as (channel, tid):
+            return self._serve(channel, tid, iter(()))[0]
+
+    def _describe(self, shipment: "Shipment") -> tuple[str, str]:
+        return shipment.digest(self._check), str(shipment.size)
+
+    def _pieces(self, shipment: "Shipment") -> Iterator[bytes]:
+        log.log(logging.WARNING if shipment.size > TOLD_BYTES else logging.INFO,
+                "sending %s (%d MB) to %s, which keeps it", shipment.title,
+                shipment.size // 10**6 + 1, self._host)
+        yield from shipment.pieces()
+
+    def _check(self) -> None:
+        if not self._is_wanted():
+            raise errors.Error(f"the copy to {self._host} was given up", "spawn")
+
+    @contextmanager
+    def _receiver(self, words: list[str],
+                  variables: list[bytes] | None) -> Iterator[tuple[p.Channel, int]]:
+        self._check()
+        channel, tid = p.Channel(), 0
+        try:
+            with _session.in_context(channel.context):
+                tid, = _launch.spawn(_launch.interpreter(), words, self._host, 1,
+                                     (channel.context, p.OUTPUT), variables)
+            channel.watch(tid)
+            yield channel, tid
+        except BaseException:
+            with suppress(errors.Error):
+                channel.check()
+                if tid:
+                    lib.kill(tid)
+            raise
+        finally:
+            with suppress(errors.Error):
+                channel.check()
+                lib.freecontext(channel.context)
+                while channel.receive(timeout=0):
+                    pass
+
+    def _run(self, shipment: "Shipment", words: list[str],
+             variables: list[bytes] | None = None) -> str:
+        with self._receiver(words, variables) as (channel, tid):
+            return self._outcome(shipment, *self._serve(channel, tid, self._pieces(shipment)))
+
+    def _serve(self, channel: p.Channel, tid: int, pieces: Iterator[bytes]) -> tuple[str, bool]:
+        """Until the task is over. Returns its output, and whether it has got a piece."""
+        starts, has_begun = Starts(), False
+        while True:
+            self._check()
+            for message in channel.receive(timeout=POLL_S, limit=1):
+                if message.tag == p.OUTPUT:
+                    starts.read(message)
+                elif message.tag == p.TASK_END:
+                    starts.note_end(tid)
+                elif piece := next(pieces, None):
+                    has_begun = True
+                    channel.send(tid, p.SHIPMENT, piece)
+            for _, text in starts.over():
+                return text, has_begun
+
+    def _outcome(self, shipment: "Shipment", text: str, has_begun: bool) -> str:
+        if found := re.search(r"^pvm-shipment (.*)", text, re.M):
+            folder, problem = json.loads(found[1])
+            if problem:
+                raise Unfit(f"{self._host} {problem}", "spawn")
+            return str(folder)
+        if has_begun or not text.strip():
+            raise errors.Error(f"sending {shipment.title} to {self._host} was interrupted; "
+                               "try again, and see `pvm ps -e`", "spawn")
+        raise Unfit(_launch.explain_failure(self._host, text), "spawn")
+
+
+# ---- on the host ----
+
+def _ask_for_pieces() -> Iterator[bytes]:
+    channel, parent = p.Channel(lib.getcontext()), lib.parent()
+    channel.watch(parent)
+    for _ in range(PIECES_AHEAD):
+        channel.send(parent, p.WANT_SHIPMENT)
+    while messages := channel.receive(limit=1):
+        if messages[0].tag != p.SHIPMENT:
+            break
+        channel.send(parent, p.WANT_SHIPMENT)
+        yield messages[0].obj
+
+
+def _look(text: str) -> str:
+    from ._shipment import Mark
+    mark = Mark(*json.loads(text))
+    return mark.prefix if mark.is_here() else ""
+
+
+def _obtain(digest: str, size: str, prefix: str = "", venv: str = "") -> str:
+    from . import _cache
+    wanted = _cache.Wanted(digest, int(size), prefix, venv)
+    if not wanted.is_there:
+        wanted.store(_ask_for_pieces())
+    return wanted.folder
+
+
+def main(verb: str, *arguments: str) -> None:
+    if verb == "exit":
+        return
+    from . import _cache
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that it removes its draft
+    _cache.report(lambda: _look(*arguments) if verb == "look" else _obtain(*arguments))

@@ -1,0 +1,283 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The leader of a job: a task that runs the calls of the store and writes the ledger.
+
+Leader and standby follow the rules of src/batch/durable/succession.h, with the seat
+pvm.job.NAME.leader. A leader unpickles none of the user's data. It ends when all items are done and
+no client is left.
+"""
+import json
+import os
+import sys
+import time
+from collections import Counter, deque
+from collections.abc import Iterator
+from contextlib import suppress
+from functools import partial
+from typing import Any
+
+from .. import _core, errors, lib, mailboxes
+from .._api import _protocol as p
+from .._api._digest import digest
+from .._api._failure import failure_of
+from .._api._pickling import Parts
+from .._api._starts import Starts
+from .._base import _launch, _lifetime, _session
+from .._deploy._supply import Place, Supply, Unfit
+from .._pool._call import Call
+from .._pool._engine import Engine
+from .._pool._publication import Home
+from .._serialize._code import Function
+from .._serialize._modules import StoredModules
+from .._worker._origin import Origin
+from ..messages import Message
+from ._store import CALLS, RESULTS, Batch, Result, Store, open_store
+
+POLL_S = 0.01
+PAGE_INTERVAL_S = 0.01  # keeps the pages of short items few
+_DIALECT_ENTRY = _lifetime.PREFIX + "dialect.%x"  # of a leader or a standby, by its tid
+
+
+def is_foreign(leader: int) -> bool:
+    """True if it may misread the pages and messages of this release."""
+    with suppress(errors.NotFound):
+        return bool(mailboxes.read(_DIALECT_ENTRY % leader) != _launch.DIALECT)
+    return lib.pstat(leader) == lib.PvmOk
+
+
+class Candidates:
+    """Starts leaders or standbys, and avoids the hosts on which they fail to start."""
+
+    def __init__(self, channel: p.Channel, store: Store, max_workers: int | None,
+                 origin: Origin, supply: Supply) -> None:
+        self._channel, self._origin, self._supply = channel, origin, supply
+        self._mark = [json.dumps(supply.environment.mark)] if supply.environment else []
+        self._place = Place(sys.executable)
+        self._arguments = _launch.DIALECT, store.job, store.folder, str(max_workers or 0)
+        self._succession = _core.Succession()
+        self._starts = Starts()
+        self._host = ""
+        self.problem = ""
+
+    def _choose(self, taken: Counter[int]) -> bool:
+        hosts = _session.host_table()
+        index = self._succession.choose([(host.hi_tid, taken[host.hi_tid]) for host in hosts],
+                                        _session.state.host)
+        if index >= 0:
+            self._host = hosts[index].hi_name
+        return index >= 0
+
+    def spawn(self, is_standby: bool, clients: tuple[int, ...] = ()) -> int:
+        """Prefers a host without this task and without a client. 0 if all hosts fail."""
+        taken = Counter(map(lib.tidtohost, clients))
+        self._channel.check()
+        while self._choose(taken):
+            try:
+                self._place = place = self._supply.provide(self._host)
+                arguments = _launch.python_arguments(
+                    "pvm._leader", *self._arguments, "standby" if is_standby else "leader",
+                    *self._mark,
+                    home=place.home)
+                with _session.in_context(self._channel.context):
+                    tid, = _launch.spawn(place.python, arguments, self._host, 1,
+                                         (self._channel.context, p.OUTPUT))
+                self._succession.started(tid)
+                self._channel.send(tid, p.ORIGIN, self._origin)
+                return tid
+            except errors.Error as error:
+                self._channel.check()
+                self._supply.doubt(self._host, self._place)
+                self._succession.refused(type(error) is Unfit)
+                self.problem = str(error)
+        return 0
+
+    def handle(self, message: Message) -> None:
+        if message.tag == p.OUTPUT:
+            self._starts.read(message)
+        elif message.tag == p.READY:
+            self._succession.proved(message.source)
+
+    def note_end(self, tid: int) -> None:
+        self._starts.note_end(tid, self._succession.is_starting(tid))
+
+    def sleep_s(self) -> float:
+        return self._starts.sleep_s()
+
+    def ended(self) -> Iterator[int]:
+        """The tasks of note_end(); one that has failed to start comes after its last output."""
+        for tid, text in self._starts.over():
+            if (self._succession.is_starting(tid)
+                    and not self._supply.note_failure(self._host, text)):
+                self._supply.doubt(self._host, self._place)
+                self._succession.refused(False)
+                self.problem = _launch.explain_failure(self._host, text)
+            yield tid
+
+
+class Item(Call):
+    leader: "Leader"
+
+    def deliver(self, parts: Parts, succeeded: bool, run_us: int) -> None:
+        self.leader.unwritten.append((self.index, succeeded, parts))
+        self.leader.wake()
+
+    def fail(self, error: BaseException) -> None:
+        if self.leader.engine.failure:  # not the item's fault: a later run tries it again
+            self.leader.wake()
+        else:
+            self.deliver((b"", *_core.dumps(failure_of(error))), False, 0)
+
+
+class JobEngine(Engine):
+    leader: "Leader"
+
+    def show(self, tag: int, content: Any) -> None:
+        self.leader.tell_clients(tag, content)
+
+    def warn(self, text: str) -> None:
+        self.show(p.TEXT, (2, f"{text}\n".encode()))
+
+    def home(self) -> Home:
+        leader = self.leader
+        standby = self.hosts.get(lib.tidtohost(leader.standby), "") if leader.standby else ""
+        return Home(len(leader.done), standby, leader.store.folder or "the mailboxes")
+
+
+class Leader:
+    def __init__(self, store: Store, max_workers: int | None, setup: p.Setup,
+                 origin: Origin, supply: Supply) -> None:
+        self.store = store
+        self.channel = p.Channel(_session.JOB_CONTEXT)
+        job_id = int.from_bytes(digest((store.job, store.folder))[-8:], "big")
+        self.engine = JobEngine(max_workers, setup, origin, supply, store.job, job_id)
+        self.engine.leader = self
+        self.candidates = Candidates(self.channel, store, max_workers, origin, supply)
+        self.standby = 0
+        self.clients: dict[int, int] = {}  # their contexts
+        self.engine.modules = self.modules = StoredModules()
+        self.functions: dict[tuple[bytes, int], Function] = {}
+        self.count = 0
+        self.done: set[int] = set()  # by earlier leaders
+        self.first_page = 0  # of results, after theirs
+        self.items: dict[int, Item] = {}
+        self.unwritten: deque[Result] = deque()
+        self.is_awake = False
+
+    def wake(self) -> None:
+        if not self.is_awake:
+            self.is_awake = True
+            self.channel.send(self.channel.tid, p.WAKE)
+
+    def add_client(self, tid: int, context: int) -> None:
+        if tid not in self.clients:
+            self.clients[tid] = context
+            self.channel.watch(tid)
+            self.channel.send(tid, p.NEWS, context=context)
+
+    def tell_clients(self, tag: int, content: object = None) -> None:
+        for tid, context in list(self.clients.items()):
+            self.channel.send(tid, tag, content, context)
+
+    def start_standby(self) -> None:
+        self.standby = self.candidates.spawn(True, tuple(self.clients))
+        if self.standby:
+            self.channel.watch(self.standby)
+
+    def add_batch(self, batch: Batch) -> None:
+        if batch.first != self.count:
+            return
+        self.count += len(batch.items)
+        self.modules.add(batch.modules, batch.packages, batch.neighbours)
+        key = batch.function, self.modules.epoch
+        function = self.functions.setdefault(key, Function(batch.name, *key))
+        for number, data in enumerate(batch.items, batch.first):
+            if number not in self.done:
+                item = self.items[number] = Item(function, (data,), batch.options, number)
+                item.leader = self
+                self.engine.submit(item)
+
+    def read_batches(self) -> None:
+        for batch in self.store.new_pages(CALLS):
+            self.add_batch(batch)
+
+    def write_page(self) -> None:
+        self.is_awake = False
+        if page := [self.unwritten.popleft() for _ in range(len(self.unwritten))]:
+            self.store.append(RESULTS, page)
+            for number, _, _ in page:
+                del self.items[number]
+            self.tell_clients(p.NEWS, self.first_page)
+            time.sleep(PAGE_INTERVAL_S if self.items else 0)
+
+    def handle(self, message: Message) -> None:
+        self.candidates.handle(message)
+        if message.tag == p.HELLO and isinstance(message.obj, int):  # of the first revision
+            self.channel.send(message.source, p.FAILED, (None, (
+                f"job {self.store.job!r} is led by pvm {_launch.DIALECT}; use that here"), ""),
+                message.obj)
+        elif message.tag == p.HELLO:
+            self.add_client(message.source, message.obj[0])
+            self.read_batches()
+        elif message.tag in (p.BYE, p.TASK_END):
+            tid = message.source if message.tag == p.BYE else message.int()
+            self.clients.pop(tid, None)
+            self.read_batches()
+            if tid == self.standby:
+                self.candidates.note_end(tid)
+        elif message.tag == p.KILL and message.obj in self.items:
+            self.engine.post(partial(self.engine.kill, self.items[message.obj]))
+        elif message.tag == p.FORGET:
+            raise errors.Error(f"job {self.store.job!r} was ended by pvm.forget()")
+
+    def lead(self, first: Batch) -> None:
+        self.modules.add(first.modules, first.packages, first.neighbours)
+        self.engine.start(())
+        try:
+            self.start_standby()
+            self.done = {result[0] for page in self.store.new_pages(RESULTS) for result in page}
+            self.first_page = self.store.tell(RESULTS)
+            self.add_batch(first)
+            self.read_batches()
+            while self.items or self.clients:
+                for message in self.channel.receive(timeout=self.candidates.sleep_s()):
+                    self.handle(message)
+                for _ in self.candidates.ended():
+                    self.start_standby()
+                self.write_page()
+                self.engine.check_open()
+        except Exception as error:
+            self.tell_clients(p.FAILED, failure_of(error))
+        if self.standby:
+            self.channel.kill(self.standby)
+        self.engine.post(partial(self.engine.cancel_all, kill=True))
+        self.engine.close()
+        self.engine.join()
+
+
+def _supply_for(mark: str) -> Supply:
+    """With a mark, this process runs in the client's environment or in a copy, and passes it on."""
+    if not mark:
+        return Supply()
+    from .._deploy._shipment import Environment, Mark
+    return Supply(Environment(Mark(*json.loads(mark))))
+
+
+def main(version: str, job: str, folder: str, max_workers: str, role: str, mark: str = "") -> None:
+    _launch.require_version(version)
+    store, parent, to_parent = open_store(job, folder), lib.parent(), p.Channel(lib.getcontext())
+    if folder and not os.path.isdir(os.path.join(folder, job)):
+        sys.exit(f"it does not see the store {folder}")
+    origin = to_parent.receive(parent, p.ORIGIN)[0].obj
+    mailboxes.write(_DIALECT_ENTRY % lib.mytid(), _launch.DIALECT, lib.PvmMboxDefault)
+    to_parent.send(parent, p.READY)
+    if role == "standby":
+        to_parent.watch(parent)
+        to_parent.receive(tag=p.TASK_END)
+    _lifetime.hold()
+    if store.claim():
+        if first := next(store.new_pages(CALLS), None):
+            leader = Leader(store, int(max_workers) or None, first.setup, origin, _supply_for(mark))
+            if role == "leader":
+                leader.add_client(parent, to_parent.context)
+            leader.lead(first)
+        lib.delinfo(store.leader_entry, 0, 0)
+    _lifetime.release()

@@ -1,0 +1,182 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Where a job is kept: two lists of pages that only grow, in the mailboxes or in a folder.
+
+CALLS has a Batch for each map() or submit(), RESULTS is the ledger. A page never changes, and two
+writers never get the same page. If a batch or a result is there twice, the first one counts.
+"""
+import os
+import pickle
+import re
+from abc import ABC, abstractmethod
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any, NamedTuple
+
+from .. import _core, errors, lib, mailboxes, typed
+from .._api import _protocol as p
+from .._api._pickling import PROTOCOL, Parts
+from .._base import _lifetime
+from .._pool._call import Options
+from .._serialize._modules import Neighbours, Package
+from .._serialize._sources import Source
+
+CALLS, RESULTS = "calls", "results"
+MAILBOX_MIB = 256  # half of what all mailboxes hold
+
+Result = tuple[int, bool, Parts]  # an item's number, whether it succeeded, the parts of its RESULT
+
+
+class Batch(NamedTuple):
+    first: int  # the number of its first item in the job
+    items: list[bytes]
+    items_digest: bytes
+    name: str
+    function: bytes
+    function_digest: bytes
+    options: Options
+    setup: p.Setup
+    modules: dict[str, Source]  # those that differ from the batches before
+    packages: dict[str, Package] = {}  # by their folders; an old store lacks this and the rest
+    helpers: dict[str, bytes] = {}
+    values: dict[str, bytes] = {}
+    neighbours: dict[str, Neighbours] = {}  # by their folders
+
+
+class Store(ABC):
+    folder = ""
+
+    def __init__(self, job: str) -> None:
+        if not re.fullmatch(r"\w[\w.+=,@ -]{0,99}", job):
+            raise errors.BadParam(f"{job!r} cannot name a job; use up to 100 letters, digits, "
+                                  "'.', '_' and '-'", "Executor")
+        self.job = job
+        self.prefix = f"{_lifetime.JOBS}{job}."
+        self.leader_entry = self.prefix + "leader"
+        self.rewind()
+
+    def rewind(self) -> None:
+        self._next: Counter[str] = Counter()
+        self._size_bytes = 0
+
+    def tell(self, kind: str) -> int:
+        """The number of the next page to read."""
+        return self._next[kind]
+
+    def seek(self, kind: str, number: int) -> None:
+        self._next[kind] = number
+
+    def new_pages(self, kind: str) -> Iterator[Any]:
+        while (data := self._read(kind, self._next[kind])) is not None:
+            try:
+                page = pickle.loads(data)
+            except Exception as error:
+                raise errors.Error(f"page {kind}.{self._next[kind]} of job {self.job!r} is damaged "
+                                   f"({error}); {self.remedy()}") from None
+            self._next[kind] += 1
+            self._size_bytes += len(data)
+            yield page
+
+    def append(self, kind: str, page: object) -> bool:
+        """True if no unread page came before it. new_pages() then skips this one."""
+        data = pickle.dumps(page, PROTOCOL)
+        is_next = self._append(kind, data) == self._next[kind]
+        if is_next:
+            self._next[kind] += 1
+            self._size_bytes += len(data)
+        return is_next
+
+    def leader(self) -> int:
+        """The task that leads the job, or 0."""
+        return int(_core.calls["seat_holder"](self.leader_entry))
+
+    def claim(self) -> bool:
+        """Makes this task the leader, unless a living one is. Earlier releases read the tid."""
+        with typed.buffer_of(_core.dumps(lib.mytid())) as mid:
+            return bool(_core.calls["seat_claim"](self.leader_entry, mid))
+
+    def remedy(self) -> str:
+        store = self.folder and f', store="{self.folder}"'
+        return f'choose another name, or pvm.forget("{self.job}"{store})'
+
+    @abstractmethod
+    def _read(self, kind: str, index: int) -> bytes | None: ...
+
+    @abstractmethod
+    def _append(self, kind: str, data: bytes) -> int: ...
+
+    @abstractmethod
+    def remove(self) -> None:
+        """Removes the results first: left without their calls, they would pass for a new job's."""
+
+
+class MailboxStore(Store):
+    def _read(self, kind: str, index: int) -> bytes | None:
+        with suppress(errors.NotFound):
+            return bytes(mailboxes.read(self.prefix + kind, index))
+        return None
+
+    def _append(self, kind: str, data: bytes) -> int:
+        flags = lib.PvmMboxPersistent | lib.PvmMboxOverWritable | lib.PvmMboxMultiInstance
+        if self._size_bytes + len(data) < MAILBOX_MIB << 20:
+            with suppress(errors.NoMemory):
+                return mailboxes.write(self.prefix + kind, data,
+                                       flags | lib.PvmMboxDirectIndex(self._next[kind]))
+        raise errors.NoMemory(f"job {self.job!r} does not fit the mailboxes, where it may have "
+                              f"{MAILBOX_MIB} MiB; give store=, a folder that all hosts see",
+                              "putinfo")
+
+    def remove(self) -> None:
+        indices = {box.mi_name: box.mi_indices for box in lib.getmboxinfo(self.prefix)}
+        for name in self.prefix + RESULTS, self.prefix + CALLS:
+            for index in reversed(indices.get(name, [])):
+                with suppress(errors.NotFound):
+                    lib.delinfo(name, index, 0)
+
+
+class FolderStore(Store):
+    def __init__(self, job: str, folder: str) -> None:
+        super().__init__(job)
+        self.folder = folder
+        self._path = os.path.join(folder, job)
+
+    def _read(self, kind: str, index: int) -> bytes | None:
+        with suppress(FileNotFoundError, NotADirectoryError):
+            os.close(os.open(self._path, os.O_RDONLY))  # makes NFS look for new names
+            with open(f"{self._path}/{kind}.{index}", "rb") as file:
+                return file.read()
+        return None
+
+    def _append(self, kind: str, data: bytes) -> int:
+        draft, index = f"{self._path}/draft.{int.from_bytes(os.urandom(8))}", self._next[kind]
+        try:
+            os.makedirs(self._path, exist_ok=True)
+            with open(draft, "wb") as file:
+                file.write(data)
+                file.flush()
+                os.fsync(file.fileno())
+            while True:
+                with suppress(FileExistsError):
+                    os.link(draft, f"{self._path}/{kind}.{index}")
+                    return index
+                index += 1
+        except OSError as error:
+            raise errors.Error(f"job {self.job!r} cannot write to {self._path}: {error.strerror}; "
+                               "mend that and run it again") from None
+        finally:
+            with suppress(OSError):
+                os.unlink(draft)
+
+    def remove(self) -> None:
+        with suppress(FileNotFoundError):
+            for name in sorted(os.listdir(self._path), reverse=True):
+                if re.fullmatch(rf"({CALLS}|{RESULTS}|draft)\.\d+", name):
+                    os.unlink(f"{self._path}/{name}")
+            if not os.listdir(self._path):
+                os.rmdir(self._path)
+
+
+def open_store(job: str, folder: str | os.PathLike[str] | None) -> Store:
+    if not folder:
+        return MailboxStore(job)
+    return FolderStore(job, os.path.abspath(os.path.expanduser(folder)))

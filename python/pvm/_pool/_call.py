@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""One call of a function: the Future that the user gets, with what it takes to send it again."""
+from collections.abc import Callable, Generator
+from concurrent.futures import Future
+from concurrent.futures._base import CANCELLED, PENDING, RUNNING
+from typing import Any, NamedTuple
+
+from .. import _core
+from .._api import _protocol as p
+from .._api._failure import Failure, exception_of
+from .._api._pickling import Parts
+from .._serialize._code import Function
+
+
+class Options(NamedTuple):
+    retries: int
+    timeout: float | None = None
+    host: str | None = None
+
+
+class Call(Future[Any]):
+    """Once it is submitted, it is finished only after it has left the pool, and so once."""
+
+    _state: str
+    _condition: Any
+    _done_callbacks: list[object]
+    attempt = 0  # how often it was sent to a worker that did not return it
+    collect: Callable[["Call"], None] | None = None  # see Engine.collect()
+    count = 1  # of its items
+    failure: Failure | None = None  # in a RESULT that has succeeded
+
+    def __init__(self, function: Function, parts: Parts, options: Options, index: int) -> None:
+        super().__init__()
+        self.function: Function | None = function  # dropped with the parts when the call is done
+        self.name = function.name
+        self.parts = parts
+        self.options = options
+        self.index = index  # in its map, or among the submitted calls
+        self.number = 0
+        self.retries, timeout, self.host = options
+        self.flags = p.TIMED if timeout else 0
+
+    @property
+    def title(self) -> str:
+        return f"item {self.index} of {self.name}()"
+
+    @property
+    def label(self) -> str:
+        """For `pvm runs`."""
+        return (f"{self.count} items of {self.name}(), from {self.index}" if self.count > 1 else
+                f"item {self.index} of {self.name}()")
+
+    def result(self, timeout: float | None = None) -> Any:
+        if self.collect and self._state == RUNNING and timeout != 0 and not self._done_callbacks:
+            _core.uninterrupted(self.collect, self)
+        try:
+            return super().result(timeout)
+        finally:
+            del self  # the traceback must not refer to the exception's own future
+
+    def __await__(self) -> Generator[Any, None, Any]:
+        import asyncio
+        return asyncio.wrap_future(self).__await__()
+
+    def begin(self) -> bool:
+        """False if the call is cancelled or done."""
+        if self._state in (PENDING, CANCELLED):
+            return self.set_running_or_notify_cancel()
+        return self._state == RUNNING
+
+    def put_back(self) -> None:
+        """A worker has returned the call without running it, so it can be cancelled again."""
+        with self._condition:
+            self._state = PENDING
+        self.attempt -= 1
+
+    def deliver(self, parts: Parts, succeeded: bool, run_us: int) -> None:
+        """Takes the parts of a RESULT."""
+        self.function, self.parts = None, ()
+        try:
+            value = _core.loads(parts, 1)
+        except Exception as error:
+            error.add_note(f"while unpickling the result of {self.title}")
+            self.failure = None, f"its result cannot be unpickled: {error!r}", ""
+            return self.fail(error)
+        if succeeded:
+            self.set_result(value)
+        else:
+            self.fail(exception_of(value))
+
+    def fail(self, error: BaseException) -> None:
+        self.function, self.parts = None, ()
+        if self.begin():
+            self.set_exception(error)
+
+    def cut(self, values: list[Any], returned: int) -> None:
+        """Takes a CUT, which only a chunk gets."""
+
+    def recover(self) -> bool:
+        """The pool has given the call up as lost. True if the call deals with that itself."""
+        return False

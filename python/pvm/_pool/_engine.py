@@ -1,0 +1,596 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Connects a Pool to the virtual machine: turns messages into events, and performs the effects.
+
+The pool is used under the lock, by the receiving thread and by threads that submit. Futures are
+finished outside the lock, because their callbacks may submit. A second thread makes the requests
+that wait for another host, so that a silent host holds up no result.
+"""
+import math
+import os
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from queue import SimpleQueue
+
+from .. import _core, errors, lib
+from .._api import _protocol as p
+from .._api._failure import exception_of
+from .._api._starts import Starts
+from .._base import _launch, _session
+from .._deploy._supply import Place, Supply, Unfit
+from .._objects import _depot
+from .._serialize import _code
+from .._serialize._modules import Modules
+from .._worker import _children, _needs
+from .._worker._origin import Origin
+from ..messages import Message
+from ..task import Ended, how_ended
+from ._call import Call
+from ._lacks import Lacks
+from ._lane import Lane, waits
+from ._loop import Broken, Loop, log
+from ._pool import Host, Pool, State
+from ._publication import Home, Publication
+
+COLLECT_S = 0.001
+
+Event = Callable[[], None]
+
+
+def describe_loss(call: Call, host: str, ended: Ended) -> str:
+    attempts = call.options.retries + 1
+    often = f"{attempts} times, last " if attempts > 1 else ""
+    if ended.how == "host lost":
+        return f"{call.title} lost its worker {often}on {host}: the host or its daemon was lost"
+    mib = ended.memory_bytes / 2**20
+    memory = f" at {mib / 1024:.1f} GiB" if mib >= 1024 else f" at {mib:.0f} MiB" if mib else ""
+    guess = ", probably out of memory" if ended.how == "signal 9" and mib >= 256 else ""
+    return f"{call.title} ended its worker {often}on {host}: {ended.how}{memory}{guess}"
+
+
+class Engine(Loop):
+    def __init__(self, max_workers: int | None, setup: p.Setup, origin: Origin,
+                 supply: Supply, name: str = "", job_id: int = 0, kind: str = "executor") -> None:
+        super().__init__(supply)
+        self.pool: Pool[Call] = Pool(self, max_workers, setup.max_tasks, bool(origin.needs))
+        self.publication = Publication(self, name, job_id, kind)
+        self._max_workers = max_workers
+        self._pools: set[str] = set()  # the hosts with compute nodes
+        self._lacks = Lacks(self.pool, lambda tid, tag, obj: self.channel.send(tid, tag, obj),
+                            supply.advice)
+        self.counts_tasks = bool(setup.max_tasks)  # so items may not travel in chunks unasked
+        self.modules = Modules()
+        self._warns = True
+        self._tell_wait_at = math.inf  # that other runs have all resources
+        self._has_told_wait = False
+        self._setup, self._origin = setup, origin
+        self._task_cpus: dict[str, int] = {}  # by host: what a batch job gives each of its tasks
+        self._functions: dict[int, dict[int, int]] = {}  # by worker: the size for each key
+        self._starts = Starts()
+        self._places: dict[int, Place] = {}  # by worker
+        self._suppliers: list[threading.Thread] = []
+        self._deadlines: dict[int, tuple[float, int]] = {}  # by worker: the time and the call
+        self.held: set[Call] = set()  # accepted, and waiting in a lane
+        self._failing: set[Call] = set()  # out of the pool, and not yet finished
+        self._requests: SimpleQueue[tuple[p.Channel, Callable[[], Event]] | None] = SimpleQueue()
+        self._requester: threading.Thread | None = None
+        self._receiving = threading.Lock()  # the thread holds it, except while it stands aside
+        self._receiving.acquire()
+        self._has_collector = False
+        self._resume = threading.Event()
+        self._collected: list[Message] = []  # by a caller, for the thread
+
+    # ---- for other threads ----
+
+    @property
+    def size(self) -> int:
+        return self.pool.size
+
+    def home(self) -> Home | None:
+        """Only a job has one."""
+        return None
+
+    def explain_wait(self) -> str:
+        """Empty unless the calls have waited a while for resources. Call it with the lock."""
+        if not self._origin.needs or not self.pool.is_unserved():
+            self._tell_wait_at = math.inf
+            return ""
+        now = time.monotonic()
+        if self._tell_wait_at == math.inf:
+            self._tell_wait_at = now + _needs.unserved_s()
+        return _needs.explain_wait(self._origin.needs) if now >= self._tell_wait_at else ""
+
+    def warn(self, text: str) -> None:
+        log.warning("%s", text)
+
+    def await_start(self, has_named_hosts: bool) -> None:
+        """With named hosts it waits for all workers, so that an unfit host is an error here. Else
+        it waits for one, unless there is an initializer, which may take long."""
+        pool = self.pool
+        self._warns = not has_named_hosts
+        self._await(pool.is_started if has_named_hosts else
+                    pool.is_measured if self._setup.initializer and not self._origin.needs else
+                    pool.has_ready_worker)
+        with self.lock:
+            self._warns = True
+            problems = [host.problem for host in pool.hosts.values()
+                        if host.problem and not host.is_too_small]
+            if pool.is_hopeless() and (refusal := self._refusal()):
+                raise Broken(refusal, "spawn")
+        if problems and (has_named_hosts or self.failure):
+            raise Broken("\n".join(problems), "spawn")
+
+    def submit(self, call: Call) -> None:
+        if waits(call):
+            return Lane(self).add(call)
+        with self.lock:
+            if self.is_closing or self.failure:
+                self.check_open()
+            if call.host is not None:
+                self._look_for(call.host)
+            if not self.pool.calls:
+                call.collect = self.collect
+            self.pool.submit(call)
+
+    def collect(self, call: Call) -> None:
+        """A caller that waits for the only call receives the result itself, if that comes soon.
+        This saves two switches between threads, which cost more than a short call."""
+        self._has_collector = len(self.pool.calls) == 1
+        if not self._receiving.acquire(False):
+            return
+        try:
+            if self._has_collector and not self._collected:
+                self._collected = messages = self.channel.receive(-1, -1, COLLECT_S, 1)
+                if messages and messages[0].tag == p.RESULT and len(self.pool.calls) == 1:
+                    self._collected = []
+                    return self._take_results(messages)
+        except errors.NoDaemon:
+            pass
+        finally:
+            self._receiving.release()
+        self._has_collector = False
+        self._resume.set()
+
+    def resubmit(self, call: Call) -> None:
+        """For the parts of a call that was accepted before a shutdown."""
+        if waits(call):
+            return Lane(self).add(call, is_accepted=True)
+        with self.lock:
+            self.pool.submit(call)
+
+    def hold(self, call: Call, is_accepted: bool = False) -> None:
+        """Takes a call that release() or withdraw() will follow."""
+        with self.lock:
+            if not is_accepted:
+                self.check_open()
+            self.held.add(call)
+
+    def release(self, call: Call) -> None:
+        with self.lock:
+            self.held.remove(call)
+            if call.host is not None:
+                self._look_for(call.host)
+            self.pool.submit(call)
+
+    def _look_for(self, host: str) -> None:
+        if host not in self.hosts.values():
+            with suppress(errors.NoDaemon):
+                self.read_hosts()  # its notice may be on the way
+
+    def _await(self, condition: Callable[[], bool]) -> None:
+        def locked() -> bool:
+            with self.lock:
+                return condition()
+
+        self.wait_until(locked)
+
+    # ---- the pool's effects ----
+
+    def assign(self, call: Call, tid: int) -> bool:
+        function = call.function
+        if function is None or not call.begin():
+            return False
+        try:
+            if function.key not in self._functions[tid]:
+                self._send_function(function, tid)
+            call.attempt += 1
+            head = p.ITEM_HEAD.pack(call.number, function.key, call.flags, call.attempt)
+            self.channel.send_parts(tid, p.ITEM, (head, *call.parts))
+        except errors.NoDaemon:
+            pass  # the thread notices too, and the call is sent again
+        except errors.Error as error:
+            self._fail_later(call, error)
+            return False
+        return True
+
+    def _send_function(self, function: _code.Function, tid: int) -> None:
+        sizes = self._functions[tid]
+        keys = _core.dumps((function.key, function.epoch,
+                            _code.make_room(sizes, len(function.data))))
+        self.channel.send_parts(tid, p.FUNCTION, (*keys, function.data))
+        sizes[function.key] = len(function.data)
+
+    def lost(self, call: Call, tid: int, host: str) -> None:
+        is_known = tid in self._functions  # else it was a task of an earlier connection
+
+        def explain() -> Event:
+            ended = Ended("host lost")
+            with suppress(errors.Error):
+                ended = how_ended(tid) if is_known else ended
+            self._fail_later(call, errors.WorkerLost(describe_loss(call, host, ended), "submit"),
+                             host)
+            return lambda: None
+
+        def recover() -> None:
+            if not call.recover():
+                return self._request(explain)
+            self._failing.discard(call)
+            self.publication.recovered(call, host)
+
+        self._failing.add(call)
+        self.post(recover)
+
+    def refuse(self, call: Call, reason: str) -> None:
+        self._fail_later(call, errors.HostLost(reason, "submit"))
+
+    def spawn(self, host: str, count: int) -> None:
+        self._request(partial(self._spawn, self.channel, host, count))
+
+    def stop(self, tid: int, by_force: bool) -> None:
+        with suppress(errors.NoDaemon):
+            if by_force:
+                self.channel.kill(tid)
+            else:
+                self.channel.send(tid, p.GO)
+
+    def demand(self, tid: int, is_wanted: bool) -> None:
+        with suppress(errors.NoDaemon):
+            self.channel.send(tid, p.DEMAND, is_wanted)
+        self.post(lambda: None)  # for _watch_wait()
+
+    def give_up(self, host: Host) -> None:
+        if self.pool.is_hopeless():
+            self.post(partial(self._break, Broken(self._refusal() or host.problem, "spawn")))
+        elif self._warns and not host.is_too_small:
+            self.post(partial(log.warning, "%s", host.problem))
+
+    def _refusal(self) -> str:
+        hosts = [host for host in self.pool.hosts.values() if host.problem]
+        if not self._origin.needs or not any(host.is_too_small for host in hosts):
+            return ""
+        return _needs.refusal(self._origin.needs, [host.problem for host in hosts])
+
+    def _fail_later(self, call: Call, error: BaseException, host: str = "") -> None:
+        def fail() -> None:
+            self._failing.discard(call)
+            self.publication.failed(call, error, host)
+            call.fail(error)
+
+        self._failing.add(call)
+        self.post(fail)
+
+    # ---- requests to other hosts ----
+
+    def _request(self, request: Callable[[], Event]) -> None:
+        self._requests.put((self.channel, request))
+
+    def _make_requests(self) -> None:
+        for channel, request in iter(self._requests.get, None):
+            self._make_request(channel, request)
+        for thread in self._suppliers:
+            thread.join()
+
+    def _make_request(self, channel: p.Channel, request: Callable[[], Event]) -> None:
+        try:
+            self.post(partial(self._apply, channel, request()))
+        except errors.NoDaemon:
+            pass
+        except Exception as error:
+            self.post(partial(self._break, error))
+
+    def _apply(self, channel: p.Channel, event: Event) -> None:
+        if channel is self.channel:
+            channel.check()
+            with self.lock:
+                event()
+
+    def _announce(self, channel: p.Channel) -> Event:
+        self.publication.announce(channel)
+        return lambda: None
+
+    def _count_cpus(self, channel: p.Channel, hosts: dict[int, str]) -> Event:
+        cpus = dict.fromkeys(hosts.values(), 1)
+        for tid, name in hosts.items():
+            channel.check()
+            with suppress(errors.Error):
+                facts = _session.inquire("host", tid)[0]
+                cpus[name] = max(facts.get("job_tasks", 0) or facts.get("nodes", 0) or
+                                 facts.get("slots", 0) or facts.get("cpus", 1), 1)
+                if facts.get("job_tasks") or facts.get("nodes"):
+                    self._pools.add(name)
+                given = os.getenv("SLURM_CPUS_PER_TASK", "")
+                if facts.get("job_tasks") and given.isdigit():
+                    self._task_cpus[name] = int(given)
+        return partial(self.pool.set_cpus, cpus)
+
+    def _spawn(self, channel: p.Channel, host: str, count: int) -> Event:
+        if place := self.supply.place(host):
+            return self._spawn_in(channel, host, count, place)
+        thread = threading.Thread(target=self._make_request, name="pvm.Executor supply", args=(
+            channel, partial(self._supply_and_spawn, channel, host, count)))
+        thread.start()
+        self._suppliers = [*filter(threading.Thread.is_alive, self._suppliers), thread]
+        return lambda: None
+
+    def _supply_and_spawn(self, channel: p.Channel, name: str, count: int) -> Event:
+        """Has a thread of its own, so that the other hosts work meanwhile."""
+        def is_wanted() -> bool:
+            with self.lock:
+                return channel is self.channel and self.pool.hosts[name].target > 0
+
+        try:
+            return self._spawn_in(channel, name, count, self.supply.provide(name, is_wanted))
+        except Unfit as error:
+            return partial(self._not_supplied, name, count, str(error))
+        except errors.Error as error:
+            return partial(self._not_spawned, name, count, str(error))
+
+    def _spawn_in(self, channel: p.Channel, host: str, count: int, place: Place) -> Event:
+        channel.check()
+        lib.setcontext(channel.context)
+        origin = self._origin
+        arguments = _launch.python_arguments("pvm.worker", _launch.DIALECT, folder=origin.folder,
+                                             home=place.home)
+        unbound = [b"PVM_BIND=none"] if origin.needs else []  # the account divides a node
+        try:
+            tids = _launch.spawn(place.python, origin.flags + arguments, host, count,
+                                 (channel.context, p.OUTPUT),
+                                 self.supply.variables(origin.variables, place) + unbound)
+        except errors.Error as error:
+            self.supply.doubt(host, place)
+            return partial(self._not_spawned, host, count, f"{host}: {error}")
+        return partial(self._spawned, host, tids, place)
+
+    def _not_supplied(self, host: str, count: int, problem: str) -> None:
+        self.pool.leave_out(self.pool.hosts[host], problem)
+        self.pool.spawned(host, count, [])
+
+    def _not_spawned(self, host: str, count: int, problem: str) -> None:
+        self.read_hosts()
+        self.pool.spawned(host, count, [], problem)
+
+    def _spawned(self, name: str, tids: list[int], place: Place) -> None:
+        host = self.pool.hosts[name]
+        threads = max(host.cpus * self._task_cpus.get(name, 1) // max(host.target, 1), 1)
+        self._functions.update((tid, {}) for tid in tids)
+        self._places.update(dict.fromkeys(tids, place))
+        self.pool.spawned(name, len(tids), tids)
+        for tid in tids:
+            self.channel.watch(tid)
+            self.channel.send(tid, p.SETUP, (name, self.pool.workers[tid].index, threads,
+                                             self._setup, self._origin._replace(variables=[])))
+
+    # ---- in the receiving thread ----
+
+    def began(self) -> None:
+        thread = threading.Thread(target=self._make_requests, name="pvm.Executor requests")
+        thread.start()
+        self._requester = thread
+
+    def connected(self) -> None:
+        self._functions, self._deadlines, self._places, self._starts = {}, {}, {}, Starts()
+        self.pool.disconnected()
+        self._request(partial(self._announce, self.channel))
+
+    def hosts_changed(self, new: dict[int, str]) -> None:
+        for name in new.values():
+            self.supply.forget(name)
+        self.pool.set_hosts(dict.fromkeys(self.hosts.values()))
+        if new:
+            self._request(partial(self._count_cpus, self.channel, new))
+        elif self.pool.is_hopeless():
+            self.give_up(self.pool.hosts[next(iter(self.hosts.values()))])
+
+    def receive(self, timeout: float) -> list[Message]:
+        """Stands aside for a moment while a caller collects its own results."""
+        if not self._has_collector or not timeout:
+            return super().receive(timeout)
+        self._has_collector = False
+        self._resume.clear()
+        self._receiving.release()
+        self._resume.wait(COLLECT_S)
+        self._receiving.acquire()
+        messages, self._collected = self._collected, []
+        return messages or super().receive(0)
+
+    def handle(self, messages: list[Message]) -> None:
+        results = []
+        for message in messages:
+            if message.tag == p.RESULT:
+                results.append(message)
+            else:
+                self._take_results(results)
+                results = []
+                self._handle_other(message)
+        self._take_results(results)
+
+    def _take_results(self, messages: list[Message]) -> None:
+        finished = []
+        with self.lock:
+            for message in messages:
+                parts = message._parts
+                number, run_us, succeeded = p.RESULT_HEAD.unpack(parts[0])
+                # A nanosecond for each byte keeps large results out of backlogs and chunks.
+                run_us += message.nbytes >> 10
+                if call := self.pool.result(message._source, number, run_us):
+                    host = self.pool.workers[message._source].host.name
+                    finished.append((call, parts, succeeded, run_us, host))
+            self.pool.dispatch()
+        for call, parts, succeeded, run_us, host in finished:
+            call.deliver(parts, succeeded, run_us)
+            self.publication.delivered(call, parts, succeeded, run_us, host)
+
+    def _handle_other(self, message: Message) -> None:
+        tag, tid = message.tag, message._source
+        if tag == p.OUTPUT:
+            self._show_output(self._starts.read(message))
+        elif tag == p.TASK_END:
+            self._take_end(message.int())
+        elif tag == p.WANT:  # also from a worker's forked child
+            context, tag, question = message.obj
+            self.channel.send(tid, tag, self.modules.answer(*question), context)
+        elif tag == p.QUESTION:
+            with self.lock:
+                self.publication.serve(message._mid)
+                self.pool.dispatch()
+        elif tid not in self.pool.workers or tag in (p.TEXT, p.RECORD):
+            self.handle_common(message)
+        elif tag == p.READY:
+            with self.lock:
+                self.pool.ready(tid)
+            self._show_output(tid)
+        elif tag == p.PARKED:
+            self._take_parked(tid, *message.obj)
+        elif tag == p.GRANTED:
+            self.pool.workers[tid].has_grant = True
+        elif tag == p.LEAVING:
+            with self.lock:
+                self.pool.retire(tid)
+        elif tag == p.CUT and (call := self.pool.calls.get(message.obj[0])):
+            call.cut(*message.obj[1:])
+        elif tag == p.BEGUN and (call := self.pool.calls.get(message.obj)):
+            self._deadlines[tid] = time.monotonic() + (call.options.timeout or 0), call.number
+        elif tag == p.WANT_DATA:
+            _depot.want(self, self.channel, message, self._places[tid].home,
+                        lambda error: self.post(partial(self._break, error)))
+        elif tag == p.RETURNED:
+            self._take_back(tid, message.obj)
+        elif tag == p.LACKS:
+            self._lacks.report(self.pool.workers[tid], message.obj)
+        elif tag == p.SOUGHT:
+            self._lacks.answer(self.pool.workers[tid], *message.obj)
+        elif tag == p.TRACKER:
+            is_client = self._origin.pid == os.getpid()
+            self.channel.send(tid, tag, _children.own_tracker() if is_client else None, message.obj)
+        elif tag == p.FAILED:
+            error = Broken(f"the initializer failed: {message.obj[1]}", "submit")
+            error.__cause__ = exception_of(message.obj)
+            self._break(error)
+
+    def _take_parked(self, tid: int, room: int, slots: int, amounts: str) -> None:
+        """Compute nodes get their usual tasks, of which those that do not fit stay parked."""
+        with self.lock:
+            host = self.pool.workers[tid].host
+            if room and host.name in self._pools:
+                room = host.cpus
+            elif not self._max_workers:
+                room = min(room, slots)
+            self.pool.parked(tid, room, amounts)
+
+    def _has_started(self, tid: int) -> bool:
+        worker = self.pool.workers.get(tid)
+        return worker is not None and worker.state is not State.STARTING
+
+    def _show_output(self, tid: int) -> None:
+        if self._has_started(tid) and (text := self._starts.take(tid)) and self._setup.output:
+            self.show(p.TEXT, (1, text))
+
+    def _take_back(self, tid: int, numbers: list[int]) -> None:
+        with self.lock:
+            for call in filter(None, map(self.pool.calls.get, numbers)):
+                call.put_back()
+            self.pool.returned(tid, numbers)
+            self.pool.dispatch()
+
+    def _take_end(self, tid: int) -> None:
+        """Only a failed start waits for the worker's last output."""
+        self.channel.check()
+        self._starts.note_end(tid)
+        if self._has_started(tid):
+            self._worker_ended(tid, "")
+
+    def _worker_ended(self, tid: int, output: str) -> None:
+        self.channel.check()
+        with self.lock:
+            if worker := self.pool.workers.get(tid):
+                place = self._places.pop(tid)
+                if worker.state is State.STARTING:
+                    self.supply.note_failure(worker.host.name, output)
+                    self.supply.doubt(worker.host.name, place)
+                self.pool.ended(tid, _launch.explain_failure(worker.host.name, output))
+                del self._functions[tid]
+
+    def withdraw(self, call: Call, error: BaseException) -> None:
+        with self.lock:
+            host = self.pool.host_of(call.number)
+            is_ours = call in self.held or (self.pool.calls.get(call.number) is call and
+                                            self.pool.withdraw(call.number))
+            self.held.discard(call)
+        if is_ours:
+            self.publication.failed(call, error, host)
+            call.fail(error)
+
+    def kill(self, call: Call) -> None:
+        self.withdraw(call, errors.WorkerLost(f"{call.title} was killed", "kill"))
+
+    def cancel_all(self, kill: bool) -> None:
+        for call in [*self.held, *self.pool.calls.values()]:
+            if call.cancel() or kill:
+                self.kill(call)
+
+    def _break(self, error: BaseException) -> None:
+        with self.lock:
+            self.failure, self.is_closing = self.failure or error, True
+        for call in [*self.held, *self.pool.calls.values()]:
+            self.withdraw(call, error)
+
+    def advance(self) -> float:
+        for tid, output in self._starts.over():
+            self._worker_ended(tid, output)
+        if self._lacks.waiting:
+            with self.lock:
+                self._lacks.settle()
+        return min(self._watch_wait(), self._watch_deadlines(), self._starts.sleep_s())
+
+    def _watch_wait(self) -> float:
+        if not self._origin.needs:
+            return math.inf
+        with self.lock:
+            reason = self.explain_wait()
+        if reason and not self._has_told_wait:
+            self._has_told_wait = True
+            self.warn(f"the {reason}. `pvm runs` lists those runs")
+        return math.inf if reason else max(self._tell_wait_at - time.monotonic(), 0)
+
+    def _watch_deadlines(self) -> float:
+        if not self._deadlines:
+            return math.inf
+        now = time.monotonic()
+        for tid, (deadline, number) in list(self._deadlines.items()):
+            call = self.pool.calls.get(number)
+            if call is None or not self.pool.is_running(tid, number):
+                del self._deadlines[tid]
+            elif deadline <= now:
+                self.withdraw(call, TimeoutError(
+                    f"{call.title} ran for more than {call.options.timeout:g} s on "
+                    f"{self.pool.workers[tid].host.name}, and its worker was ended"))
+        return max(min(self._deadlines.values(), default=(math.inf, 0))[0] - now, 0)
+
+    def try_to_end(self) -> bool:
+        with self.lock:
+            return not (self.pool.calls or self.held or self._failing) and self.pool.close()
+
+    def ended(self) -> None:
+        if self.failure:
+            self._break(self.failure)
+            for call in list(self._failing):
+                call.fail(self.failure)
+            self.pool.close()
+        _depot.leave(self)
+        self._requests.put(None)
+        if self._requester:
+            self._requester.join()
+        self.publication.withdraw()
+        self._requester = None

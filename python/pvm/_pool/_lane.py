@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Calls that an engine has accepted, and that wait before they enter its pool.
+
+They wait for the futures among their arguments, for an actor's earlier calls, or for joblib's
+n_jobs. A waiting call takes no worker, and it can only wait for futures older than itself, so there
+is no deadlock. The engine counts it as its own: a shutdown waits for it, and it can be cancelled.
+"""
+from collections import deque
+from concurrent.futures import CancelledError, Future
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from .._serialize._cargo import Laden
+from ._call import Call
+
+if TYPE_CHECKING:
+    from ._engine import Engine
+
+
+def waits(call: Call) -> bool:
+    return type(call.parts) is Laden and bool(call.parts.cargo.futures)
+
+
+class Lane:
+    """Lets calls into the pool in their order, at most `width` at a time."""
+
+    def __init__(self, engine: "Engine", width: float = 1) -> None:
+        self.engine, self.width = engine, width
+        self.queue: deque[Call] = deque()
+        self._missing: dict[Call, int] = {}  # how many of its futures are not done
+        self._running: set[Call] = set()
+
+    def add(self, call: Call, is_accepted: bool = False) -> None:
+        """Any thread may call this; the rest runs in the engine's."""
+        self.engine.hold(call, is_accepted)
+        self.engine.post(partial(self.enter, call))
+
+    def may_enter_pool(self, call: Call) -> bool:
+        """If not, it has failed the call or put another in front."""
+        return True
+
+    def enter(self, call: Call, is_first: bool = False) -> None:
+        futures = call.parts.cargo.futures if type(call.parts) is Laden else []
+        self._missing[call] = len(futures)
+        (self.queue.appendleft if is_first else self.queue.append)(call)
+        call.add_done_callback(partial(self._post, self._leave))
+        for future in futures:
+            future.add_done_callback(partial(self._post, partial(self._arrive, call)))
+        if not is_first:
+            self._advance()
+
+    def _post(self, action: Any, future: Future[Any]) -> None:
+        """Going through the engine also keeps a long chain of failures off the stack."""
+        self.engine.post(partial(action, future))
+
+    def _arrive(self, call: Call, future: Future[Any]) -> None:
+        if call.done():
+            return
+        if future.cancelled():
+            call.cancel()
+        elif (error := future.exception()) is not None:
+            self.engine.withdraw(call, error)
+        else:
+            self._missing[call] -= 1
+            self._advance()
+
+    def _leave(self, call: Call) -> None:
+        self.engine.withdraw(call, CancelledError())  # if it was cancelled while it waited
+        self._running.discard(call)
+        del self._missing[call]
+        self._advance()
+
+    def _advance(self) -> None:
+        while self.queue and len(self._running) < self.width:
+            call = self.queue[0]
+            if call.done():
+                self.queue.popleft()
+            elif self._missing[call]:
+                return
+            elif self.may_enter_pool(call):
+                self._running.add(self.queue.popleft())
+                if type(call.parts) is Laden:
+                    call.parts = call.parts.completed()
+                self.engine.release(call)

@@ -1,0 +1,234 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The thread of an executor: it receives in a context of its own, and outlives its daemon."""
+import logging
+import os
+import sys
+import threading
+from abc import ABC, abstractmethod
+from collections import deque
+from collections.abc import Callable, Iterable, Sequence
+from concurrent.futures.process import BrokenProcessPool
+from contextlib import suppress
+from typing import Any
+
+from .. import errors, lib, machine
+from .._api import _protocol as p
+from .._base import _lifetime, _logs, _session
+from .._deploy._supply import Supply
+from ..messages import Message
+from ..task import write_output
+from ._call import Call
+
+log = logging.getLogger("pvm")
+running: set["Loop"] = set()
+
+
+class Broken(errors.Error, BrokenProcessPool):
+    """The executor cannot run any more calls."""
+
+
+class Loop(ABC):
+    def __init__(self, supply: Supply) -> None:
+        self.supply = supply
+        self.lock = threading.Lock()
+        self.is_closing = False
+        self.failure: BaseException | None = None
+        self.hosts: dict[int, str] = {}
+        self.blobs: Sequence[object] = ()  # the initializer's, which each new worker needs
+        self._host_lines: list[str] = []
+        self._posted: deque[Callable[[], object]] = deque()
+        self._waits: list[tuple[Callable[[], bool], threading.Event]] = []
+        self._ended = threading.Event()
+        self._thread: threading.Thread | None = None
+
+    # ---- for other threads ----
+
+    def start(self, hosts: str | Iterable[str]) -> None:
+        _lifetime.hold()
+        try:
+            machine.ensure_hosts(hosts)
+            self._open()
+        except BaseException:
+            _lifetime.release()
+            raise
+        running.add(self)
+        self._thread = threading.Thread(target=self._run, name="pvm.Executor", daemon=True)
+        self._thread.start()
+
+    def post(self, action: Callable[[], object]) -> None:
+        """Has the thread run `action`. Takes no lock, so a finalizer may call it."""
+        self._posted.append(action)
+        if self in running and threading.current_thread() is not self._thread:
+            with suppress(errors.NoDaemon):
+                self.channel.send(self.channel.tid, p.WAKE)
+
+    def wait_until(self, condition: Callable[[], bool]) -> None:
+        """The thread tests the condition after each turn. Also returns when the thread ends."""
+        event = threading.Event()
+        self._waits.append((condition, event))
+        self.post(lambda: None)
+        if self in running and threading.current_thread() is not self._thread:
+            event.wait()
+
+    def close(self) -> None:
+        self.is_closing = True
+        self.post(lambda: None)
+
+    def join(self) -> None:
+        if (thread := self._thread) and threading.current_thread() is not thread:
+            self._ended.wait()  # Ctrl-C in Thread.join() would mark the thread as stopped
+            thread.join()
+            self._thread = None
+
+    def check_open(self) -> None:
+        if self.failure:
+            raise self.failure
+        if self.is_closing:
+            raise RuntimeError("cannot schedule new futures after shutdown")
+
+    @property
+    @abstractmethod
+    def size(self) -> int:
+        """The number of workers that it aims at."""
+
+    # ---- in the thread ----
+
+    def began(self) -> None:
+        """The thread's first action."""
+
+    @abstractmethod
+    def kill(self, call: Call) -> None: ...
+
+    @abstractmethod
+    def cancel_all(self, kill: bool) -> None: ...
+
+    @abstractmethod
+    def connected(self) -> None:
+        """The channel is new; nothing that the last one knew of is left."""
+
+    @abstractmethod
+    def hosts_changed(self, new: dict[int, str]) -> None:
+        """Called with the lock."""
+
+    @abstractmethod
+    def handle(self, messages: list[Message]) -> None: ...
+
+    @abstractmethod
+    def advance(self) -> float:
+        """Does the work that is due. Returns how long the thread may sleep."""
+
+    @abstractmethod
+    def try_to_end(self) -> bool: ...
+
+    @abstractmethod
+    def ended(self) -> None:
+        """Fails the calls that are left with `failure`."""
+
+    def receive(self, timeout: float) -> list[Message]:
+        return self.channel.receive(-1, -1, timeout)
+
+    def show(self, tag: int, content: Any) -> None:
+        """Passes a worker's TEXT or RECORD on to the user."""
+        with suppress(Exception):  # a closed stream or a faulty handler must not end the thread
+            if tag == p.TEXT:
+                write_output(sys.stdout if content[0] == 1 else sys.stderr, content[1])
+            else:
+                _logs.handle(content)
+
+    def handle_common(self, message: Message) -> None:
+        if message.tag in (p.TEXT, p.RECORD):
+            self.show(message.tag, message.obj)
+        elif message.tag in (p.HOST_END, p.HOSTS_ADDED):
+            with self.lock:
+                if message.tag == p.HOST_END and self.hosts.pop(message.int(), ""):
+                    self.hosts_changed({})
+                self.read_hosts()
+
+    def read_hosts(self) -> None:
+        self.channel.check()
+        table = {row.hi_tid: row.hi_name for row in _session.host_table()}
+        new = {tid: name for tid, name in table.items() if self.hosts.get(tid) != name}
+        if new:
+            self.channel.notify(lib.PvmHostDelete, p.HOST_END, list(new))
+        self.hosts, self._host_lines = table, machine.other_hosts()
+        self.hosts_changed(new)
+
+    def _open(self) -> None:
+        channel = p.Channel()
+        with self.lock:
+            self.channel, self.hosts = channel, {}
+            self.connected()
+            channel.notify(lib.PvmHostAdd, p.HOSTS_ADDED, [])
+            self.read_hosts()
+
+    def _reconnect(self) -> None:
+        if _session.was_halted(self.channel.enrolment):
+            raise _session.halted("submit")
+        if not _session.state.socket:
+            raise errors.NoDaemon("the daemon that started this task is gone")
+        if _lifetime.renew():
+            log.warning("the daemon has died; going on in a new virtual machine")
+            try:
+                machine.restore_hosts(self._host_lines)
+            except errors.Error as error:
+                log.warning("%s", error)
+        with suppress(errors.NoDaemon):
+            self._open()
+
+    def _serve(self) -> None:
+        while True:
+            while self._posted:
+                self._posted.popleft()()
+            sleep_s = self.advance()
+            for wait in self._waits and [wait for wait in self._waits if wait[0]()]:
+                self._waits.remove(wait)
+                wait[1].set()
+            if self.is_closing and not self._posted and self.try_to_end():
+                return
+            self.handle(self.receive(0 if self._posted else sleep_s))
+
+    def _serve_while_connected(self) -> bool:
+        _session.state.waiting_contexts.append(self.channel.context)
+        try:
+            self._serve()
+            return True
+        except errors.NoDaemon:
+            return False
+        finally:
+            _session.state.waiting_contexts.remove(self.channel.context)
+
+    def _run(self) -> None:
+        try:
+            self.began()
+            while not self._serve_while_connected():
+                self._reconnect()
+        except BaseException as error:
+            self.failure = error
+        try:
+            self.ended()
+            self._free_channel()
+            _lifetime.release()
+        finally:
+            self.blobs = ()
+            running.discard(self)
+            for _, event in self._waits:
+                event.set()
+            self._ended.set()
+
+    def _free_channel(self) -> None:
+        with suppress(errors.Error):
+            self.channel.notify(lib.PvmHostAdd | lib.PvmNotifyCancel, p.HOSTS_ADDED, [])
+            self.channel.notify(lib.PvmHostDelete | lib.PvmNotifyCancel, p.HOST_END, [*self.hosts])
+            lib.freecontext(self.channel.context)
+            while self.channel.receive(timeout=0):
+                pass
+
+
+def _after_fork() -> None:
+    while running:
+        loop = running.pop()
+        loop.lock, loop._thread = threading.Lock(), None
+        loop.failure = Broken("this executor belongs to the parent process; create a new one")
+
+
+os.register_at_fork(after_in_child=_after_fork)

@@ -1,0 +1,415 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The rules of an executor: which hosts get workers, and what follows from each event.
+
+Pool has no I/O, thread or clock; it acts through Effects. libpvmjobs, the queue of `pvm run`,
+decides which worker gets which call and which calls run again after a loss.
+
+Each submitted call leaves the pool once: as the return value of result() or withdraw(), through
+Effects.lost() or Effects.refuse(), or because Effects.assign() declined it.
+
+If the calls have needs (_needs.py), a host begins with one worker, which tells how many fit.
+Workers stay STARTING while they are parked.
+"""
+import enum
+import heapq
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping
+from typing import Generic, Protocol, TypeVar
+
+from .. import _core
+
+BACKLOG_US = 2000
+BACKLOG_MAX = 64
+START_ATTEMPTS = 3  # for each of a host's workers, without a success in between
+
+
+class State(enum.Enum):
+    STARTING = enum.auto()
+    READY = enum.auto()
+    PAUSED = enum.auto()  # gets nothing until it is idle, and then starts without a backlog
+    RETIRING = enum.auto()  # gets nothing, and ends when it is idle
+    ENDING = enum.auto()
+
+
+class Host:
+    def __init__(self, name: str, place: int) -> None:
+        self.name, self.place = name, place
+        self.is_present = self.is_leaving = False
+        self.problem = ""  # why no worker starts there
+        self.is_too_small = False  # for the needs; `problem` says what it has
+        self.room = 0  # for workers with needs; 0 = not known yet
+        self.cpus = self.target = self.spawning = self.failures = 0
+        self.workers: dict[int, Worker] = {}
+        self.bound: set[int] = set()  # calls that must run there
+
+    def active(self) -> list["Worker"]:
+        return [worker for worker in self.workers.values()
+                if worker.state not in (State.RETIRING, State.ENDING)]
+
+    def is_parked(self) -> bool:
+        return bool(self.workers) and all(worker.is_parked for worker in self.workers.values())
+
+
+class Worker:
+    def __init__(self, tid: int, host: Host, index: int) -> None:
+        self.tid, self.host, self.index = tid, host, index
+        self.results = 0
+        self.state = State.STARTING
+        self.is_parked = self.is_wanted = self.has_grant = False
+
+
+class Item(Protocol):
+    number: int  # the pool sets it
+    retries: int
+    host: str | None
+
+
+C = TypeVar("C", bound=Item)
+C_contra = TypeVar("C_contra", bound=Item, contravariant=True)
+
+
+class Effects(Protocol[C_contra]):
+    """None of these may raise or call the pool."""
+
+    def assign(self, call: C_contra, tid: int) -> bool:
+        """Sends the call. False declines it, because it was cancelled or cannot be sent."""
+
+    def lost(self, call: C_contra, tid: int, host: str) -> None:
+        """The call has used up its retries."""
+
+    def refuse(self, call: C_contra, reason: str) -> None:
+        """The host to which the call is bound cannot run it."""
+
+    def spawn(self, host: str, count: int) -> None:
+        """Pool.spawned() must follow."""
+
+    def stop(self, tid: int, by_force: bool) -> None:
+        """Pool.ended() must follow."""
+
+    def demand(self, tid: int, is_wanted: bool) -> None:
+        """Tells a parked worker whether calls wait for it."""
+
+    def give_up(self, host: Host) -> None:
+        """Reports the host's problem."""
+
+
+class Pool(Generic[C]):
+    def __init__(self, effects: Effects[C], max_workers: int | None,
+                 max_tasks: int | None = None, has_needs: bool = False) -> None:
+        self._effects, self._has_needs = effects, has_needs
+        self._max_workers, self._max_tasks = max_workers, max_tasks
+        # A lone worker runs the calls in their order, which a returned backlog may leave.
+        self._queue = _core.Queue(0 if max_tasks or max_workers == 1 else BACKLOG_US, BACKLOG_MAX)
+        self._free_indices: list[int] = []  # a heap of those that workers have had
+        self._last_number = 0
+        self._is_closed = False
+        self._winding_down: set[int] = set()  # workers that are paused or retiring
+        self.calls: dict[int, C] = {}
+        self.hosts: dict[str, Host] = {}
+        self.workers: dict[int, Worker] = {}
+        self.size = max_workers or 1  # the number of workers that it aims at
+
+    # ---- calls ----
+
+    def submit(self, call: C) -> None:
+        self._last_number = call.number = self._last_number + 1
+        self.calls[call.number] = call
+        if call.host is None:
+            self._queue.add(call.number, 0, call.retries)
+        else:
+            host = self._host(call.host)
+            host.bound.add(call.number)
+            self._queue.add(call.number, host.place, call.retries)
+            if not host.target:
+                self._balance()
+        self.dispatch()
+
+    def result(self, tid: int, number: int, run_us: int) -> C | None:
+        """The call, if this result counts. Call dispatch() after a series of results."""
+        call = self._remove(number) if self._queue.result(tid, number, run_us) else None
+        if self._max_tasks and (worker := self.workers.get(tid)):
+            worker.results += 1
+            if worker.results >= self._max_tasks:
+                self._wind_down(worker, State.RETIRING)
+        if tid in self._winding_down:
+            self._settle(self.workers[tid])
+        return call
+
+    def returned(self, tid: int, numbers: list[int]) -> None:
+        """A worker in a long call gives back its backlog. Call dispatch() afterwards."""
+        for number in reversed(numbers):
+            self._queue.returned(tid, number)
+        self._wind_down(self.workers[tid], State.PAUSED)
+
+    def withdraw(self, number: int) -> C | None:
+        """Takes a call out. Its worker is killed if it runs the call, or when it gets to it."""
+        self._queue.cancel(number)
+        call = self._remove(number)
+        if tid := self._queue.worker_of(number):
+            self._wind_down(self.workers[tid], State.PAUSED)
+        if self._has_needs:
+            self._tell_demand()
+        return call
+
+    def is_running(self, tid: int, number: int) -> bool:
+        return self._queue.running_on(tid) == number
+
+    @property
+    def queue(self) -> _core.Queue:
+        return self._queue
+
+    def host_of(self, number: int) -> str:
+        worker = self.workers.get(self._queue.worker_of(number))
+        return worker.host.name if worker else ""
+
+    def call_of(self, tid: int) -> C | None:
+        return self.calls.get(self._queue.running_on(tid))
+
+    def dispatch(self) -> None:
+        queue = self._queue
+        while change := queue.next():
+            state, number, tid = change
+            if state < _core.LOST:
+                if not self._effects.assign(self.calls[number], tid):
+                    queue.returned(tid, number)
+                    self.withdraw(number)
+            elif state == _core.LOST and (call := self._remove(number)):
+                self._effects.lost(call, tid, self.workers[tid].host.name)
+        if self._has_needs:
+            self._tell_demand()
+
+    def _tell_demand(self) -> None:
+        if not (parked := [worker for worker in self.workers.values() if worker.is_parked]):
+            return
+        waiting = Counter[str | None]({name: len(host.bound) for name, host in self.hosts.items()})
+        waiting[None] = len(self.calls) - waiting.total()
+        waiting.subtract(call.host for call in map(self.call_of, self.workers) if call is not None)
+        for worker in parked:
+            if worker.is_wanted != (waiting[None] + waiting[worker.host.name] > 0):
+                worker.is_wanted = not worker.is_wanted
+                self._effects.demand(worker.tid, worker.is_wanted)
+
+    def _remove(self, number: int) -> C | None:
+        call = self.calls.pop(number, None)
+        if call is not None and call.host is not None:
+            bound = self.hosts[call.host].bound
+            bound.discard(number)
+            if not bound and any(host.bound and not host.target for host in self.hosts.values()):
+                self._balance()
+        return call
+
+    # ---- workers ----
+
+    def spawned(self, name: str, count: int, tids: list[int], problem: str = "") -> None:
+        host = self.hosts[name]
+        host.spawning -= count
+        for tid in tids:
+            index = heapq.heappop(self._free_indices) if self._free_indices else len(self.workers)
+            self.workers[tid] = host.workers[tid] = Worker(tid, host, index)
+        if not tids:
+            self._note_failure(host, count, problem)
+        if not tids or len(host.workers) > host.target:
+            self._balance()
+
+    def parked(self, tid: int, room: int, amounts: str) -> None:
+        """`room` workers fit its host, which has those `amounts`."""
+        worker = self.workers[tid]
+        host = worker.host
+        if not room:
+            host.is_too_small = True
+            return self.leave_out(host, f"{host.name} has {amounts}")
+        worker.is_parked = worker.state is State.STARTING
+        host.room = room
+        self._balance()
+        self._tell_demand()
+
+    def retire(self, tid: int) -> None:
+        """The worker ends after the calls that it has, and a new one takes its place."""
+        self._wind_down(self.workers[tid], State.RETIRING)
+
+    def ready(self, tid: int) -> None:
+        worker = self.workers[tid]
+        worker.host.failures = 0
+        worker.is_parked = False
+        if worker.state is State.STARTING:
+            worker.state = State.READY
+            self._queue.worker_add(tid, worker.host.place)
+            self.dispatch()
+
+    def ended(self, tid: int, problem: str = "") -> None:
+        """`problem` is the likely cause if the worker was still starting."""
+        worker = self.workers[tid]
+        if worker.state is State.STARTING:
+            self._note_failure(worker.host, 1, problem)
+        self._drop([worker])
+        if not self._is_closed:
+            self._balance()
+
+    def release(self, worker: Worker) -> None:
+        """The worker ends by itself, and its calls go to others without using a retry."""
+        if worker.state is not State.STARTING:
+            self._queue.worker_drain(worker.tid)
+        self._winding_down.discard(worker.tid)
+        worker.state = State.ENDING
+
+    def disconnected(self) -> None:
+        """All workers are lost, and no spawn is answered. set_hosts() and set_cpus() follow."""
+        for host in self.hosts.values():
+            host.spawning = host.cpus = 0
+        self._drop(list(self.workers.values()))
+
+    def _drop(self, workers: list[Worker]) -> None:
+        for worker in workers:
+            self._queue.worker_remove(worker.tid, worker.state is not State.ENDING)
+            self._winding_down.discard(worker.tid)
+            worker.state, worker.is_parked = State.ENDING, False
+        self.dispatch()
+        for worker in workers:
+            del self.workers[worker.tid], worker.host.workers[worker.tid]
+            heapq.heappush(self._free_indices, worker.index)
+
+    def _wind_down(self, worker: Worker, state: State) -> None:
+        if worker.state is State.STARTING:
+            self._stop(worker, by_force=True)
+        elif worker.state is not State.ENDING:
+            if worker.state is not State.RETIRING:
+                worker.state = state
+            self._queue.worker_drain(worker.tid)
+            self._winding_down.add(worker.tid)
+            self._settle(worker)
+
+    def _settle(self, worker: Worker) -> None:
+        running = self._queue.running_on(worker.tid)
+        if running in self.calls:
+            return
+        if running or worker.state is State.RETIRING:
+            self._stop(worker, by_force=bool(running))
+        else:
+            self._winding_down.discard(worker.tid)
+            worker.state = State.READY
+            self._queue.worker_remove(worker.tid, False)
+            self._queue.worker_add(worker.tid, worker.host.place)
+
+    def _stop(self, worker: Worker, by_force: bool) -> None:
+        worker.state, worker.is_parked = State.ENDING, False
+        self._winding_down.discard(worker.tid)
+        self._effects.stop(worker.tid, by_force)
+
+    # ---- hosts ----
+
+    def _host(self, name: str) -> Host:
+        if name not in self.hosts:
+            self.hosts[name] = Host(name, len(self.hosts) + 1)
+        return self.hosts[name]
+
+    def set_hosts(self, names: Collection[str]) -> None:
+        for name in names:
+            self._host(name).is_present = True
+        for host in self.hosts.values():
+            if host.name not in names:
+                host.is_present, host.problem, host.cpus, host.failures = False, "", 0, 0
+                host.is_too_small, host.room = False, 0
+        self._balance()
+
+    def set_cpus(self, cpus: Mapping[str, int]) -> None:
+        for name, count in cpus.items():
+            self.hosts[name].cpus = count if self.hosts[name].is_present else 0
+        self._balance()
+
+    def set_leaving(self, names: Iterable[str]) -> None:
+        leaving = set(names)
+        for host in self.hosts.values():
+            host.is_leaving = host.name in leaving
+        self._balance()
+
+    def leave_out(self, host: Host, problem: str) -> None:
+        if not host.problem:
+            host.problem = problem
+            self._effects.give_up(host)
+            self._balance()
+
+    def _note_failure(self, host: Host, count: int, problem: str) -> None:
+        host.failures += count
+        if host.target and host.failures >= START_ATTEMPTS * host.target:
+            host.problem = problem or f"no worker starts on {host.name}"
+            self._effects.give_up(host)
+
+    def _size_of(self, host: Host) -> int:
+        return (host.room or 1) if self._has_needs else host.cpus
+
+    def _plan(self) -> None:
+        """Deals max_workers out by processors. A host for which calls wait comes first."""
+        usable = []
+        for host in self.hosts.values():
+            host.target = 0
+            if host.cpus and not (host.problem or host.is_leaving or self._is_closed):
+                host.target = 0 if self._max_workers else self._size_of(host)
+                usable.append(host)
+        counts = [len(host.active()) + host.spawning for host in usable]
+
+        def rank(index: int) -> tuple[bool, float, bool, int]:
+            host = usable[index]
+            return (host.target > 0 or not host.bound, host.target / self._size_of(host),
+                    host.target >= counts[index], index)
+
+        heap = sorted(map(rank, range(len(usable))))
+        total = self._max_workers or 0
+        if self._has_needs:
+            total = min(total, sum(map(self._size_of, usable)))
+        for _ in range(total) if usable else ():
+            usable[heap[0][-1]].target += 1
+            heapq.heapreplace(heap, rank(heap[0][-1]))
+        self.size = self._max_workers or sum(host.target for host in usable) or 1
+
+    def _balance(self) -> None:
+        self._plan()
+        processes = len(self.workers) + sum(host.spawning for host in self.hosts.values())
+        for host in self.hosts.values():
+            for worker in host.active()[host.target:]:
+                self._wind_down(worker, State.RETIRING)
+            missing = host.target - len(host.workers) - host.spawning
+            if self._max_workers:
+                missing = min(missing, self._max_workers - processes)
+            if missing > 0:
+                processes += missing
+                host.spawning += missing
+                self._effects.spawn(host.name, missing)
+            if host.problem or not host.is_present:
+                self._refuse_waiting(host)
+
+    def _refuse_waiting(self, host: Host) -> None:
+        reason = host.problem or f"{host.name} is not in the virtual machine; see pvm.hosts()"
+        for number in [number for number in host.bound if not self._queue.worker_of(number)]:
+            host.bound.remove(number)
+            self._queue.cancel(number)
+            self._effects.refuse(self.calls.pop(number), reason)
+
+    # ---- the whole ----
+
+    def close(self) -> bool:
+        """Ends the workers; no call may be left. True when all are gone."""
+        if not self._is_closed:
+            self._is_closed = True
+            self._balance()
+        return not self.workers and not any(host.spawning for host in self.hosts.values())
+
+    def is_measured(self) -> bool:
+        return all(host.cpus for host in self.hosts.values() if host.is_present)
+
+    def has_ready_worker(self) -> bool:
+        return any(worker.state is State.READY or worker.is_parked
+                   for worker in self.workers.values())
+
+    def is_unserved(self) -> bool:
+        """Calls wait, and no worker has the resources for one."""
+        workers = [worker for worker in self.workers.values() if worker.state is not State.ENDING]
+        return (any(worker.is_parked and worker.is_wanted for worker in workers) and
+                not any(worker.has_grant for worker in workers))
+
+    def is_started(self) -> bool:
+        return (self.is_measured() and not any(host.spawning for host in self.hosts.values()) and
+                all(worker.state is not State.STARTING or worker.is_parked
+                    for worker in self.workers.values()))
+
+    def is_hopeless(self) -> bool:
+        return all(host.problem for host in self.hosts.values() if host.is_present)

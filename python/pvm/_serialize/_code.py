@@ -1,0 +1,294 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The user's callables and arguments on their way to the workers, as they are at the call."""
+import io
+import itertools
+import pickle
+import threading
+import weakref
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from functools import cached_property, partial
+from types import BuiltinFunctionType, CodeType, FunctionType, ModuleType
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from .. import errors
+from .._api import _pickling
+from .._api._pickling import ATOMS, PROTOCOL, Parts, is_importable, script_name
+from .._base._blob import Blob
+from . import _mirror
+from ._cargo import LARGE_BYTES, Cargo, Contents, Copies, JobCargo, Laden, Pickled
+from ._mirror import Code, Variable
+from ._sharing import objects_in
+from ._sources import imports
+
+if TYPE_CHECKING:
+    from ._script import Script, Snapshot
+
+CACHED_FUNCTIONS = 16
+CACHED_BYTES = 64 << 20
+_IMMUTABLE = ATOMS | {range, ModuleType, CodeType}
+_MISSING = range(0)  # the reading of a global that does not exist
+
+Reading = tuple[Callable[[], object], object]  # how to read a variable, and its value
+
+
+class Function:
+    """A pickled Code, and the epoch of its modules. Workers keep it under its key."""
+
+    _keys = itertools.count()
+    blobs: Sequence[Blob] = ()
+
+    def __init__(self, name: str, data: bytes, epoch: int) -> None:
+        self.name, self.data, self.epoch, self.key = name, data, epoch, next(self._keys)
+
+
+class Arguments(NamedTuple):
+    prefix: bytes  # brings the globals that they need; many calls may share it
+    parts: Parts
+    cargo: Cargo | None = None
+
+    def joined(self) -> Parts:
+        parts = (self.prefix + self.parts[0], *self.parts[1:]) if self.prefix else self.parts
+        return Laden.of(parts, self.cargo) if self.cargo else parts
+
+
+def name_of(function: object) -> str:
+    if isinstance(function, partial):
+        return name_of(function.func)
+    return str(getattr(function, "__name__", type(function).__name__))
+
+
+def make_room(sizes: dict[Any, int], size: int) -> list[Any]:
+    """Removes the oldest keys of a cache of functions until one more fits, and returns them."""
+    keys = []
+    while sizes and (len(sizes) >= CACHED_FUNCTIONS or sum(sizes.values()) + size > CACHED_BYTES):
+        keys.append(next(iter(sizes)))
+        del sizes[keys[-1]]
+    return keys
+
+
+def _is_fixed(value: Any, readings: list[Reading], seen: set[object]) -> bool:
+    """True if the pickle of `value` stays the same as long as the readings do."""
+    if type(value) in (tuple, frozenset):
+        return all(_is_fixed(item, readings, seen) for item in value)
+    if not isinstance(value, (FunctionType, BuiltinFunctionType, type)):
+        return type(value) in _IMMUTABLE
+    if value in seen or is_importable(value):
+        return True
+    if not isinstance(value, FunctionType) or vars(value):
+        return False
+    from ._by_value import names_in
+    seen.add(value)
+    names = *names_in(value.__code__).used, *script_name(value).split(".")[:1]
+    getters: list[Callable[[], object]] = [
+        *(partial(getattr, value, name) for name in ("__code__", "__defaults__")),
+        vars(value).__len__,
+        *(partial(getattr, cell, "cell_contents") for cell in value.__closure__ or ()),
+        *(partial(value.__kwdefaults__.get, name) for name in value.__kwdefaults__ or ()),
+        *(partial(value.__globals__.get, name, _MISSING) for name in names)]
+    own = [(get, get()) for get in getters]
+    readings += own
+    return all(_is_fixed(item, readings, seen) for _, item in own)
+
+
+def _is_reusable(fn: object) -> bool:
+    """True if it goes by name, or has nothing that a call could change."""
+    if script_name(fn) or is_importable(fn):
+        return True
+    return (type(fn) is FunctionType and fn.__globals__ is _mirror.script_globals() and
+            not (fn.__closure__ or fn.__kwdefaults__ or vars(fn)) and
+            all(type(value) in ATOMS for value in fn.__defaults__ or ()))
+
+
+def _unsendable(subject: str, error: BaseException) -> errors.Error:
+    if isinstance(error, errors.Error):  # it has a remedy of its own
+        return type(error)(f"{subject} cannot be sent: {error}", "submit")
+    reason = str(error).removesuffix(" object")
+    verb = "open" if "'_io." in reason or "socket" in reason else "create"
+    return errors.BadType(f"{subject} cannot be sent: {reason}; {verb} it inside the function",
+                          "submit")
+
+
+def _refuse_large(buffer: pickle.PickleBuffer) -> bool:
+    if buffer.raw().nbytes > LARGE_BYTES:
+        raise pickle.PicklingError("it is shared")
+    return True
+
+
+class Packer:
+    """Pickles for one submit() or map(). Nothing that it returns refers to the caller's memory."""
+
+    _objects: dict[int, object] | None = None  # of the callable, by their ids
+
+    def __init__(self, functions: "Functions", fn: Callable[..., Any],
+                 is_initializer: bool = False) -> None:
+        self.fn, self._functions, self._is_initializer = fn, functions, is_initializer
+        self._prefixes: dict[tuple[str, ...], bytes] = {}
+
+    @cached_property
+    def _snapshot(self) -> "Snapshot":
+        from ._script import Snapshot
+        functions = self._functions
+        return Snapshot(functions.script, functions.code_cargo, self._is_initializer)
+
+    def _by_value(self, obj: object, keep: Any, cargo: Cargo) -> tuple[bytes, Any]:
+        from ._by_value import ToWorker
+        file = io.BytesIO()
+        pickler = ToWorker(file, keep, cargo)
+        pickler.dump(obj)
+        return file.getvalue(), pickler
+
+    def code(self, cargo: Cargo) -> Code:
+        variables: tuple[Variable, ...] = ()
+        try:
+            if (data := _pickling.plain(self.fn, _refuse_large)) is None:
+                data, pickler = self._by_value(self.fn, None, cargo)
+                variables = self._snapshot.variables(pickler)
+                cargo.blobs += self._snapshot.blobs
+            if self._is_initializer:
+                data = cargo.spilled_pickle(data)
+        except _mirror.Unsendable as error:
+            raise _unsendable(f"the variable {error.args[0]!r} that {name_of(self.fn)}() uses",
+                              error.args[1]) from None
+        except Exception as error:
+            raise _unsendable(f"a variable that {name_of(self.fn)}() uses", error) from None
+        return Code(variables, data, _is_reusable(self.fn))
+
+    def pack(self, obj: object, is_flat: bool = False, cargo: Cargo | None = None) -> Arguments:
+        """With `is_flat` there is only one part. A `cargo` sees every object."""
+        buffers = _pickling.Copies()
+        keep = None if is_flat else buffers.keep
+        if cargo is None and (data := _pickling.plain(obj, keep)) is not None:
+            return Arguments(b"", (data, *buffers))
+        buffers.clear()
+        cargo = cargo or self._functions.argument_cargo()
+        data, pickler = self._by_value(obj, keep, cargo)
+        if (needs := tuple(pickler.needs)) not in self._prefixes:
+            variables = self._snapshot.variables(pickler)
+            self._prefixes[needs] = _mirror.prefix_for(variables) if variables else b""
+        cargo.blobs += self._snapshot.blobs
+        return Arguments(self._prefixes[needs], (data, *buffers), cargo if cargo.blobs else None)
+
+    def contents(self, obj: object) -> Pickled:
+        """For a blob. Unlike the others it refers to the caller's memory."""
+        buffers: list[memoryview] = []
+        cargo = Contents()
+        data, pickler = self._by_value(obj, lambda buffer: buffers.append(buffer.raw()), cargo)
+        variables = self._snapshot.variables(pickler)
+        return Pickled((data, *buffers), variables, cargo.blobs + self._snapshot.blobs)
+
+    def arguments(self, args: Sequence[object], kwargs: Mapping[str, object],
+                  is_flat: bool = False, cargo: Cargo | None = None) -> Arguments:
+        try:
+            return self.pack(self.with_callable(args, kwargs), is_flat, cargo)
+        except Exception as error:
+            raise self.explain(args, kwargs, error) from None
+
+    def with_callable(self, args: Sequence[object], kwargs: Mapping[str, object]) -> object:
+        """The content of a call's pickle: also the callable, if it shares an object with these."""
+        if ATOMS.issuperset(map(type, args)) and not kwargs:
+            return args, kwargs
+        if self._objects is None:
+            self._objects = {id(obj): obj for obj in objects_in(self.fn)}
+        if self._objects and not self._objects.keys().isdisjoint(
+                map(id, objects_in(*args, *kwargs.values()))):
+            return args, kwargs, self.fn
+        return args, kwargs
+
+    def go_on_with(self, copy: Callable[..., Any]) -> None:
+        """The further arguments are from the same copy as this one of the callable."""
+        self.fn, self._objects = copy, None
+
+    def explain(self, args: Sequence[object], kwargs: Mapping[str, object],
+                error: Exception) -> errors.Error:
+        """Names the argument that could not be pickled."""
+        import inspect
+        title = f"{name_of(self.fn)}()"
+        if isinstance(error, _mirror.Unsendable):
+            return _unsendable(f"the variable {error.args[0]!r} that an argument of {title} uses",
+                               error.args[1])
+        named: dict[object, object] = dict(itertools.chain(enumerate(args, 1), kwargs.items()))
+        with suppress(TypeError, ValueError):
+            named = dict(inspect.signature(self.fn).bind(*args, **kwargs).arguments.items())
+        for name, value in named.items():
+            try:
+                self.pack(value)
+            except Exception as cause:
+                return _unsendable(f"argument {name!r} of {title}", cause)
+        return _unsendable(f"an argument of {title}", error)
+
+
+class Functions:
+    """Pickles each function once. One that refers to mutable data is looked at for each use, so
+    that the call sees the present values, and is sent again only if they differ."""
+
+    def __init__(self, is_job: bool = False) -> None:
+        self._is_job, self._copies = is_job, Copies()
+        self._lock = threading.Lock()
+        self._fixed: dict[int, tuple[object, list[Reading], Function]] = {}
+        self._known: dict[object, Function] = {}
+        self._sizes: dict[object, int] = {}
+        # Those with blobs are kept only by their calls.
+        self._laden: weakref.WeakValueDictionary[object, Function] = weakref.WeakValueDictionary()
+        self._script: "Script | None" = None
+
+    @property
+    def script(self) -> "Script":
+        from ._script import Script  # with cloudpickle, which most workers never need
+        with self._lock:
+            self._script = self._script or Script()
+        return self._script
+
+    def clear(self) -> None:
+        """Frees the copies of large data, after the last call."""
+        with self._lock:
+            self._copies.clear()
+            self._fixed, self._script = {}, None
+
+    def code_cargo(self) -> Cargo:
+        return JobCargo() if self._is_job else Cargo(self._copies)
+
+    def argument_cargo(self) -> Cargo:
+        return JobCargo() if self._is_job else Cargo(pack=self.contents)
+
+    def contents(self, obj: object) -> Pickled:
+        return Packer(self, type(obj)).contents(obj)
+
+    def get(self, packer: Packer) -> Function:
+        fn, epoch = packer.fn, imports.epoch()
+        if (entry := self._fixed.get(id(fn))) and entry[2].epoch == epoch:
+            for read, value in entry[1]:
+                if read() is not value:
+                    break
+            else:
+                return entry[2]
+        readings: list[Reading] = []
+        try:
+            is_fixed = _is_fixed(fn, readings, set())
+        except ValueError:  # an empty cell
+            is_fixed = False
+        code = packer.code(cargo := self.code_cargo())
+        key = epoch, code.data, *(variable.stamp for variable in code.variables)
+        with self._lock:
+            if (function := self._known.get(key) or self._laden.get(key)) is None:
+                function = Function(name_of(fn), pickle.dumps(code, PROTOCOL), epoch)
+                function.blobs = cargo.blobs
+                self._keep(key, function)
+            if len(self._fixed) >= CACHED_FUNCTIONS:
+                self._fixed.clear()
+            if is_fixed:
+                self._fixed[id(fn)] = fn, readings, function
+        return function
+
+    def _keep(self, key: object, function: Function) -> None:
+        if function.blobs:
+            self._laden[key] = function
+        else:
+            for old in make_room(self._sizes, len(function.data)):
+                del self._known[old]
+            self._known[key], self._sizes[key] = function, len(function.data)
+
+    def initializer(self, fn: Callable[[], object]) -> tuple[bytes, list[Blob]]:
+        cargo = self.code_cargo()
+        code = Packer(self, fn, is_initializer=True).code(cargo)
+        return pickle.dumps(code, PROTOCOL), cargo.blobs

@@ -1,0 +1,220 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A worker's copy of the client's script, and the functions that pickles of _by_value.py call.
+
+The worker's __main__ is one namespace for all code of the script, as in a spawned process. A call
+brings a Variable for each global that it may use. The worker loads it only if its stamp is new, so
+what earlier calls did to it stays until the client changes it. A Variable whose name has a colon is
+an object of a module (_belongings.py).
+
+A job's store holds these names and arguments: they cannot change.
+"""
+import builtins
+import io
+import pickle
+import sys
+import weakref
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack, contextmanager
+from functools import lru_cache
+from types import CellType, CodeType, FunctionType
+from typing import Any, NamedTuple
+
+
+class Variable(NamedTuple):
+    name: str
+    stamp: bytes  # another one whenever the client's value has changed
+    # The pickle of the value, and of the objects in it that others may refer to; or a blob's key.
+    data: bytes | int
+    uses: tuple["Variable", ...]  # `data` refers to (index here, index among its objects)
+
+
+class Code(NamedTuple):
+    """A callable with its globals."""
+
+    variables: tuple[Variable, ...]
+    data: bytes
+    is_reusable: bool  # no call can tell whether it has its own copy
+
+
+class Unsendable(Exception):
+    """Its arguments are the name of a global and the error of its pickling."""
+
+
+class _Loaded(NamedTuple):
+    stamp: bytes
+    value: object
+    objects: list[object]
+    uses: list["_Loaded"]
+
+
+class _Unpickler(pickle.Unpickler):
+    uses: list[_Loaded]
+
+    def persistent_load(self, place: tuple[int, int]) -> object:
+        return self.uses[place[0]].objects[place[1]]
+
+
+def _content(data: bytes | int) -> bytes | memoryview:
+    if isinstance(data, bytes):
+        return data
+    from .._objects._porter import load_part
+    return load_part(data, False)
+
+
+class Mirror:
+    def __init__(self) -> None:
+        self.changes = 0
+        self.initialized: set[str] = set()  # the client's later values do not replace these
+        self._loaded: dict[str, _Loaded] = {}
+        self._last = b"", 0
+
+    def install(self, variables: Iterable[Variable]) -> None:
+        known: dict[bytes, _Loaded] = {}
+        for variable in variables:
+            self._load(variable, known)
+
+    def install_pickled(self, data: bytes) -> None:
+        if self._last != (data, self.changes):
+            self.install(pickle.loads(data))
+            self._last = data, self.changes
+
+    def value_of(self, name: str) -> object:
+        return self._loaded[name].value
+
+    def _load(self, variable: Variable, known: dict[bytes, _Loaded]) -> _Loaded:
+        name, stamp, data, _ = variable
+        if stamp in known:
+            return known[stamp]
+        uses = [self._load(used, known) for used in variable.uses]
+        loaded = self._loaded.get(name)
+        if not loaded or loaded.stamp != stamp or [*map(id, uses)] != [*map(id, loaded.uses)]:
+            unpickler = _Unpickler(io.BytesIO(_content(data)))
+            unpickler.uses = uses
+            value, objects = unpickler.load()
+            if ":" in name:
+                from ._adoption import adopt
+                value, objects = adopt(name, value, objects)
+            loaded = self._loaded[name] = _Loaded(stamp, value, objects, uses)
+            self.changes += 1
+            if name not in self.initialized and ":" not in name:
+                script_globals()[name] = value
+        known[stamp] = loaded
+        return loaded
+
+
+mirror = Mirror()
+own_classes: "weakref.WeakSet[type]" = weakref.WeakSet()  # this process has sent them by value
+
+
+def script_globals() -> dict[str, Any]:
+    return vars(sys.modules["__main__"])
+
+
+def install(data: bytes) -> None:
+    mirror.install_pickled(data)
+
+
+def prefix_calling(function: Callable[[bytes], None], value: object) -> bytes:
+    """Put before any pickle, this calls the function with a pickle of the value. It leaves stack
+    and memo empty."""
+    data = pickle.dumps(value, pickle.HIGHEST_PROTOCOL)
+    return b"".join([pickle.GLOBAL, f"{function.__module__}\n{function.__name__}\n".encode(),
+                     pickle.BINBYTES8, len(data).to_bytes(8, "little"), data, pickle.TUPLE1,
+                     pickle.REDUCE, pickle.POP])
+
+
+def prefix_for(variables: tuple[Variable, ...]) -> bytes:
+    return prefix_calling(install, variables)
+
+
+# ---- objects of modules ----
+
+def adopted(key: str) -> object:
+    return mirror.value_of(key)
+
+
+def own_source(key: str, copy: bytes) -> object:
+    """The copy serves if only the client's module has such a generator."""
+    from ._adoption import find, is_source
+    own = find(key)
+    return own if is_source(own) or not copy else pickle.loads(copy)
+
+
+# ---- functions and classes by value ----
+
+def make_function(code: CodeType, names: dict[str, Any] | None,
+                  cells: tuple[CellType, ...] | None) -> FunctionType:
+    """Without `names` it is a function of the script."""
+    names = script_globals() if names is None else names
+    names.setdefault("__builtins__", builtins)
+    return FunctionType(code, names, None, None, cells)
+
+
+def fill_function(function: FunctionType, state: tuple[Any, ...]) -> None:
+    attributes, names, _ = state
+    function.__globals__.update(names)
+    set_attributes(function, attributes)
+
+
+def make_cell() -> CellType:
+    return CellType()
+
+
+def set_attributes(target: object, attributes: dict[str, Any]) -> None:
+    for name, value in attributes.items():
+        setattr(target, name, value)
+
+
+def make_cached(function: Callable[..., Any], maxsize: int | None, typed: bool) -> object:
+    return lru_cache(maxsize, typed)(function)
+
+
+def fill_dispatcher(function: Any, state: tuple[dict[type, Any], dict[str, Any]]) -> None:
+    for kind, implementation in state[0].items():
+        function.register(kind, implementation)
+    set_attributes(function, state[1])
+
+
+@contextmanager
+def _hidden(kind: type, name: str) -> Iterator[None]:
+    value = vars(kind)[name]
+    type.__delattr__(kind, name)
+    try:
+        yield
+    finally:
+        type.__setattr__(kind, name, value)
+
+
+def make_class(make: Callable[..., type], args: tuple[Any, ...], bases: tuple[type, ...],
+               metaclass: type) -> type:
+    """Keeps the script's hooks for new classes from running again: what they did comes along."""
+    hooks = {(kind, "__init_subclass__") for base in bases for kind in base.__mro__}
+    hooks |= {(kind, name) for kind in metaclass.__mro__ for name in ("__new__", "__init__")}
+    with ExitStack() as stack:
+        for kind, name in hooks:
+            if kind.__module__ == "__main__" and name in vars(kind):
+                stack.enter_context(_hidden(kind, name))
+        made = make(*args)
+    return made
+
+
+def fill_class(kind: type, state: tuple[Any, ...]) -> None:
+    """A class that returns to where it came from stays as it is."""
+    *_, is_returning, fill, attributes = state
+    if not (is_returning and kind in own_classes):
+        fill(kind, attributes)
+
+
+def make_member(kind: Any, value: object, *args: object) -> object:
+    member = kind._member_type_.__new__(kind, *args)
+    member._value_ = value
+    return member
+
+
+def leave_member(*_: object) -> None:
+    """fill_members() does the work of an enum's __init__."""
+
+
+def fill_members(kind: Any, attributes: dict[str, dict[str, Any]]) -> None:
+    for name, own in attributes.items():
+        vars(kind[name]).update(own)

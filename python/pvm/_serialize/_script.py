@@ -1,0 +1,247 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The globals of the client's script on their way to the workers' mirrors (_mirror.py).
+
+Each global is pickled by itself, and again only when its fingerprint has changed. An object that
+several globals share belongs to the first that was pickled; the others refer to it there, so it is
+one object in a worker too. A Snapshot looks at each global once, for one submit() or map().
+An object that belongs to a module is treated as one more global, named by its key (_belongings.py).
+"""
+import io
+import logging
+import os
+import pickle
+import threading
+from collections.abc import Callable, Collection, Iterable
+from hashlib import sha256
+from types import CodeType, FunctionType, ModuleType
+from typing import Any
+
+from .._api import _pickling
+from .._api._pickling import ATOMS, CACHED, script_name
+from .._base._blob import Blob
+from ._adoption import is_source
+from ._belongings import index, value_of
+from ._by_value import ToWorker
+from ._cargo import Cargo
+from ._mirror import Unsendable, Variable, script_globals
+
+_VALUES = ATOMS | {tuple, frozenset, CodeType, ModuleType, pickle.PickleBuffer}
+
+
+class _Cycle(Exception):
+    """A definition contains an object of the pickler in args[0], which waits for it."""
+
+
+def _has_identity(obj: Any) -> bool:
+    """True if a program can tell a copy from the object, and pickle makes a copy."""
+    kind: Any = type(obj)
+    if kind is FunctionType or kind is CACHED or issubclass(kind, type):
+        return not _pickling.is_importable(obj) and obj.__module__ != "builtins"
+    if kind.__module__ == "__main__" or kind.__hash__ is None:
+        return True
+    return kind.__hash__ is object.__hash__ and not (
+        issubclass(kind, logging.Logger) or kind.__name__ == "ufunc" or
+        kind.__module__ in ("dataclasses", "typing"))
+
+
+def _value(name: str, default: object) -> object:
+    return value_of(name, default) if ":" in name else script_globals().get(name, default)
+
+
+class _OfGlobal(ToWorker):
+    depth = 1
+
+    def held(self, value: object) -> object:
+        return value
+
+
+class _Fingerprint(_OfGlobal):
+    """Pickles into a hash. Of the script's definitions it enters only those named in `inside`."""
+
+    dispatch_table = ToWorker.dispatch_table.new_child(
+        {CodeType: lambda code: (tuple, (id(code), hash(code)))})
+
+    def __init__(self, inside: Collection[str]) -> None:
+        self.hash, self._inside = sha256(), inside
+        file = io.RawIOBase()
+        setattr(file, "write", self._take)
+        super().__init__(file, self._take)
+
+    def _take(self, data: Any) -> None:
+        self.hash.update(pickle.PickleBuffer(data).raw())
+
+    def goes_by_name(self, name: str) -> bool:
+        return name not in self._inside
+
+    def spare_copy(self, source: object, key: str) -> bytes:
+        return b""
+
+
+def fingerprint(value: object, inside: Collection[str]) -> bytes:
+    pickler = _Fingerprint(inside)
+    pickler.dump(value)
+    return pickler.hash.digest()
+
+
+class _Sent:
+    """A global as it was pickled. It keeps the objects, so that their ids stay theirs."""
+
+    def __init__(self, name: str, value: object, pickler: "_GlobalPickler", data: bytes) -> None:
+        self.value, self.objects, self.uses = value, pickler.objects, list(pickler.uses)
+        self.needs, self.stored, self.inside = pickler.needs, pickler.stored, pickler.inside
+        self._is_alias = not self.objects and any(used.value is value for used in self.uses)
+        self.fingerprint = (b"" if type(value) in ATOMS or self._is_alias else
+                            fingerprint(value, self.inside))
+        self.blobs = pickler.cargo.blobs
+        self.variable: Variable = Variable(name, os.urandom(12), pickler.cargo.spilled(data),
+                                           tuple(used.variable for used in self.uses))
+
+    def is_unchanged(self) -> bool:
+        value = _value(self.variable.name, self)
+        if self._is_alias:
+            return value is self.value
+        if type(value) in ATOMS:
+            return value is self.value or ({type(value), type(self.value)} in ({int}, {str}) and
+                                           value == self.value)
+        try:
+            return value is self.value and fingerprint(value, self.inside) == self.fingerprint
+        except Exception:
+            return False
+
+
+class _GlobalPickler(_OfGlobal):
+    def __init__(self, file: io.BytesIO, snapshot: "Snapshot", name: str) -> None:
+        super().__init__(file, None, snapshot.new_cargo())
+        self._snapshot, self.name = snapshot, name
+        self.inside: set[str] = {name}  # the globals whose definitions are in this pickle
+        self.objects: list[object] = []
+        self.uses: dict[_Sent, int] = {}
+        self.seen = {id(self.objects)}
+
+    def goes_by_name(self, name: str) -> bool:
+        self.needs[name] = None
+        self.inside.add(name)
+        return False
+
+    def persistent_id(self, obj: object) -> tuple[int, int] | None:
+        if type(obj) in _VALUES or id(obj) in self.seen or not _has_identity(obj):
+            return None
+        if home := script_name(obj).partition(".")[0]:
+            self.needs[home] = None
+        home = home or index.key_of(obj)
+        if owner := self._snapshot.owner_of(obj, "" if home in self.inside else home):
+            return self.uses.setdefault(owner[0], len(self.uses)), owner[1]
+        self.seen.add(id(obj))
+        self.objects.append(obj)
+        if ":" not in self.name and is_source(obj):
+            self._snapshot.warn_of_generator(self.name)
+        return None
+
+
+class Script:
+    """The globals that one executor has pickled."""
+
+    def __init__(self) -> None:
+        self.lock = threading.RLock()
+        self.sent: dict[str, _Sent] = {}
+        self.owners: dict[int, tuple[_Sent, int]] = {}  # by an object's id; with its index there
+        self.initialized: set[str] = set()  # the initializer sets these, so they need not travel
+        self.generators: set[str] = set()  # the globals of which the user has been warned
+        index.expire()
+
+    def add(self, sent: _Sent) -> None:
+        self.sent[sent.variable.name] = sent
+        self.owners.update((id(obj), (sent, place)) for place, obj in enumerate(sent.objects))
+
+    def drop(self, sent: _Sent) -> None:
+        if self.sent.get(sent.variable.name) is sent:
+            del self.sent[sent.variable.name]
+            for obj in sent.objects:
+                self.owners.pop(id(obj), None)
+
+
+class Snapshot:
+    def __init__(self, script: Script, new_cargo: Callable[[], Cargo] = Cargo,
+                 is_initializer: bool = False) -> None:
+        self._script, self.new_cargo, self._is_initializer = script, new_cargo, is_initializer
+        self._taken: dict[str, _Sent] = {}
+        self._open: list[_GlobalPickler] = []  # each waits for the next
+
+    @property
+    def blobs(self) -> list[Blob]:
+        return [blob for sent in self._taken.values() for blob in sent.blobs]
+
+    def variables(self, pickler: ToWorker) -> tuple[Variable, ...]:
+        """All that a pickle needs, each behind what it needs itself. Raises Unsendable."""
+        found: dict[str, Variable | None] = {}
+        with self._script.lock:
+            self._gather(pickler.needs, pickler.stored, found)
+        return tuple(filter(None, found.values()))
+
+    def warn_of_generator(self, name: str) -> None:
+        if name not in self._script.generators | self._script.initialized:
+            self._script.generators.add(name)
+            logging.getLogger("pvm").warning(
+                "each worker gets a copy of the generator in %r, so all draw the same numbers "
+                "unless the calls seed it; make one in each call, or in the initializer", name)
+
+    def _gather(self, names: Iterable[str], stored: set[str],
+                found: dict[str, Variable | None]) -> None:
+        if self._is_initializer:
+            self._script.initialized |= stored
+        for name in names:
+            if name in found or _value(name, self) is self or name == "__builtins__":
+                continue
+            found[name] = None
+            try:
+                sent = self._take(name)
+            except Exception as error:
+                if name in self._script.initialized:
+                    continue
+                raise Unsendable(name.replace(":", "."), error) from None
+            self._gather([*(used.variable.name for used in sent.uses), *sent.needs], sent.stored,
+                         found)
+            del found[name]
+            found[name] = sent.variable
+
+    def _is_current(self, sent: _Sent) -> bool:
+        name = sent.variable.name
+        if name not in self._taken:
+            if (self._script.sent.get(name) is sent and all(map(self._is_current, sent.uses)) and
+                    sent.is_unchanged()):
+                self._taken[name] = sent
+            else:
+                self._script.drop(sent)
+        return self._taken.get(name) is sent
+
+    def _take(self, name: str) -> _Sent:
+        if known := self._script.sent.get(name):
+            self._is_current(known)
+        if name not in self._taken:
+            file, value = io.BytesIO(), _value(name, None)
+            if type(value) not in ATOMS:
+                index.update()
+            pickler = _GlobalPickler(file, self, name)
+            self._open.append(pickler)
+            try:
+                pickler.dump((value, pickler.objects))
+            finally:
+                self._open.pop()
+            self._taken[name] = _Sent(name, value, pickler, file.getvalue())
+            self._script.add(self._taken[name])
+        return self._taken[name]
+
+    def owner_of(self, obj: object, home: str) -> tuple[_Sent, int] | None:
+        """For the innermost pickler. A definition or a module's object gets its `home` as its
+        owner, unless the two contain each other."""
+        for waiting in self._open[:-1]:
+            if id(obj) in waiting.seen or home == waiting.name:
+                raise _Cycle(waiting)
+        if home:
+            try:
+                self._take(home)
+            except _Cycle as cycle:
+                if cycle.args[0] is not self._open[-1]:
+                    raise
+        owner = self._script.owners.get(id(obj))
+        return owner if owner and self._is_current(owner[0]) else None

@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Makes multiprocessing in a worker behave as in a process that the client has spawned."""
+import io
+import os
+import pickle
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial, wraps
+from types import SimpleNamespace
+from typing import Any
+
+from .._base import _launch
+from .._base._imported import on_import
+from .._serialize import _mirror
+from .._serialize._importer import Importer
+from ._origin import Origin, is_here
+
+Tracker = tuple[int, int]  # a process, and its descriptor of the resource tracker's pipe
+
+# The first thing that a child does which multiprocessing has started as a new interpreter.
+_RESUME = """import sys
+sys.path[:] = [home, *path]
+from pvm._children import resume
+del sys.path[0]
+resume(*arguments)
+"""
+
+
+def own_tracker() -> Tracker:
+    """In the client. Starts the tracker unless it runs."""
+    from multiprocessing import resource_tracker
+    return os.getpid(), resource_tracker.getfd() or -1
+
+
+def _share_tracker(ask: Callable[[], Tracker | None], module: Any) -> None:
+    """A tracker of the worker's own would remove, at the worker's end, all shared memory that the
+    worker has used. It is the last resort where there is no /proc."""
+    tracker = module._resource_tracker
+
+    def adopt_and(function: Callable[..., Any], *args: Any, **named: Any) -> Any:
+        if tracker._fd is None and (found := ask()):
+            with suppress(OSError):
+                tracker._fd = os.open("/proc/%d/fd/%d" % found, os.O_WRONLY | os.O_NONBLOCK)
+                os.set_blocking(tracker._fd, True)
+        return function(*args, **named)
+
+    for name in "ensure_running", "getfd", "register", "unregister":
+        function = getattr(module, name)
+        setattr(module, name, wraps(function)(partial(adopt_and, function)))
+
+
+def process_name(index: int) -> str:
+    return f"SpawnProcess-{index + 1}"
+
+
+def _become_child(origin: Origin, index: int, module: Any) -> None:
+    own = module.current_process()
+    own.authkey, own.name, own._identity = origin.authkey, process_name(index), (index + 1,)
+    never_ready, _ = os.pipe()  # the worker does not outlive its parent
+    module.process._parent_process = module.process._ParentProcess("MainProcess", origin.pid,
+                                                                   never_ready)
+    own._parent_pid = origin.pid
+    if origin.start_method:
+        module.set_start_method(origin.start_method)
+
+
+def _pickle_script() -> bytes:
+    """All globals of the script that can be pickled, as they are now."""
+    from .._serialize._by_value import ToWorker
+    from .._serialize._script import Script, Snapshot
+    script, pickler, own_classes = Script(), ToWorker(io.BytesIO()), set(_mirror.own_classes)
+    script.initialized = set(_mirror.script_globals())
+    pickler.needs = dict.fromkeys(name for name in script.initialized if name[:2] != "__")
+    variables = Snapshot(script).variables(pickler)
+    _mirror.own_classes.intersection_update(own_classes)  # they stay the client's
+    return pickle.dumps(variables, pickle.HIGHEST_PROTOCOL)
+
+
+class _Resumption:
+    def __init__(self, *arguments: object) -> None:
+        self._names = dict(home=_launch.home(), path=sys.path, arguments=arguments)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return exec, (_RESUME, self._names)
+
+
+def _pass_code_on(client: int, context: int, importer: Importer, module: Any) -> None:
+    """multiprocessing would have a new interpreter run the script's file, which may not be here."""
+    prepare = module.get_preparation_data
+    module.get_preparation_data = lambda name: prepare(name) | {
+        "pvm": _Resumption(client, context, importer.epoch, _pickle_script())}
+
+
+def resume(client: int, context: int, epoch: int | None, script: bytes) -> None:
+    """In that child: it gets its modules from the client too, and the script from the worker."""
+    importer = Importer(SimpleNamespace(parent=client, context=context), is_child=True)
+    importer.epoch = epoch
+    sys.meta_path.insert(0, importer)
+    on_import("multiprocessing.spawn", partial(_pass_code_on, client, context, importer))
+    _mirror.install(script)
+
+
+def adapt(origin: Origin, index: int, channel: Any, importer: Importer) -> None:
+    on_import("multiprocessing.spawn",
+              partial(_pass_code_on, channel.parent, channel.context, importer))
+    on_import("multiprocessing", partial(_become_child, origin, index))
+    on_import("multiprocessing.resource_tracker", partial(
+        _share_tracker, lambda: channel.ask_for_tracker() if is_here(origin) else None))

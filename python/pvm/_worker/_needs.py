@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Executor(cpus=, gpus=, memory=): a worker's grant from the account that `pvm run` uses too.
+
+A worker is *parked* until it has a grant, and asks for one only while calls wait. It keeps it from
+call to call, because a library that has used a GPU holds its memory. To give it back to another
+run, the worker ends between two calls, and the pool parks a new one.
+"""
+import numbers
+import os
+import re
+import select
+import sys
+import time
+from contextlib import suppress
+from typing import NamedTuple
+
+from .. import _core, errors
+from .._api import _protocol as p
+from .._base import _process
+
+IDLE_S = 0.2  # without a call, after which a worker gives way to anybody
+UNSERVED_S = 3.0  # then the user learns why no call starts
+LOOK_S = 0.1  # between its looks at the account while it is busy
+TENURE_S = 0.5  # for which a busy one keeps its grant at least,
+TENURE_STARTS = 4  # and for so many times as long as its initializer took
+
+
+class Needs(NamedTuple):
+    cpus: int
+    gpus: float
+    memory_bytes: int
+
+
+def _bytes_of(memory: int | float | str) -> int:
+    size = memory
+    if isinstance(memory, str) and (found := re.fullmatch(r"(\d+\.?\d*) *([kmgt])(?:i?b)?",
+                                                          memory.strip().lower())):
+        size = float(found[1]) * 1024**("kmgt".index(found[2]) + 1)
+    if not isinstance(size, numbers.Real) or not 2**20 <= float(size) <= 2**60:
+        raise errors.BadParam(f'memory must be a size such as "500M" or "8G", or bytes from 2**20, '
+                              f"not {memory!r}", "Executor")
+    return int(float(size))
+
+
+def needs_of(cpus: int, gpus: float | None, memory: int | float | str | None) -> Needs | None:
+    """None if a call needs nothing."""
+    needs = Needs(min(cpus, 2**31), gpus or 0, 0 if memory is None else _bytes_of(memory))
+    try:
+        _core.describe_needs(needs)
+    except (TypeError, ValueError, OverflowError):
+        raise errors.BadParam("gpus must be a whole number up to 64, or a part of one GPU such as "
+                              f"0.25, not {gpus!r}", "Executor") from None
+    if (needs.cpus and _core.setting("PVM_CPUS")) or (needs.gpus and _core.setting("PVM_GPUS")):
+        raise errors.BadParam("this process has processors or GPUs of its own, and would wait for "
+                              "itself; leave out cpus= and gpus= here or outside", "Executor")
+    return needs if any(needs) else None
+
+
+def refusal(needs: Needs, problems: list[str]) -> str:
+    return (f"a call fits no host: it needs {_core.describe_needs(needs)}; {'; '.join(problems)}. "
+            "Ask for less, add a host, or correct one by slots= or gpus=")
+
+
+def unserved_s() -> float:
+    return UNSERVED_S * int(_core.setting("PVM_PATIENCE"))
+
+
+def explain_wait(needs: Needs) -> str:
+    return ("calls wait for resources that other runs have; each needs " +
+            _core.describe_needs(needs))
+
+
+class Tenancy:
+    """In the worker. Create it before any thread or library of the user's exists."""
+
+    def __init__(self, needs: Needs, channel: p.Channel, parent: int, client_pid: int) -> None:
+        self._channel, self._parent = channel, parent
+        self._account = _core.AccountClient(needs, int(_core.setting("PVM_HOST_SLOTS") or -1),
+                                    int(_core.setting("PVM_HOST_GPUS") or -1))
+        room, slots, amounts = self._account.room()
+        channel.watch(parent)
+        try:
+            doorbell = self._account.open(os.fsencode(_core.setting("PVM_TMP")), _process.mark(),
+                                         hash((client_pid, parent, channel.context)) % 2**64)
+            channel.send(parent, p.PARKED, (room, slots, amounts))
+            self._await_grant(doorbell)
+            channel.send(parent, p.GRANTED)
+        except OSError as error:
+            sys.exit(str(error))
+        to_set, to_unset = self._account.take_terms(min(room, slots))
+        for name in to_unset:
+            os.environb.pop(name, None)
+        os.environb.update(variable.partition(b"=")[::2] for variable in to_set)
+        self._granted = self._look = time.monotonic()
+        self._is_leaving = False
+
+    def _check_parent(self) -> None:
+        """Only a receive without a timeout notices its end by itself."""
+        if self._channel.receive(tag=p.TASK_END, timeout=0, limit=1):
+            raise errors.TaskEnded("the executor has ended")
+
+    def _await_grant(self, doorbell: int) -> None:
+        """The pool wants no worker that does not fit."""
+        waiter = select.poll()
+        waiter.register(doorbell, select.POLLIN)
+        is_wanted = False
+        while True:
+            has_grant, wait_ms = self._account.ask(is_wanted)
+            if has_grant and wait_ms < 0:
+                return
+            if wait_ms < 0:
+                is_wanted = self._channel.receive(self._parent, p.DEMAND)[-1].obj
+                continue
+            waiter.poll(wait_ms)
+            self._check_parent()
+            for message in self._channel.receive(self._parent, p.DEMAND, timeout=0):
+                is_wanted = message.obj
+
+    def begin_work(self) -> None:
+        now = time.monotonic()
+        self._look = now + max(TENURE_S, TENURE_STARTS * (now - self._granted))
+
+    def offer_back(self, is_idle: bool) -> None:
+        """Call it before a result is sent, so that the pool sends no further call."""
+        if is_idle:
+            self._check_parent()
+        if self._is_leaving or not (is_idle or time.monotonic() >= self._look):
+            return
+        self._look = max(self._look, time.monotonic() + LOOK_S)
+        with suppress(OSError):  # without the account it cannot know, and a new worker says why
+            self._is_leaving = True
+            self._is_leaving = self._account.offer_back(is_idle)
+        if self._is_leaving:
+            self._channel.send(self._parent, p.LEAVING)

@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The state that a process inherits from its parent, and so a worker from its client.
+
+An Origin holds secrets. It travels in messages and in the environment, never in a command line or
+a job's store.
+"""
+import os
+import resource
+import sys
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import NamedTuple
+
+from .. import _core
+from .._base import _launch
+from ._needs import Needs
+
+# A worker is spawned with each of the client's variables as the value of one of these, and with
+# the client's computer, so that it can act on them before it becomes a task.
+_BROUGHT, _COMPUTER = b"PVM_BROUGHT_", b"PVM_BROUGHT_FROM"
+# Variables that the loader, the C library or Python read only at the start of a process.
+_ACT_AT_START = (b"PYTHON", b"LD_", b"DYLD_", b"LANG", b"LC_", b"LOCPATH", b"GCONV_PATH", b"TZ",
+                 b"MALLOC_", b"GLIBC_", b"HOME", b"COVERAGE_")
+_SEARCH_PATHS = b"PYTHONPATH", b"LD_LIBRARY_PATH"
+
+Variables = dict[bytes, bytes]
+
+
+class Origin(NamedTuple):
+    variables: list[bytes]  # NAME=value, for the spawn
+    computer: bytes
+    pid: int
+    folder: str
+    flags: list[str]  # of the interpreter
+    argv: list[str]
+    umask: int
+    priority: int
+    limits: dict[int, int]  # the soft ones of resources
+    authkey: bytes  # of multiprocessing, as is the next
+    start_method: str | None
+    needs: Needs | None = None  # of each worker
+
+
+def _computer() -> bytes:
+    """Equal in two processes of one user that have the same kernel, name and folder of daemons."""
+    facts: list[object] = [os.uname().nodename, os.getuid()]
+    with suppress(OSError):
+        facts += os.stat(_core.setting("PVM_TMP"))[1:3]
+        with open("/proc/sys/kernel/random/boot_id", "rb") as file:
+            facts.append(file.read().hex())
+    return os.fsencode(" ".join(map(str, facts)))
+
+
+def _umask() -> int:
+    with suppress(OSError), open("/proc/self/status", "rb") as file:
+        for line in file:
+            if line.startswith(b"Umask:"):
+                return int(line.split()[1], 8)
+    mask = os.umask(0o077)  # other threads may create files meanwhile
+    os.umask(mask)
+    return mask
+
+
+def of_this_process(changes: Mapping[str, str] = {}, needs: Needs | None = None) -> Origin:
+    import multiprocessing
+    import subprocess
+    own = [entry for entry in _core.environment()
+           if os.fsdecode(entry.partition(b"=")[0]) not in changes]
+    own += [os.fsencode(f"{name}={value}") for name, value in changes.items()]
+    variables = [b"%s%d=%s" % (_BROUGHT, *pair) for pair in enumerate(own)]
+    computer = _computer()
+    limits = {kind: resource.getrlimit(kind)[0] for name, kind in vars(resource).items()
+              if name.startswith("RLIMIT_")}
+    return Origin([*variables, _COMPUTER + b"=" + computer], computer, os.getpid(),
+                  _launch.current_folder(), getattr(subprocess, "_args_from_interpreter_flags")(),
+                  list(map(str, sys.argv)), _umask(), os.getpriority(os.PRIO_PROCESS, 0), limits,
+                  bytes(multiprocessing.current_process().authkey),
+                  multiprocessing.get_start_method(allow_none=True), needs)
+
+
+# ---- in the worker ----
+
+def is_here(origin: Origin) -> bool:
+    return origin.computer == _computer()
+
+
+def missing_folder(origin: Origin, host: str) -> str:
+    """A sentence for the user if this process could not enter the client's folder."""
+    with suppress(OSError):
+        if not origin.folder or os.path.samefile(origin.folder, "."):
+            return ""
+    return (f"{host} lacks the folder {origin.folder}, so calls there read and write relative "
+            f"paths in {_launch.current_folder()}; if they use files, share or copy the folder, or "
+            f"leave {host} out")
+
+
+def adopt_settings(origin: Origin) -> None:
+    """Call it before threads are started: each has a priority of its own."""
+    sys.argv = origin.argv
+    os.umask(origin.umask)
+    if is_here(origin):
+        with suppress(OSError):
+            os.nice(max(origin.priority - os.nice(0), 0))
+        for kind, limit in origin.limits.items():
+            with suppress(OSError, ValueError):  # the daemon's hard limit is lower
+                resource.setrlimit(kind, (limit, resource.getrlimit(kind)[1]))
+
+
+def _by_name(variables: list[bytes]) -> Variables:
+    pairs = (entry.partition(b"=") for entry in variables)
+    return {name: value for name, _, value in pairs if name}
+
+
+def _merge(brought: list[bytes], is_same_computer: bool) -> Variables:
+    merged = _by_name(_core.merge_environment(brought, is_same_computer))
+    clients = _by_name(brought)
+    for name in () if is_same_computer else _SEARCH_PATHS:  # the host may have its packages there
+        if (own := os.environb.get(name)) and merged[name] != own:
+            merged[name] += b":" + own
+    with suppress(KeyError, OSError):
+        if os.path.samefile(clients[b"PWD"], "."):
+            merged[b"PWD"] = clients[b"PWD"]
+    return merged
+
+
+def adopt_environment() -> None:
+    """Call it before the process is a task: it may begin again as a new interpreter."""
+    own = os.environb
+    if _COMPUTER not in own:
+        return
+    # A node's agent gives each task its part of the GPUs, also on the client's own node.
+    is_same_computer = own.pop(_COMPUTER) == _computer() and b"PVM_NODE" not in own
+    brought = [own.pop(name) for name in list(own) if name.startswith(_BROUGHT)]
+    at_start = dict(own)
+    if sys.flags.utf8_mode and own.get(b"LC_CTYPE") == b"C.UTF-8":
+        del own[b"LC_CTYPE"]  # Python's answer to a missing locale; it would hide the client's LANG
+    merged = _merge(brought, is_same_computer)
+    if any(name.startswith(_ACT_AT_START) for name, _ in merged.items() ^ at_start.items()):
+        os.execve(sys.executable, _launch.with_own_home(sys.orig_argv), merged)
+    for name in own.keys() - merged.keys():
+        del own[name]
+    own.update(merged.items() - own.items())

@@ -1,0 +1,192 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The user's code in a worker: loads functions and arguments, calls, and pickles the results.
+
+Each call gets its own copy of the callable and of the arguments, and its result is pickled before
+the next call begins. Only the globals of the script and of modules last from call to call.
+"""
+import pickle
+import sys
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+from time import perf_counter_ns
+from types import FunctionType, ModuleType
+from typing import Any
+
+from .. import _core, errors
+from .._api import _pickling
+from .._api import _protocol as p
+from .._api._failure import Failure, failure_of
+from .._api._pickling import ATOMS, Parts
+from .._serialize._importer import Importer
+from .._serialize._mirror import Code, mirror, script_globals
+
+CHUNK_LIMIT_NS = 25_000_000
+
+
+class Function:
+    """A callable as it has arrived."""
+
+    def __init__(self, data: bytes, epoch: int) -> None:
+        self.epoch = epoch
+        self._data = data
+        self._code: Code | None = None
+        self._state: object = None  # of the mirror and the modules when it was last installed
+        self._reusable: Callable[..., Any] | None = None
+
+    def copy(self, moves: int) -> Any:
+        """`moves` counts the worker's changes of epoch."""
+        if self._code is None:
+            loaded = pickle.loads(self._data)
+            if not isinstance(loaded, Code):
+                return _with_initialized(*loaded)
+            self._data, self._code = b"", loaded
+        if self._state != (mirror.changes, moves):
+            mirror.install(self._code.variables)
+            self._state, self._reusable = (mirror.changes, moves), None
+        if self._reusable is not None:
+            return self._reusable
+        function = pickle.loads(self._code.data)
+        if self._code.is_reusable:
+            self._reusable = function
+        return function
+
+
+def _with_initialized(function: object, probe: FunctionType | None) -> object:
+    """A function from an old job's store has its own globals, which the probe shares."""
+    if probe:
+        probe.__globals__.update({name: value for name, value in script_globals().items()
+                                  if name in mirror.initialized})
+    return function
+
+
+def _fingerprints(names: dict[str, Any]) -> dict[str, bytes]:
+    from .._serialize._script import fingerprint
+    found = {}
+    for name, value in names.items():
+        with suppress(Exception):
+            found[name] = b"" if type(value) in ATOMS else fingerprint(value, [name])
+    return found
+
+
+def _initialize(code: Code) -> None:
+    """Notes which globals the initializer sets or changes."""
+    mirror.install(code.variables)
+    initializer, names = pickle.loads(code.data), script_globals()
+    before = {variable.name: names[variable.name] for variable in code.variables
+              if variable.name in names}
+    prints, others = _fingerprints(before) if before else {}, names.keys() - before.keys()
+    initializer()
+    same = {name: value for name, value in before.items() if names.get(name, names) is value}
+    unchanged = dict(prints.items() & _fingerprints(same).items()) if same else {}
+    mirror.initialized = names.keys() - others - unchanged.keys()
+
+
+def _initialize_old(initializer: Callable[[], object], probe: FunctionType | None) -> None:
+    names = probe.__globals__ if probe else {}
+    before = dict(names)
+    initializer()
+    mirror.initialized = {name for name, value in names.items()
+                          if value is not before.get(name, names) or
+                          not isinstance(value, (FunctionType, type, int, float, str))}
+    script_globals().update({name: names[name] for name in mirror.initialized})
+
+
+class Runner:
+    def __init__(self, channel: Any, setup: p.Setup, place: str) -> None:
+        self.channel, self.setup, self.place = channel, setup, place
+        self._functions: dict[int, Function] = {}
+        self._moves = 0
+        self._chunk: tuple[int, list[object], deque[Any]] | None = None  # number, values, items
+        sys.modules["__main__"] = ModuleType("__main__")
+        sys.path[:0] = setup.path
+        self.importer = Importer(channel)
+        sys.meta_path.insert(0, self.importer)
+
+    def take_function(self, parts: Parts) -> None:
+        """Takes the parts of a FUNCTION."""
+        key, epoch, old_keys = pickle.loads(parts[0])
+        self._functions[key] = Function(bytes(parts[1]), epoch)
+        for key in old_keys:
+            del self._functions[key]
+
+    def initialize(self) -> None:
+        loaded = pickle.loads(self.setup.initializer or b"")
+        if isinstance(loaded, Code):
+            _initialize(loaded)
+        else:
+            _initialize_old(*loaded)
+
+    def failure(self, error: BaseException) -> Failure:
+        """Leaves out the frames of this package that lead to the user's."""
+        if type(error).__name__ == "UndefinedVariableError":  # of pandas
+            error.add_note("a worker has only the globals that code names; pass the variable as "
+                           "an argument, or in local_dict=")
+        frames = error.__traceback__
+        while frames and str(frames.tb_frame.f_globals.get("__package__")).split(".")[0] == "pvm":
+            frames = frames.tb_next
+        return failure_of(BaseException.with_traceback(error, frames), self.place)
+
+    def run(self, parts: Parts, number: int, key: int, flags: int) -> Parts:
+        """Runs an ITEM and returns its pickled result, or raises what it has raised."""
+        function = self._functions[key]
+        if function.epoch != self.importer.epoch:
+            self._moves += 1
+            self.importer.move_to(function.epoch)
+        if flags & p.CHUNK:
+            return _pickled(self._run_chunk(function, number, _core.loads(parts, 1)))
+        call, args, kwargs = self._call_of(function, *_core.loads(parts, 1))
+        if flags & p.TIMED:
+            self.channel.tell(p.BEGUN, number)
+        return _pickled([call(*item) for item in args] if flags & p.JOINT
+                        else call(*args, **kwargs))
+
+    def _call_of(self, function: Function, args: Any, kwargs: Any, *own: Any) -> tuple[Any, ...]:
+        """The arguments may bring a copy of the callable: _sharing.py."""
+        return own[0] if own else function.copy(self._moves), args, kwargs
+
+    def _run_chunk(self, function: Function, number: int, items: deque[Any]) -> object:
+        """Stops early if the items are slower than expected; the client spreads the rest."""
+        values: list[object] = []
+        deadline_ns = perf_counter_ns() + CHUNK_LIMIT_NS
+        self._chunk = number, values, items
+        try:
+            while (item := _pop(items.popleft)) is not None:
+                if type(item) is tuple:
+                    value = function.copy(self._moves)(*item)
+                else:
+                    call, args, _ = self._call_of(function, *pickle.loads(b"".join(item)))
+                    value = call(*args)
+                values.append(value if type(value) in ATOMS else _pickled(value, copy=True))
+                if perf_counter_ns() > deadline_ns:
+                    break
+        except BaseException as error:
+            return values, self.failure(error)
+        finally:
+            self._chunk = None
+        return values, None
+
+    def give_back(self) -> None:
+        """Called by another thread while a call takes long: frees the rest of its chunk."""
+        chunk, self._chunk = self._chunk, None
+        if chunk:
+            number, values, items = chunk
+            count = 0
+            while _pop(items.pop) is not None:
+                count += 1
+            self.channel.tell(p.CUT, (number, values.copy(), count))
+
+
+def _pop(take: Callable[[], Any]) -> Any:
+    try:
+        return take()
+    except IndexError:
+        return None
+
+
+def _pickled(value: object, copy: bool = False) -> Parts:
+    try:
+        return _pickling.dumps(value, copy, to_client=True)
+    except Exception as error:
+        raise errors.BadType(f"the result cannot be sent: {error}; return plain data",
+                             "submit") from None

@@ -1,0 +1,8 @@
+foreach name : ['__init__.py', '_children.py', '_instance.py', '_needs.py', '_origin.py',
+                '_runner.py']
+  if python_installs
+    install_data(name, install_dir: python_package_dir / subpackage)
+  else
+    python_targets += fs.copyfile(name)
+  endif
+endforeach
