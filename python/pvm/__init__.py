@@ -26,7 +26,7 @@ except ImportError as error:
                           name="pvm") from error
     raise
 
-if os.path.isdir(__path__[0] + "/_runtime/site-packages"):  # this copy has travelled: _shipment.py
+if os.path.isdir(__path__[0] + "/_runtime/site-packages"):  # this copy has travelled: _archive.py
     sys.path.insert(1, __path__[0] + "/_runtime/site-packages")  # the first entry may go soon
     for _folder in os.path.dirname(__path__[0]), sys.prefix:
         import_module("._deploy._cache", __name__).hold(_folder)
@@ -45,14 +45,14 @@ from .task import Task, attempt, me, parent, spawn, worker_index
 from .typed import pack
 
 if TYPE_CHECKING:
-    from ._serialize._cargo import Ref
+    from ._serialize._object_refs import Ref
     from .actors import Actor, actor
     from .executor import Executor
     from .job import forget
 else:
     def __getattr__(name):
         """Imports these on first use, so that workers start faster."""
-        module = {"Executor": ".executor", "forget": ".job", "Ref": "._serialize._cargo",
+        module = {"Executor": ".executor", "forget": ".job", "Ref": "._serialize._object_refs",
                   "Actor": ".actors",
                   "actor": ".actors"}.get(name)
         if module is None:

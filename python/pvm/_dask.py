@@ -23,8 +23,8 @@ from typing import Any, NoReturn
 
 from . import errors
 from ._base import _blob
-from ._objects import _porter
-from ._serialize._cargo import Cargo, Reduced
+from ._objects import _object_cache
+from ._serialize._object_refs import ObjectRefs, Reduced
 
 Batch = list[tuple[Any, ...]]  # for each task: key, (task, inputs), and dask's helpers
 
@@ -79,7 +79,7 @@ def _commit(results: Batch, appended: list[tuple[int, dict[Any, bytes]]]) -> Bat
     return results
 
 
-class DaskCargo(Cargo):
+class DaskRefs(ObjectRefs):
     def reduce(self, obj: Any) -> Any:
         if (type(obj) is partial and obj.keywords.get("hash") is hash and
                 getattr(obj.func, "__module__", "") == "dask.bag.chunk"):
@@ -111,7 +111,7 @@ class Remote:
         _appended.append((self._key, data))
 
     def _get(self, names: list[Any], **options: object) -> list[bytes]:
-        return [_porter.ask(self._key, name) for name in names]
+        return [_object_cache.ask(self._key, name) for name in names]
 
     def drop(self) -> None:
         """After an error, which ends the computation and so the store."""

@@ -12,8 +12,8 @@ from typing import Any, NamedTuple
 from . import errors
 from ._base import _memory
 from ._base._blob import Blob
-from ._objects import _porter
-from ._serialize._cargo import bytes_of
+from ._objects import _object_cache
+from ._serialize._object_refs import bytes_of
 
 
 class Span(NamedTuple):
@@ -102,4 +102,5 @@ def load(span: Span, copy: tuple[int, str] | None) -> Any:
     if copy is None:
         raise errors.Denied(f"this worker does not share the client's file {span.path}, so writes "
                             'would be lost; open it with mode "r", and return results', "submit")
-    return numpy.ndarray(span.shape, span.dtype, _porter.load_part(copy[0], False), order=copy[1])
+    return numpy.ndarray(span.shape, span.dtype, _object_cache.load_part(copy[0], False),
+                         order=copy[1])

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """pvm.actor(): an object that lives in a worker of its own.
 
-An actor is an executor with one worker and no retries, behind a lane of width one. Before each call
-the lane looks whether the worker that made the object is still there.
+An actor is an executor with one worker and no retries, behind a queue of width one. Before each
+call the queue looks whether the worker that made the object is still there.
 """
 import itertools
 from collections.abc import Callable
@@ -14,7 +14,7 @@ from typing import Any, NoReturn
 from . import _core, errors
 from ._pool._call import Call
 from ._pool._engine import Engine
-from ._pool._lane import Lane
+from ._pool._pending_calls import PendingCalls
 from ._pool._pool import State, Worker
 from ._worker import _instance
 from .executor import Executor, _at_least, _shipped
@@ -23,7 +23,7 @@ from .task import Ended, how_ended
 _turns = itertools.count()  # actors go to the hosts in turn
 
 
-class _Life(Lane):
+class _Life(PendingCalls):
     """The calls of an actor, and of its successors. It does not keep the executor alive."""
 
     def __init__(self, engine: Engine, birth: Call, host: str | None, restarts: int) -> None:

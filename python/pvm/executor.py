@@ -17,20 +17,20 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 from . import _core, _dask, errors
 from ._api._protocol import Setup
 from ._base import _logs
-from ._deploy._supply import Supply
+from ._deploy._installer import Installer
 from ._pool import _loop
 from ._pool._call import Call, Options
 from ._pool._engine import Engine
 from ._pool._map import Map, Progress, Results
-from ._pool._publication import check_name
+from ._pool._status import check_name
 from ._serialize import _code, _sources
-from ._serialize._cargo import Cargo, Ref
+from ._serialize._object_refs import ObjectRefs, Ref
 from ._worker import _origin
 from ._worker._needs import needs_of
 from .job import Client
 
 if TYPE_CHECKING:
-    from ._deploy._shipment import Environment
+    from ._deploy._archive import Environment
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -59,7 +59,7 @@ def _check_context(context: Any) -> None:
 def _environment(ship: "bool | Environment") -> "Environment | None":
     if ship is False:
         return None
-    from ._deploy._shipment import Environment
+    from ._deploy._archive import Environment
     if not isinstance(ship, (bool, Environment)):
         raise errors.BadType(f"ship must be True or False, not {ship!r}", "Executor")
     try:
@@ -71,8 +71,8 @@ def _environment(ship: "bool | Environment") -> "Environment | None":
 
 def _shipped() -> "bool | Environment":
     """The environment of an open executor with ship=True, which actors then use too."""
-    return next((ex._loop.supply.environment for ex in list(_executors)
-                 if ex._loop.supply.environment and not ex._loop.is_closing), False)
+    return next((ex._loop.installer.environment for ex in list(_executors)
+                 if ex._loop.installer.environment and not ex._loop.is_closing), False)
 
 
 class Submitter(concurrent.futures.Executor):
@@ -83,7 +83,7 @@ class Submitter(concurrent.futures.Executor):
         self._indices = itertools.count()
         self._unread_maps: set[Map] = set()
         if isinstance(loop, Engine):
-            loop.publication.sources = self._unread_maps
+            loop.run_status.sources = self._unread_maps
 
     @property
     def _max_workers(self) -> int:
@@ -118,7 +118,7 @@ class Submitter(concurrent.futures.Executor):
             packer = _code.Packer(self._functions, fn)
             function = self._functions.get(packer)
             return loop.submit(packer, function, [(args, kwargs)], self._options)[0]
-        call = (self._call(_dask.run, (fn, *args), kwargs, _dask.DaskCargo())
+        call = (self._call(_dask.run, (fn, *args), kwargs, _dask.DaskRefs())
                 if _dask.is_batch(fn) else self._call(fn, args, kwargs))
         if self._unread_maps:
             self._keep_order()
@@ -130,10 +130,10 @@ class Submitter(concurrent.futures.Executor):
             earlier.make_way()
 
     def _call(self, fn: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any],
-              cargo: Cargo | None = None) -> Call:
+              refs: ObjectRefs | None = None) -> Call:
         packer = _code.Packer(self._functions, fn)
         return Call(self._functions.get(packer),
-                    packer.arguments(args, kwargs, False, cargo).joined(), self._options,
+                    packer.arguments(args, kwargs, False, refs).joined(), self._options,
                     next(self._indices))
 
     def put(self, obj: T) -> Ref[T]:
@@ -223,10 +223,10 @@ class Executor(Submitter):
                         else (None, []))
         setup = Setup(_sources.own_path(), _logs.levels(), output, start, max_tasks_per_child)
         origin = _origin.of_this_process(self._variables, needs)
-        supply = Supply(_environment(ship))
+        installer = Installer(_environment(ship))
         loop: Engine | Client = (
-            Engine(max_workers, setup, origin, supply, name, kind=self._kind) if job is None
-            else Client(job, store, max_workers, setup, origin, initializer, initargs, supply))
+            Engine(max_workers, setup, origin, installer, name, kind=self._kind) if job is None
+            else Client(job, store, max_workers, setup, origin, initializer, initargs, installer))
         super().__init__(loop, functions, Options(_at_least(0, "retries", retries)))
         self._loop.blobs = blobs
         self._loop.start(hosts)
@@ -263,7 +263,7 @@ class Executor(Submitter):
         """Shuts down without waiting. Calls that run fail with WorkerLost, the others are
         cancelled."""
         self.shutdown(wait=False, cancel_futures=True)
-        self._loop.supply.stop()
+        self._loop.installer.stop()
         self._loop.post(partial(self._loop.cancel_all, kill=True))
 
     terminate_workers = kill_workers

@@ -19,7 +19,7 @@ from ._api import _protocol as p
 from ._api._digest import digest
 from ._api._failure import exception_of
 from ._base import _launch, _lifetime, _session
-from ._deploy._supply import Supply
+from ._deploy._installer import Installer
 from ._job._leader import POLL_S, Candidates, is_foreign
 from ._job._store import CALLS, RESULTS, Batch, Result, open_store
 from ._pool._call import Call, Options
@@ -40,12 +40,12 @@ def _changed(old: Mapping[str, bytes], new: Mapping[str, bytes]) -> set[str]:
 class Client(Loop):
     def __init__(self, job: str, folder: str | os.PathLike[str] | None, max_workers: int | None,
                  setup: p.Setup, origin: Origin, initializer: object,
-                 initargs: tuple[object, ...], supply: Supply) -> None:
-        super().__init__(supply)
+                 initargs: tuple[object, ...], installer: Installer) -> None:
+        super().__init__(installer)
         self._store = open_store(job, folder)
         self._max_workers, self._setup, self._origin = max_workers, setup, origin
         self._submit_lock = threading.Lock()
-        from ._serialize._helpers import Code  # with cloudpickle
+        from ._serialize._reachable_code import Code  # with cloudpickle
         self._code = Code(initializer, initargs)
         self._changed_values: set[str] = set()  # of which the user has been told
         self._count = 0
@@ -96,7 +96,7 @@ class Client(Loop):
         self._stored_batches = self._stored_count = self._leader = self._foreign_leader = 0
         self._early_results: dict[int, Result] = {}  # of calls that this run has not made yet
         self._candidates = Candidates(self.channel, self._store, self._max_workers, self._origin,
-                                      self.supply)
+                                      self.installer)
         self._has_news = True
         self._doubts_position = False  # in the ledger
         self._kills: deque[int] = deque()

@@ -27,8 +27,8 @@ from ._api._digest import digest
 from ._base._blob import Blob
 from ._pool._call import Call
 from ._pool._engine import Engine
-from ._pool._lane import Lane
-from ._serialize._cargo import LARGE_BYTES, Cargo, Copies, array_from
+from ._pool._pending_calls import PendingCalls
+from ._serialize._object_refs import LARGE_BYTES, ObjectRefs, Copies, array_from
 from ._serialize._code import Packer, name_of
 from .executor import Executor
 from .task import me
@@ -53,7 +53,7 @@ class _RunCopies(Copies):
         return blob or super().blob_of(array)
 
 
-class _BatchCargo(Cargo):
+class _BatchRefs(ObjectRefs):
     def __init__(self, copies: Copies | None, options: dict[str, Any]) -> None:
         """Without `copies` it makes no blobs, as a job needs."""
         super().__init__(copies)
@@ -147,7 +147,7 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         _check(options)
         self._given, self._own_options, self._options = executor, options, options
         self._in_use: Executor | None = None  # from configure() to terminate()
-        self._lane: Lane | None = None
+        self._pending_calls: PendingCalls | None = None
         self._copies = _RunCopies()
         self._futures: set[Future[Any]] = set()
 
@@ -185,7 +185,7 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
             raise errors.BadParam("the workers of your executor have begun; in place of "
                                   "inner_max_num_threads, set OMP_NUM_THREADS before", "joblib")
         self._in_use = given or _Shared.get(self.inner_max_num_threads, self._options)
-        self._width, self._lane = self._limit(n_jobs), None
+        self._width, self._pending_calls = self._limit(n_jobs), None
         return self.effective_n_jobs(n_jobs)
 
     def start_call(self) -> None:
@@ -195,26 +195,26 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
 
     def _call_for(self, batch: Any) -> Call:
         """In one pickle the calls of a batch would share a mapping, and see each other's writes."""
-        executor, cargo = self._executor, _BatchCargo(self._copies, self._options)
+        executor, refs = self._executor, _BatchRefs(self._copies, self._options)
         items = getattr(batch, "items", [])
         try:
-            call = executor._call(operator.call, (batch,), {}, cargo)
+            call = executor._call(operator.call, (batch,), {}, refs)
         except errors.Error:
             for function, args, kwargs in items:  # these name the culprit
-                executor._call(function, args, kwargs, cargo)
+                executor._call(function, args, kwargs, refs)
             raise
-        if cargo.blobs and len(items) > 1:
+        if refs.blobs and len(items) > 1:
             batch.items = []
             try:
                 packer = Packer(executor._functions, _run_apart)
-                pickles = [packer.pack(item, True, cargo).parts for item in items]
-                call = executor._call(_run_apart, (batch, pickles), {}, cargo)
+                pickles = [packer.pack(item, True, refs).parts for item in items]
+                call = executor._call(_run_apart, (batch, pickles), {}, refs)
             finally:
                 batch.items = items
         call.name = name_of(items[0][0] if items else batch)
         if len(items) > 1:
             call.count = len(items)
-        if cargo.writes_to_file:
+        if refs.writes_to_file:
             call.host = me().host
         return call
 
@@ -222,20 +222,20 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         executor = self._executor
         if not isinstance(executor._loop, Engine):
             return self._submit_to_job(batch)
-        if self._lane is None or self._lane.engine is not executor._loop:
-            self._lane = Lane(executor._loop, self._width)
+        if self._pending_calls is None or self._pending_calls.engine is not executor._loop:
+            self._pending_calls = PendingCalls(executor._loop, self._width)
         call = self._call_for(batch)
-        executor._loop.publication.add_bulky(call)
-        _core.uninterrupted(self._lane.add, call)
+        executor._loop.run_status.add_bulky(call)
+        _core.uninterrupted(self._pending_calls.add, call)
         return call
 
     def _submit_to_job(self, batch: Any) -> Future[Any]:
-        executor, cargo = self._executor, _BatchCargo(None, self._options)
+        executor, refs = self._executor, _BatchRefs(None, self._options)
         if self._width < executor._max_workers:
             raise errors.BadParam("a job runs its calls on all its workers; set max_workers= in "
                                   "place of n_jobs=", "joblib")
-        Packer(executor._functions, batch).arguments([batch], {}, cargo=cargo)
-        if cargo.writes_to_file:
+        Packer(executor._functions, batch).arguments([batch], {}, refs=refs)
+        if refs.writes_to_file:
             raise errors.BadParam("a job's writes into a numpy.memmap would be lost; open it with "
                                   'mode "r", and return the results', "joblib")
         call: Callable[..., Any] = operator.call
@@ -271,7 +271,7 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
     def terminate(self) -> None:
         self.reset_batch_stats()
         self._copies.clear()
-        self._in_use = self._lane = None
+        self._in_use = self._pending_calls = None
 
 
 register_parallel_backend("pvm", Backend)

@@ -6,7 +6,7 @@ python_modules = [
   'actors.py', 'ends.py', 'errors.py', 'executor.py', 'groups.py', 'job.py', 'joblib.py', 'lib.py',
   'machine.py', 'mailboxes.py', 'messages.py', 'py.typed', 'task.py', 'typed.py', 'worker.py']
 python_installs = is_variable('python_package_dir')
-# The complete wheel has libpvm3 there, and so has a copy that has travelled (_shipment.py).
+# The complete wheel has libpvm3 there, and so has a copy that has travelled (_archive.py).
 own_runtime = declare_dependency(link_args: '-Wl,-rpath,' + origin / '_runtime/lib')
 
 # Meson 1.0 has no limited_api, so the file gets its name by hand.

@@ -168,6 +168,6 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
     _lifetime.hold_until_exit()
     sink = _own_sink() if output and lib.parent() == lib.PvmNoParent else None
     if is_script:
-        from ._deploy._spread import spawn_script
+        from ._deploy._spawn_script import spawn_script
         return [Task(tid) for tid in spawn_script(path, words, where, count, sink)]
     return [Task(tid) for tid in _launch.spawn(path, words, where, count, sink)]

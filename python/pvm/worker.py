@@ -95,7 +95,8 @@ def _missing_module(error: BaseException | None) -> str | None:
 
 
 class HostRunner(Runner):
-    """Leaves a call to other hosts if they have a module that this one lacks: _lacks.py."""
+    """Leaves a call to other hosts if they have a module that this one lacks:
+    _missing_packages.py."""
 
     missing_folder = ""
 

@@ -13,7 +13,7 @@ import pvm
 from bare_hosts import bare, shipments
 from helpers import need
 from pvm._api import _protocol
-from pvm._deploy import _supply
+from pvm._deploy import _installer
 from pvmtest import wait_until
 
 
@@ -146,7 +146,7 @@ def test_the_notice_of_a_survey_may_overtake_its_output(box):
     def notice_first(channel, tid):
         channel.send(pvm.lib.mytid(), _protocol.TASK_END)
         watch(channel, tid)
-    supply = _supply.Supply()
+    supply = _installer.Supply()
     with mock.patch.object(_protocol.Channel, "watch", notice_first):
         supply.survey("node1")
     assert supply.lacks_package("node1")

@@ -14,7 +14,7 @@ import pytest
 import pvm
 import pvmtest
 import work
-from pvm._objects import _depot
+from pvm._objects import _object_server
 from pvmtest import wait_until
 
 
@@ -31,13 +31,13 @@ def memory_files(pids):
 @pytest.fixture
 def fetches(monkeypatch):
     """For each fetch, the hosts to which and from which it goes."""
-    found, fetch = [], _depot.Depot.fetch
+    found, fetch = [], _object_server.Depot.fetch
 
     def note(depot, porter, key, source):
         found.append((pvm.Task(porter[0]).host, pvm.Task(source[0]).host if source else "client"))
         fetch(depot, porter, key, source)
 
-    monkeypatch.setattr(_depot.Depot, "fetch", note)
+    monkeypatch.setattr(_object_server.Depot, "fetch", note)
     return found
 
 

@@ -53,7 +53,7 @@ class World:
         if self.starting:
             place = self.starting.pop(self.draw.randrange(len(self.starting)))
             self.porters[place] = place, next(self.numbers)
-            self.directory.porter_ready(place, self.porters[place])
+            self.directory.cache_ready(place, self.porters[place])
 
     def finish(self):
         if self.fetches:
@@ -73,7 +73,7 @@ class World:
         elif porter := self.porters.pop(self.draw.choice("abcdef"), None):
             self.copies = {copy for copy in self.copies if copy[0] != porter}
             self.fetches = [fetch for fetch in self.fetches if fetch[0] != porter]
-            self.directory.porter_ended(porter[0])
+            self.directory.cache_ended(porter[0])
 
 
 @pytest.mark.parametrize("has_faults", [False, True])

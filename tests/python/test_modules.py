@@ -2,7 +2,9 @@
 """The code that the client has is the code that runs, also in a job."""
 import io
 import os
+import pathlib
 import shutil
+import sys
 import tarfile
 
 import pytest

@@ -16,7 +16,7 @@ import pytest
 import pvm
 import pvmtest
 from bare_hosts import SHIPS, SITE, bare, environments, make_venv, ship, shipments
-from pvm._deploy import _cache, _shipment
+from pvm._deploy import _cache, _archive
 from pvmtest import wait_until
 
 
@@ -112,7 +112,7 @@ def test_ship_refuses(box, monkeypatch):
     with pytest.raises(ValueError, match="is in none; make one by `python3 -m venv`"):
         pvm.Executor(ship=True)
     box.write("pyvenv.cfg", "")
-    os.truncate(box.write("large", ""), _shipment.BYTES_MAX + 10**8)
+    os.truncate(box.write("large", ""), _archive.BYTES_MAX + 10**8)
     with pytest.raises(ValueError, match="has 16.1 GB, and ship=True sends at most 16; make a"):
         pvm.Executor(ship=True)
     with pytest.raises(TypeError, match="ship must be True or False"):
@@ -122,15 +122,15 @@ def test_ship_refuses(box, monkeypatch):
 # The client stops itself in the middle of its first copy of the environment.
 PAUSES = """
     import os, signal
-    from pvm._deploy import _shipment
-    pieces = _shipment.Environment.pieces
+    from pvm._deploy import _archive
+    pieces = _archive.Environment.pieces
     def pausing(self):
-        _shipment.Environment.pieces = pieces
+        _archive.Environment.pieces = pieces
         for number, piece in enumerate(pieces(self)):
             if number == 3:
                 os.kill(os.getpid(), signal.SIGSTOP)
             yield piece
-    _shipment.Environment.pieces = pausing
+    _archive.Environment.pieces = pausing
 """
 
 
@@ -183,7 +183,7 @@ def test_two_clients_at_once_send_one_copy(box):
 
 def shipment_of(folder):
     root = os.path.abspath(folder)
-    return _shipment.Shipment("it", lambda: _shipment._tree(root, "", lambda _: False))
+    return _archive.Shipment("it", lambda: _archive._tree(root, "", lambda _: False))
 
 
 def store(shipment):

@@ -31,5 +31,4 @@ def cb905f9f(desk):
     expect_no_process(desk)
 
 
-if __name__ == "__main__":
-    sys.exit(tell(stories(cb905f9f)))
+sys.exit(tell(stories(cb905f9f)))

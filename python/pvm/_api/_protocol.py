@@ -37,7 +37,7 @@ NEWS = 20  # the ledger has grown: the number of the first page of this leader, 
 KILL = 21  # an item's number
 FORGET = 22
 ORIGIN = 40  # the Origin for the workers, to a leader or a standby that has just been spawned
-# About a module that a host lacks: _lacks.py.
+# About a module that a host lacks: _missing_packages.py.
 LACKS = 41  # from a worker: its name
 SEEK = 42  # to other workers: its name
 SOUGHT = 43  # their answer: (name, whether the host has it)
@@ -49,19 +49,19 @@ PARKED = 46  # from a worker: how many fit its host, its processors, and its res
 DEMAND = 47  # to a parked one: whether calls wait
 LEAVING = 48  # from a worker: it has to give way to another run
 GRANTED = 49  # from a parked one: it has its resources, and gets ready
-# About shared data: _depot.py and _porter.py.
+# About shared data: _object_server.py and _object_cache.py.
 WANT_DATA = 50  # from a worker: a Want
 DATA = 51  # to it: bytes, a Location, an error, None to ask again, or a context to begin keeping
-KEEPING = 52  # from a porter: (place, its context)
-FETCH = 53  # to a porter: (key, size, the source's task and context)
+KEEPING = 52  # from an object cache: (place, its context)
+FETCH = 53  # to an object cache: (key, size, the source's task and context)
 FETCHED = 54  # from it: (place, key, a Location, an error, or None if the source has failed)
-DROP = 55  # to a porter: a key
+DROP = 55  # to an object cache: a key
 READ = 56  # to a source: (key, offset, context)
 PIECE = 57  # from it, there: the bytes alone
-# Between _supply.py and the same file on a host.
+# Between _installer.py and the same file on a host.
 WANT_SHIPMENT = 60  # one more piece
 SHIPMENT = 61  # its bytes
-# From `pvm runs` and `pvm web`: bytes for _publication.py.
+# From `pvm runs` and `pvm web`: bytes for _status.py.
 QUESTION = 90
 
 ITEM_HEAD = struct.Struct("<QQBI")  # number, function's key, flags, attempt

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Blobs: bytes that a client holds under a key, and that its workers ask for (_porter.py).
+"""Blobs: bytes that a client holds under a key, and that its workers ask for (_object_cache.py).
 
 A blob is a series of parts, each aligned for any type of array:
 

@@ -49,7 +49,7 @@ def home() -> str:
 
 
 def _is_safe_elsewhere(folder: str) -> bool:
-    """A shipment outside of the home has a path that another user may own on another host."""
+    """An archive outside of the home has a path that another user may own on another host."""
     return "/.cache/pvm/" in folder or not os.path.exists(folder + "/.pvm-digest")
 
 

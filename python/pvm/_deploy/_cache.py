@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A host's cache of shipments (_shipment.py): CACHE/python/NAME, beside the copies of the daemon.
+"""A host's cache of archives (_archive.py): CACHE/python/NAME, beside the copies of the daemon.
 
-A shipment is unpacked in a folder new.*, which gets its name by one rename. A lock only spares a
+An archive is unpacked in a folder new.*, which gets its name by one rename. A lock only spares a
 second sender the work. This file also runs as the text of `python3 -c`, so it imports no other.
 """
 import base64
@@ -45,7 +45,7 @@ def kind() -> str:
 
 
 def hold(folder: str) -> None:
-    """Keeps a shipment from expiring while this process lives. Accepts any other folder."""
+    """Keeps an archive from expiring while this process lives. Accepts any other folder."""
     with suppress(OSError):
         used = os.open(f"{folder}/{USED}", os.O_RDWR)
         os.utime(used)
@@ -140,7 +140,7 @@ def _is_whole(folder: str) -> bool:
 
 @contextmanager
 def _turn(folder: str) -> Iterator[Callable[[], None]]:
-    """Waits while another copy of the shipment advances. Gives a way to show progress."""
+    """Waits while another copy of the archive advances. Gives a way to show progress."""
     with open(folder + ".lock", "ab") as lock:
         seen, deadline = 0, 0.0
         while not _try_lock(lock.fileno()):
@@ -239,7 +239,7 @@ class Wanted:
         _expire(cache)
 
     def store(self, pieces: Iterable[bytes]) -> None:
-        """Reads no piece if another sender has brought the shipment meanwhile."""
+        """Reads no piece if another sender has brought the archive meanwhile."""
         cache = os.path.dirname(self.folder)
         need = f"it needs {self._size // 10**6 + 1:,} MB, so make room there"
         try:
@@ -274,7 +274,7 @@ class Wanted:
 
 
 def report(obtain: Callable[[], str]) -> None:
-    """Prints the outcome for _supply.py: a folder, "" for none, or a problem."""
+    """Prints the outcome for _installer.py: a folder, "" for none, or a problem."""
     try:
         print("pvm-shipment", json.dumps([obtain(), ""]))
     except Unfit as unfit:
@@ -282,7 +282,7 @@ def report(obtain: Callable[[], str]) -> None:
 
 
 def _obtain_first(senders_kind: str, digest: str, size: str) -> str:
-    """The first shipment comes in variables, if at all, because this is no task yet."""
+    """The first archive comes in variables, if at all, because this is no task yet."""
     if kind() != senders_kind:
         raise Unfit(f"is a {kind()}, and this package is for {senders_kind}; install the Python "
                     "package pvm there")

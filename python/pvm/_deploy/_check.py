@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from .. import _core, errors
 from .._base import _launch, _session
-from . import _cache, _shipment
+from . import _cache, _archive
 
 LIMIT_S = 30
 # Workers get their PATH from the daemon, which reads this file.
@@ -103,14 +103,14 @@ def _copied_daemon(host: str) -> tuple[bool, str]:
     return True, f"{host}: pvmd will be copied"
 
 
-def _sent_package(host: str, environment: _shipment.Environment | None) -> tuple[bool, str]:
+def _sent_package(host: str, environment: _archive.Environment | None) -> tuple[bool, str]:
     """For a host with the right Python."""
     works, text = _ask_cache(host, _SURVEY)
     if not works:
         return False, _launch.explain_failure(host, text)
     kind, problem, folder, free = json.loads(text.rpartition("\n")[2])
     remedy = "install the Python package pvm there"
-    binaries = b"".join(entry.source for entry in _shipment.binaries()
+    binaries = b"".join(entry.source for entry in _archive.binaries()
                         if isinstance(entry.source, bytes))
     if kind != _cache.kind():
         return False, f"{host} is a {kind}, and this package is for {_cache.kind()}; {remedy}"
@@ -121,7 +121,7 @@ def _sent_package(host: str, environment: _shipment.Environment | None) -> tuple
     sent = "pvm and cloudpickle"
     if environment:
         sent = f"pvm and {environment.title} ({environment.size // 10**6 + 1:,} MB)"
-    if free < (environment or _shipment.package([])).size:
+    if free < (environment or _archive.package([])).size:
         return False, f"{host} has too little space in {folder} for {sent}; make room there"
     return True, f"{host}: Python {_launch.PYTHON}; {sent} will be sent to {folder}"
 
@@ -157,7 +157,7 @@ def _members() -> set[str]:
         return set()
 
 
-def _steps(host: str, environment: _shipment.Environment | None,
+def _steps(host: str, environment: _archive.Environment | None,
            members: set[str]) -> Iterator[tuple[bool, str]]:
     works, text = _ssh(host, "true")
     if not works:
@@ -200,7 +200,7 @@ def _versions() -> str:
 
 
 def check_hosts(hosts: list[str], ships: bool = False) -> int:
-    environment = _shipment.Environment() if ships else None
+    environment = _archive.Environment() if ships else None
     failures, members = 0, _members()
     with ThreadPoolExecutor(16) as threads:
         for steps in threads.map(lambda host: list(_steps(host, environment, members)), hosts):

@@ -1,4 +1,5 @@
-foreach name : ['__init__.py', '_cache.py', '_check.py', '_shipment.py', '_spread.py', '_supply.py']
+foreach name : ['__init__.py', '_archive.py', '_cache.py', '_check.py', '_installer.py',
+                '_spawn_script.py']
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else

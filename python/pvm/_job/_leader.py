@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The leader of a job: a task that runs the calls of the store and writes the ledger.
 
-Leader and standby follow the rules of src/batch/durable/succession.h, with the seat
+Leader and standby follow the rules of src/batch/durable/succession.h, with the lock
 pvm.job.NAME.leader. A leader unpickles none of the user's data. It ends when all items are done and
 no client is left.
 """
@@ -22,10 +22,10 @@ from .._api._failure import failure_of
 from .._api._pickling import Parts
 from .._api._starts import Starts
 from .._base import _launch, _lifetime, _session
-from .._deploy._supply import Place, Supply, Unfit
+from .._deploy._installer import Place, Installer, Unfit
 from .._pool._call import Call
 from .._pool._engine import Engine
-from .._pool._publication import Home
+from .._pool._status import Home
 from .._serialize._code import Function
 from .._serialize._modules import StoredModules
 from .._worker._origin import Origin
@@ -48,9 +48,9 @@ class Candidates:
     """Starts leaders or standbys, and avoids the hosts on which they fail to start."""
 
     def __init__(self, channel: p.Channel, store: Store, max_workers: int | None,
-                 origin: Origin, supply: Supply) -> None:
-        self._channel, self._origin, self._supply = channel, origin, supply
-        self._mark = [json.dumps(supply.environment.mark)] if supply.environment else []
+                 origin: Origin, installer: Installer) -> None:
+        self._channel, self._origin, self._installer = channel, origin, installer
+        self._mark = [json.dumps(installer.environment.mark)] if installer.environment else []
         self._place = Place(sys.executable)
         self._arguments = _launch.DIALECT, store.job, store.folder, str(max_workers or 0)
         self._succession = _core.Succession()
@@ -72,7 +72,7 @@ class Candidates:
         self._channel.check()
         while self._choose(taken):
             try:
-                self._place = place = self._supply.provide(self._host)
+                self._place = place = self._installer.provide(self._host)
                 arguments = _launch.python_arguments(
                     "pvm._leader", *self._arguments, "standby" if is_standby else "leader",
                     *self._mark,
@@ -85,7 +85,7 @@ class Candidates:
                 return tid
             except errors.Error as error:
                 self._channel.check()
-                self._supply.doubt(self._host, self._place)
+                self._installer.doubt(self._host, self._place)
                 self._succession.refused(type(error) is Unfit)
                 self.problem = str(error)
         return 0
@@ -106,8 +106,8 @@ class Candidates:
         """The tasks of note_end(); one that has failed to start comes after its last output."""
         for tid, text in self._starts.over():
             if (self._succession.is_starting(tid)
-                    and not self._supply.note_failure(self._host, text)):
-                self._supply.doubt(self._host, self._place)
+                    and not self._installer.note_failure(self._host, text)):
+                self._installer.doubt(self._host, self._place)
                 self._succession.refused(False)
                 self.problem = _launch.explain_failure(self._host, text)
             yield tid
@@ -144,13 +144,13 @@ class JobEngine(Engine):
 
 class Leader:
     def __init__(self, store: Store, max_workers: int | None, setup: p.Setup,
-                 origin: Origin, supply: Supply) -> None:
+                 origin: Origin, installer: Installer) -> None:
         self.store = store
         self.channel = p.Channel(_session.JOB_CONTEXT)
         job_id = int.from_bytes(digest((store.job, store.folder))[-8:], "big")
-        self.engine = JobEngine(max_workers, setup, origin, supply, store.job, job_id)
+        self.engine = JobEngine(max_workers, setup, origin, installer, store.job, job_id)
         self.engine.leader = self
-        self.candidates = Candidates(self.channel, store, max_workers, origin, supply)
+        self.candidates = Candidates(self.channel, store, max_workers, origin, installer)
         self.standby = 0
         self.clients: dict[int, int] = {}  # their contexts
         self.engine.modules = self.modules = StoredModules()
@@ -253,12 +253,12 @@ class Leader:
         self.engine.join()
 
 
-def _supply_for(mark: str) -> Supply:
+def _installer_for(mark: str) -> Installer:
     """With a mark, this process runs in the client's environment or in a copy, and passes it on."""
     if not mark:
-        return Supply()
-    from .._deploy._shipment import Environment, Mark
-    return Supply(Environment(Mark(*json.loads(mark))))
+        return Installer()
+    from .._deploy._archive import Environment, Mark
+    return Installer(Environment(Mark(*json.loads(mark))))
 
 
 def main(version: str, job: str, folder: str, max_workers: str, role: str, mark: str = "") -> None:
@@ -275,7 +275,8 @@ def main(version: str, job: str, folder: str, max_workers: str, role: str, mark:
     _lifetime.hold()
     if store.claim():
         if first := next(store.new_pages(CALLS), None):
-            leader = Leader(store, int(max_workers) or None, first.setup, origin, _supply_for(mark))
+            leader = Leader(store, int(max_workers) or None, first.setup, origin,
+                            _installer_for(mark))
             if role == "leader":
                 leader.add_client(parent, to_parent.context)
             leader.lead(first)

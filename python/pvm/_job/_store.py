@@ -88,12 +88,12 @@ class Store(ABC):
 
     def leader(self) -> int:
         """The task that leads the job, or 0."""
-        return int(_core.calls["seat_holder"](self.leader_entry))
+        return int(_core.calls["leader_lock_holder"](self.leader_entry))
 
     def claim(self) -> bool:
         """Makes this task the leader, unless a living one is. Earlier releases read the tid."""
         with typed.buffer_of(_core.dumps(lib.mytid())) as mid:
-            return bool(_core.calls["seat_claim"](self.leader_entry, mid))
+            return bool(_core.calls["leader_lock_claim"](self.leader_entry, mid))
 
     def remedy(self) -> str:
         store = self.folder and f', store="{self.folder}"'

@@ -2,8 +2,8 @@
 """The rules by which blobs travel: once to each place, and from another place if one has them.
 
 A place is where workers can map the same memory: a host, or a compute node. Each place but the
-client's has a porter, which holds the copies there. Directory has no I/O, thread or clock; it acts
-through Effects. Each want() gets one answer.
+client's has an object cache, which holds the copies there. Directory has no I/O, thread or clock;
+it acts through Effects. Each want() gets one answer.
 """
 from collections import Counter
 from typing import Protocol
@@ -18,18 +18,19 @@ Address = tuple[int, int]  # task and context
 class Effects(Protocol):
     """None of these may call the directory."""
 
-    def fetch(self, porter: Address, key: int, source: Address | None) -> None:
-        """None is the client. fetched() or not_fetched() must follow, unless the porter ends."""
+    def fetch(self, object_cache: Address, key: int, source: Address | None) -> None:
+        """None is the client. fetched() or not_fetched() must follow, unless the object cache
+        ends."""
 
     def answer(self, worker: Address, outcome: Location | Exception | None) -> None:
         """None tells the worker to ask again."""
 
-    def drop(self, porter: Address, key: int) -> None: ...
+    def drop(self, object_cache: Address, key: int) -> None: ...
 
 
 class Place:
     def __init__(self) -> None:
-        self.porter: Address | None = None  # while it starts
+        self.object_cache: Address | None = None  # while it starts
         self.held: dict[int, Location] = {}
         self.sources: dict[int, Place | None] = {}  # of the fetches that run
         self.waiting: dict[int, list[Address]] = {}
@@ -41,7 +42,7 @@ class Directory:
         self.places: dict[str, Place] = {}
 
     def want(self, name: str, key: int, worker: Address) -> bool:
-        """True if the place needs a porter: porter_ready() or porter_ended() must follow."""
+        """True if the place needs an object cache: porter_ready() or porter_ended() must follow."""
         is_new = name not in self.places
         place = self.places.setdefault(name, Place())
         if key in place.held:
@@ -51,13 +52,13 @@ class Directory:
             self._start_fetches(key)
         return is_new
 
-    def porter_ready(self, name: str, porter: Address) -> None:
+    def cache_ready(self, name: str, object_cache: Address) -> None:
         place = self.places[name]
-        place.porter = porter
+        place.object_cache = object_cache
         for key in place.waiting:
             self._start_fetches(key)
 
-    def porter_ended(self, name: str) -> None:
+    def cache_ended(self, name: str) -> None:
         place = self.places.pop(name)
         place.held.clear()
         for key in list(place.waiting):
@@ -68,23 +69,23 @@ class Directory:
         if key in place.sources:
             place.held[key] = location
             self._finish(place, key, location)
-        elif place.porter:
-            self._effects.drop(place.porter, key)
+        elif place.object_cache:
+            self._effects.drop(place.object_cache, key)
 
     def not_fetched(self, name: str, key: int, error: Exception | None) -> None:
         """Without an error it was the source that failed."""
         place = self.places[name]
         if error is None and (source := place.sources.pop(key, None)):
-            if source.held.pop(key, None) and source.porter:
-                self._effects.drop(source.porter, key)
+            if source.held.pop(key, None) and source.object_cache:
+                self._effects.drop(source.object_cache, key)
             self._start_fetches(key)
         else:
             self._finish(place, key, error)
 
     def drop(self, key: int) -> None:
         for place in self.places.values():
-            if place.held.pop(key, None) and place.porter:
-                self._effects.drop(place.porter, key)
+            if place.held.pop(key, None) and place.object_cache:
+                self._effects.drop(place.object_cache, key)
             self._answer_all(place, key, None)
 
     def _answer_all(self, place: Place, key: int, outcome: Location | Exception | None) -> None:
@@ -101,11 +102,12 @@ class Directory:
         loads = Counter(place.sources[key] for place in places if key in place.sources)
         sources = [*(place for place in places if key in place.held), None]
         for place in places:
-            if place.porter and key in place.waiting and key not in place.sources:
+            if place.object_cache and key in place.waiting and key not in place.sources:
                 free = [source for source in sources if loads[source] < FETCHES_PER_SOURCE]
                 if not free:
                     return
                 source = min(free, key=lambda source: (source is None, loads[source]))
                 loads[source] += 1
                 place.sources[key] = source
-                self._effects.fetch(place.porter, key, source.porter if source else None)
+                self._effects.fetch(place.object_cache, key,
+                                    source.object_cache if source else None)

@@ -19,8 +19,8 @@ from .._api import _protocol as p
 from .._api._failure import exception_of
 from .._api._starts import Starts
 from .._base import _launch, _session
-from .._deploy._supply import Place, Supply, Unfit
-from .._objects import _depot
+from .._deploy._installer import Place, Installer, Unfit
+from .._objects import _object_server
 from .._serialize import _code
 from .._serialize._modules import Modules
 from .._worker import _children, _needs
@@ -28,11 +28,11 @@ from .._worker._origin import Origin
 from ..messages import Message
 from ..task import Ended, how_ended
 from ._call import Call
-from ._lacks import Lacks
-from ._lane import Lane, waits
+from ._missing_packages import MissingPackages
+from ._pending_calls import PendingCalls, waits
 from ._loop import Broken, Loop, log
 from ._pool import Host, Pool, State
-from ._publication import Home, Publication
+from ._status import Home, RunStatus
 
 COLLECT_S = 0.001
 
@@ -52,14 +52,16 @@ def describe_loss(call: Call, host: str, ended: Ended) -> str:
 
 class Engine(Loop):
     def __init__(self, max_workers: int | None, setup: p.Setup, origin: Origin,
-                 supply: Supply, name: str = "", job_id: int = 0, kind: str = "executor") -> None:
-        super().__init__(supply)
+                 installer: Installer, name: str = "", job_id: int = 0,
+                 kind: str = "executor") -> None:
+        super().__init__(installer)
         self.pool: Pool[Call] = Pool(self, max_workers, setup.max_tasks, bool(origin.needs))
-        self.publication = Publication(self, name, job_id, kind)
+        self.run_status = RunStatus(self, name, job_id, kind)
         self._max_workers = max_workers
         self._pools: set[str] = set()  # the hosts with compute nodes
-        self._lacks = Lacks(self.pool, lambda tid, tag, obj: self.channel.send(tid, tag, obj),
-                            supply.advice)
+        self._missing = MissingPackages(self.pool, lambda tid, tag, obj: self.channel.send(tid, tag,
+                                                                                           obj),
+                                        installer.advice)
         self.counts_tasks = bool(setup.max_tasks)  # so items may not travel in chunks unasked
         self.modules = Modules()
         self._warns = True
@@ -72,7 +74,7 @@ class Engine(Loop):
         self._places: dict[int, Place] = {}  # by worker
         self._suppliers: list[threading.Thread] = []
         self._deadlines: dict[int, tuple[float, int]] = {}  # by worker: the time and the call
-        self.held: set[Call] = set()  # accepted, and waiting in a lane
+        self.held: set[Call] = set()  # accepted, and waiting in a queue
         self._failing: set[Call] = set()  # out of the pool, and not yet finished
         self._requests: SimpleQueue[tuple[p.Channel, Callable[[], Event]] | None] = SimpleQueue()
         self._requester: threading.Thread | None = None
@@ -124,7 +126,7 @@ class Engine(Loop):
 
     def submit(self, call: Call) -> None:
         if waits(call):
-            return Lane(self).add(call)
+            return PendingCalls(self).add(call)
         with self.lock:
             if self.is_closing or self.failure:
                 self.check_open()
@@ -156,7 +158,7 @@ class Engine(Loop):
     def resubmit(self, call: Call) -> None:
         """For the parts of a call that was accepted before a shutdown."""
         if waits(call):
-            return Lane(self).add(call, is_accepted=True)
+            return PendingCalls(self).add(call, is_accepted=True)
         with self.lock:
             self.pool.submit(call)
 
@@ -227,7 +229,7 @@ class Engine(Loop):
             if not call.recover():
                 return self._request(explain)
             self._failing.discard(call)
-            self.publication.recovered(call, host)
+            self.run_status.recovered(call, host)
 
         self._failing.add(call)
         self.post(recover)
@@ -265,7 +267,7 @@ class Engine(Loop):
     def _fail_later(self, call: Call, error: BaseException, host: str = "") -> None:
         def fail() -> None:
             self._failing.discard(call)
-            self.publication.failed(call, error, host)
+            self.run_status.failed(call, error, host)
             call.fail(error)
 
         self._failing.add(call)
@@ -297,7 +299,7 @@ class Engine(Loop):
                 event()
 
     def _announce(self, channel: p.Channel) -> Event:
-        self.publication.announce(channel)
+        self.run_status.announce(channel)
         return lambda: None
 
     def _count_cpus(self, channel: p.Channel, hosts: dict[int, str]) -> Event:
@@ -316,22 +318,22 @@ class Engine(Loop):
         return partial(self.pool.set_cpus, cpus)
 
     def _spawn(self, channel: p.Channel, host: str, count: int) -> Event:
-        if place := self.supply.place(host):
+        if place := self.installer.place(host):
             return self._spawn_in(channel, host, count, place)
         thread = threading.Thread(target=self._make_request, name="pvm.Executor supply", args=(
-            channel, partial(self._supply_and_spawn, channel, host, count)))
+            channel, partial(self._install_and_spawn, channel, host, count)))
         thread.start()
         self._suppliers = [*filter(threading.Thread.is_alive, self._suppliers), thread]
         return lambda: None
 
-    def _supply_and_spawn(self, channel: p.Channel, name: str, count: int) -> Event:
+    def _install_and_spawn(self, channel: p.Channel, name: str, count: int) -> Event:
         """Has a thread of its own, so that the other hosts work meanwhile."""
         def is_wanted() -> bool:
             with self.lock:
                 return channel is self.channel and self.pool.hosts[name].target > 0
 
         try:
-            return self._spawn_in(channel, name, count, self.supply.provide(name, is_wanted))
+            return self._spawn_in(channel, name, count, self.installer.provide(name, is_wanted))
         except Unfit as error:
             return partial(self._not_supplied, name, count, str(error))
         except errors.Error as error:
@@ -347,9 +349,9 @@ class Engine(Loop):
         try:
             tids = _launch.spawn(place.python, origin.flags + arguments, host, count,
                                  (channel.context, p.OUTPUT),
-                                 self.supply.variables(origin.variables, place) + unbound)
+                                 self.installer.variables(origin.variables, place) + unbound)
         except errors.Error as error:
-            self.supply.doubt(host, place)
+            self.installer.doubt(host, place)
             return partial(self._not_spawned, host, count, f"{host}: {error}")
         return partial(self._spawned, host, tids, place)
 
@@ -386,7 +388,7 @@ class Engine(Loop):
 
     def hosts_changed(self, new: dict[int, str]) -> None:
         for name in new.values():
-            self.supply.forget(name)
+            self.installer.forget(name)
         self.pool.set_hosts(dict.fromkeys(self.hosts.values()))
         if new:
             self._request(partial(self._count_cpus, self.channel, new))
@@ -430,7 +432,7 @@ class Engine(Loop):
             self.pool.dispatch()
         for call, parts, succeeded, run_us, host in finished:
             call.deliver(parts, succeeded, run_us)
-            self.publication.delivered(call, parts, succeeded, run_us, host)
+            self.run_status.delivered(call, parts, succeeded, run_us, host)
 
     def _handle_other(self, message: Message) -> None:
         tag, tid = message.tag, message._source
@@ -443,7 +445,7 @@ class Engine(Loop):
             self.channel.send(tid, tag, self.modules.answer(*question), context)
         elif tag == p.QUESTION:
             with self.lock:
-                self.publication.serve(message._mid)
+                self.run_status.serve(message._mid)
                 self.pool.dispatch()
         elif tid not in self.pool.workers or tag in (p.TEXT, p.RECORD):
             self.handle_common(message)
@@ -463,14 +465,14 @@ class Engine(Loop):
         elif tag == p.BEGUN and (call := self.pool.calls.get(message.obj)):
             self._deadlines[tid] = time.monotonic() + (call.options.timeout or 0), call.number
         elif tag == p.WANT_DATA:
-            _depot.want(self, self.channel, message, self._places[tid].home,
-                        lambda error: self.post(partial(self._break, error)))
+            _object_server.want(self, self.channel, message, self._places[tid].home,
+                                lambda error: self.post(partial(self._break, error)))
         elif tag == p.RETURNED:
             self._take_back(tid, message.obj)
         elif tag == p.LACKS:
-            self._lacks.report(self.pool.workers[tid], message.obj)
+            self._missing.report(self.pool.workers[tid], message.obj)
         elif tag == p.SOUGHT:
-            self._lacks.answer(self.pool.workers[tid], *message.obj)
+            self._missing.answer(self.pool.workers[tid], *message.obj)
         elif tag == p.TRACKER:
             is_client = self._origin.pid == os.getpid()
             self.channel.send(tid, tag, _children.own_tracker() if is_client else None, message.obj)
@@ -517,8 +519,8 @@ class Engine(Loop):
             if worker := self.pool.workers.get(tid):
                 place = self._places.pop(tid)
                 if worker.state is State.STARTING:
-                    self.supply.note_failure(worker.host.name, output)
-                    self.supply.doubt(worker.host.name, place)
+                    self.installer.note_failure(worker.host.name, output)
+                    self.installer.doubt(worker.host.name, place)
                 self.pool.ended(tid, _launch.explain_failure(worker.host.name, output))
                 del self._functions[tid]
 
@@ -529,7 +531,7 @@ class Engine(Loop):
                                             self.pool.withdraw(call.number))
             self.held.discard(call)
         if is_ours:
-            self.publication.failed(call, error, host)
+            self.run_status.failed(call, error, host)
             call.fail(error)
 
     def kill(self, call: Call) -> None:
@@ -549,9 +551,9 @@ class Engine(Loop):
     def advance(self) -> float:
         for tid, output in self._starts.over():
             self._worker_ended(tid, output)
-        if self._lacks.waiting:
+        if self._missing.waiting:
             with self.lock:
-                self._lacks.settle()
+                self._missing.settle()
         return min(self._watch_wait(), self._watch_deadlines(), self._starts.sleep_s())
 
     def _watch_wait(self) -> float:
@@ -588,9 +590,9 @@ class Engine(Loop):
             for call in list(self._failing):
                 call.fail(self.failure)
             self.pool.close()
-        _depot.leave(self)
+        _object_server.leave(self)
         self._requests.put(None)
         if self._requester:
             self._requester.join()
-        self.publication.withdraw()
+        self.run_status.withdraw()
         self._requester = None

@@ -14,7 +14,7 @@ from typing import Any
 from .. import errors, lib, machine
 from .._api import _protocol as p
 from .._base import _lifetime, _logs, _session
-from .._deploy._supply import Supply
+from .._deploy._installer import Installer
 from ..messages import Message
 from ..task import write_output
 from ._call import Call
@@ -28,8 +28,8 @@ class Broken(errors.Error, BrokenProcessPool):
 
 
 class Loop(ABC):
-    def __init__(self, supply: Supply) -> None:
-        self.supply = supply
+    def __init__(self, installer: Installer) -> None:
+        self.installer = installer
         self.lock = threading.Lock()
         self.is_closing = False
         self.failure: BaseException | None = None

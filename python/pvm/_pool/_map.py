@@ -210,7 +210,7 @@ class Chunk(Piece):
         self._finish()
         return True
 
-    def _spread(self, first: int, retries: int) -> None:
+    def _spawn_script(self, first: int, retries: int) -> None:
         self.rest[:0] = [self.owner.start_single(item, self.index + offset, retries)
                          for offset, item in enumerate(self._items[first:], first)]
         del self._items[first:]
@@ -278,7 +278,7 @@ class Map(Results):
         with self._lock:
             self._running += 1
         if piece.count > 1:
-            self.engine.publication.add_bulky(piece)
+            self.engine.run_status.add_bulky(piece)
         try:
             self.engine.submit(piece)
         except Exception:
@@ -312,10 +312,10 @@ class Map(Results):
         return self._running < limit and self._held_bytes < (HELD_BYTES if is_behind else
                                                              HELD_WAITING_BYTES)
 
-    def _chunk_size(self, supply: int) -> int:
+    def _chunk_size(self, installer: int) -> int:
         """A lone worker runs the calls in their order, which the rest of a chunk would leave."""
         workers = self.engine.size
-        return max(min(self._size, supply // (2 * workers)), 1) if workers > 1 else 1
+        return max(min(self._size, installer // (2 * workers)), 1) if workers > 1 else 1
 
     def make_way(self) -> None:
         """Sends what it has taken, before a later call goes to the only worker."""
@@ -405,4 +405,4 @@ class Map(Results):
 def _fits_chunk(item: Item) -> bool:
     return type(item) is tuple or (type(item) is Arguments and len(item.parts) == 1 and
                                    len(item.parts[0]) < _core.LARGE_BYTES and
-                                   not (item.cargo and item.cargo.futures))
+                                   not (item.refs and item.refs.futures))

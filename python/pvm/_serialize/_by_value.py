@@ -2,7 +2,8 @@
 """Pickles functions and classes that the other side of an executor cannot import.
 
 It builds on cloudpickle, which gives each function a copy of its globals. Here the functions of
-the script leave them out and only note their names, for _script.py. _mirror.py has the other half.
+the script leave them out and only note their names, for _script.py. _remote_main.py has the other
+half.
 """
 import dis
 import functools
@@ -21,10 +22,10 @@ import cloudpickle  # type: ignore[import]
 from .. import errors
 from .._api import _pickling
 from .._api._pickling import CACHED, script_name
-from . import _mirror, _reducers
-from ._adoption import is_source
-from ._belongings import index, is_registered, may_have_state
-from ._cargo import Cargo, Reduced
+from . import _remote_main, _reducers
+from ._module_merge import is_source
+from ._module_objects import index, is_registered, may_have_state
+from ._object_refs import ObjectRefs, Reduced
 from ._sources import imports
 
 _ATTRIBUTES = "__name__", "__qualname__", "__module__", "__doc__", "__defaults__", "__kwdefaults__"
@@ -117,7 +118,7 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         for module in filter(None, map(sys.modules.get, list(imports.history))):
             if name := _reducers.name_in(module, marker):
                 return getattr, (module, name)
-        for name, value in _mirror.script_globals().copy().items():
+        for name, value in _remote_main.script_globals().copy().items():
             if value is marker and self.goes_by_name(name):
                 return _pickling._from_main, (name,)
         return NotImplemented
@@ -141,8 +142,8 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         else:
             namespace = self._namespaces.setdefault(
                 id(scope), {name: scope[name] for name in _MODULE_ATTRIBUTES if name in scope})
-        return (_mirror.make_function, (function.__code__, namespace, function.__closure__),
-                (attributes, values, modules), None, None, _mirror.fill_function)
+        return (_remote_main.make_function, (function.__code__, namespace, function.__closure__),
+                (attributes, values, modules), None, None, _remote_main.fill_function)
 
 
 class ToClient(Pickler):
@@ -169,10 +170,11 @@ class ToWorker(Pickler):
 
     depth = 0  # the functions and globals around the present object
 
-    def __init__(self, file: Any, buffer_callback: Any = None, cargo: Cargo | None = None) -> None:
+    def __init__(self, file: Any, buffer_callback: Any = None,
+                 refs: ObjectRefs | None = None) -> None:
         super().__init__(file, buffer_callback)
-        self.cargo = cargo or Cargo()
-        self.needs = self.cargo.needs
+        self.refs = refs or ObjectRefs()
+        self.needs = self.refs.needs
         self.stored: set[str] = set()
 
     def reducer_override(self, obj: Any) -> Any:
@@ -183,11 +185,11 @@ class ToWorker(Pickler):
         if kind is CellType:
             return _reducers.cell(obj, self.held)
         if self.depth and is_source(obj) and (key := index.key_of_source(obj)):
-            return _mirror.own_source, (key, self.spare_copy(obj, key))
+            return _remote_main.own_source, (key, self.spare_copy(obj, key))
         if Executor in kind.__mro__ and kind.__module__.startswith(("pvm.", "concurrent.")):
             raise errors.BadType("an executor works only in the process that made it; submit from "
                                  "there, or make another inside the function", "submit")
-        reduced = self.cargo.reduce(obj)
+        reduced = self.refs.reduce(obj)
         return super().reducer_override(obj) if reduced is NotImplemented else reduced
 
     def spare_copy(self, source: object, key: str) -> bytes:
@@ -202,7 +204,7 @@ class ToWorker(Pickler):
             index.update()
             if key := index.key_of(value):
                 self.needs[key] = None
-                return Reduced(_mirror.adopted, key)
+                return Reduced(_remote_main.adopted, key)
         return value
 
     def _reduce_plain(self, function: FunctionType) -> tuple[Any, ...]:
@@ -220,7 +222,7 @@ class ToWorker(Pickler):
         return True
 
     def leaves_globals(self, function: FunctionType) -> bool:
-        if function.__globals__ is not _mirror.script_globals():
+        if function.__globals__ is not _remote_main.script_globals():
             return False
         names = names_in(function.__code__)
         self.needs.update(dict.fromkeys(names.used))
@@ -232,5 +234,5 @@ class ToWorker(Pickler):
     def reduce_class(self, kind: type) -> Any:
         reduced = super().reduce_class(kind)
         if reduced is not NotImplemented and len(reduced) > 2:
-            _mirror.own_classes.add(kind)
+            _remote_main.own_classes.add(kind)
         return reduced

@@ -15,9 +15,9 @@ from .. import errors
 from .._api import _pickling
 from .._api._pickling import ATOMS, PROTOCOL, Parts, is_importable, script_name
 from .._base._blob import Blob
-from . import _mirror
-from ._cargo import LARGE_BYTES, Cargo, Contents, Copies, JobCargo, Laden, Pickled
-from ._mirror import Code, Variable
+from . import _remote_main
+from ._object_refs import LARGE_BYTES, ObjectRefs, Contents, Copies, JobRefs, PartsWithRefs, Pickled
+from ._remote_main import Code, Variable
 from ._sharing import objects_in
 from ._sources import imports
 
@@ -45,11 +45,11 @@ class Function:
 class Arguments(NamedTuple):
     prefix: bytes  # brings the globals that they need; many calls may share it
     parts: Parts
-    cargo: Cargo | None = None
+    refs: ObjectRefs | None = None
 
     def joined(self) -> Parts:
         parts = (self.prefix + self.parts[0], *self.parts[1:]) if self.prefix else self.parts
-        return Laden.of(parts, self.cargo) if self.cargo else parts
+        return PartsWithRefs.of(parts, self.refs) if self.refs else parts
 
 
 def name_of(function: object) -> str:
@@ -95,7 +95,7 @@ def _is_reusable(fn: object) -> bool:
     """True if it goes by name, or has nothing that a call could change."""
     if script_name(fn) or is_importable(fn):
         return True
-    return (type(fn) is FunctionType and fn.__globals__ is _mirror.script_globals() and
+    return (type(fn) is FunctionType and fn.__globals__ is _remote_main.script_globals() and
             not (fn.__closure__ or fn.__kwdefaults__ or vars(fn)) and
             all(type(value) in ATOMS for value in fn.__defaults__ or ()))
 
@@ -129,58 +129,58 @@ class Packer:
     def _snapshot(self) -> "Snapshot":
         from ._script import Snapshot
         functions = self._functions
-        return Snapshot(functions.script, functions.code_cargo, self._is_initializer)
+        return Snapshot(functions.script, functions.code_refs, self._is_initializer)
 
-    def _by_value(self, obj: object, keep: Any, cargo: Cargo) -> tuple[bytes, Any]:
+    def _by_value(self, obj: object, keep: Any, refs: ObjectRefs) -> tuple[bytes, Any]:
         from ._by_value import ToWorker
         file = io.BytesIO()
-        pickler = ToWorker(file, keep, cargo)
+        pickler = ToWorker(file, keep, refs)
         pickler.dump(obj)
         return file.getvalue(), pickler
 
-    def code(self, cargo: Cargo) -> Code:
+    def code(self, refs: ObjectRefs) -> Code:
         variables: tuple[Variable, ...] = ()
         try:
             if (data := _pickling.plain(self.fn, _refuse_large)) is None:
-                data, pickler = self._by_value(self.fn, None, cargo)
+                data, pickler = self._by_value(self.fn, None, refs)
                 variables = self._snapshot.variables(pickler)
-                cargo.blobs += self._snapshot.blobs
+                refs.blobs += self._snapshot.blobs
             if self._is_initializer:
-                data = cargo.spilled_pickle(data)
-        except _mirror.Unsendable as error:
+                data = refs.spilled_pickle(data)
+        except _remote_main.Unsendable as error:
             raise _unsendable(f"the variable {error.args[0]!r} that {name_of(self.fn)}() uses",
                               error.args[1]) from None
         except Exception as error:
             raise _unsendable(f"a variable that {name_of(self.fn)}() uses", error) from None
         return Code(variables, data, _is_reusable(self.fn))
 
-    def pack(self, obj: object, is_flat: bool = False, cargo: Cargo | None = None) -> Arguments:
-        """With `is_flat` there is only one part. A `cargo` sees every object."""
+    def pack(self, obj: object, is_flat: bool = False, refs: ObjectRefs | None = None) -> Arguments:
+        """With `is_flat` there is only one part. A `references` sees every object."""
         buffers = _pickling.Copies()
         keep = None if is_flat else buffers.keep
-        if cargo is None and (data := _pickling.plain(obj, keep)) is not None:
+        if refs is None and (data := _pickling.plain(obj, keep)) is not None:
             return Arguments(b"", (data, *buffers))
         buffers.clear()
-        cargo = cargo or self._functions.argument_cargo()
-        data, pickler = self._by_value(obj, keep, cargo)
+        refs = refs or self._functions.argument_refs()
+        data, pickler = self._by_value(obj, keep, refs)
         if (needs := tuple(pickler.needs)) not in self._prefixes:
             variables = self._snapshot.variables(pickler)
-            self._prefixes[needs] = _mirror.prefix_for(variables) if variables else b""
-        cargo.blobs += self._snapshot.blobs
-        return Arguments(self._prefixes[needs], (data, *buffers), cargo if cargo.blobs else None)
+            self._prefixes[needs] = _remote_main.prefix_for(variables) if variables else b""
+        refs.blobs += self._snapshot.blobs
+        return Arguments(self._prefixes[needs], (data, *buffers), refs if refs.blobs else None)
 
     def contents(self, obj: object) -> Pickled:
         """For a blob. Unlike the others it refers to the caller's memory."""
         buffers: list[memoryview] = []
-        cargo = Contents()
-        data, pickler = self._by_value(obj, lambda buffer: buffers.append(buffer.raw()), cargo)
+        refs = Contents()
+        data, pickler = self._by_value(obj, lambda buffer: buffers.append(buffer.raw()), refs)
         variables = self._snapshot.variables(pickler)
-        return Pickled((data, *buffers), variables, cargo.blobs + self._snapshot.blobs)
+        return Pickled((data, *buffers), variables, refs.blobs + self._snapshot.blobs)
 
     def arguments(self, args: Sequence[object], kwargs: Mapping[str, object],
-                  is_flat: bool = False, cargo: Cargo | None = None) -> Arguments:
+                  is_flat: bool = False, refs: ObjectRefs | None = None) -> Arguments:
         try:
-            return self.pack(self.with_callable(args, kwargs), is_flat, cargo)
+            return self.pack(self.with_callable(args, kwargs), is_flat, refs)
         except Exception as error:
             raise self.explain(args, kwargs, error) from None
 
@@ -204,7 +204,7 @@ class Packer:
         """Names the argument that could not be pickled."""
         import inspect
         title = f"{name_of(self.fn)}()"
-        if isinstance(error, _mirror.Unsendable):
+        if isinstance(error, _remote_main.Unsendable):
             return _unsendable(f"the variable {error.args[0]!r} that an argument of {title} uses",
                                error.args[1])
         named: dict[object, object] = dict(itertools.chain(enumerate(args, 1), kwargs.items()))
@@ -245,11 +245,11 @@ class Functions:
             self._copies.clear()
             self._fixed, self._script = {}, None
 
-    def code_cargo(self) -> Cargo:
-        return JobCargo() if self._is_job else Cargo(self._copies)
+    def code_refs(self) -> ObjectRefs:
+        return JobRefs() if self._is_job else ObjectRefs(self._copies)
 
-    def argument_cargo(self) -> Cargo:
-        return JobCargo() if self._is_job else Cargo(pack=self.contents)
+    def argument_refs(self) -> ObjectRefs:
+        return JobRefs() if self._is_job else ObjectRefs(pack=self.contents)
 
     def contents(self, obj: object) -> Pickled:
         return Packer(self, type(obj)).contents(obj)
@@ -267,12 +267,12 @@ class Functions:
             is_fixed = _is_fixed(fn, readings, set())
         except ValueError:  # an empty cell
             is_fixed = False
-        code = packer.code(cargo := self.code_cargo())
+        code = packer.code(refs := self.code_refs())
         key = epoch, code.data, *(variable.stamp for variable in code.variables)
         with self._lock:
             if (function := self._known.get(key) or self._laden.get(key)) is None:
                 function = Function(name_of(fn), pickle.dumps(code, PROTOCOL), epoch)
-                function.blobs = cargo.blobs
+                function.blobs = refs.blobs
                 self._keep(key, function)
             if len(self._fixed) >= CACHED_FUNCTIONS:
                 self._fixed.clear()
@@ -289,6 +289,6 @@ class Functions:
             self._known[key], self._sizes[key] = function, len(function.data)
 
     def initializer(self, fn: Callable[[], object]) -> tuple[bytes, list[Blob]]:
-        cargo = self.code_cargo()
-        code = Packer(self, fn, is_initializer=True).code(cargo)
-        return pickle.dumps(code, PROTOCOL), cargo.blobs
+        refs = self.code_refs()
+        code = Packer(self, fn, is_initializer=True).code(refs)
+        return pickle.dumps(code, PROTOCOL), refs.blobs

@@ -21,7 +21,7 @@ from .. import _core
 from .._api import _protocol as p
 from .._base import _logs, _session
 from . import _sources
-from ._adoption import note_import
+from ._module_merge import note_import
 from ._modules import (FILES_MIB, Listing, digest_of_file, folder_of, may_read_neighbours,
                        other_neighbours)
 from ._sources import Source, is_installed

@@ -14,8 +14,8 @@ from types import (CellType, CodeType, FunctionType, GetSetDescriptorType, Membe
 from typing import Any
 
 from .._api import _pickling
-from . import _mirror
-from ._cargo import Reduced
+from . import _remote_main
+from ._object_refs import Reduced
 
 DISPATCHER = getattr(functools.singledispatch(abs), "__code__")
 # Attributes that wrappers, classes and members of enums make for themselves.
@@ -69,7 +69,7 @@ def _enum_members(kind: Any) -> dict[str, object]:
     base, members = kind._member_type_, kind.__members__.items()
     if base is not object and base not in (int, float, str, bytes):
         return {name: member._value_ for name, member in members}
-    return {"__new__": _mirror.make_member, "__init__": _mirror.leave_member,
+    return {"__new__": _remote_main.make_member, "__init__": _remote_main.leave_member,
             **{name: (member._value_, *getattr(base, "__getnewargs__", lambda _: ())(member))
                for name, member in members}}
 
@@ -96,12 +96,12 @@ def mended_class(kind: type, reduced: tuple[Any, ...], is_returning: bool) -> tu
         args = *args[:2], *_skeleton(kind, args[3]), *args[4:]
         members |= _repeated(kind)
     methods = {name: members.pop(name) for name in list(members) if type(members[name]) in _METHODS}
-    steps = [Reduced(_mirror.fill_class, kind, (is_returning, fill, (methods, {})))]
+    steps = [Reduced(_remote_main.fill_class, kind, (is_returning, fill, (methods, {})))]
     if is_enum:
-        steps.append(Reduced(_mirror.fill_class, kind,
-                             (is_returning, _mirror.fill_members, _enum_attributes(kind))))
-    return (_mirror.make_class, (make, args, kind.__bases__, type(kind)),
-            (steps, is_returning, fill, (members, state[1])), None, None, _mirror.fill_class)
+        steps.append(Reduced(_remote_main.fill_class, kind,
+                             (is_returning, _remote_main.fill_members, _enum_attributes(kind))))
+    return (_remote_main.make_class, (make, args, kind.__bases__, type(kind)),
+            (steps, is_returning, fill, (members, state[1])), None, None, _remote_main.fill_class)
 
 
 # ---- other things ----
@@ -111,22 +111,22 @@ def _own_attributes(wrapper: object) -> dict[str, Any]:
 
 
 def cached(function: Any) -> tuple[Any, ...]:
-    return (_mirror.make_cached, (function.__wrapped__, *function.cache_parameters().values()),
-            _own_attributes(function), None, None, _mirror.set_attributes)
+    return (_remote_main.make_cached, (function.__wrapped__, *function.cache_parameters().values()),
+            _own_attributes(function), None, None, _remote_main.set_attributes)
 
 
 def dispatcher(function: Any) -> tuple[Any, ...]:
     return (functools.singledispatch, (function.__wrapped__,),
             (dict(function.registry), _own_attributes(function)), None, None,
-            _mirror.fill_dispatcher)
+            _remote_main.fill_dispatcher)
 
 
 def cell(it: CellType, held: Callable[[object], object] = lambda value: value) -> tuple[Any, ...]:
     """Functions that share a cell share it on the other side too."""
     with suppress(ValueError):  # it is empty
-        return (_mirror.make_cell, (), {"cell_contents": held(it.cell_contents)}, None, None,
-                _mirror.set_attributes)
-    return _mirror.make_cell, ()
+        return (_remote_main.make_cell, (), {"cell_contents": held(it.cell_contents)}, None, None,
+                _remote_main.set_attributes)
+    return _remote_main.make_cell, ()
 
 
 def _typing_name(it: Any) -> Any:

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The globals of the client's script on their way to the workers' mirrors (_mirror.py).
+"""The globals of the client's script on their way to the workers' mirrors (_remote_main.py).
 
 Each global is pickled by itself, and again only when its fingerprint has changed. An object that
 several globals share belongs to the first that was pickled; the others refer to it there, so it is
 one object in a worker too. A Snapshot looks at each global once, for one submit() or map().
-An object that belongs to a module is treated as one more global, named by its key (_belongings.py).
+An object that belongs to a module is treated as one more global, named by its key
+(_module_objects.py).
 """
 import io
 import logging
@@ -19,11 +20,11 @@ from typing import Any
 from .._api import _pickling
 from .._api._pickling import ATOMS, CACHED, script_name
 from .._base._blob import Blob
-from ._adoption import is_source
-from ._belongings import index, value_of
+from ._module_merge import is_source
+from ._module_objects import index, value_of
 from ._by_value import ToWorker
-from ._cargo import Cargo
-from ._mirror import Unsendable, Variable, script_globals
+from ._object_refs import ObjectRefs
+from ._remote_main import Unsendable, Variable, script_globals
 
 _VALUES = ATOMS | {tuple, frozenset, CodeType, ModuleType, pickle.PickleBuffer}
 
@@ -92,8 +93,8 @@ class _Sent:
         self._is_alias = not self.objects and any(used.value is value for used in self.uses)
         self.fingerprint = (b"" if type(value) in ATOMS or self._is_alias else
                             fingerprint(value, self.inside))
-        self.blobs = pickler.cargo.blobs
-        self.variable: Variable = Variable(name, os.urandom(12), pickler.cargo.spilled(data),
+        self.blobs = pickler.refs.blobs
+        self.variable: Variable = Variable(name, os.urandom(12), pickler.refs.spilled(data),
                                            tuple(used.variable for used in self.uses))
 
     def is_unchanged(self) -> bool:
@@ -111,7 +112,7 @@ class _Sent:
 
 class _GlobalPickler(_OfGlobal):
     def __init__(self, file: io.BytesIO, snapshot: "Snapshot", name: str) -> None:
-        super().__init__(file, None, snapshot.new_cargo())
+        super().__init__(file, None, snapshot.new_refs())
         self._snapshot, self.name = snapshot, name
         self.inside: set[str] = {name}  # the globals whose definitions are in this pickle
         self.objects: list[object] = []
@@ -161,9 +162,9 @@ class Script:
 
 
 class Snapshot:
-    def __init__(self, script: Script, new_cargo: Callable[[], Cargo] = Cargo,
+    def __init__(self, script: Script, new_refs: Callable[[], ObjectRefs] = ObjectRefs,
                  is_initializer: bool = False) -> None:
-        self._script, self.new_cargo, self._is_initializer = script, new_cargo, is_initializer
+        self._script, self.new_refs, self._is_initializer = script, new_refs, is_initializer
         self._taken: dict[str, _Sent] = {}
         self._open: list[_GlobalPickler] = []  # each waits for the next
 

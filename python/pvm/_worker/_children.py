@@ -12,7 +12,7 @@ from typing import Any
 
 from .._base import _launch
 from .._base._imported import on_import
-from .._serialize import _mirror
+from .._serialize import _remote_main
 from .._serialize._importer import Importer
 from ._origin import Origin, is_here
 
@@ -69,11 +69,11 @@ def _pickle_script() -> bytes:
     """All globals of the script that can be pickled, as they are now."""
     from .._serialize._by_value import ToWorker
     from .._serialize._script import Script, Snapshot
-    script, pickler, own_classes = Script(), ToWorker(io.BytesIO()), set(_mirror.own_classes)
-    script.initialized = set(_mirror.script_globals())
+    script, pickler, own_classes = Script(), ToWorker(io.BytesIO()), set(_remote_main.own_classes)
+    script.initialized = set(_remote_main.script_globals())
     pickler.needs = dict.fromkeys(name for name in script.initialized if name[:2] != "__")
     variables = Snapshot(script).variables(pickler)
-    _mirror.own_classes.intersection_update(own_classes)  # they stay the client's
+    _remote_main.own_classes.intersection_update(own_classes)  # they stay the client's
     return pickle.dumps(variables, pickle.HIGHEST_PROTOCOL)
 
 
@@ -98,7 +98,7 @@ def resume(client: int, context: int, epoch: int | None, script: bytes) -> None:
     importer.epoch = epoch
     sys.meta_path.insert(0, importer)
     on_import("multiprocessing.spawn", partial(_pass_code_on, client, context, importer))
-    _mirror.install(script)
+    _remote_main.install(script)
 
 
 def adapt(origin: Origin, index: int, channel: Any, importer: Importer) -> None:

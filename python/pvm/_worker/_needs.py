@@ -76,12 +76,12 @@ class Tenancy:
     def __init__(self, needs: Needs, channel: p.Channel, parent: int, client_pid: int) -> None:
         self._channel, self._parent = channel, parent
         self._account = _core.AccountClient(needs, int(_core.setting("PVM_HOST_SLOTS") or -1),
-                                    int(_core.setting("PVM_HOST_GPUS") or -1))
+                                            int(_core.setting("PVM_HOST_GPUS") or -1))
         room, slots, amounts = self._account.room()
         channel.watch(parent)
         try:
             doorbell = self._account.open(os.fsencode(_core.setting("PVM_TMP")), _process.mark(),
-                                         hash((client_pid, parent, channel.context)) % 2**64)
+                                          hash((client_pid, parent, channel.context)) % 2**64)
             channel.send(parent, p.PARKED, (room, slots, amounts))
             self._await_grant(doorbell)
             channel.send(parent, p.GRANTED)

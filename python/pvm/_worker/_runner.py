@@ -19,7 +19,7 @@ from .._api import _protocol as p
 from .._api._failure import Failure, failure_of
 from .._api._pickling import ATOMS, Parts
 from .._serialize._importer import Importer
-from .._serialize._mirror import Code, mirror, script_globals
+from .._serialize._remote_main import Code, remote_main, script_globals
 
 CHUNK_LIMIT_NS = 25_000_000
 
@@ -41,9 +41,9 @@ class Function:
             if not isinstance(loaded, Code):
                 return _with_initialized(*loaded)
             self._data, self._code = b"", loaded
-        if self._state != (mirror.changes, moves):
-            mirror.install(self._code.variables)
-            self._state, self._reusable = (mirror.changes, moves), None
+        if self._state != (remote_main.changes, moves):
+            remote_main.install(self._code.variables)
+            self._state, self._reusable = (remote_main.changes, moves), None
         if self._reusable is not None:
             return self._reusable
         function = pickle.loads(self._code.data)
@@ -56,7 +56,7 @@ def _with_initialized(function: object, probe: FunctionType | None) -> object:
     """A function from an old job's store has its own globals, which the probe shares."""
     if probe:
         probe.__globals__.update({name: value for name, value in script_globals().items()
-                                  if name in mirror.initialized})
+                                  if name in remote_main.initialized})
     return function
 
 
@@ -71,7 +71,7 @@ def _fingerprints(names: dict[str, Any]) -> dict[str, bytes]:
 
 def _initialize(code: Code) -> None:
     """Notes which globals the initializer sets or changes."""
-    mirror.install(code.variables)
+    remote_main.install(code.variables)
     initializer, names = pickle.loads(code.data), script_globals()
     before = {variable.name: names[variable.name] for variable in code.variables
               if variable.name in names}
@@ -79,17 +79,17 @@ def _initialize(code: Code) -> None:
     initializer()
     same = {name: value for name, value in before.items() if names.get(name, names) is value}
     unchanged = dict(prints.items() & _fingerprints(same).items()) if same else {}
-    mirror.initialized = names.keys() - others - unchanged.keys()
+    remote_main.initialized = names.keys() - others - unchanged.keys()
 
 
 def _initialize_old(initializer: Callable[[], object], probe: FunctionType | None) -> None:
     names = probe.__globals__ if probe else {}
     before = dict(names)
     initializer()
-    mirror.initialized = {name for name, value in names.items()
-                          if value is not before.get(name, names) or
-                          not isinstance(value, (FunctionType, type, int, float, str))}
-    script_globals().update({name: names[name] for name in mirror.initialized})
+    remote_main.initialized = {name for name, value in names.items()
+                               if value is not before.get(name, names) or
+                               not isinstance(value, (FunctionType, type, int, float, str))}
+    script_globals().update({name: names[name] for name in remote_main.initialized})
 
 
 class Runner:

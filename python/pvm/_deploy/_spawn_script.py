@@ -12,23 +12,24 @@ from itertools import count as numbers
 
 from .. import _core, errors, lib
 from .._base import _launch, _session
-from ._supply import VARIABLE_BYTES, Place, Supply, is_local
+from ._installer import VARIABLE_BYTES, Place, Installer, is_local
 
 SURVEYS_AT_ONCE_MAX = 16
 
-_supply = Supply()
+_installer = Installer()
 _surveyed: set[tuple[int, int]] = set()  # our enrolment, and the host's tid
 _turns = numbers()
-os.register_at_fork(after_in_child=lambda: globals().update(_supply=Supply(), _surveyed=set()))
+os.register_at_fork(after_in_child=lambda: globals().update(_installer=Installer(),
+                                                            _surveyed=set()))
 
 
 def _survey(host: lib.HostInfo) -> None:
     """A host that fails here fails the spawn too, which says why. One with compute nodes is left
     out, because a task would have to wait for a node."""
-    _supply.forget(host.hi_name)
+    _installer.forget(host.hi_name)
     with suppress(errors.Error):
         if not any("nodes" in record for record in _session.inquire("host", host.hi_tid)):
-            _supply.survey(host.hi_name)
+            _installer.survey(host.hi_name)
         _surveyed.add((_core.enrolment(), host.hi_tid))
 
 
@@ -37,7 +38,7 @@ def _has_bare_host(hosts: list[lib.HostInfo]) -> bool:
     if new := [host for host in remote if (_core.enrolment(), host.hi_tid) not in _surveyed]:
         with ThreadPoolExecutor(SURVEYS_AT_ONCE_MAX) as threads:
             list(threads.map(_survey, new))
-    return any(_supply.lacks_package(host.hi_name) for host in remote)
+    return any(_installer.lacks_package(host.hi_name) for host in remote)
 
 
 def _variables(script: str) -> list[bytes]:
@@ -63,7 +64,7 @@ def spawn_script(script: str, args: list[str], where: str | None, count: int,
     if not _has_bare_host(hosts):
         return spawn(Place(_launch.interpreter()), where, count)
     shares = Counter(hosts[next(_turns) % len(hosts)].hi_name for _ in range(count))
-    places = {name: _supply.place(name) or _supply.provide(name) for name in shares}
+    places = {name: _installer.place(name) or _installer.provide(name) for name in shares}
     tids: list[int] = []
     try:
         for name, share in shares.items():

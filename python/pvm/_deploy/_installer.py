@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Brings a host the shipments (_shipment.py) that Python processes need there.
+"""Installs this package and the client's environment on a host, from archives (_archive.py).
 
 The package travels only after a process has missed it, and an environment before the first. All
 goes through the virtual machine, so it does not matter how the host has joined:
 
 1. `python3 -c` runs _cache.py, which looks for the package. If it is absent, a second spawn brings
    it in variables.
-2. With that package a task runs main(), which asks for the pieces of a larger shipment: the
+2. With that package a task runs main(), which asks for the pieces of a larger archive: the
    environment, or the package with joblib or dask.
 """
 import base64
@@ -27,7 +27,7 @@ from .._api._starts import Starts
 from .._base import _launch, _session
 
 if TYPE_CHECKING:
-    from ._shipment import Environment, Shipment
+    from ._archive import Environment, Archive
 
 COPIES_AT_ONCE_MAX = 4
 PIECES_AHEAD = 16
@@ -60,7 +60,7 @@ class Place(NamedTuple):
     prefix: str = ""  # that of the client's environment
 
 
-class Supply:
+class Installer:
     """Any thread may call."""
 
     def __init__(self, environment: "Environment | None" = None) -> None:
@@ -91,7 +91,7 @@ class Supply:
 
     def survey(self, host: str) -> None:
         """Blocks. Finds out whether `host` lacks the package, without a process that needs it."""
-        self.note_failure(host, _Visit(host, lambda: True).try_package())
+        self.note_failure(host, _Session(host, lambda: True).try_package())
 
     def lacks_package(self, host: str) -> bool:
         return host in self._lacking
@@ -123,7 +123,7 @@ class Supply:
 
     def provide(self, host: str, is_wanted: IsWanted = lambda: True) -> Place:
         """Blocks. Raises Unfit, or another Error if the copy was interrupted or is not wanted."""
-        visit = _Visit(host, lambda: not self._is_stopped and is_wanted())
+        visit = _Session(host, lambda: not self._is_stopped and is_wanted())
         with self._locks.setdefault(host, threading.Lock()):
             if place := self.place(host):
                 return place
@@ -139,15 +139,15 @@ class Supply:
                             "or remove it", "spawn") from error
             return place
 
-    def _bring(self, visit: "_Visit") -> Place:
-        from . import _shipment
-        home = visit.bring_first(_shipment.package([]))
+    def _bring(self, visit: "_Session") -> Place:
+        from . import _archive
+        home = visit.bring_first(_archive.package([]))
         if environment := self.environment:
             prefix = (visit.look_for(home, environment) or
                       visit.bring(home, environment, sys.prefix, environment.venv))
             return Place(prefix + "/bin/python", home, prefix)
-        if modules := _shipment.companions():
-            home = visit.bring(home, _shipment.package(modules))
+        if modules := _archive.companions():
+            home = visit.bring(home, _archive.package(modules))
         return Place(_launch.interpreter(), home)
 
 
@@ -156,27 +156,27 @@ def is_local(host: str) -> bool:
         host in _session.local_sockets())
 
 
-class _Visit:
+class _Session:
     def __init__(self, host: str, is_wanted: IsWanted) -> None:
         self._host, self._is_wanted = host, is_wanted
 
-    def bring_first(self, shipment: "Shipment") -> str:
+    def bring_first(self, archive: "Archive") -> str:
         """Returns its folder on the host, as does bring()."""
         from . import _cache
         with open(_cache.__file__, "rb") as file:
             variables = [b"PVM_SHIPMENT=" + file.read()]
-        words = ["-c", _FIRST, _launch.PYTHON, _cache.kind(), *self._describe(shipment)]
-        if folder := self._run(shipment, words, variables):
+        words = ["-c", _FIRST, _launch.PYTHON, _cache.kind(), *self._describe(archive)]
+        if folder := self._run(archive, words, variables):
             return folder
-        data = b"".join(self._pieces(shipment))
+        data = b"".join(self._pieces(archive))
         for number, start in enumerate(range(0, len(data), VARIABLE_BYTES)):
             variables.append(f"{_cache.PIECE_VARIABLE % number}=".encode() +
                              base64.b64encode(data[start:start + VARIABLE_BYTES]))
-        return self._run(shipment, words, variables)
+        return self._run(archive, words, variables)
 
-    def bring(self, home: str, shipment: "Shipment", *more: str) -> str:
-        return self._run(shipment, _launch.python_arguments(
-            MODULE, "obtain", *self._describe(shipment), *more, folder="/", home=home))
+    def bring(self, home: str, archive: "Archive", *more: str) -> str:
+        return self._run(archive, _launch.python_arguments(
+            MODULE, "obtain", *self._describe(archive), *more, folder="/", home=home))
 
     def look_for(self, home: str, environment: "Environment") -> str:
         """The client's own folder if the host sees it. This spares reading all its files."""
@@ -189,14 +189,14 @@ class _Visit:
         with self._receiver(words, None) as (channel, tid):
             return self._serve(channel, tid, iter(()))[0]
 
-    def _describe(self, shipment: "Shipment") -> tuple[str, str]:
-        return shipment.digest(self._check), str(shipment.size)
+    def _describe(self, archive: "Archive") -> tuple[str, str]:
+        return archive.digest(self._check), str(archive.size)
 
-    def _pieces(self, shipment: "Shipment") -> Iterator[bytes]:
-        log.log(logging.WARNING if shipment.size > TOLD_BYTES else logging.INFO,
-                "sending %s (%d MB) to %s, which keeps it", shipment.title,
-                shipment.size // 10**6 + 1, self._host)
-        yield from shipment.pieces()
+    def _pieces(self, archive: "Archive") -> Iterator[bytes]:
+        log.log(logging.WARNING if archive.size > TOLD_BYTES else logging.INFO,
+                "sending %s (%d MB) to %s, which keeps it", archive.title,
+                archive.size // 10**6 + 1, self._host)
+        yield from archive.pieces()
 
     def _check(self) -> None:
         if not self._is_wanted():
@@ -226,10 +226,10 @@ class _Visit:
                 while channel.receive(timeout=0):
                     pass
 
-    def _run(self, shipment: "Shipment", words: list[str],
+    def _run(self, archive: "Archive", words: list[str],
              variables: list[bytes] | None = None) -> str:
         with self._receiver(words, variables) as (channel, tid):
-            return self._outcome(shipment, *self._serve(channel, tid, self._pieces(shipment)))
+            return self._outcome(archive, *self._serve(channel, tid, self._pieces(archive)))
 
     def _serve(self, channel: p.Channel, tid: int, pieces: Iterator[bytes]) -> tuple[str, bool]:
         """Until the task is over. Returns its output, and whether it has got a piece."""
@@ -247,14 +247,14 @@ class _Visit:
             for _, text in starts.over():
                 return text, has_begun
 
-    def _outcome(self, shipment: "Shipment", text: str, has_begun: bool) -> str:
+    def _outcome(self, archive: "Archive", text: str, has_begun: bool) -> str:
         if found := re.search(r"^pvm-shipment (.*)", text, re.M):
             folder, problem = json.loads(found[1])
             if problem:
                 raise Unfit(f"{self._host} {problem}", "spawn")
             return str(folder)
         if has_begun or not text.strip():
-            raise errors.Error(f"sending {shipment.title} to {self._host} was interrupted; "
+            raise errors.Error(f"sending {archive.title} to {self._host} was interrupted; "
                                "try again, and see `pvm ps -e`", "spawn")
         raise Unfit(_launch.explain_failure(self._host, text), "spawn")
 
@@ -274,7 +274,7 @@ def _ask_for_pieces() -> Iterator[bytes]:
 
 
 def _look(text: str) -> str:
-    from ._shipment import Mark
+    from ._archive import Mark
     mark = Mark(*json.loads(text))
     return mark.prefix if mark.is_here() else ""
 

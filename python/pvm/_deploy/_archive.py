@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The trees of files that travel to a host: this package, and the client's environment.
+"""Packs this package, or the client's environment, into an archive for a host that lacks it.
 
-A shipment is a stream of zlib. Each entry is a line of JSON, [kind, path, size or target], and then
+An archive is a stream of zlib. Each entry is a line of JSON, [kind, path, size or target], and then
 a file's bytes. Its digest is the SHA-256 of the inflated stream, so times and owners do not count.
 Only one folder's names at each depth are in memory. _cache.py is the other side.
 """
@@ -41,10 +41,10 @@ class Entry(NamedTuple):
     source: str | bytes = b""  # a file, or the content
 
 
-class Shipment:
+class Archive:
     def __init__(self, title: str, entries: Callable[[], Iterator[Entry]],
                  digest: str = "") -> None:
-        """A shipment that is passed on keeps its `digest`, though its scripts have been adapted."""
+        """An archive that is passed on keeps its `digest`, though its scripts have been adapted."""
         self.title, self._entries, self._digest = title, entries, digest
         self._is_passed_on = bool(digest)
         self._lock = threading.Lock()
@@ -76,7 +76,7 @@ class Shipment:
             return self._digest
 
     def pieces(self) -> Iterator[bytes]:
-        """Ends the stream only if it has had the shipment's digest."""
+        """Ends the stream only if it has had the archive's digest."""
         digest, deflater, piece = hashlib.sha256(), zlib.compressobj(1), bytearray()
         for data in self._stream():
             digest.update(data)
@@ -159,12 +159,12 @@ def companions() -> list[str]:
                    if user in sys.modules or os.path.isdir(f"{HERE}/{MODULES}/{user}")})
 
 
-def package(modules: list[str]) -> Shipment:
+def package(modules: list[str]) -> Archive:
     """With cloudpickle and `modules`. The same whether or not this copy has travelled itself."""
     compiled = binaries()
     folders = [Entry(FOLDER, "pvm/" + name) for name in ("_runtime", LIBRARIES, MODULES)]
     is_other = re.compile(r"_runtime|.*\.(so|so\.p|pyi|build)").fullmatch
-    return Shipment("the package pvm", lambda: chain(
+    return Archive("the package pvm", lambda: chain(
         _tree(os.path.realpath(HERE), "pvm", is_other), folders, compiled,
         chain.from_iterable(map(_module, ["cloudpickle", *modules]))))
 
@@ -190,7 +190,7 @@ def _identity(folder: str) -> list[int]:
     return [facts.st_ino, facts.st_ctime_ns]
 
 
-class Environment(Shipment):
+class Environment(Archive):
     """This interpreter's venv, without the interpreter, or its whole conda environment.
 
     A job's leader gives the `mark` of its client.

@@ -4,7 +4,7 @@
 The worker's __main__ is one namespace for all code of the script, as in a spawned process. A call
 brings a Variable for each global that it may use. The worker loads it only if its stamp is new, so
 what earlier calls did to it stays until the client changes it. A Variable whose name has a colon is
-an object of a module (_belongings.py).
+an object of a module (_module_objects.py).
 
 A job's store holds these names and arguments: they cannot change.
 """
@@ -57,11 +57,11 @@ class _Unpickler(pickle.Unpickler):
 def _content(data: bytes | int) -> bytes | memoryview:
     if isinstance(data, bytes):
         return data
-    from .._objects._porter import load_part
+    from .._objects._object_cache import load_part
     return load_part(data, False)
 
 
-class Mirror:
+class RemoteMain:
     def __init__(self) -> None:
         self.changes = 0
         self.initialized: set[str] = set()  # the client's later values do not replace these
@@ -92,7 +92,7 @@ class Mirror:
             unpickler.uses = uses
             value, objects = unpickler.load()
             if ":" in name:
-                from ._adoption import adopt
+                from ._module_merge import adopt
                 value, objects = adopt(name, value, objects)
             loaded = self._loaded[name] = _Loaded(stamp, value, objects, uses)
             self.changes += 1
@@ -102,7 +102,7 @@ class Mirror:
         return loaded
 
 
-mirror = Mirror()
+remote_main = RemoteMain()
 own_classes: "weakref.WeakSet[type]" = weakref.WeakSet()  # this process has sent them by value
 
 
@@ -111,7 +111,7 @@ def script_globals() -> dict[str, Any]:
 
 
 def install(data: bytes) -> None:
-    mirror.install_pickled(data)
+    remote_main.install_pickled(data)
 
 
 def prefix_calling(function: Callable[[bytes], None], value: object) -> bytes:
@@ -130,12 +130,12 @@ def prefix_for(variables: tuple[Variable, ...]) -> bytes:
 # ---- objects of modules ----
 
 def adopted(key: str) -> object:
-    return mirror.value_of(key)
+    return remote_main.value_of(key)
 
 
 def own_source(key: str, copy: bytes) -> object:
     """The copy serves if only the client's module has such a generator."""
-    from ._adoption import find, is_source
+    from ._module_merge import find, is_source
     own = find(key)
     return own if is_source(own) or not copy else pickle.loads(copy)
 

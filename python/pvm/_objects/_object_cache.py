@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Blobs away from the client: the porter of a place, and a worker's way to its copies.
+"""Fetches large objects from the client, once for each host, and shares them with its workers.
 
-A porter is a task of its own, so that the copies outlive workers. It ends with the client. Where no
-such task can serve, as on a compute node, it is a thread of a worker. _depot.py is the other side.
+An object cache is a task of its own, so that the copies outlive workers. It ends with the client.
+Where no such task can serve, as on a compute node, it is a thread of a worker. _object_server.py is
+the other side.
 """
 import _thread
 import os
@@ -21,7 +22,7 @@ from ._directory import Address
 PIECE_BYTES = 1 << 20
 PIECES_AHEAD = 8
 KNOWN_LOCATIONS = 256
-ATTEMPTS = 3  # with the porter of the place, and as many with a porter of the worker's own
+ATTEMPTS = 3  # with the cache of the place, and as many with one of the worker's own
 TID_NODE = 0x20000
 
 _locations: dict[int, Location] = {}
@@ -66,14 +67,15 @@ def _copy(key: int, size: int, source: Address) -> MemoryFile | None:
         return None
 
 
-class Porter:
-    def __init__(self, place: str, depot: Address) -> None:
-        self._place, self._depot = place, depot
+class ObjectCache:
+    def __init__(self, place: str, object_server: Address) -> None:
+        self._place, self._object_server = place, object_server
         self._channel = p.Channel()
         self._files: dict[int, MemoryFile] = {}
 
     def _tell(self, tag: int, *content: object) -> None:
-        self._channel.send(self._depot[0], tag, (self._place, *content), self._depot[1])
+        self._channel.send(self._object_server[0], tag, (self._place, *content),
+                           self._object_server[1])
 
     def _fetch(self, key: int, size: int, source: Address) -> None:
         outcome: Location | Exception | None = None
@@ -87,7 +89,7 @@ class Porter:
 
     def serve(self) -> None:
         with suppress(errors.NoDaemon):
-            self._channel.watch(self._depot[0])
+            self._channel.watch(self._object_server[0])
             self._tell(p.KEEPING, self._channel.context)
             while True:
                 for message in self._channel.receive():
@@ -103,7 +105,7 @@ class Porter:
 
 def main(version: str, place: str, context: str) -> None:
     _launch.require_version(version)
-    Porter(place, (lib.parent(), int(context))).serve()
+    ObjectCache(place, (lib.parent(), int(context))).serve()
     os._exit(0)
 
 
@@ -120,7 +122,7 @@ def _ask(want: Want) -> Any:
             raise answer
         if type(answer) is not int:
             return answer
-        _thread.start_new_thread(Porter(want.place, (channel.parent, answer)).serve, ())
+        _thread.start_new_thread(ObjectCache(want.place, (channel.parent, answer)).serve, ())
 
 
 def _content(key: int, is_private: bool, question: Any) -> Any:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Calls that an engine has accepted, and that wait before they enter its pool.
+"""Holds submitted calls that may not run yet, until they can enter the pool.
 
 They wait for the futures among their arguments, for an actor's earlier calls, or for joblib's
 n_jobs. A waiting call takes no worker, and it can only wait for futures older than itself, so there
@@ -10,7 +10,7 @@ from concurrent.futures import CancelledError, Future
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from .._serialize._cargo import Laden
+from .._serialize._object_refs import PartsWithRefs
 from ._call import Call
 
 if TYPE_CHECKING:
@@ -18,10 +18,10 @@ if TYPE_CHECKING:
 
 
 def waits(call: Call) -> bool:
-    return type(call.parts) is Laden and bool(call.parts.cargo.futures)
+    return type(call.parts) is PartsWithRefs and bool(call.parts.refs.futures)
 
 
-class Lane:
+class PendingCalls:
     """Lets calls into the pool in their order, at most `width` at a time."""
 
     def __init__(self, engine: "Engine", width: float = 1) -> None:
@@ -40,7 +40,7 @@ class Lane:
         return True
 
     def enter(self, call: Call, is_first: bool = False) -> None:
-        futures = call.parts.cargo.futures if type(call.parts) is Laden else []
+        futures = call.parts.refs.futures if type(call.parts) is PartsWithRefs else []
         self._missing[call] = len(futures)
         (self.queue.appendleft if is_first else self.queue.append)(call)
         call.add_done_callback(partial(self._post, self._leave))
@@ -79,6 +79,6 @@ class Lane:
                 return
             elif self.may_enter_pool(call):
                 self._running.add(self.queue.popleft())
-                if type(call.parts) is Laden:
+                if type(call.parts) is PartsWithRefs:
                     call.parts = call.parts.completed()
                 self.engine.release(call)

@@ -12,7 +12,7 @@ from ._call import Call
 from ._pool import Host, Pool, State, Worker
 
 
-class Lacks:
+class MissingPackages:
     def __init__(self, pool: Pool[Call], send: Callable[[int, int, object], None],
                  advise: Callable[[str], str]) -> None:
         """advise(host) gives a further remedy, or ""."""

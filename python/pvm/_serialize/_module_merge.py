@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A worker takes its own module's object in the place of the client's copy (_belongings.py).
+"""Merges the client's changes to a module's object into the worker's own (_module_objects.py).
 
 The client's changes are written into that object, and the changes of the worker stay. To
 tell the two apart, the copy is compared with a mark of the previous one, or of the object as the
@@ -18,8 +18,8 @@ from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any
 
 from .._api._pickling import ATOMS, PROTOCOL
-from ._belongings import may_have_state, names_of
-from ._cargo import is_array
+from ._module_objects import may_have_state, names_of
+from ._object_refs import is_array
 
 MARK_BYTES = 1 << 20  # are read for the mark of one object
 _ENTRY_BYTES = 200  # the weight of each part

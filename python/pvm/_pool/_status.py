@@ -61,7 +61,7 @@ def _text(text: str) -> str:
     return text.encode(errors="backslashreplace").decode().replace("\0", "\\x00")
 
 
-class Publication:
+class RunStatus:
     def __init__(self, engine: "Engine", name: str, job_id: int, kind: str) -> None:
         """The leaders of a job have the same `job_id`."""
         words = [os.path.basename(path) for path in sys.orig_argv[:1]] + sys.orig_argv[1:]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The user's own code that a job's calls may reach: in the script, and in own modules.
+"""Finds the user's code that a job's calls may reach, so that a later run notices a change.
 
 It follows globals, closures, attributes of modules, members of classes and the contents of
 objects. It also notes the values of the variables that this code names. These are kept apart, since

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The client's thread that hands out blobs: the shell round a Directory.
+"""A thread of the client that serves large objects to the hosts; _directory.py has its rules.
 
-All executors and actors of a process share one depot, so that a blob travels to a host once. It
-begins when a worker first wants a blob. It ends, with its porters, after the last engine whose
-workers have wanted one, or with the client's enrolment.
+All executors and actors of a process share one object server, so that a blob travels to a host
+once. It begins when a worker first wants a blob. It ends, with its object caches, after the last
+engine whose workers have wanted one, or with the client's enrolment.
 """
 import os
 import threading
@@ -18,7 +18,7 @@ from .._api import _protocol as p
 from .._base import _blob, _launch, _session
 from .._base._memory import Location, MemoryFile
 from ..messages import Message
-from . import _porter
+from . import _object_cache
 from ._directory import Address, Directory
 
 OnFailure = Callable[[BaseException], None]
@@ -28,14 +28,14 @@ def _file_of(key: int) -> MemoryFile | None:
     return blob.file if (blob := _blob.by_key.get(key)) else None
 
 
-class Depot:
+class ObjectServer:
     def __init__(self) -> None:
         self.channel = p.Channel()
         self.users: dict[object, OnFailure] = {}
-        self._place = _porter.own_place()
+        self._place = _object_cache.own_place()
         self._directory = Directory(self)
-        self._porters: dict[str, int] = {}  # by place
-        self._spawned: set[str] = set()  # the places whose porters are, or will be, tasks
+        self._caches: dict[str, int] = {}  # by place
+        self._spawned: set[str] = set()  # the places whose object caches are, or will be, tasks
         self._sizes: dict[int, int] = {}  # of the blobs that the directory knows
         self._posted: deque[Callable[[], object]] = deque()
         self._is_closing = False
@@ -52,7 +52,7 @@ class Depot:
                 self.channel.send(self.channel.tid, p.WAKE)
 
     def close(self) -> None:
-        self.post(self._end_porters)
+        self.post(self._end_caches)
         self._thread.join()
 
     def _spawn(self, place: str, worker: int, home: str | None) -> None:
@@ -68,19 +68,19 @@ class Depot:
 
     # ---- the directory's effects ----
 
-    def fetch(self, porter: Address, key: int, source: Address | None) -> None:
+    def fetch(self, object_cache: Address, key: int, source: Address | None) -> None:
         order = key, self._sizes[key], source or (self.channel.tid, self.channel.context)
-        self.channel.send(porter[0], p.FETCH, order, porter[1])
+        self.channel.send(object_cache[0], p.FETCH, order, object_cache[1])
 
     def answer(self, worker: Address, outcome: object) -> None:
         self.channel.send(worker[0], p.DATA, outcome, worker[1])
 
-    def drop(self, porter: Address, key: int) -> None:
-        self.channel.send(porter[0], p.DROP, key, porter[1])
+    def drop(self, object_cache: Address, key: int) -> None:
+        self.channel.send(object_cache[0], p.DROP, key, object_cache[1])
 
     # ---- in the thread ----
 
-    def want(self, worker: Address, want: _porter.Want, home: str | None) -> None:
+    def want(self, worker: Address, want: _object_cache.Want, home: str | None) -> None:
         try:
             if (blob := _blob.by_key.get(want.key)) is None:
                 raise errors.NotFound("the client has dropped these shared data", "put")
@@ -93,13 +93,14 @@ class Depot:
             self._sizes[want.key] = data.size
             weakref.finalize(blob, self.post, partial(self._drop, want.key)).atexit = False
         if self._directory.want(want.place, want.key, worker):
-            self._start_porter(worker, want, home)
+            self._start_cache(worker, want, home)
 
     def _drop(self, key: int) -> None:
         self._directory.drop(key)
         del self._sizes[key]
 
-    def _start_porter(self, worker: Address, want: _porter.Want, home: str | None) -> None:
+    def _start_cache(self, worker: Address, want: _object_cache.Want,
+                     home: str | None) -> None:
         if want.can_spawn:
             self._spawned.add(want.place)
             threading.Thread(target=self._spawn, args=(want.place, worker[0], home),
@@ -109,38 +110,38 @@ class Depot:
             self.answer(worker, self.channel.context)
 
     def _watch(self, place: str, tid: int) -> None:
-        self._porters[place] = tid
+        self._caches[place] = tid
         self.channel.watch(tid)
         if self._is_closing:
             self.channel.kill(tid)
 
     def _forget(self, place: str) -> None:
-        self._porters.pop(place, None)
+        self._caches.pop(place, None)
         self._spawned.discard(place)
-        self._directory.porter_ended(place)
+        self._directory.cache_ended(place)
 
-    def _end_porters(self) -> None:
+    def _end_caches(self) -> None:
         self._is_closing = True
         for name, place in self._directory.places.items():
-            if place.porter:
-                self.channel.send(place.porter[0], p.GO, None, place.porter[1])
-            elif name in self._spawned and name in self._porters:
-                self.channel.kill(self._porters[name])
+            if place.object_cache:
+                self.channel.send(place.object_cache[0], p.GO, None, place.object_cache[1])
+            elif name in self._spawned and name in self._caches:
+                self.channel.kill(self._caches[name])
 
     def _handle(self, message: Message) -> None:
         if message.tag == p.READ:
-            _porter.send_piece(self.channel, message._source, message.obj, _file_of)
+            _object_cache.send_piece(self.channel, message._source, message.obj, _file_of)
         elif message.tag == p.TASK_END:
             ended = message.int()
-            for place in [place for place, tid in self._porters.items() if tid == ended]:
+            for place in [place for place, tid in self._caches.items() if tid == ended]:
                 self._forget(place)
         elif message.tag in (p.KEEPING, p.FETCHED) and message.obj[0] in self._directory.places:
-            self._hear_porter(message._source, message.tag, *message.obj)
+            self._hear_cache(message._source, message.tag, *message.obj)
 
-    def _hear_porter(self, tid: int, tag: int, place: str, number: int,
-                     outcome: Location | Exception | None = None) -> None:
+    def _hear_cache(self, tid: int, tag: int, place: str, number: int,
+                    outcome: Location | Exception | None = None) -> None:
         if tag == p.KEEPING:
-            self._directory.porter_ready(place, (tid, number))
+            self._directory.cache_ready(place, (tid, number))
         elif isinstance(outcome, Location):
             self._directory.fetched(place, number, outcome)
         else:
@@ -163,7 +164,7 @@ class Depot:
         try:
             self._serve()
         except errors.NoDaemon:
-            pass  # the engines go on with new workers, and those get a new depot
+            pass  # the engines go on with new workers, and those get a new object server
         except BaseException as error:
             for on_failure in list(self.users.values()):
                 on_failure(error)
@@ -174,7 +175,7 @@ class Depot:
 class _State:
     def __init__(self) -> None:
         self.lock = threading.Lock()
-        self.depot: Depot | None = None
+        self.server: ObjectServer | None = None
 
 
 _state = _State()
@@ -186,18 +187,19 @@ def want(user: object, channel: p.Channel, message: Message, home: str | None,
     """Takes the WANT_DATA that the engine `user` has received. `home` has the worker's package."""
     with _state.lock:
         channel.check()
-        if _state.depot is None or _state.depot.channel.enrolment != channel.enrolment:
-            _state.depot = Depot()
-        depot = _state.depot
-        depot.users[user] = on_failure
-    depot.post(partial(depot.want, (message._source, channel.context), message.obj, home))
+        if _state.server is None or _state.server.channel.enrolment != channel.enrolment:
+            _state.server = ObjectServer()
+        server = _state.server
+        server.users[user] = on_failure
+    server.post(partial(server.want, (message._source, channel.context), message.obj,
+                        home))
 
 
 def leave(user: object) -> None:
     """The engine has no workers any more."""
     with _state.lock:
-        depot = _state.depot
-        if depot is None or not depot.users.pop(user, None) or depot.users:
+        server = _state.server
+        if server is None or not server.users.pop(user, None) or server.users:
             return
-        _state.depot = None
-    depot.close()
+        _state.server = None
+    server.close()

@@ -2,7 +2,7 @@
 """Tells which module an object belongs to, as P does after `from params import P`.
 
 Such an object has the key "params:P". It travels like a global of that name, and a worker uses its
-own module's object for it (_adoption.py).
+own module's object for it (_module_merge.py).
 """
 import sys
 from contextlib import suppress

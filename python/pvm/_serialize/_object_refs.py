@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Things that a pickle names and does not contain: references, futures and large arrays.
+"""Replaces large arrays, futures and Refs in a pickle by references to their data.
 
-Each of these is a blob (_blob.py), and its place in the pickle is a call of _porter.py. The owner
-of the pickle keeps its Cargo, and with that the blobs.
+Each of these is a blob (_blob.py), and its place in the pickle is a call of _object_cache.py. The
+owner of the pickle keeps its ObjectRefs, and with that the blobs.
 """
 import pickle
 import sys
@@ -14,8 +14,8 @@ from typing import Any, Generic, NamedTuple, NoReturn, TypeVar
 from .. import errors
 from .._api._pickling import PROTOCOL, Parts
 from .._base._blob import Blob
-from .._objects import _porter
-from ._mirror import Variable, prefix_calling, prefix_for
+from .._objects import _object_cache
+from ._remote_main import Variable, prefix_calling, prefix_for
 
 T = TypeVar("T")
 
@@ -146,7 +146,7 @@ class Copies:
         self._blobs.clear()
 
 
-class Cargo:
+class ObjectRefs:
     """Serves the pickles of one call or global. With `copies`, large arrays become blobs, which
     arrive as private mappings. Futures are refused, unless it can `pack` their values."""
 
@@ -163,7 +163,7 @@ class Cargo:
         if type(obj) is Ref:
             self.blobs += obj._blob, *obj._inner
             self.needs.update(obj._needs)
-            return _porter.load, (obj._blob.content or obj._blob.key, False)
+            return _object_cache.load, (obj._blob.content or obj._blob.key, False)
         if issubclass(type(obj), Future):
             return self._reduce_future(obj)
         if self.copies and is_array(obj) and obj.nbytes > self.large_bytes:
@@ -173,7 +173,7 @@ class Cargo:
     def part(self, blob: Blob, is_private: bool = True) -> Reduced:
         """Arrives as the blob's only part."""
         self.blobs.append(blob)
-        return Reduced(_porter.load_part, blob.key, is_private)
+        return Reduced(_object_cache.load_part, blob.key, is_private)
 
     def spilled(self, data: bytes) -> bytes | int:
         """A large pickle becomes a blob, and this returns its key."""
@@ -185,7 +185,8 @@ class Cargo:
     def spilled_pickle(self, data: bytes) -> bytes:
         """A pickle of the same object."""
         key = self.spilled(data)
-        return data if key is data else pickle.dumps(Reduced(_porter.load, key, True), PROTOCOL)
+        return data if key is data else pickle.dumps(Reduced(_object_cache.load, key, True),
+                                                     PROTOCOL)
 
     def _reduce_future(self, future: Future[Any]) -> tuple[Any, ...]:
         if self._pack is None:
@@ -194,17 +195,17 @@ class Cargo:
         value = _value_of(future, self._pack)
         self.blobs.append(value)
         self.futures.append(future)
-        return _porter.load, (value.key, True)
+        return _object_cache.load, (value.key, True)
 
 
-class JobCargo(Cargo):
+class JobRefs(ObjectRefs):
     """A job outlives its client, so its pickles must contain everything."""
 
     def reduce(self, obj: Any) -> Any:
         return NotImplemented if type(obj) is Ref else super().reduce(obj)
 
 
-class Contents(Cargo):
+class Contents(ObjectRefs):
     """For the pickle in a blob: it has the bytes of every array out of band, so they are mapped."""
 
     def reduce(self, obj: Any) -> Any:
@@ -213,25 +214,25 @@ class Contents(Cargo):
         return super().reduce(obj)
 
 
-class Laden(tuple[Any, ...]):
-    """The parts of a call that has a cargo."""
+class PartsWithRefs(tuple[Any, ...]):
+    """The parts of a call that has a references."""
 
-    cargo: Cargo
+    refs: ObjectRefs
 
     @classmethod
-    def of(cls, parts: Parts, cargo: Cargo) -> "Laden":
+    def of(cls, parts: Parts, refs: ObjectRefs) -> "PartsWithRefs":
         laden = cls(parts)
-        laden.cargo = cargo
+        laden.refs = refs
         return laden
 
-    def completed(self) -> "Laden":
+    def completed(self) -> "PartsWithRefs":
         """Adds the small values of its futures, and the globals that all values need. These come
         first, so that those which the call brings itself end up as they were at the call."""
-        values = [blob for blob in self.cargo.blobs if type(blob) is _Value]
+        values = [blob for blob in self.refs.blobs if type(blob) is _Value]
         if not values:
             return self
         variables = {variable.name: variable for value in values for variable in value.variables}
         small = {value.key: value.content for value in values if value.content}
         prefix = prefix_for(tuple(variables.values())) if variables else b""
-        return self.of((prefix + prefix_calling(_porter.bring, small) + self[0], *self[1:]),
-                       self.cargo)
+        return self.of((prefix + prefix_calling(_object_cache.bring, small) + self[0], *self[1:]),
+                       self.refs)
