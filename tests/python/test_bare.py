@@ -146,7 +146,7 @@ def test_the_notice_of_a_survey_may_overtake_its_output(box):
     def notice_first(channel, tid):
         channel.send(pvm.lib.mytid(), _protocol.TASK_END)
         watch(channel, tid)
-    supply = _installer.Supply()
+    supply = _installer.Installer()
     with mock.patch.object(_protocol.Channel, "watch", notice_first):
         supply.survey("node1")
     assert supply.lacks_package("node1")

@@ -31,13 +31,13 @@ def memory_files(pids):
 @pytest.fixture
 def fetches(monkeypatch):
     """For each fetch, the hosts to which and from which it goes."""
-    found, fetch = [], _object_server.Depot.fetch
+    found, fetch = [], _object_server.ObjectServer.fetch
 
-    def note(depot, porter, key, source):
-        found.append((pvm.Task(porter[0]).host, pvm.Task(source[0]).host if source else "client"))
-        fetch(depot, porter, key, source)
+    def note(server, cache, key, source):
+        found.append((pvm.Task(cache[0]).host, pvm.Task(source[0]).host if source else "client"))
+        fetch(server, cache, key, source)
 
-    monkeypatch.setattr(_object_server.Depot, "fetch", note)
+    monkeypatch.setattr(_object_server.ObjectServer, "fetch", note)
     return found
 
 
@@ -135,8 +135,8 @@ def test_a_host_without_room_says_so_and_a_killed_client_leaves_nothing(vm):
                 input()
     """, stdin=-1)
     assert lines.next() == "300000"
-    porter, = vm.started("pvm._porter")
-    resource.prlimit(porter, resource.RLIMIT_FSIZE, (1000, 1000))
+    cache, = vm.started("pvm._porter")
+    resource.prlimit(cache, resource.RLIMIT_FSIZE, (1000, 1000))
     client.stdin.write(b"\n")
     assert lines.next().startswith("NoMemory('no room for")
     client.kill()

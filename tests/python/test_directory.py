@@ -16,19 +16,19 @@ from pvm._objects._directory import FETCHES_PER_SOURCE, Directory
 
 
 class World:
-    """The effects of a directory, and the porters that answer them."""
+    """The effects of a directory, and the caches that answer them."""
 
     def __init__(self, seed, has_faults):
         self.draw, self.has_faults = random.Random(seed), has_faults
         self.directory = Directory(self)
         self.numbers = itertools.count(1)
-        self.porters, self.starting, self.fetches, self.asking = {}, [], [], {}
+        self.caches, self.starting, self.fetches, self.asking = {}, [], [], {}
         self.copies, self.travels, self.dropped = set(), collections.Counter(), set()
 
-    def fetch(self, porter, key, source):
-        assert (porter, key) not in self.copies and (source is None or (source, key) in self.copies)
-        self.fetches.append((porter, key, source))
-        self.travels[porter, key] += 1
+    def fetch(self, cache, key, source):
+        assert (cache, key) not in self.copies and (source is None or (source, key) in self.copies)
+        self.fetches.append((cache, key, source))
+        self.travels[cache, key] += 1
         assert sum(fetch[1:] == (key, source) for fetch in self.fetches) <= FETCHES_PER_SOURCE
         has_idle_holder = any(held == key and (held, holder) not in [f[1:] for f in self.fetches]
                               for holder, held in self.copies)
@@ -36,11 +36,11 @@ class World:
 
     def answer(self, worker, outcome):
         place, key = self.asking.pop(worker)
-        assert outcome == (self.porters[place], key) in self.copies if (
+        assert outcome == (self.caches[place], key) in self.copies if (
             type(outcome) is tuple) else self.has_faults
 
-    def drop(self, porter, key):
-        self.copies.remove((porter, key))
+    def drop(self, cache, key):
+        self.copies.remove((cache, key))
 
     def want(self):
         place, key, worker = self.draw.choice("abcdef"), self.draw.randrange(3), next(self.numbers)
@@ -52,28 +52,28 @@ class World:
     def start(self):
         if self.starting:
             place = self.starting.pop(self.draw.randrange(len(self.starting)))
-            self.porters[place] = place, next(self.numbers)
-            self.directory.cache_ready(place, self.porters[place])
+            self.caches[place] = place, next(self.numbers)
+            self.directory.cache_ready(place, self.caches[place])
 
     def finish(self):
         if self.fetches:
-            porter, key, source = self.fetches.pop(self.draw.randrange(len(self.fetches)))
+            cache, key, source = self.fetches.pop(self.draw.randrange(len(self.fetches)))
             if source and (source, key) not in self.copies:
-                self.directory.not_fetched(porter[0], key, None)
+                self.directory.not_fetched(cache[0], key, None)
             elif self.has_faults and self.draw.random() < 0.1:
-                self.directory.not_fetched(porter[0], key, MemoryError())
+                self.directory.not_fetched(cache[0], key, MemoryError())
             else:
-                self.copies.add((porter, key))
-                self.directory.fetched(porter[0], key, (porter, key))
+                self.copies.add((cache, key))
+                self.directory.fetched(cache[0], key, (cache, key))
 
     def fail(self):
         if self.draw.random() < 0.1:
             self.dropped.add(key := self.draw.randrange(3))
             self.directory.drop(key)
-        elif porter := self.porters.pop(self.draw.choice("abcdef"), None):
-            self.copies = {copy for copy in self.copies if copy[0] != porter}
-            self.fetches = [fetch for fetch in self.fetches if fetch[0] != porter]
-            self.directory.cache_ended(porter[0])
+        elif cache := self.caches.pop(self.draw.choice("abcdef"), None):
+            self.copies = {copy for copy in self.copies if copy[0] != cache}
+            self.fetches = [fetch for fetch in self.fetches if fetch[0] != cache]
+            self.directory.cache_ended(cache[0])
 
 
 @pytest.mark.parametrize("has_faults", [False, True])

@@ -183,7 +183,7 @@ def test_two_clients_at_once_send_one_copy(box):
 
 def shipment_of(folder):
     root = os.path.abspath(folder)
-    return _archive.Shipment("it", lambda: _archive._tree(root, "", lambda _: False))
+    return _archive.Archive("it", lambda: _archive._tree(root, "", lambda _: False))
 
 
 def store(shipment):

@@ -18,19 +18,19 @@ Address = tuple[int, int]  # task and context
 class Effects(Protocol):
     """None of these may call the directory."""
 
-    def fetch(self, object_cache: Address, key: int, source: Address | None) -> None:
+    def fetch(self, cache: Address, key: int, source: Address | None) -> None:
         """None is the client. fetched() or not_fetched() must follow, unless the object cache
         ends."""
 
     def answer(self, worker: Address, outcome: Location | Exception | None) -> None:
         """None tells the worker to ask again."""
 
-    def drop(self, object_cache: Address, key: int) -> None: ...
+    def drop(self, cache: Address, key: int) -> None: ...
 
 
 class Place:
     def __init__(self) -> None:
-        self.object_cache: Address | None = None  # while it starts
+        self.cache: Address | None = None  # while it starts
         self.held: dict[int, Location] = {}
         self.sources: dict[int, Place | None] = {}  # of the fetches that run
         self.waiting: dict[int, list[Address]] = {}
@@ -52,9 +52,9 @@ class Directory:
             self._start_fetches(key)
         return is_new
 
-    def cache_ready(self, name: str, object_cache: Address) -> None:
+    def cache_ready(self, name: str, cache: Address) -> None:
         place = self.places[name]
-        place.object_cache = object_cache
+        place.cache = cache
         for key in place.waiting:
             self._start_fetches(key)
 
@@ -69,23 +69,23 @@ class Directory:
         if key in place.sources:
             place.held[key] = location
             self._finish(place, key, location)
-        elif place.object_cache:
-            self._effects.drop(place.object_cache, key)
+        elif place.cache:
+            self._effects.drop(place.cache, key)
 
     def not_fetched(self, name: str, key: int, error: Exception | None) -> None:
         """Without an error it was the source that failed."""
         place = self.places[name]
         if error is None and (source := place.sources.pop(key, None)):
-            if source.held.pop(key, None) and source.object_cache:
-                self._effects.drop(source.object_cache, key)
+            if source.held.pop(key, None) and source.cache:
+                self._effects.drop(source.cache, key)
             self._start_fetches(key)
         else:
             self._finish(place, key, error)
 
     def drop(self, key: int) -> None:
         for place in self.places.values():
-            if place.held.pop(key, None) and place.object_cache:
-                self._effects.drop(place.object_cache, key)
+            if place.held.pop(key, None) and place.cache:
+                self._effects.drop(place.cache, key)
             self._answer_all(place, key, None)
 
     def _answer_all(self, place: Place, key: int, outcome: Location | Exception | None) -> None:
@@ -102,12 +102,12 @@ class Directory:
         loads = Counter(place.sources[key] for place in places if key in place.sources)
         sources = [*(place for place in places if key in place.held), None]
         for place in places:
-            if place.object_cache and key in place.waiting and key not in place.sources:
+            if place.cache and key in place.waiting and key not in place.sources:
                 free = [source for source in sources if loads[source] < FETCHES_PER_SOURCE]
                 if not free:
                     return
                 source = min(free, key=lambda source: (source is None, loads[source]))
                 loads[source] += 1
                 place.sources[key] = source
-                self._effects.fetch(place.object_cache, key,
-                                    source.object_cache if source else None)
+                self._effects.fetch(place.cache, key,
+                                    source.cache if source else None)

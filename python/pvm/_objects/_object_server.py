@@ -68,15 +68,15 @@ class ObjectServer:
 
     # ---- the directory's effects ----
 
-    def fetch(self, object_cache: Address, key: int, source: Address | None) -> None:
+    def fetch(self, cache: Address, key: int, source: Address | None) -> None:
         order = key, self._sizes[key], source or (self.channel.tid, self.channel.context)
-        self.channel.send(object_cache[0], p.FETCH, order, object_cache[1])
+        self.channel.send(cache[0], p.FETCH, order, cache[1])
 
     def answer(self, worker: Address, outcome: object) -> None:
         self.channel.send(worker[0], p.DATA, outcome, worker[1])
 
-    def drop(self, object_cache: Address, key: int) -> None:
-        self.channel.send(object_cache[0], p.DROP, key, object_cache[1])
+    def drop(self, cache: Address, key: int) -> None:
+        self.channel.send(cache[0], p.DROP, key, cache[1])
 
     # ---- in the thread ----
 
@@ -123,8 +123,8 @@ class ObjectServer:
     def _end_caches(self) -> None:
         self._is_closing = True
         for name, place in self._directory.places.items():
-            if place.object_cache:
-                self.channel.send(place.object_cache[0], p.GO, None, place.object_cache[1])
+            if place.cache:
+                self.channel.send(place.cache[0], p.GO, None, place.cache[1])
             elif name in self._spawned and name in self._caches:
                 self.channel.kill(self._caches[name])
 
