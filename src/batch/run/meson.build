@@ -2,7 +2,7 @@
 run_args = os_args + ['-D_DEFAULT_SOURCE']
 # The part that `pvm check` uses too.
 run_folder_lib = static_library('run_folder', 'util/folder.c', 'util/text.c', c_args: run_args,
-                                dependencies: base_dep)
+                                include_directories: batch_inc, dependencies: base_dep)
 # The part that the Python package uses too.
 leader_lock_lib = static_library('leader_lock', 'protocol/leader_lock.c', c_args: run_args,
                                  include_directories: pub_inc,

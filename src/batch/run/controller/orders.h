@@ -2,8 +2,8 @@
 /* Applies the user's orders (pause, resume, cancel, retry) to the queue of a detached run. Each
  * becomes a record of the journal first, whether it comes as a request or from a viewer, so the
  * next controller obeys too. */
-#ifndef RUN_CONDUCT_H
-#define RUN_CONDUCT_H
+#ifndef RUN_CONTROLLER_ORDERS_H
+#define RUN_CONTROLLER_ORDERS_H
 
 #include "run/controller/run_status.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Starts a child process with a channel to it. The commands of a detached run are no tasks. They
  * reach each virtual machine by such a child, so they can use two and outlive both. */
-#ifndef RUN_LINE_H
-#define RUN_LINE_H
+#ifndef RUN_DETACHED_CHILD_CHANNEL_H
+#define RUN_DETACHED_CHILD_CHANNEL_H
 
 #include "run/protocol/channel.h"
 

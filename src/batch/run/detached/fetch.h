@@ -9,8 +9,8 @@
  * place, because another command may have told the user that they are there. Warnings about the
  * files are kept beside the cursor, because the user does not see the fetcher.
  */
-#ifndef RUN_FETCH_H
-#define RUN_FETCH_H
+#ifndef RUN_DETACHED_FETCH_H
+#define RUN_DETACHED_FETCH_H
 
 #include "run/detached/render.h"
 #include "run/detached/replay.h"

@@ -4,8 +4,8 @@
  * computer, where the first controller starts too. That hands the run to its standby on a server.
  * Calls return 0, or -1 with the error set.
  */
-#ifndef RUN_LAUNCH_H
-#define RUN_LAUNCH_H
+#ifndef RUN_DETACHED_LAUNCH_H
+#define RUN_DETACHED_LAUNCH_H
 
 #include "run/detached/run_client.h"
 #include "run/input/feed.h"

@@ -6,8 +6,8 @@
  *
  * Requests and answers are each in a RECORD_BATCH, whose number comes back.
  */
-#ifndef RUN_ATTENDANT_H
-#define RUN_ATTENDANT_H
+#ifndef RUN_DETACHED_QUERY_SERVER_H
+#define RUN_DETACHED_QUERY_SERVER_H
 
 #include "run/protocol/channel.h"
 

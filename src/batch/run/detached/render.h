@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Turns the journal of a detached run into the result files, or into the text that an attached run
  * would print (run/output/output.h). Failures are put in |error|. */
-#ifndef RUN_RENDITION_H
-#define RUN_RENDITION_H
+#ifndef RUN_DETACHED_RENDER_H
+#define RUN_DETACHED_RENDER_H
 
 #include "durable/catalog.h"
 #include "run/output/output.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Reads the journal of a run from its beginning, wherever it is (run/detached/run_client.h). */
-#ifndef RUN_REPLAY_H
-#define RUN_REPLAY_H
+#ifndef RUN_DETACHED_REPLAY_H
+#define RUN_DETACHED_REPLAY_H
 
 #include "run/detached/run_client.h"
 

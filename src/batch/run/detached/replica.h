@@ -3,8 +3,8 @@
  * standby or as a candidate, and becomes the controller if the locator names its host and it wins
  * the leader lock (durable/succession.h). It stays until the run is over and its results are
  * fetched. */
-#ifndef RUN_STEWARD_H
-#define RUN_STEWARD_H
+#ifndef RUN_DETACHED_REPLICA_H
+#define RUN_DETACHED_REPLICA_H
 
 #include <stdbool.h>
 #include <stdint.h>

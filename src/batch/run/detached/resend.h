@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Sends the files of a detached run again if they have changed in its folder, because people mend a
  * script or an input and then go on. Only the computer that has started the run has them. */
-#ifndef RUN_RENEWAL_H
-#define RUN_RENEWAL_H
+#ifndef RUN_DETACHED_RESEND_H
+#define RUN_DETACHED_RESEND_H
 
 #include "run/detached/run_client.h"
 #include "run/files/plan.h"

@@ -3,8 +3,8 @@
  * its best journal. It asks this computer first, and then the hosts of the locator
  * (run/detached/remote_query.h). When the run moves, it looks again. Calls return 0, or -1 with
  * |error| set. */
-#ifndef RUN_ACCESS_H
-#define RUN_ACCESS_H
+#ifndef RUN_DETACHED_RUN_CLIENT_H
+#define RUN_DETACHED_RUN_CLIENT_H
 
 #include "run/detached/child_channel.h"
 #include "run/journal/request.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Prints the state of detached runs from their locators and journals, also where none of them
  * runs. */
-#ifndef RUN_SUMMARY_H
-#define RUN_SUMMARY_H
+#ifndef RUN_DETACHED_SUMMARY_H
+#define RUN_DETACHED_SUMMARY_H
 
 #include "run/detached/replay.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* `pvm runs NAME VERB` for a detached run. The console leaves that to `pvm-run --runs`. */
-#ifndef RUN_VERBS_H
-#define RUN_VERBS_H
+#ifndef RUN_DETACHED_VERBS_H
+#define RUN_DETACHED_VERBS_H
 
 #include "base/str.h"
 

@@ -7,8 +7,8 @@
  * It ends the process when the standby is in a better place, or has room on its disk while this
  * host has none, and when the daemon is lost. The standby then takes over as after a crash.
  */
-#ifndef RUN_CUSTODY_H
-#define RUN_CUSTODY_H
+#ifndef RUN_JOURNAL_PRIMARY_H
+#define RUN_JOURNAL_PRIMARY_H
 
 #include "durable/replication.h"
 #include "durable/succession.h"

@@ -3,8 +3,8 @@
  * jobs go on, it retains their records (durable/retention.h), and the next gateway finds it by its
  * mailbox entry. If controller and standby are both gone, it starts a controller where a journal
  * is. */
-#ifndef RUN_TETHER_H
-#define RUN_TETHER_H
+#ifndef RUN_JOURNAL_REATTACH_H
+#define RUN_JOURNAL_REATTACH_H
 
 #include "durable/locator.h"
 #include "durable/retention.h"

@@ -8,8 +8,8 @@
  * locator take the |id| 0 for the latest run of that name, and locator_fini() follows if they
  * succeed.
  */
-#ifndef RUN_REGISTRY_H
-#define RUN_REGISTRY_H
+#ifndef RUN_JOURNAL_REGISTRY_H
+#define RUN_JOURNAL_REGISTRY_H
 
 #include "durable/locator.h"
 #include "run/util/system.h"

@@ -4,8 +4,8 @@
  * (run/protocol/protocol.h), and goes between tasks as a TAG_BATCH. A run may outlast a release, so
  * the numbers stay, and fields are only added at the end.
  */
-#ifndef RUN_REQUEST_H
-#define RUN_REQUEST_H
+#ifndef RUN_JOURNAL_REQUEST_H
+#define RUN_JOURNAL_REQUEST_H
 
 #include "durable/locator.h"
 #include "run/protocol/protocol.h"

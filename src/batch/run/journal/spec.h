@@ -4,8 +4,8 @@
  * line, what was made of it there, the folder and the environment. It is the first record of the
  * journal. No I/O.
  */
-#ifndef RUN_SPEC_H
-#define RUN_SPEC_H
+#ifndef RUN_JOURNAL_SPEC_H
+#define RUN_JOURNAL_SPEC_H
 
 #include "run/files/plan.h"
 

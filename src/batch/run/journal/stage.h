@@ -5,8 +5,8 @@
  * A stamp stands for the names, sizes, modes and times in a file or folder. It tells a later
  * command whether that has to be sent again.
  */
-#ifndef RUN_STAGE_H
-#define RUN_STAGE_H
+#ifndef RUN_JOURNAL_STAGE_H
+#define RUN_JOURNAL_STAGE_H
 
 #include "run/journal/store.h"
 

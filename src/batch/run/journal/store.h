@@ -6,8 +6,8 @@
  * Records that do not fit on the disk stay in memory, and are written by a later store_flush(). The
  * file is synchronised once a second.
  */
-#ifndef RUN_STORE_H
-#define RUN_STORE_H
+#ifndef RUN_JOURNAL_STORE_H
+#define RUN_JOURNAL_STORE_H
 
 #include "durable/catalog.h"
 #include "run/util/system.h"
