@@ -4,16 +4,16 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
+#include "durable/leader.h"
 #include "durable/locator.h"
-#include "durable/replication.h"
 #include "durable/retention.h"
-#include "durable/succession.h"
 #include "jobs/steering.h"
 
 #include <string.h>
 
 enum { HOSTS_MAX = 5, SLOTS = 2, JOBS_MAX = 40, ATTEMPT_PIECES = 4, PIECE_RECORDS = 6 };
-enum { FAULT_STEPS = 1500, STEPS_MAX = 200000, MAIL_MAX = 512, WINDOW = 6, NOBODY = -1 };
+enum { FAULT_STEPS = 1500, STEPS_MAX = 200000, MAIL_MAX = 512, WINDOW = 6, USER = -1 };
+enum { STEP_US = 1000 * 1000, PATIENCE_STEPS = 300 };
 
 enum mail_kind {
     MAIL_JOB,
@@ -58,16 +58,13 @@ struct remote {
 
 struct replica {
     int32_t task; /* 0 = none */
-    enum { CANDIDATE, SEATED, STANDBY, CONTROLLER } role;
-    int32_t leader; /* of a standby */
+    enum { CANDIDATE, LOCKING, STANDBY, CONTROLLER } role;
+    int32_t controller; /* of a standby */
     struct catalog catalog;
     struct wr pending;
     bool has_asked, has_answer; /* a standby; the answer is |pending|, or else |cut| */
     uint64_t cut;
-    struct replication replication;
-    struct succession succession;
-    int standby_host;
-    int32_t standby;
+    struct leader leader;
     struct pvmjobs *queue;
     struct remote remotes[HOSTS_MAX];
     uint64_t positions[JOBS_MAX + 1];
@@ -85,6 +82,10 @@ struct user {
     struct catalog catalog;
     uint64_t length;
     uint8_t output[JOBS_MAX + 1][ATTEMPT_PIECES];
+    struct place {
+        struct catalog_term term;
+        uint64_t length;
+    } appending, appended; /* behind the user's last append, and the last that was answered */
 };
 
 struct world {
@@ -92,6 +93,7 @@ struct world {
     struct sim_detached_outcome *outcome;
     struct host hosts[HOSTS_MAX];
     int host_count;
+    uint64_t now_us;
     int32_t last_task, leader_lock;
     struct locator locator;
     struct user user;
@@ -187,10 +189,11 @@ static struct rd piece_of(struct world *world, const struct host *host, uint64_t
 
 /* ---- beginnings and ends ---- */
 
-static void replica_start(struct world *world, struct host *host, int32_t leader)
+static void replica_start(struct world *world, struct host *host, int32_t controller)
 {
-    host->replica = (struct replica){
-        .task = ++world->last_task, .role = leader ? STANDBY : CANDIDATE, .leader = leader};
+    host->replica = (struct replica){.task = ++world->last_task,
+                                     .role = controller ? STANDBY : CANDIDATE,
+                                     .controller = controller};
     scan(host, UINT64_MAX);
 }
 
@@ -205,6 +208,7 @@ static void replica_end(struct world *world, struct host *host)
         world->leader_lock = 0;
     if (replica->queue)
         pvmjobs_destroy(replica->queue, NULL);
+    leader_fini(&replica->leader);
     catalog_fini(&replica->catalog);
     wr_fini(&replica->pending);
     *replica = (struct replica){0};
@@ -230,23 +234,69 @@ static void revive(struct world *world)
     }
 }
 
-static void name_holders(struct world *world, const struct host *host, const char *standby)
+/* ---- the effects of durable/leader.h ---- */
+
+static struct host *standby_host_of(struct world *world)
 {
-    str_copy(world->locator.holders[0], LOCATOR_HOST_BYTES, host->name);
-    str_copy(world->locator.holders[1], LOCATOR_HOST_BYTES, standby);
+    return &world->hosts[leader_of(world)->replica.leader.standby.succession.host - 1];
 }
+
+static int32_t spawn_standby(void *context, int32_t id)
+{
+    struct world *world = context;
+    replica_start(world, &world->hosts[id - 1], world->leader_lock);
+    return world->last_task;
+}
+
+static void start_standby(void *context, struct supervised_task *standby)
+{
+    struct world *world = context;
+    struct succession_host hosts[HOSTS_MAX];
+    size_t count = 0;
+    for (int i = 0; i < world->host_count; i++)
+        if (world->hosts[i].is_up && !world->hosts[i].replica.task)
+            hosts[count++] = (struct succession_host){
+                i + 1, locator_burden(&world->locator, world->hosts[i].name)};
+    supervised_start(standby, hosts, count, world->now_us, spawn_standby, world);
+}
+
+static void kill_standby(void *context, int32_t task)
+{
+    if (host_of(context, task))
+        replica_end(context, host_of(context, task));
+}
+
+static void name_holders(void *context, bool has_standby)
+{
+    struct world *world = context;
+    str_copy(world->locator.holders[0], LOCATOR_HOST_BYTES, leader_of(world)->name);
+    str_copy(world->locator.holders[1], LOCATOR_HOST_BYTES,
+             has_standby ? standby_host_of(world)->name : "");
+}
+
+static void answer_append(void *context, int32_t task, bool is_safe)
+{
+    struct user *user = &((struct world *)context)->user;
+    if (is_safe)
+        user->appended = user->appending;
+}
+
+/* ---- the succession ---- */
 
 static void take_over(struct world *world, struct host *host)
 {
+    static const struct leader_effects effects = {start_standby, kill_standby, name_holders,
+                                                  answer_append};
     struct replica *replica = &host->replica;
     struct wr term = {0};
     world->outcome->takeovers++;
     replica->role = CONTROLLER;
     replica->queue = pvmjobs_create(&(struct pvmjobs_config){0});
-    name_holders(world, host, "");
+    replica->leader = (struct leader){&effects, world, locator_burden(&world->locator, host->name),
+                                      .patience_us = (uint64_t)PATIENCE_STEPS * STEP_US};
+    leader_begin(&replica->leader, host->disk.length);
     journal_put_term(&term, (uint64_t)replica->task, ++world->locator.term, host->name);
     add(host, &term);
-    replication_wrote(&replica->replication, host->disk.length);
     for (int i = 0; i < world->host_count; i++) {
         struct worker *worker = &world->hosts[i].worker;
         replica->remotes[i] = (struct remote){worker->task, .is_old = worker->task != 0};
@@ -258,14 +308,14 @@ static void take_over(struct world *world, struct host *host)
 static void candidate_step(struct world *world, struct host *host)
 {
     const bool is_holder = locator_is_holder(&world->locator, host->name);
-    if (is_holder && host->replica.role == SEATED) {
+    if (is_holder && host->replica.role == LOCKING) {
         take_over(world, host);
         return;
     }
     if (is_holder && succession_claim(!world->leader_lock, true) == CLAIM_WON) {
         demand(world, !world->leader_lock, "two controllers lead at once");
         world->leader_lock = host->replica.task;
-        host->replica.role = SEATED;
+        host->replica.role = LOCKING;
         return;
     }
     replica_end(world, host);
@@ -288,7 +338,7 @@ static void standby_step(struct world *world, struct host *host)
             replica_end(world, host);
     } else if (replica->has_answer) {
         scan(host, replica->cut);
-    } else if (!host_of(world, replica->leader)) {
+    } else if (!host_of(world, replica->controller)) {
         replica->role = CANDIDATE;
     } else {
         replica->has_asked = true;
@@ -296,58 +346,30 @@ static void standby_step(struct world *world, struct host *host)
     replica->has_answer = false;
 }
 
-static void start_standby(struct world *world, struct host *host)
-{
-    struct replica *replica = &host->replica;
-    struct succession_host hosts[HOSTS_MAX];
-    size_t count = 0;
-    for (int i = 0; i < world->host_count; i++)
-        if (world->hosts[i].is_up && !world->hosts[i].replica.task)
-            hosts[count++] = (struct succession_host){
-                i, locator_burden(&world->locator, world->hosts[i].name)};
-    if (succession_choose(&replica->succession, hosts, count, NOBODY) < 0) {
-        succession_forgive(&replica->succession);
-        return;
-    }
-    replica->standby_host = replica->succession.host;
-    replica_start(world, &world->hosts[replica->standby_host], replica->task);
-    replica->standby = world->last_task;
-    succession_started(&replica->succession, replica->standby);
-}
-
 static void serve_standby(struct world *world, struct host *host)
 {
     struct replica *replica = &host->replica;
-    struct host *other = &world->hosts[replica->standby_host];
+    struct host *other = standby_host_of(world);
     struct replica *standby = &other->replica;
-    if (standby->task != replica->standby) {
-        if (succession_is_starting(&replica->succession, replica->standby))
-            succession_refused(&replica->succession, false);
-        replica->standby = 0;
-        name_holders(world, host, "");
-        replication_parted(&replica->replication);
+    if (standby->task != replica->leader.standby.tid) {
+        leader_task_ended(&replica->leader, replica->leader.standby.tid);
         return;
     }
     if (!standby->has_asked)
         return;
     const uint64_t length = other->disk.length;
+    uint64_t end = 0;
     standby->cut = catalog_common(&replica->catalog, host->disk.length,
                                   catalog_last_term(&standby->catalog), length);
     if (standby->cut == length) {
         demand(world, memcmp(host->disk.bytes, other->disk.bytes, length) == 0,
                "a standby goes on from other bytes");
         const struct rd piece = piece_of(world, host, length, host->disk.length);
-        if (replication_confirmed(&replica->replication, length)) {
-            succession_proved(&replica->succession, replica->standby);
-            name_holders(world, host, other->name);
-        }
-        if (rd_left(&piece) == 0)
-            return;
         wr_bytes(&standby->pending, piece.at, rd_left(&piece));
-        replication_sent(&replica->replication, length + rd_left(&piece));
+        end = length + rd_left(&piece);
     }
-    standby->has_asked = false;
-    standby->has_answer = true;
+    standby->has_answer = leader_standby_asked(&replica->leader, length, end, world->now_us);
+    standby->has_asked = !standby->has_answer;
 }
 
 /* ---- the controller ---- */
@@ -450,7 +472,8 @@ static void dispatch(struct world *world, struct host *host)
     }
     for (int i = 0; i < world->host_count; i++) {
         struct remote *remote = &replica->remotes[i];
-        const uint64_t count = replication_acknowledge(&replica->replication, &remote->receipt,
+        const uint64_t count = replication_acknowledge(&replica->leader.replication,
+                                                       &remote->receipt,
                                                        host->disk.length + replica->pending.length);
         if (count && remote->task == world->hosts[i].worker.task)
             post(&world->hosts[i].worker.in,
@@ -464,18 +487,13 @@ static void controller_step(struct world *world, struct host *host)
     const uint64_t choice = rng_below(&world->rng, 4);
     if (choice == 0) {
         const bool is_written = flush(host);
-        replication_wrote(&replica->replication, host->disk.length);
-        if (replica->replication.state == REPLICATION_PAIRED &&
-            (!is_written ||
-             locator_burden(&world->locator, world->hosts[replica->standby_host].name) <
-                 locator_burden(&world->locator, host->name))) {
+        leader_wrote(&replica->leader, host->disk.length, !is_written);
+        if (!leader_act(&replica->leader, world->now_us)) {
             replica_end(world, host);
             return;
         }
-    } else if (choice == 1 && replica->standby) {
+    } else if (choice == 1 && replica->leader.standby.tid) {
         serve_standby(world, host);
-    } else if (choice == 1) {
-        start_standby(world, host);
     } else {
         serve_worker(world, host, (int)rng_below(&world->rng, (uint64_t)world->host_count));
     }
@@ -586,21 +604,42 @@ static void check_record(struct world *world, const struct journal_record *recor
            "a result is not the whole output of an attempt that succeeded");
 }
 
+static bool has(const struct host *host, struct place place)
+{
+    return catalog_common(&host->replica.catalog, host->disk.length, place.term, place.length) >=
+           place.length;
+}
+
+static void append(struct user *user, struct host *host)
+{
+    struct replica *replica = &host->replica;
+    struct wr note = {0};
+    journal_put(&note, JOURNAL_NOTE, 0, "note", 4);
+    add(host, &note);
+    user->appending = (struct place){catalog_last_term(&replica->catalog),
+                                     host->disk.length + replica->pending.length};
+    CHECK(leader_appended(&replica->leader, USER, user->appending.length) == 0);
+}
+
 static void user_step(struct world *world)
 {
     struct user *user = &world->user;
-    const struct host *host = leader_of(world);
+    struct host *host = leader_of(world);
     struct journal_record record;
     if (!host) {
         revive(world);
         return;
     }
-    if (catalog_common(&host->replica.catalog, host->disk.length, catalog_last_term(&user->catalog),
-                       user->length) < user->length) {
+    demand(world, has(host, user->appended), "an append that was answered is gone");
+    if (!has(host, (struct place){catalog_last_term(&user->catalog), user->length})) {
         demand(world, false, "records that the user has read are gone");
         return;
     }
-    struct rd piece = piece_of(world, host, user->length, host->replica.replication.safe);
+    if (one_in(world, 4)) {
+        append(user, host);
+        return;
+    }
+    struct rd piece = piece_of(world, host, user->length, host->replica.leader.replication.safe);
     for (; journal_next(&piece, &record) == JOURNAL_WHOLE;
          user->length += JOURNAL_FRAME_BYTES + rd_left(&record.body))
         check_record(world, &record);
@@ -657,6 +696,7 @@ static void step(struct world *world, uint64_t fault_odds)
     struct host *host = &world->hosts[rng_below(&world->rng, (uint64_t)world->host_count)];
     struct host *leader = leader_of(world);
     const uint64_t choice = rng_below(&world->rng, 16);
+    world->now_us += STEP_US;
     if (fault_odds && one_in(world, fault_odds))
         strike(world, leader && one_in(world, 3) ? leader : host);
     else if (choice == 0)
@@ -667,7 +707,7 @@ static void step(struct world *world, uint64_t fault_odds)
         controller_step(world, leader);
     else if (choice < 10 && host->replica.task && host->replica.role == STANDBY)
         standby_step(world, host);
-    else if (choice < 10 && host->replica.task && host->replica.role <= SEATED)
+    else if (choice < 10 && host->replica.task && host->replica.role <= LOCKING)
         candidate_step(world, host);
     else if (host->worker.task)
         worker_step(world, &host->worker);
@@ -688,7 +728,7 @@ static void submit(struct world *world)
         journal_put_text(&jobs, "", 0);
     journal_put_written(&world->hosts[0].disk, JOURNAL_JOBS, 1, &jobs);
     str_copy(world->locator.origin, LOCATOR_HOST_BYTES, "h0");
-    name_holders(world, &world->hosts[0], "");
+    str_copy(world->locator.holders[0], LOCATOR_HOST_BYTES, "h0");
 }
 
 void sim_detached_run(uint64_t seed, struct sim_detached_outcome *outcome)

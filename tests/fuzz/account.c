@@ -29,7 +29,7 @@ static void as_lists(const uint8_t *data, size_t size)
     static struct hardware hardware;
     static struct capacity capacity;
     struct strbuf first = {0}, second = {0};
-    struct terms terms;
+    struct job_environment job_environment;
     const int half = (int)(size - 1) / 2;
     hardware.gpus.maker = data[0] % 4;
     hardware.gpus.count = hardware.gpus.maker ? 3 : 0;
@@ -38,9 +38,9 @@ static void as_lists(const uint8_t *data, size_t size)
     const char *const environment[] = {first.text, second.text, NULL};
     capacity_make(&capacity, &hardware, (struct overrides){-1, -1}, environment);
     CHECK(capacity.gpu_count <= GPUS_MAX);
-    terms_make(&terms, &capacity, &(struct needs){1, GPU_PARTS, 0},
-               &(struct grant){.gpus = UINT64_MAX}, 1, environment);
-    terms_fini(&terms);
+    job_environment_make(&job_environment, &capacity, &(struct needs){1, GPU_PARTS, 0},
+                         &(struct grant){.gpus = UINT64_MAX}, 1, environment);
+    job_environment_fini(&job_environment);
     strbuf_fini(&first);
     strbuf_fini(&second);
 }

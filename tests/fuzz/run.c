@@ -57,7 +57,7 @@ static void try_log_line(const char *word)
     struct strbuf text = {0};
     text_addf(&text, "%s\n", word);
     if (joblog_parse(text.text, text.length, &line))
-        ledger_key(line.command);
+        joblog_index_key(line.command);
     strbuf_fini(&text);
 }
 

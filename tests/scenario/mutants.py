@@ -85,6 +85,16 @@ MUTANTS = [
            "    replication->state = REPLICATION_ALONE;\n"
            "    replication->safe = replication->written;\n",
            "", "detached", 3957),
+    Mutant("detached: a lost standby stays in the locator", "src/batch/durable/leader.c",
+           "    leader->effects->name_holders(leader->context, false);\n"
+           "    replication_parted(",
+           "    replication_parted(", "detached", 1),
+    Mutant("detached: an append is answered when it is written", "src/batch/durable/leader.c",
+           "entry.value <= leader->replication.safe",
+           "entry.value <= leader->replication.written", "detached", 1),
+    Mutant("detached: a standby with other bytes confirms ours", "src/batch/durable/leader.c",
+           "if (end && replication_confirmed(",
+           "if (replication_confirmed(", "detached", 1),
     Mutant("detached: copies of different terms pass for equal", "src/batch/durable/catalog.c",
            "            return MIN_OF(end, length);",
            "            return MIN_OF(own_length, length);", "detached", 27),

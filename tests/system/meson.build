@@ -68,7 +68,8 @@ if is_variable('pvm3_dep')
     system_programs += executable('web_load', 'web_load.c', c_args: os_args,
                                   dependencies: [pvm3_dep, base_dep, o0])
     system_programs += executable('web_token', 'web_token.c', '../../src/ui/web/access.c',
-                                  c_args: os_args, dependencies: [os_dep, base_dep, o0])
+                                  c_args: os_args, include_directories: ui_inc,
+                                  dependencies: [os_dep, base_dep, o0])
   endif
   foreach name : ['large_group', 'misuse', 'reduce', 'roll']
     system_programs += executable(name, name + '.c',

@@ -6,4 +6,4 @@ reports_lib = static_library('reports',
                              include_directories: [batch_inc, pub_inc], pic: true)
 jobs_lib = static_library('jobs', link_whole: [queue_lib, reports_lib], pic: true)
 jobs_dep = declare_dependency(link_with: [jobs_lib, wire_lib, base_lib],
-                              include_directories: pub_inc)
+                              include_directories: [batch_inc, pub_inc])

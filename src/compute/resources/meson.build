@@ -1,3 +1,4 @@
 resources_lib = static_library('resources', files('account.c', 'capacity.c', 'job_environment.c'),
   include_directories: compute_inc, pic: true, gnu_symbol_visibility: 'hidden')
-resources_dep = declare_dependency(link_with: resources_lib, dependencies: [base_dep, wire_dep])
+resources_dep = declare_dependency(link_with: resources_lib, include_directories: compute_inc,
+                                   dependencies: [base_dep, wire_dep])

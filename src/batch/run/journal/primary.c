@@ -19,8 +19,6 @@
 #include <unistd.h>
 
 enum {
-    FORGIVE_US = 60 *
-                 US_PER_S,    /* then hosts on which a supervised task has failed are tried again */
     DISK_US = US_PER_S,       /* between attempts to write to a full one */
     SAVE_US = 10 * US_PER_S,  /* the locator's file is this fresh */
     LINGER_US = US_PER_S,     /* the end waits for a user who has read so lately */
@@ -131,7 +129,7 @@ bool primary_read_result(const struct primary *primary, uint64_t number, struct 
 void primary_acknowledge(const struct primary *primary, struct receipt *receipt,
                          struct strbuf *batch)
 {
-    const uint64_t count = replication_acknowledge(&primary->replication, receipt,
+    const uint64_t count = replication_acknowledge(&primary->leader.replication, receipt,
                                                    length_of(primary));
     if (count)
         record_put(batch, RECORD_SAFE, count, NULL, 0);
@@ -153,7 +151,7 @@ static void write_journal(struct primary *primary)
             primary_put(primary, JOURNAL_STOP, 0, error.text);
         }
     }
-    replication_wrote(&primary->replication, store->length);
+    leader_wrote(&primary->leader, store->length, primary->trouble.length > 0);
     strbuf_fini(&error);
 }
 
@@ -168,75 +166,68 @@ static void save_locator(struct primary *primary)
         _exit(EXIT_TROUBLE);
 }
 
-static void name_holders(struct primary *primary, const char *standby)
+static void name_holders(void *context, bool has_standby)
 {
+    struct primary *primary = context;
     str_copy(primary->locator.holders[0], LOCATOR_HOST_BYTES, primary->host);
-    str_copy(primary->locator.holders[1], LOCATOR_HOST_BYTES, standby);
+    str_copy(primary->locator.holders[1], LOCATOR_HOST_BYTES,
+             has_standby ? primary->standby_host : "");
     save_locator(primary);
 }
 
-/* ---- deputies ---- */
+/* ---- the standby and the fetcher ---- */
+
+struct start {
+    struct primary *primary;
+    bool is_standby;
+    struct pvmhostinfo *table;
+};
+
+static int32_t spawn(void *context, int32_t host)
+{
+    const struct start *start = context;
+    struct primary *primary = start->primary;
+    const struct pvmhostinfo *entry = start->table;
+    while (entry->hi_tid != host)
+        entry++;
+    if (start->is_standby)
+        str_copy(primary->standby_host, sizeof(primary->standby_host), entry->hi_name);
+    int tid = start->is_standby
+                  ? registry_spawn(&primary->locator, ROLE_STANDBY, primary->standby_host, "")
+                  : registry_spawn(&primary->locator, ROLE_FETCHER, primary->locator.origin, "");
+    if (tid <= 0)
+        return 0;
+    if (start->is_standby)
+        primary_put(primary, JOURNAL_HOLDER, 0, primary->standby_host);
+    pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &tid);
+    return tid;
+}
 
 /* The standby is on any other host, and the fetcher on the user's. */
-static void supervised_start(struct primary *primary, struct supervised_task *supervised_task)
+static void start_task(void *context, struct supervised_task *task)
 {
-    const bool is_standby = supervised_task == &primary->standby;
-    struct pvmhostinfo *table;
+    struct primary *primary = context;
+    struct start start = {primary, .is_standby = task != &primary->fetcher};
     int count = 0;
     size_t fit = 0;
-    pvm_config(&count, NULL, &table);
+    pvm_config(&count, NULL, &start.table);
     struct succession_host *hosts = allocate((size_t)count + 1, sizeof(*hosts));
-    for (int i = 0; i < count; i++)
-        if (is_standby ? !str_equal(table[i].hi_name, primary->host)
-                       : str_equal(table[i].hi_name, primary->locator.origin))
-            hosts[fit++] = (struct succession_host){
-                table[i].hi_tid, locator_burden(&primary->locator, table[i].hi_name)};
-    const int index = succession_choose(&supervised_task->succession, hosts, fit, 0);
+    for (int i = 0; i < count; i++) {
+        const char *name = start.table[i].hi_name;
+        if (start.is_standby ? !str_equal(name, primary->host)
+                             : str_equal(name, primary->locator.origin))
+            hosts[fit++] = (struct succession_host){start.table[i].hi_tid,
+                                                    locator_burden(&primary->locator, name)};
+    }
+    supervised_start(task, hosts, fit, now_us(), spawn, &start);
     mem_free(hosts);
-    if (index < 0) {
-        succession_forgive(&supervised_task->succession);
-        supervised_task->due_us = now_us() + FORGIVE_US;
-        return;
-    }
-    for (int i = 0; i < count; i++)
-        if (table[i].hi_tid == supervised_task->succession.host)
-            str_copy(supervised_task->host, sizeof(supervised_task->host), table[i].hi_name);
-    const int tid = registry_spawn(&primary->locator, is_standby ? ROLE_STANDBY : ROLE_FETCHER,
-                                   supervised_task->host, "");
-    if (tid <= 0) {
-        succession_refused(&supervised_task->succession, false);
-        return;
-    }
-    if (is_standby)
-        primary_put(primary, JOURNAL_HOLDER, 0, supervised_task->host);
-    succession_started(&supervised_task->succession, tid);
-    supervised_task->tid = tid;
-    supervised_task->due_us = NEVER;
-    pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &supervised_task->tid);
 }
 
-static void supervised_ended(struct supervised_task *supervised_task)
+static void kill_standby(void *context, int32_t tid)
 {
-    if (succession_is_starting(&supervised_task->succession, supervised_task->tid))
-        succession_refused(&supervised_task->succession, false);
-    supervised_task->tid = 0;
-    supervised_task->due_us = 0;
+    pvm_sendsig(tid, SIGKILL);
 }
 
-static void take_exit(struct primary *primary, int tid)
-{
-    if (tid == primary->fetcher.tid)
-        supervised_ended(&primary->fetcher);
-    if (tid != primary->standby.tid)
-        return;
-    supervised_ended(&primary->standby);
-    text_cut(&primary->standby_request, 0);
-    primary->standby_deadline_us = NEVER;
-    name_holders(primary, "");
-    replication_parted(&primary->replication);
-}
-
-/* Its request confirms the bytes before the offset, if they are ours. */
 static void serve_standby(struct primary *primary)
 {
     struct strbuf *waiting = &primary->standby_request, answer = {0};
@@ -245,28 +236,11 @@ static void serve_standby(struct primary *primary)
     if (!record_next(&rest, &request))
         return;
     const uint64_t end = reading_answer(&request, &primary->store, primary->store.length, &answer);
-    if (end && replication_confirmed(&primary->replication, request.number)) {
-        succession_proved(&primary->standby.succession, primary->standby.tid);
-        name_holders(primary, primary->standby.host);
-    }
-    primary->standby_deadline_us = NEVER;
-    if (end != request.number) {
-        const double dead_after_s = settings_get(SETTING_PVM_DEAD_AFTER).number;
-        replication_sent(&primary->replication, end);
-        batch_send(primary->standby.tid, answer.text, answer.length);
+    if (leader_standby_asked(&primary->leader, request.number, end, now_us())) {
+        batch_send(primary->leader.standby.tid, answer.text, answer.length);
         text_cut(waiting, 0);
-        primary->standby_deadline_us = now_us() +
-                                       (uint64_t)(dead_after_s * STANDBY_DEAD_AFTERS * US_PER_S);
     }
     strbuf_fini(&answer);
-}
-
-static bool should_hand_over(const struct primary *primary)
-{
-    const struct locator *locator = &primary->locator;
-    return primary->replication.state == REPLICATION_PAIRED &&
-           (primary->trouble.length > 0 || locator_burden(locator, primary->standby.host) <
-                                               locator_burden(locator, primary->host));
 }
 
 /* ---- requests ---- */
@@ -285,22 +259,20 @@ static bool is_bridged(const struct primary *primary)
 static bool has_outcome(struct primary *primary)
 {
     if (catalog_is_over(catalog_of(primary)))
-        return primary->replication.safe == length_of(primary);
+        return primary->leader.replication.safe == length_of(primary);
     if (!primary->has_workers)
         primary->settled_length = 0;
     else if (!primary->settled_length)
         primary->settled_length = length_of(primary);
-    return primary->has_workers && primary->replication.safe >= primary->settled_length;
+    return primary->has_workers && primary->leader.replication.safe >= primary->settled_length;
 }
 
 static void answer_find(struct primary *primary, struct strbuf *answer)
 {
-    const bool has_standby = primary->replication.state == REPLICATION_PAIRED ||
-                             (!primary->standby.tid && primary->standby.due_us > now_us());
     struct found found = {.finding = FOUND_LIVE,
                           .term = primary->locator.term,
-                          .length = primary->replication.safe,
-                          .is_settled = has_standby && !should_hand_over(primary) &&
+                          .length = primary->leader.replication.safe,
+                          .is_settled = leader_is_settled(&primary->leader, now_us()) &&
                                         has_outcome(primary),
                           .needs_origin = primary->has_workers && primary->needs_origin,
                           .remark = primary->trouble,
@@ -320,10 +292,10 @@ static void take_request(struct primary *primary, int source)
     batch_unpack(&batch);
     struct rd rest = rd_init(batch.text, batch.length);
     record_next(&rest, &request);
-    if (request_is(&request, REQUEST_READ) && source == primary->standby.tid) {
+    if (request_is(&request, REQUEST_READ) && source == primary->leader.standby.tid) {
         text_add(&primary->standby_request, batch.text, batch.length);
     } else if (request_is(&request, REQUEST_READ)) {
-        reading_answer(&request, &primary->store, primary->replication.safe, &answer);
+        reading_answer(&request, &primary->store, primary->leader.replication.safe, &answer);
         primary->read_us = now_us();
     } else if (request_is(&request, REQUEST_FIND)) {
         answer_find(primary, &answer);
@@ -332,8 +304,7 @@ static void take_request(struct primary *primary, int source)
         store_add(&primary->store, request.body);
         if (length_of(primary) > before) /* more may follow, also when the run is over */
             primary->read_us = now_us();
-        uint64_t *length = entry_make(&primary->appenders, (uint64_t)source, sizeof(*length));
-        *length = length_of(primary);
+        need_memory(leader_appended(&primary->leader, source, length_of(primary)) == 0);
     } else {
         static const char reason[] = "the controller is of another release; use that one here";
         request_put(&answer, ANSWER_FAILED, 0, reason, strlen(reason));
@@ -344,29 +315,16 @@ static void take_request(struct primary *primary, int source)
     strbuf_fini(&answer);
 }
 
-static void refuse_append(const struct primary *primary, struct strbuf *answer)
+static void answer_append(void *context, int32_t tid, bool is_safe)
 {
-    struct strbuf text = {0};
-    text_addf(&text, "the order is not stored yet: %s", primary->trouble.text);
-    request_put(answer, ANSWER_FAILED, 0, text.text, text.length);
+    const struct primary *primary = context;
+    struct strbuf text = {0}, answer = {0};
+    if (!is_safe)
+        text_addf(&text, "the order is not stored yet: %s", primary->trouble.text);
+    request_put(&answer, is_safe ? ANSWER_DONE : ANSWER_FAILED, 0, text.text, text.length);
+    batch_send(tid, answer.text, answer.length);
     strbuf_fini(&text);
-}
-
-static void answer_appenders(struct primary *primary)
-{
-    for (size_t i = primary->appenders.count; i-- > 0;) {
-        const struct map_entry entry = primary->appenders.entries[i];
-        struct strbuf answer = {0};
-        if (*(const uint64_t *)entry.value <= primary->replication.safe)
-            request_put(&answer, ANSWER_DONE, 0, NULL, 0);
-        else if (primary->trouble.length > 0 && !should_hand_over(primary))
-            refuse_append(primary, &answer);
-        else
-            continue;
-        batch_send((int)entry.key, answer.text, answer.length);
-        strbuf_fini(&answer);
-        mem_free(map_remove(&primary->appenders, entry.key));
-    }
+    strbuf_fini(&answer);
 }
 
 static void take_messages(struct primary *primary)
@@ -376,10 +334,13 @@ static void take_messages(struct primary *primary)
         if (tag == TAG_BATCH) {
             take_request(primary, source);
         } else if (tag == TAG_TASK_EXIT && pvm_upkint(&tid, 1, 1) == 0) {
-            take_exit(primary, tid);
+            supervised_ended(&primary->fetcher, tid);
+            if (leader_task_ended(&primary->leader, tid))
+                text_cut(&primary->standby_request, 0);
         } else if (tag == TAG_HOST_NEW) {
-            primary->standby.due_us = primary->standby.tid ? NEVER : 0;
-            primary->fetcher.due_us = primary->fetcher.tid || !primary->makes_files ? NEVER : 0;
+            supervised_host_added(&primary->leader.standby);
+            if (primary->makes_files)
+                supervised_host_added(&primary->fetcher);
         }
     }
     if (message < 0 || pvm_mytid() != primary->tid)
@@ -398,7 +359,7 @@ int primary_descriptor(void)
 static bool is_delivered(const struct primary *primary)
 {
     const struct catalog *catalog = &primary->store.catalog;
-    return catalog_is_over(catalog) && primary->replication.safe == length_of(primary) &&
+    return catalog_is_over(catalog) && primary->leader.replication.safe == length_of(primary) &&
            (catalog->fetched_count == catalog->result_count ||
             (!primary->makes_files && catalog->printed_bytes == 0));
 }
@@ -411,17 +372,16 @@ bool primary_is_done(const struct primary *primary)
 bool primary_holds_back(const struct primary *primary)
 {
     return primary->store.catalog.is_paused || primary->trouble.length > 0 || !has_files(primary) ||
-           length_of(primary) - primary->replication.safe > LAG_BYTES_MAX;
+           length_of(primary) - primary->leader.replication.safe > LAG_BYTES_MAX;
 }
 
 static uint64_t next_due_us(const struct primary *primary)
 {
     if (pvm_probe(-1, -1) != 0) /* a send or a request has read it */
         return 0;
-    uint64_t due_us = MIN_OF(primary->standby_deadline_us, primary->save_us);
+    uint64_t due_us = MIN_OF(leader_due_us(&primary->leader), primary->save_us);
     due_us = MIN_OF(due_us,
                     primary->trouble.length > 0 ? now_us() + DISK_US : primary->store.sync_us);
-    due_us = MIN_OF(due_us, primary->standby.due_us);
     if (primary->trouble.length == 0 && primary->store.pending.length > 0)
         return 0;
     return MIN_OF(due_us,
@@ -434,18 +394,11 @@ void primary_act(struct primary *primary)
     take_messages(primary);
     write_journal(primary);
     serve_standby(primary);
-    answer_appenders(primary);
-    if (should_hand_over(primary) || signal_to_end())
-        _exit(0);
     const uint64_t now = now_us();
-    if (primary->standby.due_us <= now)
-        supervised_start(primary, &primary->standby);
+    if (!leader_act(&primary->leader, now) || signal_to_end())
+        _exit(0);
     if (primary->fetcher.due_us <= now && !is_delivered(primary))
-        supervised_start(primary, &primary->fetcher);
-    if (primary->standby_deadline_us <= now) {
-        primary->standby_deadline_us = NEVER;
-        pvm_sendsig(primary->standby.tid, SIGKILL);
-    }
+        start_task(primary, &primary->fetcher);
     if (primary->save_us <= now ||
         catalog_is_over(catalog_of(primary)) != locator_is_over(&primary->locator))
         save_locator(primary);
@@ -476,17 +429,22 @@ void primary_dismiss_workers(struct primary *primary)
 
 void primary_begin(struct primary *primary)
 {
+    static const struct leader_effects effects = {start_task, kill_standby, name_holders,
+                                                  answer_append};
+    const double dead_after_s = settings_get(SETTING_PVM_DEAD_AFTER).number;
     struct store *store = &primary->store;
     struct wr term = {0};
     char note[2 * PATH_BYTES], entry[ENTRY_BYTES];
     primary->tid = pvm_mytid();
-    primary->standby_deadline_us = NEVER;
+    primary->leader = (struct leader){
+        &effects, primary, locator_burden(&primary->locator, primary->host),
+        .patience_us = (uint64_t)(dead_after_s * STANDBY_DEAD_AFTERS * US_PER_S)};
     primary->fetcher.due_us = primary->makes_files ? 0 : NEVER;
     primary->staged_length = JOURNAL_HEADER_BYTES;
     primary->read_us = now_us();
     primary->locator.term = MAX_OF(primary->locator.term, store->catalog.term_number) + 1;
     tree_remove(registry_path(&primary->locator, primary->host, ".files", primary->root));
-    name_holders(primary, "");
+    leader_begin(&primary->leader, store->length);
     journal_put_term(&term, rand_u64() | 1, primary->locator.term, primary->host);
     add(primary, &term);
     primary_put(primary, JOURNAL_HOLDER, 0, primary->host);
@@ -515,7 +473,7 @@ void primary_end(struct primary *primary)
     tree_remove(primary->root);
     store_close(&primary->store);
     registry_withdraw(&primary->locator);
-    map_free_values(&primary->appenders);
+    leader_fini(&primary->leader);
     strbuf_fini(&primary->standby_request);
     strbuf_fini(&primary->trouble);
 }

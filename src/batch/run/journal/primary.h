@@ -1,26 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Writes the journal of a detached run, in its controller. It also keeps a standby that copies the
- * journal (durable/replication.h), answers requests (run/journal/request.h), and keeps a task on
+ * journal (durable/leader.h), answers requests (run/journal/request.h), and keeps a task on
  * the user's host that fetches the results.
  *
- * It ends the process when the standby is in a better place, or has room on its disk while this
- * host has none, and when the daemon is lost. The standby then takes over as after a crash.
+ * It ends the process to hand the run over, and when the daemon is lost.
  */
 #ifndef RUN_JOURNAL_PRIMARY_H
 #define RUN_JOURNAL_PRIMARY_H
 
-#include "durable/replication.h"
-#include "durable/succession.h"
+#include "durable/leader.h"
 #include "run/protocol/job.h"
 #include "run/journal/request.h"
-
-struct supervised_task {
-    int tid; /* 0 = none */
-    char host[LOCATOR_HOST_BYTES];
-    struct succession succession;
-    uint64_t due_us; /* of the next attempt to start one */
-};
 
 struct primary {
     /* Set by the caller. */
@@ -34,12 +25,11 @@ struct primary {
     bool is_uploading; /* to a worker, so the unpacked files must stay as they are */
 
     int tid;
-    struct replication replication;
-    struct supervised_task standby, fetcher;
+    struct leader leader;
+    char standby_host[LOCATOR_HOST_BYTES];
     struct strbuf standby_request; /* that waits for new bytes */
-    uint64_t standby_deadline_us;  /* for its next request */
-    struct map appenders;          /* tid -> the length that must be safe before its answer */
-    char root[PATH_BYTES];         /* of the unpacked files: run/journal/stage.h */
+    struct supervised_task fetcher;
+    char root[PATH_BYTES]; /* of the unpacked files: run/journal/stage.h */
     uint64_t staged_length, staged_edition;
     uint64_t settled_length;                     /* when the run got workers; 0 = it has none */
     char place[LOCATOR_HOST_BYTES + PATH_BYTES]; /* of the journal, for reports */

@@ -56,7 +56,7 @@ static void add_name(const struct reader *reader, const char *word, struct strbu
 static void add_host(struct reader *reader, enum listed_kind kind, const char *word,
                      uint32_t processors)
 {
-    struct host_list *list = reader->host_list;
+    struct host_list *list = reader->list;
     struct listed_host host = {kind, .processors = processors, .is_of_file = reader->is_file};
     const bool needs_person = has_option(reader, "so=ms") || has_option(reader, "so=tk");
     text_addf(&host.login, "%s", word);
@@ -196,14 +196,14 @@ static void take_line(struct reader *reader, const char *line, size_t length)
         WORDS_EACH(word, &words)
             take_name(reader, word, &names);
     }
-    struct strbuf *file = &reader->host_list->text;
+    struct strbuf *file = &reader->list->text;
     if (reader->is_file && !reader->is_changed)
         text_add(file, line, length);
     else if (reader->is_file && names.length > 0)
         text_addf(file, "%s%s %s", reader->is_second ? "$" : "", names.text, reader->options);
     text_add(file, "\n", reader->is_file);
-    reader->host_list->line_count += reader->is_file;
-    reader->host_list->is_rewritten |= reader->is_file && reader->is_changed;
+    reader->list->line_count += reader->is_file;
+    reader->list->is_rewritten |= reader->is_file && reader->is_changed;
     strbuf_fini(&text);
     strbuf_fini(&words);
     strbuf_fini(&names);
@@ -212,7 +212,7 @@ static void take_line(struct reader *reader, const char *line, size_t length)
 static void take_text(struct host_list *list, const char *text, bool is_file)
 {
     static const char order_mark[] = "\xef\xbb\xbf";
-    struct reader reader = {.host_list = list, .is_file = is_file};
+    struct reader reader = {.list = list, .is_file = is_file};
     text += str_has_prefix(text, order_mark) ? strlen(order_mark) : 0;
     while (*text) {
         const size_t length = strcspn(text, "\r\n");

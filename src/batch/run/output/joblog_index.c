@@ -110,17 +110,17 @@ static size_t first_from(const struct joblog_index *index, uint64_t key, uint64_
     return low;
 }
 
-static bool has_key(const struct joblog_index *index, size_t index, uint64_t key)
+static bool has_key(const struct joblog_index *index, size_t at, uint64_t key)
 {
-    return index < index->count && index->entries[index].key == key;
+    return at < index->count && index->entries[at].key == key;
 }
 
 struct joblog_entry *joblog_index_find(const struct joblog_index *index, uint64_t key,
                                        uint64_t number)
 {
-    const size_t index = first_from(index, key, number);
-    const bool is_there = has_key(index, index, key) && index->entries[index].number == number;
-    return is_there ? &index->entries[index] : NULL;
+    const size_t at = first_from(index, key, number);
+    const bool is_there = has_key(index, at, key) && index->entries[at].number == number;
+    return is_there ? &index->entries[at] : NULL;
 }
 
 struct joblog_entry *joblog_index_find_free(struct joblog_index *index, uint64_t key,

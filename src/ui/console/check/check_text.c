@@ -37,10 +37,10 @@ static bool line(const struct check_text *text, const char *step, enum result re
                  const char *format, ...)
 {
     static const char *const results[] = {"ok", "note", "-", "FAILED"};
-    char text[LINE_BYTES];
+    char words[LINE_BYTES];
     va_list arguments;
     va_start(arguments, format);
-    str_format_args(text, sizeof(text), format, arguments);
+    str_format_args(words, sizeof(words), format, arguments);
     va_end(arguments);
     const char *host = text_of(text, "host");
     out_row();
@@ -48,7 +48,7 @@ static bool line(const struct check_text *text, const char *step, enum result re
     out_head("%*s", text->name_width - (int)strlen(host), "");
     out_text("step", "  %-6s", step);
     out_text("result", "  %-6s", results[result]);
-    out_text("text", "  %s", text);
+    out_text("text", "  %s", words);
     out_row_end();
     return result != RESULT_FAILED;
 }
