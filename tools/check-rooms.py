@@ -2,9 +2,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The check inside the layers: compares the source with tools/rooms.txt, and prints TAP."""
 import argparse
+import ast
+import collections
 import graphlib
+import json
+import os
 import pathlib
 import re
+import subprocess
 import sys
 from collections.abc import Iterator
 
@@ -14,6 +19,8 @@ TABLE = "tools/rooms.txt"
 NOT_CODE = re.compile(r'"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'|/\*.*?\*/', re.S)
 FUNCTION = re.compile(r"^(?![\w ]*\b(?:static|typedef)\b)"
                       r"\w[\w ]*?[ *]+([a-z]\w*)\((?!\*)", re.M)
+PACKAGE = "python/pvm"
+MODULES_MAX = 20
 
 Table = dict[str, list[list[str]]]  # the lines of each key
 
@@ -118,18 +125,67 @@ def private_includes(root: pathlib.Path, table: Table) -> Iterator[str]:
                         if header not in words(table, "shells"))
 
 
+def crowded_rooms(root: pathlib.Path, folder: str) -> Iterator[str]:
+    modules = {path.with_suffix("") for path in (root / folder).rglob("*")
+               if path.suffix in (".c", ".h", ".py") and not path.name.startswith("__")}
+    for room, count in collections.Counter(path.parent for path in modules).items():
+        if count > MODULES_MAX:
+            yield f"{room.relative_to(root)} has {count} modules, more than {MODULES_MAX}: split it"
+
+
+def imports_back(root: pathlib.Path, table: Table) -> Iterator[str]:
+    """Imports in functions do not count: they run after the package is loaded."""
+    ranks = {name: rank for rank, names in enumerate(words(table, PACKAGE))
+             for name in names.split(",")}
+    for path in sorted((root / PACKAGE).rglob("*.py")):
+        parts = path.relative_to(root / PACKAGE).with_suffix("").parts
+        for node in ast.parse(path.read_text()).body:
+            if isinstance(node, ast.ImportFrom) and node.level == len(parts):
+                for name in [node.module] if node.module else [each.name for each in node.names]:
+                    if ranks.get(name.split(".")[0], len(ranks)) > ranks.get(parts[0], len(ranks)):
+                        yield f"{path.relative_to(root)} imports {name}, which is higher in {TABLE}"
+
+
+def upward_calls(folder: pathlib.Path, order: list[str], build: pathlib.Path) -> list[str]:
+    """The pairs of modules in which the first uses a symbol of one in a higher room."""
+    modules = {}
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        source = (build / entry["file"]).resolve()
+        if folder in source.parents and entry["output"].startswith("src/"):
+            modules[entry["output"]] = source.relative_to(folder).with_suffix("")
+    built = [name for name in modules if (build / name).exists()]
+    rows = [line.split()[:3] for line in subprocess.check_output(
+        ["nm", "-APg", *built], cwd=build, text=True).splitlines()] if built else []
+    owners = {symbol: modules[name[:-1]] for name, symbol, kind in rows if kind in "TDRB"}
+    pairs = {(modules[name[:-1]], owners[symbol]) for name, symbol, kind in rows
+             if kind == "U" and symbol in owners}
+    return sorted(f"{user} calls {used}" for user, used in pairs
+                  if order.index(str(user.parent)) < order.index(str(used.parent)))
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--root", type=pathlib.Path, default=pathlib.Path(__file__).parent.parent)
-    root = parser.parse_args().root.resolve()
+    parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("PVM_TEST_BUILD"),
+                        help="count the calls between rooms in its objects")
+    options = parser.parse_args()
+    root = options.root.resolve()
     table, points = read_table(root), Points()
     interfaces = {name: NOT_CODE.sub("", (root / name).read_text())
-                  for name in words(table, "interfaces")}
+                  for name in words(table, "interfaces") if (root / name).is_file()}
     for folder in (Folder(root, key, table) for key in table if key.startswith("src/")):
         points.ok([*empty_rooms(folder), *includes_back(folder), *circles(folder)],
                   f"{folder.name}: the includes follow the order of the rooms")
-        points.ok(misplaced_declarations(folder, interfaces),
-                  f"{folder.name}: each header declares what its own source defines")
+        if folder.name not in words(table, "interfaces"):
+            points.ok(misplaced_declarations(folder, interfaces),
+                      f"{folder.name}: each header declares what its own source defines")
+    for name, bound, *order in table.get("calls", []) if options.build else []:
+        pairs = upward_calls(root / name, order, options.build)
+        points.ok(pairs if len(pairs) > int(bound) else [],
+                  f"{name}: at most {bound} pairs of modules call upwards")
+    points.ok(imports_back(root, table), f"{PACKAGE}: the imports follow the order")
+    points.ok((line for name in words(table, "small") for line in crowded_rooms(root, name)),
+              f"no room has more than {MODULES_MAX} modules")
     points.ok(foreign_fields(Folder(root, "src/daemon/core", table), table),
               "only its owners touch the master's state")
     points.ok(private_includes(root, table), "shells include only the core's public headers")

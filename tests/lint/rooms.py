@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs tools/check-rooms.py on a small tree that is in order, and then with one fault at a time."""
+import json
 import pathlib
 import subprocess
 import sys
@@ -18,6 +19,8 @@ src/a: low right .
 src/daemon/core: [.]
 interfaces: src/a/all.h
 shells: node
+python/pvm: _low,errors _high
+small: python/pvm
 node->lead: master
 """,
     "src/a/all.h": "int for_all(void);",
@@ -32,6 +35,9 @@ node->lead: master
     "src/a/right/r.c": "#define GET(type) int get_##type(void)\nchar *rare(void)",
     "src/daemon/core/node.h": '#include "core/master.h"',
     "src/daemon/core/master.h": '#include "core/node.h"\nnode->lead',
+    "python/pvm/_low/a.py": "from .. import errors\ndef late():\n    from .._high import b",
+    "python/pvm/_high/b.py": "from .._low import a",
+    **{f"python/pvm/_high/m{number}.py": "" for number in range(19)},
 }
 # The fault, its file, the line that is added, and words of the report.
 FAULTS = [
@@ -54,23 +60,46 @@ FAULTS = [
     ("a field of another file", "src/daemon/core/node.h", "x->lead", "node.h touches node->lead"),
     ("a private header of the core", "src/a/main.c", '#include "core/master.h"',
      "core/master.h is private"),
+    ("an import of a higher subpackage", "python/pvm/_low/a.py", "from .._high.b import c",
+     "a.py imports _high.b"),
+    ("a room of 21 modules", "python/pvm/_high/more.py", "", "_high has 21 modules"),
 ]
+
+
+def write(root, tree):
+    for name, text in tree.items():
+        path = pathlib.Path(root, name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
 
 
 def check(tree):
     """The exit status and the problems."""
     with tempfile.TemporaryDirectory() as root:
-        for name, text in tree.items():
-            path = pathlib.Path(root, name)
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(text)
+        write(root, tree)
         run = subprocess.run([sys.executable, TOOLS / "check-rooms.py", "--root", root], text=True,
                              stdout=subprocess.PIPE, check=False)
     return run.returncode, [line for line in run.stdout.splitlines() if line.startswith("#")]
 
 
+def calls_upwards(bound):
+    """The exit status for a tree in which one module calls a higher room, by no include."""
+    with tempfile.TemporaryDirectory() as root:
+        files = {"src/b/low/a.c": "int b(void); int a(void) { return b(); }",
+                 "src/b/b.c": "int b(void) { return 0; }"}
+        write(root, {**files, "tools/rooms.txt": f"calls: src/b {bound} low .",
+                     "compile_commands.json": json.dumps([{"file": name, "output": name + ".o"}
+                                                          for name in files])})
+        for name in files:
+            subprocess.run(["cc", "-c", name, "-o", name + ".o"], cwd=root, check=True)
+        return subprocess.run([sys.executable, TOOLS / "check-rooms.py", "--root", root, "--build",
+                               root], stdout=subprocess.DEVNULL, check=False).returncode
+
+
 def main():
     points = Points()
+    statuses = [calls_upwards(bound) for bound in (0, 1)]
+    points.ok([] if statuses == [1, 0] else [str(statuses)], "it counts the calls upwards")
     result = check(TREE)
     points.ok([] if result == (0, []) else [str(result)], "a tree in order passes")
     for fault, name, line, words in FAULTS:

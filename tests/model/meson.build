@@ -16,7 +16,7 @@ shm_points_lib = static_library('shm_points', shm_sources, c_args: '-DSHM_POINTS
                                 include_directories: src_inc)
 if platform == 'linux'
   orders = executable('orders_pair', files('orders.c', 'orders_pair.c'),
-                      c_args: os_args + ['-DSHM_POINTS'], include_directories: tap_inc,
+                      c_args: os_args + ['-DSHM_POINTS'], include_directories: [src_inc, tap_inc],
                       link_with: shm_points_lib, dependencies: base_dep)
   test('orders_pair', orders, suite: 'model', protocol: 'tap', timeout: 300)
   if get_option('b_sanitize') == 'none' and not get_option('b_coverage')
