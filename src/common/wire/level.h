@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Versions of daemons, and what each level allows. A level is the daemon protocol that a virtual
- * machine speaks at present; core/hosts/negotiate.h chooses it. */
+ * machine speaks at present; core/replicated/negotiate.h chooses it. */
 #ifndef WIRE_LEVEL_H
 #define WIRE_LEVEL_H
 

@@ -19,7 +19,7 @@
 #include "core/hosts/laptop.h"
 #include "core/tables/lost.h"
 #include "core/hosts/master.h"
-#include "core/hosts/negotiate.h"
+#include "core/replicated/negotiate.h"
 #include "core/hosts/suspend.h"
 #include "core/messages/conn.h"
 #include "core/node.h"
@@ -141,7 +141,7 @@ struct node {
     uint64_t chain;           /* hash over all commands applied */
     uint64_t master;          /* by the last CMD_NOOP applied; 0 = none yet */
     uint64_t master_term;
-    uint8_t level;            /* replicated: core/hosts/negotiate.h */
+    uint8_t level;            /* replicated: core/replicated/negotiate.h */
     bool is_mixed;            /* replicated: the hosts' releases may differ */
     struct lost lost;         /* failed hosts that may ask to rejoin */
     uint8_t deleted[HOST_NUMBER_MAX / 8 + 1]; /* bits: the last host of that number was deleted */
@@ -198,7 +198,7 @@ struct node {
     struct adding adding;           /* core/add/addjob.h */
     struct leaving leaving;         /* core/hosts/leave.h */
     struct all_applied all_applied; /* core/replicated/all_applied.h */
-    struct negotiation negotiation; /* core/hosts/negotiate.h */
+    struct negotiation negotiation; /* core/replicated/negotiate.h */
     struct laptop laptop;           /* core/hosts/laptop.h */
     struct alive alive;             /* core/hosts/alive.h */
     struct suspension suspension;   /* core/hosts/suspend.h */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Collects the versions of the hosts at the master, and proposes changes of the level. */
-#include "core/hosts/negotiate.h"
+#include "core/replicated/negotiate.h"
 
 #include "core/hosts/member.h"
 #include "core/state/reason.h"

@@ -10,8 +10,8 @@
  * is gone. That daemon never meets an entry that it cannot read: every host takes a snapshot when
  * the level changes, a new host starts from a snapshot, and the master writes the lower level's
  * layouts as soon as it has proposed the change. */
-#ifndef CORE_HOSTS_NEGOTIATE_H
-#define CORE_HOSTS_NEGOTIATE_H
+#ifndef CORE_REPLICATED_NEGOTIATE_H
+#define CORE_REPLICATED_NEGOTIATE_H
 
 #include "base/log.h"
 #include "wire/level.h"
