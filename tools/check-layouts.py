@@ -5,7 +5,7 @@ Prints TAP.
 
 tests/abi/protocol-N.layouts has the number and the kinds of fields of each message of daemon
 protocol N, and of the task messages of that release. `--record DIR N` prints such a file from the
-folder src/common/wire of a release. A released file never changes: see docs/protocol.md.
+folder src/common/wire of a release. A released file never changes: see docs/dev/protocol.md.
 """
 import pathlib
 import re

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks that docs/protocol.md has exactly one row for each record, message and command of
+"""Checks that docs/dev/protocol.md has exactly one row for each record, message and command of
 src/common/wire/msgs.def, with its number and fields. Prints TAP.
 
 A row is `| number | NAME | field kind, field kind | meaning |`. `--rows` prints the first three
@@ -15,7 +15,7 @@ from points import Points
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 CODE = ROOT / "src" / "common" / "wire" / "msgs.def"
 FRAMES = ROOT / "src" / "common" / "wire" / "frame.h"
-TEXT = ROOT / "docs" / "protocol.md"
+TEXT = ROOT / "docs" / "dev" / "protocol.md"
 
 
 def code_of(path):
@@ -82,7 +82,8 @@ def main():
     points = Points()
     for name in names:
         words = problems[name]
-        points.ok(["%s %s" % (name, words)] if words else [], "docs/protocol.md describes " + name)
+        points.ok(["%s %s" % (name, words)] if words else [],
+                  "docs/dev/protocol.md describes " + name)
     return points.done()
 
 

@@ -80,7 +80,7 @@ class Segment:
 
 
 class Task:
-    """A process that speaks the protocol of tasks (docs/protocol.md) by hand."""
+    """A process that speaks the protocol of tasks (docs/dev/protocol.md) by hand."""
 
     signature = 0
 

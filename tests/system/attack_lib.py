@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Helpers for attack.py: a relay between the test's daemons, and the formats of docs/protocol.md.
+"""Helpers for attack.py: a relay between the test's daemons, and the formats of
+docs/dev/protocol.md.
 
 Middle stands between all daemons of a machine as relay.c does (falseport.c registers them), but
 keeps copies of what passes and can send anything to a daemon in the name of any other. Formats
@@ -179,7 +180,7 @@ class Formats:
 
 
 def frame(kind, flags, source, destination, sequence, body, length=None):
-    """A frame between task and daemon, docs/protocol.md."""
+    """A frame between task and daemon, docs/dev/protocol.md."""
     return struct.pack(">IBBHIIQ", len(body) if length is None else length, kind, flags, 0, source,
                        destination, sequence) + body
 

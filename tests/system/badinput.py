@@ -134,7 +134,7 @@ def bad_hosts(tap, build):
 # ---- tasks ----
 
 def enrol_frame(version):
-    """TM_ENROL as docs/protocol.md describes it."""
+    """TM_ENROL as docs/dev/protocol.md describes it."""
     name = b"stranger"
     body = struct.pack(">HIIIQI", TM_ENROL, version, 0, os.getpid(), 0, len(name)) + name
     return struct.pack(">IBBHIIQ", len(body), FRAME_CONTROL, 0, 0, 0, 0, 0) + body

@@ -1,4 +1,4 @@
-# The rooms, lowest first (docs/architecture.md), and the files above them.
+# The rooms, lowest first (docs/dev/architecture.md), and the files above them.
 core_sources = files(
   'hostfile/hostfile.c', 'hostfile/hostline.c', 'hostfile/hostspec.c',
   'tables/addresses.c', 'tables/answer.c', 'tables/applied.c', 'tables/backlog.c',

@@ -176,7 +176,7 @@ uint64_t client_sent_sequence(const struct client *client, int tid);
  * Call it before pvm_precv() too, because it resets its record of that call. */
 uint64_t client_received_sequence(struct client *client, int tid, int mid);
 
-/* ---- direct routes (docs/datapath.md, "Between hosts") ---- */
+/* ---- direct routes (docs/dev/datapath.md, "Between hosts") ---- */
 
 /* Sets the direct route to |tid|; NULL reports its loss. Returns 0 or PvmNoMem. */
 int client_set_direct(struct client *client, int tid, struct client_route *route);

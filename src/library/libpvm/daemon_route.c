@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Moves frames from the daemon's socket to the client layer. Notices and aborts must
  * not overtake messages in the pair with the daemon, so that is drained first
- * (docs/datapath.md, "Order, ends and deaths"). */
+ * (docs/dev/datapath.md, "Order, ends and deaths"). */
 #include "libpvm/daemon_route.h"
 
 #include "base/hints.h"

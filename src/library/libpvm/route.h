@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The table of routes: the four ways in which messages leave and reach a task (docs/datapath.md).
- * The files above this one reach the rooms memory and network only through it, and name no route.
+/* The table of routes: the four ways in which messages leave and reach a task
+ * (docs/dev/datapath.md). The files above this one reach the rooms memory and network only through
+ * it, and name no route.
  *
  * The client layer picks the route for each message (struct client_route) and restores order at the
  * receiver, so a route may open, refuse a message or close at any time.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The bytes on a carrier (docs/protocol-link.md). Each direction begins with a line and goes on
+/* The bytes on a carrier (docs/dev/protocol-link.md). Each direction begins with a line and goes on
  * with records. A login may print other lines before the reply.
  *
  *   pvm-carry CALLED CALLER   the greeting of the side that logged in, with both public keys

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The wire format of a direct TCP route (docs/protocol.md, "Direct routes"): one connection for
+/* The wire format of a direct TCP route (docs/dev/protocol.md, "Direct routes"): one connection for
  * each direction (docs/decisions/0033), each a sequence of sealed records.
  *
  * A record has a clear header of 4 bytes (kind, payload length), the sealed payload and a tag. Its

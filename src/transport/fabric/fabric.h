@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Messages between tasks on compute nodes, over their fabric (docs/datapath.md, "Between nodes").
- * No call blocks; one thread at a time may call.
+/* Messages between tasks on compute nodes, over their fabric (docs/dev/datapath.md, "Between
+ * nodes"). No call blocks; one thread at a time may call.
  *
  * A short message is one datagram, for which a few receives are always posted. A long one is a
  * rendezvous: its head lists the fragments, the receiver posts a buffer for each and reports that,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Encodes and decodes frames, the contents of a sealed packet (docs/protocol-link.md). A frame is a
- * type byte and fields; integers are varints (RFC 9000 section 16). A decoded frame points into the
- * packet and is valid as long as the packet is. */
+/* Encodes and decodes frames, the contents of a sealed packet (docs/dev/protocol-link.md). A frame
+ * is a type byte and fields; integers are varints (RFC 9000 section 16). A decoded frame points
+ * into the packet and is valid as long as the packet is. */
 #ifndef LINK_FRAME_H
 #define LINK_FRAME_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* All links of one daemon: reliable, sealed channels over datagrams. Users of this layer need only
- * this header. The wire format is in docs/protocol-link.md, the reasons are in docs/decisions/0001
- * and docs/decisions/0003.
+ * this header. The wire format is in docs/dev/protocol-link.md, the reasons are in
+ * docs/decisions/0001 and docs/decisions/0003.
  *
  * The mesh is pure and never blocks; one thread uses it. The shell passes datagrams in
  * (mesh_receive), pulls datagrams out (mesh_pull), takes events (mesh_next_event) and runs one

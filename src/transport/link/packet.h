@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The three packet types and their common header (docs/protocol-link.md). */
+/* The three packet types and their common header (docs/dev/protocol-link.md). */
 #ifndef LINK_PACKET_H
 #define LINK_PACKET_H
 

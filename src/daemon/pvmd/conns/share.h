@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Memory shared with the tasks of this host (docs/datapath.md). The daemon keeps each task's
+/* Memory shared with the tasks of this host (docs/dev/datapath.md). The daemon keeps each task's
  * descriptors to pass them to other tasks, and forms a pair with each task that asks for one.
  *
  * share.c      descriptors, the daemon's own segment, pairs, sleeping and waking

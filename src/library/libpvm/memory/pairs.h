@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The shared-memory route (docs/datapath.md): one pair for each local task with which this task
+/* The shared-memory route (docs/dev/datapath.md): one pair for each local task with which this task
  * exchanges many messages, and one for the daemon. This is their table. Each file of the room
  * uses only those above it:
  *

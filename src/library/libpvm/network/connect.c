@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Establishes the two TCP connections of a direct route (docs/protocol.md, "Direct routes").
+/* Establishes the two TCP connections of a direct route (docs/dev/protocol.md, "Direct routes").
  *
  * The invited task connects to all addresses at once and sends a preamble on each. The listener
  * answers the first valid preamble with WELCOME. So a private address that leads to some other

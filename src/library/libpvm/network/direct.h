@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Direct routes, which bypass the daemons: two sealed TCP connections to a task of another host, or
- * the fabric to a task on another compute node (docs/datapath.md). Both kinds use the same
+ * the fabric to a task on another compute node (docs/dev/datapath.md). Both kinds use the same
  * invitations, acknowledgements and fallback.
  * Each file of the room uses only those above it:
  *

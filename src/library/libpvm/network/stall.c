@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Finds connections of direct routes that stand still (docs/datapath.md, "Between hosts").
+ * Finds connections of direct routes that stand still (docs/dev/datapath.md, "Between hosts").
  *
  * A timer runs while the other host has not acknowledged all that was written. It has a slot like a
  * socket, so it also wakes a program that sleeps on pvm_getfds(). A stalled connection is not
