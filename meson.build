@@ -87,9 +87,10 @@ endforeach
 if fortran.found()
   staged += {'pvm3.mod': [fortran_module[0], 'include']}
 endif
+stamps = {}
 foreach name, file : staged
-  custom_target(input: file[0], output: name + '.staged', build_by_default: true,
-                command: [files('packaging/stage.sh'), '@INPUT@', 'stage' / file[1], '@OUTPUT@'])
+  stamps += {name: custom_target(input: file[0], output: name + '.staged', build_by_default: true,
+    command: [files('packaging/stage.sh'), '@INPUT@', 'stage' / file[1], '@OUTPUT@'])}
 endforeach
 
 subdir('packaging')
@@ -108,10 +109,11 @@ have_python = (python_dep.found() and get_option('b_sanitize') == 'none' and
                meson.get_external_property('has_python', not meson.is_cross_build()) and
                cc.check_header('Python.h', dependencies: python_dep))
 if have_python
-  python_core_deps = [python_dep.partial_dependency(compile_args: true), gpvm3_dep, pvm3_dep,
-                      publish_dep, system_dep, accounting_dep, leader_lock_dep,
-                      declare_dependency(link_args: '-Wl,-rpath,' + origin / '../../stage/lib')]
-  python_core_needs = []
+  staged_libraries = declare_dependency(
+    link_args: ['-Lstage/lib', '-lgpvm3', '-lpvm3', '-Wl,-rpath,' + origin / '../../stage/lib'])
+  python_core_deps = [python_dep.partial_dependency(compile_args: true), publish_dep, system_dep,
+                      accounting_dep, leader_lock_dep, staged_libraries]
+  python_core_needs = [stamps['libgpvm3'], stamps['libpvm3']]
   subdir('python/pvm')
   alias_target('python-package', python_targets)
 endif

@@ -94,18 +94,18 @@ def check_stamps(tap, tree):
         return
     finding = ["clang-tidy finds no fault"]
     tree.write("src/transport/share.c", DIVIDES)
-    tree.write("src/parts.h", PARTS % 2)
+    tree.write("src/common/parts.h", PARTS % 2)
     with tap.story("a file that has passed is read again only when it or its header changes"):
         assert tree.objections("C") == [] and tree.read == [3, 3]
         assert tree.objections("C") == [] and tree.read == [0, 0]
         tree.commit()
-        tree.write("src/parts.h", PARTS % 0)
+        tree.write("src/common/parts.h", PARTS % 0)
         assert tree.objections("C") == finding and tree.read == [2, 2]
         assert tree.objections("C") == finding and tree.read == [0, 1]
     with tap.story("without stamps the analyzer reads what differs from the release"):
         tree.forget_stamps()
         assert tree.objections("C") == finding and tree.read == [3, 2]
-        tree.write("src/parts.h", PARTS % 2)
+        tree.write("src/common/parts.h", PARTS % 2)
         tree.write("src/transport/share.c", DIVIDES.replace("parts()", "(parts() - 2)"))
         tree.forget_stamps()
         assert tree.objections("C") == finding and tree.read == [3, 1]

@@ -43,7 +43,7 @@ def waiting_job(desk):
 def choose(desk, kind, draw, user):
     """The processes to kill. The promise is for the loss of one host at a time."""
     hosts, daemons = places(desk, "s"), desk.daemons()
-    stewards = with_role(desk, *ROLES)
+    replicas = with_role(desk, *ROLES)
     if kind == "job":
         return pvmtest.wait_until(lambda: waiting_job(desk), "a job")
     if kind == "daemon":  # undrawn that of the controller, or if that is the master of the standby
@@ -53,8 +53,8 @@ def choose(desk, kind, draw, user):
         return [daemons[pvmtest.wait_until(lambda: master_of(desk), "a master")]]
     if kind == "computer":
         return [user.pid] + [pid for name, pid in daemons.items() if name == desk.name]
-    return [stewards[host] for host, role in zip(hosts, ("controller", "standby"))
-            if kind in (role, "both") and host in stewards]
+    return [replicas[host] for host, role in zip(hosts, ("controller", "standby"))
+            if kind in (role, "both") and host in replicas]
 
 
 def fill_up(desk):

@@ -210,7 +210,7 @@ class Chunk(Piece):
         self._finish()
         return True
 
-    def _spawn_script(self, first: int, retries: int) -> None:
+    def _spread(self, first: int, retries: int) -> None:
         self.rest[:0] = [self.owner.start_single(item, self.index + offset, retries)
                          for offset, item in enumerate(self._items[first:], first)]
         del self._items[first:]

@@ -15,8 +15,8 @@
  *
  * Functions that return int give 0, or -1 and |error|.
  */
-#ifndef TENANT_TENANT_H
-#define TENANT_TENANT_H
+#ifndef ACCOUNTING_ACCOUNT_CLIENT_H
+#define ACCOUNTING_ACCOUNT_CLIENT_H
 
 #include "resources/account.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Finds the processors, memory and GPUs that this process has for jobs (resources/capacity.h). It
  * reads a few files for each processor, so callers should keep the result. */
-#ifndef TENANT_MEASURE_H
-#define TENANT_MEASURE_H
+#ifndef ACCOUNTING_MEASURE_H
+#define ACCOUNTING_MEASURE_H
 
 #include "resources/capacity.h"
 
