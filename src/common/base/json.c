@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Escapes and unescapes JSON strings. */
+/* The last byte so far tells whether a comma is due, so the writer has no state. */
 #include "base/json.h"
 
 #include <string.h>
@@ -30,6 +30,71 @@ void json_add_text(struct strbuf *sb, const char *text)
         text += length ? length : 1;
     }
     strbuf_add(sb, "\"", 1);
+}
+
+static void begin_item(struct strbuf *sb, const char *name)
+{
+    if (sb->length > 0 && !strchr("{[: ", sb->text[sb->length - 1]))
+        strbuf_add(sb, ",", 1);
+    if (name) {
+        json_add_text(sb, name);
+        strbuf_add(sb, ":", 1);
+    }
+}
+
+void json_insert(struct strbuf *sb, const char *name, const char *json, size_t length)
+{
+    if (length > 0) {
+        begin_item(sb, name);
+        strbuf_add(sb, json, length);
+    }
+}
+
+static void add_item(struct strbuf *sb, const char *name, char *form, va_list *args)
+{
+    const char *text = str_equal(form, "%s") ? va_arg(*args, const char *) : "";
+    const char *conversion = strchr(form, '%');
+    if (!text)
+        return;
+    begin_item(sb, name);
+    for (char *quote = form; (quote = strchr(quote, '\''));)
+        *quote = '"';
+    if (!conversion)
+        strbuf_add(sb, form, strlen(form));
+    else if (conversion[1] == 's')
+        json_add_text(sb, text);
+    else if (conversion[1] == 'c')
+        strbuf_addf(sb, "%s", va_arg(*args, int) ? "true" : "false");
+    else if (strpbrk(conversion, "fg"))
+        strbuf_addf(sb, form, va_arg(*args, double));
+    else if (strstr(conversion, "ll"))
+        strbuf_addf(sb, form, va_arg(*args, long long));
+    else if (strpbrk(conversion, "lz"))
+        strbuf_addf(sb, form, va_arg(*args, long));
+    else
+        strbuf_addf(sb, form, va_arg(*args, int));
+}
+
+void json_addf(struct strbuf *sb, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    for (size_t length; *(format += strspn(format, " ")); format += length) {
+        char key[32], form[32];
+        const char *name = NULL;
+        if (format[length = strcspn(format, ":{}[] ")] == ':') {
+            str_format(key, sizeof(key), "%.*s", (int)length, format);
+            name = str_equal(key, "%s") ? va_arg(args, const char *) : key;
+            format += length + 1;
+        }
+        length = *format && strchr("{}[]", *format) ? 1 : strcspn(format, "}] ");
+        str_format(form, sizeof(form), "%.*s", (int)length, format);
+        if (*form == '}' || *form == ']')
+            strbuf_add(sb, form, 1);
+        else
+            add_item(sb, name, form, &args);
+    }
+    va_end(args);
 }
 
 /* ---- reading ---- */

@@ -414,29 +414,20 @@ void problems_fini(struct problems *problems)
     mem_free(problems->items);
 }
 
-static void write_member(struct strbuf *json, const char *name, const char *text)
-{
-    strbuf_addf(json, ",\"%s\":", name);
-    json_add_text(json, text);
-}
-
 void problems_write(const struct problems *problems, size_t count_max, struct strbuf *json)
 {
-    strbuf_addf(json, "[");
+    json_addf(json, "[");
     for (size_t i = 0; i < MIN_OF(problems->count, count_max); i++) {
         const struct problem *problem = &problems->items[i];
-        strbuf_addf(json, "%s{\"kind\":\"%s\",\"key\":\"%llx\"", i ? "," : "",
-                    kind_names[problem->kind], (unsigned long long)problem->key);
-        write_member(json, "title", strbuf_text(&problem->title));
-        write_member(json, "text", strbuf_text(&problem->text));
-        if (problem->host)
-            write_member(json, "host", problem->host);
+        json_addf(json, "{kind:%s key:'%llx' title:%s text:%s host:%s", kind_names[problem->kind],
+                  (unsigned long long)problem->key, strbuf_text(&problem->title),
+                  strbuf_text(&problem->text), problem->host);
         if (problem->run)
-            strbuf_addf(json, ",\"run\":\"%016llx\"", (unsigned long long)problem->run);
-        strbuf_addf(json, ",\"tasks\":[");
+            json_addf(json, "run:'%016llx'", (unsigned long long)problem->run);
+        json_addf(json, "tasks:[");
         for (size_t j = 0; j < MIN_OF(problem->tid_count, (size_t)PROBLEM_TIDS_MAX); j++)
-            strbuf_addf(json, "%s\"t%x\"", j ? "," : "", (unsigned)problem->tids[j]);
-        strbuf_addf(json, "]}");
+            json_addf(json, "'t%x'", (unsigned)problem->tids[j]);
+        json_addf(json, "]}");
     }
-    strbuf_addf(json, "]");
+    json_addf(json, "]");
 }

@@ -2,6 +2,7 @@
 /* Runs the commands that a page may ask for. */
 #include "web/actions.h"
 
+#include "base/json.h"
 #include "base/mem.h"
 #include "console/common/console.h"
 #include "console/tasks/paths.h"
@@ -52,20 +53,22 @@ static enum action_result run_console(const struct word_list *words, bool wants_
 static void describe_spawn(int started, const int *tids, int count, bool wants_text,
                            struct strbuf *output)
 {
-    strbuf_addf(output, wants_text ? "%d successful\n"
-                                   : "{\"command\":\"spawn\",\"successful\":%d,\"tasks\":[",
-                MAX_OF(started, 0));
+    void (*add)(struct strbuf *, const char *, ...) = wants_text ? strbuf_addf : json_addf;
+    add(output, wants_text ? "%d successful\n" : "{command:'spawn' successful:%d tasks:[",
+        MAX_OF(started, 0));
     for (int i = 0; i < count; i++) {
         if (i < started)
-            strbuf_addf(output, wants_text ? "t%x\n" : "{\"tid\":\"t%x\"},", (unsigned)tids[i]);
+            add(output, wants_text ? "t%x\n" : "{tid:'t%x'}", (unsigned)tids[i]);
         else
-            strbuf_addf(output, wants_text ? "%s\n" : "{\"error\":\"%s\"},",
-                        pvm_text(started < 0 ? started : tids[i]));
+            add(output, wants_text ? "%s\n" : "{error:%s}",
+                pvm_text(started < 0 ? started : tids[i]));
     }
-    if (!wants_text)
-        list_close(output, started == count ? "],\"status\":0}\n" : "],\"status\":1}\n");
-    else if (started == 0 && tids[0] == PvmNoFile)
+    if (!wants_text) {
+        json_addf(output, "] status:%d}", started != count);
+        strbuf_addf(output, "\n");
+    } else if (started == 0 && tids[0] == PvmNoFile) {
         strbuf_addf(output, "Daemons do not search PATH; write the path of the program.\n");
+    }
 }
 
 static enum action_result spawn(struct word_list *words, bool wants_text, struct strbuf *output)

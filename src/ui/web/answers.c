@@ -16,52 +16,40 @@ enum { CHAIN_MAX = 8, JOURNAL_BYTES_MAX = 1 << 20 };
 
 static void add_host(const struct host *host, bool wants_log, struct strbuf *json)
 {
-    strbuf_addf(json, "{%s%s%s\"name\":", strbuf_text(&host->facts), strbuf_text(&host->use),
-                host->is_dismissed ? "\"dismissed\":1," : "");
-    json_add_text(json, host->name);
-    if (host->path) {
-        strbuf_addf(json, ",\"path\":");
-        json_add_text(json, host->path);
-    }
-    if (wants_log) {
-        strbuf_addf(json, ",\"log\":");
-        json_add_text(json, strbuf_text(&host->log));
-    }
-    strbuf_addf(json, ",\"id\":%d,\"cpus\":%d,\"at\":%.3f,\"interval\":%.3f,\"state\":\"%s\"},",
-                host->tid, host->cpus, host->heard_s, host->interval_s,
-                host->end ? host->end : host_is_silent(host) ? "silent" : "well");
+    json_addf(json, "{");
+    json_insert(json, NULL, host->facts.text, host->facts.length);
+    json_insert(json, NULL, host->use.text, host->use.length);
+    if (host->is_dismissed)
+        json_addf(json, "dismissed:1");
+    json_addf(json, "name:%s path:%s log:%s id:%d cpus:%d at:%.3f interval:%.3f state:%s}",
+              host->name, host->path, wants_log ? strbuf_text(&host->log) : NULL, host->tid,
+              host->cpus, host->heard_s, host->interval_s,
+              host->end ? host->end : host_is_silent(host) ? "silent" : "well");
 }
 
-static void add_task(const struct task *task, struct strbuf *json)
+static void add_task(const char *name, const struct task *task, struct strbuf *json)
 {
-    strbuf_addf(json, "{%s\"id\":%d", strbuf_text(&task->facts), task->seen.tid);
+    json_addf(json, "%s:{", name);
+    json_insert(json, NULL, task->facts.text, task->facts.length);
+    json_addf(json, "id:%d", task->seen.tid);
     if (task->end)
-        strbuf_addf(json, ",\"end\":\"%s\",\"ended\":%.3f,\"serial\":%llu", task->end,
-                    task->seen.ended_s, (unsigned long long)task->serial);
-    strbuf_addf(json, "%s},", task->seen.is_dismissed ? ",\"dismissed\":1" : "");
-}
-
-static void add_journal(const char *name, const struct journal *journal, uint64_t serial,
-                        struct strbuf *json)
-{
-    strbuf_addf(json, "\"%s\":[", name);
-    journal_read(journal, serial, JOURNAL_BYTES_MAX, json);
-    list_close(json, "],");
+        json_addf(json, "end:%s ended:%.3f serial:%llu", task->end, task->seen.ended_s,
+                  (unsigned long long)task->serial);
+    json_addf(json, task->seen.is_dismissed ? "dismissed:1}" : "}");
 }
 
 /* The waits of the tasks in the view Time, which may have begun before its recording. */
 static void add_waits(bool are_wanted, struct strbuf *json)
 {
-    strbuf_addf(json, "\"waits\":[");
+    json_addf(json, "waits:[");
     for (int i = 0; are_wanted && i < model.chosen_count; i++) {
         struct task *task = map_get(&model.tasks, (uint64_t)model.chosen[i]);
         if (!task || task->activity != ACTIVITY_WAITS)
             continue;
         task->seen.wait.is_urgent |= task->seen.wait.asked_s == 0;
-        if (task->wait.length)
-            strbuf_addf(json, "{%s},", task->wait.text);
+        json_insert(json, NULL, task->wait.text, task->wait.length);
     }
-    list_close(json, "],");
+    json_addf(json, "]");
 }
 
 static bool all_answered_since(double since_s)
@@ -93,29 +81,26 @@ void answer_now(uint64_t serial, const char *view, const char *chosen, struct st
 {
     model_lock();
     note_request(view, chosen);
-    strbuf_addf(json, "{\"serial\":%llu,\"forgotten\":%llu,\"now\":%.3f,\"wall_us\":%llu,"
-                      "\"over\":%.3f,\"name\":",
-                (unsigned long long)model.serial, (unsigned long long)model.forgotten, now_s(),
-                (unsigned long long)clock_wall_us(), model.over_s);
-    json_add_text(json, model.name);
-    strbuf_addf(json, ",\"hosts\":[");
+    json_addf(json, "{serial:%llu forgotten:%llu now:%.3f wall_us:%llu over:%.3f name:%s hosts:[",
+              (unsigned long long)model.serial, (unsigned long long)model.forgotten, now_s(),
+              (unsigned long long)clock_wall_us(), model.over_s, model.name);
     LIST_EACH(pos, following, &model.hosts)
         add_host(HOST_OF(pos), str_equal(view, "log"), json);
-    list_close(json, "],\"tasks\":[");
+    json_addf(json, "] tasks:[");
     for (struct list *pos = model.changed.prev; pos != &model.changed; pos = pos->prev) {
         const struct task *task = LIST_ENTRY(pos, struct task, change_link);
         if (task->serial <= serial)
             break;
-        add_task(task, json);
+        add_task(NULL, task, json);
     }
-    list_close(json, "],");
+    json_addf(json, "]");
     findings_add(json);
     runs_add(serial, json);
     add_waits(str_equal(view, "time"), json);
-    add_journal("counts", &model.counts, serial, json);
-    add_journal("lines", &model.lines, serial, json);
-    add_journal("events", &model.events, serial, json);
-    list_close(json, "}");
+    journal_list(&model.counts, "counts", serial, JOURNAL_BYTES_MAX, json);
+    journal_list(&model.lines, "lines", serial, JOURNAL_BYTES_MAX, json);
+    journal_list(&model.events, "events", serial, JOURNAL_BYTES_MAX, json);
+    json_addf(json, "}");
     model_unlock();
 }
 
@@ -155,9 +140,9 @@ static void add_chain(int tid, struct strbuf *json)
            pvm_inquire((char *)"wait", tid, 0, &report) == 0) {
         for (const char *at = report; facts_next(&facts, &at);) {
             tid = facts_tid(&facts, "from");
-            strbuf_addf(json, "{");
+            json_addf(json, "{");
             members_add(json, &facts);
-            list_close(json, "},");
+            json_addf(json, "}");
         }
     }
     facts_fini(&facts);
@@ -176,15 +161,13 @@ bool answer_task(int tid, struct strbuf *json)
     strbuf_addf(&output, "%s", task_output(task));
     if (!output.length)
         find_logged_output(tid, &output);
-    strbuf_addf(json, "{\"task\":");
-    add_task(task, json);
+    json_addf(json, "{");
+    add_task("task", task, json);
     model_unlock();
-    strbuf_addf(json, "\"output\":");
-    json_add_text(json, strbuf_text(&output));
+    json_addf(json, "output:%s chain:[", strbuf_text(&output));
     strbuf_fini(&output);
-    strbuf_addf(json, ",\"chain\":[");
     add_chain(tid, json);
-    list_close(json, "]}");
+    json_addf(json, "]}");
     return true;
 }
 
@@ -192,7 +175,7 @@ void answer_timeline(struct strbuf *json)
 {
     model_lock();
     strbuf_add(json, strbuf_text(&model.labels), model.labels.length);
-    journal_read(&model.timeline, 0, SIZE_MAX, json);
+    journal_read(&model.timeline, json);
     model_unlock();
     strbuf_addf(json, "\n]}\n");
 }

@@ -2,6 +2,7 @@
 /* Makes a survey of the model, and writes its problems. */
 #include "web/findings.h"
 
+#include "base/json.h"
 #include "base/mem.h"
 #include "health/problems.h"
 #include "web/model.h"
@@ -40,28 +41,28 @@ static void find(struct problems *problems)
 
 static void add_cycle(const struct problem *problem, struct strbuf *json)
 {
-    strbuf_addf(json, "[");
+    json_addf(json, "[");
     for (size_t i = 0; i < problem->tid_count; i++)
-        strbuf_addf(json, "\"t%x\",", (unsigned)problem->tids[i]);
-    list_close(json, "],");
+        json_addf(json, "'t%x'", (unsigned)problem->tids[i]);
+    json_addf(json, "]");
 }
 
 void findings_add(struct strbuf *json)
 {
     struct problems problems;
     find(&problems);
-    strbuf_addf(json, "\"problems\":");
+    json_addf(json, "problems:");
     problems_write(&problems, SHOWN_MAX, json);
-    strbuf_addf(json, ",\"problem_count\":%zu,\"failed_jobs\":%llu,\"cycles\":[", problems.count,
-                (unsigned long long)problems.failed_jobs);
+    json_addf(json, "problem_count:%zu failed_jobs:%llu cycles:[", problems.count,
+              (unsigned long long)problems.failed_jobs);
     for (size_t i = 0; i < problems.count; i++)
         if (problems.items[i].kind == PROBLEM_DEADLOCK)
             add_cycle(&problems.items[i], json);
-    list_close(json, "],\"barriers\":[");
+    json_addf(json, "] barriers:[");
     for (size_t i = 0; i < problems.count; i++)
         if (problems.items[i].kind == PROBLEM_BARRIER)
             record_add(json, problems.items[i].record);
-    list_close(json, "],");
+    json_addf(json, "]");
     problems_fini(&problems);
 }
 

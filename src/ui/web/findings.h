@@ -7,8 +7,7 @@
 
 #include <stdbool.h>
 
-/* Appends the JSON members "problems", "problem_count", "failed_jobs", "cycles" and "barriers",
- * each followed by a comma. */
+/* Appends the JSON members "problems", "problem_count", "failed_jobs", "cycles" and "barriers". */
 void findings_add(struct strbuf *json);
 /* Hides the lost host or the failures of the problem with this key from all pages, or the ended
  * run with this id. Later failures make a new problem. Returns false if there is no such thing. */

@@ -92,13 +92,8 @@ static void take_task(struct poller *poller, struct facts *facts)
     task->is_enrolled = facts_number(facts, "enrolled", 1) > 0;
     strbuf_fini(&task->facts);
     members_add(&task->facts, facts);
-    strbuf_addf(&task->facts, "\"at\":%.3f,\"host\":", host->heard_s);
-    json_add_text(&task->facts, host->name);
-    if (*before) {
-        strbuf_addf(&task->facts, ",\"bytes_before\":");
-        json_add_text(&task->facts, before);
-    }
-    strbuf_addf(&task->facts, ",");
+    json_addf(&task->facts, "at:%.3f host:%s bytes_before:%s", host->heard_s, host->name,
+              *before ? before : NULL);
     replace_text(&task->seen.name, facts_text(facts, "name", ""));
     replace_text(&task->seen.host, host->name);
     replace_text(&task->bytes_to, facts_text(facts, "bytes_to", ""));
@@ -168,7 +163,7 @@ static void take_use(struct poller *poller, struct facts *facts)
     strbuf_fini(&host->use);
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
         if (facts_number(facts, names[i], -1) >= 0)
-            strbuf_addf(&host->use, "\"%s\":%.15g,", names[i], facts_number(facts, names[i], 0));
+            json_addf(&host->use, "%s:%.15g", names[i], facts_number(facts, names[i], 0));
 }
 
 /* The report names the hosts that plain UDP does not reach. */

@@ -121,7 +121,7 @@ static void count_tasks(void)
         LIST_EACH(task, next_task, &HOST_OF(host)->tasks)
             counts[TASK_OF(task)->activity]++;
     journal_add(&model.counts, text,
-                str_format(text, sizeof(text), "[%.1f,%d,%d,%d,%llu],", now_s(),
+                str_format(text, sizeof(text), "[%.1f,%d,%d,%d,%llu]", now_s(),
                            counts[ACTIVITY_COMPUTES], counts[ACTIVITY_IN_PVM],
                            counts[ACTIVITY_WAITS], (unsigned long long)runs_running_jobs()));
 }

@@ -50,7 +50,7 @@ void members_add(struct strbuf *json, const struct facts *facts)
 {
     for (const struct report_line *line = facts->lines; line < facts->lines + facts->count; line++)
         if (!str_equal(line->name, "output"))
-            strbuf_addf(json, "\"%s\":%.*s,", line->name, (int)line->length, line->value);
+            json_insert(json, line->name, line->value, line->length);
 }
 
 void record_add(struct strbuf *json, const char *report)
@@ -58,16 +58,10 @@ void record_add(struct strbuf *json, const char *report)
     struct facts facts;
     facts_init(&facts);
     facts_next(&facts, &report);
-    strbuf_addf(json, "{");
+    json_addf(json, "{");
     members_add(json, &facts);
-    list_close(json, "},");
+    json_addf(json, "}");
     facts_fini(&facts);
-}
-
-void list_close(struct strbuf *json, const char *end)
-{
-    json->length -= json->length && json->text[json->length - 1] == ',';
-    strbuf_add(json, end, strlen(end));
 }
 
 /* ---- journals ---- */
@@ -106,16 +100,24 @@ void journal_fini(struct journal *journal)
     journal_trim(journal, 0);
 }
 
-void journal_read(const struct journal *journal, uint64_t serial, size_t bytes_max,
-                  struct strbuf *text)
+void journal_read(const struct journal *journal, struct strbuf *text)
+{
+    LIST_EACH(pos, following, &journal->entries)
+        strbuf_add(text, ENTRY_OF(pos)->text, ENTRY_OF(pos)->length);
+}
+
+void journal_list(const struct journal *journal, const char *name, uint64_t serial,
+                  size_t bytes_max, struct strbuf *json)
 {
     const struct list *head = &journal->entries;
     struct list *pos = head->prev;
     for (size_t bytes = 0; pos != head && ENTRY_OF(pos)->serial > serial && bytes < bytes_max;
          pos = pos->prev)
         bytes += ENTRY_OF(pos)->length;
+    json_addf(json, "%s:[", name);
     for (pos = pos->next; pos != head; pos = pos->next)
-        strbuf_add(text, ENTRY_OF(pos)->text, ENTRY_OF(pos)->length);
+        json_insert(json, NULL, ENTRY_OF(pos)->text, ENTRY_OF(pos)->length);
+    json_addf(json, "]");
 }
 
 /* ---- the lock ---- */
@@ -290,9 +292,7 @@ static size_t log_line(int tid, const char *line, size_t length)
     char text[KEPT_LINE_BYTES_MAX + 1];
     struct strbuf json = {0};
     str_format(text, sizeof(text), "%.*s", (int)length, line);
-    strbuf_addf(&json, "[\"t%x\",", (unsigned)tid);
-    json_add_text(&json, text);
-    strbuf_addf(&json, "],");
+    json_addf(&json, "['t%x' %s]", (unsigned)tid, text);
     journal_add(&model.lines, need(json.text), length = json.length);
     strbuf_fini(&json);
     return length;

@@ -66,7 +66,7 @@ struct task {
     struct host *host;       /* NULL unless it is known to live */
     char *bytes_to;
     struct strbuf facts;     /* JSON members */
-    struct strbuf wait;      /* its last answer to that inquiry as JSON members, if it waited */
+    struct strbuf wait;      /* its last answer to that inquiry as a JSON object, if it waited */
     const char *end;         /* NULL, "ended", "failed" or "lost" */
     bool has_exit_status;
     bool is_enrolled;
@@ -108,12 +108,10 @@ double now_s(void);
 /* Returns |memory| unless it is NULL. */
 void *need(void *memory);
 void thread_start(void *(*function)(void *), void *argument);
-/* Appends all fields but "output" as JSON members, each followed by a comma. */
+/* Appends all fields but "output" as JSON members. */
 void members_add(struct strbuf *json, const struct facts *facts);
-/* Appends the first record of |report| as a JSON object and a comma. */
+/* Appends the first record of |report| as a JSON object. */
 void record_add(struct strbuf *json, const char *report);
-/* Removes the comma after the last element, and appends |end|. */
-void list_close(struct strbuf *json, const char *end);
 
 void model_init(void);
 void model_lock(void);
@@ -135,9 +133,10 @@ void journal_init(struct journal *journal, size_t count_max, size_t bytes_max);
 /* Frees the entries. The journal can be used again. */
 void journal_fini(struct journal *journal);
 void journal_add(struct journal *journal, const char *text, size_t length);
-/* Appends the newest entries after |serial|, about |bytes_max| at most. */
-void journal_read(const struct journal *journal, uint64_t serial, size_t bytes_max,
-                  struct strbuf *text);
+void journal_read(const struct journal *journal, struct strbuf *text);
+/* Appends the JSON list |name| of the newest entries after |serial|, about |bytes_max| at most. */
+void journal_list(const struct journal *journal, const char *name, uint64_t serial,
+                  size_t bytes_max, struct strbuf *json);
 
 /* Returns the task, which is created if unknown. */
 struct task *task_get(int tid);

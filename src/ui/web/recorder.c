@@ -41,14 +41,11 @@ static void write_brief(const struct trc_event *event)
     const struct trc_field *source = find_field(event, "SRC"), *peers = source;
     if (!peers && !(peers = find_field(event, "DST")))
         peers = find_field(event, "MDL");
-    strbuf_addf(&brief, "[%d,%d,", event->tid, (int)event->step);
-    json_add_text(&brief, event->name);
-    strbuf_addf(&brief, ",%lld", event->time_us);
+    json_addf(&brief, "[%d %d %s %lld", event->tid, (int)event->step, event->name, event->time_us);
     for (int i = 0; peers && sequences && i < MIN_OF(peers->count, sequences->count); i++)
         if (peers->ints[i] > 0)
-            strbuf_addf(&brief, ",%s%lld,%lld", source ? "-" : "", peers->ints[i],
-                        sequences->ints[i]);
-    strbuf_add(&brief, "],", 2);
+            json_addf(&brief, "%lld %lld", (source ? -1 : 1) * peers->ints[i], sequences->ints[i]);
+    json_addf(&brief, "]");
 }
 
 /* Gives the sequence numbers the name that the timeline knows. */

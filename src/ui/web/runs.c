@@ -2,6 +2,7 @@
 /* Copies each look of the viewer into the model, and joins the lists of recent jobs. */
 #include "web/runs.h"
 
+#include "base/json.h"
 #include "base/mem.h"
 #include "console/status/overview.h"
 #include "console/common/run_text.h"
@@ -111,7 +112,6 @@ static void take_jobs(struct kept_run *kept, const struct seen_run *run)
             continue;
         kept->last_job = job->serial;
         run_job_json(&json, job);
-        strbuf_addf(&json, ",");
         journal_add(&kept->jobs, need(json.failed ? NULL : json.text), json.length);
         strbuf_fini(&json);
     }
@@ -127,7 +127,7 @@ static void take(const struct seen_run *run)
     copy_for_rules(kept, run);
     shown.report.recent.count = 0; /* they are in the journal */
     strbuf_fini(&kept->json);
-    run_json(&kept->json, &shown, true);
+    run_json(&kept->json, NULL, &shown, true);
     need(kept->json.failed ? NULL : kept->json.text);
     kept->serial = ++model.serial;
     kept->ended_s = run->contact == CONTACT_GONE ? now_s() : 0;
@@ -174,18 +174,16 @@ void runs_start(void)
 
 void runs_add(uint64_t serial, struct strbuf *json)
 {
-    strbuf_addf(json, "\"runs\":[");
+    json_addf(json, "runs:[");
     LIST_EACH(pos, following, &runs) {
         const struct kept_run *kept = RUN_OF(pos);
-        strbuf_addf(json, "{\"id\":\"%016llx\",\"ended\":%.3f,", (unsigned long long)kept->id,
-                    kept->ended_s);
+        json_addf(json, "{id:'%016llx' ended:%.3f", (unsigned long long)kept->id, kept->ended_s);
         if (kept->serial > serial)
-            strbuf_addf(json, "\"run\":%s,", kept->json.text);
-        strbuf_addf(json, "\"jobs\":[");
-        journal_read(&kept->jobs, serial, SIZE_MAX, json);
-        list_close(json, "]},");
+            json_insert(json, "run", kept->json.text, kept->json.length);
+        journal_list(&kept->jobs, "jobs", serial, SIZE_MAX, json);
+        json_addf(json, "}");
     }
-    list_close(json, "],");
+    json_addf(json, "]");
 }
 
 struct surveyed_run *runs_survey(size_t *count)

@@ -11,7 +11,7 @@
 #include "health/survey.h"
 
 void runs_start(void);
-/* Appends the JSON member "runs" and a comma, with the changes after |serial|. */
+/* Appends the JSON member "runs", with the changes after |serial|. */
 void runs_add(uint64_t serial, struct strbuf *json);
 /* Returns the runs for a survey, which the caller frees with mem_free(). */
 struct surveyed_run *runs_survey(size_t *count);

@@ -2,6 +2,7 @@
 /* Chooses the waiting tasks to ask, and asks the master for barriers that are late. */
 #include "web/waits.h"
 
+#include "base/json.h"
 #include "health/waits.h"
 #include "web/model.h"
 #include "pvm3.h"
@@ -62,8 +63,9 @@ static void keep_answer(struct task *task, const char *report)
     facts_init(&facts);
     strbuf_fini(&task->wait);
     if (facts_next(&facts, &report) && str_equal(facts_text(&facts, "state", ""), "waits")) {
+        json_addf(&task->wait, "{");
         members_add(&task->wait, &facts);
-        strbuf_addf(&task->wait, "\"since\":%.3f", task->seen.wait.since_s);
+        json_addf(&task->wait, "since:%.3f}", task->seen.wait.since_s);
     }
     facts_fini(&facts);
 }

@@ -98,10 +98,9 @@ void printer_event(struct printer *printer, const struct job *job, const char *c
 {
     struct escaper line = {.spools = printer->spools, .write = print_out, .context = printer};
     event_of_job(&line.text, "done", job);
-    text_addf(&line.text, ",\"command\":");
-    json_add_text(&line.text, command);
+    json_addf(&line.text, "command:%s", command);
     for (int stream = 0; stream < STREAM_FILES && !printer->options->results; stream++) {
-        text_addf(&line.text, ",\"%s\":", stream == STREAM_OUT ? "stdout" : "stderr");
+        json_addf(&line.text, "%s:", stream == STREAM_OUT ? "stdout" : "stderr");
         escaper_add_json(&line, &job->streams[stream].spool);
     }
     text_addf(&line.text, "}\n");

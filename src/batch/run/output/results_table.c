@@ -133,27 +133,33 @@ static void add_row(struct escaper *row, const struct strbuf *cells, const struc
     escaper_add_cell(row, &job->streams[STREAM_ERR].spool, separator);
 }
 
+/* With the blanks of GNU parallel. */
+static void add_name(struct escaper *row, const char *name)
+{
+    text_addf(&row->text, name == log_columns[0] ? "{ " : ", ");
+    json_addf(&row->text, "%s:", name);
+    text_addf(&row->text, " ");
+}
+
 static void add_object(struct escaper *row, const struct strbuf *cells, const struct job *job)
 {
     size_t column = 0;
-    text_addf(&row->text, "{");
     WORDS_EACH(cell, cells) {
-        text_addf(&row->text, " \"%s\": ", log_columns[column]);
+        add_name(row, log_columns[column]);
         if (column == HOST_COLUMN || column == COMMAND_COLUMN)
             json_add_text(&row->text, cell);
         else
             text_addf(&row->text, "%s", cell);
-        text_addf(&row->text, ",");
         column++;
     }
-    text_addf(&row->text, " \"V\": [ ");
-    WORDS_EACH(value, &job->binding.values) {
-        text_add(&row->text, ",", value != job->binding.values.text);
-        json_add_text(&row->text, value);
-    }
-    text_addf(&row->text, " ], \"Stdout\": ");
+    add_name(row, "V");
+    text_addf(&row->text, "[ ");
+    WORDS_EACH(value, &job->binding.values)
+        json_addf(&row->text, "%s", value);
+    text_addf(&row->text, " ]");
+    add_name(row, "Stdout");
     escaper_add_json(row, &job->streams[STREAM_OUT].spool);
-    text_addf(&row->text, ", \"Stderr\": ");
+    add_name(row, "Stderr");
     escaper_add_json(row, &job->streams[STREAM_ERR].spool);
     text_addf(&row->text, " }");
 }

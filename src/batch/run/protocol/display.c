@@ -60,12 +60,6 @@ void display_say(struct display *display, const char *format, ...)
 
 /* ---- events ---- */
 
-static void add_member(struct strbuf *text, const char *name, const char *value)
-{
-    text_addf(text, ",\"%s\":", name);
-    json_add_text(text, value);
-}
-
 /* A failure to write shows with the next result. */
 static void event_send(const struct display *display, struct strbuf *text)
 {
@@ -78,30 +72,23 @@ static void event_send(const struct display *display, struct strbuf *text)
 void event_of_job(struct strbuf *text, const char *event, const struct job *job)
 {
     const struct result *result = &job->result;
-    text_addf(text, "{\"event\":\"%s\",\"job\":%" PRIu64 ",\"input\":[", event,
-              job->binding.number);
-    WORDS_EACH(value, &job->binding.values) {
-        text_add(text, ",", value != job->binding.values.text);
-        json_add_text(text, value);
-    }
-    text_addf(text, "],\"start\":%.3f,\"seconds\":%.6f,\"exit\":%d,\"signal\":%u",
+    json_addf(text, "{event:%s job:%" PRIu64 " input:[", event, job->binding.number);
+    WORDS_EACH(value, &job->binding.values)
+        json_addf(text, "%s", value);
+    json_addf(text, "] start:%.3f seconds:%.6f exit:%d signal:%u host:%s reason:%s",
               (double)result->start_us / US_PER_S, (double)result->run_us / US_PER_S,
-              result->exit_status, result->signal);
-    add_member(text, "host", job->host);
-    if (result->reason.length > 0)
-        add_member(text, "reason", result->reason.text);
+              result->exit_status, result->signal, job->host,
+              result->reason.length > 0 ? result->reason.text : NULL);
 }
 
 void display_host(struct display *display, const char *event, const char *host,
                   const char *count_name, uint64_t count, const char *reason)
 {
     struct strbuf text = {0};
-    text_addf(&text, "{\"event\":\"%s\"", event);
-    add_member(&text, "host", host);
+    json_addf(&text, "{event:%s host:%s", event, host);
     if (count_name)
-        text_addf(&text, ",\"%s\":%" PRIu64, count_name, count);
-    if (reason)
-        add_member(&text, "reason", reason);
+        json_addf(&text, "%s:%" PRIu64, count_name, count);
+    json_addf(&text, "reason:%s", reason);
     event_send(display, &text);
 }
 
@@ -166,12 +153,12 @@ static void progress_event(const struct display *display, const struct progress 
                            double seconds, bool is_final)
 {
     struct strbuf text = {0};
-    text_addf(&text, "{\"event\":\"%s\",\"done\":%" PRIu64 ",\"skipped\":%" PRIu64
-              ",\"running\":%" PRIu64 ",\"failed\":%" PRIu64 ",\"lost\":%" PRIu64
-              ",\"hosts\":%" PRIu64 ",\"seconds\":%.3f", is_final ? "end" : "progress", now->done,
-              now->skipped, now->running, now->failed, now->lost, now->hosts, seconds);
+    json_addf(&text, "{event:%s done:%" PRIu64 " skipped:%" PRIu64 " running:%" PRIu64,
+              is_final ? "end" : "progress", now->done, now->skipped, now->running);
+    json_addf(&text, "failed:%" PRIu64 " lost:%" PRIu64 " hosts:%" PRIu64 " seconds:%.3f",
+              now->failed, now->lost, now->hosts, seconds);
     if (now->total)
-        text_addf(&text, ",\"total\":%" PRIu64, now->total);
+        json_addf(&text, "total:%" PRIu64, now->total);
     event_send(display, &text);
 }
 

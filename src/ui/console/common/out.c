@@ -11,39 +11,9 @@
 /* The JSON object being built. */
 static struct {
     bool is_json;
-    bool needs_comma;
     struct strbuf object;
     struct strbuf sentences;
 } out;
-
-static void comma(void)
-{
-    if (out.needs_comma)
-        strbuf_add(&out.object, ",", 1);
-    out.needs_comma = true;
-}
-
-static void open_with(char bracket)
-{
-    strbuf_add(&out.object, &bracket, 1);
-    out.needs_comma = false;
-}
-
-static void close_with(char bracket)
-{
-    strbuf_add(&out.object, &bracket, 1);
-    out.needs_comma = true;
-}
-
-/* NULL: an item of a list, which has no name. */
-static void name_add(const char *name)
-{
-    comma();
-    if (!name)
-        return;
-    json_add_text(&out.object, name);
-    strbuf_add(&out.object, ":", 1);
-}
 
 /* ---- the object ---- */
 
@@ -52,26 +22,31 @@ bool out_is_json(void)
     return out.is_json;
 }
 
+struct strbuf *out_json(void)
+{
+    return &out.object;
+}
+
 void out_begin(const char *command)
 {
-    strbuf_init(&out.object);
-    strbuf_init(&out.sentences);
     out.is_json = true;
-    open_with('{');
-    out_text("command", "", command);
+    json_addf(&out.object, "{command:%s", command);
 }
 
 int out_end(int status)
 {
     if (!out.is_json)
         return status;
-    if (out.sentences.length)
-        out_raw("text", out.sentences.text, out.sentences.length);
-    strbuf_addf(&out.object, "%s,\"status\":%d}", out.sentences.length ? "]" : "", status);
-    if (out.object.failed || out.sentences.failed)
-        printf("{\"text\":[\"no memory\"],\"status\":1}\n");
-    else
-        printf("%s\n", strbuf_text(&out.object));
+    if (out.sentences.length) {
+        json_addf(&out.sentences, "]");
+        json_insert(&out.object, "text", out.sentences.text, out.sentences.length);
+    }
+    json_addf(&out.object, "status:%d}", status);
+    if (out.object.failed || out.sentences.failed) {
+        strbuf_fini(&out.object);
+        json_addf(&out.object, "{text:[%s] status:1}", "no memory");
+    }
+    puts(strbuf_text(&out.object));
     strbuf_fini(&out.object);
     strbuf_fini(&out.sentences);
     out.is_json = false;
@@ -80,47 +55,34 @@ int out_end(int status)
 
 /* ---- sentences ---- */
 
-static void sentence_add(const char *text, size_t length)
+static void sentence_add(const char *text)
 {
-    struct strbuf sentence;
-    strbuf_init(&sentence);
-    strbuf_add(&sentence, text, length);
-    strbuf_add(&out.sentences, out.sentences.length ? "," : "[", 1);
-    json_add_text(&out.sentences, strbuf_text(&sentence));
-    strbuf_fini(&sentence);
+    json_addf(&out.sentences, out.sentences.length ? "%s" : "[%s", text);
 }
 
 void out_say(const char *format, ...)
 {
-    struct strbuf text;
+    struct strbuf text = {0};
     va_list args;
     va_start(args, format);
-    if (!out.is_json) {
+    if (out.is_json)
+        strbuf_addf_args(&text, format, args);
+    else
         vprintf(format, args);
-        va_end(args);
-        return;
-    }
-    strbuf_init(&text);
-    strbuf_addf_args(&text, format, args);
     va_end(args);
-    for (const char *line = strbuf_text(&text); *line;) {
-        const size_t length = strcspn(line, "\n");
-        if (length)
-            sentence_add(line, length);
-        line += length + (line[length] == '\n');
-    }
+    for (char *rest = text.text, *line; rest && (line = strtok_r(rest, "\n", &rest));)
+        sentence_add(line);
     strbuf_fini(&text);
 }
 
 static void explain(bool is_in_json, const char *format, va_list args)
 {
-    struct strbuf text;
-    strbuf_init(&text);
+    struct strbuf text = {0};
     strbuf_addf_args(&text, format, args);
     fflush(stdout);
     fprintf(stderr, "pvm: %s\n", text.failed ? "no memory" : strbuf_text(&text));
     if (is_in_json)
-        sentence_add(strbuf_text(&text), text.length);
+        sentence_add(strbuf_text(&text));
     strbuf_fini(&text);
 }
 
@@ -154,82 +116,60 @@ void out_head(const char *format, ...)
 
 void out_list(const char *name)
 {
-    if (!out.is_json)
-        return;
-    name_add(name);
-    open_with('[');
+    if (out.is_json)
+        json_addf(&out.object, "%s:[", name);
 }
 
 void out_list_end(void)
 {
     if (out.is_json)
-        close_with(']');
+        json_addf(&out.object, "]");
 }
 
 void out_row(void)
 {
-    if (!out.is_json)
-        return;
-    comma();
-    open_with('{');
+    if (out.is_json)
+        json_addf(&out.object, "{");
 }
 
 void out_row_end(void)
 {
     if (out.is_json)
-        close_with('}');
+        json_addf(&out.object, "}");
     else
         printf("\n");
 }
 
-void out_raw(const char *name, const char *json, size_t length)
-{
-    if (!out.is_json)
-        return;
-    name_add(name);
-    strbuf_add(&out.object, json, length);
-}
-
 void out_text(const char *name, const char *format, const char *value)
 {
-    if (!out.is_json) {
+    if (out.is_json)
+        json_addf(&out.object, "%s:%s", name, value);
+    else
         printf(format, value);
-        return;
-    }
-    name_add(name);
-    json_add_text(&out.object, value);
 }
 
 void out_number(const char *name, const char *format, int value)
 {
-    if (!out.is_json) {
+    if (out.is_json)
+        json_addf(&out.object, "%s:%d", name, value);
+    else
         printf(format, value);
-        return;
-    }
-    name_add(name);
-    strbuf_addf(&out.object, "%d", value);
 }
 
 void out_tid(const char *name, const char *format, int value)
 {
-    if (!out.is_json) {
+    if (out.is_json)
+        json_addf(&out.object, "%s:'t%x'", name, (unsigned)value);
+    else
         printf(format, (unsigned)value);
-        return;
-    }
-    name_add(name);
-    strbuf_addf(&out.object, "\"t%x\"", (unsigned)value);
 }
 
 void out_line(const char *text, size_t length)
 {
-    struct strbuf line;
-    strbuf_init(&line);
+    struct strbuf line = {0}, object = {0};
     strbuf_add(&line, text, length - (length > 0 && text[length - 1] == '\n'));
-    struct strbuf object;
-    strbuf_init(&object);
-    strbuf_addf(&object, "{\"output\":");
-    json_add_text(&object, strbuf_text(&line));
-    printf("%s}\n", strbuf_text(&object));
+    json_addf(&object, "{output:%s}", strbuf_text(&line));
+    puts(strbuf_text(&object));
     strbuf_fini(&object);
     strbuf_fini(&line);
 }

@@ -9,7 +9,7 @@
 #ifndef CONSOLE_COMMON_OUT_H
 #define CONSOLE_COMMON_OUT_H
 
-#include "base/check.h"
+#include "base/str.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,6 +20,8 @@ void out_begin(const char *command);
 /* Prints the JSON object, if one was begun. Returns |status|. */
 int out_end(int status);
 bool out_is_json(void);
+/* The object so far, for the writer of base/json.h. Only while out_is_json(). */
+struct strbuf *out_json(void);
 
 /* Prints a message of one or more lines; |format| includes the final newline. */
 void out_say(const char *format, ...) PRINTF_LIKE(1, 2);
@@ -44,8 +46,6 @@ void out_text(const char *name, const char *format, const char *value);
 void out_number(const char *name, const char *format, int value);
 /* |format| takes an unsigned. JSON gets the form "t40002", which every command accepts. */
 void out_tid(const char *name, const char *format, int value);
-/* JSON only: inserts |json| verbatim. */
-void out_raw(const char *name, const char *json, size_t length);
 
 /* Prints one line of a job's output, after the command, as the object {"output":"..."}. */
 void out_line(const char *text, size_t length);

@@ -35,11 +35,6 @@ const char *run_state(const struct seen_run *run)
     return phases[report->phase];
 }
 
-const char *run_order_name(enum run_order order)
-{
-    return order_names[order];
-}
-
 enum run_order run_order_parse(const char *name)
 {
     for (enum run_order order = ORDER_PAUSE; order <= ORDER_RETRY; order++)
@@ -50,78 +45,45 @@ enum run_order run_order_parse(const char *name)
 
 /* ---- JSON ---- */
 
-static void add_member(struct strbuf *json, const char *name, const char *value)
-{
-    strbuf_addf(json, ",\"%s\":", name);
-    json_add_text(json, value);
-}
-
 void run_job_json(struct strbuf *json, const struct run_job *job)
 {
     static const char *const outcomes[JOB_OUTCOME_COUNT] = {"running", "succeeded", "failed"};
-    strbuf_addf(json,
-                "{\"job\":%" PRIu64 ",\"serial\":%" PRIu64 ",\"count\":%" PRIu64
-                ",\"outcome\":\"%s\",\"start\":%.3f,\"seconds\":%.3f",
-                job->id, job->serial, job->count, outcomes[job->outcome], seconds(job->start_us),
-                seconds(job->run_us));
-    add_member(json, "host", job->host);
-    add_member(json, "command", job->command);
-    add_member(json, "status", job->status);
-    add_member(json, "last_lines", job->last_lines);
-    strbuf_addf(json, "}");
+    json_addf(json, "{job:%" PRIu64 " serial:%" PRIu64 " count:%" PRIu64 " outcome:%s", job->id,
+              job->serial, job->count, outcomes[job->outcome]);
+    json_addf(json, "start:%.3f seconds:%.3f host:%s command:%s status:%s last_lines:%s}",
+              seconds(job->start_us), seconds(job->run_us), job->host, job->command, job->status,
+              job->last_lines);
 }
 
 static void add_jobs(struct strbuf *json, const char *name, const struct run_jobs *jobs)
 {
-    strbuf_addf(json, ",\"%s\":[", name);
-    for (size_t i = 0; i < jobs->count; i++) {
-        strbuf_addf(json, "%s", i ? "," : "");
+    json_addf(json, "%s:[", name);
+    for (size_t i = 0; i < jobs->count; i++)
         run_job_json(json, &jobs->items[i]);
-    }
-    strbuf_addf(json, "]");
+    json_addf(json, "]");
 }
 
 static void add_report(struct strbuf *json, const struct run_report *report)
 {
-    const char *comma = "";
-    add_member(json, "command", report->command);
-    add_member(json, "remark", report->remark);
-    strbuf_addf(json, ",\"orders\":[");
-    for (enum run_order order = ORDER_PAUSE; order <= ORDER_RETRY; order++) {
-        if (report->orders >> order & 1) {
-            strbuf_addf(json, "%s\"%s\"", comma, order_names[order]);
-            comma = ",";
-        }
-    }
-    strbuf_addf(json, "],\"detached\":%s", report->home.is_detached ? "true" : "false");
-    add_member(json, "standby", report->home.standby);
-    add_member(json, "results", report->home.results);
-    strbuf_addf(json,
-                ",\"done\":%" PRIu64 ",\"failed\":%" PRIu64 ",\"running\":%" PRIu64
-                ",\"total\":%" PRIu64 ",\"total_final\":%s,\"slots\":%u,\"elapsed\":%.3f",
-                report->done, report->failed, report->running, report->total,
-                report->is_total_final ? "true" : "false", report->slots,
-                seconds(report->elapsed_us));
-    if (report->rate > 0)
-        strbuf_addf(json, ",\"rate\":%.6g", report->rate);
-    else
-        strbuf_addf(json, ",\"rate\":null");
-    if (report->left_us != RUN_UNKNOWN_US)
-        strbuf_addf(json, ",\"left\":%.3f", seconds(report->left_us));
-    else
-        strbuf_addf(json, ",\"left\":null");
+    json_addf(json, "command:%s remark:%s orders:[", report->command, report->remark);
+    for (enum run_order order = ORDER_PAUSE; order <= ORDER_RETRY; order++)
+        json_addf(json, "%s", report->orders >> order & 1 ? order_names[order] : NULL);
+    json_addf(json, "] detached:%c standby:%s results:%s", report->home.is_detached,
+              report->home.standby, report->home.results);
+    json_addf(json, "done:%" PRIu64 " failed:%" PRIu64 " running:%" PRIu64 " total:%" PRIu64,
+              report->done, report->failed, report->running, report->total);
+    json_addf(json, "total_final:%c slots:%u elapsed:%.3f", report->is_total_final, report->slots,
+              seconds(report->elapsed_us));
+    json_addf(json, report->rate > 0 ? "rate:%.6g" : "rate:null", report->rate);
+    json_addf(json, report->left_us != RUN_UNKNOWN_US ? "left:%.3f" : "left:null",
+              seconds(report->left_us));
 }
 
-void run_json(struct strbuf *json, const struct seen_run *run, bool with_jobs)
+void run_json(struct strbuf *json, const char *name, const struct seen_run *run, bool with_jobs)
 {
-    strbuf_addf(json, "{\"name\":");
-    json_add_text(json, run->name);
-    strbuf_addf(json, ",\"id\":\"%016" PRIx64 "\"", run->entry.id);
-    add_member(json, "kind", run->entry.kind);
-    strbuf_addf(json, ",\"tid\":\"t%x\"", (unsigned)run->tid);
-    add_member(json, "host", run->host);
-    add_member(json, "state", run_state(run));
-    strbuf_addf(json, ",\"silent\":%.3f", seconds(run->silent_us));
+    json_addf(json, "%s:{name:%s id:'%016" PRIx64 "' kind:%s tid:'t%x' host:%s", name, run->name,
+              run->entry.id, run->entry.kind, (unsigned)run->tid, run->host);
+    json_addf(json, "state:%s silent:%.3f", run_state(run), seconds(run->silent_us));
     if (run->has_report)
         add_report(json, &run->report);
     if (run->has_report && with_jobs) {
@@ -129,15 +91,7 @@ void run_json(struct strbuf *json, const struct seen_run *run, bool with_jobs)
         add_jobs(json, "recent", &run->report.recent);
         add_jobs(json, "failures", &run->report.failures);
     }
-    strbuf_addf(json, "}");
-}
-
-static void print_json(const char *name, const struct seen_run *run, bool with_jobs)
-{
-    struct strbuf json = {0};
-    run_json(&json, run, with_jobs);
-    out_raw(name, json.failed ? "null" : json.text, json.failed ? strlen("null") : json.length);
-    strbuf_fini(&json);
+    json_addf(json, "}");
 }
 
 /* ---- the table ---- */
@@ -226,7 +180,7 @@ void runs_print(const struct viewer *viewer)
 {
     out_list("runs");
     for (size_t i = 0; i < viewer->count && out_is_json(); i++)
-        print_json(NULL, viewer->runs[i], false);
+        run_json(out_json(), NULL, viewer->runs[i], false);
     out_list_end();
     if (viewer->count > 0)
         print_table((const struct seen_run *const *)viewer->runs, viewer->count);
@@ -279,7 +233,7 @@ void run_print(const struct seen_run *run)
     const struct run_jobs *running = &report->running_jobs, *failures = &report->failures;
     const size_t shown = MIN_OF(failures->count, FAILURES_SHOWN_MAX);
     if (out_is_json()) {
-        print_json("run", run, true);
+        run_json(out_json(), "run", run, true);
         return;
     }
     print_table(&run, 1);

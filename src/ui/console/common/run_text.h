@@ -9,13 +9,11 @@
 /* One word: "running", "idle" (no job is left, but more may come), "paused", "stopping",
  * "finished", "stopped", "silent", "foreign", or "lost" (gone without a last report). */
 const char *run_state(const struct seen_run *run);
-/* "pause", "resume", "cancel" or "retry". */
-const char *run_order_name(enum run_order order);
-/* ORDER_NONE if |name| is none of these. */
+/* ORDER_NONE unless |name| is "pause", "resume", "cancel" or "retry". */
 enum run_order run_order_parse(const char *name);
 
-/* Appends an object. Times are seconds, and a job's start counts from the run's. "total", "rate"
- * and "left" are as in struct run_report, but an unknown rate or time is null.
+/* Appends an object, perhaps with a |name|. Times are seconds, and a job's start counts from the
+ * run's. "total", "rate" and "left" are as in struct run_report, but null if unknown.
  *
  *     {"name":"sweep","id":"8f3a0c1d22e4b570","kind":"run","tid":"t40002","host":"vm",
  *      "state":"running","silent":0.000,"command":"./simulate {}","remark":"",
@@ -31,7 +29,7 @@ enum run_order run_order_parse(const char *name);
  *      "host":"vm","command":"./simulate 17","status":"exit status 3","last_lines":"no model"}
  *
  * with the outcome "running", "succeeded" or "failed". */
-void run_json(struct strbuf *json, const struct seen_run *run, bool with_jobs);
+void run_json(struct strbuf *json, const char *name, const struct seen_run *run, bool with_jobs);
 /* Appends one JOB. */
 void run_job_json(struct strbuf *json, const struct run_job *job);
 

@@ -3,6 +3,7 @@
 #include "console/status/overview.h"
 
 #include "base/hash.h"
+#include "base/json.h"
 #include "base/mem.h"
 #include "console/common/facts.h"
 #include "console/common/out.h"
@@ -126,14 +127,9 @@ static void waits_out(const struct map *tasks)
 
 static void problems_out(const struct overview *overview)
 {
-    struct strbuf json = {0};
-    problems_write(&overview->problems, SIZE_MAX, &json);
-    if (json.failed)
-        out_explain("out of memory; see `ulimit -a`");
-    else
-        out_raw("problems", json.text, json.length);
+    json_addf(out_json(), "problems:");
+    problems_write(&overview->problems, SIZE_MAX, out_json());
     out_number("unasked", "", (int)overview->unasked);
-    strbuf_fini(&json);
 }
 
 static void members_print(const struct overview *overview, const struct problem *problem)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* JSON strings are valid for any input, and survive a round trip. */
+/* The writer sets commas and quotes. Strings are valid for any input, and survive a round trip. */
 #include "base/json.h"
 
 #include "tap.h"
@@ -23,6 +23,42 @@ static void writing(void)
     SAME_TEXT(written(&sb, "\xfc|\xc3|\xe2\x82|\xc0\xaf|\xed\xa0\x80"),
               "\"\\ufffd|\\ufffd|\\ufffd\\ufffd|\\ufffd\\ufffd|\\ufffd\\ufffd\\ufffd\"",
               "what is none does not: other encodings, torn ones, overlong ones, halves of pairs");
+    strbuf_fini(&sb);
+}
+
+static void objects_and_lists(void)
+{
+    struct strbuf sb = {0};
+    json_addf(&sb, "{host:%s load:%.2f up:%c tasks:['t%x' null] none:{} deep:[[] [%c]]}", "a\"{",
+              0.5, true, 0x40002, false);
+    SAME_TEXT(strbuf_text(&sb),
+              "{\"host\":\"a\\\"{\",\"load\":0.50,\"up\":true,\"tasks\":[\"t40002\",null],"
+              "\"none\":{},\"deep\":[[],[false]]}",
+              "all kinds of values");
+    strbuf_fini(&sb);
+    json_addf(&sb, "[%d %u %ld %zu %llu '%016llx' %.6g]", -1, ~0u, -2L, (size_t)3, ~0ull,
+              1ull << 40, 1e-7);
+    SAME_TEXT(strbuf_text(&sb),
+              "[-1,4294967295,-2,3,18446744073709551615,\"0000010000000000\",1e-07]",
+              "numbers of each width");
+    strbuf_fini(&sb);
+}
+
+static void in_pieces(void)
+{
+    const char *volatile none = NULL;
+    struct strbuf sb = {0};
+    json_addf(&sb, "{gone:%s %s:[", none, "a\n");
+    json_insert(&sb, NULL, "", 0);
+    json_addf(&sb, "%s:%d %s", none, 1, "");
+    json_insert(&sb, NULL, "2,3 and more", 3);
+    json_addf(&sb, "] late:");
+    json_add_text(&sb, "b");
+    json_insert(&sb, "empty", "", 0);
+    json_insert(&sb, "raw", "{}", 2);
+    json_addf(&sb, "}");
+    SAME_TEXT(strbuf_text(&sb), "{\"a\\n\":[1,\"\",2,3],\"late\":\"b\",\"raw\":{}}",
+              "what is left out leaves no name and no comma");
     strbuf_fini(&sb);
 }
 
@@ -52,6 +88,8 @@ static void reading(void)
 int main(void)
 {
     TEST(writing);
+    TEST(objects_and_lists);
+    TEST(in_pieces);
     TEST(reading);
     return tap_done();
 }
