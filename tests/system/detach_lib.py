@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Finds the processes and files of a detached run, for its tests."""
-import re
-
 from run_lib import pvmtest
 
 ROLES = "--controller", "--standby"
@@ -13,12 +11,19 @@ def with_role(desk, *roles):
             for pid in pvmtest.children_of(daemon) if set(pvmtest.words_of(pid)[1:2]) & set(roles)}
 
 
+def stored(desk, name):
+    """Whether the run has a controller, its host, that of the standby, and the jobs that are done.
+
+    This asks the journal (src/batch/jobs/stored_run.c), where `pvm runs` would ask the run."""
+    words = desk.run(["pvm-run", "--runs", name]).out.split("\0")
+    return (words[1] == "3", words[2], words[3], int(words[4])) if words[1:] else (False, "", "", 0)
+
+
 def places(desk, name):
     """The hosts of controller and standby, once the run has both."""
     def ask():
-        shown = desk.run(["pvm-run", "--runs", name]).out
-        found = re.search(r"controller is on (\S+), its standby on (\S+)", shown)
-        return found and found.groups()
+        is_live, controller, standby, _ = stored(desk, name)
+        return is_live and standby and (controller, standby)
     return pvmtest.wait_until(ask, "the run has a standby", 90, 0.05)
 
 

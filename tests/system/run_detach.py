@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """pvm run --detach and its verbs, on hosts of this computer."""
+import json
 import os
 import resource
 import shutil
@@ -14,11 +15,19 @@ DETACH = "pvm run --detach --name s "
 THREE = DETACH + "-S local:2 "
 
 
+def as_json(desk, name=""):
+    """The run called |name|, or the only one in the list."""
+    answer = json.loads(desk.sh("pvm runs %s --json" % name))
+    run, = [answer["run"]] if name else answer["runs"]
+    return run
+
+
 def one_host(desk):
     """on one host the run outlives its terminal, delivers, and is listed until it is removed"""
     desk.sh(DETACH + "-j2 --results out --log log ./mark ::: a b c", err="not this computer")
     desk.wait_for("a.on", "b.on")
     assert "s " in desk.sh("pvm runs") and journals(desk)[0].parent.stat().st_mode & 0o77 == 0
+    live = as_json(desk)
     desk.sh(DETACH + "echo ::: a", status=255, err="there is a detached run \"s\" already")
     desk.sh("pvm runs s remove", status=255, err="still runs")
     desk.go()
@@ -26,6 +35,9 @@ def one_host(desk):
     expect_no_process(desk)
     assert lines(desk, "out/1/b/stdout") == ["begin b", "b"] and len(lines(desk, "log")) == 4
     assert "finished" in desk.sh("pvm runs") and "3 of 3 done" in desk.sh("pvm runs s")
+    ended = as_json(desk)
+    assert list(ended) == list(live) and ended["id"] == live["id"], (live, ended)
+    assert [ended[key] for key in ("name", "state", "done", "total")] == ["s", "finished", 3, 3]
     shutil.rmtree(desk.tmp / "out")
     desk.sh("pvm runs s fetch; pvm runs s fetch there; pvm runs s wait", "", err="3 of 3 jobs")
     assert lines(desk, "out/1/a/stdout") == lines(desk, "there/out/1/a/stdout") == ["begin a", "a"]
@@ -44,6 +56,14 @@ def printed(desk):
     desk.sh("pvm runs s remove", status=255, err="not fetched")
     desk.sh("pvm runs s fetch", "2\n1\n0\n", err="1 failed")
     expect_no_process(desk)
+    run = as_json(desk, "s")
+    job, = run["failures"]
+    assert [job[key] for key in ("job", "status", "last_lines")] == [2, "exit status 1", "no\n"]
+    desk.sh("pvm runs s", "s: {command}\nfinished: 3 of 3 done, 1 failed\nthe results are kept in "
+            "{results}\njob 2 failed on {host} (exit status 1): {0[command]}\n    no\n"
+            .format(job, **run))
+    desk.sh("echo quit | pvm")
+    assert as_json(desk, "s") == run and as_json(desk)["failed"] == 1
 
 
 def fetched_again(desk):
@@ -182,6 +202,7 @@ def reboot(desk):
     for path in journals(desk):
         path.write_bytes(path.read_bytes()[:-3])
     assert "interrupted: 1 of 2 done" in desk.sh("pvm runs s")
+    assert as_json(desk, "s")["state"] == "interrupted"
     desk.go()
     desk.sh("pvm runs s resume && pvm runs s wait")
     assert [row[0] for row in lines(desk, "out.csv") if "test " in row] == ["1", "2"]

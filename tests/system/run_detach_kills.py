@@ -16,7 +16,7 @@ import time
 from collections import Counter
 from itertools import zip_longest
 
-from detach_lib import ROLES, expect_no_process, lines, places, prepare, with_role
+from detach_lib import ROLES, expect_no_process, lines, places, prepare, stored, with_role
 from run_lib import Desk, pvmtest
 
 KINDS = "job", "controller", "standby", "both", "computer", "daemon", "master"
@@ -27,8 +27,7 @@ echo "begin $1"; echo "end $1" """ % (KILLS + 1, JOBS)
 
 
 def done_count(desk):
-    words = desk.run(["pvm-run", "--runs", "s"]).out.partition(" done")[0].split()
-    return int(words[-3]) if len(words) > 3 and words[-2] == "of" else 0
+    return stored(desk, "s")[-1]
 
 
 def master_of(desk):

@@ -127,7 +127,7 @@ static void take(const struct seen_run *run)
     copy_for_rules(kept, run);
     shown.report.recent.count = 0; /* they are in the journal */
     strbuf_fini(&kept->json);
-    run_json(&kept->json, NULL, &shown, true);
+    run_json(&kept->json, &shown);
     need(kept->json.failed ? NULL : kept->json.text);
     kept->serial = ++model.serial;
     kept->ended_s = run->contact == CONTACT_GONE ? now_s() : 0;

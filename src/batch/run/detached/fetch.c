@@ -207,12 +207,12 @@ static void deliver(struct replay *replay, struct renderer *renderer, struct cur
     }
 }
 
-static int store_files(struct run_client *client, struct cursor *cursor, bool wants_all, bool stays)
+static int store_files(struct run_client *client, struct cursor *cursor, enum fetch_mode mode)
 {
     char path[PATH_BYTES];
     path_for(&client->found.locator, "warnings.", cursor->folder, path);
     cursor_read(cursor);
-    if (wants_all || !cursor->end || !replay_has(client, cursor->term_id, cursor->end))
+    if (mode == FETCH_ALL || !cursor->end || !replay_has(client, cursor->term_id, cursor->end))
         *cursor = (struct cursor){.fd = cursor->fd};
     struct replay replay = {.client = client, .brief_until = cursor->needs};
     struct renderer renderer = {.kind = RENDER_FILES,
@@ -221,7 +221,7 @@ static int store_files(struct run_client *client, struct cursor *cursor, bool wa
                                 .stored_count = cursor->count,
                                 .say = keep_warning,
                                 .context = path};
-    if (render(&replay, &renderer, cursor) == 0 && stays) {
+    if (render(&replay, &renderer, cursor) == 0 && mode == FETCH_CONTINUALLY) {
         output_cut_rest(&renderer.output);
         deliver(&replay, &renderer, cursor);
     }
@@ -233,22 +233,22 @@ static int store_files(struct run_client *client, struct cursor *cursor, bool wa
     return client->error->length > 0 ? -1 : 0;
 }
 
-int fetch_files(struct run_client *client, const char *folder, uint64_t count, bool wants_all)
+int fetch_files(struct run_client *client, const char *folder, uint64_t count, enum fetch_mode mode)
 {
     char path[PATH_BYTES];
     struct cursor cursor = {.fd = cursor_open(&client->found.locator, folder), .folder = folder};
     if (cursor.fd < 0)
         return fail_to_write(client->error, cursor_path(&client->found.locator, folder, path));
     bool is_ours;
-    while (!(is_ours = cursor_lock(&cursor)) && !wants_all) {
+    while (!(is_ours = cursor_lock(&cursor)) && mode != FETCH_ALL) {
         cursor_read(&cursor);
-        if (cursor.count >= count)
+        if (mode == FETCH_NEW && cursor.count >= count)
             break;
         poll(NULL, 0, LOCK_PAUSE_MS);
     }
     if (is_ours)
-        store_files(client, &cursor, wants_all, count == NEVER);
-    else if (wants_all)
+        store_files(client, &cursor, mode);
+    else if (mode == FETCH_ALL)
         text_fail(client->error,
                   "results are being fetched to %s just now; name another folder, "
                   "or wait until the run is over",
@@ -288,7 +288,7 @@ int fetcher_main(const char *name, uint64_t id)
         if (chdir(folder) < 0)
             text_fail(&error, "%s: %s", folder, strerror(errno));
         else
-            fetch_files(&client, folder, NEVER, false);
+            fetch_files(&client, folder, 0, FETCH_CONTINUALLY);
         if (error.length > 0 && client.found.finding == FOUND_LIVE)
             complain(&client);
     }

@@ -15,6 +15,12 @@
 #include "run/detached/render.h"
 #include "run/detached/replay.h"
 
+enum fetch_mode {
+    FETCH_NEW,        /* the results that the folder lacks */
+    FETCH_ALL,        /* those that it has too */
+    FETCH_CONTINUALLY /* the new ones until the run is over, whatever the count */
+};
+
 /* Notes that |folder| is the run's own on this computer. 0, or -1 with errno. */
 int fetch_prepare(const struct locator *locator, const char *folder);
 /* True if that was done, or if results were fetched there. */
@@ -25,7 +31,8 @@ bool fetch_is_at_origin(const struct locator *locator);
 void fetch_warnings(const struct locator *locator, const char *folder, struct strbuf *warnings);
 /* Stores at least the first |count| results in the working directory, which has the name |folder|,
  * or waits until the fetcher has. */
-int fetch_files(struct run_client *client, const char *folder, uint64_t count, bool wants_all);
+int fetch_files(struct run_client *client, const char *folder, uint64_t count,
+                enum fetch_mode mode);
 /* Prints the output so far; with RENDER_LIVE until the run is over. |only_job| may be 0.
  * |replay| has its client, and is the caller's to end. */
 int fetch_output(struct replay *replay, enum render_kind kind, uint64_t only_job);

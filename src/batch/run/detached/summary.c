@@ -1,170 +1,125 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The lines of `pvm runs` for detached runs that the virtual machine does not report. */
+/* Makes reports of locators and journals. */
 #include "run/detached/summary.h"
 
-#include "base/mem.h"
-#include "run/detached/query_server.h"
+#include "jobs/stored_run.h"
 #include "run/detached/fetch.h"
+#include "run/detached/query_server.h"
 #include "run/journal/registry.h"
 #include "run/journal/spec.h"
 
-#include <inttypes.h>
 #include <pvm3.h>
 #include <stdio.h>
 
-enum { FAILURES_SHOWN_MAX = 10, LINES_SHOWN_MAX = 5, NOTES_SHOWN_MAX = 5 };
+enum { NOTES_SHOWN_MAX = 5 };
 
-static const char *state_of(const struct locator *locator, const char *otherwise)
+static void take_locator(struct stored_run *run, const struct locator *locator)
 {
-    if (locator->done == locator->total)
-        return "finished";
-    return locator->is_stopped ? "stopped" : locator->is_paused ? "paused" : otherwise;
+    *run = (struct stored_run){.name = locator->name,
+                               .host = locator->holders[0],
+                               .is_stopped = locator->is_stopped,
+                               .is_fetched = locator->fetched >= locator->results,
+                               .trouble = "",
+                               .notes = ""};
+    run->report = (struct run_report){.id = locator->id,
+                                      .command = locator->command,
+                                      .phase = locator->is_paused ? PHASE_PAUSED : PHASE_WORKING,
+                                      .remark = "",
+                                      .home = {true, locator->holders[1], ""},
+                                      .done = locator->done,
+                                      .failed = locator->failed,
+                                      .total = locator->total,
+                                      .failures = {run->failures, 0}};
+    if (locator_is_over(locator))
+        run->report.phase = locator->done == locator->total ? PHASE_FINISHED : PHASE_STOPPED;
 }
 
-bool summary_list(char *const *others)
+static void put(struct stored_run *run, bool is_complaint)
 {
-    struct strbuf names = {0}, known = {0};
-    bool is_first = true;
+    struct strbuf out = {0};
+    if (is_complaint)
+        stored_run_tell_failures(&out, &run->report);
+    else
+        stored_run_write(&out, run);
+    need_memory(!out.failed);
+    fwrite(strbuf_text(&out), 1, out.length, is_complaint ? stderr : stdout);
+    strbuf_fini(&out);
+}
+
+void summary_list(void)
+{
+    struct strbuf names = {0};
     const bool has_machine = query_server_join();
     registry_list(&names, has_machine);
-    for (; *others; others++)
-        words_add(&known, *others);
     WORDS_EACH(name, &names) {
         struct locator locator;
-        char done[48];
-        if (words_have(&known, name) ||
-            !((has_machine && registry_get(name, 0, &locator)) || registry_load(name, 0, &locator)))
-            continue;
-        if (is_first)
-            printf("Detached runs that have ended or are out of sight, as last seen; "
-                   "`pvm runs NAME` looks again:\n%-16s %-9s %13s %7s  %s\n",
-                   "NAME", "STATE", "DONE", "FAILED", "RESULTS");
-        is_first = false;
-        str_format(done, sizeof(done), "%" PRIu64 "/%" PRIu64, locator.done, locator.total);
-        printf("%-16s %-9s %13s %7" PRIu64 "  %s %s%s%s\n", name, state_of(&locator, "unknown"),
-               done, locator.failed,
-               locator_is_over(&locator) && locator.fetched == locator.results
-                   ? "fetched, and kept on"
-                   : "kept on",
-               locator.holders[0], *locator.holders[1] ? " and " : "", locator.holders[1]);
-        locator_fini(&locator);
+        struct stored_run run;
+        if ((has_machine && registry_get(name, 0, &locator)) || registry_load(name, 0, &locator)) {
+            take_locator(&run, &locator);
+            put(&run, false);
+            locator_fini(&locator);
+        }
     }
     strbuf_fini(&names);
-    strbuf_fini(&known);
     pvm_exit();
-    return !is_first;
 }
 
-/* ---- one run ---- */
+/* ---- a journal ---- */
 
-/* A job's bytes must not steer the terminal. */
-static void add_plain(struct strbuf *text, const uint8_t *at, const uint8_t *end)
+static const char *kept(const char *text)
 {
-    for (; at < end; at++)
-        text_add(text, (*at < ' ' && *at != '\t') || *at == 0x7f ? (const uint8_t *)" " : at, 1);
+    need_memory(text != NULL);
+    return text;
 }
 
-static void add_last_lines(struct strbuf *text, struct rd lines)
+/* A NUL becomes a blank. */
+static const char *text_of(struct rd bytes, struct arena *arena)
 {
-    const uint8_t *at = lines.end - (rd_left(&lines) > 0);
-    for (int count = 0; at > lines.at && (at[-1] != '\n' || ++count < LINES_SHOWN_MAX);)
-        at--;
-    while (at < lines.end) {
-        const uint8_t *end = at;
-        while (end < lines.end && *end != '\n')
-            end++;
-        text_addf(text, "    ");
-        add_plain(text, at, end);
-        text_addf(text, "\n");
-        at = end + 1;
-    }
+    char *text = arena_alloc(arena, rd_left(&bytes) + 1);
+    for (size_t i = 0; text && i < rd_left(&bytes); i++)
+        text[i] = (char)(bytes.at[i] ? bytes.at[i] : ' ');
+    return kept(text);
 }
 
-static void print_failure(const struct catalog *catalog, const struct spec *spec, uint64_t number,
-                          const struct strbuf *body, FILE *stream)
+static void take_failure(struct run_job *job, const struct catalog *catalog,
+                         const struct spec *spec, const struct strbuf *body, struct arena *arena)
 {
-    const struct rd values = catalog_values(catalog, number);
-    struct binding binding = {.number = number};
-    struct strbuf text = {0}, command = {0};
+    const struct rd values = catalog_values(catalog, job->id);
+    struct strbuf command = {0};
     struct journal_result result;
     journal_read_result(rd_init(body->text, body->length), &result);
-    binding.slot = result.slot;
+    struct binding binding = {.number = job->id, .slot = result.slot};
     text_add(&binding.values, values.at, rd_left(&values));
     template_show(&spec->options.template, &binding, &command);
-    text_addf(&text, "job %" PRIu64 " failed%s%.*s (", number, rd_left(&result.host) ? " on " : "",
-              (int)rd_left(&result.host), (const char *)result.host.at);
+    job->start_us = MAX_OF(result.start_us, catalog->id) - catalog->id;
+    job->run_us = result.run_us;
+    job->host = text_of(result.host, arena);
+    job->command = kept(arena_format(arena, "%s", strbuf_text(&command)));
+    job->last_lines = text_of(result.last_lines, arena);
     if (rd_left(&result.reason) > 0)
-        add_plain(&text, result.reason.at, result.reason.end);
+        job->status = text_of(result.reason, arena);
     else if (result.signal)
-        text_addf(&text, "signal %u", result.signal);
+        job->status = kept(arena_format(arena, "signal %u", result.signal));
     else
-        text_addf(&text, "exit status %d", result.exit_status);
-    text_addf(&text, "): %.200s\n", strbuf_text(&command));
-    add_last_lines(&text, result.last_lines);
-    fputs(text.text, stream);
-    strbuf_fini(&text);
+        job->status = kept(arena_format(arena, "exit status %d", result.exit_status));
     strbuf_fini(&command);
     strbuf_fini(&binding.values);
 }
 
-static void print_failures(const struct catalog *catalog, const struct spec *spec,
-                           const struct map *failures, FILE *stream)
-{
-    size_t shown = 0;
-    for (uint64_t job = 1; job <= catalog->count && shown < FAILURES_SHOWN_MAX; job++) {
-        if (catalog_job(catalog, job)->state == CATALOG_FAILED) {
-            print_failure(catalog, spec, job, map_get(failures, job), stream);
-            shown++;
-        }
-    }
-    if (shown < catalog->failed_count)
-        fprintf(stream, "and %" PRIu64 " more\n", catalog->failed_count - shown);
-}
-
-static void print_notes(const struct run_client *client, const struct spec *spec,
-                        struct strbuf *notes)
+/* The last of the journal's |notes|, and all warnings about the files. */
+static void tell_notes(struct strbuf *text, const struct run_client *client,
+                       const struct spec *spec, struct strbuf *notes)
 {
     size_t left = words_count(notes);
     if (left > NOTES_SHOWN_MAX)
-        printf("note: %zu earlier ones are left out; `pvm runs %s wait` prints all\n",
-               left - NOTES_SHOWN_MAX, client->name);
+        text_addf(text, "note: %zu earlier ones are left out; `pvm runs %s wait` prints all\n",
+                  left - NOTES_SHOWN_MAX, client->name);
     fetch_warnings(&client->found.locator, spec->plan.folders.text, notes);
     WORDS_EACH(note, notes) {
         if (left <= NOTES_SHOWN_MAX)
-            printf("note: %s\n", note);
+            text_addf(text, "note: %s\n", note);
         left -= left > 0;
     }
-}
-
-static void print_state(const struct run_client *client, const struct catalog *catalog)
-{
-    const struct found *found = &client->found;
-    struct locator locator = found->locator;
-    const bool is_live = found->finding == FOUND_LIVE;
-    locator_update(&locator, catalog);
-    locator.is_paused &= is_live;
-    printf("%s: %s\n", locator.name, locator.command);
-    printf("%s%s%s: %" PRIu64 " of %" PRIu64 " done, %" PRIu64 " failed\n",
-           state_of(&locator, is_live ? "running" : "interrupted"),
-           locator.is_stopped ? ", because " : "",
-           locator.is_stopped ? strbuf_text(&catalog->reason) : "", locator.done, locator.total,
-           locator.failed);
-    if (found->remark.length > 0)
-        printf("%s\n", found->remark.text);
-    if (found->finding == FOUND_BUSY)
-        printf("its virtual machine waits for most of its hosts; `pvm runs %s resume --force` "
-               "starts a new one\n",
-               locator.name);
-    else if (is_live)
-        printf("the controller is on %s, %s%s\n", locator.holders[0],
-               *locator.holders[1] ? "its standby on " : "without a standby", locator.holders[1]);
-    if (locator.done < locator.total && found->finding != FOUND_BUSY &&
-        (!is_live || locator.is_stopped))
-        printf("`pvm runs %s resume` goes on\n", locator.name);
-    printf("the results are kept in %s:%s", run_client_host(client), strbuf_text(&found->path));
-    if (locator.fetched < locator.results)
-        printf("; `pvm runs %s fetch` brings them", locator.name);
-    printf("\n");
 }
 
 /* Keeps the bodies of failed results by job, and all notes in a word list. */
@@ -183,36 +138,51 @@ static void gather(struct replay *replay, struct map *failures, struct strbuf *n
     }
 }
 
-static int report(struct replay *replay, bool is_whole)
+static void put_journal(const struct replay *replay, const struct spec *spec,
+                        const struct map *failures, const char *notes, bool is_complaint)
 {
     const struct catalog *catalog = &replay->catalog;
-    struct strbuf notes = {0}, *error = replay->client->error;
+    const struct found *found = &replay->client->found;
+    struct locator locator = found->locator;
+    struct arena arena = {0};
+    struct stored_run run;
+    locator_update(&locator, catalog);
+    locator.is_paused &= found->finding == FOUND_LIVE;
+    take_locator(&run, &locator);
+    run.source = found->finding == FOUND_BUSY ? STORED_BUSY : STORED_JOURNAL;
+    run.source = found->finding == FOUND_LIVE ? STORED_LIVE : run.source;
+    run.trouble = strbuf_text(&found->remark);
+    run.notes = notes;
+    run.report.remark = run.is_stopped ? strbuf_text(&catalog->reason) : "";
+    run.report.home.results = kept(
+        arena_format(&arena, "%s:%s", run_client_host(replay->client), strbuf_text(&found->path)));
+    size_t *count = &run.report.failures.count;
+    for (uint64_t id = 1; id <= catalog->count && *count < RUN_FAILURES_MAX; id++) {
+        run.failures[*count].id = id;
+        if (catalog_job(catalog, id)->state == CATALOG_FAILED)
+            take_failure(&run.failures[(*count)++], catalog, spec, map_get(failures, id), &arena);
+    }
+    put(&run, is_complaint);
+    arena_fini(&arena);
+}
+
+int summary_put(struct run_client *client, bool is_complaint)
+{
+    struct replay replay = {.client = client, .brief_until = NEVER};
+    struct strbuf notes = {0}, told = {0};
     struct map failures = {0};
     struct spec spec = {0};
-    gather(replay, &failures, &notes);
-    if (error->length == 0 && spec_read(&catalog->spec, &spec, error) == 0) {
-        if (is_whole) {
-            print_state(replay->client, catalog);
-            print_notes(replay->client, &spec, &notes);
-        }
-        print_failures(catalog, &spec, &failures, is_whole ? stdout : stderr);
+    gather(&replay, &failures, &notes);
+    if (client->error->length == 0 && spec_read(&replay.catalog.spec, &spec, client->error) == 0) {
+        tell_notes(&told, client, &spec, &notes);
+        put_journal(&replay, &spec, &failures, strbuf_text(&told), is_complaint);
     }
     for (size_t i = 0; i < failures.count; i++)
         strbuf_fini(failures.entries[i].value);
     map_free_values(&failures);
     spec_fini(&spec);
     strbuf_fini(&notes);
-    return error->length > 0 ? -1 : 0;
-}
-
-int summary_show(struct replay *replay)
-{
-    return report(replay, true);
-}
-
-void summary_complain(struct run_client *client)
-{
-    struct replay replay = {.client = client, .brief_until = NEVER};
-    report(&replay, false);
+    strbuf_fini(&told);
     replay_fini(&replay);
+    return client->error->length > 0 ? -1 : 0;
 }

@@ -87,8 +87,9 @@ static int store_in(struct session *session, const char *wanted, bool wants_all,
     if (tree_make(wanted) < 0 || chdir(wanted) < 0 || !getcwd(folder, PATH_BYTES))
         return fail_to_write(session->client.error, wanted);
     const bool is_gone = results && !strchr(results, '{') && access(results, F_OK) < 0;
+    wants_all |= is_gone && locator->fetched > 0;
     const int status = fetch_files(&session->client, folder, session->replay.catalog.result_count,
-                                   wants_all || (is_gone && locator->fetched > 0));
+                                   wants_all ? FETCH_ALL : FETCH_NEW);
     fetch_warnings(locator, folder, &warnings);
     WORDS_EACH(warning, &warnings)
         fprintf(stderr, "pvm run: %s\n", warning);
@@ -156,7 +157,7 @@ static void verb_wait(struct session *session)
             return;
     }
     if (catalog->failed_count > 0) {
-        summary_complain(&session->client);
+        summary_put(&session->client, true);
         fprintf(stderr,
                 "pvm run: %s: %" PRIu64 " of %zu jobs failed; `pvm runs %s retry` repeats them\n",
                 name, catalog->failed_count, catalog->count, name);
@@ -385,7 +386,7 @@ static void verb_remove(struct session *session)
 
 static void verb_show(struct session *session)
 {
-    if (run_client_find(&session->client) == 0 && summary_show(&session->replay) == 0)
+    if (run_client_find(&session->client) == 0 && summary_put(&session->client, false) == 0)
         warn_if_outdated(&session->client);
 }
 
@@ -443,8 +444,10 @@ static int carry_out(const struct verb *verb, const char *name, char **words, st
 
 int verbs_main(char **argv, struct strbuf *error)
 {
-    if (!argv[0] || str_equal(argv[0], "--"))
-        return summary_list(argv + (argv[0] != NULL)) ? 0 : VERBS_NO_RUN;
+    if (!argv[0]) {
+        summary_list();
+        return 0;
+    }
     const char *name = argv[1] ? argv[1] : "";
     const struct verb *verb = verbs;
     char **words = argv + 1 + (argv[1] != NULL);

@@ -9,8 +9,8 @@
 
 enum { VERBS_NO_RUN = 254 }; /* the exit status if none is known; the console says so */
 
-/* |argv| is the name, perhaps with a verb and its words. Without a name it lists the locators on
- * this computer, except those named after "--". Returns the exit status, or sets |error|. */
+/* |argv| is the name, perhaps with a verb and its words. Without a verb, or without a name too, it
+ * writes reports (run/detached/summary.h). Returns the exit status, or sets |error|. */
 int verbs_main(char **argv, struct strbuf *error);
 
 #endif

@@ -22,8 +22,10 @@ bool command_is_helper(const struct command *command);
 /* Replaces this process by that program for the command |argv|, with options for a daemon that it
  * starts. Returns only after printing why it cannot. */
 void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv);
-/* The same in a child. Returns its exit status. */
-int helper_run(const struct console *console, int argc, char **argv);
+/* The same in a child. Returns its exit status. |output| gets what it prints, unless it is NULL. */
+int helper_run(const struct console *console, int argc, char **argv, struct strbuf *output);
+/* The verbs of runs, for completion; NULL behind the last. */
+const char *runs_verb_name(int index);
 /* Prints |word| and |complaint| on stderr, and suggests the nearest command. */
 void command_suggest(const char *word, const char *complaint);
 /* True for "COMMAND --help". */

@@ -3,6 +3,7 @@
 #include "console/commands/cmds.h"
 
 #include "base/mem.h"
+#include "system/descriptors.h"
 #include "system/self.h"
 
 #include <errno.h>
@@ -72,20 +73,40 @@ void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
         run_exec(daemon_argc, daemon_argv, argc, argv);
 }
 
-int helper_run(const struct console *console, int argc, char **argv)
+/* Reads until the pipe ends, and closes it. */
+static void collect(pid_t pid, const int ends[2], struct strbuf *output)
+{
+    char bytes[4096];
+    close(ends[1]);
+    for (ssize_t length; (length = read(ends[0], bytes, sizeof(bytes))) != 0;) {
+        if (length > 0)
+            strbuf_add(output, bytes, (size_t)length);
+        else if (errno != EINTR)
+            break;
+        else if (pid > 0 && signal_pending())
+            kill(pid, signal_pending());
+    }
+    close(ends[0]);
+}
+
+int helper_run(const struct console *console, int argc, char **argv, struct strbuf *output)
 {
     struct sigaction before;
-    int status = 0;
-    const pid_t pid = fork();
+    int status = 0, ends[2] = {-1, -1};
+    const pid_t pid = output && descriptors_pipe(ends) < 0 ? -1 : fork();
     if (pid == 0) {
         if (console->is_interactive && !console->terminal)
             close(STDIN_FILENO); /* the rest of a script is no list of inputs */
+        if (output)
+            dup2(ends[1], STDOUT_FILENO);
         helper_exec(0, NULL, argc, argv);
         _exit(1);
     }
     if (pid < 0)
         out_explain("%s cannot be started: %s; see `ulimit -u`", argv[0], strerror(errno));
     sigaction(SIGINT, &(struct sigaction){.sa_handler = SIG_IGN}, &before);
+    if (ends[0] >= 0)
+        collect(pid, ends, output);
     while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
         if (signal_pending())
             kill(pid, signal_pending());
@@ -97,10 +118,10 @@ int helper_run(const struct console *console, int argc, char **argv)
 
 int command_run(struct console *console, int argc, char **argv)
 {
-    return helper_run(console, argc, argv) != 0;
+    return helper_run(console, argc, argv, NULL) != 0;
 }
 
 int command_web(struct console *console, int argc, char **argv)
 {
-    return helper_run(console, argc, argv) != 0;
+    return helper_run(console, argc, argv, NULL) != 0;
 }

@@ -1,14 +1,93 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The command runs: the list, one run, and the table of verbs. */
+/* The command runs: the list, one run, and the table of verbs. `pvm-run --runs` carries out the
+ * verbs of detached runs, and makes reports from their files. */
 #include "console/commands/cmds.h"
+
+#include "base/word_list.h"
 #include "console/common/run_text.h"
-#include "console/commands/runs_detached.h"
+#include "run/detached/verbs.h"
+#include "wire/holders.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { LOOK_US = 2000000, ORDER_US = 5000000 };
+
+struct runs_call {
+    struct console *console;
+    struct viewer *viewer;
+    const char *name;     /* as the user typed it */
+    struct seen_run *run; /* NULL if no run of that name reports */
+    int argc;             /* argv[0] is the verb */
+    char **argv;
+};
+
+/* False without a daemon, or if that waits for a majority and so would not answer. */
+static bool has_daemon(const struct console *console)
+{
+    char *report;
+    return console->tid > 0 &&
+           (pvm_inquire("absent", pvm_tidtohost(console->tid), 0, &report) < 0 ||
+            !strstr(report, "waits 1"));
+}
+
+/* ---- detached runs ---- */
+
+static bool is_detached(const char *name)
+{
+    char box[256];
+    str_format(box, sizeof(box), HOLDERS_RUN "%s", name);
+    return pvm_recvinfo(box, 0, PvmMboxDefault) > 0;
+}
+
+/* Returns the exit status of pvm-run. Without a verb it writes |reports|, which are checked. */
+static int call_helper(const struct runs_call *call, struct strbuf *reports)
+{
+    struct word_list words = {0};
+    struct stored_run run;
+    char *first[] = {"run", VERBS_OPTION, (char *)call->name};
+    int status = 1;
+    fflush(stdout);
+    if (word_list_add_all(&words, first, call->name ? 3 : 2) < 0 ||
+        word_list_add_all(&words, call->argv, call->argc) < 0)
+        out_explain("no memory; close other programs");
+    else
+        status = helper_run(call->console, words.count, words.words, call->argc ? NULL : reports);
+    word_list_fini(&words);
+    struct rd in = rd_init(reports->text, reports->length);
+    while (stored_run_read(&in, &run))
+        continue;
+    if (rd_ok(&in) && !reports->failed)
+        return status;
+    out_explain("the answer of pvm-run cannot be read; install that of this release beside pvm");
+    strbuf_fini(reports);
+    return 1;
+}
+
+/* VERBS_NO_RUN if this computer knows no such run. The verbs have no JSON. */
+static int act_on_detached(const struct runs_call *call)
+{
+    struct strbuf reports = {0};
+    struct stored_run run;
+    if (call->argc > 0 && out_is_json())
+        return VERBS_NO_RUN;
+    /* A command that waits for days must not end with this host's daemon. */
+    if (!call->console->is_interactive && call->console->tid > 0) {
+        viewer_close(call->viewer);
+        pvm_exit();
+        call->console->tid = 0;
+    }
+    const int status = call_helper(call, &reports);
+    struct rd in = rd_init(reports.text, reports.length);
+    if (stored_run_read(&in, &run))
+        run_print_stored(&run);
+    strbuf_fini(&reports);
+    return status;
+}
+
+/* ---- orders ---- */
 
 static int explain_failure(int status)
 {
@@ -56,10 +135,15 @@ static int verb_order(const struct runs_call *call)
     return call->argc == 1 ? give_order(call, RUN_ALL_JOBS) : status;
 }
 
-static const struct runs_verb verbs[] = {
-    {"pause", verb_order, 0},   {"resume", verb_order, 0}, {"cancel", verb_order, ANY},
-    {"retry", verb_order, ANY}, {"follow", NULL, ANY},     {"wait", NULL, ANY},
-    {"fetch", NULL, ANY},       {"add", NULL, ANY},        {"remove", NULL, ANY}};
+static const struct runs_verb {
+    const char *name;
+    bool is_order; /* else it is for detached runs alone */
+    int words_max; /* after the verb */
+} verbs[] = {{"pause", true, 0},    {"resume", true, 0},    {"cancel", true, ANY},
+             {"retry", true, ANY},  {"follow", false, ANY}, {"wait", false, ANY},
+             {"fetch", false, ANY}, {"add", false, ANY},    {"remove", false, ANY}};
+
+/* ---- the command ---- */
 
 const char *runs_verb_name(int index)
 {
@@ -96,11 +180,11 @@ static int act_without_report(const struct runs_call *call, bool can_ask)
     const struct viewer *viewer = call->viewer;
     const char *name = call->name;
     struct strbuf twins = {0};
-    int status = NOT_DETACHED;
+    int status = VERBS_NO_RUN;
     for (size_t i = 0; i < viewer->count; i++)
         if (str_equal(viewer->runs[i]->entry.name, name))
             strbuf_addf(&twins, "%s%s", twins.length ? ", " : "", viewer->runs[i]->name);
-    if (twins.length == 0 && (status = runs_call_detached(call)) != NOT_DETACHED)
+    if (twins.length == 0 && (status = act_on_detached(call)) != VERBS_NO_RUN)
         return status;
     if (twins.length > 0)
         out_explain("several runs are called %s; name one of %s", name, twins.text);
@@ -116,18 +200,23 @@ static int act_without_report(const struct runs_call *call, bool can_ask)
 
 static int show_all(struct console *console, struct viewer *viewer)
 {
-    if (!runs_can_ask(console))
-        return runs_list_detached(console, viewer) ? 0 : explain_no_daemon(console);
-    const int status = viewer_look(viewer, false, LOOK_US);
+    struct strbuf reports = {0};
+    const bool can_ask = has_daemon(console);
+    const int status = can_ask ? viewer_look(viewer, false, LOOK_US) : 0;
     if (status < 0)
         return explain_failure(status);
     for (size_t i = viewer->count; i-- > 0;)
         if (viewer->runs[i]->contact == CONTACT_GONE)
             viewer_forget(viewer, viewer->runs[i]);
-    runs_print(viewer);
-    if (!runs_list_detached(console, viewer) && viewer->count == 0)
+    const bool has_failed = call_helper(&(struct runs_call){.console = console}, &reports) != 0;
+    const bool is_empty = viewer->count == 0 && reports.length == 0 && !has_failed;
+    if (is_empty && !can_ask)
+        return explain_no_daemon(console);
+    runs_print(viewer, rd_init(reports.text, reports.length));
+    if (is_empty)
         out_head("no runs\n");
-    return 0;
+    strbuf_fini(&reports);
+    return has_failed && !can_ask;
 }
 
 static int show_one(const struct runs_call *call)
@@ -145,12 +234,12 @@ static int act_on_one(struct runs_call *call)
     const struct runs_verb *verb = call->argc > 0 ? verb_find(call->argv[0]) : NULL;
     if (call->argc > 0 && !verb)
         return explain_no_verb(call->argv[0]);
-    const bool can_ask = runs_can_ask(call->console);
-    if (verb && !verb->function && out_is_json()) {
+    const bool can_ask = has_daemon(call->console);
+    if (verb && !verb->is_order && out_is_json()) {
         out_explain("%s has no --json; give that to `pvm run --detach`", verb->name);
         return 1;
     }
-    if (!can_ask || (verb && !out_is_json() && runs_is_detached(call->name)))
+    if (!can_ask || (verb && !out_is_json() && is_detached(call->name)))
         return act_without_report(call, can_ask);
     const int status = viewer_look(call->viewer, false, 0);
     if (status < 0)
@@ -158,7 +247,7 @@ static int act_on_one(struct runs_call *call)
     call->run = viewer_find(call->viewer, call->name);
     if (!call->run)
         return act_without_report(call, true);
-    if (verb && !verb->function) {
+    if (verb && !verb->is_order) {
         out_explain("%s is only for a run of `pvm run --detach`, which %s is not", verb->name,
                     call->name);
         return 1;
@@ -167,7 +256,7 @@ static int act_on_one(struct runs_call *call)
         out_explain("too many words after %s; see `pvm help runs`", verb->name);
         return 1;
     }
-    return verb ? verb->function(call) : show_one(call);
+    return verb ? verb_order(call) : show_one(call);
 }
 
 int command_runs(struct console *console, int argc, char **argv)

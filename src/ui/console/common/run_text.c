@@ -13,6 +13,8 @@
 enum { FAILURES_SHOWN_MAX = 10, LINES_SHOWN_MAX = 5 };
 
 static const char *const order_names[] = {"", "pause", "resume", "cancel", "retry"};
+static const char *const phases[PHASE_COUNT] = {"running", "paused", "stopping", "finished",
+                                                "stopped"};
 
 static double seconds(uint64_t us)
 {
@@ -21,8 +23,6 @@ static double seconds(uint64_t us)
 
 const char *run_state(const struct seen_run *run)
 {
-    static const char *const phases[PHASE_COUNT] = {"running", "paused", "stopping", "finished",
-                                                    "stopped"};
     const struct run_report *report = &run->report;
     if (run->contact == CONTACT_FOREIGN)
         return "foreign";
@@ -79,11 +79,12 @@ static void add_report(struct strbuf *json, const struct run_report *report)
               seconds(report->left_us));
 }
 
-void run_json(struct strbuf *json, const char *name, const struct seen_run *run, bool with_jobs)
+static void add_run(struct strbuf *json, const char *name, const struct seen_run *run,
+                    const char *state, bool with_jobs)
 {
     json_addf(json, "%s:{name:%s id:'%016" PRIx64 "' kind:%s tid:'t%x' host:%s", name, run->name,
               run->entry.id, run->entry.kind, (unsigned)run->tid, run->host);
-    json_addf(json, "state:%s silent:%.3f", run_state(run), seconds(run->silent_us));
+    json_addf(json, "state:%s silent:%.3f", state, seconds(run->silent_us));
     if (run->has_report)
         add_report(json, &run->report);
     if (run->has_report && with_jobs) {
@@ -92,6 +93,74 @@ void run_json(struct strbuf *json, const char *name, const struct seen_run *run,
         add_jobs(json, "failures", &run->report.failures);
     }
     json_addf(json, "}");
+}
+
+void run_json(struct strbuf *json, const struct seen_run *run)
+{
+    add_run(json, NULL, run, run_state(run), true);
+}
+
+/* ---- stored runs ---- */
+
+/* Returns the state. In JSON it also adds the run, which has its failures if it has a |name|. */
+static const char *add_stored(const char *name, const struct stored_run *run)
+{
+    const struct seen_run seen = {.entry = {.id = run->report.id, .kind = "run"},
+                                  .name = run->name,
+                                  .host = run->host,
+                                  .has_report = true,
+                                  .report = run->report};
+    const char *state = phases[run->report.phase];
+    if (run->report.phase == PHASE_WORKING && run->source != STORED_LIVE)
+        state = run->source == STORED_LOCATOR ? "unknown" : "interrupted";
+    if (out_is_json())
+        add_run(out_json(), name, &seen, state, name != NULL);
+    return state;
+}
+
+static void print_stored_row(const struct stored_run *run, bool is_first)
+{
+    const struct run_report *report = &run->report;
+    char done[48];
+    if (is_first)
+        out_head("Detached runs that have ended or are out of sight, as last seen; "
+                 "`pvm runs NAME` looks again:\n%-16s %-9s %13s %7s  %s\n",
+                 "NAME", "STATE", "DONE", "FAILED", "RESULTS");
+    str_format(done, sizeof(done), "%" PRIu64 "/%" PRIu64, report->done, report->total);
+    out_head("%-16s %-9s %13s %7" PRIu64 "  %skept on %s%s%s\n", run->name, add_stored(NULL, run),
+             done, report->failed,
+             report->phase >= PHASE_FINISHED && run->is_fetched ? "fetched, and " : "", run->host,
+             *report->home.standby ? " and " : "", report->home.standby);
+}
+
+void run_print_stored(const struct stored_run *run)
+{
+    const struct run_report *report = &run->report;
+    struct strbuf failures = {0};
+    out_head("%s: %s\n%s%s%s: %" PRIu64 " of %" PRIu64 " done, %" PRIu64 " failed\n", run->name,
+             report->command, add_stored("run", run), run->is_stopped ? ", because " : "",
+             report->remark, report->done, report->total, report->failed);
+    if (*run->trouble)
+        out_say("%s\n", run->trouble);
+    if (run->source == STORED_BUSY)
+        out_say("its virtual machine waits for most of its hosts; `pvm runs %s resume --force` "
+                "starts a new one\n",
+                run->name);
+    if (run->source == STORED_LIVE)
+        out_head("the controller is on %s, %s%s\n", run->host,
+                 *report->home.standby ? "its standby on " : "without a standby",
+                 report->home.standby);
+    if (report->done < report->total && run->source != STORED_BUSY &&
+        (run->source != STORED_LIVE || run->is_stopped))
+        out_say("`pvm runs %s resume` goes on\n", run->name);
+    out_head("the results are kept in %s", report->home.results);
+    if (!run->is_fetched)
+        out_head("; `pvm runs %s fetch` brings them", run->name);
+    out_head("\n");
+    out_say("%s", run->notes);
+    stored_run_tell_failures(&failures, report);
+    out_head("%s", strbuf_text(&failures));
+    strbuf_fini(&failures);
 }
 
 /* ---- the table ---- */
@@ -176,16 +245,29 @@ static void print_trouble(const struct seen_run *run)
         out_head("%s: %s\n", run->name, run->report.remark);
 }
 
-void runs_print(const struct viewer *viewer)
+static bool reports_itself(const struct viewer *viewer, const char *name)
 {
+    for (size_t i = 0; i < viewer->count; i++)
+        if (viewer->runs[i]->report.home.is_detached &&
+            str_equal(viewer->runs[i]->entry.name, name))
+            return true;
+    return false;
+}
+
+void runs_print(const struct viewer *viewer, struct rd stored)
+{
+    struct stored_run run;
     out_list("runs");
     for (size_t i = 0; i < viewer->count && out_is_json(); i++)
-        run_json(out_json(), NULL, viewer->runs[i], false);
-    out_list_end();
+        add_run(out_json(), NULL, viewer->runs[i], run_state(viewer->runs[i]), false);
     if (viewer->count > 0)
         print_table((const struct seen_run *const *)viewer->runs, viewer->count);
     for (size_t i = 0; i < viewer->count; i++)
         print_trouble(viewer->runs[i]);
+    for (size_t rows = 0; stored_run_read(&stored, &run);)
+        if (!reports_itself(viewer, run.name))
+            print_stored_row(&run, rows++ == 0);
+    out_list_end();
 }
 
 /* ---- one run ---- */
@@ -233,7 +315,7 @@ void run_print(const struct seen_run *run)
     const struct run_jobs *running = &report->running_jobs, *failures = &report->failures;
     const size_t shown = MIN_OF(failures->count, FAILURES_SHOWN_MAX);
     if (out_is_json()) {
-        run_json(out_json(), "run", run, true);
+        add_run(out_json(), "run", run, run_state(run), true);
         return;
     }
     print_table(&run, 1);

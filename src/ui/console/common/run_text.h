@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A run that a viewer has seen, in words and as JSON, alike for the console and the page. */
+/* The report of a run in words and as JSON, alike for the console and the page. */
 #ifndef CONSOLE_COMMON_RUN_TEXT_H
 #define CONSOLE_COMMON_RUN_TEXT_H
 
-#include "base/str.h"
+#include "jobs/stored_run.h"
 #include "publish/viewer.h"
 
 /* One word: "running", "idle" (no job is left, but more may come), "paused", "stopping",
@@ -12,8 +12,8 @@ const char *run_state(const struct seen_run *run);
 /* ORDER_NONE unless |name| is "pause", "resume", "cancel" or "retry". */
 enum run_order run_order_parse(const char *name);
 
-/* Appends an object, perhaps with a |name|. Times are seconds, and a job's start counts from the
- * run's. "total", "rate" and "left" are as in struct run_report, but null if unknown.
+/* Appends an object. Times are seconds, and a job's start counts from the run's. "total", "rate"
+ * and "left" are as in struct run_report, but an unknown rate or time is null.
  *
  *     {"name":"sweep","id":"8f3a0c1d22e4b570","kind":"run","tid":"t40002","host":"vm",
  *      "state":"running","silent":0.000,"command":"./simulate {}","remark":"",
@@ -22,20 +22,22 @@ enum run_order run_order_parse(const char *name);
  *      "elapsed":61.200,"rate":1.96,"left":2489.796,
  *      "running_jobs":[JOB...],"recent":[JOB...],"failures":[JOB...]}
  *
- * The three lists are only there |with_jobs|. All from "command" on is missing without a report.
+ * A table lacks the three lists. All from "command" on is missing without a report.
  * A JOB is
  *
  *     {"job":17,"serial":15,"count":1,"outcome":"failed","start":3.100,"seconds":0.520,
  *      "host":"vm","command":"./simulate 17","status":"exit status 3","last_lines":"no model"}
  *
  * with the outcome "running", "succeeded" or "failed". */
-void run_json(struct strbuf *json, const char *name, const struct seen_run *run, bool with_jobs);
+void run_json(struct strbuf *json, const struct seen_run *run);
 /* Appends one JOB. */
 void run_job_json(struct strbuf *json, const struct run_job *job);
 
-/* Prints the table of `pvm runs` by console/common/out.h; as JSON it is the list "runs". */
-void runs_print(const struct viewer *viewer);
-/* Prints `pvm runs NAME` likewise; as JSON it is the object "run". */
+/* Prints the table of `pvm runs` by console/common/out.h; as JSON it is the list "runs". The
+ * reports in |stored| follow, except for runs that |viewer| has. */
+void runs_print(const struct viewer *viewer, struct rd stored);
+/* These print `pvm runs NAME` likewise; as JSON it is the object "run". */
 void run_print(const struct seen_run *run);
+void run_print_stored(const struct stored_run *run);
 
 #endif

@@ -3,9 +3,9 @@
 #include "console/edit/complete.h"
 
 #include "console/commands/cmds.h"
+#include "publish/viewer.h"
 #include "console/commands/daemon_options.h"
 #include "console/tasks/record.h"
-#include "console/commands/runs_verbs.h"
 #include "console/commands/syntax.h"
 
 #include "base/mem.h"

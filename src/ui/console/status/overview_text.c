@@ -164,7 +164,7 @@ static void problems_print(const struct overview *overview, bool is_why)
 static void print(const struct overview *overview, bool is_why)
 {
     if (overview->viewer.count || out_is_json())
-        runs_print(&overview->viewer);
+        runs_print(&overview->viewer, (struct rd){0});
     if (out_is_json())
         problems_out(overview);
     else

@@ -4,6 +4,8 @@
 
 #include "tap.h"
 
+#include <stdbool.h>
+
 static const char *written(struct strbuf *sb, const char *text)
 {
     strbuf_fini(sb);
