@@ -31,23 +31,11 @@ static void end(struct trc_writer *writer)
 
 /* ---- JSON ---- */
 
-/* Returns the length of the UTF-8 character at |at|, or 0 if it is invalid. */
-static size_t character_bytes(const unsigned char *at)
-{
-    const size_t length = *at < 0x80 ? 1 : *at >= 0xc2 && *at < 0xe0 ? 2
-                                       : (*at & 0xf0) == 0xe0 ? 3
-                                       : *at >= 0xf0 && *at < 0xf5 ? 4 : 0;
-    for (size_t i = 1; i < length; i++)
-        if ((at[i] & 0xc0) != 0x80)
-            return 0;
-    return length;
-}
-
 static void write_text(struct strbuf *text, const char *value)
 {
     strbuf_add(text, "\"", 1);
     for (const unsigned char *at = (const unsigned char *)value; *at;) {
-        const size_t length = character_bytes(at);
+        const size_t length = str_utf8_length((const char *)at);
         if (*at == '"' || *at == '\\')
             strbuf_addf(text, "\\%c", *at);
         else if (*at < 0x20 || length == 0)

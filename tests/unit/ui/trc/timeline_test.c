@@ -81,7 +81,7 @@ static void test_a_multicast(void)
 
 static void test_texts(void)
 {
-    static const char *const words = "a\"\\\n\xc3\xa4\xff";
+    static const char *const words = "a\"\\\n\xc3\xa4\xff\xe0\x80\x80";
     const struct trc_field fields[] = {
         {.name = "OS", .text = "said", .type = TRC_TEXT, .count = 1, .texts = &words}};
     const struct trc_event event = {.name = "output", .time_us = 5, .tid = A, .field_count = 1,
@@ -93,7 +93,7 @@ static void test_texts(void)
     trc_write_end(writer);
 #define ENTRY                                                                                      \
     "\n{\"ph\":\"i\",\"pid\":1,\"tid\":262145,\"name\":\"output\",\"ts\":5,\"s\":\"t\",\"args\":"  \
-    "{\"said\":\"a\\\"\\\\\\u000a\xc3\xa4\\u00ff\"}}"
+    "{\"said\":\"a\\\"\\\\\\u000a\xc3\xa4\\u00ff\\u00e0\\u0080\\u0080\"}}"
     SAME_TEXT(trc_writer_take(writer, &length), "{\"traceEvents\":[" ENTRY "," ENTRY "\n]}\n",
               "quotes, lines, UTF-8, and what is none");
     trc_writer_destroy(writer);
