@@ -13,7 +13,14 @@ struct facts {
     struct report_line lines[FACTS_MAX];
     size_t count;
     struct arena texts; /* the results of facts_text() */
+    const char *rest;   /* of the report, for FACTS_EACH */
 };
+
+/* Declares |name|, and loops over the records of |report|, which may be NULL. Do not leave it by
+ * return. */
+#define FACTS_EACH(name, report)                                                                   \
+    for (struct facts name = {.rest = (report)}; name.rest; facts_fini(&name), name.rest = NULL)   \
+        while (facts_next(&name, &name.rest))
 
 void facts_init(struct facts *facts);
 void facts_fini(struct facts *facts);

@@ -17,7 +17,7 @@ console_sources = files(
   'main.c', 'startup.c')
 
 # The part that pvmweb uses too.
-console_lib = static_library('console', 'common/facts.c', 'common/out.c', 'tasks/paths.c',
+console_lib = static_library('console', 'common/out.c', 'tasks/paths.c',
                              'tasks/spawnopts.c', 'common/text.c',
   'common/run_text.c', tracer_common, c_args: os_args, include_directories: pub_inc,
   dependencies: [settings_dep, system_dep, trc_dep, publish_dep])

@@ -58,10 +58,9 @@ static int choose_absentee(const struct map *tasks, uint64_t key, const char *mi
 
 void waits_take_barriers(const struct map *tasks, const char *barriers)
 {
-    struct facts facts;
     for (size_t i = 0; i < tasks->count; i++)
         ((struct seen_task *)tasks->entries[i].value)->wait.absentee = 0;
-    for (facts_init(&facts); barriers && facts_next(&facts, &barriers);) {
+    FACTS_EACH(facts, barriers) {
         const uint64_t key = waits_group_key(&facts);
         if (!key || facts_number(&facts, "count", 0) != facts_number(&facts, "members", -1))
             continue;
@@ -72,7 +71,6 @@ void waits_take_barriers(const struct map *tasks, const char *barriers)
                 wait->absentee = absentee;
         }
     }
-    facts_fini(&facts);
 }
 
 static void confirm(struct seen_task *task, double older_than_s)

@@ -132,20 +132,15 @@ static bool may_ask(int tid)
 static void add_chain(int tid, struct strbuf *json)
 {
     struct map seen = {0};
-    struct facts facts;
     char *report;
-    facts_init(&facts);
     while (seen.count < CHAIN_MAX && !map_get(&seen, (uint64_t)tid) && may_ask(tid) &&
            map_put(&seen, (uint64_t)tid, &seen) == 0 &&
            pvm_inquire((char *)"wait", tid, 0, &report) == 0) {
-        for (const char *at = report; facts_next(&facts, &at);) {
+        FACTS_EACH(facts, report) {
             tid = facts_tid(&facts, "from");
-            json_addf(json, "{");
-            members_add(json, &facts);
-            json_addf(json, "}");
+            record_add(json, &facts);
         }
     }
-    facts_fini(&facts);
     map_fini(&seen);
 }
 

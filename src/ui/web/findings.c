@@ -60,8 +60,10 @@ void findings_add(struct strbuf *json)
             add_cycle(&problems.items[i], json);
     json_addf(json, "] barriers:[");
     for (size_t i = 0; i < problems.count; i++)
-        if (problems.items[i].kind == PROBLEM_BARRIER)
-            record_add(json, problems.items[i].record);
+        FACTS_EACH(facts, problems.items[i].record) { /* only a barrier has one */
+            record_add(json, &facts);
+            break;
+        }
     json_addf(json, "]");
     problems_fini(&problems);
 }

@@ -169,27 +169,22 @@ static void take_use(struct poller *poller, struct facts *facts)
 /* The report names the hosts that plain UDP does not reach. */
 static void take_paths(struct host *own, const char *report)
 {
-    struct facts facts;
     char path[PATH_TEXT_BYTES];
     LIST_EACH(pos, following, &model.hosts)
         replace_text(&HOST_OF(pos)->path, HOST_OF(pos) == own ? "this host" : "udp");
-    for (facts_init(&facts); facts_next(&facts, &report);) {
+    FACTS_EACH(facts, report) {
         path_describe(&facts, path);
         LIST_EACH(pos, following, &model.hosts)
             if (str_equal(HOST_OF(pos)->name, facts_text(&facts, "host", "")))
                 replace_text(&HOST_OF(pos)->path, path);
     }
-    facts_fini(&facts);
 }
 
 static void ask_records(struct poller *poller, const char *topic, int limit,
                         void (*take)(struct poller *poller, struct facts *facts))
 {
-    struct facts facts;
-    facts_init(&facts);
-    for (const char *at = ask(poller->host, topic, limit); facts_next(&facts, &at);)
+    FACTS_EACH(facts, ask(poller->host, topic, limit))
         take(poller, &facts);
-    facts_fini(&facts);
 }
 
 static void poll_once(struct poller *poller)
@@ -253,18 +248,15 @@ static struct host *create(const char *name)
 
 void hosts_recall_lost(void)
 {
-    struct facts facts;
     char *report;
     if (pvm_inquire((char *)"lost", model.tid, 0, &report) < 0)
         return;
-    facts_init(&facts);
-    for (const char *at = report; facts_next(&facts, &at);) {
+    FACTS_EACH(facts, report) {
         struct host *host = create(facts_text(&facts, "host", ""));
         host->end = "lost";
         host->heard_s -= facts_number(&facts, "ago", 0);
         list_push_back(&model.hosts, &host->link);
     }
-    facts_fini(&facts);
 }
 
 static void add(const struct pvmhostinfo *info)

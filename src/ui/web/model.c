@@ -53,15 +53,11 @@ void members_add(struct strbuf *json, const struct facts *facts)
             json_insert(json, line->name, line->value, line->length);
 }
 
-void record_add(struct strbuf *json, const char *report)
+void record_add(struct strbuf *json, const struct facts *facts)
 {
-    struct facts facts;
-    facts_init(&facts);
-    facts_next(&facts, &report);
     json_addf(json, "{");
-    members_add(json, &facts);
+    members_add(json, facts);
     json_addf(json, "}");
-    facts_fini(&facts);
 }
 
 /* ---- journals ---- */

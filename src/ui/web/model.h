@@ -110,8 +110,8 @@ void *need(void *memory);
 void thread_start(void *(*function)(void *), void *argument);
 /* Appends all fields but "output" as JSON members. */
 void members_add(struct strbuf *json, const struct facts *facts);
-/* Appends the first record of |report| as a JSON object. */
-void record_add(struct strbuf *json, const char *report);
+/* The same as a JSON object. */
+void record_add(struct strbuf *json, const struct facts *facts);
 
 void model_init(void);
 void model_lock(void);

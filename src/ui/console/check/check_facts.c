@@ -2,9 +2,9 @@
 /* Asks the probes of all hosts in rounds, until nothing better is to be expected of each. */
 #include "console/check/check_facts.h"
 
+#include "base/facts.h"
 #include "base/mem.h"
 #include "console/common/console.h"
-#include "console/common/facts.h"
 #include "run/util/folder.h"
 #include "run/worker/probe.h"
 #include "run/protocol/protocol.h"

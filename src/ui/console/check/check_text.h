@@ -4,7 +4,7 @@
 #ifndef CONSOLE_CHECK_CHECK_TEXT_H
 #define CONSOLE_CHECK_CHECK_TEXT_H
 
-#include "console/common/facts.h"
+#include "base/facts.h"
 
 struct check_text {
     struct facts *facts; /* all records of the host, as one */

@@ -3,7 +3,6 @@
 #include "console/commands/cmds.h"
 #include "console/common/inquire.h"
 #include "console/common/lastlog.h"
-#include "console/common/facts.h"
 
 #include "base/mem.h"
 #include "base/str.h"
@@ -44,31 +43,26 @@ struct widths {
 /* The hosts of |paths| that have not answered. */
 static void absent_show(const char *paths, const char *report, struct widths widths)
 {
-    struct facts facts;
     char path[PATH_TEXT_BYTES];
-    facts_init(&facts);
     out_list("paths");
-    while (facts_next(&facts, &paths)) {
+    FACTS_EACH(facts, paths) {
         const char *name = facts_text(&facts, "host", "-");
         path_describe(&facts, path);
         if (out_is_json())
-            facts_out(&facts);
+            out_facts(&facts);
         else if (!reach_lists(report, name))
             out_head("%24s %8s %7s %6s %4s %6s %7s %8s  %-*s%-*s%s\n", name, "-", "-", "-", "-",
                      "-", "-", "-", widths.up, "-", widths.version, widths.version ? "-" : "",
                      path);
     }
     out_list_end();
-    facts_fini(&facts);
 }
 
 /* |paths| may be NULL. */
 static void hosts_show(const char *report, const char *paths, int own_host)
 {
-    struct facts facts;
     char up[DURATION_BYTES], path[PATH_TEXT_BYTES] = "";
     int rows = 0;
-    facts_init(&facts);
     struct versions versions;
     versions_read(&versions, report);
     const bool has_versions = versions.by_host.count > 0;
@@ -77,14 +71,14 @@ static void hosts_show(const char *report, const char *paths, int own_host)
              "CPUS", "TASKS", "ENDED", "QUEUED", widths.up, "UP", widths.version,
              has_versions ? "VERSION" : "", paths ? "PATH" : "");
     out_list("hosts");
-    for (const char *at = report; facts_next(&facts, &at);) {
+    FACTS_EACH(facts, report) {
         const int tid = (int)strtol(bare_tid(&facts, "tid"), NULL, 16);
         if (paths && tid != own_host)
             reach_path_of(paths, facts_text(&facts, "host", ""), path);
         else if (paths)
             str_copy(path, sizeof(path), "-");
         if (out_is_json())
-            facts_out(&facts);
+            out_facts(&facts);
         else if (rows++ < STATUS_HOSTS_MAX)
             out_head("%24s %8s %7s %6.2f %4.0f %6.0f %7.0f %7.0fK  %-*s%-*s%s\n",
                      facts_text(&facts, "host", "-"), bare_tid(&facts, "tid"),
@@ -101,21 +95,17 @@ static void hosts_show(const char *report, const char *paths, int own_host)
         absent_show(paths, report, widths);
     if (rows > STATUS_HOSTS_MAX)
         out_head("%24s and %d more hosts: conf lists them\n", "", rows - STATUS_HOSTS_MAX);
-    facts_fini(&facts);
 }
 
 static void jobs_show(const char *report)
 {
-    struct facts facts;
     char left[DURATION_BYTES];
-    facts_init(&facts);
-    while (facts_next(&facts, &report)) {
+    FACTS_EACH(facts, report) {
         const char *job = facts_text(&facts, "job", NULL);
         const double left_s = facts_number(&facts, "time_left", -1);
         if (job && left_s >= 0)
             out_head(TIME_LEFT_FORMAT, duration_text(left_s, left), job);
     }
-    facts_fini(&facts);
 }
 
 /* Returns false unless the first host of |report| says that the machine is temporary. */
@@ -206,17 +196,15 @@ static void programs_show(const struct map *tasks)
 
 static void failures_show(const char *report)
 {
-    struct facts facts;
     char ago[DURATION_BYTES];
     int rows = 0;
-    facts_init(&facts);
     out_list("failures");
-    while (facts_next(&facts, &report)) {
+    FACTS_EACH(facts, report) {
         const char *how = failure_words(&facts);
         if (!how || (++rows > STATUS_FAILURES_MAX && !out_is_json()))
             continue;
         if (out_is_json())
-            facts_out(&facts);
+            out_facts(&facts);
         else
             out_head("%s%s \"%s\" on %s: %s, %s ago\n", rows == 1 ? "Failed: " : "        ",
                      facts_text(&facts, "task", "-"), facts_text(&facts, "name", ""),
@@ -224,7 +212,6 @@ static void failures_show(const char *report)
                      duration_text(facts_number(&facts, "ago", 0), ago));
     }
     out_list_end();
-    facts_fini(&facts);
 }
 
 int command_status(struct console *console, int argc, char **argv)
@@ -258,20 +245,18 @@ int command_status(struct console *console, int argc, char **argv)
 
 int ended_print(int where)
 {
-    struct facts facts;
     char ago[DURATION_BYTES];
     const char *report = inquire("ps", "ended", where, 0, "");
     if (!report)
         return 1;
-    facts_init(&facts);
     out_head("%24s %8s %10s %12s %9s %9s %9s COMMAND\n", "HOST", "TID", "HOW", "AGO", "USER s",
              "SYSTEM s", "KIB");
     bool lacks_memory = false;
     out_list("ended");
-    while (facts_next(&facts, &report)) {
+    FACTS_EACH(facts, report) {
         lacks_memory |= facts_number(&facts, "memory_kib", 0) < 1;
         if (out_is_json())
-            facts_out(&facts);
+            out_facts(&facts);
         else
             out_head("%24s %8s %10s %12s %9.2f %9.2f %9.0f %s\n", facts_text(&facts, "host", "-"),
                      bare_tid(&facts, "task"), facts_text(&facts, "how", "-"),
@@ -282,7 +267,6 @@ int ended_print(int where)
     out_list_end();
     if (lacks_memory && !out_is_json())
         out_explain("0 KIB means unknown: the task used no more than its daemon once did");
-    facts_fini(&facts);
     return 0;
 }
 
@@ -314,11 +298,9 @@ static int first_blocked(const char *missing, const char *call)
  * only one, or one that is blocked itself. Else returns 0. */
 static int missing_print(const char *command, const char *group, const char *call)
 {
-    struct facts facts;
     int alone = 0;
     const char *report = inquire(command, "gates", 0, 0, "");
-    facts_init(&facts);
-    while (report && facts_next(&facts, &report)) {
+    FACTS_EACH(facts, report) {
         if (strcmp(facts_text(&facts, "group", ""), group) != 0 ||
             strcmp(facts_text(&facts, "call", ""), call) != 0)
             continue;
@@ -327,7 +309,7 @@ static int missing_print(const char *command, const char *group, const char *cal
         const double came = facts_number(&facts, "came", 0);
         const double members = facts_number(&facts, "members", 0);
         if (out_is_json())
-            facts_out(&facts);
+            out_facts(&facts);
         out_head("    %.0f of %.0f have come%s%s", came, count, *missing ? ", not yet " : "",
                  missing);
         if (count > members)
@@ -337,7 +319,6 @@ static int missing_print(const char *command, const char *group, const char *cal
             alone = came + 1 == count ? tid_parse(missing) : first_blocked(missing, call);
         break; /* that may have replaced the report */
     }
-    facts_fini(&facts);
     return MAX_OF(alone, 0);
 }
 
@@ -352,26 +333,24 @@ static void unread_print(struct facts *facts)
  * there is no such task, or -1 if the inquiry failed. */
 static int wait_print(const char *command, int tid)
 {
-    struct facts facts;
     char text[512];
     char since[DURATION_BYTES];
     char shown[16];
-    int from = 0;
+    int from = 0, rows = 0;
     char group[GROUP_BYTES] = "", call[32] = "";
     str_format(shown, sizeof(shown), "t%x", (unsigned)tid);
     const char *report = inquire(command, "wait", tid, 0, shown);
     if (!report)
         return -1;
-    facts_init(&facts);
-    for (int rows = 1; facts_next(&facts, &report); rows++) {
+    FACTS_EACH(facts, report) {
         const char *sender = facts_text(&facts, "from", NULL);
         const double seconds = facts_number(&facts, "for", -1);
         const double left = facts_number(&facts, "left", -1);
-        from = sender && rows == 1 && left < 0 ? tid_parse(sender) : 0;
+        from = ++rows == 1 && sender && left < 0 ? tid_parse(sender) : 0;
         str_copy(group, sizeof(group), facts_text(&facts, "group", ""));
         str_copy(call, sizeof(call), facts_text(&facts, "call", ""));
         if (out_is_json()) {
-            facts_out(&facts);
+            out_facts(&facts);
             continue;
         }
         state_describe(&facts, text, sizeof(text));
@@ -384,7 +363,6 @@ static int wait_print(const char *command, int tid)
         unread_print(&facts);
         out_head("\n");
     }
-    facts_fini(&facts);
     return *group ? missing_print(command, group, call) : from;
 }
 
@@ -527,18 +505,16 @@ int command_log(struct console *console, int argc, char **argv)
 
 int command_nodes(struct console *console, int argc, char **argv)
 {
-    struct facts facts;
     int rows = 0;
     (void)console;
     (void)argc;
     const char *report = inquire(argv[0], "nodes", 0, 0, "");
     if (!report)
         return 1;
-    facts_init(&facts);
     out_list("nodes");
-    while (facts_next(&facts, &report)) {
+    FACTS_EACH(facts, report) {
         if (out_is_json()) {
-            facts_out(&facts);
+            out_facts(&facts);
             continue;
         }
         if (rows++ == 0)
@@ -550,6 +526,5 @@ int command_nodes(struct console *console, int argc, char **argv)
     out_list_end();
     if (!rows)
         out_head("no compute nodes are held\n");
-    facts_fini(&facts);
     return 0;
 }

@@ -30,36 +30,6 @@ static void exec_helper(char **words, bool needs_own_path)
     execvp(name, words);
 }
 
-static void run_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
-{
-    char **words = mem_calloc((size_t)(2 * daemon_argc + argc + 1), sizeof(*words));
-    if (words) {
-        char **next = words;
-        *next++ = "pvm-run";
-        for (int i = 0; i < daemon_argc; i++) {
-            *next++ = "--daemon-option";
-            *next++ = daemon_argv[i];
-        }
-        memcpy(next, argv + 1, (size_t)(argc - 1) * sizeof(*words));
-        exec_helper(words, false);
-    }
-    out_explain("pvm-run cannot be started: %s; install it beside pvm", strerror(errno));
-    mem_free(words);
-}
-
-static void web_exec(int argc, char **argv)
-{
-    char **words = mem_calloc((size_t)argc + 1, sizeof(*words));
-    if (words) {
-        memcpy(words, argv, (size_t)argc * sizeof(*words));
-        words[0] = "pvmweb";
-        exec_helper(words, true);
-    }
-    out_explain("pvmweb cannot be started: %s; it is built only with libmicrohttpd, so install "
-                "that (Debian: libmicrohttpd-dev) and build PVM again", strerror(errno));
-    mem_free(words);
-}
-
 bool command_is_helper(const struct command *command)
 {
     return command->function == command_run || command->function == command_web;
@@ -67,10 +37,24 @@ bool command_is_helper(const struct command *command)
 
 void helper_exec(int daemon_argc, char **daemon_argv, int argc, char **argv)
 {
-    if (command_find(argv[0])->function == command_web)
-        web_exec(argc, argv);
+    const bool is_web = command_find(argv[0])->function == command_web;
+    char **words = mem_calloc((size_t)(2 * daemon_argc + argc + 1), sizeof(*words));
+    if (words) {
+        char **next = words;
+        *next++ = is_web ? "pvmweb" : "pvm-run";
+        for (int i = 0; i < daemon_argc && !is_web; i++) {
+            *next++ = "--daemon-option";
+            *next++ = daemon_argv[i];
+        }
+        memcpy(next, argv + 1, (size_t)(argc - 1) * sizeof(*words));
+        exec_helper(words, is_web);
+    }
+    if (is_web)
+        out_explain("pvmweb cannot be started: %s; it is built only with libmicrohttpd, so install "
+                    "that (Debian: libmicrohttpd-dev) and build PVM again", strerror(errno));
     else
-        run_exec(daemon_argc, daemon_argv, argc, argv);
+        out_explain("pvm-run cannot be started: %s; install it beside pvm", strerror(errno));
+    mem_free(words);
 }
 
 /* Reads until the pipe ends, and closes it. */

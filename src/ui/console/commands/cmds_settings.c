@@ -3,7 +3,6 @@
 #include "console/commands/cmds.h"
 
 #include "base/str.h"
-#include "console/common/facts.h"
 #include "console/common/spelling.h"
 #include "settings/settings.h"
 

@@ -3,7 +3,6 @@
 #include "console/commands/daemon_options.h"
 
 #include "base/str.h"
-#include "console/common/facts.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "settings/settings.h"

@@ -4,7 +4,6 @@
 #ifndef CONSOLE_COMMON_INQUIRE_H
 #define CONSOLE_COMMON_INQUIRE_H
 
-#include "console/common/facts.h"
 #include "health/words.h"
 
 /* Asks the daemon of |tid| (0 = all daemons) about |topic| and waits. Returns the report, valid

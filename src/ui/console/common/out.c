@@ -164,6 +164,14 @@ void out_tid(const char *name, const char *format, int value)
         printf(format, (unsigned)value);
 }
 
+void out_facts(const struct facts *facts)
+{
+    json_addf(&out.object, "{");
+    for (const struct report_line *line = facts->lines; line < facts->lines + facts->count; line++)
+        json_insert(&out.object, line->name, line->value, line->length);
+    json_addf(&out.object, "}");
+}
+
 void out_line(const char *text, size_t length)
 {
     struct strbuf line = {0}, object = {0};

@@ -9,6 +9,7 @@
 #ifndef CONSOLE_COMMON_OUT_H
 #define CONSOLE_COMMON_OUT_H
 
+#include "base/facts.h"
 #include "base/str.h"
 
 #include <stdbool.h>
@@ -46,6 +47,8 @@ void out_text(const char *name, const char *format, const char *value);
 void out_number(const char *name, const char *format, int value);
 /* |format| takes an unsigned. JSON gets the form "t40002", which every command accepts. */
 void out_tid(const char *name, const char *format, int value);
+/* JSON only: a row with all fields of a record, also those that this console does not know. */
+void out_facts(const struct facts *facts);
 
 /* Prints one line of a job's output, after the command, as the object {"output":"..."}. */
 void out_line(const char *text, size_t length);

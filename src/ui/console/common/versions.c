@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "base/version.h"
 #include "console/common/console.h"
-#include "console/common/facts.h"
+#include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "system/self.h"
 
@@ -14,19 +14,16 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#pragma weak pvm_inquire
-
 /* Its daemons do not report a version. */
 static const char first_release[] = "0.1.0";
 
 /* "" after a failure, and with the original's library. */
 static const char *ask(const char *topic, int tid)
 {
-    char *text = NULL;
     const int report = pvm_setopt(PvmAutoErr, 0);
-    const int status = pvm_inquire ? pvm_inquire((char *)(uintptr_t)topic, tid, 0, &text) : -1;
+    const char *text = inquire_quietly(topic, tid);
     pvm_setopt(PvmAutoErr, report);
-    return status >= 0 && text ? text : "";
+    return text;
 }
 
 /* Initialises |facts| in any case. */
@@ -42,11 +39,9 @@ static bool ask_host_of(int tid, const char *topic, struct facts *facts)
 void versions_read(struct versions *versions, const char *report)
 {
     struct map *all = &versions->by_host;
-    struct facts facts;
     bool differ = false;
     map_init(all);
-    facts_init(&facts);
-    while (facts_next(&facts, &report)) {
+    FACTS_EACH(facts, report) {
         const char *tid = facts_text(&facts, "tid", "");
         char *release = mem_strdup(facts_text(&facts, "version", first_release));
         if (release && map_put(all, strtoul(tid + (*tid == 't'), NULL, 16), release) == 0)
@@ -54,7 +49,6 @@ void versions_read(struct versions *versions, const char *report)
         else
             mem_free(release);
     }
-    facts_fini(&facts);
     if (!differ) {
         versions_fini(versions);
         map_init(all);
@@ -74,15 +68,12 @@ void versions_ask(struct versions *versions, const struct console *console)
 /* Puts the tids of the hosts in |report| into |hosts|. Returns false if not all were asked. */
 static bool read_answered(const char *report, struct map *hosts)
 {
-    struct facts facts;
     bool is_alone = false, has_failed = false;
-    facts_init(&facts);
-    while (facts_next(&facts, &report)) {
+    FACTS_EACH(facts, report) {
         const char *tid = facts_text(&facts, "tid", "");
         has_failed |= map_put(hosts, strtoul(tid + (*tid == 't'), NULL, 16), hosts) != 0;
         is_alone = hosts->count == 1 && str_equal(facts_text(&facts, "role", ""), "waits");
     }
-    facts_fini(&facts);
     if (is_alone)
         out_explain("this host reaches no majority, so daemons and tasks of other hosts may "
                     "remain; run `pvm halt` there");

@@ -6,7 +6,6 @@
 #include "base/owner.h"
 #include "console/launch/catch.h"
 #include "console/commands/cmds.h"
-#include "console/common/facts.h"
 #include "console/launch/follow.h"
 #include "console/launch/inherit.h"
 #include "console/common/inquire.h"
@@ -186,11 +185,8 @@ static int count_tasks(const struct console *console, const struct launch *launc
     const int host = pvm_tidtohost(console->tid);
     const char *report = launch->count ? NULL : inquire("pvm", "host", host, 0, "");
     int64_t count = 0;
-    struct facts facts;
-    facts_init(&facts);
-    if (report && facts_next(&facts, &report))
+    FACTS_EACH(facts, report)
         count = (int64_t)facts_number(&facts, "job_tasks", 0);
-    facts_fini(&facts);
     if ((!launch->count || str_to_i64(launch->count, &count) == 0) && count >= 1 &&
         count <= SPAWN_COUNT_MAX)
         return (int)count;

@@ -3,7 +3,6 @@
 #include "console/launch/stuck.h"
 
 #include "base/owner.h"
-#include "console/common/facts.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 
@@ -44,19 +43,16 @@ static bool is_stuck(const struct owned *owned, const struct owned_task *task, d
                      struct waits *waits)
 {
     char topic[] = "wait", *text = NULL;
-    struct facts facts;
     bool is = false;
     if (task->is_plain || !pvm_inquire || pvm_inquire(topic, task->tid, 0, &text) < 0)
         return false; /* an older daemon does not tell of notices */
-    facts_init(&facts);
-    for (const char *report = text; report && facts_next(&facts, &report);) {
+    FACTS_EACH(facts, text) {
         is = is_for_good(owned, &facts, least_s);
         if (!is)
             break;
         want_describe(&facts, waits->last, WAIT_BYTES);
         waits->is_open |= !facts_text(&facts, "from", NULL);
     }
-    facts_fini(&facts);
     return is;
 }
 

@@ -57,9 +57,8 @@ static struct overview_task *add_task(struct gathering *gathering, int tid, cons
 /* The daemon knows without waking them which tasks do not wait, unless it is an old one. */
 static void take_states(struct gathering *gathering, int host_tid)
 {
-    struct facts facts;
     const char *report = inquire_quietly("tasks", host_tid);
-    for (facts_init(&facts); facts_next(&facts, &report);) {
+    FACTS_EACH(facts, report) {
         struct overview_task *task = map_get(&gathering->overview->tasks,
                                              (uint64_t)facts_tid(&facts, "task"));
         const char *state = facts_text(&facts, "state", "unknown");
@@ -72,16 +71,14 @@ static void take_states(struct gathering *gathering, int host_tid)
         else if (!task->is_asleep && !str_equal(state, "unknown"))
             task->state = keep(gathering, state);
     }
-    facts_fini(&facts);
 }
 
 static void take_failures(struct gathering *gathering, int host_tid, char *host)
 {
-    struct facts facts;
     const char *report = inquire_quietly("ended", host_tid);
     strbuf_add(&gathering->overview->ended, report, strlen(report));
     gathering->has_failed |= gathering->overview->ended.failed;
-    for (facts_init(&facts); facts_next(&facts, &report);) {
+    FACTS_EACH(facts, report) {
         const int tid = facts_tid(&facts, "task");
         const char *how = failure_words(&facts);
         if (!how || map_get(&gathering->overview->tasks, (uint64_t)tid))
@@ -92,7 +89,6 @@ static void take_failures(struct gathering *gathering, int host_tid, char *host)
         task->state = task->seen.failure = keep(gathering, how);
         task->seen.ended_s = now_s() - facts_number(&facts, "ago", 0);
     }
-    facts_fini(&facts);
 }
 
 static void take_tasks(struct gathering *gathering, int host_tid, char *host)
@@ -126,14 +122,12 @@ static void add_host(struct gathering *gathering, struct seen_host host)
 
 static void take_lost_hosts(struct gathering *gathering)
 {
-    struct facts facts;
     const char *report = inquire_quietly("lost", gathering->own_tid);
-    for (facts_init(&facts); facts_next(&facts, &report);)
+    FACTS_EACH(facts, report)
         add_host(gathering,
                  (struct seen_host){.name = keep(gathering, facts_text(&facts, "host", "-")),
                                     .state = HOST_LOST,
                                     .heard_s = now_s() - facts_number(&facts, "ago", 0)});
-    facts_fini(&facts);
 }
 
 static void take_silent_hosts(struct gathering *gathering, const char *report)
@@ -151,12 +145,10 @@ static void take_silent_hosts(struct gathering *gathering, const char *report)
 /* A host that waits for a majority asks no other, so it cannot call them silent. */
 static void take_hosts(struct gathering *gathering, const char *report)
 {
-    struct facts facts;
     const int own_host = pvm_tidtohost(gathering->own_tid);
     bool is_alone = false;
     take_lost_hosts(gathering);
-    facts_init(&facts);
-    for (const char *at = report; facts_next(&facts, &at);) {
+    FACTS_EACH(facts, report) {
         char *name = keep(gathering, facts_text(&facts, "host", "-"));
         const char *role = facts_text(&facts, "role", "");
         gathering->has_master |= str_equal(role, "master");
@@ -166,7 +158,6 @@ static void take_hosts(struct gathering *gathering, const char *report)
                                     .queued_bytes = facts_number(&facts, "queued_bytes", 0)});
         take_tasks(gathering, facts_tid(&facts, "tid"), name);
     }
-    facts_fini(&facts);
     if (!is_alone)
         take_silent_hosts(gathering, report);
 }

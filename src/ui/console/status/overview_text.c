@@ -5,7 +5,6 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "console/common/facts.h"
 #include "console/common/out.h"
 #include "console/common/run_text.h"
 #include "health/words.h"
@@ -111,26 +110,16 @@ static void kinds_print(const struct map *tasks)
 
 static void waits_out(const struct map *tasks)
 {
-    struct facts facts;
-    facts_init(&facts);
     out_list("tasks");
     for (size_t i = 0; i < tasks->count; i++) {
         const struct overview_task *task = tasks->entries[i].value;
-        for (const char *at = task->report; at && facts_next(&facts, &at);)
-            facts_out(&facts);
+        FACTS_EACH(facts, task->report)
+            out_facts(&facts);
     }
     out_list_end();
-    facts_fini(&facts);
 }
 
 /* ---- problems ---- */
-
-static void problems_out(const struct overview *overview)
-{
-    json_addf(out_json(), "problems:");
-    problems_write(&overview->problems, SIZE_MAX, out_json());
-    out_number("unasked", "", (int)overview->unasked);
-}
 
 static void members_print(const struct overview *overview, const struct problem *problem)
 {
@@ -165,10 +154,13 @@ static void print(const struct overview *overview, bool is_why)
 {
     if (overview->viewer.count || out_is_json())
         runs_print(&overview->viewer, (struct rd){0});
-    if (out_is_json())
-        problems_out(overview);
-    else
+    if (!out_is_json()) {
         problems_print(overview, is_why);
+        return;
+    }
+    json_addf(out_json(), "problems:");
+    problems_write(&overview->problems, SIZE_MAX, out_json());
+    out_number("unasked", "", (int)overview->unasked);
 }
 
 void overview_show(const struct overview *overview)

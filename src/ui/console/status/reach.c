@@ -26,42 +26,33 @@ char *reach_paths(int tid)
     return ask_quietly("paths", pvm_tidtohost(tid));
 }
 
-/* Leaves the record of the host |name| in |facts|. */
-static bool find_host(struct facts *facts, const char *report, const char *name)
+static bool is_about(struct facts *facts, const char *name)
 {
-    while (report && facts_next(facts, &report)) {
-        if (str_equal(facts_text(facts, "host", ""), name))
-            return true;
-    }
-    return false;
+    return str_equal(facts_text(facts, "host", ""), name);
 }
 
 void reach_path_of(const char *paths, const char *name, char text[PATH_TEXT_BYTES])
 {
-    struct facts facts;
-    facts_init(&facts);
-    if (find_host(&facts, paths, name))
-        path_describe(&facts, text);
-    else
-        str_copy(text, PATH_TEXT_BYTES, "udp");
-    facts_fini(&facts);
+    str_copy(text, PATH_TEXT_BYTES, "udp");
+    FACTS_EACH(facts, paths)
+        if (is_about(&facts, name))
+            path_describe(&facts, text);
 }
 
 bool reach_lists(const char *report, const char *name)
 {
-    struct facts facts;
-    facts_init(&facts);
-    const bool is_listed = find_host(&facts, report, name);
-    facts_fini(&facts);
+    bool is_listed = false;
+    FACTS_EACH(facts, report)
+        if ((is_listed = is_about(&facts, name)))
+            break;
     return is_listed;
 }
 
 bool reach_is_lost(const char *paths, const char *name)
 {
-    struct facts facts;
-    facts_init(&facts);
-    const bool is_lost = find_host(&facts, paths, name) && facts_number(&facts, "lost", -1) >= 0;
-    facts_fini(&facts);
+    bool is_lost = false;
+    FACTS_EACH(facts, paths)
+        is_lost |= is_about(&facts, name) && facts_number(&facts, "lost", -1) >= 0;
     return is_lost;
 }
 
@@ -95,9 +86,7 @@ int reach_await(int tid, char *name, char text[PATH_TEXT_BYTES])
 
 void reach_explain_pairs(const char *hosts)
 {
-    struct facts facts;
-    facts_init(&facts);
-    for (const char *at = hosts; facts_next(&facts, &at);) {
+    FACTS_EACH(facts, hosts) {
         for (const char *names = facts_text(&facts, "unreached", ""); *names;) {
             char name[PATH_TEXT_BYTES];
             const size_t length = strcspn(names, " ");
@@ -110,7 +99,6 @@ void reach_explain_pairs(const char *hosts)
                             facts_text(&facts, "host", "-"), name);
         }
     }
-    facts_fini(&facts);
 }
 
 void reach_explain(void)

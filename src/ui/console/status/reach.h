@@ -3,7 +3,6 @@
 #ifndef CONSOLE_STATUS_REACH_H
 #define CONSOLE_STATUS_REACH_H
 
-#include "console/common/facts.h"
 #include "health/words.h"
 
 /* Asks the daemon of |tid| for the paths that are not plain UDP. Returns the report, which the
