@@ -300,11 +300,6 @@ uint64_t alive_deadline(const struct node *node)
     return node->detect ? detect_deadline(node->detect) : UINT64_MAX;
 }
 
-uint64_t alive_lease_until(const struct node *node)
-{
-    return node->detect ? detect_lease_until(node->detect) : UINT64_MAX;
-}
-
 bool alive_may_act(const struct node *node)
 {
     return node->detect && detect_may_act(node->detect) && !node->suspension.is_on;

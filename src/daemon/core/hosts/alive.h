@@ -44,9 +44,8 @@ void alive_send_note(struct node *node, uint64_t to, const struct message *messa
 void alive_flush(struct node *node);
 /* Reports that host |epoch| is certainly dead, and logs |why|. */
 void alive_dead(struct node *node, uint64_t epoch, const char *why);
-/* Both return UINT64_MAX for "never". */
+/* Returns UINT64_MAX for "never". */
 uint64_t alive_deadline(const struct node *node);
-uint64_t alive_lease_until(const struct node *node);
 /* True while a majority has confirmed this host and it is not suspended. A new host starts no task
  * before that: it might have been removed already, and nothing would end such a task. */
 bool alive_may_act(const struct node *node);
