@@ -74,7 +74,7 @@ static bool may_precede_program(char **words)
     const char *word = *words;
     if (*word != '-')
         out_explain("the hostfile %s cannot go with a program; " LAUNCH_HOSTFILE_REMEDY, word);
-    else if (!daemon_option_is_known(word))
+    else if (!daemon_option_find(word))
         launch_explain_option(word);
     else if (word[1] == 'n' && launch_name_is_count(word[2] ? word + 2 : words[1]))
         out_explain("%s gives no number of tasks here; write `-np N` just before the program",
@@ -173,7 +173,7 @@ static bool options_are_used(const struct command *command, const struct startup
 {
     for (int i = 0; i < startup->daemon_argc; i++) {
         const char *word = startup->daemon_argv[i];
-        if (str_has_prefix(word, "--") && !daemon_option_is_known(word)) {
+        if (str_has_prefix(word, "--") && !daemon_option_find(word)) {
             out_explain("unknown option %s; those of `%s` go after its name", word, command->name);
             return false;
         }

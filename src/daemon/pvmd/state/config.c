@@ -6,6 +6,7 @@
 #include "base/str.h"
 #include "core/hostfile/hostfile.h"
 #include "pvmd/state/token.h"
+#include "settings/daemon_option.h"
 #include "settings/settings.h"
 #include "system/rand.h"
 #include "wire/holders.h"
@@ -109,9 +110,10 @@ static void take_inherited(struct config *config, const char *word)
 static int parse_option(struct words *words, struct config *config, char *error)
 {
     const char *word = words->argv[words->at], *value;
+    const struct daemon_option *option = daemon_option_find(word);
     switch (word[1]) {
     case 'd':
-        return take(config, SETTING_PVMDDEBUG, "-d", word + 2, error);
+        return take(config, option->setting, option->word, word + 2, error);
     case 'n':
         config->name = value = option_value(words);
         break;
@@ -134,22 +136,14 @@ static int parse_option(struct words *words, struct config *config, char *error)
         config->is_held = true;
         return 0;
     case 'a':
-        value = option_value(words);
-        if (value && take(config, SETTING_PVM_DEAD_AFTER, "-a", value, error) < 0)
-            return -1;
-        break;
+    case 'e':
     case 'P':
         value = option_value(words);
-        if (value && take(config, SETTING_PVM_PORTS, "-P", value, error) < 0)
+        if (value && take(config, option->setting, option->word, value, error) < 0)
             return -1;
         break;
     case 'v':
         config->vmid = value = option_value(words);
-        break;
-    case 'e':
-        value = option_value(words);
-        if (value && take(config, SETTING_PVM_SEAL, "-e", value, error) < 0)
-            return -1;
         break;
     case 'j':
         words->j = value = option_value(words);

@@ -4,6 +4,7 @@
 
 #include "base/str.h"
 #include "os/spawn.h"
+#include "settings/daemon_option.h"
 #include "settings/settings.h"
 
 #include <stdlib.h>
@@ -14,13 +15,6 @@
 static const char *const providers[] = {"local", "slurm", "command", "none"};
 
 /* ---- options and variables ---- */
-
-static const struct option {
-    const char *word;
-    enum setting setting;
-} options[] = {{"-pool", SETTING_PVM_POOL}, {"-policy", SETTING_PVM_POLICY},
-               {"-sz", SETTING_PVM_SIZE},   {"-pn", SETTING_PVM_PARTITION},
-               {"--slurm", SETTING_PVM_SIZE}};
 
 /* Takes the |text| of an |option|, or with two NULLs the variable. */
 static int take(struct pool_settings *settings, enum setting setting, const char *option,
@@ -50,26 +44,20 @@ static int take(struct pool_settings *settings, enum setting setting, const char
     return 0;
 }
 
-static const struct option *find_option(const char *word)
-{
-    for (size_t i = 0; i < ARRAY_LEN(options); i++)
-        if (str_equal(options[i].word, word))
-            return &options[i];
-    return NULL;
-}
-
 bool poolconf_is_option(const char *word)
 {
-    return find_option(word) != NULL;
+    const struct daemon_option *option = daemon_option_find(word);
+    return option && option->word[2];
 }
 
 int poolconf_option(struct pool_settings *settings, const char *word, const char *value,
                     char error[CONFIG_ERROR_BYTES])
 {
-    if (str_equal(word, "--slurm"))
-        settings->provider = "slurm";
+    const struct daemon_option *option = daemon_option_find(word);
+    if (option->pool)
+        settings->provider = option->pool;
     if (value && *value)
-        return take(settings, find_option(word)->setting, word, value, error);
+        return take(settings, option->setting, word, value, error);
     str_format(error, CONFIG_ERROR_BYTES, "%s: a value is missing", word);
     return -1;
 }

@@ -14,49 +14,13 @@
 
 #define REMEDY "; end that daemon with `pvm halt`, or set PVM_VMID for a second virtual machine"
 
-/* Whole words come first: -sz is not -s with a value. */
-static const struct option {
-    const char *word;
-    const char *fact;
-    enum setting setting; /* for which it stands; SETTING_COUNT = none */
-    const char *pool;     /* that it asks for besides; NULL = none */
-} options[] = {
-    {"--slurm", "size", SETTING_PVM_SIZE, "slurm"},
-    {"-sz", "size", SETTING_PVM_SIZE, NULL},
-    {"-pn", "partition", SETTING_PVM_PARTITION, NULL},
-    {"-pool", "pool", SETTING_PVM_POOL, NULL},
-    {"-policy", "policy", SETTING_PVM_POLICY, NULL},
-    {"-n", "host", SETTING_COUNT, NULL},
-    {"-v", "vmid", SETTING_PVM_VMID, NULL},
-    {"-e", "seal", SETTING_PVM_SEAL, NULL},
-    {"-P", "ports", SETTING_PVM_PORTS, NULL},
-    {"-a", "dead_after", SETTING_PVM_DEAD_AFTER, NULL},
-    {"-d", "debug", SETTING_PVMDDEBUG, NULL},
-};
-
-/* The value of an option of one letter may be attached. */
-static const struct option *option_find(const char *word)
-{
-    for (size_t i = 0; i < ARRAY_LEN(options); i++) {
-        const char *name = options[i].word;
-        if (name[2] ? str_equal(word, name) : str_has_prefix(word, name))
-            return &options[i];
-    }
-    return NULL;
-}
-
-bool daemon_option_is_known(const char *word)
-{
-    return option_find(word) != NULL;
-}
-
 bool daemon_option_has_value(const char *word)
 {
-    const struct option *option = option_find(word);
+    const struct daemon_option *option = daemon_option_find(word);
     return option && str_equal(word, option->word) && !str_equal(word, "-d");
 }
 
-static bool option_holds(const struct option *option, const char *value, struct facts *facts)
+static bool option_holds(const struct daemon_option *option, const char *value, struct facts *facts)
 {
     if (!option || !*value)
         return false;
@@ -78,7 +42,7 @@ static bool words_hold(int argc, char **argv, struct facts *facts)
 {
     for (int i = 0; i < argc; i++) {
         const char *word = argv[i];
-        const struct option *option = option_find(word);
+        const struct daemon_option *option = daemon_option_find(word);
         const char *next = daemon_option_has_value(word) && i + 1 < argc ? argv[++i] : "";
         const char *value = *next || !option ? next : word + strlen(option->word);
         if (*word != '-' || option_holds(option, value, facts))

@@ -4,10 +4,8 @@
 #ifndef CONSOLE_COMMANDS_DAEMON_OPTIONS_H
 #define CONSOLE_COMMANDS_DAEMON_OPTIONS_H
 
-#include <stdbool.h>
+#include "settings/daemon_option.h"
 
-/* False also for the options that only daemons give each other. */
-bool daemon_option_is_known(const char *word);
 /* True if the value of the option |word| is the next argument. */
 bool daemon_option_has_value(const char *word);
 /* Asks the daemon of |tid| for its settings. Returns false after printing the first option of
