@@ -48,27 +48,18 @@ static void divide(char text[GPU_VARIABLE_BYTES], const char *name, const char *
                (int)(skip_items(first, gpus.count) - first - 1), first);
 }
 
-/* AMD's runtime applies ROCR_VISIBLE_DEVICES first, and the variables of HIP, CUDA and OpenCL then
- * count within the rest (gres.conf(5)). So it stays whole if one of those is divided. */
+/* GPU_ROCR stays whole if an inner variable is divided. */
 void binding_name_gpus(struct gpu_variables *gpus, struct pool_place place, uint32_t per_task,
                        char *(*variable)(const char *name))
 {
-    static const struct {
-        const char *name;
-        enum { APART, INNER, OUTER } level;
-    } kinds[GPU_VARIABLES_MAX] = {{"CUDA_VISIBLE_DEVICES", INNER},
-                                  {"HIP_VISIBLE_DEVICES", INNER},
-                                  {"GPU_DEVICE_ORDINAL", INNER},
-                                  {"ZE_AFFINITY_MASK", APART},
-                                  {"ROCR_VISIBLE_DEVICES", OUTER}};
     bool has_inner = false;
     size_t count = 0;
     for (size_t i = 0; i < GPU_VARIABLES_MAX; i++) {
-        const char *all = variable(kinds[i].name);
-        if (!all || !*all || (has_inner && kinds[i].level == OUTER))
+        const char *all = variable(gpu_variable_names[i]);
+        if (!all || !*all || (has_inner && i == GPU_ROCR))
             continue;
-        has_inner |= kinds[i].level == INNER;
-        divide(gpus->texts[count], kinds[i].name, all, place, per_task);
+        has_inner |= i <= GPU_OPENCL;
+        divide(gpus->texts[count], gpu_variable_names[i], all, place, per_task);
         gpus->list[count] = gpus->texts[count];
         count++;
     }

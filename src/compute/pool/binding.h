@@ -6,6 +6,7 @@
 #ifndef POOL_BINDING_H
 #define POOL_BINDING_H
 
+#include "base/gpu.h"
 #include "pool/pool.h"
 
 struct binding {
@@ -18,7 +19,7 @@ struct binding binding_of_cpus(struct pool_place place, uint32_t total, uint32_t
 /* Tasks that outnumber the GPUs take them in turn. |total| is at least 1. */
 struct binding binding_of_gpus(struct pool_place place, uint32_t total, uint32_t per_task);
 
-enum { GPU_VARIABLES_MAX = 5, GPU_VARIABLE_BYTES = 4096 };
+enum { GPU_VARIABLE_BYTES = 4096 };
 
 struct gpu_variables {
     const char *list[GPU_VARIABLES_MAX + 1]; /* NAME=value, NULL-terminated; points into |texts| */

@@ -145,16 +145,17 @@ static void keep_places(struct capacity *capacity, const struct gpu_list *found,
         add_gpu(capacity, found, outer.gpu_names[strtoul(name, NULL, 10)]);
 }
 
-/* AMD's runtime applies ROCR_VISIBLE_DEVICES first, and the variables of HIP, CUDA and OpenCL count
- * within the rest. Slurm sets them all to one list unless it knows the maker: gres.conf(5). */
+/* Slurm sets all variables to one list unless it knows the maker: gres.conf(5). */
 static void take_lists(struct capacity *capacity, const struct gpu_list *found,
                        const char *const *environment)
 {
-    const char *cuda = variable_value(environment, "CUDA_VISIBLE_DEVICES");
-    const char *outer = variable_value(environment, "ROCR_VISIBLE_DEVICES");
-    const char *inner = variable_value(environment, "HIP_VISIBLE_DEVICES");
-    const char *intel = variable_value(environment, "ZE_AFFINITY_MASK");
-    inner = inner ? inner : cuda ? cuda : variable_value(environment, "GPU_DEVICE_ORDINAL");
+    const char *cuda = variable_value(environment, gpu_variable_names[GPU_CUDA]);
+    const char *outer = variable_value(environment, gpu_variable_names[GPU_ROCR]);
+    const char *inner = variable_value(environment, gpu_variable_names[GPU_HIP]);
+    const char *intel = variable_value(environment, gpu_variable_names[GPU_ZE]);
+    inner = inner  ? inner
+            : cuda ? cuda
+                   : variable_value(environment, gpu_variable_names[GPU_OPENCL]);
     intel = intel && *intel && !str_equal(intel, "default") ? intel : NULL; /* these hide nothing */
     const bool is_stacked = outer && !(inner && str_equal(inner, outer));
     if (capacity->maker == GPU_UNKNOWN && (is_stacked || (intel && !inner)))

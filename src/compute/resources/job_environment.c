@@ -16,34 +16,29 @@ static void set_default(struct job_environment *job, const char *const *environm
         set(job, name, value);
 }
 
-static void unset(struct job_environment *job, const char *name)
+/* Without a |list| it unsets the variable. */
+static void set_gpus(struct job_environment *job, enum gpu_variable variable, const char *list)
 {
-    strbuf_add(&job->unset, name, strlen(name) + 1);
+    if (list)
+        set(job, gpu_variable_names[variable], list);
+    else
+        strbuf_addf(&job->unset, "%s%c", gpu_variable_names[variable], 0);
 }
 
-/* AMD's runtime applies ROCR_VISIBLE_DEVICES first, and the variables of HIP, CUDA and OpenCL count
- * within the rest. So only one level may choose. Only CUDA and that outer variable know UUIDs, and
- * only Intel's knows tiles. */
+/* Either GPU_ROCR or the inner variables may choose. Only CUDA and GPU_ROCR know UUIDs, and only
+ * Intel's variable knows tiles. */
 static void name_gpus(struct job_environment *job, enum gpu_maker maker, const char *names,
                       const char *places)
 {
     const bool is_plain = !names[strspn(names, "0123456789,")];
     const char *inner = maker == GPU_AMD ? places : is_plain ? names : NULL;
-    if (maker == GPU_AMD)
-        set(job, "ROCR_VISIBLE_DEVICES", names);
-    else
-        unset(job, "ROCR_VISIBLE_DEVICES");
-    if (inner) {
-        set(job, "HIP_VISIBLE_DEVICES", inner);
-        set(job, "GPU_DEVICE_ORDINAL", inner);
-    } else {
-        unset(job, "HIP_VISIBLE_DEVICES");
-        unset(job, "GPU_DEVICE_ORDINAL");
-    }
+    set_gpus(job, GPU_ROCR, maker == GPU_AMD ? names : NULL);
+    set_gpus(job, GPU_HIP, inner);
+    set_gpus(job, GPU_OPENCL, inner);
     if (inner || maker != GPU_INTEL)
-        set(job, "CUDA_VISIBLE_DEVICES", inner ? inner : names);
+        set_gpus(job, GPU_CUDA, inner ? inner : names);
     if (is_plain || maker == GPU_INTEL)
-        set(job, "ZE_AFFINITY_MASK", names);
+        set_gpus(job, GPU_ZE, names);
 }
 
 static void add_gpus(struct job_environment *job, const struct capacity *capacity, uint64_t gpus,
