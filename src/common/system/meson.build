@@ -2,7 +2,8 @@
 # system's folder, or else of posix/.
 system_needs = ['affinity', 'alarm', 'allocator', 'caches', 'capture', 'children', 'datagrams',
   'descriptors', 'doorbell', 'gpus', 'library', 'logout', 'machine', 'memfile', 'passing', 'peer',
-  'proctable', 'rand', 'scheduling', 'self', 'start', 'tcp', 'traits', 'waitset', 'wakeup', 'word']
+  'proctable', 'rand', 'scheduling', 'self', 'signals', 'start', 'tcp', 'traits', 'waitset',
+  'wakeup', 'word']
 
 is_on_linux = host_machine.system() == 'linux'
 system_sources = []

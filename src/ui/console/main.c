@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/owner.h"
 #include "base/str.h"
+#include "system/signals.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -222,10 +223,8 @@ static void single(struct console *console, struct startup *startup)
 /* Ends as the signal would have ended the program, so that its parent sees that. */
 static void end_by_signal(int number)
 {
-    struct sigaction action = {.sa_handler = SIG_DFL};
     fflush(stdout);
-    sigemptyset(&action.sa_mask);
-    sigaction(number, &action, NULL);
+    signal_handle(number, SIG_DFL);
     raise(number);
 }
 

@@ -19,10 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { SIGNALS_MAX = 65, READ_BYTES_MAX = 4 << 20 };
-
-static int signal_pipe[2];
-static volatile sig_atomic_t signal_counts[SIGNALS_MAX];
+enum { READ_BYTES_MAX = 4 << 20 };
 
 uint64_t now_us(void)
 {
@@ -35,52 +32,23 @@ int ms_until(uint64_t deadline_us)
     return deadline_us <= now ? 0 : (int)MIN_OF((deadline_us - now) / US_PER_MS + 1, INT_MAX);
 }
 
-static void signal_note(int number)
-{
-    const int saved = errno;
-    if (signal_counts[number] < SIG_ATOMIC_MAX)
-        signal_counts[number]++;
-    (void)!write(signal_pipe[1], "", 1);
-    errno = saved;
-}
-
 int signals_watch(const int *signals)
 {
-    if (pipe(signal_pipe) < 0) {
+    if (signals_open() < 0) {
         fprintf(stderr, "pvm run: no pipe: %s; see `ulimit -n`\n", strerror(errno));
         _exit(EXIT_TROUBLE);
     }
-    fd_prepare(signal_pipe[0]);
-    fd_prepare(signal_pipe[1]);
-    for (; *signals; signals++) {
-        struct sigaction action;
-        sigaction(*signals, NULL, &action);
-        if (*signals == SIGHUP && action.sa_handler == SIG_IGN)
-            continue;
-        signal_counts[*signals] = 0;
-        action = (struct sigaction){.sa_handler = signal_note,
-                                    .sa_flags = *signals == SIGCHLD ? SA_RESTART : 0};
-        sigaction(*signals, &action, NULL);
-    }
-    return signal_pipe[0];
-}
-
-void signals_drain(void)
-{
-    char bytes[256];
-    (void)!read(signal_pipe[0], bytes, sizeof(bytes));
-}
-
-int signal_count(int number)
-{
-    return signal_counts[number];
+    for (; *signals; signals++)
+        if (*signals != SIGHUP || !signal_has_handler(SIGHUP, SIG_IGN))
+            signal_handle(*signals, signal_note);
+    return signals_fd();
 }
 
 int signal_to_end(void)
 {
-    if (signal_counts[SIGINT] > 1)
+    if (signal_count(SIGINT) > 1)
         return SIGINT;
-    return signal_counts[SIGTERM] ? SIGTERM : signal_counts[SIGHUP] ? SIGHUP : 0;
+    return signal_count(SIGTERM) ? SIGTERM : signal_count(SIGHUP) ? SIGHUP : 0;
 }
 
 int write_all(int fd, const void *bytes, size_t length)

@@ -4,6 +4,7 @@
 #define RUN_UTIL_SYSTEM_H
 
 #include "run/util/text.h"
+#include "system/signals.h"
 
 enum { PATH_BYTES = 4096, CHUNK_BYTES = 65536, US_PER_MS = 1000, US_PER_S = 1000000 };
 enum { PIPE_BYTES_MAX = 1 << 20 };
@@ -16,8 +17,6 @@ int ms_until(uint64_t deadline_us);
 /* Counts the |signals|, a list that ends with 0, from zero. Returns a descriptor that each of them
  * makes readable until signals_drain(). SIGHUP stays ignored under nohup(1). */
 int signals_watch(const int *signals);
-void signals_drain(void);
-int signal_count(int number);
 /* SIGTERM, SIGHUP, or SIGINT if it came twice; else 0. */
 int signal_to_end(void);
 

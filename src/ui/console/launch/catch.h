@@ -12,8 +12,8 @@
 
 /* Call before the spawn: SIGUSR1 and SIGUSR2 wait for catch_begin(), since some tasks may run. */
 void catch_prepare(void);
-/* Returns a descriptor that is readable after a signal, or -1. */
-int catch_begin(void);
+/* Call after signals_init(). Each signal makes signals_fd() readable. */
+void catch_begin(void);
 /* Afterwards they end the console again, but for SIGTERM. */
 void catch_end(void);
 /* Returns a signal that has come and was not yet returned, or 0. */

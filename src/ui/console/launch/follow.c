@@ -8,6 +8,7 @@
 #include "console/launch/owned.h"
 #include "console/launch/stuck.h"
 #include "libpvm/private.h"
+#include "system/signals.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -41,7 +42,6 @@ struct follower {
     struct owned owned;
     struct launch *launch;
     struct stream streams[OWNED_STREAMS];
-    int wake_fd;
     bool has_input;  /* its end has not come */
     bool has_failed; /* input or output is incomplete */
     bool has_seen_repeat;
@@ -271,9 +271,8 @@ static void judge(struct follower *follower)
 static int look(struct follower *follower, bool may_sleep)
 {
     struct pollfd polls[2 + SOCKETS_MAX] = {
-        {.fd = follower->wake_fd, .events = POLLIN},
+        {.fd = signals_fd(), .events = POLLIN},
         {.fd = wants_input(follower) ? STDIN_FILENO : -1, .events = POLLIN}};
-    char bytes[64];
     int *sockets;
     const int count = may_sleep ? pvm_getfds(&sockets) : 0;
     if (count < 0)
@@ -284,7 +283,7 @@ static int look(struct follower *follower, bool may_sleep)
     if (poll(polls, 2 + (nfds_t)MIN_OF(count, SOCKETS_MAX), may_sleep ? limit_ms : 0) <= 0)
         return 0;
     if (polls[0].revents)
-        (void)!read(follower->wake_fd, bytes, sizeof(bytes));
+        signals_drain();
     if (polls[1].revents)
         read_input(follower);
     return 0;
@@ -324,8 +323,7 @@ int follow(struct console *console, struct launch *launch, const int *tids, int 
     struct owned *owned = &follower.owned;
     owned_init(owned, console, launch, tids, count);
     streams_open(&follower);
-    follower.wake_fd = catch_begin();
-    owned->has_lost |= follower.wake_fd < 0;
+    catch_begin();
     const bool is_lost = run(&follower) < 0;
     serve_signals(&follower);
     owned_fini(owned);

@@ -4,9 +4,9 @@
 #include "console/common/console.h"
 
 #include "console/common/out.h"
+#include "system/signals.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
@@ -16,7 +16,6 @@
 enum { PVM_SOCKETS_MAX = 64 }; /* without direct routes the console has just one */
 enum { SIGNAL_GRACE_S = 1, DELAY_S = 2 };
 
-static int signal_pipe[2] = {-1, -1};
 static volatile sig_atomic_t signal_interrupt; /* how many */
 static volatile sig_atomic_t signal_end;
 static volatile sig_atomic_t interrupt_ends;
@@ -33,7 +32,7 @@ static void signal_overdue(int alarm_number)
     const int number = signal_end ? signal_end : signal_interrupt > 1 ? SIGINT : 0;
     (void)alarm_number;
     if (number) {
-        sigaction(number, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+        signal_handle(number, SIG_DFL);
         raise(number);
     } else if (signal_interrupt) {
         (void)!write(STDERR_FILENO, text, sizeof(text) - 1);
@@ -43,9 +42,8 @@ static void signal_overdue(int alarm_number)
     errno = saved;
 }
 
-static void signal_note(int number)
+static void signal_record(int number)
 {
-    const int saved = errno;
     if (number == SIGINT && !interrupt_ends)
         signal_interrupt++;
     else
@@ -54,31 +52,18 @@ static void signal_note(int number)
         end_is_expected = 0;
     else if (number != SIGINT || signal_interrupt <= 2)
         alarm(SIGNAL_GRACE_S);
-    /* A byte ends the poll even when the signal came just before it; a full pipe does too. */
-    const ssize_t written = write(signal_pipe[1], "", 1);
-    (void)written;
-    errno = saved;
-}
-
-static int pipe_prepare(int fd)
-{
-    const int flags = fcntl(fd, F_GETFL);
-    return flags < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) || fcntl(fd, F_SETFD, FD_CLOEXEC);
+    signal_note(number);
 }
 
 void signal_catch(int number, void (*handler)(int))
 {
-    struct sigaction action;
-    if (number == SIGHUP && sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
-        return;
-    action = (struct sigaction){.sa_handler = handler ? handler : signal_note};
-    sigemptyset(&action.sa_mask);
-    sigaction(number, &action, NULL);
+    if (number != SIGHUP || !signal_has_handler(number, SIG_IGN))
+        signal_handle(number, handler ? handler : signal_record);
 }
 
 int signals_init(bool interactive)
 {
-    if (pipe(signal_pipe) || pipe_prepare(signal_pipe[0]) || pipe_prepare(signal_pipe[1]))
+    if (signals_open() < 0)
         return -1;
     signal_catch(SIGALRM, signal_overdue);
     signal_catch(SIGTERM, NULL);
@@ -90,9 +75,8 @@ int signals_init(bool interactive)
 
 void signals_end_on_interrupt(void)
 {
-    struct sigaction action;
     interrupt_ends = 1;
-    if (sigaction(SIGINT, NULL, &action) == 0 && action.sa_handler != SIG_IGN)
+    if (!signal_has_handler(SIGINT, SIG_IGN))
         signal_catch(SIGINT, NULL);
 }
 
@@ -111,14 +95,6 @@ void signals_expect_end(bool is_expected)
 int signal_pending(void)
 {
     return signal_end;
-}
-
-/* Empties the pipe. The flags record which signals arrived. */
-static void signals_read(void)
-{
-    char bytes[64];
-    while (read(signal_pipe[0], bytes, sizeof(bytes)) > 0)
-        continue;
 }
 
 static bool signal_is_due(void)
@@ -154,7 +130,7 @@ static int polls_fill(struct pollfd *polls, int fd)
 {
     int *sockets;
     int count = 2;
-    polls[0] = (struct pollfd){.fd = signal_pipe[0], .events = POLLIN};
+    polls[0] = (struct pollfd){.fd = signals_fd(), .events = POLLIN};
     polls[1] = (struct pollfd){.fd = fd, .events = POLLIN}; /* -1 is ignored by poll() */
     const int socket_count = pvm_getfds(&sockets);
     for (int i = 0; i < socket_count && i < PVM_SOCKETS_MAX; i++)
@@ -212,7 +188,7 @@ static enum wait_result wait_for(struct console *console, const struct until *un
             continue;
         }
         if (polls[0].revents)
-            signals_read();
+            signals_drain();
         else if (polls[1].revents)
             return WAIT_READABLE;
     }
