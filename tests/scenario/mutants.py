@@ -147,7 +147,7 @@ MUTANTS = [
            "    if (host->carrier && is_due(carry, host->reach_ns + wait_ns, now_ns)) {",
            "    if (host->carrier && wait_ns == 1) {", "walls", seed=2),
     Mutant("logins have no pause", "src/transport/carry/carry.c",
-           "host->logins ? host->logins - 1 : 0, PAUSE_MAX_NS);", "0, SECOND_NS / 4);", "walls",
+           "host->logins ? host->logins - 1 : 0, PAUSE_MAX_NS);", "0, NS_PER_S / 4);", "walls",
            seed=6),
     Mutant("a refused login is repeated", "src/transport/carry/carry.c",
            "end == CARRY_REFUSED || ", "", "walls", seed=15),

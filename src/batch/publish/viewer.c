@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/time_units.h"
 #include "publish/post.h"
 #include "settings/settings.h"
 
@@ -12,7 +13,7 @@
 #include <string.h>
 #include <sys/time.h>
 
-enum { TAG_REPORT = 1, LIST_AGAIN_US = 250000, US_PER_S = 1000000, NAME_BYTES = 320 };
+enum { TAG_REPORT = 1, LIST_AGAIN_US = 250000, NAME_BYTES = 320 };
 
 struct watched {
     struct seen_run seen; /* first, so that pointers to both are the same */

@@ -3,10 +3,9 @@
 #include "base/report.h"
 
 #include "base/json.h"
+#include "base/time_units.h"
 
 #include <string.h>
-
-enum { MICROSECONDS = 1000000 };
 
 void report_text(struct strbuf *report, const char *name, const char *value)
 {
@@ -27,8 +26,8 @@ void report_number(struct strbuf *report, const char *name, int64_t value)
 
 void report_us(struct strbuf *report, const char *name, uint64_t microseconds)
 {
-    strbuf_addf(report, "%s %llu.%03u\n", name, (unsigned long long)(microseconds / MICROSECONDS),
-                (unsigned)(microseconds % MICROSECONDS / 1000));
+    strbuf_addf(report, "%s %llu.%03u\n", name, (unsigned long long)(microseconds / US_PER_S),
+                (unsigned)(microseconds % US_PER_S / 1000));
 }
 
 void report_end(struct strbuf *report)

@@ -6,8 +6,6 @@
 #include "core/tasks/child.h"
 #include "core/state/wait.h"
 
-enum { MICROSECONDS = 1000000 };
-
 /* Creates a wait for one host. Without memory, answers PvmNoMem as a |type| and returns NULL. */
 static struct wait *ask_one(struct node *node, enum wait_kind kind, struct conn *conn,
                             uint32_t number, const struct host *host, enum message_type type)
@@ -326,8 +324,8 @@ static void tell_clock(struct node *node, struct conn *conn, uint32_t number, in
     answer.tm_clock = (struct wire_tm_clock){
         .wait = number,
         .status = status,
-        .seconds = clock_us / MICROSECONDS,
-        .microseconds = (uint32_t)(clock_us % MICROSECONDS),
+        .seconds = clock_us / US_PER_S,
+        .microseconds = (uint32_t)(clock_us % US_PER_S),
     };
     node_answer(node, conn, &answer);
 }
@@ -354,8 +352,8 @@ void clock_question(struct node *node, uint64_t peer, const struct message *mess
     struct message answer = {.type = DM_CLOCKED};
     answer.dm_clocked = (struct wire_dm_clocked){
         .wait = message->dm_clock.wait,
-        .seconds = node->wall_clock_us / MICROSECONDS,
-        .microseconds = (uint32_t)(node->wall_clock_us % MICROSECONDS),
+        .seconds = node->wall_clock_us / US_PER_S,
+        .microseconds = (uint32_t)(node->wall_clock_us % US_PER_S),
     };
     node_send(node, peer, &answer);
 }
@@ -374,7 +372,7 @@ void clock_finish(struct node *node, struct wait *wait)
 {
     const struct wire_dm_clocked *clock = &wait->answer.dm_clocked;
     tell_clock(node, wait->asker.conn, wait->asker.wait, wait->status,
-               clock->seconds * MICROSECONDS + clock->microseconds);
+               clock->seconds * US_PER_S + clock->microseconds);
 }
 
 /* ---- signals ---- */

@@ -12,9 +12,9 @@
 #include <string.h>
 
 /* A blocked task replies at once. One that has not replied after this time is running. */
-#define ASK_NS (NODE_SECOND / 2)
+#define ASK_NS (NS_PER_S / 2)
 
-#define VERSIONS_NS (2 * NODE_SECOND)
+#define VERSIONS_NS (2 * NS_PER_S)
 
 enum { MISSING_SHOWN = 16 }; /* missing members listed for one barrier */
 

@@ -182,10 +182,10 @@ bool bundle_is_hash(const char *name)
 
 bool bundle_is_expired(const char *name, int64_t age_s)
 {
-    return bundle_is_hash(name) && age_s > 30 * BUNDLE_DAY_S;
+    return bundle_is_hash(name) && age_s > 30 * S_PER_DAY;
 }
 
 bool bundle_is_leftover(const char *name, int64_t age_s)
 {
-    return str_has_prefix(name, "new.") && age_s > BUNDLE_DAY_S;
+    return str_has_prefix(name, "new.") && age_s > S_PER_DAY;
 }

@@ -8,6 +8,8 @@
 #ifndef DEPLOY_BUNDLE_H
 #define DEPLOY_BUNDLE_H
 
+#include "base/time_units.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -22,8 +24,7 @@ enum {
     BUNDLE_INDEX_BYTES_MAX = 2048,
     BUNDLE_HASH_DIGITS = 16,
     BUNDLE_PROCESSOR_BYTES = 32,
-    BUNDLES_MAX = 16,
-    BUNDLE_DAY_S = 86400
+    BUNDLES_MAX = 16
 };
 
 /* An installation has the member at lib/pvm3/agent/<prefix><processor><suffix>. */

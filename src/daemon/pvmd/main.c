@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/owner.h"
 #include "base/str.h"
+#include "base/time_units.h"
 #include "base/version.h"
 #include "carry/record.h"
 #include "crypto/crypto.h"
@@ -51,11 +52,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SECONDS_NS(n) (UINT64_C(1000000000) * (n))
-#define JOIN_TIMEOUT_NS SECONDS_NS(300) /* DMN-4 */
-#define WELCOME_TIMEOUT_NS SECONDS_NS(30)
-#define REKEY_AFTER_NS SECONDS_NS(3600)
-#define NAME_WAIT_NS SECONDS_NS(3)
+#define JOIN_TIMEOUT_NS (300 * NS_PER_S) /* DMN-4 */
+#define WELCOME_TIMEOUT_NS (30 * NS_PER_S)
+#define REKEY_AFTER_NS (3600 * NS_PER_S)
+#define NAME_WAIT_NS (3 * NS_PER_S)
 
 enum { HOST_SPEED = 1000, NAME_POLL_MS = 10 };
 

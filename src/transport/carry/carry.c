@@ -5,23 +5,23 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/time_units.h"
 
 #include <string.h>
 
-#define SECOND_NS UINT64_C(1000000000)
-#define UDP_PROVEN_NS (5 * SECOND_NS)
+#define UDP_PROVEN_NS (5 * NS_PER_S)
 /* The other side closes too, because a stalled stream does not bring it our close. */
-#define UDP_PROVEN_THERE_NS (30 * SECOND_NS)
-#define UNUSED_THERE_NS (60 * SECOND_NS)
-#define TELL_AFTER_NS SECOND_NS /* a carrier may win the race by chance */
-#define PROBE_MAX_NS (2 * SECOND_NS)
-#define PAUSE_MAX_NS (60 * SECOND_NS)
-#define STEADY_NS (10 * SECOND_NS) /* a path that works this long resets the pauses */
-#define LOGIN_LIMIT_NS (10 * SECOND_NS)
-#define LOGIN_LIMIT_MAX_NS (60 * SECOND_NS)
-#define UNLINKED_NS (10 * SECOND_NS) /* longer than the core takes to welcome a new daemon */
-#define WATCH_NS SECOND_NS           /* between looks at our addresses */
-#define SLEPT_NS (2 * SECOND_NS)     /* a timer this late means that the computer slept */
+#define UDP_PROVEN_THERE_NS (30 * NS_PER_S)
+#define UNUSED_THERE_NS (60 * NS_PER_S)
+#define TELL_AFTER_NS NS_PER_S /* a carrier may win the race by chance */
+#define PROBE_MAX_NS (2 * NS_PER_S)
+#define PAUSE_MAX_NS (60 * NS_PER_S)
+#define STEADY_NS (10 * NS_PER_S) /* a path that works this long resets the pauses */
+#define LOGIN_LIMIT_NS (10 * NS_PER_S)
+#define LOGIN_LIMIT_MAX_NS (60 * NS_PER_S)
+#define UNLINKED_NS (10 * NS_PER_S) /* longer than the core takes to welcome a new daemon */
+#define WATCH_NS NS_PER_S           /* between looks at our addresses */
+#define SLEPT_NS (2 * NS_PER_S)     /* a timer this late means that the computer slept */
 
 enum {
     PROBES_PER_DEAD_AFTER = 8,
@@ -195,7 +195,7 @@ static bool wants_login(const struct carry *carry, const struct host *host)
 /* A login is over, whatever came of it. */
 static void login_pause(struct host *host, uint64_t now_ns)
 {
-    host->login_ns = now_ns + doubled(SECOND_NS, host->logins ? host->logins - 1 : 0, PAUSE_MAX_NS);
+    host->login_ns = now_ns + doubled(NS_PER_S, host->logins ? host->logins - 1 : 0, PAUSE_MAX_NS);
 }
 
 /* A reason is logged once, however often it recurs. */
@@ -240,7 +240,7 @@ static void login_expire(struct carry *carry, struct host *host, uint64_t now_ns
         return;
     str_format(
         why, sizeof(why), "no pvmd has answered the login within %u s",
-        (unsigned)(doubled(LOGIN_LIMIT_NS, host->timeouts++, LOGIN_LIMIT_MAX_NS) / SECOND_NS));
+        (unsigned)(doubled(LOGIN_LIMIT_NS, host->timeouts++, LOGIN_LIMIT_MAX_NS) / NS_PER_S));
     login_pause(host, now_ns);
     if (host->reach == MESH_REACH_NONE)
         note_failure(carry, host, why, "");

@@ -3,6 +3,7 @@
 #include "link/congestion.h"
 
 #include "base/check.h"
+#include "base/time_units.h"
 
 enum { WINDOW_START_BYTES = 65536 };
 #define WINDOW_BYTES_MAX ((uint64_t)1 << 30)
@@ -105,7 +106,6 @@ void congestion_collapse(struct congestion *congestion)
 
 /* ---- on a long path ---- */
 
-#define MS_NS INT64_C(1000000)
 #define CURVE_MS_MAX (INT64_C(1) << 17) /* on either side of the peak; keeps the cube in range */
 
 /* The curve's distance from its peak, |ms| after it: 0.4 datagrams for each cubed second. */
@@ -126,7 +126,7 @@ static void curve_begin(struct congestion *congestion, uint64_t now_ns)
     }
     congestion->curve.has_begun = true;
     congestion->curve.peak_bytes = peak;
-    congestion->curve.past_ns = -ms * MS_NS;
+    congestion->curve.past_ns = -ms * NS_PER_MS;
     congestion->curve.at_ns = now_ns;
     congestion->curve.reno_bytes = window;
     congestion->curve.acked_bytes = 0;
@@ -137,7 +137,8 @@ static uint64_t curve_target(struct congestion *congestion, uint64_t trip_ns, ui
 {
     congestion->curve.past_ns += (int64_t)MIN_OF(now_ns - congestion->curve.at_ns, trip_ns);
     congestion->curve.at_ns = now_ns;
-    const int64_t ms = MIN_OF((congestion->curve.past_ns + (int64_t)trip_ns) / MS_NS, CURVE_MS_MAX);
+    const int64_t ms =
+        MIN_OF((congestion->curve.past_ns + (int64_t)trip_ns) / NS_PER_MS, CURVE_MS_MAX);
     const int64_t target = (int64_t)congestion->curve.peak_bytes + curve_bytes(congestion, ms);
     const int64_t window = (int64_t)congestion->window_bytes;
     return (uint64_t)MIN_OF(MAX_OF(target, window), window * 3 / 2);

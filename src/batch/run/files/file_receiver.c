@@ -11,8 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { NS_PER_S = 1000000000 };
-
 int file_receiver_begin(struct file_receiver *receiver, const char *path)
 {
     const char *slash = strrchr(path, '/');

@@ -12,7 +12,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { TOLD_MAX = 20, NS_PER_US = 1000, CLOCK_TICK_US = 50 * US_PER_MS };
+enum { TOLD_MAX = 20, CLOCK_TICK_US = 50 * US_PER_MS };
 
 enum sideline { SIDELINE_TAKEN, SIDELINE_SHARED, SIDELINE_FAILED, SIDELINE_COUNT };
 

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PACK_BYTES = 4 * CHUNK_BYTES, NS_PER_S = 1000000000, PERMISSIONS = 0777 };
+enum { PACK_BYTES = 4 * CHUNK_BYTES, PERMISSIONS = 0777 };
 /* The kinds in a stored mode, which are those of most systems. */
 enum { KIND_MASK = 0170000, KIND_FOLDER = 0040000, KIND_FILE = 0100000, KIND_LINK = 0120000 };
 

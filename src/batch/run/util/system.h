@@ -3,10 +3,11 @@
 #ifndef RUN_UTIL_SYSTEM_H
 #define RUN_UTIL_SYSTEM_H
 
+#include "base/time_units.h"
 #include "run/util/text.h"
 #include "system/signals.h"
 
-enum { PATH_BYTES = 4096, CHUNK_BYTES = 65536, US_PER_MS = 1000, US_PER_S = 1000000 };
+enum { PATH_BYTES = 4096, CHUNK_BYTES = 65536 };
 enum { PIPE_BYTES_MAX = 1 << 20 };
 #define NEVER UINT64_MAX
 

@@ -3,11 +3,10 @@
 #include "system/wakeup.h"
 
 #include "base/check.h"
+#include "base/time_units.h"
 
 #include <errno.h>
 #include <time.h>
-
-enum { NS_PER_S = 1000000000 };
 
 void wakeup_init(struct wakeup *wakeup)
 {

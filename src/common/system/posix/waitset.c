@@ -9,6 +9,7 @@
 #include "system/waitset.h"
 
 #include "base/check.h"
+#include "base/time_units.h"
 #include "system/doorbell.h"
 
 #include <errno.h>
@@ -21,7 +22,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { SETS_MAX = 6, MEMBERS_MAX = 1200, NS_PER_MS = 1000000 };
+enum { SETS_MAX = 6, MEMBERS_MAX = 1200 };
 enum { STUCK_SLEEPS = 4, NAP_MS = 1 };
 enum updater { UPDATER_NONE, UPDATER_CALLER, UPDATER_RELAY };
 
@@ -168,7 +169,7 @@ static int timer_left_ms(void)
     if (at_ns == UINT64_MAX)
         return -1;
     clock_gettime(CLOCK_MONOTONIC, &now);
-    const uint64_t now_ns = (uint64_t)now.tv_sec * 1000 * NS_PER_MS + (uint64_t)now.tv_nsec;
+    const uint64_t now_ns = (uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec;
     return at_ns > now_ns ? (int)MIN_OF((at_ns - now_ns) / NS_PER_MS + 1, INT32_MAX) : 0;
 }
 

@@ -4,12 +4,11 @@
 #include "system/wakeup.h"
 
 #include "base/check.h"
+#include "base/time_units.h"
 #include "system/doorbell.h"
 
 #include <poll.h>
 #include <time.h>
-
-enum { NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
 
 void wakeup_init(struct wakeup *wakeup)
 {

@@ -16,11 +16,11 @@
 
 /* A ready host of a hostfile waits this long for the others, so that prompt hosts are numbered in
  * the order of the file. */
-#define GATHER_NS (2 * NODE_SECOND)
+#define GATHER_NS (2 * NS_PER_S)
 /* A daemon that has answered its starter but sends no packet within this time is unreachable. */
-#define FIRST_PACKET_NS (8 * NODE_SECOND)
+#define FIRST_PACKET_NS (8 * NS_PER_S)
 /* For the hosts to tell their versions and to change the level. */
-#define NEGOTIATE_NS (5 * NODE_SECOND)
+#define NEGOTIATE_NS (5 * NS_PER_S)
 
 static const char *const state_names[ADD_STATES] = {
     [ADD_NEW] = "new",           [ADD_RESOLVING] = "resolving", [ADD_STARTING] = "starting",
@@ -112,7 +112,7 @@ void add_item_start(struct node *node, struct add_item *item)
     const uint32_t life_s = host_spec_token_life_s(&item->spec);
     const bool by_token = life_s > 0;
     const bool by_hoster = hoster_wants(node, item);
-    const uint64_t limit_ns = by_token    ? life_s * NODE_SECOND
+    const uint64_t limit_ns = by_token    ? life_s * NS_PER_S
                               : by_hoster ? HOSTER_ITEM_NS
                                           : ADD_ITEM_NS;
     if (by_token)

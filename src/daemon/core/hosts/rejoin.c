@@ -96,7 +96,7 @@ void rejoin_timer(struct node *node)
     if (node->now_ns >= node->rejoin->until_ns) {
         node_log(node, LOG_LEVEL_ERROR,
                  "no master has added this host again within %d s: giving up",
-                 (int)(REJOIN_NS / NODE_SECOND));
+                 (int)(REJOIN_NS / NS_PER_S));
         node_stop(node, EXIT_STATUS_FAILED);
         return;
     }

@@ -16,7 +16,7 @@ void suspension_init(struct suspension *suspension)
 
 static double seconds_of(uint64_t ns)
 {
-    return (double)ns / (double)NODE_SECOND;
+    return (double)ns / (double)NS_PER_S;
 }
 
 /* A voter that has removed this host accepts it only without the virtual machine's key. */

@@ -5,7 +5,7 @@
 
 #include "core/state/state.h"
 
-#define FULL_LOG_EVERY_NS (60 * NODE_SECOND)
+#define FULL_LOG_EVERY_NS (60 * NS_PER_S)
 
 /* Logs the receiver for which most bytes wait, unless it did so within FULL_LOG_EVERY_NS. */
 void full_log(struct node *node);

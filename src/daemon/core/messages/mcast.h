@@ -11,9 +11,9 @@
 
 #include "core/state/state.h"
 
-#define MCAST_STALL_NS NODE_SECOND
-#define MCAST_IDLE_NS (5 * NODE_SECOND) /* the same while no confirmation is due yet */
-#define MCAST_SLOW_NS (10 * NODE_SECOND)
+#define MCAST_STALL_NS NS_PER_S
+#define MCAST_IDLE_NS (5 * NS_PER_S) /* the same while no confirmation is due yet */
+#define MCAST_SLOW_NS (10 * NS_PER_S)
 #define MCAST_STUCK_NS (3 * MCAST_IDLE_NS) /* then a forwarder gives up */
 
 enum {

@@ -25,7 +25,7 @@ struct conn;
 /* Limit for the requests kept by one daemon; beyond it tasks get PvmNoMem. */
 #define COMMANDS_BYTES_MAX (UINT64_C(64) << 20)
 #define COMMANDS_OPEN_BYTES_MAX (UINT64_C(4) << 20) /* of them proposed at a time in one lane */
-#define COMMAND_RETRY_NS (NODE_SECOND / 10)     /* after DM_PROPOSE_AGAIN */
+#define COMMAND_RETRY_NS (NS_PER_S / 10)     /* after DM_PROPOSE_AGAIN */
 
 struct command;
 /* Delivers the answer at the requester's daemon. |answer| is a TM_ message whose wait number is

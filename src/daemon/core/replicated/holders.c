@@ -9,9 +9,9 @@
 
 #include <string.h>
 
-#define STARTER_NS (5 * NODE_SECOND)   /* for the starter of the machine */
-#define SUCCESSOR_NS (2 * NODE_SECOND) /* for the successor of a holder that was killed */
-#define RETURN_NS (10 * NODE_SECOND)   /* for a holder that has lost its daemon */
+#define STARTER_NS (5 * NS_PER_S)   /* for the starter of the machine */
+#define SUCCESSOR_NS (2 * NS_PER_S) /* for the successor of a holder that was killed */
+#define RETURN_NS (10 * NS_PER_S)   /* for a holder that has lost its daemon */
 
 void holders_init(struct holders *holders)
 {

@@ -11,6 +11,7 @@
 
 #include "base/heap.h"
 #include "base/str.h"
+#include "base/time_units.h"
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
 #include "core/tables/host.h"
@@ -46,25 +47,24 @@
 
 enum { MCASTS_DONE = 256 }; /* finished multicasts remembered to detect duplicates */
 
-#define NODE_SECOND UINT64_C(1000000000)
-#define STALL_NS (NODE_SECOND / 2)           /* a step this late: the daemon was not running */
-#define HALT_TASKS_NS NODE_SECOND            /* between SIGTERM and SIGKILL */
-#define HALT_SWEEP_NS (10 * NODE_SECOND)     /* for the descendants of tasks to be gone */
-#define HALT_HOSTS_NS (2 * NODE_SECOND)      /* for the other hosts to halt */
-#define ADD_ANSWER_NS (2 * NODE_SECOND)      /* for all hosts to apply the new table */
-#define ADD_ITEM_NS (90 * NODE_SECOND)       /* from the start of a host to its DM_READY */
-#define HOSTER_ITEM_NS (300 * NODE_SECOND)   /* the same through a hoster */
-#define PARTING_NS (2 * NODE_SECOND)         /* for a deleted host to send its goodbye */
-#define LINGER_NS NODE_SECOND                /* for the socket of a dead process to close */
-#define DEAD_AFTER_NS (20 * NODE_SECOND)     /* default of node_config.dead_after_ns */
-#define MAJORITY_WAIT_NS (24 * 3600 * NODE_SECOND) /* default of node_config.majority_wait_ns */
-#define HALT_ASK_NS NODE_SECOND              /* for the master to order a requested halt */
-#define READY_AGAIN_NS NODE_SECOND           /* between two DM_READY of a new host */
-#define CALL_AFTER_NS (NODE_SECOND / 4)      /* before a new host calls the master itself */
-#define REJOIN_NS (60 * NODE_SECOND)         /* for a removed host to be admitted again */
-#define REJOIN_AGAIN_NS NODE_SECOND          /* between two of its attempts */
-#define LOG_RESEND_NS (3 * NODE_SECOND)
-#define MPP_IDLE_NS (10 * NODE_SECOND)       /* before idle compute nodes are released */
+#define STALL_NS (NS_PER_S / 2)           /* a step this late: the daemon was not running */
+#define HALT_TASKS_NS NS_PER_S            /* between SIGTERM and SIGKILL */
+#define HALT_SWEEP_NS (10 * NS_PER_S)     /* for the descendants of tasks to be gone */
+#define HALT_HOSTS_NS (2 * NS_PER_S)      /* for the other hosts to halt */
+#define ADD_ANSWER_NS (2 * NS_PER_S)      /* for all hosts to apply the new table */
+#define ADD_ITEM_NS (90 * NS_PER_S)       /* from the start of a host to its DM_READY */
+#define HOSTER_ITEM_NS (300 * NS_PER_S)   /* the same through a hoster */
+#define PARTING_NS (2 * NS_PER_S)         /* for a deleted host to send its goodbye */
+#define LINGER_NS NS_PER_S                /* for the socket of a dead process to close */
+#define DEAD_AFTER_NS (20 * NS_PER_S)     /* default of node_config.dead_after_ns */
+#define MAJORITY_WAIT_NS (24 * 3600 * NS_PER_S) /* default of node_config.majority_wait_ns */
+#define HALT_ASK_NS NS_PER_S              /* for the master to order a requested halt */
+#define READY_AGAIN_NS NS_PER_S           /* between two DM_READY of a new host */
+#define CALL_AFTER_NS (NS_PER_S / 4)      /* before a new host calls the master itself */
+#define REJOIN_NS (60 * NS_PER_S)         /* for a removed host to be admitted again */
+#define REJOIN_AGAIN_NS NS_PER_S          /* between two of its attempts */
+#define LOG_RESEND_NS (3 * NS_PER_S)
+#define MPP_IDLE_NS (10 * NS_PER_S)       /* before idle compute nodes are released */
 
 /* Exit statuses of the daemon besides a signal's number. */
 enum { EXIT_STATUS_OK = 0, EXIT_STATUS_FAILED = 1 };

@@ -4,9 +4,8 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/time_units.h"
 #include "wire/status.h"
-
-#define MILLISECOND_NS UINT64_C(1000000)
 
 static struct pending_barrier *find(const struct list *pending_barriers, uint64_t group,
                                     enum group_call_kind kind)
@@ -48,7 +47,7 @@ static struct pending_barrier *create(struct list *pending_barriers,
     pending->group = arrived->group;
     pending->kind = (enum group_call_kind)arrived->kind;
     pending->count = arrived->count;
-    pending->grace_ns = arrived->grace_ms * MILLISECOND_NS;
+    pending->grace_ns = arrived->grace_ms * NS_PER_MS;
     list_push_back(pending_barriers, &pending->link);
     return pending;
 }

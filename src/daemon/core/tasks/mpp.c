@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-#define RETRY_NS (60 * NODE_SECOND)
+#define RETRY_NS (60 * NS_PER_S)
 
 /* ---- names ---- */
 

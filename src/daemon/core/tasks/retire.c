@@ -16,7 +16,7 @@ enum {
     BATCHES_PER_SPACE = 8,
     ROUNDS = 3 /* to drain, to have tasks forget, and to learn that they did */
 };
-#define ROUND_GAP_NS (NODE_SECOND / 100) /* in which tasks answer */
+#define ROUND_GAP_NS (NS_PER_S / 100) /* in which tasks answer */
 
 void retiring_init(struct retiring *retiring)
 {

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/time_units.h"
 #include "os/fds.h"
 #include "system/tcp.h"
 
@@ -15,8 +16,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-enum { NS_PER_S = 1000000000, NS_PER_MS = 1000000 };
 
 /* The range [start, end) of |bytes| is still to be written. */
 struct direction {

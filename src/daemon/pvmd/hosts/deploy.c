@@ -263,7 +263,7 @@ static void renew_own_bundle(void *context)
 {
     const struct deploys *deploys = context;
     bundle_cache_renew();
-    loop_timer_set(deploys->renewal, clock_now_ns() + BUNDLE_DAY_S * UINT64_C(1000000000));
+    loop_timer_set(deploys->renewal, clock_now_ns() + S_PER_DAY * NS_PER_S);
 }
 
 int deploys_start(struct daemon *daemon)

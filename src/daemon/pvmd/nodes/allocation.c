@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define BRIEF_WAIT_NS (10 * POOL_SECOND_NS) /* if the spawn can do without these nodes */
-#define NAMED_WAIT_NS (3 * POOL_SECOND_NS)  /* if other nodes will do as well */
+#define BRIEF_WAIT_NS (10 * NS_PER_S) /* if the spawn can do without these nodes */
+#define NAMED_WAIT_NS (3 * NS_PER_S)  /* if other nodes will do as well */
 
 void allocation_enter(struct allocation *allocation, enum allocation_state state, uint64_t limit_ns)
 {
@@ -36,7 +36,7 @@ void allocation_time_out(struct allocation *allocation)
         allocation_fail(allocation, "the scheduler did not answer in time");
     else if (allocation->state == ALLOCATION_QUEUED)
         allocation_fail(allocation, "Slurm job %s did not start within %llu s (%s)", allocation->id,
-                        (unsigned long long)(allocation->patience_ns / POOL_SECOND_NS),
+                        (unsigned long long)(allocation->patience_ns / NS_PER_S),
                         allocation->queue_reason);
     else
         allocation_fail(allocation, "they were granted, but did not get ready in time");
@@ -72,7 +72,7 @@ static void holder_printed(void *context, enum command_stream stream, const char
         allocation_enter(allocation, ALLOCATION_BOOTING, POOL_READY_LIMIT_NS);
     } else if (str_equal(line, SCHEDULER_QUEUED)) {
         allocation_enter(allocation, ALLOCATION_QUEUED, allocation->patience_ns);
-        pool_check_within(pool, POOL_SECOND_NS); /* many jobs start before that */
+        pool_check_within(pool, NS_PER_S); /* many jobs start before that */
     } else if (str_equal(line, SCHEDULER_BOOTING)) {
         allocation_enter(allocation, ALLOCATION_BOOTING, POOL_READY_LIMIT_NS);
     } else if (str_has_prefix(line, SCHEDULER_LEFT)) {
@@ -121,7 +121,7 @@ static uint64_t patience_ns(const struct pool_settings *settings, const struct e
     const uint64_t usual_ns = *effect->text       ? NAMED_WAIT_NS
                               : effect->may_queue ? UINT64_MAX
                                                   : BRIEF_WAIT_NS;
-    const uint64_t limit_ns = (uint64_t)(settings->queue_wait_s * POOL_SECOND_NS);
+    const uint64_t limit_ns = (uint64_t)(settings->queue_wait_s * NS_PER_S);
     return limit_ns ? MIN_OF(usual_ns, limit_ns) : usual_ns;
 }
 

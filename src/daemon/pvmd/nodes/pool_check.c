@@ -11,10 +11,10 @@
 
 /* squeue(1) asks not to be run in tight loops. Agents report lost nodes, so a running job needs
  * checking only for a changed time limit. */
-#define RUNNING_EVERY_NS (300 * POOL_SECOND_NS)
-#define QUEUED_EVERY_NS (60 * POOL_SECOND_NS)
-#define RETRY_NS (10 * POOL_SECOND_NS)
-#define COMMAND_EVERY_NS (10 * POOL_SECOND_NS) /* PVM_CHECK */
+#define RUNNING_EVERY_NS (300 * NS_PER_S)
+#define QUEUED_EVERY_NS (60 * NS_PER_S)
+#define RETRY_NS (10 * NS_PER_S)
+#define COMMAND_EVERY_NS (10 * NS_PER_S) /* PVM_CHECK */
 
 /* Returns the job that this daemon runs in, or NULL. */
 static const struct slurm_job *own_job(const struct node_pool *pool)

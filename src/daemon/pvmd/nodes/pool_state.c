@@ -4,7 +4,7 @@
 
 #include "os/clock.h"
 
-#define APART_NS (2 * POOL_SECOND_NS) /* between two checks */
+#define APART_NS (2 * NS_PER_S) /* between two checks */
 
 void pool_wake(struct node_pool *pool)
 {
@@ -23,5 +23,5 @@ void pool_check_within(struct node_pool *pool, uint64_t delay_ns)
 uint64_t pool_deadline_ns(int64_t left_s)
 {
     return left_s < 0 || left_s > UINT32_MAX ? UINT64_MAX
-                                             : clock_now_ns() + (uint64_t)left_s * POOL_SECOND_NS;
+                                             : clock_now_ns() + (uint64_t)left_s * NS_PER_S;
 }

@@ -7,10 +7,10 @@
 #ifndef PVMD_POOL_STATE_H
 #define PVMD_POOL_STATE_H
 
+#include "base/time_units.h"
 #include "pvmd/nodes/remote_node.h"
 
-#define POOL_SECOND_NS UINT64_C(1000000000)
-#define POOL_READY_LIMIT_NS (1800 * POOL_SECOND_NS) /* granted nodes boot and run a prolog */
+#define POOL_READY_LIMIT_NS (1800 * NS_PER_S) /* granted nodes boot and run a prolog */
 
 enum allocation_state {
     ALLOCATION_ASKING,   /* it has no id yet */

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/str.h"
+#include "base/time_units.h"
 #include "carry/record.h"
 #include "os/clock.h"
 #include "os/fds.h"
@@ -37,7 +38,6 @@ enum {
     CARRIER_WAIT_MS = 1000, /* for carriers to take the death notices, and again to end */
     SEND_AGAIN_MS = 5
 };
-#define MS_NS UINT64_C(1000000)
 
 /* The watchdog has no log, so failures here are silent. */
 static struct {
@@ -130,7 +130,7 @@ static void carry_death_notices(void)
 {
     const struct watchdog_shared *shared = self.setup.shared;
     const struct death_notice_set *set = &shared->sets[atomic_load(&shared->set_in_use) & 1];
-    const uint64_t until_ns = clock_now_ns() + CARRIER_WAIT_MS * MS_NS;
+    const uint64_t until_ns = clock_now_ns() + CARRIER_WAIT_MS * NS_PER_MS;
     for (uint32_t i = 0; i < MIN_OF(set->count, (uint32_t)WATCHDOG_DEATH_NOTICES_MAX); i++) {
         for (size_t place = 0; set->items[i].carrier && place < WATCHDOG_CARRIERS_MAX; place++) {
             if (self.carriers[place].number == set->items[i].carrier)
@@ -142,7 +142,7 @@ static void carry_death_notices(void)
 /* A command ends by itself when the other side has read all, unless its network is gone. */
 static void end_carriers(void)
 {
-    const uint64_t until_ns = clock_now_ns() + CARRIER_WAIT_MS * MS_NS;
+    const uint64_t until_ns = clock_now_ns() + CARRIER_WAIT_MS * NS_PER_MS;
     for (size_t place = 0; place < WATCHDOG_CARRIERS_MAX; place++)
         carrier_close(&self.carriers[place]);
     for (size_t i = 0; i < WATCHDOG_CARRIERS_MAX; i++) {
@@ -198,7 +198,7 @@ static size_t signal_found(int number)
 /* Waits for the tasks and their descendants to end. Returns how many are left. */
 static size_t wait_for_ends(uint32_t limit_ms)
 {
-    uint64_t until_ns = clock_now_ns() + limit_ms * MS_NS;
+    uint64_t until_ns = clock_now_ns() + limit_ms * NS_PER_MS;
     for (;;) {
         size_t running = signal_known(0);
         if (running == 0)
@@ -227,7 +227,7 @@ static void end_in_order(void)
         return;
     const uint64_t until_ns = atomic_load(&self.setup.shared->lease_until_ns);
     const uint64_t now_ns = clock_now_ns();
-    const uint64_t left_ms = until_ns > now_ns ? (until_ns - now_ns) / MS_NS : 0;
+    const uint64_t left_ms = until_ns > now_ns ? (until_ns - now_ns) / NS_PER_MS : 0;
     if (wait_for_ends((uint32_t)MIN_OF(left_ms, (uint64_t)TERM_WAIT_MS)) > 0)
         kill_all();
 }
@@ -259,7 +259,7 @@ static bool sleep_once(uint64_t until_ns)
     if (self.timer_fd < 0 && until_ns != UINT64_MAX) {
         uint64_t now_ns = clock_now_ns();
         uint64_t wait_ns = until_ns > now_ns ? until_ns - now_ns : 0;
-        timeout_ms = (int)MIN_OF(wait_ns / MS_NS + 1, UINT64_C(3600000));
+        timeout_ms = (int)MIN_OF(wait_ns / NS_PER_MS + 1, UINT64_C(3600000));
     }
     if (poll(polled, self.timer_fd >= 0 ? 2 : 1, timeout_ms) <= 0)
         return false;
@@ -281,7 +281,7 @@ static void enforce_lease(void)
             sweep_ms = SWEEP_FIRST_MS;
         } else {
             freezer_stop(&shared->freezer, shared->pids, atomic_load(&shared->pid_count), marks);
-            until_ns = clock_now_ns() + sweep_ms * MS_NS;
+            until_ns = clock_now_ns() + sweep_ms * NS_PER_MS;
             sweep_ms = MIN_OF(2 * sweep_ms, (uint64_t)SWEEP_MAX_MS);
         }
     } while (!sleep_once(until_ns));

@@ -363,7 +363,7 @@ static void test_forwarder_late(void)
     EQUAL(got_behind(to, "one") + got_behind(to, "two"), 4, "those behind have it directly");
     fake->nodes[1].is_behind = false;
     fake_run(fake);
-    fake_advance(fake, NODE_SECOND);
+    fake_advance(fake, NS_PER_S);
     OK(!has_more(to[1]) && !has_more(to[2]), "what the forwarder sends afterwards is dropped");
     OK(got(to[0], FRAME_DATA, 10, "one") && got(to[0], FRAME_DATA, 10, "two") && !has_more(to[0]),
        "it has it itself");
@@ -461,7 +461,7 @@ static void test_source_host_dies(void)
     fake_run(fake);
     fake_crash(fake, 6);
     fake_run(fake);
-    fake_advance(fake, NODE_SECOND);
+    fake_advance(fake, NS_PER_S);
     OK(is_over(fake), "when the host of the sender goes its multicasts are forgotten");
     (void)a;
     fake_destroy(fake);

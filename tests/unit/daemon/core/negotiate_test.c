@@ -32,7 +32,7 @@ static int32_t add(const char *name, struct version version)
 static void delete(const char *name)
 {
     fake_delhosts(fake, task, &name, 1);
-    fake_advance(fake, 3 * NODE_SECOND);
+    fake_advance(fake, 3 * NS_PER_S);
 }
 
 static int32_t put(const char *name, size_t length, uint32_t left)
@@ -71,7 +71,7 @@ static void test_new_master_raises(void)
     OK(add("b", current) > 0 && add("c", current) > 0, "newer daemons join an old master");
     EQUAL(node_at(2)->level, 3, "at its level");
     fake_crash(fake, 0);
-    fake_advance(fake, 10 * NODE_SECOND);
+    fake_advance(fake, 10 * NS_PER_S);
     OK(node_at(2)->level == LEVEL_NEWEST && fake_tables_agree(fake), "until it dies");
     fake_destroy(fake);
 }
@@ -112,9 +112,9 @@ static void test_lease(void)
         found(i ? of_4 : of_3);
         add("b", current);
         add("c", current);
-        fake_advance(fake, NODE_SECOND);
+        fake_advance(fake, NS_PER_S);
         fake->nodes[2].is_dark = true;
-        fake_advance(fake, 6 * NODE_SECOND);
+        fake_advance(fake, 6 * NS_PER_S);
         EQUAL(fake->nodes[2].is_lost, !i, "only at level 3 a host without a lease ends its tasks");
         fake_destroy(fake);
     }

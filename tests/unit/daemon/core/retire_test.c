@@ -40,7 +40,7 @@ static struct fake_task *go_round(const struct machine *machine)
         if (task->tid == machine->tid)
             return task;
         fake_close(machine->fake, task);
-        fake_advance(machine->fake, NODE_SECOND / 10);
+        fake_advance(machine->fake, NS_PER_S / 10);
     }
     return NULL;
 }

@@ -187,7 +187,7 @@ static int write_to_children_that_end(struct fake *fake, struct fake_task *task,
         for (int i = 0; i < fake->child_count; i++)
             fake_exit(fake, &fake->children[i]);
         ended += fake->child_count;
-        fake_advance(fake, NODE_SECOND / 10);
+        fake_advance(fake, NS_PER_S / 10);
         while (fake_answer(fake, task).type == TM_FORGET)
             continue;
         for (struct frame frame = fake_take(task); frame.kind; frame = fake_take(task))

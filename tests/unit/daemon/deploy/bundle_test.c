@@ -66,11 +66,11 @@ static void test_list(void)
 
 static void test_cache(void)
 {
-    OK(!bundle_is_expired(HASH, 30 * BUNDLE_DAY_S), "a bundle stays for 30 days");
-    OK(bundle_is_expired(HASH, 30 * BUNDLE_DAY_S + 1), "and no longer");
+    OK(!bundle_is_expired(HASH, 30 * S_PER_DAY), "a bundle stays for 30 days");
+    OK(bundle_is_expired(HASH, 30 * S_PER_DAY + 1), "and no longer");
     OK(!bundle_is_expired(HASH ".saved", INT64_MAX), "other names stay for ever");
     OK(!bundle_is_leftover("new.1f", 3600), "a copy that may be under way stays");
-    OK(bundle_is_leftover("new.1f", 2 * BUNDLE_DAY_S), "an old one goes");
+    OK(bundle_is_leftover("new.1f", 2 * S_PER_DAY), "an old one goes");
     OK(!bundle_is_leftover("pvmd", INT64_MAX), "the daemon is none");
 }
 
