@@ -10,23 +10,24 @@
  *             that the spawn has brought all others.
  *   PVMFIRST  asks for PVM_INDEX and PVM_COUNT, and with the value "input" for a standard input
  *
- * Daemons send output messages (pvmproto.h) with OWNER_TAG, which have more behind the usual words:
+ * Fields are in the default encoding; a u64 is two words. Daemons send output messages (pvmproto.h)
+ * with OWNER_TAG. Each begins with int tid and int operation, and has more fields than usual:
  *
- *   TO_NEW       parent, whether the output comes too, a ticket in two words, the compute node
- *   a count      the bytes, and 1 or 2 for the stream
- *   TO_EOF       the wait status
- *   OWNER_TAKEN  nothing: the task's pipe has taken a piece of input
- *   OWNER_MET    a task of another owner that is in a group with it, that owner, the group
- *   OWNER_HALTS  nothing: the task gets SIGTERM, because the virtual machine halts
+ *   TO_NEW       int parent, int sends_output, u64 ticket, string compute_node
+ *   a count      byte data[count], int stream (1 or 2)
+ *   TO_EOF       int wait_status
+ *   OWNER_TAKEN  none: the task's pipe has taken a piece of input
+ *   OWNER_MET    int other_tid, int other_owner, string group: both tasks are in that group
+ *   OWNER_HALTS  none: the task gets SIGTERM, because the virtual machine halts
  *
  * An owner sends the following only to a daemon whose TO_NEW was that long:
  *
- *   OWNER_TAG_INPUT   a ticket, the piece's number, a count, the bytes; no bytes for the end
- *   OWNER_TAG_SIGNAL  a number, for the process groups of all its tasks there
+ *   OWNER_TAG_INPUT   u64 ticket, int piece_number, int count, byte data[count]; 0 bytes = the end
+ *   OWNER_TAG_SIGNAL  int signal, for the process groups of all its tasks there
  *
  * When an owned task joins a group, the daemons look for the first other member that has an owner:
  *
- *   OWNER_TAG_MEET    the group, the new member, its owner, the next seat, the task in that seat
+ *   OWNER_TAG_MEET    string group, int new_tid, int new_owner, int next_seat, int tid_in_seat
  *
  * A task is passive if it has no thread, child or alarm that could end its wait. An owner asks by
  * a TC_NOOP with the word OWNER_TAG_PASSIVE, and gets 1 or 0 with that tag. Older libraries are
