@@ -2,10 +2,10 @@
 /* A memcpy() for the bodies of messages. It steers the way that glibc takes: vector instructions up
  * to about 2 KiB, then REP MOVSB, and on AMD's processors vectors again from at most 1 MiB on.
  *
- * On Zen 3 REP MOVSB takes 16 times as long if the destination lies 1 to 31 bytes behind the
- * source, modulo the page size. This is our usual case: blocks of shared memory begin at a page,
- * and a large malloc() begins 16 bytes behind one. Such a copy is cut into steps for vectors. They
- * run from the end and prefetch the source, which halves the time for a body in main memory.
+ * On Zen 3 REP MOVSB is very slow if the destination lies 1 to 31 bytes behind the source, modulo
+ * the page size. This is our usual case: blocks of shared memory begin at a page, and a large
+ * malloc() begins 16 bytes behind one. Such a copy is cut into steps for vectors, which run from
+ * the end and prefetch the source. The gain is in docs/dev/datapath.md.
  *
  * Where both sides are aligned alike, REP MOVSB is the fastest way, but it stalls at each page that
  * is not in the TLB. So a long copy looks up the pages of its next stride ahead. */

@@ -2,7 +2,8 @@
 /* Lets a message go from its route straight to the receive that waits for it, past the queue.
  *
  * The result is the same as that of client_input_desc() and a receive. A message that is refused
- * here is unchanged and takes that general path. No call blocks. */
+ * here is unchanged and takes that general path. No call blocks. The gain is in
+ * docs/dev/datapath.md. */
 #ifndef CLIENT_BYPASS_H
 #define CLIENT_BYPASS_H
 

@@ -4,7 +4,8 @@
  * In the tree of every release a leader takes the parts of up to 16 others over its one link. In a
  * *relay* it forms a binomial tree with these, so that it takes at most 5. Leaders then wait that
  * would only have given, so the relay is on only if all members have begun the same call. If it is
- * off, the parent combines the parts in the same order itself. The result has the same bits. */
+ * off, the parent combines the parts in the same order itself. The result has the same bits.
+ * Its gain is in docs/dev/datapath.md. */
 #ifndef LIBGPVM_RELAY_H
 #define LIBGPVM_RELAY_H
 

@@ -4,7 +4,7 @@
  * The receives check once that nothing else needs attention, poll one ring for a few microseconds,
  * and hand the message over without queueing it. They make no system call and report no error: if
  * they receive nothing, the caller takes the general path. |tid| and |tag| may be -1. Callers hold
- * the library lock and need not be enrolled.
+ * the library lock and need not be enrolled. The gain is in docs/dev/datapath.md.
  *
  * This is the only way into a route that does not lead through route.h. */
 #ifndef LIBPVM_FAST_PATH_H

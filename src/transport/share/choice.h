@@ -4,7 +4,8 @@
  * The best way to move bytes between two processes depends on the caches that they share, and the
  * scheduler or a hypervisor can change that at any time. So the caller does the job as |way| says
  * and reports the cost. The dearer way is tried again now and then: soon after the ways have
- * changed places, and ever more rarely while they keep them. */
+ * changed places, and ever more rarely while they keep them. The gain is in
+ * docs/dev/datapath.md. */
 #ifndef SHARE_CHOICE_H
 #define SHARE_CHOICE_H
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Large messages that pass through the sender's segment, in parts where that helps. */
+/* Large messages that pass through the sender's segment, in parts where that helps. The gain is in
+ * docs/dev/datapath.md. */
 #ifndef LIBPVM_PIPELINE_H
 #define LIBPVM_PIPELINE_H
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Large messages that the receiver fetches from the sender's memory. */
+/* Large messages that the receiver fetches from the sender's memory. The gain is in
+ * docs/dev/datapath.md. */
 #ifndef LIBPVM_SINGLE_COPY_H
 #define LIBPVM_SINGLE_COPY_H
 

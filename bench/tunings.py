@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Measures each tuning on and off in turns, and prints the table of docs/dev/datapath.md.
+
+The product has a switch only for the single copy. For the others this program compiles three
+sources once more, with a test of BENCH_OFF in them, and links the two libraries again. Both figures
+of a row come from these libraries.
+"""
+# mypy: allow-untyped-calls
+import argparse
+import contextlib
+import functools
+import json
+import pathlib
+import shlex
+import sys
+import tempfile
+from typing import Any, NamedTuple
+
+import contestants
+import goals
+import network
+import report
+import pvmtest  # type: ignore  # contestants has put it on the path
+
+# By source: {tuning: (a text that the source has once, what OFF makes of it)}.
+SWITCHES = {
+    "libpvm/fast_path.c": {
+        "fast_path": ("if (!pairs.has_socket_flag ||", "if (OFF || !pairs.has_socket_flag ||"),
+        "bypass": ("return pair->has_desc &&", "return !OFF && pair->has_desc &&")},
+    "libpvm/memory/pipeline.c": {
+        "pipeline": ("has_parts = way", "has_parts = OFF ? false : way"),
+        "choice": ("choice_learn(", "if (!OFF) choice_learn("),
+        "bulk_copy": ("else\n        bulk_copy(",
+                      "else if (OFF) memcpy(to, from, length); else bulk_copy(")},
+    "libgpvm/reduce.c": {"relay": ("relay.is_on = ", "relay.is_on = !OFF && ")}}
+SWITCHED = [tuning for switches in SWITCHES.values() for tuning in switches]
+PRELUDE = """#include <stdlib.h>
+static int bench_off;
+__attribute__((constructor)) static void bench_read(void)
+{ bench_off = getenv("BENCH_OFF") ? atoi(getenv("BENCH_OFF")) : 0; }
+"""
+HOSTS, MBIT = 8, 100
+
+
+class Row(NamedTuple):
+    tuning: str
+    title: str
+    words: str  # the arguments of patterns.c; none for long_sum.c
+    metric: str = "p50_us"
+    ms: int = 100  # of the measurement, and of the warm-up in which a choice learns
+
+
+ROWS = (
+    Row("fast_path", "8 B, `pvm_psend`", "ping"),
+    Row("bypass", "8 B, `pvm_psend`", "ping"),
+    Row("pipeline", "256 KiB, `pvm_psend`", f"ping size={256 << 10}"),
+    Row("bulk_copy", "256 KiB, `pvm_psend`", f"ping size={256 << 10}"),
+    Row("choice", "1 MiB, packed raw", f"ping size={1 << 20} mode=raw"),
+    Row("choice", "32 MiB, packed raw", f"ping size={32 << 20} mode=raw", ms=300),
+    Row("single_copy", "4 MiB, `pvm_psend`", f"ping size={4 << 20}", ms=150),
+    Row("single_copy", "`pvm_scatter` of 1 MiB, 2 members", "data", f"scatter{1 << 20}", 25),
+    Row("relay", f"`pvm_reduce` of 256 KiB, {HOSTS} hosts at {MBIT} Mbit/s", "", "us"))
+
+
+def with_switches(path: pathlib.Path, switches: dict[str, tuple[str, str]]) -> str:
+    text = path.read_text()
+    for tuning, (old, new) in switches.items():
+        if text.count(old) != 1:
+            sys.exit(f"{path} has no longer one {old!r}; renew SWITCHES in {__file__}")
+        text = text.replace(old, new.replace("OFF", f"(bench_off == {SWITCHED.index(tuning) + 1})"))
+    return PRELUDE + text
+
+
+def link_with_switches(build: Any, work: pathlib.Path) -> pathlib.Path:
+    """Returns a folder that stands for the build's lib. The commands are those of the build."""
+    def run(words: list[str], replaced: dict[str, pathlib.Path]) -> None:
+        contestants.run([str(replaced.get(word, word)) for word in words], cwd=build.folder)
+
+    entries = json.loads((build.folder / "compile_commands.json").read_text())
+    objects: dict[str, dict[str, pathlib.Path]] = {}  # by library
+    for source, switches in SWITCHES.items():
+        entry = next((entry for entry in entries
+                      if entry["file"].endswith(source) and ".so." in entry["output"]), None)
+        if not entry:
+            sys.exit(f"{build.folder} has no link-time optimisation; use the usual build on Linux")
+        copy = work / pathlib.Path(source).name
+        copy.write_text(with_switches(build.folder / entry["file"], switches))
+        output = entry["output"]
+        run(shlex.split(entry["command"]), {entry["file"]: copy, output: copy.with_suffix(".o"),
+                                            output + ".d": copy.with_suffix(".d")})
+        objects.setdefault(output.partition(".p/")[0], {})[output] = copy.with_suffix(".o")
+    lib = work / "lib"
+    lib.mkdir()
+    for library, replaced in objects.items():
+        command = contestants.run(["ninja", "-t", "commands", "-s", library], cwd=build.folder)
+        name = pathlib.Path(library).name.partition(".")[0] + ".so.3"
+        run(shlex.split(command), {**replaced, library: lib / name})
+    for path in build.lib.iterdir():
+        if not (lib / path.name).exists():
+            (lib / path.name).symlink_to(path)
+    return lib
+
+
+def play(player: Any, row: Row, is_on: bool, is_quick: bool) -> dict[str, float]:
+    more = {"PVM_EXPORT": "BENCH_OFF:PVM_SINGLE_COPY"}
+    if not is_on:
+        more.update({"BENCH_OFF": str(SWITCHED.index(row.tuning) + 1)} if row.tuning in SWITCHED
+                    else {"PVM_SINGLE_COPY": "off"})
+    with contextlib.ExitStack() as stack:
+        if row.words:
+            ms = 1 if is_quick else row.ms
+            words = f"{row.words} n=2 pin=spread ms={ms} warm={ms}".split()
+            player.more = more
+            found = player.task(stack.enter_context(player.machine()), [player.patterns(), *words])
+        else:
+            hosts = network.Network(stack, HOSTS, player, network.Links(MBIT))
+            command, environment = stack.enter_context(
+                network.by_pvm(player, hosts, player.program("long_sum", "world_pvm.c")))
+            found = contestants.values(contestants.run(
+                [*command, str(HOSTS), "1" if is_quick else "4"],
+                env={**environment, **more, "BENCH_ELSEWHERE": "1"}))
+    return dict(found)
+
+
+def cells(player: Any, floor: Any, row: Row, turns: int, is_quick: bool) -> list[str]:
+    """Returns the turn with the median ratio, and the range of all ratios."""
+    lack = None if row.words else network.absent(network.Links(MBIT))
+    if lack:
+        return ["?", "?", "?", lack]
+    pairs = []
+    for turn in range(turns if row.words else min(turns, 2)):  # the links set that time
+        plays = {way: functools.partial(play, player, row, way == "on", is_quick)
+                 for way in (("on", "off"), ("off", "on"))[turn % 2]}
+        replays = int(bool(row.words) and not is_quick)
+        found = goals.play_at_one_distance(plays, floor.distance_us, replays)
+        pairs.append((found["on"][row.metric], found["off"][row.metric]))
+    pairs.sort(key=lambda pair: pair[1] / pair[0])
+    ratios = [report.ratio(off / on) for on, off in pairs]
+    middle = (len(pairs) - 1) // 2
+    return [*(report.number(us, "µs") for us in pairs[middle]), ratios[middle],
+            f"{ratios[0]} to {ratios[-1]}"]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("build", type=pvmtest.Build)
+    parser.add_argument("--turns", type=int, default=5)
+    parser.add_argument("--quick", action="store_true",
+                        help="show that everything runs; the numbers mean nothing")
+    options = parser.parse_args()
+    pvmtest.end_on_signals()
+    if options.build.missing():
+        sys.exit(f"{options.build.missing()}; run make first")
+    with tempfile.TemporaryDirectory(prefix="pvmbench-") as folder:
+        work = pathlib.Path(folder)
+        options.build.lib = link_with_switches(options.build, work)
+        player = contestants.Ours(goals.OURS, work, options.build)
+        floor = contestants.Floor(goals.FLOOR, work, options.build)
+        print("| tuning | job | on | off | off / on | spread |\n|---|---|---|---|---|---|")
+        for row in ROWS:
+            found = cells(player, floor, row, 1 if options.quick else options.turns, options.quick)
+            print(f"| `{row.tuning}` | {row.title} |", " | ".join(found), "|", flush=True)
+
+
+if __name__ == "__main__":
+    main()
