@@ -16,4 +16,5 @@ case $name in *.so.* | *.dylib)
         [ ! -L "$link" ] || ln -sf "$name" "$folder/${link##*/}"
     done
 esac
+case $folder in */pvm3) ln -sf "pvm3/$name" "${folder%/*}" ;; esac
 touch "$stamp"
