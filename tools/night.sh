@@ -42,6 +42,10 @@ while [ "$(date +%s)" -lt "$end" ]; do
         failed=1
         tail -n 20 "$state/chaos.log"
     }
+    PVM_TEST_BUILD=$build tests/system/short_tasks.py --tasks 300000 >"$state/short.log" 2>&1 || {
+        failed=1
+        tail -n 20 "$state/short.log"
+    }
     for shared in "model/orders_pair 1" "kill/kill_pair 120" "kill/hostile 60 $seed" \
         "kill/hostile_asan 60 $seed"; do
         name=${shared%% *}

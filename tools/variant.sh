@@ -42,7 +42,7 @@ generic)
     # An optimiser drops dead calls, and so hides that their functions are missing.
     tools/setup.sh "$build-O0" -Dplatform=generic -Doptimization=0 -Ddebug=false -Dtests=false
     tools/compile.py "$build-O0"
-    setup -Dplatform=generic
+    setup -Dplatform=generic -Doptimization=1
     tools/compile.py "$plain" pvmd.staged pvm.staged libpvm3.staged tests/system/releases
     # shellcheck disable=SC2046 # a list of options
     [ $# -gt 0 ] || set -- $(printf ' --suite %s' unit xport kill abi conformance debian \
@@ -58,7 +58,7 @@ musl)
     tools/check.py "$build" --suite unit --suite sim --patience 2 "$@" ;;
 clang)
     command -v clang >/dev/null || { echo "clang is not installed"; exit 77; }
-    CC=clang setup -Dwerror=true
+    CC=clang setup -Dwerror=true -Doptimization=1
     tools/compile.py "$plain" sim/pvmsim
     PVM_TEST_FULL=1 tests/scenario/same_runs.py "$plain/sim/pvmsim" "$build/sim/pvmsim" ;;
 fuzz)

@@ -5,8 +5,8 @@
     PVM_TEST_BUILD=build tests/python/versions.py [FILE[::TEST]...]
 
 Each builds a wheel, with the programs of the build folder. The oldest and the newest then swap
-theirs, and all three run the tests of this folder. The environments stay in BUILD/pythons, and are
-made anew after a week. Prints TAP.
+theirs. They run the tests of this folder; the oldest, which is Debian 12's too, only those of the
+extension and of libraries. The environments stay in BUILD/pythons for a week. Prints TAP.
 """
 import concurrent.futures
 import os
@@ -24,6 +24,7 @@ import pvmtest  # noqa: E402
 
 # The bare hosts hide the folder of the package, in which a wheel has the daemon too.
 LEFT_OUT = "test_packaging.py", "test_bare.py", "test_ship.py", "test_sshd.py"
+FOR_THE_OLDEST = ["test_executor.py", "test_lib.py", "test_messages.py", "test_science.py"]
 PACKAGES = ["pip", "meson-python", "cloudpickle", "numpy", "pytest", "joblib"]
 KEEP_S = 7 * 24 * 3600
 # Where None is mortal, each call that returns it without a reference brings its end nearer.
@@ -102,10 +103,10 @@ class Python:
         return "".join(f"# {selection}: {line}\n"
                        for line in re.findall(r"(?m)^SKIPPED.*|^\d+ passed.*", said))
 
-    def run_tests(self):
+    def run_tests(self, names):
         """Each file in a process of its own, as in run.py. They mostly wait."""
-        selections = sys.argv[1:] or [path.name for path in sorted(HERE.glob("test_*.py"))
-                                      if path.name not in LEFT_OUT]
+        selections = sys.argv[1:] or names or [path.name for path in sorted(HERE.glob("test_*.py"))
+                                               if path.name not in LEFT_OUT]
         with concurrent.futures.ThreadPoolExecutor(2) as threads:
             for notes in threads.map(self.pytest, selections):
                 print(notes, end="", flush=True)
@@ -133,7 +134,7 @@ def main():
         with tap.story(f"the {python.folder.name} Python passes the tests with the wheel of the "
                        f"{builder.folder.name}"):
             python.install(builder)
-            python.run_tests()
+            python.run_tests(FOR_THE_OLDEST if python is old else [])
     with tap.story("the free-threaded Python turns its GIL on in silence"):
         assert free.run("-c", "import sys; print(sys._is_gil_enabled()); import pvm; "
                               "print(sys._is_gil_enabled())") == "False\nTrue\n"

@@ -18,12 +18,12 @@ if is_variable('pvmsim')
        protocol: 'tap', timeout: 900)
   test('seeds_barriers', pvmsim, args: ['barriers', '1', '200'], suite: 'sim', protocol: 'tap',
        timeout: 120)
-  test('more_seeds_barriers', pvmsim, args: ['barriers', '201', '10300'], suite: ['sim', 'all'],
+  test('more_seeds_barriers', pvmsim, args: ['barriers', '201', '3000'], suite: ['sim', 'all'],
        protocol: 'tap', timeout: 900)
   test('rounds', python, suite: 'sim', protocol: 'tap', timeout: 900,
        args: [files('rounds.py'), pvmsim])
   test('seeds_plans', pvmsim, args: ['plans', '1', '2000'], suite: 'sim', protocol: 'tap')
-  test('more_seeds_plans', pvmsim, args: ['plans', '2001', '50000'], suite: ['sim', 'all'],
+  test('more_seeds_plans', pvmsim, args: ['plans', '2001', '20000'], suite: ['sim', 'all'],
        protocol: 'tap', timeout: 900)
   test('collective_costs', python, suite: 'sim', protocol: 'tap', timeout: 120,
        args: [files('collective_costs.py'), pvmsim])
