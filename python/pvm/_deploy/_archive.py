@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Packs this package, or the client's environment, into an archive for a host that lacks it.
 
-An archive is a stream of zlib. Each entry is a line of JSON, [kind, path, size or target], and then
+An archive is a zlib stream. Each entry is a line of JSON, [kind, path, size or target], and then
 a file's bytes. Its digest is the SHA-256 of the inflated stream, so times and owners do not count.
 Only one folder's names at each depth are in memory. _cache.py is the other side.
 """

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Installs this package and the client's environment on a host, from archives (_archive.py).
 
-The package travels only after a process has missed it, and an environment before the first. All
-goes through the virtual machine, so it does not matter how the host has joined:
+The package is sent only after its import has failed there; an environment is sent before any worker
+starts. Both go through the virtual machine, so it does not matter how the host has joined:
 
 1. `python3 -c` runs _cache.py, which looks for the package. If it is absent, a second spawn brings
-   it in variables.
+   it in environment variables.
 2. With that package a task runs main(), which asks for the pieces of a larger archive: the
    environment, or the package with joblib or dask.
 """

@@ -2,7 +2,7 @@
 """Spawns a script, also on hosts that lack the file or this package.
 
 A script cannot be started again when it turns out that the package is missing, because its caller
-has the task ids by then. So each host of another computer is asked once, before its first script.
+has the task ids by then. So each other computer is checked for the package before its first script.
 """
 import os
 from collections import Counter

@@ -2,8 +2,8 @@
 """A thread of the client that serves large objects to the hosts; _directory.py has its rules.
 
 All executors and actors of a process share one object server, so that a blob travels to a host
-once. It begins when a worker first wants a blob. It ends, with its object caches, after the last
-engine whose workers have wanted one, or with the client's enrolment.
+once. It begins when a worker first wants a blob. It ends, with its object caches, when the last
+executor that has used it ends, or when the client leaves the virtual machine.
 """
 import os
 import threading

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Finds the hosts that lack a package, which would fail most calls because they fail so fast.
+"""Leaves out hosts that lack a package. Calls fail there at once, so they would take the most.
 
 A worker whose call cannot import a module reports that and waits for a verdict. The workers of the
 other hosts are asked for the module. If one has it, the host is left out and the call runs
-elsewhere; if none has, the error is the call's own. As the pool, this has no I/O.
+elsewhere; if none has, the error is the call's own. This has no I/O.
 """
 from collections.abc import Callable
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Shows an executor in `pvm runs` and `pvm web`, and follows their orders.
+"""Shows an executor in `pvm runs` and `pvm web`, and obeys the user's orders from there.
 
-pvmjobs.h keeps the counts and answers the questions. A job there is a call here, and it counts as
-the items that it holds.
+pvmjobs.h keeps the counts and answers the questions. Each call is one of its jobs, and a chunk of a
+map counts as the number of its items.
 """
 import os
 import sys

@@ -3,8 +3,8 @@
 
 The client's changes are written into that object, and the changes of the worker stay. To
 tell the two apart, the copy is compared with a mark of the previous one, or of the object as the
-import made it. The mark of a dict or a plain instance is a dict of marks; another is a hash, or
-equal to nothing if the object is too large.
+import made it. The mark of a dict or a plain instance is a dict of marks; that of another
+object is a hash. An object that is too large to hash always counts as changed.
 """
 import copyreg
 import importlib

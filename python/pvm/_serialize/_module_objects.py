@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tells which module an object belongs to, as P does after `from params import P`.
+"""Finds the module that an object belongs to: params, for P after `from params import P`.
 
 Such an object has the key "params:P". It travels like a global of that name, and a worker uses its
 own module's object for it (_module_merge.py).

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Replaces large arrays, futures and Refs in a pickle by references to their data.
 
-Each of these is a blob (_blob.py), and its place in the pickle is a call of _object_cache.py. The
-owner of the pickle keeps its ObjectRefs, and with that the blobs.
+The data stay in the client as a blob (_blob.py), and unpickling fetches them (_object_cache.py). An
+ObjectRefs collects the blobs of one pickle, and keeps them alive.
 """
 import pickle
 import sys
@@ -34,8 +34,9 @@ Pack = Callable[[object], Pickled]
 
 
 class Ref(Generic[T]):
-    """The result of Executor.put(). In a call's arguments or globals it arrives as the object,
-    whose arrays are read-only. The data are freed when no reference and no call needs them."""
+    """The result of Executor.put(). In a call's arguments or globals it arrives as the value that
+    was put, whose arrays are read-only. The data are freed when no reference and no call needs
+    them."""
 
     def __init__(self, pickled: Pickled) -> None:
         self._blob, self._inner = Blob().fill(pickled.parts), pickled.blobs

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A worker's copy of the client's script, and the functions that pickles of _by_value.py call.
+"""Keeps a worker's copy of the globals of the client's script, and rebuilds its functions.
 
 The worker's __main__ is one namespace for all code of the script, as in a spawned process. A call
 brings a Variable for each global that it may use. The worker loads it only if its stamp is new, so
 what earlier calls did to it stays until the client changes it. A Variable whose name has a colon is
 an object of a module (_module_objects.py).
 
-A job's store holds these names and arguments: they cannot change.
+Stored jobs call the functions below when they are unpickled, so names and arguments must stay.
 """
 import builtins
 import io
@@ -22,10 +22,10 @@ from typing import Any, NamedTuple
 
 class Variable(NamedTuple):
     name: str
-    stamp: bytes  # another one whenever the client's value has changed
+    stamp: bytes  # changes whenever the client's value does
     # The pickle of the value, and of the objects in it that others may refer to; or a blob's key.
     data: bytes | int
-    uses: tuple["Variable", ...]  # `data` refers to (index here, index among its objects)
+    uses: tuple["Variable", ...]  # the variables whose objects `data` refers to
 
 
 class Code(NamedTuple):
@@ -33,7 +33,7 @@ class Code(NamedTuple):
 
     variables: tuple[Variable, ...]
     data: bytes
-    is_reusable: bool  # no call can tell whether it has its own copy
+    is_reusable: bool  # it has no state, so calls may share one copy
 
 
 class Unsendable(Exception):

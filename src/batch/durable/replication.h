@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Tracks how much of a run's journal the standby has copied. Only these safe bytes are shown to the
- * user, and only then do workers forget them.
+ * Tracks how much of a run's journal the standby has copied. These bytes are safe. The user sees
+ * only safe bytes, and workers keep their records until they are safe.
  *
  * The locator of a run names the hosts whose copies have all safe bytes, and only these may lead. A
  * new controller names itself alone. Its standby asks for one piece after another, which confirms
- * the bytes before. When it has caught up it enters the locator, and from then on a byte is safe
- * when it has confirmed that. A lost standby leaves the locator before more bytes become safe.
+ * the bytes before. When it has caught up the locator names it too, and from then on a byte is safe
+ * when the standby has confirmed it. A lost standby leaves the locator before more bytes become
+ * safe.
  */
 #ifndef DURABLE_REPLICATION_H
 #define DURABLE_REPLICATION_H

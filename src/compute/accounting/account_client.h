@@ -9,7 +9,7 @@
  *   ${PVM_TMP:-/tmp}/pvm-<uid>/.account-<computer>/  account <id> ...
  *
  * Nobody owns it. To change the account a worker locks the file, applies the rules for all, and
- * wakes those who were served by a byte in their FIFO <id>. A worker whose FIFO has no reader is
+ * writes a byte to the FIFO <id> of each that got a grant. A worker whose FIFO has no reader is
  * dead. Its grants go when no process is left that has its mark or is in the session or process
  * group of one of its jobs. A worker that is killed while it writes leaves the account as it was.
  *

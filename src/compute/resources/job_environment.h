@@ -3,8 +3,8 @@
  * Tells a job which resources it has got: by the processors to which it is bound, and by its
  * environment variables.
  *
- * Those for GPUs leave exactly its devices to programs of any maker. Those for threads keep a
- * smaller number that the user has set, and those for MPI any value.
+ * The variables for GPUs show the job only its own devices, whoever has made them. A smaller number
+ * of threads that the user has set is kept, and so is any setting for MPI.
  */
 #ifndef RESOURCES_JOB_ENVIRONMENT_H
 #define RESOURCES_JOB_ENVIRONMENT_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Finds who takes part in an operation with a root, and explains its errors. In an open group two
- * members may have different lists of the members. So the root's list counts, and a roll call
- * (client/roll.h) tells it what to do about members that have gone. */
+/* Finds the members that take part in a reduce, gather or scatter, and explains why one fails. In
+ * an open group two members may have different lists of the members. So the list of the call's root
+ * counts, and a roll call (client/roll.h) tells it what to do about members that have gone. */
 #ifndef LIBGPVM_PARTICIPANTS_H
 #define LIBGPVM_PARTICIPANTS_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tracks which of the named hosts have a worker, and which lost ones may come back. No I/O. */
+/* Tracks which hosts of -H and -S have a worker, and which lost ones may come back. No I/O. */
 #ifndef RUN_CONTROLLER_HOST_STATES_H
 #define RUN_CONTROLLER_HOST_STATES_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Adds the named hosts of a run again while they are missing from the virtual machine, unless
- * somebody has deleted them. The gateway does this from a child process, with growing pauses. It
- * also tells the controller while this host is cut off from the others. */
+/* Tries again and again to add the hosts of -H and -S that are missing from the virtual machine,
+ * unless somebody has deleted them. A child process does this, with growing pauses. It also reports
+ * to the controller when this host is cut off from the others. */
 #ifndef RUN_CONTROLLER_READD_HOSTS_H
 #define RUN_CONTROLLER_READD_HOSTS_H
 
@@ -17,14 +17,14 @@ struct readd_hosts {
     bool is_cut_off;
 };
 
-/* All hosts count as missing until readd_came(). |were_there| under an earlier gateway. */
+/* All hosts count as missing until readd_came(). |were_there| means that they had joined before. */
 void readd_init(struct readd_hosts *readd, struct machine *machine, bool were_there);
 /* Ends the child. */
 void readd_fini(struct readd_hosts *readd);
 void readd_came(struct readd_hosts *readd, const char *name, int tid);
 void readd_went(struct readd_hosts *readd, int tid);
-/* At the end of a run that has lost a machine: tries briefly to add the hosts that have not come to
- * the new one, because that ends their old daemons. Names those that do not answer. */
+/* Ends a run that had to start a new virtual machine. It tries briefly to add the hosts that are
+ * still missing, because that stops their old daemons, and names those that do not answer. */
 void readd_call_last(struct readd_hosts *readd);
 /* Does what is due; messages may have come meanwhile. */
 void readd_act(struct readd_hosts *readd);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Shows a run in `pvm runs` and follows its orders (jobs/publisher.h). The controller does this,
- * and the gateway carries entry, questions and reports for it.
+ * Shows a run in `pvm runs` and obeys the user's orders from there (jobs/publisher.h). This runs in
+ * the controller, whose gateway sends and receives the messages.
  *
  * A failure that is set aside (run/controller/health.h) counts at once, until the job runs again.
  * For a retry it keeps the inputs of failed jobs, up to KEPT_BYTES_MAX.

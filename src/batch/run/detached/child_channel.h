@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Starts a child process with a channel to it. The commands of a detached run are no tasks. They
- * reach each virtual machine by such a child, so they can use two and outlive both. */
+/* Starts a child process with a channel to it. `pvm runs NAME VERB` is not a task itself. Such a
+ * child joins a virtual machine for it, so the command can use two of them and survive their
+ * end. */
 #ifndef RUN_DETACHED_CHILD_CHANNEL_H
 #define RUN_DETACHED_CHILD_CHANNEL_H
 

@@ -2,9 +2,9 @@
 /*
  * Answers the user's requests (run/journal/request.h) about a detached run, in a process of its own
  * on one computer. If the run's virtual machine is there, it passes them to the controller, and to
- * the next one after a loss. Else it reads the best journal of the run's folder.
+ * the next one after a loss. Else it reads the newest journal in the run's folder.
  *
- * Requests and answers are each in a RECORD_BATCH, whose number comes back.
+ * Each request comes in a RECORD_BATCH, and its answer in one with the same number.
  */
 #ifndef RUN_DETACHED_QUERY_SERVER_H
 #define RUN_DETACHED_QUERY_SERVER_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reaches a detached run from a computer that is not in its virtual machine, or after that has
- * ended. A private virtual machine adds the hosts of the locator, by the same logins as ever, and
- * starts a task on each that relays to a query server there (run/detached/query_server.h). */
+/* Reaches a detached run from a computer that is not in its virtual machine, or whose virtual
+ * machine has ended. A private virtual machine adds the hosts of the locator, by the usual logins,
+ * and starts a task on each that relays to a query server there (run/detached/query_server.h). */
 #ifndef RUN_DETACHED_REMOTE_QUERY_H
 #define RUN_DETACHED_REMOTE_QUERY_H
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sends the files of a detached run again if they have changed in its folder, because people mend a
- * script or an input and then go on. Only the computer that has started the run has them. */
+/* Sends the files of a detached run again if they have changed in its folder, because users correct
+ * a script or an input and then resume. This works only on the computer where the run was
+ * started. */
 #ifndef RUN_DETACHED_RESEND_H
 #define RUN_DETACHED_RESEND_H
 
@@ -12,14 +13,14 @@ struct resend {
     const struct catalog *catalog;
     const struct plan *plan;
     bool is_forced;   /* as for launch_again() */
-    bool retries;     /* failed jobs will run too: */
-    uint64_t retried; /* that one, or with 0 all */
+    bool retries;     /* failed jobs will run too */
+    uint64_t retried; /* the only failed job that will run; 0 = all */
 };
 
 /* Sends the changed files of the jobs that will run, and says so. It starts a controller if that
  * is needed. 0, or -1 with the error of the client. */
 int resend_changed(const struct resend *resend);
-/* Names the files for all jobs that have changed. */
+/* Prints a warning for each changed file that all jobs share. */
 void resend_warn(const struct resend *resend);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Writes a file, folder or link that arrives from another host. It gets a hidden name beside its
- * place first, and so appears whole or not at all. Calls return 0, or -1 with errno. */
+/* Writes a file, folder or link that arrives from another host. It is written under a hidden name
+ * and then renamed, so it appears whole or not at all. Calls return 0, or -1 with errno. */
 #ifndef RUN_FILES_FILE_RECEIVER_H
 #define RUN_FILES_FILE_RECEIVER_H
 
@@ -20,12 +20,12 @@ int file_receiver_end(struct file_receiver *receiver);
 /* After the end: puts it in its place, instead of any file that is there. */
 int file_receiver_replace(struct file_receiver *receiver);
 /* After the end: puts it at |path| unless a file is there. Returns 1 if that file has the same
- * content, and fails with EEXIST if it has another. */
+ * content, and fails with EEXIST if the content differs. */
 int file_receiver_offer(struct file_receiver *receiver, const char *path);
 /* After the end: true if the file at its place has the same content, or with |may_be_longer| begins
  * with it. */
 bool file_receiver_is_there(const struct file_receiver *receiver, bool may_be_longer);
-/* After the end: gives its time to the file at its place. */
+/* After the end: sets the modification time of the file that is there. */
 void file_receiver_touch(const struct file_receiver *receiver);
 /* Removes the draft, and leaves |receiver| ready for the next. */
 void file_receiver_fini(struct file_receiver *receiver);

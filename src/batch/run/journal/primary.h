@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Writes the journal of a detached run, in its controller. It also keeps a standby that copies the
- * journal (durable/leader.h), answers requests (run/journal/request.h), and keeps a task on
- * the user's host that fetches the results.
+ * Writes the journal of a detached run, in its controller, and answers requests about it
+ * (run/journal/request.h). It keeps two tasks alive: a standby, which copies the journal
+ * (durable/leader.h), and a fetcher, which stores the results on the user's host.
  *
- * It ends the process to hand the run over, and when the daemon is lost.
+ * It ends the process when it hands the run to the standby, or when its daemon is lost.
  */
 #ifndef RUN_JOURNAL_PRIMARY_H
 #define RUN_JOURNAL_PRIMARY_H
@@ -21,7 +21,7 @@ struct primary {
     bool makes_files; /* of results, which a fetcher can deliver */
     bool begins_paused;
     bool has_workers;
-    bool needs_origin; /* all of them are on the user's computer */
+    bool needs_origin; /* all workers are on the user's computer */
     bool is_uploading; /* to a worker, so the unpacked files must stay as they are */
 
     int tid;
@@ -58,18 +58,18 @@ void primary_dismiss_workers(struct primary *primary);
 
 void primary_put(struct primary *primary, enum journal_type type, uint64_t number,
                  const char *text);
-/* Gives the job |number|, which must be open, with values that the caller owns. */
+/* Marks the open job |number| as queued, and returns its inputs; the caller frees them. */
 struct binding primary_take_job(struct primary *primary, uint64_t number);
 /* The job that is to be taken next; 0 = none now. */
 uint64_t primary_next_job(struct primary *primary);
-/* Moves the job's position on. */
+/* Appends output of the job, and advances |job->position|. */
 void primary_put_output(struct primary *primary, struct job *job, uint32_t stream,
                         const char *bytes, size_t length);
 void primary_put_result(struct primary *primary, const struct job *job);
 /* Reads the result of a job that has one back from the file; it points into |piece|. */
 bool primary_read_result(const struct primary *primary, uint64_t number, struct strbuf *piece,
                          struct journal_result *result);
-/* After the counted records have had their effect: tells the worker which of them are safe. */
+/* Tells a worker how many of its records are safe. All that |receipt| counts must be applied. */
 void primary_acknowledge(const struct primary *primary, struct receipt *receipt,
                          struct strbuf *batch);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Lets a worker of a detached run survive the loss of its controller and attach to the next. Its
  * jobs go on, it retains their records (durable/retention.h), and the next gateway finds it by its
- * mailbox entry. If controller and standby are both gone, it starts a controller where a journal
- * is. */
+ * mailbox entry. If controller and standby are both gone, it starts a controller on a host with a
+ * journal. */
 #ifndef RUN_JOURNAL_REATTACH_H
 #define RUN_JOURNAL_REATTACH_H
 

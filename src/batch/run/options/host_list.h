@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Lists the hosts that the options of a run name. It reads as much of pvm_hostfile(5) as tells
- * their names; the daemon judges the rest. GNU parallel's forms are put into the daemon's:
+ * Lists the hosts that the options of a run name. Of a pvm_hostfile(5) it reads only the names; the
+ * daemon checks the rest. It translates these forms of GNU parallel for the daemon:
  *
  *     4/host    the host counts as having four processors
  *     :         this computer
  *     ssh -p 2222 -l login host
  *
- * It begins as zeros. No I/O.
+ * A struct of zeros is an empty list. No I/O.
  */
 #ifndef RUN_OPTIONS_HOST_LIST_H
 #define RUN_OPTIONS_HOST_LIST_H

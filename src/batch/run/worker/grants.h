@@ -4,8 +4,8 @@
  * worker gets a grant from the account of its computer first, and only then asks for a job, so that
  * no job waits on a busy host while another is free:
  *
- *     controller: RECORD_DEMAND   jobs wait, or none do; so many offers are declined
- *     worker:     RECORD_OFFER    it has so many more grants
+ *     controller: RECORD_DEMAND   jobs wait, or none do; the number of offers declined
+ *     worker:     RECORD_OFFER    the number of its new grants
  *     controller: RECORD_JOB      takes up one offer
  *
  * The end or the return of a job frees its grant. A struct of zeros is that of a run which

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Counts the living processes of jobs, which run/worker/guard.h says how to recognise. Each call
- * reads the whole process table; without one, only a job's process group is seen, and only that it
+/* Counts the living processes of a job; run/worker/guard.h says how they are recognised. Each call
+ * reads the whole process table. A system without one tells only whether the job's process group
  * exists. */
 #ifndef RUN_WORKER_JOB_PROCESSES_H
 #define RUN_WORKER_JOB_PROCESSES_H

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Writes a block (run/protocol/block.h) into the standard input of a job, as fast as the job reads.
- * That is always a pipe, as programs treat files differently. A job need not read it all.
+ * The input is always a pipe, because programs treat files differently. A job may stop reading.
  */
 #ifndef RUN_WORKER_STDIN_PIPE_H
 #define RUN_WORKER_STDIN_PIPE_H
 
 #include "run/protocol/block.h"
 
-/* Begins as zeros, which is closed. */
+/* A struct of zeros is a closed pipe. */
 struct stdin_pipe {
     uint64_t job;
     struct strbuf *batch; /* for the controller */
@@ -22,10 +22,10 @@ struct stdin_pipe {
     size_t ranges_done, bytes_done;
 };
 
-/* Returns the job's end of the pipe, which the caller closes; or -1 with errno. The worker has
- * |slots| pipes at most. */
+/* Returns the job's end of the pipe, which the caller closes; or -1 with errno. The worker's
+ * |slots| share the memory for buffers. */
 int stdin_pipe_open(struct stdin_pipe *stdin_pipe, uint32_t slots);
-/* The job has started: asks for its block by records in |batch|. */
+/* The job has started: appends the request for its block to |batch|. */
 void stdin_pipe_start(struct stdin_pipe *stdin_pipe, uint64_t job, struct strbuf *batch);
 void stdin_pipe_close(struct stdin_pipe *stdin_pipe);
 /* The descriptor whose POLLOUT calls for stdin_pipe_write(); -1 = none. */

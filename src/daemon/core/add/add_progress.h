@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How far the master has come with each host that it was asked to add. This is the topic "added"
+/* Records which step each host has reached while it is added. This is the topic "added"
  * (core/inquiry.h), from which `pvm check` learns the step that failed. Each host has a record:
  *
  *     host      its name
@@ -10,7 +10,7 @@
  *     resolved  the addresses of its name, if it has any here
  *     tried     those of its daemon, with that daemon's UDP |port|
  *
- * The oldest records give way to one that has only the field |dropped|. */
+ * Past a limit the oldest records are dropped, and a record with the field |dropped| says so. */
 #ifndef CORE_ADD_ADD_PROGRESS_H
 #define CORE_ADD_ADD_PROGRESS_H
 

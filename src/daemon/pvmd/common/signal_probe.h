@@ -3,10 +3,10 @@
  *
  * Some sites signal every process of a job, others only those that Slurm has started itself
  * (cgroup.conf(5), SignalChildrenProcesses). A task must get the signal, but only once: a second
- * may interrupt its checkpoint. So one more child does nothing but die of such signals. If it is
- * missing or late, the signal counts as missed. No call blocks. */
-#ifndef PVMD_DECOY_H
-#define PVMD_DECOY_H
+ * may interrupt its checkpoint. So one more child does nothing but die of such signals. If that
+ * child is missing or dies late, the signal counts as missed. No call blocks. */
+#ifndef PVMD_COMMON_SIGNAL_PROBE_H
+#define PVMD_COMMON_SIGNAL_PROBE_H
 
 #include "os/loop.h"
 #include "os/watchpid.h"

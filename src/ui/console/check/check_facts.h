@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Gathers the facts for `pvm check`, as a task of its private virtual machine. */
+/* Measures the path, clock and folder of each host for `pvm check`. It runs as a task. */
 #ifndef CONSOLE_CHECK_CHECK_FACTS_H
 #define CONSOLE_CHECK_CHECK_FACTS_H
 
