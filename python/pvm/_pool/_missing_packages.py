@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Leaves out hosts that lack a package. Calls fail there at once, so they would take the most.
+"""Leaves out hosts that lack a package. They fail at once, and so would be given most calls.
 
 A worker whose call cannot import a module reports that and waits for a verdict. The workers of the
 other hosts are asked for the module. If one has it, the host is left out and the call runs

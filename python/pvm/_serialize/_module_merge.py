@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Merges the client's changes to a module's object into the worker's own (_module_objects.py).
+"""Applies the client's changes to a global of a module, and keeps those of the worker.
 
-The client's changes are written into that object, and the changes of the worker stay. To
-tell the two apart, the copy is compared with a mark of the previous one, or of the object as the
-import made it. The mark of a dict or a plain instance is a dict of marks; that of another
+The client sends a copy of the object (_module_objects.py). To see what has changed there, the
+worker compares it with a mark, a fingerprint of the previous copy or of the object as imported.
+The mark of a dict or a plain instance is a dict of marks; that of another
 object is a hash. An object that is too large to hash always counts as changed.
 """
 import copyreg

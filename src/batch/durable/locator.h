@@ -31,7 +31,8 @@ void locator_fini(struct locator *locator);
 void locator_update(struct locator *locator, const struct catalog *catalog);
 bool locator_is_over(const struct locator *locator);
 bool locator_is_holder(const struct locator *locator, const char *host);
-/* 2 for the user's host, 1 for the further ones on its computer, else 0. */
+/* How likely |host| is to go away with the user: 2 for the user's own, 1 for others on that
+ * computer, else 0. */
 uint32_t locator_burden(const struct locator *locator, const char *host);
 /* Letters, digits, '.', '_' and '-', but first a letter or digit. */
 bool locator_name_is_valid(const char *name);

@@ -4,10 +4,10 @@
  * only safe bytes, and workers keep their records until they are safe.
  *
  * The locator of a run names the hosts whose copies have all safe bytes, and only these may lead. A
- * new controller names itself alone. Its standby asks for one piece after another, which confirms
- * the bytes before. When it has caught up the locator names it too, and from then on a byte is safe
- * when the standby has confirmed it. A lost standby leaves the locator before more bytes become
- * safe.
+ * new controller names only its own host. Its standby asks for one piece after another, which
+ * confirms the bytes before. When it has caught up the locator names it too, and from then on a
+ * byte is safe when the standby has confirmed it. A lost standby leaves the locator before more
+ * bytes become safe.
  */
 #ifndef DURABLE_REPLICATION_H
 #define DURABLE_REPLICATION_H
@@ -27,10 +27,11 @@ struct replication {
     uint64_t written, safe;
 };
 
-/* The items of one worker (durable/retention.h). Begins as zeros; the caller raises |count|. */
+/* Counts the records that one worker has sent, and those that it was told to discard
+ * (durable/retention.h). Begins as zeros; the caller raises |count|. */
 struct receipt {
     uint64_t count, told_count;
-    uint64_t marked_count, marked_length; /* so many are safe when the journal is this far */
+    uint64_t marked_count, marked_length; /* that many are safe at that length */
 };
 
 /* The controller's file has |length| bytes now. */
@@ -41,8 +42,8 @@ void replication_sent(struct replication *replication, uint64_t end);
 bool replication_confirmed(struct replication *replication, uint64_t length);
 /* The standby is gone, and the locator names the controller alone. */
 void replication_parted(struct replication *replication);
-/* The counted items have had their effect on a journal of |length|, written or not. Returns how
- * many the worker may forget, if that is news; else 0. */
+/* |length| is that of the journal with all counted records, written or not. Returns how many of
+ * them the worker may discard, or 0 if that number has not grown. */
 uint64_t replication_acknowledge(const struct replication *replication, struct receipt *receipt,
                                  uint64_t length);
 
