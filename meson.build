@@ -84,9 +84,6 @@ endforeach
 foreach module : modules
   staged += {'lib' + module.name(): [module, 'lib/pvm3']}
 endforeach
-if fortran.found()
-  staged += {'pvm3.mod': [fortran_module[0], 'include']}
-endif
 stamps = {}
 foreach name, file : staged
   stamps += {name: custom_target(input: file[0], output: name + '.staged', build_by_default: true,

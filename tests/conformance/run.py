@@ -203,7 +203,7 @@ def main():
     machine.end_orderly_on_signals()
     options = arguments()
     tap = Tap()
-    options.module = pathlib.Path(options.tree or "", "stage", "include").resolve()
+    options.module = pathlib.Path(options.tree or "", "src/library/libfpvm").resolve()
     languages = {".c"}
     if fortran_missing(options):
         for program in (chosen(HERE, options, {".f", ".f90"}) +
