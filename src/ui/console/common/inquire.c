@@ -5,16 +5,13 @@
 #include "console/common/console.h"
 #include "console/common/out.h"
 
-#include <stdint.h>
-
 /* The original's library has no such function, and this console works with it too. */
 #pragma weak pvm_inquire
 
 const char *inquire(const char *command, const char *topic, int tid, int limit, const char *shown)
 {
     char *text = NULL;
-    const int result = pvm_inquire ? pvm_inquire((char *)(uintptr_t)topic, tid, limit, &text)
-                                   : PvmNotImpl;
+    const int result = pvm_inquire ? pvm_inquire((char *)topic, tid, limit, &text) : PvmNotImpl;
     if (result >= 0 && text)
         return text;
     out_say("%s: %s%s%s\n", command, shown, *shown ? ": " : "",
@@ -27,6 +24,6 @@ const char *inquire(const char *command, const char *topic, int tid, int limit, 
 const char *inquire_quietly(const char *topic, int tid)
 {
     char *text = NULL;
-    const int result = pvm_inquire ? pvm_inquire((char *)(uintptr_t)topic, tid, 0, &text) : -1;
+    const int result = pvm_inquire ? pvm_inquire((char *)topic, tid, 0, &text) : -1;
     return result >= 0 && text ? text : "";
 }
