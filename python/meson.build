@@ -44,7 +44,7 @@ system_folder = meson.current_source_dir() / pvm_source / 'src/common/system' / 
   is_on_linux ? 'linux' : {'darwin': 'darwin', 'freebsd': 'bsd',
                            'netbsd': 'bsd'}.get(host_machine.system(), 'posix'))
 system_inc = include_directories(pvm_source / 'src/common', pvm_source / 'src/compute',
-                                 pvm_source / 'src/batch')
+                                 pvm_source / 'src/library', pvm_source / 'src/batch')
 system_sources = []
 foreach name : ['affinity', 'gpus', 'machine', 'memfile', 'proctable', 'self']
   own = system_folder / name + '.c'
