@@ -163,7 +163,7 @@ def by_mpi(player: Any, network: Network, program: str, first: int = 0) -> Launc
 @contextlib.contextmanager
 def by_tcp(player: Any, network: Network, name: str, *sources: str) -> Launch:
     program = player.compile(name, [*sources, "world_tcp.c"], f"-I{HERE.parent}/src/transport",
-                             "-ldl")
+                             f"-I{HERE.parent}/src/common", "-ldl")
     hosts = " ".join(f"{pid} {address}" for pid, address in zip(network.pids, network.addresses))
     yield [*enter(network.pids[0]), program], dict(ENVIRONMENT, BENCH_HOSTS=hosts)
 

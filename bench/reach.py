@@ -56,7 +56,7 @@ class Bench:
                             ("pvm", ["reach.c", "world_pvm.c", f"-I{build.include}", *libraries,
                                      f"-Wl,-rpath,{build.lib}"]),
                             ("tcp", ["reach.c", "world_tcp.c", f"-I{build.source}/src/transport",
-                                     "-ldl"]),
+                                     f"-I{build.source}/src/common", "-ldl"]),
                             ("small.so", ["small_buffer.c", "-shared", "-fPIC"])):
             run(["cc", *COMPILER, "-o", self.folder / name, *words], cwd=HERE)
 

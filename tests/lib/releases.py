@@ -65,6 +65,7 @@ def make(build, release):
     source = build.cache() / "releases" / release.commit
     old = pvmtest.Build(source / "build")
     old.source, old.include = source, source / "include"
+    old.pvmd = old.folder / "src/pvmd/pvmd"  # as it names itself
     old.prefix = source / "prefix"
     if old.stage.exists() and (source / "built").exists() and (
             source / "built").read_text() == str(old.prefix):

@@ -9,7 +9,7 @@ import signal
 
 from console_lib import CONSOLE, Machine, Session, done, ok
 
-TRACER = pathlib.Path(CONSOLE).parent.parent / 'tracer'
+TRACER = pathlib.Path(CONSOLE).parent
 PARENT = ('/bin/sh', '-c', 'echo daemon $PPID; exec sleep 3600')
 
 

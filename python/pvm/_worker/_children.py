@@ -21,7 +21,7 @@ Tracker = tuple[int, int]  # a process, and its descriptor of the resource track
 # The first thing that a child does which multiprocessing has started as a new interpreter.
 _RESUME = """import sys
 sys.path[:] = [home, *path]
-from pvm._children import resume
+from pvm._worker._children import resume
 del sys.path[0]
 resume(*arguments)
 """
