@@ -66,6 +66,16 @@ def printed(desk):
     assert as_json(desk, "s") == run and as_json(desk)["failed"] == 1
 
 
+def control_bytes(desk):
+    """an ended run shows control characters in commands and output as a live one does"""
+    desk.script("red", r'''printf '\033[31m\377\n' >&2; exit 1''')
+    desk.sh(DETACH + r"./red $'\a' ::: $'\e[2J'; pvm runs s wait", status=1, err=r"\x1b[2J")
+    shown = desk.sh("pvm runs s")
+    assert r"\x1b[31m\xff" in shown and shown.replace("\n", "").isprintable(), shown
+    desk.sh("pvm runs s fetch")
+    expect_no_process(desk)
+
+
 def fetched_again(desk):
     """log and table are not touched by a later fetch, so they can be read; changes are undone"""
     desk.sh(DETACH + "--log log --results out.csv seq ::: 1 30000 2 && pvm runs s wait")
@@ -319,6 +329,7 @@ def refusals(desk):
     assert not journals(desk)
 
 
-sys.exit(tell(stories(one_host, printed, fetched_again, follows, watches_attached, jobs_go_on,
-                      resources, much_output, orders, again, halts, reboot, other_version,
+sys.exit(tell(stories(one_host, printed, control_bytes, fetched_again, follows, watches_attached,
+                      jobs_go_on, resources, much_output, orders, again, halts, reboot,
+                      other_version,
                       full_disk, files, mended, warnings, refusals)))

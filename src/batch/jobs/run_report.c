@@ -169,6 +169,11 @@ static void add_safely(struct strbuf *safe, const char *at, const char *end, boo
     }
 }
 
+void run_text_escape(struct strbuf *safe, const char *text, bool has_lines)
+{
+    add_safely(safe, text, text + strlen(text), has_lines);
+}
+
 static const char *read_safely(struct rd *in, struct arena *arena, size_t bytes_max, bool has_lines)
 {
     char raw[RUN_LINES_BYTES_MAX + 1];

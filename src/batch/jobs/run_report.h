@@ -125,6 +125,8 @@ struct run_report {
     struct run_jobs failures; /* the last that failed and were not retried */
 };
 
+struct strbuf;
+
 enum run_reading { READ_OK, READ_INVALID, READ_OTHER_VERSION };
 
 /* A lack of memory makes |out| bad. The writers take NULL for "". */
@@ -135,5 +137,7 @@ void run_report_write(struct wr *out, const struct run_report *report);
 enum run_reading run_entry_read(struct rd in, struct arena *arena, struct run_entry *entry);
 enum run_reading run_question_read(struct rd in, struct run_question *question);
 enum run_reading run_report_read(struct rd in, struct arena *arena, struct run_report *report);
+/* Appends |text| as the readers give it: bytes that could steer a terminal become \xNN. */
+void run_text_escape(struct strbuf *safe, const char *text, bool has_lines);
 
 #endif

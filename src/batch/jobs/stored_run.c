@@ -82,28 +82,17 @@ bool stored_run_read(struct rd *in, struct stored_run *run)
     return rd_ok(in);
 }
 
-/* A job's bytes must not steer the terminal. */
-static void add_plain(struct strbuf *text, const char *at, size_t length)
-{
-    for (; length-- > 0; at++)
-        strbuf_add(text, ((uint8_t)*at < ' ' && *at != '\t') || *at == 0x7f ? " " : at, 1);
-}
-
 void stored_run_tell_failures(struct strbuf *text, const struct run_report *report)
 {
     const size_t shown = MIN_OF(report->failures.count, (size_t)FAILURES_SHOWN_MAX);
     for (size_t i = 0; i < shown; i++) {
         const struct run_job *job = &report->failures.items[i];
         const char *line = logtext_tail(job->last_lines, strlen(job->last_lines), LINES_SHOWN_MAX);
-        strbuf_addf(text, "job %" PRIu64 " failed%s%s (", job->id, *job->host ? " on " : "",
-                    job->host);
-        add_plain(text, job->status, strlen(job->status));
-        strbuf_addf(text, "): %.200s\n", job->command);
+        strbuf_addf(text, "job %" PRIu64 " failed%s%s (%s): %.200s\n", job->id,
+                    *job->host ? " on " : "", job->host, job->status, job->command);
         for (size_t length; *line; line += length + (line[length] == '\n')) {
             length = strcspn(line, "\n");
-            strbuf_addf(text, "    ");
-            add_plain(text, line, length);
-            strbuf_addf(text, "\n");
+            strbuf_addf(text, "    %.*s\n", (int)length, line);
         }
     }
     if (shown < report->failed)

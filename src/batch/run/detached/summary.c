@@ -10,6 +10,7 @@
 
 #include <pvm3.h>
 #include <stdio.h>
+#include <string.h>
 
 enum { NOTES_SHOWN_MAX = 5 };
 
@@ -72,13 +73,17 @@ static const char *kept(const char *text)
     return text;
 }
 
-/* A NUL becomes a blank. */
-static const char *text_of(struct rd bytes, struct arena *arena)
+/* A job's bytes must not steer the terminal. A NUL becomes a blank. */
+static const char *text_of(struct rd bytes, bool has_lines, struct arena *arena)
 {
-    char *text = arena_alloc(arena, rd_left(&bytes) + 1);
-    for (size_t i = 0; text && i < rd_left(&bytes); i++)
-        text[i] = (char)(bytes.at[i] ? bytes.at[i] : ' ');
-    return kept(text);
+    struct strbuf raw = {0}, safe = {0};
+    for (; bytes.at < bytes.end; bytes.at++)
+        text_add(&raw, *bytes.at ? bytes.at : (const uint8_t *)" ", 1);
+    run_text_escape(&safe, strbuf_text(&raw), has_lines);
+    const char *text = kept(safe.failed ? NULL : arena_format(arena, "%s", strbuf_text(&safe)));
+    strbuf_fini(&raw);
+    strbuf_fini(&safe);
+    return text;
 }
 
 static void take_failure(struct run_job *job, const struct catalog *catalog,
@@ -93,11 +98,11 @@ static void take_failure(struct run_job *job, const struct catalog *catalog,
     template_show(&spec->options.template, &binding, &command);
     job->start_us = MAX_OF(result.start_us, catalog->id) - catalog->id;
     job->run_us = result.run_us;
-    job->host = text_of(result.host, arena);
-    job->command = kept(arena_format(arena, "%s", strbuf_text(&command)));
-    job->last_lines = text_of(result.last_lines, arena);
+    job->host = text_of(result.host, false, arena);
+    job->command = text_of(rd_init(command.text, command.length), false, arena);
+    job->last_lines = text_of(result.last_lines, true, arena);
     if (rd_left(&result.reason) > 0)
-        job->status = text_of(result.reason, arena);
+        job->status = text_of(result.reason, false, arena);
     else if (result.signal)
         job->status = kept(arena_format(arena, "signal %u", result.signal));
     else
@@ -152,7 +157,8 @@ static void put_journal(const struct replay *replay, const struct spec *spec,
     run.source = found->finding == FOUND_BUSY ? STORED_BUSY : STORED_JOURNAL;
     run.source = found->finding == FOUND_LIVE ? STORED_LIVE : run.source;
     run.trouble = strbuf_text(&found->remark);
-    run.notes = notes;
+    run.notes = text_of(rd_init(notes, strlen(notes)), true, &arena);
+    run.report.command = text_of(rd_init(locator.command, strlen(locator.command)), false, &arena);
     run.report.remark = run.is_stopped ? strbuf_text(&catalog->reason) : "";
     run.report.home.results = kept(
         arena_format(&arena, "%s:%s", run_client_host(replay->client), strbuf_text(&found->path)));
