@@ -26,6 +26,7 @@ from .executor import Executor
 from .job import Client
 
 SCRIPT_MODULE = "__pvm_script__"  # workers fetch it under this name
+ATOMS = str, int, float, type(None)
 
 
 def load_script(path: str) -> ModuleType:
@@ -51,8 +52,22 @@ def read_items(file: io.BufferedReader, name: str) -> Iterator[str]:
             yield line.strip()
 
 
+def plain(value: Any) -> Any:
+    """In the types of JSON. What has none becomes text, and so does a key such as a tuple."""
+    value = value.tolist() if hasattr(value, "tolist") and not isinstance(value, type) else value
+    if isinstance(value, dict):
+        return {plain(key) if isinstance(plain(key), ATOMS) else str(key): plain(member)
+                for key, member in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [plain(member) for member in value]
+    return value if isinstance(value, ATOMS) else str(value)
+
+
 def to_json(value: Any) -> Any:
-    return value.tolist() if hasattr(value, "tolist") else str(value)
+    try:
+        return plain(value)
+    except RecursionError:  # it contains itself
+        return str(value)
 
 
 def write_line(out: TextIO, item: object, future: Future[Any]) -> bool:
@@ -64,11 +79,8 @@ def write_line(out: TextIO, item: object, future: Future[Any]) -> bool:
         print(f"pvm: item {item!r} failed: {error.__cause__ or error}", file=sys.stderr)
     else:
         record["result"] = future.result()
-    try:
-        line = json.dumps(record, default=to_json)
-    except (TypeError, ValueError):  # keys that JSON lacks, or a cycle
-        line = json.dumps({name: str(value) for name, value in record.items()})
-    print(line, file=out, flush=True)
+    print(json.dumps({name: to_json(value) for name, value in record.items()}), file=out,
+          flush=True)
     return error is not None
 
 

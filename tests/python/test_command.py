@@ -4,12 +4,13 @@ import io
 import json
 import random
 import sys
+from concurrent.futures import Future
 
 import pytest
 
 import pvm
-from helpers import REFUSAL
-from pvm.__main__ import read_items
+from helpers import REFUSAL, need
+from pvm.__main__ import read_items, write_line
 
 SCRIPT = """
     def items():
@@ -36,6 +37,15 @@ def test_map_goes_on_after_a_failure(box):
     assert [(r["item"], r.get("result")) for r in records] == [(1, 8), (0, None), (4, 2)]
     assert records[1]["error"].startswith("ZeroDivisionError") and "8 // int" in outcome.err
     assert outcome.status == 1 and outcome.err.endswith("pvm: 1 of 3 items failed\n")
+
+
+def test_keys_that_json_lacks_cost_no_data():
+    numpy = need("numpy")
+    future, out = Future(), io.StringIO()
+    future.set_result({numpy.int64(1): numpy.arange(2000), (2, 3): None})
+    write_line(out, 7, future)
+    assert json.loads(out.getvalue()) == {
+        "item": 7, "result": {"1": list(range(2000)), "(2, 3)": None}}
 
 
 def test_map_as_a_job_with_a_host(vm):
