@@ -53,7 +53,7 @@ def read_items(file: io.BufferedReader, name: str) -> Iterator[str]:
 
 
 def plain(value: Any) -> Any:
-    """In the types of JSON. What has none becomes text, and so does a key such as a tuple."""
+    """In the types of JSON. Any other value becomes text, and so does a key such as a tuple."""
     value = value.tolist() if hasattr(value, "tolist") and not isinstance(value, type) else value
     if isinstance(value, dict):
         return {plain(key) if isinstance(plain(key), ATOMS) else str(key): plain(member)
