@@ -68,12 +68,12 @@ static void add_report(struct strbuf *json, const struct run_report *report)
     json_addf(json, "command:%s remark:%s orders:[", report->command, report->remark);
     for (enum run_order order = ORDER_PAUSE; order <= ORDER_RETRY; order++)
         json_addf(json, "%s", report->orders >> order & 1 ? order_names[order] : NULL);
-    json_addf(json, "] detached:%c standby:%s results:%s", report->home.is_detached,
+    json_addf(json, "] detached:%c standby:%s results:%s", (int)report->home.is_detached,
               report->home.standby, report->home.results);
     json_addf(json, "done:%" PRIu64 " failed:%" PRIu64 " running:%" PRIu64 " total:%" PRIu64,
               report->done, report->failed, report->running, report->total);
-    json_addf(json, "total_final:%c slots:%u elapsed:%.3f", report->is_total_final, report->slots,
-              seconds(report->elapsed_us));
+    json_addf(json, "total_final:%c slots:%u elapsed:%.3f", (int)report->is_total_final,
+              report->slots, seconds(report->elapsed_us));
     json_addf(json, report->rate > 0 ? "rate:%.6g" : "rate:null", report->rate);
     json_addf(json, report->left_us != RUN_UNKNOWN_US ? "left:%.3f" : "left:null",
               seconds(report->left_us));
