@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A journal's bytes and orders, and the choice of hosts. sim/detached.c has the rest. */
+#include "base/mem.h"
+#include "durable/leader.h"
 #include "durable/locator.h"
-#include "durable/succession.h"
 
 #include "tap.h"
 
@@ -94,11 +95,55 @@ static void hosts_are_chosen(void)
     OK(succession_choose(&succession, hosts, 3, 0) == 2, "a success clears the host");
 }
 
+struct standby {
+    int32_t next_tid, killed_tid;
+};
+
+static int32_t spawn(void *context, int32_t host)
+{
+    return ((struct standby *)context)->next_tid;
+}
+
+static void start_standby(void *context, struct supervised_task *task)
+{
+    supervised_start(task, &(struct succession_host){1, 0}, 1, 0, spawn, context);
+}
+
+static void kill_standby(void *context, int32_t tid)
+{
+    ((struct standby *)context)->killed_tid = tid;
+}
+
+static void name_holders(void *context, bool has_standby)
+{
+}
+
+static void a_standby_is_supervised(void)
+{
+    const struct leader_effects effects = {start_standby, kill_standby, name_holders, NULL};
+    struct standby standby = {0};
+    struct leader leader = {&effects, &standby, .patience_us = 100};
+    leader_begin(&leader, 50);
+    leader_act(&leader, 0);
+    OK(!leader.standby.tid && leader_due_us(&leader) == 0, "a refused start is tried again");
+    standby.next_tid = 7;
+    leader_act(&leader, 0);
+    leader_standby_asked(&leader, 10, 50, 1);
+    leader_act(&leader, 100);
+    OK(!standby.killed_tid && leader_due_us(&leader) == 101, "it has time for a piece");
+    leader_act(&leader, 101);
+    OK(standby.killed_tid == 7, "one that hangs is killed");
+    mem_fail_at(1, 0);
+    OK(leader_appended(&leader, 3, 60) < 0, "an append reports a lack of memory");
+    leader_fini(&leader);
+}
+
 int main(void)
 {
     TEST(the_format_stays);
     TEST(no_broken_record_is_read);
     TEST(records_count_once);
     TEST(hosts_are_chosen);
+    TEST(a_standby_is_supervised);
     return tap_done();
 }
