@@ -31,9 +31,10 @@ enum fault {
 struct result {
     bool is_called, is_answered;
     bool has_passed, has_failed;
+    bool is_by_tokens;
     uint64_t view; /* a hash of its number and members */
     uint64_t called_ns;
-    uint32_t receiver; /* of a message before it, if tokens were to carry the receipt */
+    uint32_t receiver; /* of a message before it */
     uint64_t sequence;
 };
 
@@ -63,6 +64,7 @@ struct run {
     int calm_steps;                 /* no fault comes in these */
     bool is_disturbed;              /* so that somebody may lose patience */
     bool has_dying;
+    bool has_had_guest;
     uint32_t slow_ppm; /* the chance that a member is late beyond the patience of its daemon */
     /* A guest would take the seat of a lost member, and the barrier would wait for ever. */
     bool has_guests;
@@ -130,13 +132,15 @@ static void check_pass(struct run *run, const struct member *member, int step,
 static void check_messages(struct run *run, const struct member *member, int step)
 {
     const uint64_t now_ns = run->world->now_ns;
+    const bool has_changed = has_loss(run) || run->has_had_guest || run->has_old_host;
     if (!run->is_disturbed && now_ns - member->results[step].called_ns > SIM_NS_PER_S / 2)
         sim_promise_broken(run->world, "t%x waits long in step %d", member->tid, step);
     for (uint32_t i = 0; i < run->size; i++) {
         const struct member *other = &run->members[i];
         const struct result *sent = &other->results[step];
-        if (sent->receiver == member->tid && !is_lost(other) &&
-            now_ns - sent->called_ns < SIM_NS_PER_S &&
+        const bool is_awaited = !has_changed || (now_ns - sent->called_ns < SIM_NS_PER_S &&
+                                                 (sent->is_by_tokens || !run->has_old_host));
+        if (sent->receiver == member->tid && !is_lost(other) && is_awaited &&
             !receipt_is_met(task_of(member)->client, (int)other->tid, sent->sequence))
             sim_promise_broken(run->world, "step %d of t%x overtakes a message of t%x", step,
                                member->tid, other->tid);
@@ -220,12 +224,11 @@ static void send_and_meet(struct member *member, struct result *result)
         client_want_direct(task->client, (int)to->tid);
         sim_task_send(task, to->tid, 1, 8);
         result->sequence = client_sent_sequence(task->client, (int)to->tid);
+        result->receiver = to->tid;
     }
     member->waits = true;
-    if (sim_call_begin(task->call)) {
-        run->outcome->by_tokens++;
-        result->receiver = sends ? to->tid : 0;
-    }
+    result->is_by_tokens = sim_call_begin(task->call);
+    run->outcome->by_tokens += result->is_by_tokens;
 }
 
 static void call_step(struct member *member)
@@ -398,6 +401,7 @@ static void strike(struct run *run)
     char name[NAME_BYTES];
     run->fault_at = 0;
     run->is_disturbed = true;
+    run->has_had_guest |= fault == FAULT_GUEST && run->has_guests;
     run->outcome->faults++;
     if (fault <= FAULT_CLOG)
         disturb_network(run, fault);

@@ -8,7 +8,8 @@
  *
  * In `pvmsim tokens` they share memory, soon run the rounds themselves (barrier_call.h), and send a
  * message before each barrier. One may also die between any two of its own messages. Then also:
- * - a barrier overtakes no message whose receipt the tokens were to carry, for a second;
+ * - a barrier overtakes no message. Once the group has changed that holds for a second, and beside
+ *   an old host for tokens only;
  * - in a run without faults no barrier waits for the end of anybody's patience. */
 #ifndef SIM_BARRIER_H
 #define SIM_BARRIER_H

@@ -24,7 +24,9 @@ struct sim_barrier_call {
     struct sim_task *task;
     struct sim_world *world;
     const struct sim_barrier_group *group;
-    struct map routes; /* by tid */
+    struct map routes;  /* by tid */
+    struct map flights; /* by sender: the number of its messages on their way here */
+    struct receipt_wait receipts;
     struct shm_barrier *offered;
     struct shm_participant own, others; /* |own.barrier| is NULL without a page */
     uint32_t page_size;                 /* of its group */
@@ -74,12 +76,27 @@ static void flight_cancel(struct sim_event *event)
     mem_free(CONTAINER_OF(event, struct flight, event));
 }
 
+/* A route holds the exit notice of its sender back until it is empty. */
+static void count_flight(struct sim_task *receiver, uint32_t source, int change)
+{
+    if (!receiver || !sim_task_is_enrolled(receiver))
+        return;
+    int *count = map_make(&receiver->call->flights, source, sizeof(*count));
+    CHECK(count);
+    *count += change;
+    if (*count)
+        CHECK(client_direct_opened(receiver->client, (int)source) == 0);
+    else
+        client_direct_closed(receiver->client, (int)source, false);
+}
+
 static void flight_land(struct sim_world *world, struct sim_event *event)
 {
     struct flight *flight = CONTAINER_OF(event, struct flight, event);
     struct sim_task *task = sim_world_task(world, flight->destination);
     if (task && sim_task_is_enrolled(task)) {
         CHECK(client_input_desc(task->client, (int)flight->source, &flight->desc) == 0);
+        count_flight(task, flight->source, -1);
         sim_task_readable(task);
     }
     mem_free(flight);
@@ -88,9 +105,10 @@ static void flight_land(struct sim_world *world, struct sim_event *event)
 static uint64_t delay_ns(const struct sim_barrier_call *call, const struct msg_desc *desc)
 {
     struct rng *rng = &call->world->wire;
-    if (rng_chance(rng, call->group->late_ppm))
-        return swarm_draw(rng, 900, 1200) * SIM_NS_PER_MS;
-    if (desc->context == TID_CONTEXT_CONTROL)
+    const bool is_control = desc->context == TID_CONTEXT_CONTROL;
+    if (rng_chance(rng, call->group->late_ppm * (is_control ? 1 : 10)))
+        return swarm_draw(rng, 900, 5000) * SIM_NS_PER_MS;
+    if (is_control)
         return swarm_draw(rng, 10, 400) * SIM_NS_PER_US;
     return swarm_draw(rng, 10, rng_chance(rng, 100000) ? 100000 : 3000) * SIM_NS_PER_US;
 }
@@ -111,6 +129,7 @@ static int route_send(struct client_route *base, const struct msg_desc *desc)
     flight->desc = *desc;
     flight->desc.bytes = flight->bytes;
     flight->desc.piece_count = 0;
+    count_flight(sim_world_task(route->call->world, route->tid), flight->source, 1);
     sim_event_init(&flight->event, NULL, flight_land, flight_cancel);
     sim_after(route->call->world, &flight->event, delay_ns(route->call, desc));
     return 1;
@@ -149,7 +168,9 @@ static void drop_page(struct sim_barrier_call *call)
 void sim_call_destroy(struct sim_barrier_call *call)
 {
     drop_page(call);
+    receipts_end(client_of(call), &call->receipts);
     map_free_values(&call->routes);
+    map_free_values(&call->flights);
     mem_free(call);
 }
 
@@ -221,7 +242,10 @@ static void ask_daemon(struct sim_barrier_call *call, uint32_t generation)
 
 static void ask_for_receipts(struct sim_barrier_call *call)
 {
-    receipts_ask(client_of(call), call->group->tids, call->group->size);
+    const struct sim_barrier_group *group = call->group;
+    call->receipts = (struct receipt_wait){.group = group->name, .count = (int)group->size};
+    CHECK(receipts_ask(client_of(call), &call->receipts, group->tids, group->size,
+                       (int64_t)call->world->now_ns) >= 0);
     enter(call, STAGE_RECEIPTS);
 }
 
@@ -262,8 +286,14 @@ static void wait_in_page(struct sim_barrier_call *call)
 
 static void wait_for_receipts(struct sim_barrier_call *call)
 {
-    if (receipts_are_awaited(client_of(call)) && call->world->now_ns < call->deadline_ns)
+    int move = RECEIPTS_FLUSH;
+    while (move == RECEIPTS_FLUSH)
+        move = receipts_step(client_of(call), &call->receipts, (int64_t)call->world->now_ns);
+    CHECK(move >= 0);
+    call->deadline_ns = (uint64_t)call->receipts.deadline_ns;
+    if (move == RECEIPTS_WAIT)
         return;
+    receipts_end(client_of(call), &call->receipts);
     if (has_page(call))
         arrive(call);
     else

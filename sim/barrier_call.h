@@ -14,7 +14,7 @@ struct sim_barrier_group {
     const char *name;
     const int *tids;
     uint32_t size;
-    uint32_t late_ppm; /* the chance that a direct route takes more than a second */
+    uint32_t late_ppm; /* of tokens that take over a second; ten times as many messages do */
 };
 
 /* Sets task->call. |group| must outlive the task. */

@@ -69,7 +69,7 @@ if is_variable('pvm3_dep')
   endforeach
   foreach name : ['groups', 'mistakes', 'mixed_groups', 'native', 'node', 'releases', 'waits',
                   'workload', 'launched', 'separate_hosts', 'descriptors', 'old_members',
-                  'seats']
+                  'seats', 'late_messages']
     system_programs += executable(name, name + '.c',
                                   dependencies: [gpvm3_dep, pvm3_dep, dependency('threads')] +
                                                 (name in optimised ? [] : [o0]),

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { BARRIERS = 200, MEMBERS_MAX = 32, DESCRIPTORS = 64 };
@@ -15,8 +14,6 @@ enum { TAG_READY = 1, TAG_CHANGED, TAG_DONE };
 
 /* Called after the leader, since the members of an earlier run may still be there. */
 static char open_group[32], frozen_group[32], old_group[32];
-/* The messages for the next poll were sent after this time. */
-static double sent_after_s;
 
 #define WANT(condition) want((condition), __LINE__)
 
@@ -108,19 +105,6 @@ static void use_many_groups(int size)
         WANT(dup(0) >= 0);
 }
 
-static double now_s(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
-}
-
-/* pvm_barrier(3) excepts a message that takes a second, which a busy computer can make it. */
-static int has_come(int tid, int tag)
-{
-    return pvm_nrecv(tid, tag) > 0 || (now_s() - sent_after_s >= 1 && pvm_recv(tid, tag) > 0);
-}
-
 /* Programs send, meet and then poll once. The tasks soon run the rounds, and halfway the messages
  * get long. */
 static void poll_after_barriers(char *group, int instance, int size, int count)
@@ -132,11 +116,9 @@ static void poll_after_barriers(char *group, int instance, int size, int count)
         for (int i = 0; tag % 2 && i < size; i++)
             WANT(i == instance || pvm_send(pvm_gettid(group, i), tag) == 0);
         WANT(tag % 2 || pvm_bcast(group, tag) == 0);
-        const double arrived_s = now_s();
         WANT(pvm_barrier(group, size) == 0);
         for (int i = 0; i < size; i++)
-            WANT(i == instance || has_come(pvm_gettid(group, i), tag));
-        sent_after_s = arrived_s;
+            WANT(i == instance || pvm_nrecv(pvm_gettid(group, i), tag) > 0);
     }
 }
 
@@ -162,7 +144,6 @@ static void be_member(int size)
     pass_without_log(open_group, size);
     notice_change(open_group, size);
     try_with_late_member(open_group, instance);
-    sent_after_s = now_s();
     try_until_it_passes(open_group, size);
     poll_after_barriers(open_group, instance, size, BARRIERS / 4);
     poll_with_handler(open_group, instance, size);

@@ -390,6 +390,8 @@ static void report_want(const struct node *node, const struct conn *conn,
     report_state(node, conn->task, "waits", report);
     if (want->request) {
         report_request(node, conn, want->request, report);
+        if (want->tag == TAG_CONTROL_RECEIPT && want->tid > 0)
+            report_tid(report, "receiver", (uint32_t)want->tid);
     } else if (want->tid) {
         if (want->tid > 0)
             report_tid(report, "from", (uint32_t)want->tid);

@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Asks for receipts and answers. A request is empty, and an answer has one word. Without memory
- * either is left out, and the shell's patience ends the wait. */
+/* Asks for receipts, waits for them, and answers. A request is empty, and an answer has one
+ * word. */
 #include "client/receipt.h"
 
 #include "base/mem.h"
+#include "base/str.h"
 #include "client/send.h"
 #include "client/state.h"
+#include "wire/receipts.h"
+
+#define LOOK_NS (RECEIPTS_PATIENCE_NS / 4)
+
+enum { REPEAT_FACTOR = 4 }; /* the age of a wait at each repetition, over that at the one before */
 
 void receipts_clear(struct receipts *receipts)
 {
@@ -15,8 +21,20 @@ void receipts_clear(struct receipts *receipts)
 
 void receipt_drop(struct receipts *receipts, const struct receipt *receipt)
 {
-    receipts->due -= receipt->is_due;
-    receipts->awaited -= receipt->open && receipt->round == receipts->round;
+    receipts->due -= (size_t)receipt->is_due + (receipt->awaited > 0);
+}
+
+static struct receipt *receipt_of(const struct client *client, int tid)
+{
+    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    return peer ? &peer->receipt : NULL;
+}
+
+static void set_awaited(struct client *client, struct receipt *receipt, uint32_t answers)
+{
+    client->receipts.due -= receipt->awaited > 0;
+    client->receipts.due += answers > 0;
+    receipt->awaited = answers;
 }
 
 static bool tell(struct client *client, int tid, bool is_answer)
@@ -34,22 +52,24 @@ bool receipts_are_due(const struct client *client)
     return client->receipts.due > 0;
 }
 
+/* ---- for tokens ---- */
+
 uint64_t receipt_claim(struct client *client, int tid)
 {
     struct peer *peer = map_get(&client->peers, (uint32_t)tid);
-    if (!peer || !peer->receipt.is_due)
+    if (!peer || !(peer->receipt.is_due || peer->receipt.awaited))
         return 0;
+    client->receipts.due -= peer->receipt.is_due;
     peer->receipt.is_due = false;
-    client->receipts.due--;
     return peer->sent;
 }
 
 void receipt_give_back(struct client *client, int tid)
 {
-    struct peer *peer = map_get(&client->peers, (uint32_t)tid);
-    if (!peer || peer->receipt.is_due)
+    struct receipt *receipt = receipt_of(client, tid);
+    if (!receipt || receipt->is_due)
         return;
-    peer->receipt.is_due = true;
+    receipt->is_due = true;
     client->receipts.due++;
 }
 
@@ -59,47 +79,162 @@ bool receipt_is_met(const struct client *client, int source, uint64_t sequence)
     return peer && peer->next > sequence;
 }
 
-void receipts_ask(struct client *client, const int *tids, size_t count)
+/* ---- waiting ---- */
+
+/* Returns false without memory. */
+static bool ask(struct client *client, struct receipt *receipt, int tid)
 {
-    struct receipts *receipts = &client->receipts;
-    receipts->round++;
-    receipts->awaited = 0;
-    for (size_t i = 0; i < count && receipts->due; i++) {
-        if (!receipt_claim(client, tids[i]))
-            continue;
-        struct peer *peer = map_get(&client->peers, (uint32_t)tids[i]);
-        if (peer->receipt.open && !peer->receipt.has_answered)
-            continue;
-        peer->receipt.open++;
-        peer->receipt.round = receipts->round;
-        receipts->awaited++;
-        if (!tell(client, tids[i], false))
-            receipts_take(client, tids[i], 1);
-    }
+    const bool may_answer = !receipt->open || receipt->awaited || receipt->has_answered;
+    if (may_answer && !tell(client, tid, false))
+        return false;
+    if (may_answer)
+        set_awaited(client, receipt, ++receipt->open);
+    receipt_claim(client, tid);
+    return true;
 }
 
-bool receipts_are_awaited(const struct client *client)
+int receipts_ask(struct client *client, struct receipt_wait *wait, const int *tids, size_t count,
+                 int64_t now_ns)
 {
-    return client->receipts.awaited > 0;
+    wait->began_ns = now_ns;
+    wait->deadline_ns = now_ns + RECEIPTS_PATIENCE_NS;
+    wait->repeat_ns = now_ns + REPEAT_FACTOR * RECEIPTS_PATIENCE_NS;
+    for (size_t i = 0; i < count; i++) {
+        struct receipt *receipt = receipt_of(client, tids[i]);
+        if (receipt && receipt->is_due && !ask(client, receipt, tids[i]))
+            return CLIENT_PvmNoMem;
+        if (!receipt || !receipt->awaited)
+            continue;
+        if (mem_grow((void **)&wait->tids, &wait->capacity, wait->left + 1, sizeof(int)) < 0)
+            return CLIENT_PvmNoMem;
+        wait->tids[wait->left++] = tids[i];
+    }
+    return RECEIPTS_FLUSH;
 }
+
+static void forget_request(struct client *client, struct receipt_wait *wait)
+{
+    client_forget(client, wait->request);
+    wait->request = 0;
+}
+
+void receipts_end(struct client *client, struct receipt_wait *wait)
+{
+    forget_request(client, wait);
+    mem_free(wait->tids);
+    *wait = (struct receipt_wait){0};
+}
+
+/* Drops the receivers that have answered. Returns the receipt of the next, or NULL. */
+static struct receipt *next_awaited(struct client *client, struct receipt_wait *wait,
+                                    int64_t now_ns)
+{
+    for (; wait->left; wait->left--) {
+        struct receipt *receipt = receipt_of(client, wait->tids[wait->left - 1]);
+        if (receipt && receipt->awaited)
+            return receipt;
+        if (wait->request)
+            wait->deadline_ns = now_ns;
+        forget_request(client, wait);
+    }
+    return NULL;
+}
+
+static int inquire(struct client *client, struct receipt_wait *wait, struct message *question)
+{
+    const int request = client_request(client, question);
+    wait->request = MAX_OF(request, 0);
+    wait->deadline_ns = INT64_MAX;
+    return request < 0 ? request : RECEIPTS_FLUSH;
+}
+
+static int look(struct client *client, struct receipt_wait *wait, struct receipt *receipt,
+                int64_t now_ns)
+{
+    const int tid = wait->tids[wait->left - 1];
+    if (client->identity.protocol < PROTOCOL_TASK_NEEDS) {
+        set_awaited(client, receipt, 0);
+        return RECEIPTS_FLUSH;
+    }
+    if (tid == wait->needed && now_ns >= wait->repeat_ns) {
+        wait->repeat_ns = wait->began_ns + REPEAT_FACTOR * (now_ns - wait->began_ns);
+        receipt->open += tell(client, tid, false);
+        return inquire(client, wait, &(struct message){.type = TM_GROUP, .tm_group = {.name = ""}});
+    }
+    struct message question = {.type = TM_VIEW};
+    question.tm_view = (struct wire_tm_view){.name = wait->group,
+                                             .kind = WIRE_VIEW_NEEDS,
+                                             .number = (uint64_t)wait->count << 32 | (uint32_t)tid};
+    return inquire(client, wait, &question);
+}
+
+static bool has_other_count(const struct receipt_wait *wait, const struct wire_tm_groupinfo *all)
+{
+    for (size_t i = 0; i < all->groups.count; i++) {
+        const struct wire_group_info *info = &all->groups.items[i];
+        if (str_equal(info->name, wait->group))
+            return info->barrier_count != -1 && info->barrier_count != wait->count;
+    }
+    return false;
+}
+
+/* An error in the answer comes again, with its reason, when the caller asks for the barrier. */
+static int take_answer(struct client *client, struct receipt_wait *wait, struct receipt *receipt,
+                       const struct message *answer, int64_t now_ns)
+{
+    wait->request = 0;
+    wait->deadline_ns = now_ns + LOOK_NS;
+    if (answer->type == TM_GROUPINFO)
+        return has_other_count(wait, &answer->tm_groupinfo) ? RECEIPTS_DONE : RECEIPTS_WAIT;
+    if (answer->type != TM_DONE || answer->tm_done.status < 0)
+        return RECEIPTS_DONE;
+    if (answer->tm_done.status > 0) {
+        wait->needed = wait->tids[wait->left - 1];
+        return RECEIPTS_WAIT;
+    }
+    set_awaited(client, receipt, 0);
+    wait->deadline_ns = now_ns;
+    return RECEIPTS_FLUSH;
+}
+
+int receipts_step(struct client *client, struct receipt_wait *wait, int64_t now_ns)
+{
+    struct receipt *receipt = next_awaited(client, wait, now_ns);
+    if (!receipt)
+        return RECEIPTS_DONE;
+    if (!wait->request)
+        return now_ns < wait->deadline_ns ? RECEIPTS_WAIT : look(client, wait, receipt, now_ns);
+    struct arena arena;
+    struct message answer;
+    arena_init(&arena);
+    int move = client_answer(client, wait->request, &arena, &answer);
+    if (move >= 0)
+        move = move ? take_answer(client, wait, receipt, &answer, now_ns) : RECEIPTS_WAIT;
+    arena_fini(&arena);
+    return move;
+}
+
+/* ---- answering ---- */
 
 bool receipts_take(struct client *client, int source, size_t length)
 {
     struct receipts *receipts = &client->receipts;
-    struct peer *peer = map_get(&client->peers, (uint32_t)source);
+    struct receipt *receipt = receipt_of(client, source);
     if (length == 0 && mem_grow((void **)&receipts->owed, &receipts->owed_capacity,
                                 receipts->owed_count + 1, sizeof(*receipts->owed)) == 0) {
         receipts->owed[receipts->owed_count++] = source;
-    } else if (length && peer && peer->receipt.open) {
-        peer->receipt.has_answered = true;
-        receipts->awaited -= --peer->receipt.open == 0 && peer->receipt.round == receipts->round;
+    } else if (length && receipt && receipt->open) {
+        receipt->has_answered = true;
+        receipt->open--;
+        set_awaited(client, receipt, receipt->awaited - (receipt->awaited > 0));
     }
     return receipts->owed_count > 0;
 }
 
+/* Without memory the rest waits for the next request. */
 void receipts_answer(struct client *client)
 {
     struct receipts *receipts = &client->receipts;
-    while (receipts->owed_count)
-        tell(client, receipts->owed[--receipts->owed_count], true);
+    while (receipts->owed_count && tell(client, receipts->owed[receipts->owed_count - 1], true))
+        receipts->owed_count--;
 }

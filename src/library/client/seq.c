@@ -82,6 +82,12 @@ void peer_ended(struct client *client, int tid)
         client->config.routes.ended(client->config.routes.context, tid);
 }
 
+bool peer_is_over(const struct client *client, int tid)
+{
+    const struct peer *peer = map_get(&client->peers, (uint32_t)tid);
+    return peer && peer->is_over;
+}
+
 /* May a receive wait for |tid|, which is no task? A matcher gives it a meaning of its own, and a
  * program may wait for nobody in order to run its handlers. */
 static bool may_wait_for(const struct client *client, int tid)

@@ -12,6 +12,8 @@ void peer_discard(struct client *client, int tid);
 void peers_clear(struct client *client);
 /* Records the exit notice of |tid|. A later task with this tid starts a new sequence. */
 void peer_ended(struct client *client, int tid);
+/* True if that notice has come, which follows the task's last message. */
+bool peer_is_over(const struct client *client, int tid);
 /* A complete message with the head and body of |desc|; NULL without memory. */
 struct msg *msg_from_desc(struct client *client, int source, const struct msg_desc *desc);
 

@@ -7,10 +7,13 @@
 #include "client/bufs.h"
 #include "client/direct.h"
 #include "client/send.h"
+#include "client/seq.h"
 #include "wire/rounds.h"
 
 enum { HEAD_BYTES = 25, MARK_BYTES = 16 };
 enum { STEP_ARRIVAL = 254, STEP_RELEASE = 255 }; /* to and from the leader */
+/* Plus a round: its token will not come. ROUNDS_MAX stands for the release. */
+enum { STEP_QUIT = 128 };
 
 struct mark {
     int receiver;
@@ -24,6 +27,7 @@ struct gathered {
     size_t count, capacity;
     size_t arrivals;  /* of other members, at the leader */
     bool is_complete; /* no further mark for this task will come */
+    uint16_t quit;    /* a bit for each STEP_QUIT */
 };
 
 enum call_state { CALL_IN_PAGE, CALL_ASKS, CALL_HAS_PASSED };
@@ -50,6 +54,7 @@ struct tokens {
     int *leaders;      /* by place */
     struct map places; /* by host, as flags: the place plus 1 */
     bool is_ready;
+    int error; /* others or this task would wait for ever for what was left out */
     uint64_t view;
     uint64_t finished; /* barriers in that view */
     struct rounds rounds;
@@ -213,9 +218,13 @@ void tokens_take(struct tokens *tokens)
     const uint8_t step = rd_u8(&rd);
     struct gathered *gathered = &tokens->gathered[barrier & 1];
     enter_view(tokens, view);
-    if (view != tokens->view || ahead < 1 || ahead > 2 || !take_marks(gathered, msg))
+    if (view != tokens->view || ahead < 1 || ahead > 2)
         return;
-    if (step == STEP_ARRIVAL)
+    if (!take_marks(gathered, msg))
+        tokens->error = CLIENT_PvmNoMem;
+    else if (step >= STEP_QUIT && step <= STEP_QUIT + ROUNDS_MAX)
+        gathered->quit |= (uint16_t)(1u << (step - STEP_QUIT));
+    else if (step == STEP_ARRIVAL)
         gathered->arrivals++;
     else if (step == STEP_RELEASE)
         gathered->is_complete = true;
@@ -225,8 +234,8 @@ void tokens_take(struct tokens *tokens)
 
 static bool goes_along(const struct tokens *tokens, const struct mark *mark, int to, uint8_t step)
 {
-    if (step == STEP_ARRIVAL || step == STEP_RELEASE)
-        return step == STEP_ARRIVAL || mark->receiver == to;
+    if (step >= STEP_QUIT)
+        return step == STEP_ARRIVAL || (step == STEP_RELEASE && mark->receiver == to);
     return rounds_lead_to(&tokens->rounds, step, place_of(tokens, mark->receiver));
 }
 
@@ -262,8 +271,9 @@ static bool fill(struct tokens *tokens, struct msg *msg, int to, uint8_t step)
 static void tell(struct tokens *tokens, int to, uint8_t step)
 {
     struct msg *msg = msg_create(&tokens->client->pool, ENCODING_XDR);
-    if (msg && fill(tokens, msg, to, step))
-        send_control(tokens->client, msg, to, TAG_CONTROL_TOKEN);
+    if (!msg || !fill(tokens, msg, to, step) ||
+        send_control(tokens->client, msg, to, TAG_CONTROL_TOKEN) < 0)
+        tokens->error = CLIENT_PvmNoMem;
     tokens->call.has_sent = true;
     msg_destroy(msg);
 }
@@ -294,8 +304,8 @@ void tokens_arrive(struct tokens *tokens, uint64_t view, uint32_t generation, in
     tokens->call = (struct call){.generation = generation};
     tokens->call.deadline_ns = now_ns + TOKENS_PATIENCE_NS;
     if (!claim_receipts(tokens))
-        return;
-    if (is_leader(tokens))
+        tokens->error = CLIENT_PvmNoMem;
+    else if (is_leader(tokens))
         current(tokens)->arrivals++;
     else
         tell(tokens, tokens->near[0], STEP_ARRIVAL);
@@ -327,12 +337,60 @@ static bool lead(struct tokens *tokens)
     return false;
 }
 
+void tokens_quit(struct tokens *tokens)
+{
+    const struct rounds *rounds = &tokens->rounds;
+    if (!is_leader(tokens) || current(tokens)->is_complete)
+        return;
+    for (unsigned round = rounds->has_arrived ? rounds->sent : ROUNDS_MAX;
+         1u << round < rounds->count; round++)
+        tell(tokens, tokens->leaders[rounds_receiver(rounds, round)], (uint8_t)(STEP_QUIT + round));
+    for (size_t i = 1; i < tokens->near_count; i++)
+        tell(tokens, tokens->near[i], STEP_QUIT + ROUNDS_MAX);
+}
+
+/* ---- after the verdict ---- */
+
+static bool is_late(const struct tokens *tokens)
+{
+    return tokens->call.deadline_ns == INT64_MAX;
+}
+
+/* True if nothing more comes from |tid|. To learn that costs packets, so only a late call does. */
+static bool has_ended(struct tokens *tokens, int tid)
+{
+    if (!is_late(tokens))
+        return false;
+    if (!tid_is_task(tid) || peer_is_over(tokens->client, tid))
+        return true;
+    if (client_watch(tokens->client, tid) < 0)
+        tokens->error = CLIENT_PvmNoMem;
+    return false;
+}
+
+/* Goes on without the awaited token and its marks if it will not come. Returns true if so. */
+static bool skip_token(struct tokens *tokens)
+{
+    struct gathered *gathered = current(tokens);
+    const uint8_t round = tokens->rounds.has_arrived ? tokens->rounds.sent - 1u : ROUNDS_MAX;
+    const bool has_quit = is_late(tokens) && gathered->quit >> round & 1;
+    if (!has_quit && !has_ended(tokens, tokens_awaited(tokens)))
+        return false;
+    if (round == ROUNDS_MAX)
+        gathered->is_complete = true;
+    else
+        rounds_hear(&tokens->rounds,
+                    &(struct rounds_token){.barrier = tokens->finished + 1, .round = round});
+    return true;
+}
+
 static bool has_messages(struct tokens *tokens)
 {
     struct gathered *gathered = current(tokens);
     for (; gathered->is_complete && gathered->count > 0; gathered->count--) {
         const struct mark *mark = &gathered->marks[gathered->count - 1];
-        if (!receipt_is_met(tokens->client, mark->sender, mark->sequence))
+        if (!receipt_is_met(tokens->client, mark->sender, mark->sequence) &&
+            !has_ended(tokens, mark->sender))
             return false;
     }
     return gathered->is_complete;
@@ -346,12 +404,18 @@ static int await_messages(struct tokens *tokens, int64_t now_ns)
         call->deadline_ns = now_ns + TOKENS_PATIENCE_NS;
         call->claimed = 0;
     }
-    if (!has_messages(tokens) && now_ns < call->deadline_ns)
-        return TOKENS_WAIT;
+    if (now_ns >= call->deadline_ns)
+        call->deadline_ns = INT64_MAX;
+    if (!current(tokens)->is_complete && skip_token(tokens))
+        return TOKENS_FLUSH; /* the next step sends on */
+    if (!has_messages(tokens))
+        return tokens->error ? tokens->error : TOKENS_WAIT;
     empty(current(tokens));
     tokens->finished++;
     return TOKENS_PASSED;
 }
+
+/* ---- the verdict ---- */
 
 static int ask_for_verdict(struct tokens *tokens)
 {
@@ -373,16 +437,20 @@ static int await_verdict(struct tokens *tokens, int64_t now_ns)
     struct message answer;
     arena_init(&arena);
     const int status = client_answer(tokens->client, tokens->call.wait, &arena, &answer);
-    const bool has_passed = status > 0 && answer.type == TM_DONE && answer.tm_done.status == 0;
+    const int verdict = status > 0 && answer.type == TM_DONE ? answer.tm_done.status : -1;
     arena_fini(&arena);
     if (status <= 0)
         return status < 0 ? status : TOKENS_WAIT;
-    return has_passed ? await_messages(tokens, now_ns) : TOKENS_UNDECIDED;
+    if (verdict < 0)
+        tokens_quit(tokens);
+    return verdict == 0 ? await_messages(tokens, now_ns) : TOKENS_UNDECIDED;
 }
 
 int tokens_step(struct tokens *tokens, enum tokens_page page, int64_t now_ns)
 {
     struct call *call = &tokens->call;
+    if (tokens->error)
+        return tokens->error;
     if (is_leader(tokens) && !current(tokens)->is_complete && lead(tokens))
         return TOKENS_PASS_PAGE;
     if (call->has_sent) {

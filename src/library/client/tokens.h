@@ -12,14 +12,16 @@
  *
  * These messages carry the receipts (client/receipt.h) as *marks*: the last sequence number that
  * a sender has used for a receiver. A mark takes only the rounds that lead to its receiver. That
- * one returns when it has the messages up to its marks, or a second after the verdict.
+ * one returns when it has the messages up to its marks. From a second after the verdict it watches
+ * the task that owes a token or a message, and goes on without these if that task ends. A leader
+ * then still sends its own tokens, since others wait for them.
  *
  * No member fails by itself. If the page closes, which it does after a second, the member asks its
  * daemon whether any host has passed. If so, all had arrived, and so the rounds still bring the
  * marks. If not, the barrier is undecided, and the caller takes it to the daemon as a new one.
  *
- * Without memory a message is left out, and that second ends the wait. The task must have one
- * thread and no message handlers, because the others depend on its next step. */
+ * The others depend on a member's next step. So it must have one thread and no message handlers,
+ * and must leave the virtual machine after PvmNoMem. */
 #ifndef CLIENT_TOKENS_H
 #define CLIENT_TOKENS_H
 
@@ -56,6 +58,8 @@ enum tokens_move {
 /* Makes the next move, given the state of that generation. Call it until it returns one of the last
  * two moves or an error. */
 int tokens_step(struct tokens *tokens, enum tokens_page page, int64_t now_ns);
+/* Call instead if the call ends with an error, and then flush. Others may have passed. */
+void tokens_quit(struct tokens *tokens);
 /* After TOKENS_WAIT: the likely sender or -1, and the end of the wait or INT64_MAX. */
 int tokens_awaited(const struct tokens *tokens);
 int64_t tokens_deadline(const struct tokens *tokens);

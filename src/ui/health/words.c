@@ -41,6 +41,7 @@ void want_describe(struct facts *facts, char *text, size_t size_bytes)
     const char *call = facts_text(facts, "call", NULL);
     const char *owes = facts_text(facts, "owes", NULL);
     const char *from = facts_text(facts, "from", NULL);
+    const char *receiver = facts_text(facts, "receiver", NULL);
     const char *mailbox = facts_text(facts, "mailbox", NULL);
     const char *group = facts_text(facts, "group", NULL);
     const double tag = facts_number(facts, "tag", -1);
@@ -50,6 +51,8 @@ void want_describe(struct facts *facts, char *text, size_t size_bytes)
         str_format(text, size_bytes, "waits for something in mailbox \"%s\"", mailbox);
     } else if (context == TID_CONTEXT_GROUPS || (call && str_equal(call, "allreduce"))) {
         collective_describe(facts, text, size_bytes);
+    } else if (receiver) {
+        str_format(text, size_bytes, "waits in pvm_barrier for its messages to reach %s", receiver);
     } else if (group) {
         str_format(text, size_bytes, "waits in pvm_%s for others of group \"%s\"", call, group);
     } else if (call && str_equal(call, "team")) {

@@ -7,6 +7,7 @@
 #include "core/groups/group_request.h"
 #include "core/tables/local_arrivals.h"
 #include "core/state/state.h"
+#include "wire/receipts.h"
 
 enum { NOT_PASSED = 1 }; /* the result of a call that only rounds can pass */
 
@@ -241,6 +242,18 @@ void barrier_request(struct node *node, struct conn *conn, const struct message 
         arrivals_of(node, group->id)->is_impatient = true;
 }
 
+/* The answer to WIRE_VIEW_NEEDS. Every library that knows views gives receipts. */
+static int32_t barrier_needs(const struct group *group, uint64_t question)
+{
+    const uint64_t count = question >> 32;
+    const int32_t instance = group_instance(group, (uint32_t)question);
+    if (instance < 0 || !group->seats[instance].is_viewing)
+        return 0;
+    if (group->size > count)
+        return STATUS_MISMATCH;
+    return group->lost && group->size < count ? STATUS_NO_TASK : 1;
+}
+
 /* The answer to TM_VIEW, if the call does not wait. */
 static bool answers_at_once(const struct group *group, uint32_t tid,
                             const struct wire_tm_view *request, int32_t *status)
@@ -253,9 +266,12 @@ static bool answers_at_once(const struct group *group, uint32_t tid,
         return !group_can_agree(group);
     if (request->kind == WIRE_VIEW_TRY)
         return !group->view.is_shared || group->view.state == VIEW_ENDED;
-    *status = request->kind == WIRE_VIEW_CHECK
-                  ? group->view.since && group->view.since <= request->number
-                  : STATUS_BAD_PARAM;
+    if (request->kind == WIRE_VIEW_NEEDS)
+        *status = barrier_needs(group, request->number);
+    else if (request->kind == WIRE_VIEW_CHECK)
+        *status = group->view.since && group->view.since <= request->number;
+    else
+        *status = STATUS_BAD_PARAM;
     return true;
 }
 

@@ -18,8 +18,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RECEIPTS_PATIENCE_NS INT64_C(1000000000)
-
 /* ---- contexts ---- */
 
 static int context_request(int context)
@@ -135,11 +133,17 @@ static int ask(const char *name, struct message *answer)
     return answer->tm_groupinfo.status;
 }
 
-int api_group_frozen(const struct wire_group_info *info)
+static int size_of(const struct wire_group_info *info)
 {
     int size = 0;
     for (size_t i = 0; i < info->tids.count; i++)
         size += info->tids.items[i] != 0;
+    return size;
+}
+
+int api_group_frozen(const struct wire_group_info *info)
+{
+    const int size = size_of(info);
     last.source = NULL;
     client_forget_group(task_client(), info->name);
     client_cache_group(task_client(), info);
@@ -238,28 +242,51 @@ static NOINLINE int pass_by_daemon(const char *name, enum pvmi_group_call call, 
 
 static int members(const char *name, struct pvmi_group *group);
 
-/* Waits until the members on other hosts have this task's messages. Only a barrier of all members
- * may wait for each. After a second the barrier takes over, which notices a loss and which
- * `pvm status` shows. Returns PvmSysErr if the daemon is lost. */
-static NOINLINE int await_receipts(const char *name, int count)
+/* |move| is the first. Returns 0 or an error. */
+static int follow_receipts(struct receipt_wait *wait, int move)
 {
-    const struct want others = {.tid = -1, .tag = -1, .request = TM_BARRIER};
-    const int64_t deadline_ns = task_now_ns() + RECEIPTS_PATIENCE_NS;
+    struct want want = {.tid = -1, .tag = TAG_CONTROL_RECEIPT, .request = TM_BARRIER};
+    while (move > 0) {
+        if (wait->needed && wait->needed != want.tid) {
+            want_end(); /* so that `pvm why` names that receiver */
+            want.tid = wait->needed;
+        }
+        const int status =
+            move == RECEIPTS_FLUSH ? task_flush() : task_wait_for(&want, wait->deadline_ns);
+        move = status < 0 ? status : receipts_step(task_client(), wait, task_now_ns());
+    }
+    want_end();
+    return move;
+}
+
+/* A count of -1 means the |size| at the call, also if the group has changed in a long wait. */
+static COLD int fix_count(const char *name, int size, int *count)
+{
+    struct message answer;
+    const int status = ask(name, &answer);
+    if (status == 0 && size_of(&answer.tm_groupinfo.groups.items[0]) != size)
+        *count = size;
+    return status;
+}
+
+/* Waits until the members on other hosts have this task's messages. Only a barrier of all members
+ * may wait for each. Returns 0, PvmSysErr or PvmNoMem; the barrier finds other errors itself. */
+static NOINLINE int await_receipts(const char *name, int *count)
+{
     struct pvmi_group group;
     int size = 0;
     int status = members(name, &group);
-    if (status < 0)
-        return status;
-    for (int i = 0; i < group.count; i++)
+    for (int i = 0; status >= 0 && i < group.count; i++)
         size += group.tids[i] != 0;
-    if (count != -1 && count < size)
-        return 0;
-    receipts_ask(task_client(), group.tids, (size_t)group.count);
-    status = task_flush();
-    while (status >= 0 && receipts_are_awaited(task_client()) && task_now_ns() < deadline_ns)
-        status = task_wait_for(&others, deadline_ns);
-    want_end();
-    return status;
+    if (status >= 0 && (*count == -1 || *count >= size)) {
+        struct receipt_wait wait = {.group = name, .count = MAX_OF(*count, size)};
+        status = receipts_ask(task_client(), &wait, group.tids, (size_t)group.count, task_now_ns());
+        status = follow_receipts(&wait, status);
+        if (status == 0 && wait.needed && *count == -1)
+            status = fix_count(name, size, count);
+        receipts_end(task_client(), &wait);
+    }
+    return status == PvmSysErr || status == PvmNoMem ? status : 0;
 }
 
 static HOT int pass(const char *name, enum pvmi_group_call call, int count)
@@ -268,12 +295,12 @@ static HOT int pass(const char *name, enum pvmi_group_call call, int count)
     int status;
     const bool are_due = call == PVMI_BARRIER && receipts_are_due(task_client());
     const bool are_carried = are_due && routes_have_tokens(name);
-    if (are_due && !are_carried && await_receipts(name, count) == PvmSysErr)
-        return PvmSysErr;
+    if (are_due && !are_carried && (status = await_receipts(name, &count)) < 0)
+        return status;
     if (call == PVMI_BARRIER && pass_in_memory(name, &count, &generation, &status))
         return status;
-    if (are_carried && await_receipts(name, count) == PvmSysErr)
-        return PvmSysErr;
+    if (are_carried && (status = await_receipts(name, &count)) < 0)
+        return status;
     return pass_by_daemon(name, call, count, generation);
 }
 

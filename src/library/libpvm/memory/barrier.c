@@ -385,6 +385,10 @@ static NOINLINE bool pass_by_tokens(struct barrier *barrier, int *count, int *st
         tokens_arrive(barrier->tokens, shm_barrier_view(barrier->shared.memory),
                       barrier->participant.generation, task_now_ns());
         move = follow_tokens(barrier, &others);
+        if (move < 0 && held) {
+            tokens_quit(barrier->tokens);
+            task_calls.flush();
+        }
         *status = let_go(barrier, move);
     }
     if (*status < 0)

@@ -4,9 +4,12 @@
 #include "room.h"
 
 #include "client/receipt.h"
+#include "client/seq.h"
 #include "client/tokens.h"
 
 enum { MEMBERS_MAX = 64, FRAMES_MAX = 512, VIEW = 7, BEATS_MAX = 20, SHORT_BYTES = 200 };
+
+#define HOUR_NS (3600 * TOKENS_PATIENCE_NS)
 
 static struct member {
     struct client *client;
@@ -80,7 +83,8 @@ static void carry(void)
         }
     }
     for (size_t i = 0; i < count; i++) {
-        client_input(client_of(frames[i].destination), &frames[i]);
+        if (frames[i].kind == FRAME_DATA)
+            client_input(client_of(frames[i].destination), &frames[i]);
         frame_drop(&frames[i]);
     }
 }
@@ -156,12 +160,54 @@ static void slow_message(void)
         EQUAL(meet(), BEATS_MAX, "a barrier does not overtake a message");
         OK(members[from].has_passed && !members[to].has_passed, "only its receiver waits");
         step(to, TOKENS_PATIENCE_NS - 1);
-        OK(!members[to].has_passed, "for a second");
+        OK(client_out_is_empty(members[to].client), "which costs no packet for a second");
+        step(to, HOUR_NS);
+        OK(!members[to].has_passed, "and has no limit");
         if (i == 0)
             client_input(members[to].client, &slow);
-        step(to, i == 0 ? 0 : TOKENS_PATIENCE_NS);
-        OK(members[to].has_passed, "until the message has come, or that is over");
+        else
+            peer_ended(members[to].client, (int)tids[from]);
+        step(to, HOUR_NS);
+        OK(members[to].has_passed, "until the message has come, or its sender has ended");
         frame_drop(&slow);
+        end();
+    }
+}
+
+/* Returns how many others have passed after the verdict, with a second between two beats. */
+static int pass_without(int gone, bool has_ended, int64_t *now_ns)
+{
+    int passed = 0;
+    for (int beat = 0; beat < BEATS_MAX; beat++) {
+        *now_ns += TOKENS_PATIENCE_NS;
+        carry();
+        passed = 0;
+        for (int i = 0; i < size; i++) {
+            has_page_passed[i / each] = true;
+            if (has_ended)
+                peer_ended(members[i].client, (int)tids[gone]);
+            if (i != gone)
+                step(i, *now_ns);
+            passed += members[i].has_passed;
+        }
+    }
+    return passed;
+}
+
+/* A leader sends its first token, and then stands still. Others need its later ones. */
+static void leader_goes(void)
+{
+    for (int has_ended = 0; has_ended < 2; has_ended++) {
+        int64_t now_ns = 0;
+        begin(7, 2);
+        for (int i = 0; i < size; i++)
+            tokens_arrive(members[i].tokens, VIEW, 1, 0);
+        carry();
+        step(0, 0);
+        OK(pass_without(0, false, &now_ns) < size - 2, "members wait for the tokens of a leader");
+        if (!has_ended)
+            tokens_quit(members[0].tokens);
+        EQUAL(pass_without(0, has_ended, &now_ns), size - 1, "until it ends, or its call fails");
         end();
     }
 }
@@ -206,6 +252,7 @@ int main(void)
 {
     TEST(costs);
     TEST(slow_message);
+    TEST(leader_goes);
     TEST(undecided);
     TEST(nonsense);
     return tap_done();
