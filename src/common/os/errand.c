@@ -270,8 +270,11 @@ void errands_destroy(struct errands *errands)
         !list_is_empty(&errands->finished))
         left = errands;
     pthread_mutex_unlock(&errands->lock);
-    if (left == errands)
+    if (left == errands) {
+        for (size_t i = 0; i < errands->thread_count; i++)
+            pthread_detach(errands->threads[i]);
         return;
+    }
     pthread_cond_broadcast(&errands->called);
     for (size_t i = 0; i < errands->thread_count; i++)
         pthread_join(errands->threads[i], NULL);

@@ -6,6 +6,7 @@
 #include "tap.h"
 #include "until.h"
 
+#include <pthread.h>
 #include <stdatomic.h>
 #include <unistd.h>
 
@@ -104,9 +105,43 @@ static void test_holding(void)
     loop_destroy(loop);
 }
 
+static atomic_bool has_thread_ended;
+
+static void note_end(void *value)
+{
+    (void)value;
+    has_thread_ended = true;
+}
+
+static void hang_and_note_end(struct errand *errand)
+{
+    pthread_key_t key;
+    CHECK(pthread_key_create(&key, note_end) == 0 && pthread_setspecific(key, errand) == 0);
+    hang(errand);
+    pthread_exit(NULL);
+}
+
+/* The thread sanitizer reports a thread that has ended and was neither joined nor detached. */
+static void test_end_while_hanging(void)
+{
+    static struct errand hanging = {.work = hang_and_note_end, .done = done};
+    struct loop *loop = loop_create();
+    struct errands *errands = errands_create(loop);
+    EQUAL(pipe(gate), 0, "a gate");
+    errand_submit(errands, &hanging);
+    OK(await_stall(errands), "an errand hangs");
+    errands_destroy(errands);
+    close(gate[1]);
+    for (int i = 0; i < 6000 && !has_thread_ended; i++)
+        usleep(10000);
+    OK(has_thread_ended, "its thread outlives the errands, and ends by itself");
+    loop_destroy(loop);
+}
+
 int main(void)
 {
     TEST(test_lanes);
     TEST(test_holding);
+    TEST(test_end_while_hanging);
     return tap_done();
 }

@@ -5,7 +5,7 @@ if have_os
       include_directories: tap_inc, dependencies: [os_dep, o0],
       c_args: os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE']))
     test('os_' + name, test_program, protocol: 'tap',
-         suite: ['unit'] + (name == 'logfile' ? ['threads'] : []) +
+         suite: ['unit'] + (name in ['errand', 'logfile'] ? ['threads'] : []) +
                 (name in ['dir', 'unixsock'] ? ['root'] : [])) # they meet another user
   endforeach
   if platform == 'linux' and cc.has_header_symbol('sys/resource.h', '__GLIBC__')
