@@ -106,17 +106,20 @@ class Site:
             pvmtest.eventually(lambda: sorted(self.machine.host_names()), sorted(hosts),
                                "the hosts", 90, 0.2)
         except pvmtest.Failure as failure:
-            logs = "".join("\n%s:\n%s" % (host, self.log(host)[-3000:]) for host in hosts)
-            raise pvmtest.Failure("%s%s" % (failure, logs)) from None
+            raise pvmtest.Failure("%s%s" % (failure, self.logs())) from None
 
     def log(self, host=None):
         return self.machine.log() if host in (None, self.home) else self.bed.log(host)
+
+    def logs(self):
+        """Of all hosts, for a failure."""
+        return "".join("\n%s:\n%s" % (host, self.log(host)[-6000:]) for host in self.bed.hosts)
 
     def expect_log(self, words, host=None):
         try:
             pvmtest.wait_until(lambda: words in self.log(host), "the log has " + words, 90)
         except pvmtest.Failure as failure:
-            raise pvmtest.Failure("%s\n%s" % (failure, self.log(host))) from None
+            raise pvmtest.Failure("%s%s" % (failure, self.logs())) from None
 
     def pids(self, host, program):
         """The processes of |host| that run |program|, as they are numbered here."""

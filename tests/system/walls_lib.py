@@ -26,7 +26,7 @@ class Rounds:
         program = site.machine.build.helpers / "rounds"
         site.bed.copy(program)
         outcome = site.machine.run([program, "%s/%s" % (wallbed.sshbed.HOME, folder), size, *hosts])
-        assert outcome.status == 0, "%s\n%s" % (outcome, site.log())
+        assert outcome.status == 0, "%s%s" % (outcome, site.logs())
 
     def done(self):
         return min(path.stat().st_size if path.exists() else 0 for path in self.marks)
@@ -36,7 +36,7 @@ class Rounds:
         try:
             pvmtest.wait_until(lambda: self.done() >= wanted, "the tasks go on", 120, 0.1)
         except pvmtest.Failure as failure:
-            raise pvmtest.Failure("%s\n%s" % (failure, self.site.log())) from None
+            raise pvmtest.Failure("%s%s" % (failure, self.site.logs())) from None
 
 
 def paths(site):
