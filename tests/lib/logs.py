@@ -11,7 +11,7 @@ ORDINARY = re.compile("|".join((
     r"\S+ \(port \d+\) \S+ 3\.4\.6, process \d+",
     r'host "[^"]*": (added, number|ready$|deleted$|left$|says goodbye|can be started|copied )',
     r'host "[^"]*": to be deleted when its tasks have stopped$',
-    r'host "[^"]*"( is master|: the founder has hosts to add)',
+    r'host "[^"]*"( is master|: has hosts to add)',
     r"this host is (master now|no longer the master|leaving)",
     r"the virtual machine speaks protocol",
     r"link \w+: (FRESH -> UP$|\w+ -> CLOSED)",

@@ -92,7 +92,7 @@ def mobile(tap, build):
         with tap.story("it adds a host with its own key, although the server was master"):
             outcome = machine.add("east")
             assert "1 successful" in outcome.out, outcome
-            assert "the founder has hosts to add" in bed.log("south")
+            assert "has hosts to add" in bed.log("south")
         with tap.story("a halt leaves nothing"):
             machine.halt()
             bed.await_empty(*HOSTS)

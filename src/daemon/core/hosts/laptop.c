@@ -169,6 +169,13 @@ void laptop_run(struct node *node)
         serve_held(node);
 }
 
+void laptop_claim(struct node *node)
+{
+    const struct message claim = {.type = DM_CLAIM, .dm_claim = {node->master_term}};
+    if (level_has(node->level, RULE_LAPTOP))
+        node_send(node, node_master(node), &claim);
+}
+
 void laptop_tell_again(struct node *node)
 {
     node->laptop.told_term = 0;
@@ -208,6 +215,6 @@ void laptop_yield(struct node *node)
         !leave_is_idle(node) || !leave_transfer(node, claimant))
         return;
     node->laptop.claimant = 0;
-    node_log(node, LOG_LEVEL_INFO, "host \"%s\": the founder has hosts to add, and becomes master",
+    node_log(node, LOG_LEVEL_INFO, "host \"%s\": has hosts to add, and becomes master",
              host_by_epoch(&node->hosts, claimant)->info.name);
 }

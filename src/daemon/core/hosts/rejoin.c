@@ -6,11 +6,13 @@
 #include "core/hosts/alive.h"
 #include "core/hosts/halt.h"
 #include "core/hosts/join.h"
+#include "core/hosts/laptop.h"
 #include "core/hosts/member.h"
 
 #include <string.h>
 
 enum { REJOIN_MASTERS_MAX = 32, REJOIN_LATER = 1 };
+#define REFERRAL_NS (5 * NS_PER_S) /* a host that has a path to the master has reached it by then */
 
 /* ---- at the removed host ---- */
 
@@ -76,6 +78,14 @@ static void reach_all(struct node *node)
     }
 }
 
+static void ask_again(struct node *node)
+{
+    const struct rejoin *rejoin = node->rejoin;
+    if (rejoin->named && !rejoin->named->has_answered && peer_find(node, rejoin->named_by))
+        send_rejoin(node, rejoin->named_by);
+    reach_all(node);
+}
+
 static void set_timer(struct node *node)
 {
     if (timer_set(node, &node->timer, node->now_ns + REJOIN_AGAIN_NS) < 0)
@@ -103,7 +113,7 @@ void rejoin_timer(struct node *node)
     if (node->rejoin->accepted_by)
         join_call(node, node->rejoin->accepted_by);
     else
-        reach_all(node);
+        ask_again(node);
     set_timer(node);
 }
 
@@ -116,6 +126,9 @@ static void forget_peers(struct node *node)
 /* The link may have failed because the peer had not applied our removal yet. */
 void rejoin_peer_down(struct node *node, uint64_t peer)
 {
+    struct rejoin_host *host = rejoin_find(node, peer);
+    if (host)
+        host->has_answered = false;
     peer_remove(node, peer, false);
     if (node->rejoin->accepted_by == peer)
         node->rejoin->accepted_by = 0; /* the timer asks again */
@@ -132,7 +145,7 @@ static void accepted(struct node *node, uint64_t peer)
         node_fatal(node, "no memory to join again");
 }
 
-static void ask_other(struct node *node, const struct wire_dm_rejoined *answer)
+static void ask_other(struct node *node, uint64_t peer, const struct wire_dm_rejoined *answer)
 {
     struct rejoin *rejoin = node->rejoin;
     struct rejoin_host *other = rejoin_find(node, answer->master);
@@ -148,23 +161,28 @@ static void ask_other(struct node *node, const struct wire_dm_rejoined *answer)
         }
         rejoin->count++;
     }
+    const bool is_waiting = other == rejoin->named && !other->has_answered;
     other->is_asked = true;
-    reach(node, other);
+    rejoin->named = other;
+    rejoin->named_by = peer;
+    if (!is_waiting)
+        reach(node, other);
 }
 
 void rejoined_message(struct node *node, uint64_t peer, const struct message *message)
 {
     const struct wire_dm_rejoined *answer = &message->dm_rejoined;
-    if (node->state != NODE_JOINING || !node->rejoin || node->rejoin->accepted_by ||
-        !rejoin_find(node, peer))
+    struct rejoin_host *host = node->rejoin ? rejoin_find(node, peer) : NULL;
+    if (node->state != NODE_JOINING || !host || node->rejoin->accepted_by)
         return;
+    host->has_answered = true;
     if (answer->status < 0) {
         node_log(node, LOG_LEVEL_ERROR, "cannot join again: %s", answer->error);
         node_stop(node, EXIT_STATUS_FAILED);
     } else if (answer->status == REJOIN_LATER) {
         peer_remove(node, peer, true); /* the timer asks again */
     } else if (answer->master) {
-        ask_other(node, answer);
+        ask_other(node, peer, answer);
     } else {
         accepted(node, peer);
     }
@@ -206,8 +224,16 @@ static void answer(struct node *node, uint64_t peer, int32_t status, const char 
     node_send(node, peer, &message);
 }
 
+/* A host that keeps asking has no path to the master, but it has one to us. */
 static void name_master(struct node *node, uint64_t peer, const struct host *master)
 {
+    struct peer *asker = peer_find(node, peer);
+    if (asker->referred_term != node->master_term) {
+        asker->referred_term = node->master_term;
+        asker->referred_ns = node->now_ns;
+    } else if (node->now_ns - asker->referred_ns >= REFERRAL_NS) {
+        laptop_claim(node);
+    }
     struct message message = {.type = DM_REJOINED};
     message.dm_rejoined = (struct wire_dm_rejoined){.master = master->info.epoch,
                                                     .public_key = master->info.public_key,

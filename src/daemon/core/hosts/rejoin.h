@@ -5,7 +5,11 @@
  *
  * It sends DM_REJOIN to all of them. The master accepts and welcomes it like any new host; the
  * others name the master or tell it to retry. The request uses the old epoch, and the welcome the
- * new one. The daemon stops if it is refused, or after REJOIN_NS. */
+ * new one. The daemon stops if it is refused, or after REJOIN_NS.
+ *
+ * No relay serves a removed host, so it may have no path to the master. While that is silent, it
+ * keeps asking the voter that named it, which then claims the master's place
+ * (core/hosts/laptop.h). */
 #ifndef CORE_HOSTS_REJOIN_H
 #define CORE_HOSTS_REJOIN_H
 
@@ -14,7 +18,8 @@
 /* A host of the old table, or a master named in a reply. */
 struct rejoin_host {
     struct wire_host info;
-    bool is_asked; /* it gets DM_REJOIN; the others may only contact us */
+    bool is_asked;     /* it gets DM_REJOIN; the others may only contact us */
+    bool has_answered; /* since its link was last lost */
 };
 
 /* The daemon of a removed host remembers its virtual machine, so that it can join again. */
@@ -25,6 +30,8 @@ struct rejoin {
     size_t capacity;
     uint64_t until_ns;
     uint64_t accepted_by;      /* the master's epoch; 0 = not accepted yet */
+    struct rejoin_host *named; /* the master, by the last answer that named one; or NULL */
+    uint64_t named_by;         /* who gave that answer */
 };
 
 /* Emits EFFECT_REJOIN, because this host was removed as failed. */
