@@ -2,7 +2,7 @@
 /* Keeps the carrier of a daemon, and notices when its links get no direct answers.
  *
  * Only an answer counts: an ACK or a completed handshake. Any packet would not do, because a
- * firewall often blocks just one direction. */
+ * firewall often blocks just one direction. Our ANSWER to a HELLO is owed one too. */
 #include "link/link.h"
 
 #include "base/mem.h"

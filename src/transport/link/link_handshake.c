@@ -235,6 +235,7 @@ size_t link_pull_handshake(struct link *link, struct mesh_address *to, uint8_t *
     if (live->answering && live->answering->send_now) {
         live->answering->send_now = false;
         live->answering->sent++;
+        link_contact_asks(link, now_ns); /* we may have nothing else to send on a blocked path */
         *to = live->answering->to;
         memcpy(bytes, live->answering->packet, ANSWER_BYTES);
         return ANSWER_BYTES;
