@@ -13,6 +13,7 @@
 
 enum { REJOIN_MASTERS_MAX = 32, REJOIN_LATER = 1 };
 #define REFERRAL_NS (5 * NS_PER_S) /* a host that has a path to the master has reached it by then */
+#define WELCOME_NS (10 * NS_PER_S) /* after that the master has probably given up the add */
 
 /* ---- at the removed host ---- */
 
@@ -110,6 +111,8 @@ void rejoin_timer(struct node *node)
         node_stop(node, EXIT_STATUS_FAILED);
         return;
     }
+    if (node->rejoin->accepted_by && node->now_ns - node->rejoin->accepted_ns >= WELCOME_NS)
+        rejoin_peer_down(node, node->rejoin->accepted_by);
     if (node->rejoin->accepted_by)
         join_call(node, node->rejoin->accepted_by);
     else
@@ -141,6 +144,7 @@ static void accepted(struct node *node, uint64_t peer)
     node_log(node, LOG_LEVEL_INFO, "the master admits this host again");
     forget_peers(node);
     node->rejoin->accepted_by = peer;
+    node->rejoin->accepted_ns = node->now_ns;
     if (!peer_add_as(node, PEER_WELCOMER, &host->info, 0))
         node_fatal(node, "no memory to join again");
 }

@@ -30,6 +30,7 @@ struct rejoin {
     size_t capacity;
     uint64_t until_ns;
     uint64_t accepted_by;      /* the master's epoch; 0 = not accepted yet */
+    uint64_t accepted_ns;
     struct rejoin_host *named; /* the master, by the last answer that named one; or NULL */
     uint64_t named_by;         /* who gave that answer */
 };
