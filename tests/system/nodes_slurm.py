@@ -139,6 +139,14 @@ def packets(pid):
     return sum(int(line.split(":")[1].split()[1]) for line in lines if "eth0:" in line)
 
 
+def data_segments(bed, pid):
+    """That came to the TCP sockets of process |pid| on the service node. Keepalives, which come
+    each second, have no data."""
+    own = {str(file.st_ino) for name, file in pvmtest.open_files(pid) if name.startswith("socket:")}
+    sockets = re.findall(r" ino:(\d+) .* data_segs_in:(\d+)", bed.run(bed.first, "ss", "-tinHOe"))
+    return sum(int(count) for inode, count in sockets if inode in own)
+
+
 def natively(tap, build, bed):
     """From cable to cable, by libfabric."""
     with Service(build, bed, size=2, fabric="tcp;ofi_rxm") as machine:
@@ -157,16 +165,17 @@ def natively(tap, build, bed):
             wait_until(lambda: packets(worker) > begin + 1000, "they talk")
             os.kill(daemon, signal.SIGSTOP)
             try:
-                at_node, at_service = packets(worker), packets(daemon)
+                at_daemon, at_node = data_segments(bed, daemon), packets(worker)
                 wait_until(lambda: packets(worker) > at_node + 10000, "they go on")
-                came = packets(daemon) - at_service
+                came = data_segments(bed, daemon) - at_daemon
             finally:
                 os.kill(daemon, signal.SIGCONT)
                 os.kill(machine.master.pid, signal.SIGCONT)  # nsenter stops with it
             took_us = float(leader.lines.next(60))
-            print("# one way between nodes %.1f us; %d packets came to the service node while "
+            print("# one way between nodes %.1f us; %d packets with data came to the daemon while "
                   "10,000 came to a node" % (took_us, came))
-            expect(came < 100, True, "%d packets to the service node" % came)
+            expect(at_daemon > 0, True, "the daemon's connections are counted")
+            expect(came < 100, True, "%d packets with data to the daemon" % came)
             machine.finish()
 
 
