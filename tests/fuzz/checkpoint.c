@@ -64,7 +64,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct wr file = {0};
     char name[] = "p";
     load(in);
-    const struct checkpoint_job job = {.size = rd_u8(&in) % 3, .words = {name, sizeof(name)}};
+    const struct checkpoint_job job = {.size = rd_u8(&in) % 3,
+                                       .words = {.text = name, .length = sizeof(name)}};
     checkpoint_begin(&made, &job, 1, 0, &file);
     file.length = job.size ? file.length : 12; /* the head is then made up too */
     for (int i = 0; i < 4 && rd_left(&in) > 0; i++) {
