@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """`bench/run --quick` runs every measure, and its JSON, table and plot are complete. No time
-is judged. Peers take part where they are installed. `make check` takes a sample of the measures."""
+is judged. Peers take part where they are installed. `make check` takes a sample of the measures,
+and only `make night` has each kernel on each kind of link."""
 import itertools
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -26,7 +28,10 @@ import profiles  # noqa: E402
 import pvmtest  # noqa: E402
 
 LIMIT_S = 1500
-SAMPLE = ("netpipe", "psend1", "true", "cg@host")
+KEYS = [measure.key for measure in measures.MEASURES]
+REPEATS = r"(?!oldcg@)\w+@(8|\d+slow|\d+far)"
+SAMPLE = pvmtest.size(["netpipe", "psend1", "true", "cg@host"],
+                      [key for key in KEYS if not re.fullmatch(REPEATS, key)], KEYS)
 NEEDS_NETPIPE = ("netpipe", "across")
 
 
@@ -55,7 +60,7 @@ def expected():
     has_fabric = (pvmtest.Build().lib / "libpvm3fabric.so").exists()
     has_cipher = (pvmtest.Build().lib / "libpvm3seal.so").exists()
     return [measure for measure in measures.MEASURES
-            if (pvmtest.FULL or measure.key in SAMPLE) and
+            if measure.key in SAMPLE and
             (measure.kind not in NEEDS_NETPIPE or has_netpipe) and
             (measure.kind is not network.play or (has_cipher and not network.absent())) and
             (measure.kind is not kernels.play or not kernels.absent(measure)) and
@@ -154,7 +159,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="pvmbench-") as folder:
         out, text = pathlib.Path(folder), ""
         with tap.story("every measure runs"):
-            text = bench(build, out, *pvmtest.size(["--only", *SAMPLE], []))
+            text = bench(build, out, "--only", *SAMPLE)
         if text:
             results = json.loads((out / "bench.json").read_text())
             for name, check in (
