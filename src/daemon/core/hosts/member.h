@@ -32,7 +32,7 @@ struct peer {
     bool is_mobile;             /* known only to a master: core/hosts/laptop.h */
     bool is_indirect;           /* we logged in by a forwarded port, a gateway or a proxy */
     uint64_t removal_term;      /* in which that was proposed */
-    uint64_t referred_term;     /* a PEER_LOST was sent to the master of this term, */
+    uint64_t referred_term;     /* a PEER_LOST was referred to the master of this term, */
     uint64_t referred_ns;       /* first at this time */
     uint64_t direct_until_ns;   /* multicasts go to it directly: core/messages/mcast.h */
     uint64_t bytes_per_s;       /* as core/messages/flow.h measures them; 0 = unknown */

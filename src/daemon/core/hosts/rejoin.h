@@ -32,7 +32,7 @@ struct rejoin {
     uint64_t accepted_by;      /* the master's epoch; 0 = not accepted yet */
     uint64_t accepted_ns;
     struct rejoin_host *named; /* the master, by the last answer that named one; or NULL */
-    uint64_t named_by;         /* who gave that answer */
+    uint64_t named_by;         /* the sender of that answer */
 };
 
 /* Emits EFFECT_REJOIN, because this host was removed as failed. */
