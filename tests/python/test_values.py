@@ -147,6 +147,8 @@ def test_a_value_is_used_before_the_next_is_made(vm):
 
 
 def test_values_take_no_descriptor_each(box):
+    if not pvmtest.Build().is_linux():
+        pytest.skip("only Linux has the leases that let values share a file")
     assert box.python("""
         import pvm, resource
         resource.setrlimit(resource.RLIMIT_NOFILE, (64, 64))
